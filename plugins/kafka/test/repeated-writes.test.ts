@@ -201,6 +201,12 @@ describe("an idempotent producer that gets no answer", () => {
     expect(seen).toEqual(["1/0", "1/1"]);
   });
 
+  it("keeps the place of what it has held back behind a first batch while its broker is away", async () => {
+    const { write, stored } = brokerWith(["lost"], [], 3);
+    expect((await Promise.all([write("a", "b"), write("c")])).flat()).toEqual([STORED, STORED, STORED]);
+    expect(stored).toEqual(["a", "b", "c"]);
+  });
+
   it("holds back what is new as soon as one leader is lost, although another one has not answered yet", async () => {
     const { write, stored, cut, answerSlow } = twoLeaders();
     const first = write([0, "a"], [1, "x"]);

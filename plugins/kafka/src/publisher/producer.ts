@@ -162,8 +162,9 @@ export class Producer {
         if (place) place.isUnsure = true;
       };
       const fail = (chunk: Chunk, error: MqbError): void => {
-        if (line && chunk.numbers && kindOf(error, "connection") === "connection" && !this.isClosed)
-          repeat(chunk, error);
+        // What was held back behind a first batch has no numbers yet, and keeps its place all the same.
+        const hasPlace = line && (chunk.numbers || isAgain);
+        if (hasPlace && kindOf(error, "connection") === "connection" && !this.isClosed) repeat(chunk, error);
         else this.settle(write, chunk, { type: "failed", error });
       };
       const judge = (chunk: Chunk, code: number): void => {
