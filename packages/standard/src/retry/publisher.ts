@@ -57,7 +57,6 @@ class Attempts {
   private readonly retried: (count: number) => void;
   /** Positions that can be sent again. */
   private open: number[] = [];
-  private askedMs = 0;
   private broken = false;
 
   constructor(
@@ -78,23 +77,37 @@ class Attempts {
   }
 
   async finish(signal: AbortSignal): Promise<readonly Outcome[]> {
-    const { max_attempts, max_asked_wait_ms: most } = this.settings;
-    for (let attempt = 2; attempt <= max_attempts; attempt++) {
-      if (this.open.length === 0 || this.broken) return this.outcomes;
-      if (this.askedMs > most) return this.giveUp((why) => errors.ASKED_TO_WAIT({ ms: this.askedMs, most }, why));
-      if (!(await this.pauses.wait(pauseBefore(attempt, this.settings, this.askedMs), signal))) return this.outcomes;
+    const { max_attempts } = this.settings;
+    for (let attempt = 2; attempt <= max_attempts && !this.broken; attempt++) {
+      const askedMs = this.giveUpLongWaits();
+      if (this.open.length === 0) return this.outcomes;
+      if (!(await this.pauses.wait(pauseBefore(attempt, this.settings, askedMs), signal))) return this.outcomes;
       await this.send(attempt, signal);
     }
     if (this.broken) return this.outcomes;
-    return this.giveUp((why) => errors.RETRIES_EXHAUSTED({ attempts: max_attempts }, why));
-  }
-
-  private giveUp(because: (why: { readonly cause: unknown; readonly exhausted: true }) => Error): readonly Outcome[] {
     for (const index of this.open) {
-      const { error } = this.outcomes[index] as Extract<Outcome, { type: "failed" }>;
-      this.outcomes[index] = failed(because({ cause: error, exhausted: true }));
+      const why = { cause: this.errorAt(index), exhausted: true };
+      this.outcomes[index] = failed(errors.RETRIES_EXHAUSTED({ attempts: max_attempts }, why));
     }
     return this.outcomes;
+  }
+
+  /** Those that are asked to wait longer than they may are exhausted. Gives the longest wait of the others. */
+  private giveUpLongWaits(): number {
+    const most = this.settings.max_asked_wait_ms;
+    let longest = 0;
+    this.open = this.open.filter((index) => {
+      const cause = this.errorAt(index);
+      const ms = askedWait(cause);
+      if (ms <= most) longest = Math.max(longest, ms);
+      else this.outcomes[index] = failed(errors.ASKED_TO_WAIT({ ms, most }, { cause, exhausted: true }));
+      return ms <= most;
+    });
+    return longest;
+  }
+
+  private errorAt(index: number): unknown {
+    return (this.outcomes[index] as Extract<Outcome, { type: "failed" }>).error;
   }
 
   private async send(attempt: number, signal: AbortSignal): Promise<void> {
@@ -117,14 +130,11 @@ class Attempts {
 
   private lookAt(positions: readonly number[]): void {
     this.open = [];
-    this.askedMs = 0;
     for (const index of positions) {
       const outcome = this.outcomes[index]!;
       if (outcome.type !== "failed") continue;
-      if (isRetryable(outcome.error)) {
-        this.open.push(index);
-        this.askedMs = Math.max(this.askedMs, askedWait(outcome.error));
-      } else if (kindOf(outcome.error, "retryable") !== "permanent") this.broken = true;
+      if (isRetryable(outcome.error)) this.open.push(index);
+      else if (kindOf(outcome.error, "retryable") !== "permanent") this.broken = true;
     }
   }
 }

@@ -1,6 +1,8 @@
 import { failed, MqbError } from "@mqb/core/plugin";
-import { messageBatch, within } from "@mqb/testkit";
+import { FakeClock, messageBatch, turns, within } from "@mqb/testkit";
 import { expect, it, vi } from "vitest";
+import { retrySchema } from "../../src/retry/config.ts";
+import { retryPublisher } from "../../src/retry/publisher.ts";
 import { busy } from "../failures.ts";
 import { NEVER } from "../opened.ts";
 import { setUp } from "./setup.ts";
@@ -48,6 +50,22 @@ it("is not made where the other side asks for a longer one than it may: the mess
   expect([sink.sends.length, clock.pending]).toEqual([1, 0]);
   const most = new MqbError("MQB_TEST_LATER", "retryable", "later", { retryAfterMs: 10_000 });
   expect(await pauses({ max_asked_wait_ms: 10_000 }, most)).toEqual([10_000, 10_000]);
+});
+
+it("is made for the other messages of a batch of which one is asked to wait too long", async () => {
+  const asking = (retryAfterMs: number) =>
+    failed(new MqbError("MQB_TEST_LATER", "retryable", "later", { retryAfterMs }));
+  const answers = [[asking(3_600_000), asking(500)]];
+  const inner = { send: async () => answers.shift(), close: async () => {} };
+  const clock = new FakeClock();
+  const publisher = retryPublisher(inner, retrySchema.parse({ max_asked_wait_ms: 10_000 }), clock);
+  const sent = publisher.send(messageBatch(2), NEVER);
+  await turns();
+  await clock.advance(500);
+  expect(await within(sent, "the send ends")).toMatchObject([
+    { error: { code: "MQB_STANDARD_ASKED_TO_WAIT" } },
+    { type: "accepted" },
+  ]);
 });
 
 it("is shortened by a random share up to the jitter", async () => {
