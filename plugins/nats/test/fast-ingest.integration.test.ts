@@ -65,6 +65,25 @@ await withServer("nats", url, () => {
       await client.api(`STREAM.DELETE.${stream}`);
     });
 
+    it.each([
+      ["mebibytes", 200, 10_000],
+      ["more messages than wait at once", 9000, 10],
+    ])("keeps the order of a batch of %s, of which it refuses one", async (_, count, size) => {
+      await using ends = new Ends();
+      await using client = await RawClient.to(url);
+      const stream = freshName();
+      const config = { url, stream, subject: `${stream}.a` };
+      const publisher = await ends.output(config);
+      const texts = numbers(count).map((text) => text.padEnd(size));
+      const messages = texts.map((text) => new Message(text));
+      // No stream takes headers of more than 64 KiB.
+      messages.splice(5, 0, new Message("").with({ metadata: { large: "x".repeat(70_000) } }));
+      expect(refused(await publisher.send(batchOf(messages), forever))).toEqual([[5, expect.any(String)]]);
+      expect(await publisher.send(batch(texts), forever)).toBeUndefined();
+      expect((await read(ends, config, 2 * count)).map(Number)).toEqual([...texts, ...texts].map(Number));
+      await client.api(`STREAM.DELETE.${stream}`);
+    });
+
     it("is left as it is when it was made without", async () => {
       await using ends = new Ends();
       await using client = await RawClient.to(url);

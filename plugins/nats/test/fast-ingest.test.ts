@@ -234,10 +234,19 @@ describe("a batch that a stream confirms at once", () => {
     expect(await sending).toEqual([...Array(16).fill({ type: "accepted" }), ...Array(4).fill(failed(LATE))]);
   });
 
+  it("sends nothing beyond the window before it is known what has to be sent again", () => {
+    const stream = new Stream();
+    void stream.exchange.send(batch(5000), signal);
+    stream.say(stream.replies[3999], { type: "ack", seq: 4000, msgs: 500 });
+    expect(stream.replies).toHaveLength(4096);
+    stream.say(stream.replies[4095], UNKNOWN);
+    expect(stream.replies.slice(4096)).toEqual(Array.from({ length: 1000 }, (_, n) => `_INBOX.i.1.${4000 + n}`));
+  });
+
   it("is confirmed every half mebibyte, and where the window ends", () => {
     const large = new Stream(1024 * 1024);
     void large.exchange.send(batch(20, "x".repeat(200_000)), signal);
-    expect(large.places.slice(0, 4).map(({ operation }) => operation)).toEqual([0, 1, 2, 0]);
+    expect(large.replies.map((reply) => reply.split(".")[3])).toEqual(Array(20).fill("3"));
     const many = new Stream();
     void many.exchange.send(batch(5000), signal);
     expect(many.replies).toHaveLength(4096);

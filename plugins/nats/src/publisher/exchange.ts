@@ -125,6 +125,8 @@ export class Exchange implements Watcher {
       return;
     }
     for (let sending = this.queue[0]; sending && this.hasRoom(); sending = this.queue[0]) {
+      // Its rest would be stored in front of what is sent again.
+      if (this.fast?.isUnderWay(sending)) break;
       if (!sending.stopTimer) this.startTimer(sending);
       const segment = this.fast?.begin(sending);
       if (segment) this.sendSegment(segment);
@@ -146,7 +148,7 @@ export class Exchange implements Watcher {
     let index = 0;
     const replyTo = (size: number): string => {
       const isLast = !sending.hasMore || this.inFlight + 1 >= WINDOW || this.bytes + size >= WINDOW_BYTES;
-      return segment.add(index, size, isLast);
+      return segment.add(index, isLast);
     };
     while (!segment.isComplete && sending.hasMore) {
       index = sending.take();
@@ -226,7 +228,8 @@ export class Exchange implements Watcher {
     for (const index of indexes) this.leave(sending, index);
     sending.isSingle = true;
     sending.again.push(...indexes);
-    if (!this.queue.includes(sending)) this.queue.unshift(sending);
+    if (!this.queue.includes(sending)) this.queue.push(sending);
+    this.queue.sort((one, other) => one.number - other.number);
     this.pump();
   }
 

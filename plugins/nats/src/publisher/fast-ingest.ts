@@ -64,6 +64,12 @@ export class FastIngest {
     return segment;
   }
 
+  /** Whether the stream may still leave a part of it unstored, which is then sent again. */
+  isUnderWay(sending: Sending): boolean {
+    for (const segment of this.segments.values()) if (segment.sending === sending) return true;
+    return false;
+  }
+
   /** What is said of it later finds nobody. */
   forget(sending: Sending): void {
     for (const segment of this.segments.values()) if (segment.sending === sending) this.segments.delete(segment.id);

@@ -1,6 +1,7 @@
+import type { MessageBatch } from "@mqb/core/plugin";
 import type { Sending } from "./sending.ts";
 
-/** The stream confirms this often, and at the end; it takes no more. */
+/** The stream confirms after so many messages at the latest, and at the end. */
 const FLOW = 500;
 /** So much is confirmed at once, at most: on a slow line the confirmation must come in the time that is granted. */
 const MOST_BYTES = 512 * 1024;
@@ -22,20 +23,18 @@ export class Segment {
   /** The last one was sent. */
   isComplete = false;
   private readonly replyTo: string;
-  private bytes = 0;
   private hasEnd = false;
 
   constructor(inbox: string, id: string, sending: Sending) {
     this.id = id;
     this.sending = sending;
-    this.replyTo = `${inbox}.${id}.${FLOW}.fail.`;
+    this.replyTo = `${inbox}.${id}.${flowOf(sending.batch)}.fail.`;
   }
 
-  /** The reply subject of the next message, which has so many bytes. */
-  add(index: number, size: number, isLast: boolean): string {
+  /** The reply subject of the next message. */
+  add(index: number, isLast: boolean): string {
     const number = this.indexes.push(index);
-    this.bytes += size;
-    this.isComplete = isLast || this.bytes >= MOST_BYTES;
+    this.isComplete = isLast;
     return this.at(number, this.isComplete ? COMMIT : number === 1 ? START : APPEND);
   }
 
@@ -54,4 +53,12 @@ export class Segment {
   private at(number: number, operation: number): string {
     return `${this.replyTo}${number}.${operation}.$FI`;
   }
+}
+
+/** After how many messages the stream is asked to confirm. */
+function flowOf(batch: MessageBatch): number {
+  if (batch.byteLength <= MOST_BYTES) return FLOW;
+  let largest = 1;
+  for (let i = 0; i < batch.length; i++) largest = Math.max(largest, batch.payload(i).length);
+  return Math.min(FLOW, Math.ceil(MOST_BYTES / largest));
 }
