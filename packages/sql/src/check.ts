@@ -37,6 +37,11 @@ export function check(config: SqlxConfig, context: CheckContext): readonly Findi
     const message = `${field} has no effect with ${driver!.dialect}`;
     findings.push({ level: "note", path: [field], code: "MQB_SQL_UNUSED", message });
   }
+  // Without a pool it is the wait for a lock, which may be none.
+  if (config.acquire_timeout_ms === 0 && driver && !driver.unused?.includes("max_connections"))
+    refuse("acquire_timeout_ms", () => {
+      throw errors.NEEDS({ field: "acquire_timeout_ms", needs: "more than 0: connecting has to fit into it" });
+    });
   refuse("table", () => parseTableName(config.table, "table"));
   if (context.side === "output") checkOutput(config, driver, refuse, findings);
   else checkInput(config, driver, refuse, findings, context.draining);

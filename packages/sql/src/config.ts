@@ -136,7 +136,7 @@ export const sqlxSchema = z
       .meta({ default: 0, description: "Connections that are kept open." }),
     acquire_timeout_ms: millis.meta({
       default: 30_000,
-      description: "How long to wait for a connection of the pool, or for a lock of SQLite.",
+      description: "How long to wait for a connection of the pool, a new one included, or for a lock of SQLite.",
     }),
     idle_timeout_ms: millis.meta({ default: 600_000, description: "Close a connection that was idle for so long." }),
     max_lifetime_ms: millis.meta({

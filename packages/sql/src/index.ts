@@ -20,3 +20,4 @@ export { type SqlStoreSetup, sqlStateStore } from "./state/state-store.ts";
 export { TableStore } from "./state/table-store.ts";
 export { parseTableName, quoteIdentifier, type TableName } from "./table-name.ts";
 export { sqlScheme } from "./uri.ts";
+export { afterGrace } from "./grace.ts";

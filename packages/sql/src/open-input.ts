@@ -48,6 +48,8 @@ export async function openInput(config: SqlxConfig, context: OpenContext): Promi
       });
     }
     const saver = new Saver({ kind: pages.kind, acked, session: context.session, stored: stored?.place, clock, log });
+    // The last connection could not store it, and no further row may come that would.
+    if (acked !== undefined && acked !== stored?.value) await saver.save(acked);
     if (!draining || config.cursor_id != null) await warnOfTies(shared.value, table, column, { ...context, target });
     const horizon = horizonOf(config, pages, { ...context, target });
     // Where it cannot be, it is said now.

@@ -1,16 +1,17 @@
+import { MqbError } from "@mqb/core/plugin";
 import { FakeClock, isPending, recordingLogger, turns } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import type { Positions } from "../src/checkpoint/checkpoint-table.ts";
 import { Saver } from "../src/source/saver.ts";
 
 /** A saver whose place fails as long as it is told to, and what it has stored. */
-function failing() {
+function failing(error = new Error("the server is away")) {
   const [clock, log] = [new FakeClock(), recordingLogger()];
   const written: string[] = [];
   const place = { isBroken: true };
   const positions = {
     write: async (_key: string, value: string) => {
-      if (place.isBroken) throw new Error("the server is away");
+      if (place.isBroken) throw error;
       written.push(value);
     },
     close: async () => {},
@@ -52,7 +53,13 @@ describe("a position that cannot be stored", () => {
     expect(await isPending(saver.save("4"))).toBe(true);
   });
 
-  it("holds up no end", async () => {
+  it.each(["permanent", "config"] as const)("is said at once where waiting mends nothing: %s", async (kind) => {
+    const { saver, log } = failing(new MqbError("MQB_TEST_DENIED", kind, "permission denied"));
+    expect(await isPending(saver.save("1"))).toBe(false);
+    expect(log.entries).toHaveLength(1);
+  });
+
+  it("is given up when the source is closed", async () => {
     const { saver, log, step } = failing();
     const saved = saver.save("1");
     await step(250);

@@ -157,6 +157,21 @@ describe("a pool", () => {
     silent.close();
   });
 
+  it.each([
+    ["its signal aborts", "MQB_SQL_BUSY"],
+    ["the pool is closed", "MQB_SQL_CLOSED"],
+  ])("ends the wait for a connection when %s", async (_, code) => {
+    await withPool({ maxConnections: 1, acquireTimeoutMs: 3_600_000 }, (pool) =>
+      pool.use(async () => {
+        const stop = new AbortController();
+        const waiting = pool.use(async () => {}, stop.signal);
+        if (code === "MQB_SQL_BUSY") stop.abort();
+        else void pool.close();
+        await expect(waiting).rejects.toMatchObject({ code });
+      }),
+    );
+  });
+
   it("uses a connection again, and another one when that is lost", async () => {
     await withPool({ maxConnections: 1, testBeforeAcquire: true }, async (pool) => {
       const first = await one(pool, PID);

@@ -22,6 +22,7 @@ const bad = (server: string): NonNullable<ConnectorFixture["bad"]> => [
     side: "input",
     config: { url: at(server, (url) => void (url.password = "wrong")), table: "t" },
   },
+  { name: "no time to connect", side: "input", config: { url: server, table: "t", acquire_timeout_ms: 0 } },
   {
     name: "no password",
     side: "input",

@@ -31,7 +31,8 @@ export const sqliteDriver: SqlDriver = {
   target,
   wouldMake({ url, create }, baseDir) {
     const location = readLocation(url);
-    return typeof location !== "string" && mayMake(location, create) && !existsSync(absolute(location, baseDir));
+    if (typeof location === "string" || location.mode === "memory") return false;
+    return mayMake(location, create) && !existsSync(absolute(location, baseDir));
   },
   connect: ({ url, create, acquireTimeoutMs }, { baseDir }) =>
     connect(url, { baseDir, create, patienceMs: acquireTimeoutMs }),

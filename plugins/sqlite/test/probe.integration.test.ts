@@ -35,6 +35,11 @@ describe("a look at a database that is not there", () => {
   });
 });
 
+it("a look at a database in memory misses no file", async () => {
+  const looks = await found("output", { url: "sqlite::memory:", auto_create_table: true });
+  expect(looks[0]).toMatchObject({ ok: true, detail: expect.not.stringContaining("is not there") });
+});
+
 it("a look at a source says what its cursor can lose", async () => {
   await sql(dir.file("new.db"), "CREATE TABLE t (id INTEGER, k TEXT UNIQUE)");
   const ties = await found("input", { cursor_column: "id" });

@@ -1,4 +1,4 @@
-import { type Clock, type Logger, sleep } from "@mqb/core/plugin";
+import { type Clock, kindOf, type Logger, sleep } from "@mqb/core/plugin";
 import type { Positions } from "../checkpoint/checkpoint-table.ts";
 import type { CursorPlace } from "../checkpoint/open.ts";
 import { writeStored } from "../checkpoint/position.ts";
@@ -51,7 +51,7 @@ export class Saver {
         await this.write(latest);
         return;
       } catch (error) {
-        if (await this.isWorthAnother()) continue;
+        if (await this.isWorthAnother(error)) continue;
         const { source } = this.stored.place;
         this.log.warn(`the position of ${source} was not stored: after a restart rows come again`, { error });
         return;
@@ -71,7 +71,9 @@ export class Saver {
     this.failingSince = undefined;
   }
 
-  private async isWorthAnother(): Promise<boolean> {
+  private async isWorthAnother(error: unknown): Promise<boolean> {
+    const kind = kindOf(error, "retryable");
+    if (kind === "permanent" || kind === "config") return false;
     const now = this.clock.monotonic();
     this.failingSince ??= now;
     return now - this.failingSince < PATIENCE_MS && sleep(this.clock, RETRY_MS, this.closing.signal);

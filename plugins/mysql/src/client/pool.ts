@@ -1,7 +1,7 @@
 import { connect, isIP, type Socket } from "node:net";
 import { setTimeout as pause } from "node:timers/promises";
 import type { ConnectContext, ConnectSettings } from "@mqb/sql";
-import { sqlErrors } from "@mqb/sql";
+import { afterGrace, sqlErrors } from "@mqb/sql";
 import { tlsFailure } from "@mqb/tls";
 import type { ConnectionOptions } from "mysql2";
 import { classify } from "./classify.ts";
@@ -14,8 +14,6 @@ import { type Address, readAddress, target as targetOf } from "./url.ts";
 const CONNECT_MS = 10_000;
 /** Work that a server does not answer is ended when the pool is closed. */
 const CLOSE_MS = 1000;
-/** What is under way when its signal aborts may end by itself. */
-const GRACE_MS = 300;
 
 type Limits = Pick<
   ConnectSettings,
@@ -68,8 +66,8 @@ export class MysqlPool {
 
   /** One connection for the work; it is thrown away when the work finds it broken. */
   async use<T>(work: (session: Session) => Promise<T>, signal?: AbortSignal): Promise<T> {
-    const session = await this.acquire();
-    const stopWaiting = signal && cutAfter(session, signal);
+    const session = await this.acquire(signal);
+    const stopWaiting = afterGrace(signal, () => session.destroy());
     try {
       return await work(session);
     } catch (error) {
@@ -77,7 +75,7 @@ export class MysqlPool {
       if (known.kind === "connection") session.lost ??= known;
       throw known;
     } finally {
-      stopWaiting?.();
+      stopWaiting();
       this.release(session);
     }
   }
@@ -108,11 +106,11 @@ export class MysqlPool {
     return (this.closing ??= this.end());
   }
 
-  private async acquire(): Promise<Session> {
+  private async acquire(signal: AbortSignal | undefined): Promise<Session> {
     const end = performance.now() + this.limits.acquireTimeoutMs;
     for (;;) {
       if (this.closing) throw sqlErrors.CLOSED({ target: this.target });
-      const session = this.takeIdle() ?? (await this.another(end));
+      const session = this.takeIdle() ?? (await this.another(end, signal));
       if (session && (await this.isUsable(session))) return session;
     }
   }
@@ -128,7 +126,7 @@ export class MysqlPool {
   }
 
   /** A new one, or one that is given back. */
-  private async another(end: number): Promise<Session | undefined> {
+  private async another(end: number, signal: AbortSignal | undefined): Promise<Session | undefined> {
     if (this.size < this.limits.maxConnections) {
       this.size++;
       try {
@@ -143,16 +141,23 @@ export class MysqlPool {
       }
     }
     return new Promise((resolve, reject) => {
+      const stopTimers = (): void => {
+        clearTimeout(timer);
+        stopWaiting();
+      };
       const waiting: Waiting = {
         take: (session) => {
-          clearTimeout(timer);
+          stopTimers();
           resolve(session);
         },
       };
-      const timer = setTimeout(() => {
+      const giveUp = (): void => {
+        stopTimers();
         this.waiting.splice(this.waiting.indexOf(waiting), 1);
         reject(sqlErrors.BUSY({ target: this.target, reason: "no connection of the pool came free in time" }));
-      }, end - performance.now());
+      };
+      const timer = setTimeout(giveUp, end - performance.now());
+      const stopWaiting = afterGrace(signal, giveUp);
       this.waiting.push(waiting);
     });
   }
@@ -243,20 +248,6 @@ export class MysqlPool {
     late.abort();
     await cut;
   }
-}
-
-/** Ends the connection when its answer does not come soon after nobody waits any more. Gives what takes that back. */
-function cutAfter(session: Session, signal: AbortSignal): () => void {
-  let timer: NodeJS.Timeout | undefined;
-  const cut = (): void => {
-    timer = setTimeout(() => session.destroy(), GRACE_MS);
-  };
-  if (signal.aborted) cut();
-  else signal.addEventListener("abort", cut, { once: true });
-  return () => {
-    signal.removeEventListener("abort", cut);
-    clearTimeout(timer);
-  };
 }
 
 function optionsOf(address: Address, settings: ConnectSettings, ssl: Way): ConnectionOptions {

@@ -1,6 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { ConnectContext, ConnectSettings } from "@mqb/sql";
-import { sqlErrors } from "@mqb/sql";
+import { afterGrace, sqlErrors } from "@mqb/sql";
 import { tlsFailure } from "@mqb/tls";
 import type pg from "pg";
 import { classify } from "./classify.ts";
@@ -14,8 +14,6 @@ export const SESSION =
   "-c timezone=UTC -c datestyle=ISO,MDY -c bytea_output=hex -c extra_float_digits=1 -c standard_conforming_strings=on";
 /** Work that a server does not answer is ended when the pool is closed. */
 const CLOSE_MS = 1000;
-/** What is under way when its signal aborts may end by itself. */
-const GRACE_MS = 300;
 
 /** The connections to one database. */
 export class PostgresPool {
@@ -59,14 +57,14 @@ export class PostgresPool {
   /** One connection for the work; it is thrown away when the work finds it broken. */
   async use<T>(work: (client: pg.PoolClient) => Promise<T>, signal?: AbortSignal): Promise<T> {
     if (this.closing) throw sqlErrors.CLOSED({ target: this.target });
-    const client = await this.acquire();
+    const client = await this.acquire(signal);
     this.used.add(client);
     let broken: Error | undefined;
     const onError = (error: Error): void => {
       broken = error;
     };
     client.on("error", onError);
-    const stopWaiting = signal && cutAfter(client, signal);
+    const stopWaiting = afterGrace(signal, () => streamOf(client)?.destroy());
     try {
       return await work(client);
     } catch (error) {
@@ -74,7 +72,7 @@ export class PostgresPool {
       if (known.kind === "connection") broken ??= known;
       throw known;
     } finally {
-      stopWaiting?.();
+      stopWaiting();
       this.used.delete(client);
       client.off("error", onError);
       client.release(broken);
@@ -101,19 +99,14 @@ export class PostgresPool {
     return (this.closing ??= this.end());
   }
 
-  private async acquire(): Promise<pg.PoolClient> {
+  private async acquire(signal: AbortSignal | undefined): Promise<pg.PoolClient> {
     for (;;) {
       let client: pg.PoolClient;
       try {
-        client = await this.connect();
+        client = await this.connect(signal);
       } catch (error) {
         const isFull = /timeout exceeded when trying to connect/.test((error as Error).message) && this.used.size > 0;
-        if (isFull)
-          throw sqlErrors.BUSY(
-            { target: this.target, reason: "no connection of the pool came free in time" },
-            { cause: error },
-          );
-        throw classify(error, this.target);
+        throw isFull ? this.busy(error) : classify(error, this.target);
       }
       if (!this.testsFirst) return client;
       try {
@@ -127,9 +120,14 @@ export class PostgresPool {
   }
 
   /** The driver's pool forgets whoever waits for one of its connections when it is ended: only their time would end their wait. */
-  private connect(): Promise<pg.PoolClient> {
-    return new Promise((resolve, reject) => {
+  private connect(signal: AbortSignal | undefined): Promise<pg.PoolClient> {
+    let stopWaiting: () => void;
+    return new Promise<pg.PoolClient>((resolve, reject) => {
       this.waiting.add(reject);
+      stopWaiting = afterGrace(signal, () => {
+        this.waiting.delete(reject);
+        reject(this.busy());
+      });
       this.pool.connect().then(
         (client) => {
           if (this.waiting.delete(reject)) resolve(client);
@@ -140,7 +138,11 @@ export class PostgresPool {
           reject(error);
         },
       );
-    });
+    }).finally(() => stopWaiting());
+  }
+
+  private busy(cause?: unknown): Error {
+    return sqlErrors.BUSY({ target: this.target, reason: "no connection of the pool came free in time" }, { cause });
   }
 
   private async first(signal: AbortSignal): Promise<void> {
@@ -173,20 +175,6 @@ export class PostgresPool {
     late.abort();
     await cut;
   }
-}
-
-/** Ends the connection when its answer does not come soon after nobody waits any more. Gives what takes that back. */
-function cutAfter(client: pg.PoolClient, signal: AbortSignal): () => void {
-  let timer: NodeJS.Timeout | undefined;
-  const cut = (): void => {
-    timer = setTimeout(() => streamOf(client)?.destroy(), GRACE_MS);
-  };
-  if (signal.aborted) cut();
-  else signal.addEventListener("abort", cut, { once: true });
-  return () => {
-    signal.removeEventListener("abort", cut);
-    clearTimeout(timer);
-  };
 }
 
 function poolConfig(

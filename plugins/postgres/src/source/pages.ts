@@ -38,7 +38,7 @@ export async function preparePages(pool: PostgresPool, source: PageSource, table
   let rowBytes = 0;
   // By doubling it would take twice the page, and leave as much to be collected.
   const memoryFor = (limit: number): PageMemory => {
-    const bytes = Math.min(limit * rowBytes, SPARE_BYTES);
+    const bytes = Math.min(limit * rowBytes, Math.floor(SPARE_BYTES / SLACK));
     const kept = spare.pop();
     return kept && kept.bytes.length >= bytes ? kept : newMemory(Math.ceil(bytes * SLACK));
   };
@@ -54,7 +54,8 @@ export async function preparePages(pool: PostgresPool, source: PageSource, table
       const rows = new PageRows(columns, pool.target, memoryFor(limit));
       await pool.use((client) => copyOut(client, `COPY (${select}) TO STDOUT WITH ${COPY_FORMAT}`, rows), signal);
       const slab = rows.slab();
-      if (slab.starts.length > 0) rowBytes = slab.bytes.length / slab.starts.length;
+      // Behind a page that is not full little is to be expected: a source that polls would take mebibytes each time.
+      rowBytes = slab.starts.length === limit ? slab.bytes.length / limit : 0;
       return slab;
     },
     async last(signal) {
