@@ -24,6 +24,8 @@ export function checkNats(config: NatsConfig, { side }: CheckContext): readonly 
   if (side === "input" && config.stream == null) {
     found.push(finding("stream", errors.NO_STREAM_NAME({ core: config.no_jetstream === true })));
   }
+  if (side === "input" && config.no_jetstream && config.max_deliveries != null)
+    found.push(finding("max_deliveries", errors.NO_REDELIVERY({})));
   return [...found, ...withoutEffect(config, side)];
 }
 

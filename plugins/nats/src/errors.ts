@@ -142,6 +142,17 @@ export const errors = defineErrors("MQB_NATS", {
     kind: "retryable",
     message: (p) => `a message of ${p.subject} was given up: the route does not wait any longer`,
   }),
+  TERMINATED: errorRow<{ stream: string; sequence: number; deliveries: number }>({
+    kind: "permanent",
+    message: (p) =>
+      `message ${p.sequence} of the stream ${p.stream} has failed at delivery ${p.deliveries}, and max_deliveries allows no further one`,
+    hint: "to keep such messages, put retry and dlq on the output",
+  }),
+  NO_REDELIVERY: errorRow<object>({
+    kind: "config",
+    message: () => "max_deliveries does not work with no_jetstream: core NATS delivers a message once",
+    hint: "leave one of them out",
+  }),
   NO_RESUME: errorRow<object>({
     kind: "config",
     message: () => "a nats input cannot take --resume",

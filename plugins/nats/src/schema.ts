@@ -111,6 +111,16 @@ export const natsSchema = z
       description:
         "Most messages that are given out and not acknowledged (max_ack_pending of the consumer). With `no_jetstream`: most messages that wait for the route; what comes beyond them is dropped and counted.",
     }),
+    max_deliveries: z
+      .int()
+      .min(1)
+      .nullish()
+      .meta({
+        ...input,
+        description:
+          "A message of a stream that fails at this delivery, or a later one, is terminated, logged and counted as dropped. Without it a message comes again until it goes through.",
+        examples: [5],
+      }),
     shared: flag.meta({
       default: true,
       description: "Endpoints with the same connection settings share one connection; `false` = an own one.",

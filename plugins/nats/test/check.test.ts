@@ -26,6 +26,8 @@ describe("a nats configuration", () => {
     ["output", "prefetch_count", { prefetch_count: 0 }],
     ["output", "request_timeout_ms", { request_timeout_ms: 2 ** 31 }],
     ["output", "deliver_policy", { deliver_policy: "first" }],
+    ["input", "max_deliveries", { stream: "a", max_deliveries: 0 }],
+    ["input", "max_deliveries", { stream: "a", max_deliveries: 3, no_jetstream: true }],
     ["output", "subjekt", { subjekt: "a" }],
   ])("of an %s is refused for its %s", (side, field, config) => {
     const errors = problems(side, config).filter(({ level }) => level === "error");

@@ -27,7 +27,7 @@ export interface OpenContext {
   readonly draining: boolean;
   /** The output of the route names what it writes by source positions: stamp each message with its own (`mqb.src.*`). */
   readonly positions: boolean;
-  /** For middlewares of the input that take messages out of a batch or make several of one; counts until the close. */
+  /** For an input or its middlewares that take messages out, give them up or make several of one; counts until the close. */
   readonly accounting: Accounting;
   /** The route's `allow_fault_injection`. */
   readonly allowFaultInjection: boolean;

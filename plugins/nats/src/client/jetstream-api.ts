@@ -37,6 +37,8 @@ export interface ConsumerConfig {
   readonly deliver_subject?: string;
   readonly replay_policy?: string;
   readonly max_ack_pending?: number;
+  /** -1 = without end. */
+  readonly max_deliver?: number;
   /** Nanoseconds. */
   readonly inactive_threshold?: number;
   /** Limits of what is asked of the consumer at once; `max_expires` in nanoseconds. */

@@ -33,6 +33,10 @@ export async function openDurable(
   if (config.deliver_policy != null && has.deliver_policy !== config.deliver_policy) {
     throw differs("deliver_policy", has.deliver_policy, config.deliver_policy);
   }
+  // The server would stop before the last delivery, and nobody would hear of the message again.
+  const { max_deliver: most = -1 } = has;
+  if (most > 0 && most < (config.max_deliveries ?? 0))
+    throw differs("max_deliver", most, `at least ${config.max_deliveries} (max_deliveries)`);
   const wanted = config.prefetch_count;
   if (wanted == null || wanted === has.max_ack_pending) return found;
   return api.putConsumer(stream, { ...has, durable_name: consumer, max_ack_pending: wanted });

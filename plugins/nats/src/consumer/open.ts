@@ -9,6 +9,7 @@ import { DEFAULTS, type NatsConfig } from "../schema.ts";
 import { WithheldMetadata } from "../wire/withheld.ts";
 import { CoreConsumer } from "./core-consumer.ts";
 import { noProgress, openDurable, openEphemeral, type Place } from "./durable.ts";
+import { LastDelivery } from "./last-delivery.ts";
 import { PullConsumer } from "./pull-consumer.ts";
 import { ReceivedQueue } from "./queue.ts";
 import { Replier } from "./replying.ts";
@@ -62,6 +63,9 @@ async function openStreamed(
     replier: replierOf(held, context),
     leftOver: remembered(context, "left over", () => new Map<string, number>()),
     ...(progress && { progress }),
+    ...(config.max_deliveries != null && {
+      lastDelivery: new LastDelivery(config.max_deliveries, place.stream, context.accounting),
+    }),
   };
   return new PullConsumer(held, api, settings, context);
 }

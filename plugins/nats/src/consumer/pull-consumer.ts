@@ -17,10 +17,11 @@ import { isAckOf, originIn } from "../wire/ack-subject.ts";
 import { Frame } from "../wire/frame.ts";
 import type { Reading, Received } from "../wire/received.ts";
 import { type Progress, placeNext } from "./durable.ts";
+import type { LastDelivery } from "./last-delivery.ts";
 import { HEARTBEAT_MS, Pulls } from "./pulls.ts";
 import { ReceivedQueue } from "./queue.ts";
 import type { Replier } from "./replying.ts";
-import { ACK_BODY, NAK_BODY, nakBody, tell, tellAll, WORKING_BODY } from "./settling.ts";
+import { ACK_BODY, NAK_BODY, nakBody, TERM_BODY, tell, tellAll, WORKING_BODY } from "./settling.ts";
 import { orAborted, within } from "./waiting.ts";
 
 const NANOS_PER_MILLI = 1_000_000;
@@ -46,6 +47,7 @@ export interface PullSettings {
   readonly leftOver: Map<string, number>;
   /** Of a consumer that is only ours. */
   readonly progress?: Progress;
+  readonly lastDelivery?: LastDelivery;
 }
 
 /** Reads a JetStream consumer. Messages are asked for ahead of the route; each is acknowledged by itself. */
@@ -170,7 +172,8 @@ export class PullConsumer implements Consumer, Watcher {
       throw new TypeError(`${dispositions.length} dispositions for a batch of ${received.length}`);
     }
     if (this.closed || this.failure) throw this.failure ?? errors.CLOSED({});
-    if (dispositions) this.tellEach(received, batch, dispositions);
+    const givenUp = dispositions && this.s.lastDelivery?.giveUp(received, batch, dispositions);
+    if (dispositions) this.tellEach(delivery, dispositions, givenUp);
     else this.connection.write(tellAll(received, ACK_BODY));
     delivery.isSettled = true;
     try {
@@ -179,25 +182,27 @@ export class PullConsumer implements Consumer, Watcher {
       // After a lost connection nobody knows which acks arrived: those that did not are given back at the next one.
       if (!this.connection.end && this.unsettled.delete(delivery)) {
         this.outstanding -= received.length;
-        this.keepOwed(received, dispositions);
+        this.keepOwed(received, dispositions, givenUp);
       }
     }
   }
 
   /** Where a consumer of our own would begin again. */
-  private keepOwed(received: Received, dispositions: readonly Disposition[] | undefined): void {
+  private keepOwed(received: Received, dispositions?: readonly Disposition[], givenUp?: ReadonlySet<number>): void {
     const owed = this.s.progress?.owed;
     if (!owed) return;
     for (let i = 0; i < received.length; i++) {
       const place = placeOf(received, i);
-      if (dispositions?.[i]?.type === "nack") owed.add(place);
+      if (dispositions?.[i]?.type === "nack" && !givenUp?.has(i)) owed.add(place);
       else owed.delete(place);
     }
   }
 
-  private tellEach(received: Received, batch: MessageBatch, dispositions: readonly Disposition[]): void {
+  private tellEach(delivery: PullDelivery, dispositions: readonly Disposition[], givenUp?: ReadonlySet<number>): void {
+    const { received, batch } = delivery;
     for (const [i, disposition] of dispositions.entries()) {
       if (disposition.type === "reply") this.s.replier.reply(batch.metadata(i), disposition.message);
+      else if (givenUp?.has(i)) this.connection.write(tell(received.reply(i), TERM_BODY));
       else if (disposition.type === "nack") {
         this.connection.write(tell(received.reply(i), nakBody(received.origin(i)?.deliveries ?? 1)));
       }

@@ -3,6 +3,7 @@ import type { Received } from "../wire/received.ts";
 /** What the server is told about a message that it has given out. */
 export const ACK_BODY = "";
 export const NAK_BODY = "-NAK";
+export const TERM_BODY = "+TERM";
 export const WORKING_BODY = "+WPI";
 
 const VERB = Buffer.from("PUB ");

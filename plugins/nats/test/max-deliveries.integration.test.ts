@@ -1,0 +1,89 @@
+import { createBridge, createRegistry } from "@mqb/core";
+import { NACK, nack } from "@mqb/core/plugin";
+import standard from "@mqb/standard";
+import { CollectingPublisher, eventually, fakePlugin, recordingLogger } from "@mqb/testkit";
+import { describe, expect, it } from "vitest";
+import { errors } from "../src/errors.ts";
+import plugin from "../src/index.ts";
+import { durableName } from "../src/names.ts";
+import { Ends, take } from "./ends.ts";
+import { Place } from "./place.ts";
+import { NATS_URL, withServer } from "./servers.ts";
+
+/** A drain whose sink never takes the first message. */
+function failing(nats: object, middlewares: readonly object[]) {
+  const sink = new CollectingPublisher();
+  sink.failWhen((message) => (message.text() === "0" ? new Error("not this one") : undefined));
+  const log = recordingLogger();
+  const registry = createRegistry([plugin, standard, fakePlugin({ sink: { publisher: () => sink } })]);
+  const config = { input: { nats }, output: { sink: {}, middlewares }, exit_on_empty: true };
+  return { sink, log, route: createBridge({ registry, log }).route("r", config) };
+}
+
+await withServer("nats", NATS_URL, () => {
+  describe("max_deliveries", () => {
+    it.each([
+      ["that always fails", {}, []],
+      ["whose retries are used up", {}, [{ retry: { max_attempts: 3, initial_interval_ms: 1 } }]],
+      ["of a subscriber", { subscriber_mode: true }, []],
+    ])("terminates, logs and counts a message %s, and the one behind it arrives", async (_, more, middlewares) => {
+      await using place = await Place.with(2);
+      const told = await place.client.collect(`$JS.EVENT.ADVISORY.CONSUMER.MSG_TERMINATED.${place.stream}.*`);
+      const { route, sink, log } = failing({ ...place.config, ...more, max_deliveries: 2 }, middlewares);
+      await route.start();
+      expect((await route.done).outcome).toBe("completed");
+      expect(sink.messages.map((message) => message.text())).toEqual(["1"]);
+      expect(route.status().accounting).toMatchObject({
+        received: 4,
+        delivered: 1,
+        nacked: 2,
+        dropped: 1,
+        inFlight: 0,
+      });
+      expect(JSON.stringify(log.entries)).toMatch(/Dropping [^"]*message 1 of the stream [^"]*not this one/);
+      await eventually(() => told.length > 0, "the advisory of the server");
+      expect(told.map(({ payload }) => JSON.parse(String(payload)))).toMatchObject([{ stream_seq: 1, deliveries: 2 }]);
+    });
+
+    it.each([
+      ["for a lost connection", nack(errors.LOST({ target: "the sink", reason: "cut" }))],
+      ["untried", NACK],
+    ])("spares a message that goes back %s, until it fails by itself", async (_, disposition) => {
+      await using place = await Place.with(1);
+      await using ends = new Ends();
+      const consumer = await ends.input({ ...place.config, max_deliveries: 1 });
+      await take(consumer, 1, () => disposition);
+      expect(ends.context.accounting.get("dropped")).toBe(0);
+      await take(consumer, 1, () => nack(new Error("no")));
+      await eventually(async () => (await place.consumer()).num_ack_pending === 0, "the end of the message");
+    });
+
+    it("spares a message whose retries are cut off by a stop", async () => {
+      await using place = await Place.with(1);
+      const retry = { max_attempts: 3, initial_interval_ms: 5000 };
+      const { route, sink } = failing({ ...place.config, max_deliveries: 1 }, [{ retry }]);
+      await route.start();
+      await eventually(() => sink.sends.length > 0, "the first attempt");
+      await route.stop({ graceMs: 1 });
+      expect(route.status().accounting).toMatchObject({ nacked: 1, dropped: 0 });
+      await using ends = new Ends();
+      expect((await take(await ends.input(place.config), 1)).texts).toEqual(["0"]);
+    });
+
+    it("is refused for a consumer that the server stops serving sooner", async () => {
+      await using place = await Place.with(0);
+      const name = durableName(place.stream, place.subject);
+      await place.client.api(`CONSUMER.DURABLE.CREATE.${place.stream}.${name}`, {
+        stream_name: place.stream,
+        config: { durable_name: name, ack_policy: "explicit", filter_subject: place.subject, max_deliver: 2 },
+      });
+      await using ends = new Ends();
+      await ends.input({ ...place.config, max_deliveries: 2 });
+      const opening = ends.input({ ...place.config, max_deliveries: 3 });
+      await expect(opening).rejects.toMatchObject({
+        kind: "config",
+        message: expect.stringContaining("max_deliver 2"),
+      });
+    });
+  });
+});
