@@ -583,12 +583,21 @@ importers:
 
   plugins/http:
     dependencies:
+      '@foxglove/wasm-zstd':
+        specifier: 'catalog:'
+        version: 1.0.1
       '@mqb/formats':
         specifier: workspace:*
         version: link:../../packages/formats
       '@mqb/tls':
         specifier: workspace:*
         version: link:../../packages/tls
+      fzstd:
+        specifier: 'catalog:'
+        version: 0.1.1
+      lz4-napi:
+        specifier: 'catalog:'
+        version: 2.10.0
       undici:
         specifier: 'catalog:'
         version: 7.30.2
@@ -626,15 +635,24 @@ importers:
 
   plugins/kafka:
     dependencies:
+      '@foxglove/wasm-zstd':
+        specifier: 'catalog:'
+        version: 1.0.1
       '@mqb/formats':
         specifier: workspace:*
         version: link:../../packages/formats
       '@mqb/tls':
         specifier: workspace:*
         version: link:../../packages/tls
+      fzstd:
+        specifier: 'catalog:'
+        version: 0.1.1
       kafkajs:
         specifier: 'catalog:'
         version: 2.2.4
+      lz4-napi:
+        specifier: 'catalog:'
+        version: 2.10.0
       snappy:
         specifier: 'catalog:'
         version: 7.4.3

@@ -18,7 +18,7 @@ import { original, oursRun } from "../harness/contenders.mjs";
 
 const SELF = fileURLToPath(import.meta.url);
 const MEASURE = fileURLToPath(new URL("../measure.py", import.meta.url));
-const PLUGIN = fileURLToPath(new URL("../../plugins/kafka/dist/index.js", import.meta.url));
+const PLUGIN = fileURLToPath(new URL("../../plugins/kafka", import.meta.url));
 const require = createRequire(new URL("../../plugins/kafka/package.json", import.meta.url));
 const { Kafka, CompressionCodecs, CompressionTypes, logLevel } = require("kafkajs");
 const ROWS = Number(process.argv[2] ?? 200_000);

@@ -13,7 +13,7 @@ import { original, oursRun } from "../harness/contenders.mjs";
 const URL = process.env["MQB_TEST_NATS_URL"] ?? "nats://127.0.0.1:24222";
 const BATCH = 1024;
 const WINDOW = 4096;
-const PLUGIN = fileURLToPath(new globalThis.URL("../../plugins/nats/dist/index.js", import.meta.url));
+const PLUGIN = fileURLToPath(new globalThis.URL("../../plugins/nats", import.meta.url));
 const require = createRequire(new globalThis.URL("../../plugins/nats/package.json", import.meta.url));
 const nats = require("nats");
 

@@ -56,6 +56,7 @@ const IN_COLUMNS = { count: "count(*)", ids: "sum(id)", quantities: "sum(qty)" }
 /** A database: where it is, how a statement runs in it and how the fields of a payload are read. */
 const POSTGRES_DB = {
   name: "PostgreSQL",
+  plugin: "postgres",
   url: POSTGRES,
   ask: async (sql) => (await pg.query(sql)).rows?.[0],
   columns: "id bigint PRIMARY KEY, name text, price float8, qty int, ok boolean, at timestamptz, note text",
@@ -72,6 +73,7 @@ const POSTGRES_DB = {
 const RECURSIVE = `WITH RECURSIVE n AS (SELECT 1 AS i UNION ALL SELECT i + 1 FROM n WHERE i < ${rows})`;
 const MARIADB_DB = {
   name: "MariaDB",
+  plugin: "mysql",
   url: MARIADB,
   ask: async (sql) => (await maria.query(sql))[0]?.[0],
   columns: "id BIGINT PRIMARY KEY, name TEXT, price DOUBLE, qty INT, ok SMALLINT, at DATETIME, note TEXT",
@@ -87,6 +89,7 @@ const MARIADB_DB = {
 };
 const SQLITE_DB = {
   name: "SQLite",
+  plugin: "sqlite",
   url: `sqlite://${database}`,
   ask: async (sql) => (/^SELECT/.test(sql) ? lite.prepare(sql).get() : lite.exec(sql)),
   columns: "id INTEGER PRIMARY KEY, name TEXT, price REAL, qty INTEGER, ok BOOLEAN, at TEXT, note TEXT",
@@ -157,7 +160,7 @@ try {
 }
 
 async function compare({ title, aim, input, output, dbs, before = async () => {}, found }) {
-  const [theirs, mine] = contenders(input, output);
+  const [theirs, mine] = contenders(input, output, dbs);
   const samples = new Map([
     [theirs, []],
     [mine, []],
@@ -203,10 +206,9 @@ async function compare({ title, aim, input, output, dbs, before = async () => {}
 }
 
 /** The original, and the command with the same file. */
-function contenders(input, output) {
+function contenders(input, output, dbs) {
   const theirs = original("bench-sql", input, output);
-  // By their folders: the manifest tells which of them is needed.
-  const plugins = ["postgres", "mysql", "sqlite"].flatMap((name) => ["--plugin", pathOf(`plugins/${name}`)]);
+  const plugins = dbs.flatMap(({ plugin }) => ["--plugin", pathOf(`plugins/${plugin}`)]);
   const argv = [process.execPath, CLI, "--config", theirs.argv.at(-2), "--no-ui", "--no-metrics", ...plugins];
   return [theirs, { name: "mqb", argv, ...(existsSync(CLI) ? {} : { missing: "not built (pnpm build)" }) }];
 }

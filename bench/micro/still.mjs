@@ -71,9 +71,7 @@ try {
 function configured(route) {
   const path = join(folder, `${randomBytes(4).toString("hex")}.json`);
   writeFileSync(path, JSON.stringify({ routes: { still: route } }));
-  const plugins = ["kafka", "nats", "http"].map(
-    (name) => new URL(`../../plugins/${name}/dist/index.js`, import.meta.url),
-  );
+  const plugins = ["kafka", "nats", "http"].map((name) => new URL(`../../plugins/${name}`, import.meta.url));
   return ["--config", path, "--no-ui", "--no-metrics", ...plugins.flatMap((url) => ["--plugin", fileURLToPath(url)])];
 }
 

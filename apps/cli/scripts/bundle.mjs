@@ -1,7 +1,7 @@
 // Bundles the command: dist/mqb.cjs, which answers `--version`, `--help` and `completion` alone, the latter two from a file of
 // texts, and beside it everything else as one CommonJS file with its code cache. Loading some 300 small modules one by one
 // takes Node several times as long as a copy of ten rows, and half of what is left goes into compiling; CommonJS also
-// starts faster than ESM does. The packages themselves are published unbundled.
+// starts faster than ESM does. The bundles of the connectors are renewed with it, so that none is older than the command.
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
@@ -9,6 +9,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
+import { root, workspacePackages } from "../../../scripts/workspace.mjs";
+import { bundleConnector } from "./bundle-connector.mjs";
 
 const folder = fileURLToPath(new URL("..", import.meta.url));
 const dist = join(folder, "dist");
@@ -33,7 +35,8 @@ const COMMON_JS = {
   banner: { js: 'const importMetaUrl=require("node:url").pathToFileURL(__filename).href;' },
 };
 
-const name = await bundleCommand();
+const connectors = workspacePackages().map((one) => bundleConnector(join(root, one.folder)));
+const [name] = await Promise.all([bundleCommand(), ...connectors]);
 await bundleEntry(name);
 keepCode(join(dist, name));
 for (const old of readdirSync(dist)) {

@@ -21,6 +21,8 @@ export async function runProcess(argv: readonly string[]): Promise<never> {
   process.on("SIGUSR1", () => {});
   // A route that waits for an in-process topic holds nothing open, and Node would take the process for finished.
   setInterval(() => {}, 2 ** 30);
+  // As Node 21 and later say it. Without it `pg` makes a `Response` to learn where it runs, which loads all of `fetch`.
+  (globalThis as { navigator?: object }).navigator ??= { userAgent: "Node.js/20" };
   // What the environment has already wins over the file.
   if (existsSync(DOTENV)) process.loadEnvFile(DOTENV);
   const code = await main({

@@ -48,6 +48,13 @@ function names(...endpoints: string[]): Names {
 const discover = (listed: string[] = [], folder = root) =>
   discoverPlugins({ listed: listed.map((plugin) => ({ plugin, from: root })), folder });
 
+it("the bundle of a plugin is loaded in the place of its modules, once it is built", () => {
+  const json = { exports: { ".": { "@mqb/bundle": "./bundle.js", default: "./main.js" } } };
+  expect(entryOf({ folder: root, json })).toBe(join(root, "main.js"));
+  write("bundle.js", "");
+  expect(entryOf({ folder: root, json })).toBe(join(root, "bundle.js"));
+});
+
 describe("plugins are found", () => {
   it("among the dependencies of the nearest package.json that carry a manifest, without importing them", () => {
     install("mqb-plugin-a", { apiVersion: 1, endpoints: ["aaa"] }, "throw new Error('imported')");

@@ -49,22 +49,29 @@ export function pluginAt(path: string, folder: string): PackageFolder | { readon
   return stats.isDirectory() ? readPackage(full) : { file: full };
 }
 
-/** The file that `import` of a package means, by its `exports` or `main`. */
+const CONDITIONS = ["node", "import", "module-sync", "default"];
+
+/**
+ * The file that `import` of a package means, by its `exports` or `main`. One under the condition `@mqb/bundle` goes first, where it
+ * has been built: the same plugin in one file, which loads sooner.
+ */
 export function entryOf({ folder, json }: PackageFolder): string {
-  const exported = target(json["exports"]);
+  const bundle = target(json["exports"], ["@mqb/bundle", ...CONDITIONS]);
+  if (bundle !== undefined && existsSync(join(folder, bundle))) return join(folder, bundle);
+  const exported = target(json["exports"], CONDITIONS);
   const main = typeof json["main"] === "string" ? json["main"] : "index.js";
   return join(folder, exported ?? main);
 }
 
-function target(exports: unknown): string | undefined {
+function target(exports: unknown, conditions: readonly string[]): string | undefined {
   if (typeof exports === "string") return exports;
-  if (Array.isArray(exports)) return exports.map(target).find((one) => one !== undefined);
+  if (Array.isArray(exports)) return exports.map((one) => target(one, conditions)).find((one) => one !== undefined);
   if (typeof exports !== "object" || exports === null) return undefined;
   const map = exports as Record<string, unknown>;
-  if ("." in map) return target(map["."]);
+  if ("." in map) return target(map["."], conditions);
   for (const [condition, value] of Object.entries(map)) {
-    if (!["node", "import", "module-sync", "default"].includes(condition)) continue;
-    const found = target(value);
+    if (!conditions.includes(condition)) continue;
+    const found = target(value, conditions);
     if (found !== undefined) return found;
   }
   return undefined;
