@@ -4,6 +4,7 @@ import type {
   Consumer,
   Finding,
   Logger,
+  MessageBatch,
   OpenContext,
   ProbeContext,
   ProbeFinding,
@@ -109,7 +110,8 @@ export interface SqlDatabase {
   prepareLookup(query: StatementPieces): Promise<PreparedLookup>;
   /** Rows behind a position, in the order of the cursor column, NULLs left out. */
   preparePages(source: PageSource): Promise<PreparedPages>;
-  queue(table: TableName): Promise<SqlQueue>;
+  /** `select`, for PostgreSQL only: a statement of the user's own that claims, whose one parameter is the limit. */
+  queue(table: TableName, select?: string): Promise<SqlQueue>;
   /** Small statements of our own tables: checkpoints and state. `?` stands for a value, whatever the database writes. */
   execute(sql: string, values: readonly OwnValue[]): Promise<readonly (readonly OwnValue[])[]>;
   /** As PostgreSQL: a text can be an array, `unnest(CAST(? AS text[]))`, and a statement that writes can stand in a WITH. */
@@ -154,6 +156,8 @@ export type InsertPlan =
       readonly whole: StatementPieces;
       /** Where one group of VALUES can be repeated: what stands before it, the group with its parentheses, and behind it. */
       readonly repeated?: { readonly head: string; readonly row: StatementPieces; readonly tail: string };
+      /** Where the statement only puts bytes into the column `payload`: the table, as statements name it. */
+      readonly payloadsInto?: string;
       /** By COPY, where the row is nothing but values: the columns that the statement names. */
       readonly copy?: { readonly table: TableName; readonly columns: readonly string[] };
     }
@@ -188,8 +192,22 @@ export interface PreparedInsert {
    * that: sooner than from values. What it refuses is tried again as rows.
    */
   executeJson?(records: Buffer, signal: AbortSignal): Promise<void>;
+  /** Begins the rows of one statement, where the driver can write them without making values. What it refuses is tried again as rows. */
+  writer?(): RowWriter;
+  /** Of a plan with `payloadsInto`: a row for each payload, all or none. What it refuses is tried again as rows. */
+  executePayloads?(batch: MessageBatch, signal: AbortSignal): Promise<void>;
   /** Writes the rows in their order, all or none of them. The arrays are the caller's again when it has settled. */
   execute(rows: readonly (readonly Bound[])[], signal: AbortSignal): Promise<void>;
+}
+
+/** Takes each value of each row once, in their order. Nothing that it is given is kept. */
+export interface RowWriter {
+  /** A field that is not null, as an encoder takes it. What the encoder would throw, `execute` throws. */
+  field(value: number, kind: Kind, bytes: Buffer, start: number, end: number): void;
+  /** What an encoder or `text` has made, or null. */
+  bound(value: number, bound: Bound): void;
+  /** Called once, at the end: writes all rows or none. */
+  execute(signal: AbortSignal): Promise<void>;
 }
 
 export interface PreparedLookup {
@@ -203,8 +221,6 @@ export interface PageSource {
   readonly table: TableName;
   readonly cursor: string;
   readonly rfc3339: boolean;
-  /** A statement of the user's own instead, whose only parameter is the limit. */
-  readonly select?: string;
 }
 
 export interface PreparedPages {
@@ -224,6 +240,8 @@ export interface PreparedPages {
 }
 
 export interface SqlQueue {
+  /** A claim may have rows of an earlier one that is not settled yet. */
+  readonly repeats?: true;
   /** Claims the oldest free rows until `leaseMs` from now. */
   claim(max: number, leaseMs: number, signal: AbortSignal): Promise<Claim>;
   /** After a `claim` that threw: what it may have claimed all the same. Each is given once. */

@@ -21,3 +21,4 @@ export { TableStore } from "./state/table-store.ts";
 export { parseTableName, quoteIdentifier, type TableName } from "./table-name.ts";
 export { sqlScheme } from "./uri.ts";
 export { afterGrace } from "./grace.ts";
+export { isInteger, RowText } from "./sink/row-text.ts";

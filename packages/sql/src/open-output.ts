@@ -53,7 +53,13 @@ async function rowMaker(opening: Opening): Promise<RowMaker> {
   const head = `INSERT INTO ${sql} (payload) VALUES `;
   const repeated = { head, row: ["(", 0, ")"], tail: "" };
   return new PayloadRows(
-    await database.prepareInsert({ kind: "template", values: 1, whole: [`${head}(`, 0, ")"], repeated }),
+    await database.prepareInsert({
+      kind: "template",
+      values: 1,
+      whole: [`${head}(`, 0, ")"],
+      repeated,
+      payloadsInto: sql,
+    }),
   );
 }
 

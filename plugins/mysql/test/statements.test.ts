@@ -33,11 +33,12 @@ describe("statements of many rows", () => {
     tail: " ON DUPLICATE KEY UPDATE a = a",
   };
   const session = (maxPacket: number) => ({ maxPacket }) as Parameters<typeof statementsOf>[2];
+  const groupsOf = (rows: string[][]) => rows.map((row) => filled(repeated.row, row));
 
   it("are as few as the server takes, each whole", () => {
     const rows = Array.from({ length: 10 }, (_, i) => [`${i}`, `'${"x".repeat(40)}'`]);
-    expect(statementsOf(repeated, rows, session(1 << 20), "db")).toHaveLength(1);
-    const several = statementsOf(repeated, rows, session(800), "db");
+    expect(statementsOf(repeated, groupsOf(rows), session(1 << 20), "db")).toHaveLength(1);
+    const several = statementsOf(repeated, groupsOf(rows), session(800), "db");
     expect(several.length).toBeGreaterThan(1);
     for (const sql of several) {
       expect(sql.length).toBeLessThan(800);
@@ -48,7 +49,7 @@ describe("statements of many rows", () => {
 
   it("refuse a row that is longer than the server takes, before anything is sent", () => {
     const rows = [["1", `'${"é".repeat(500)}'`]];
-    expect(() => statementsOf(repeated, rows, session(800), "db")).toThrow(
+    expect(() => statementsOf(repeated, groupsOf(rows), session(800), "db")).toThrow(
       /1\d{3} bytes is longer than max_allowed_packet \(800\)/,
     );
   });

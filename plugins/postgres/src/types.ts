@@ -34,6 +34,14 @@ export function isElement(type: PgType): boolean {
   return !isArray(type) && withoutQuotes(type.sql) === type.base && !/\.box$/.test(type.base);
 }
 
+/** What encoders make of scalars for a type: their own text, the same but `1.0` as `1`, or something else. */
+export type Reading = "plain" | "integer" | "encoded";
+
+export function readingOf({ base }: PgType): Reading {
+  if (/\.(?:jsonb?|bytea)$/.test(base)) return "encoded";
+  return /\.int[248]$/.test(base) ? "integer" : "plain";
+}
+
 /** A field of a record into a column: as the text that the server reads. */
 export function columnEncoder(type: PgType, name: string): Encoder {
   const plain = name === "" ? "a value" : `the value for ${name}`;
@@ -52,7 +60,7 @@ export function tokenEncoder(type: PgType): Encoder {
 }
 
 function valueEncoder(type: PgType, what: string, dropsNested: boolean): Encoder {
-  const isInteger = /\.int[248]$/.test(type.base);
+  const isInteger = readingOf(type) === "integer";
   const takesArray = isArray(type);
   return (kind, bytes, start, end) => {
     switch (kind) {

@@ -7,6 +7,7 @@ import {
   type StatementPieces,
 } from "@mqb/sql";
 import { Cast, hasCast, textValue } from "./cast.ts";
+import { GroupCommit } from "./client/group-commit.ts";
 import type { Session } from "./client/session.ts";
 import { columnEncoder, tokenEncoder } from "./values.ts";
 
@@ -20,18 +21,21 @@ export function prepareInsert(session: Session, plan: InsertPlan): PreparedInser
   const rowsAtOnce = repeated === undefined ? 1 : Math.max(1, Math.floor(VALUES_AT_ONCE / Math.max(1, width)));
   const single = sqlOf(whole);
   const many = repeated === undefined || rowsAtOnce === 1 ? undefined : repeatedSql(repeated, rowsAtOnce);
+  const commits = new GroupCommit(session);
   return {
     encoders,
     text: (_value, text) => textValue(text),
     bytes: (_value, bytes) => bytes,
     async execute(rows) {
-      await session.transaction(() => {
+      await commits.write(() => {
         let at = 0;
         while (at < rows.length) {
           const plain = plainRows(rows, at, rowsAtOnce);
           if (many !== undefined && plain === rowsAtOnce) {
-            const values: Bound[] = [];
-            for (let i = at; i < at + rowsAtOnce; i++) for (const value of many.order) values.push(rows[i]![value]);
+            const { order } = many;
+            const values = new Array<Bound>(rowsAtOnce * order.length);
+            for (let i = at, n = 0; i < at + rowsAtOnce; i++)
+              for (let j = 0; j < order.length; j++) values[n++] = rows[i]![order[j]!];
             session.prepare(many.sql).run(...values);
             at += rowsAtOnce;
           } else {

@@ -9,6 +9,7 @@ import {
 } from "@mqb/sql";
 import type { Session } from "./client/session.ts";
 import { quotingText, RowJson } from "./row-json.ts";
+import { INEXACT, rowLine } from "./row-line.ts";
 import { RowPieces } from "./row-pieces.ts";
 import { affinityOf } from "./values.ts";
 
@@ -19,12 +20,13 @@ export async function preparePages(session: Session, source: PageSource, table: 
   const name = quoteIdentifier(column.name);
   const kind = await kindOf(session, table.sql, column);
   // Where a column compares without regard to case, rows of the other case would be passed over.
-  const cursor = kind === "str" ? `${name} COLLATE BINARY` : name;
+  const cursor = `mqb_row.${name}${kind === "str" ? " COLLATE BINARY" : ""}`;
   const pieces = new RowPieces(table.columns);
   const values = new RowJson(table.columns, { textsAreJson: true });
-  // One by one when a value was found that the database does not write exactly.
-  let oneByOne = false;
-  const from = `FROM ${table.sql} WHERE`;
+  const line = rowLine(table.columns);
+  // A step slower whenever a value is found that the database does not write exactly in this way.
+  let way: "lines" | "pieces" | "values" = "lines";
+  const from = `FROM ${table.sql} AS mqb_row WHERE`;
   const tail = `ORDER BY ${cursor} LIMIT ?`;
   const greatest = `SELECT ${name} ${from} ${name} IS NOT NULL ORDER BY ${cursor} DESC LIMIT 1`;
   const all = table.columns.map((one) => quotingText(quoteIdentifier(one.name))).join(", ");
@@ -35,16 +37,22 @@ export async function preparePages(session: Session, source: PageSource, table: 
       const marks = [after, upTo].filter((value) => value !== undefined).map(bound);
       const behind = after === undefined ? `${name} IS NOT NULL` : `${cursor} > ?`;
       const before = upTo === undefined ? "" : ` AND ${cursor} <= ?`;
-      const rows = (selected: string): Promise<unknown[][]> => {
-        const sql = `SELECT ${selected} ${from} ${behind}${before} ${tail}`;
-        return session.use(() => session.prepare(sql).all(...marks, BigInt(limit)) as unknown[][]);
-      };
-      if (!oneByOne) {
-        const texts = textsOf(await rows(pieces.sql), pieces);
-        if (texts) return slabOf(texts);
-        oneByOne = true;
+      const select = (what: string): string => `SELECT ${what} ${from} ${behind}${before} ${tail}`;
+      const rows = (sql: string): Promise<unknown[][]> =>
+        session.use(() => session.prepare(sql).all(...marks, BigInt(limit)) as unknown[][]);
+      if (way === "lines") {
+        // A subquery with a limit is never merged into an aggregate: its order stays.
+        const [page] = await rows(`SELECT group_concat(line, char(10)) FROM (${select(`${line} AS line`)})`);
+        const text = (page![0] as string | null) ?? "";
+        if (!text.includes(INEXACT)) return slabOf(text);
+        way = "pieces";
       }
-      return slabOf((await rows(all)).map((row) => values.text(row)));
+      if (way === "pieces") {
+        const texts = textsOf(await rows(select(pieces.sql)), pieces);
+        if (texts) return slabOf(texts.join("\n"));
+        way = "values";
+      }
+      return slabOf((await rows(select(all))).map((row) => values.text(row)).join("\n"));
     },
     async last() {
       const row = (await session.use(() => session.prepare(greatest).get())) as [unknown] | undefined;
@@ -89,17 +97,14 @@ function textsOf(rows: readonly unknown[][], pieces: RowPieces): string[] | unde
   return texts;
 }
 
-function slabOf(texts: readonly string[]): Slab {
-  const starts = new Uint32Array(texts.length);
-  const ends = new Uint32Array(texts.length);
-  const bytes = Buffer.from(texts.length === 0 ? "" : `${texts.join("\n")}\n`);
-  // JSON has no line feeds in it: they tell the rows apart.
-  let at = 0;
-  for (let i = 0; i < texts.length; i++) {
-    starts[i] = at;
-    const end = bytes.indexOf(10, at);
-    ends[i] = end;
-    at = end + 1;
+/** JSON has no line feeds in it: they tell the rows apart. */
+function slabOf(lines: string): Slab {
+  const bytes = Buffer.from(lines === "" ? "" : `${lines}\n`);
+  const starts: number[] = [];
+  const ends: number[] = [];
+  for (let at = 0; at < bytes.length; at++) {
+    starts.push(at);
+    ends.push((at = bytes.indexOf(10, at)));
   }
-  return { bytes, starts, ends, terminator: NEWLINE };
+  return { bytes, starts: new Uint32Array(starts), ends: new Uint32Array(ends), terminator: NEWLINE };
 }

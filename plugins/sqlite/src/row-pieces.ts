@@ -24,18 +24,15 @@ export class RowPieces {
       if (piece.length > 0) isValue.push(false);
       piece = [];
     };
-    for (const [i, { name, type }] of columns.entries()) {
-      piece.push(textLiteral(`${i === 0 ? "{" : ","}${JSON.stringify(name)}:`));
-      const column = quoteIdentifier(name);
-      if (holdsReals(type)) {
+    for (const [i, info] of columns.entries()) {
+      piece.push(keyLiteral(info, i));
+      const column = quoteIdentifier(info.name);
+      if (holdsReals(info.type)) {
         end();
         selected.push(`CASE typeof(${column}) ${textOrBytes(column)} ELSE ${column} END`);
         isValue.push(true);
       } else {
-        const number = quotesNumbers(type) ? `'"' || ${column} || '"'` : column;
-        piece.push(
-          `CASE typeof(${column}) WHEN 'integer' THEN ${number} ${textOrBytes(column)} WHEN 'null' THEN 'null' END`,
-        );
+        piece.push(valueSql(info, "NULL"));
         if (piece.length >= TOGETHER) end();
       }
     }
@@ -56,6 +53,18 @@ export class RowPieces {
     }
     return text;
   }
+}
+
+/** What stands before the value of the column at a position. */
+export function keyLiteral({ name }: ColumnInfo, position: number): string {
+  return textLiteral(`${position === 0 ? "{" : ","}${JSON.stringify(name)}:`);
+}
+
+/** The value of a column as JSON. `real`: what it is for a number with a point. */
+export function valueSql({ name, type }: ColumnInfo, real: string): string {
+  const column = quoteIdentifier(name);
+  const number = quotesNumbers(type) ? `'"' || ${column} || '"'` : column;
+  return `CASE typeof(${column}) WHEN 'integer' THEN ${number} ${textOrBytes(column)} WHEN 'null' THEN 'null' ELSE ${real} END`;
 }
 
 function textOrBytes(column: string): string {

@@ -1,4 +1,4 @@
-import { FieldKind, JsonNumber, numberText, readString } from "@mqb/json";
+import { FieldKind, JsonNumber, numberText, plainNumber, readString } from "@mqb/json";
 import type { Bound, ColumnInfo, Encoder } from "@mqb/sql";
 import { sqlErrors } from "@mqb/sql";
 import { realValue, textValue } from "./cast.ts";
@@ -71,7 +71,11 @@ function makesNumbers(affinity: Affinity): boolean {
 
 function numberOf(bytes: Buffer, start: number, end: number, affinity: Affinity, column: string): Bound {
   const whole = affinity === "text" ? undefined : smallInteger(bytes, start, end);
-  return whole === undefined ? numberValue(numberText(bytes, start, end), affinity, column) : BigInt(whole);
+  if (whole !== undefined) return BigInt(whole);
+  // With few digits, and far from what the driver takes for an integer.
+  const real = affinity !== "text" && end - start <= 16 ? plainNumber(bytes, start, end) : Number.NaN;
+  if (real - Math.floor(real) >= Number.EPSILON) return real;
+  return numberValue(numberText(bytes, start, end), affinity, column);
 }
 
 /** Read from its digits; undefined for one of more than 15, and for what is no integer. */

@@ -1,3 +1,4 @@
+import { doubleText } from "@mqb/json";
 import type { ColumnInfo } from "@mqb/sql";
 import { afterEach, describe, expect, it } from "vitest";
 import { type Connection, loadProvider } from "../src/client/provider.ts";
@@ -60,6 +61,28 @@ describe("a row of SQLite as JSON", () => {
       ['{"id":1,"whole":1,"any":"a","ok":"1","r":0.5}', '{"id":2,"whole":1.5,"any":0.1,"ok":"0.25","r":2.5}'],
       ['{"id":3,"whole":3,"any":"0a","ok":"0","r":"b"}', '{"id":4,"whole":4,"any":"\\u0000","ok":null,"r":4.0}'],
     ]);
+  });
+
+  it("has the shortest digits of each number that the database writes itself, in the order of the cursor", async () => {
+    const millionths = Array.from({ length: 3000 }, (_, n) => (-1) ** n * (100 + Math.floor(1.01157 ** n)));
+    const rows = millionths.map((whole, n) => `${n}, ${whole} / 1e6`).reverse();
+    expect((await pagesOf(['"id" INTEGER', '"line" REAL'], rows, 1000)).flat()).toEqual(
+      millionths.map((whole, n) => `{"id":${n},"line":${doubleText(whole / 1e6)}}`),
+    );
+  });
+
+  it.each([
+    ["0.0", "0.0"],
+    ["-0.0", "-0.0"],
+    ["0.1 + 0.2", "0.30000000000000004"],
+    ["0.0001", "0.0001"],
+    ["0.00005", "0.00005"],
+    ["1e9", "1000000000.0"],
+    ["1e15", "1000000000000000.0"],
+    ["9e999", "null"],
+    ["char(97, 0, 1, 10)", '"a\\u0000\\u0001\\n"'],
+  ])("has %s as %s", async (value, text) => {
+    expect(await pagesOf(['"id" INTEGER', '"x"'], [`1, ${value}`])).toEqual([[`{"id":1,"x":${text}}`]]);
   });
 
   it("may have any number of columns, with any names", async () => {

@@ -1,11 +1,12 @@
 import { isUtf8 } from "node:buffer";
 import type { Logger, MessageBatch } from "@mqb/core/plugin";
 import { FieldKind } from "@mqb/json";
-import type { Bound, ColumnInfo, Encoder, PreparedInsert } from "../contract.ts";
+import type { Bound, ColumnInfo, Encoder, PreparedInsert, RowWriter } from "../contract.ts";
 import { errors } from "../errors.ts";
 import { ColumnMap, type Mapping } from "./column-map.ts";
+import { EncodedRow, type ValueTaker } from "./encoded-row.ts";
 import { Members } from "./members.ts";
-import { isTextThroughout, type JsonGroup, payloadAt, type RowGroup, type RowMaker, type Rows } from "./rows.ts";
+import { isTextThroughout, type ByteGroup, payloadAt, type RowGroup, type RowMaker, type Rows } from "./rows.ts";
 
 export interface ColumnSetup {
   readonly columns: readonly ColumnInfo[];
@@ -22,9 +23,13 @@ export interface ColumnSetup {
 interface Open {
   readonly insert: PreparedInsert;
   readonly positions: number[];
-  /** Undefined where the records are handed on as they are. */
-  readonly rows: Bound[][] | undefined;
+  readonly form: Form;
+  readonly rows: Bound[][];
+  readonly writer: RowWriter | undefined;
 }
+
+/** How records get to the driver: as they are, field by field as bytes, or as values. */
+type Form = "json" | "fields" | "rows";
 
 /** Statements that are kept prepared; beyond that the fields differ from message to message. */
 const PREPARED = 200;
@@ -34,6 +39,7 @@ export class ColumnRows implements RowMaker {
   private readonly setup: ColumnSetup;
   private readonly map: ColumnMap;
   private readonly members = new Members();
+  private readonly encoded = new EncodedRow();
   private readonly prepared = new Map<string, PreparedInsert>();
   /** The same, found sooner. */
   private inserts = new WeakMap<Mapping, PreparedInsert>();
@@ -46,7 +52,7 @@ export class ColumnRows implements RowMaker {
 
   async make(batch: MessageBatch): Promise<Rows> {
     const failed = new Map<number, unknown>();
-    const groups: (RowGroup | JsonGroup)[] = [];
+    const groups: (RowGroup | ByteGroup)[] = [];
     let open = new Map<PreparedInsert, Open>();
     // A row that has the key of an earlier one is written behind it, by a statement of its own.
     let keys = new Set<string>();
@@ -65,21 +71,22 @@ export class ColumnRows implements RowMaker {
           // Another batch may have been read meanwhile.
           ({ bytes, mapping } = this.read(batch, i, isText));
         }
-        const handsOn = insert.executeJson !== undefined && mapping.isExact;
-        const row = handsOn ? undefined : this.row(insert, mapping, bytes);
+        const form = formOf(insert, mapping, this.setup.extra);
+        const row = form === "rows" ? this.row(insert, mapping, bytes) : undefined;
         const key = this.keyOf(mapping, bytes);
-        if (key !== undefined) {
-          if (keys.has(key)) close();
-          keys.add(key);
-        }
         let group = open.get(insert);
-        if (group && (group.rows === undefined) !== handsOn) {
+        if ((key !== undefined && keys.has(key)) || (group && group.form !== form)) {
           close();
           group = undefined;
         }
-        if (!group) open.set(insert, (group = { insert, positions: [], rows: handsOn ? undefined : [] }));
+        if (key !== undefined) keys.add(key);
+        if (!group) {
+          const writer = form === "fields" ? insert.writer!() : undefined;
+          open.set(insert, (group = { insert, form, positions: [], rows: [], writer }));
+        }
         group.positions.push(i);
-        if (row) group.rows!.push(row);
+        if (row) group.rows.push(row);
+        else if (group.writer) this.write(group.writer, mapping, bytes);
       } catch (error) {
         failed.set(i, error);
       }
@@ -88,12 +95,11 @@ export class ColumnRows implements RowMaker {
     return { groups, failed };
   }
 
-  private closed({ insert, positions, rows }: Open, batch: MessageBatch): RowGroup | JsonGroup {
-    if (rows) return { insert, positions, rows };
+  private closed({ insert, form, positions, rows, writer }: Open, batch: MessageBatch): RowGroup | ByteGroup {
+    if (form === "rows") return { insert, positions, rows };
     return {
-      insert,
       positions,
-      json: jsonArray(batch, positions),
+      execute: (signal) => (writer ? writer.execute(signal) : insert.executeJson!(jsonArray(batch, positions), signal)),
       asRows: () => this.asRows(insert, positions, batch),
     };
   }
@@ -146,33 +152,37 @@ export class ColumnRows implements RowMaker {
     return insert;
   }
 
-  private row(insert: PreparedInsert, mapping: Mapping, bytes: Buffer): Bound[] {
-    const { columns, members, unmapped } = mapping;
-    const row = new Array<Bound>(columns.length);
-    for (let i = 0; i < columns.length; i++) {
-      const member = members[i]!;
-      const encode = insert.encoders[i]!;
-      const collects = columns[i]!.name === this.setup.extra && unmapped.length > 0;
-      row[i] = collects ? this.collected(encode, member, unmapped, bytes) : this.value(encode, member, bytes);
-    }
+  private row({ encoders }: PreparedInsert, mapping: Mapping, bytes: Buffer): Bound[] {
+    const row = this.encoded.begin(encoders);
+    this.write(this.encoded, mapping, bytes);
     return row;
   }
 
-  private value(encode: Encoder, member: number, bytes: Buffer): Bound {
-    const start = this.members.starts[member]!;
-    const kind = kindAt(bytes, start);
-    return kind === FieldKind.null ? null : encode(kind, bytes, start, this.members.ends[member]!);
+  private write(writer: ValueTaker, { columns, members, unmapped }: Mapping, bytes: Buffer): void {
+    const { starts, ends } = this.members;
+    for (let i = 0; i < members.length; i++) {
+      const member = members[i]!;
+      const all =
+        unmapped.length > 0 && columns[i]!.name === this.setup.extra && this.collected(member, unmapped, bytes);
+      if (all) {
+        writer.field(i, FieldKind.object, all, 0, all.length);
+        continue;
+      }
+      const kind = kindAt(bytes, starts[member]!);
+      if (kind === FieldKind.null) writer.bound(i, null);
+      else writer.field(i, kind, bytes, starts[member]!, ends[member]!);
+    }
   }
 
   /** The fields without a column under those of the record's own value for it, whose keys win. */
-  private collected(encode: Encoder, own: number, unmapped: readonly number[], bytes: Buffer): Bound {
+  private collected(own: number, unmapped: readonly number[], bytes: Buffer): Buffer | undefined {
     const { starts, ends, shape } = this.members;
     const parts: string[] = [];
     const taken = new Set<string>();
     if (own >= 0) {
       const kind = kindAt(bytes, starts[own]!);
       // A value that is no object has no room for them.
-      if (kind !== FieldKind.object && kind !== FieldKind.null) return this.value(encode, own, bytes);
+      if (kind !== FieldKind.object && kind !== FieldKind.null) return undefined;
       const inner = new Members();
       if (kind === FieldKind.object && inner.read(bytes, starts[own]!, ends[own]!)) {
         for (const [i, name] of inner.shape.names.entries()) {
@@ -186,8 +196,7 @@ export class ColumnRows implements RowMaker {
       if (!taken.has(name))
         parts.push(`${JSON.stringify(name)}:${bytes.toString("utf8", starts[member], ends[member])}`);
     }
-    const text = Buffer.from(`{${parts.join(",")}}`);
-    return encode(FieldKind.object, text, 0, text.length);
+    return Buffer.from(`{${parts.join(",")}}`);
   }
 
   /** The same text for the same key; undefined where rows have none. Throws where a part of it is missing. */
@@ -214,6 +223,12 @@ export class ColumnRows implements RowMaker {
       `${this.setup.target} has no column for ${names.join(", ")}: such fields are left out; extra_column would keep them`,
     );
   }
+}
+
+function formOf(insert: PreparedInsert, { isExact, unmapped }: Mapping, extra: string | undefined): Form {
+  const collects = extra !== undefined && unmapped.length > 0;
+  if (insert.executeJson && isExact && !collects) return "json";
+  return insert.writer ? "fields" : "rows";
 }
 
 /** The payloads as one JSON array. */

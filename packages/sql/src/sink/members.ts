@@ -25,12 +25,37 @@ export class Members {
   private readonly spans: number[] = [];
   private readonly stack = new Uint8Array(MAX_JSON_DEPTH);
   private readonly shapes = new Map<string, Shape>();
-  /** The bytes of the keys of the object before, with quotes. */
-  private keys: Buffer[] = [];
-  private same: Shape | undefined;
+  /** Of the object before: what stands in front of each value, and behind the last. Empty when it was none. */
+  private frame: Buffer[] = [];
 
   /** False when `bytes[start .. end)` is not one JSON object. */
   read(bytes: Buffer, start: number, end: number): boolean {
+    if (this.readAlike(bytes, start, end)) return true;
+    this.frame = [];
+    if (!this.walk(bytes, start, end)) return false;
+    const { starts, ends } = this;
+    for (let i = 0; i <= starts.length; i++)
+      this.frame.push(Buffer.from(bytes.subarray(i === 0 ? start : ends[i - 1], starts[i] ?? end)));
+    return true;
+  }
+
+  /** False when it differs from the object before in more than its values. */
+  private readAlike(bytes: Buffer, start: number, end: number): boolean {
+    const { frame, starts, ends, stack } = this;
+    let at = start;
+    for (let i = 0; i < frame.length; i++) {
+      const piece = frame[i]!;
+      if (at + piece.length > end) return false;
+      for (let j = 0; j < piece.length; j++) if (bytes[at++] !== piece[j]) return false;
+      if (i === starts.length) return at === end;
+      starts[i] = at = skipJsonBlank(bytes, at, end);
+      ends[i] = at = scanJsonValue(bytes, at, end, stack);
+      if (at < 0) return false;
+    }
+    return false;
+  }
+
+  private walk(bytes: Buffer, start: number, end: number): boolean {
     const { spans } = this;
     this.starts.length = this.ends.length = spans.length = 0;
     let at = skipJsonBlank(bytes, start, end);
@@ -67,13 +92,8 @@ export class Members {
   }
 
   private shapeOf(bytes: Buffer, spans: readonly number[]): Shape {
-    if (this.same && this.isSame(bytes, spans)) return this.same;
-    this.keys = [];
     const names: string[] = [];
-    for (let i = 0; i < spans.length; i += 2) {
-      this.keys.push(Buffer.from(bytes.subarray(spans[i]!, spans[i + 1]!)));
-      names.push(readString(bytes, spans[i]!, spans[i + 1]!));
-    }
+    for (let i = 0; i < spans.length; i += 2) names.push(readString(bytes, spans[i]!, spans[i + 1]!));
     const key = JSON.stringify(names);
     let shape = this.shapes.get(key);
     if (!shape) {
@@ -81,18 +101,6 @@ export class Members {
       if (this.shapes.size >= 1000) this.shapes.clear();
       this.shapes.set(key, (shape = { names }));
     }
-    return (this.same = shape);
-  }
-
-  private isSame(bytes: Buffer, spans: readonly number[]): boolean {
-    const { keys } = this;
-    if (keys.length * 2 !== spans.length) return false;
-    for (let i = 0; i < keys.length; i++) {
-      const key = keys[i]!;
-      const from = spans[2 * i]!;
-      if (spans[2 * i + 1]! - from !== key.length) return false;
-      for (let j = 0; j < key.length; j++) if (bytes[from + j] !== key[j]) return false;
-    }
-    return true;
+    return shape;
   }
 }

@@ -1,6 +1,9 @@
 import type { MessageBatch } from "@mqb/core/plugin";
 import type { Bound, PreparedInsert } from "../contract.ts";
-import type { RowMaker, Rows } from "./rows.ts";
+import { type RowMaker, type Rows, wholeBatch } from "./rows.ts";
+
+/** Fewer are not worth the further round trip of a bulk load. */
+const BULK_FROM = 32;
 
 /** The payload of each message, as it is, into one column. */
 export class PayloadRows implements RowMaker {
@@ -11,6 +14,16 @@ export class PayloadRows implements RowMaker {
   }
 
   make(batch: MessageBatch): Rows {
+    const { insert } = this;
+    if (!insert.executePayloads || batch.length < BULK_FROM) return this.asRows(batch);
+    return wholeBatch(
+      batch,
+      (signal) => insert.executePayloads!(batch, signal),
+      () => this.asRows(batch),
+    );
+  }
+
+  private asRows(batch: MessageBatch): Rows {
     const positions: number[] = [];
     const rows: Bound[][] = [];
     for (let i = 0; i < batch.length; i++) {

@@ -8,7 +8,7 @@ import {
   type Publisher,
 } from "@mqb/core/plugin";
 import { errors } from "../errors.ts";
-import type { JsonGroup, RowGroup, RowMaker } from "./rows.ts";
+import type { ByteGroup, RowGroup, RowMaker } from "./rows.ts";
 
 export interface PublisherSetup {
   readonly rows: RowMaker;
@@ -54,15 +54,15 @@ export class SqlPublisher implements Publisher {
   }
 
   private async writeGroup(
-    group: RowGroup | JsonGroup,
+    group: RowGroup | ByteGroup,
     faults: Map<number, unknown>,
     signal: AbortSignal,
   ): Promise<void> {
-    if (!("json" in group)) return this.write(group, 0, group.rows.length, faults, signal);
-    const { insert, positions, json, asRows } = group;
+    if ("rows" in group) return this.write(group, 0, group.rows.length, faults, signal);
+    const { positions, execute, asRows } = group;
     try {
       if (signal.aborted) throw signal.reason;
-      await insert.executeJson!(json, signal);
+      await execute(signal);
       return;
     } catch (error) {
       if (kindOf(error, "retryable") !== "permanent") {

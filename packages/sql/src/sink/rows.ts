@@ -10,23 +10,29 @@ export interface RowGroup {
   readonly rows: readonly (readonly Bound[])[];
 }
 
-/** Records that one prepared statement takes as JSON; rows are made of them only when it does not. */
-export interface JsonGroup {
-  readonly insert: PreparedInsert;
+/** Messages that one statement takes as bytes; rows are made of them only when it refuses. */
+export interface ByteGroup {
   readonly positions: readonly number[];
-  readonly json: Buffer;
+  readonly execute: (signal: AbortSignal) => Promise<void>;
   readonly asRows: () => Rows;
 }
 
 /** What a batch becomes: groups to be written one after another, and the messages that cannot be written. */
 export interface Rows {
-  readonly groups: readonly (RowGroup | JsonGroup)[];
+  readonly groups: readonly (RowGroup | ByteGroup)[];
   readonly failed: ReadonlyMap<number, unknown>;
 }
 
 /** Makes rows of messages. */
 export interface RowMaker {
   make(batch: MessageBatch): Rows | Promise<Rows>;
+}
+
+/** All messages of a batch as one group of bytes. */
+export function wholeBatch(batch: MessageBatch, execute: ByteGroup["execute"], asRows: () => Rows): Rows {
+  const positions: number[] = [];
+  for (let i = 0; i < batch.length; i++) positions.push(i);
+  return { groups: [{ positions, execute, asRows }], failed: new Map() };
 }
 
 /** The bytes that hold a payload, and where in them it lies. */

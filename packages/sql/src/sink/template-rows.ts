@@ -1,7 +1,7 @@
 import type { MessageBatch } from "@mqb/core/plugin";
 import type { Bound, PreparedInsert } from "../contract.ts";
 import type { ValueSource } from "../statement/parse.ts";
-import { isTextThroughout, type RowMaker, type Rows } from "./rows.ts";
+import { isTextThroughout, type RowMaker, type Rows, wholeBatch } from "./rows.ts";
 import { TokenValues } from "./token-values.ts";
 
 /** The values of an `insert_query`. */
@@ -15,6 +15,23 @@ export class TemplateRows implements RowMaker {
   }
 
   make(batch: MessageBatch): Rows {
+    const writer = this.insert.writer?.();
+    if (!writer) return this.asRows(batch);
+    const isText = isTextThroughout(batch);
+    try {
+      for (let i = 0; i < batch.length; i++) this.values.write(batch, i, isText, writer);
+    } catch {
+      // There it fails by itself.
+      return this.asRows(batch);
+    }
+    return wholeBatch(
+      batch,
+      (signal) => writer.execute(signal),
+      () => this.asRows(batch),
+    );
+  }
+
+  private asRows(batch: MessageBatch): Rows {
     const positions: number[] = [];
     const rows: Bound[][] = [];
     const failed = new Map<number, unknown>();

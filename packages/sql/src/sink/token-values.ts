@@ -2,9 +2,10 @@ import { isUtf8 } from "node:buffer";
 import type { MessageBatch } from "@mqb/core/plugin";
 import { FieldKind } from "@mqb/json";
 import { PayloadFields } from "@mqb/standard";
-import type { Bound, Encoder } from "../contract.ts";
+import type { Bound, Encoder, Kind } from "../contract.ts";
 import { errors } from "../errors.ts";
 import type { ValueSource } from "../statement/parse.ts";
+import { EncodedRow, type ValueTaker } from "./encoded-row.ts";
 
 interface Binding {
   readonly encoders: readonly Encoder[];
@@ -18,6 +19,7 @@ export class TokenValues {
   private readonly fields: PayloadFields;
   /** For each token the number of its field; -1 where it is none of the payload. */
   private readonly numbers: readonly number[];
+  private readonly encoded = new EncodedRow();
 
   constructor(sources: readonly ValueSource[], binding: Binding) {
     this.sources = sources;
@@ -29,27 +31,30 @@ export class TokenValues {
 
   /** One value for each token; what is not there is null. `isText`: of the whole batch. Throws a `permanent` error. */
   of(batch: MessageBatch, index: number, isText: boolean): Bound[] {
-    const { fields } = this;
-    fields.look(batch, index);
-    if (fields.json && !isText && !isUtf8(batch.payload(index))) throw errors.NOT_AN_OBJECT({ what: "not UTF-8" });
-    const values = new Array<Bound>(this.sources.length);
-    for (let i = 0; i < values.length; i++) {
-      const source = this.sources[i]!;
-      if (source.from === "metadata") {
-        const text = batch.metadata(index).get(source.key);
-        values[i] = text === undefined ? null : this.binding.text(i, text);
-      } else values[i] = this.field(i);
-    }
-    return values;
+    const row = this.encoded.begin(this.binding.encoders);
+    this.write(batch, index, isText, this.encoded);
+    return row;
   }
 
-  private field(token: number): Bound {
+  /** The same, handed over one by one. */
+  write(batch: MessageBatch, index: number, isText: boolean, taker: ValueTaker): void {
+    const { fields, sources } = this;
+    fields.look(batch, index);
+    if (fields.json && !isText && !isUtf8(batch.payload(index))) throw errors.NOT_AN_OBJECT({ what: "not UTF-8" });
+    for (let i = 0; i < sources.length; i++) {
+      const source = sources[i]!;
+      if (source.from === "metadata") {
+        const text = batch.metadata(index).get(source.key);
+        taker.bound(i, text === undefined ? null : this.binding.text(i, text));
+      } else this.field(i, taker);
+    }
+  }
+
+  private field(token: number, taker: ValueTaker): void {
     const { json, places } = this.fields;
-    if (!json) return null;
-    const at = this.fields.placeOf(this.numbers[token]!);
-    if (at < 0) return null;
-    const kind = places!.kinds[at] as Parameters<Encoder>[0];
-    if (kind === FieldKind.null) return null;
-    return this.binding.encoders[token]!(kind, json, places!.starts[at]!, places!.ends[at]!);
+    const at = json ? this.fields.placeOf(this.numbers[token]!) : -1;
+    const kind = at < 0 ? FieldKind.null : (places!.kinds[at] as Kind);
+    if (kind === FieldKind.null) taker.bound(token, null);
+    else taker.field(token, kind, json!, places!.starts[at]!, places!.ends[at]!);
   }
 }

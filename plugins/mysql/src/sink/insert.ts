@@ -3,7 +3,8 @@ import { isOfStatement } from "../client/classify.ts";
 import type { MysqlPool } from "../client/pool.ts";
 import type { Session } from "../client/session.ts";
 import { bytesLiteral, quoteName, textLiteral } from "../literal.ts";
-import { columnEncoder, tokenEncoder } from "../types.ts";
+import { columnEncoder, kindOf, tokenEncoder } from "../types.ts";
+import { LiteralRows, type LiteralStatement, textsAround } from "./literal-rows.ts";
 import { filled, fits, type Repeated, statementsOf, withMarks } from "./statement.ts";
 
 type TemplatePlan = Extract<InsertPlan, { readonly kind: "template" }>;
@@ -18,7 +19,13 @@ export async function prepareTemplate(pool: MysqlPool, plan: TemplatePlan): Prom
   await understood(pool, withMarks(plan.whole), plan.values, "insert_query");
   const encoders = new Array<typeof tokenEncoder>(plan.values).fill(tokenEncoder);
   const { whole, repeated } = plan;
-  if (repeated) return { ...binding, encoders, execute: executeMany(pool, repeated) };
+  if (repeated)
+    return ofGroups(
+      pool,
+      repeated,
+      encoders,
+      encoders.map(() => "token"),
+    );
   return {
     ...binding,
     encoders,
@@ -44,7 +51,7 @@ export function prepareColumns(
     row: columns.flatMap((_, i): (string | number)[] => [i === 0 ? "(" : ",", i]).concat(")"),
     tail: key.length === 0 ? "" : ` ON DUPLICATE KEY UPDATE ${updates(columns, key, keys.length > 1)}`,
   };
-  return { ...binding, encoders: columns.map(columnEncoder), execute: executeMany(pool, repeated) };
+  return ofGroups(pool, repeated, columns.map(columnEncoder), columns.map(kindOf));
 }
 
 /**
@@ -67,10 +74,30 @@ function updates(columns: ColumnsPlan["columns"], key: readonly string[], isGuar
 const ANOTHER_KEY = "(SELECT 1 UNION ALL SELECT 2)";
 const SEVERAL_ROWS = 1242;
 
-function executeMany(pool: MysqlPool, repeated: Repeated): PreparedInsert["execute"] {
-  return async (rows, signal) => {
+function ofGroups(
+  pool: MysqlPool,
+  repeated: Repeated,
+  encoders: LiteralStatement["encoders"],
+  kinds: LiteralStatement["kinds"],
+): PreparedInsert {
+  const execute = executeMany(pool, repeated);
+  const around = textsAround(repeated.row, encoders.length);
+  return {
+    ...binding,
+    encoders,
+    ...(around && { writer: () => new LiteralRows({ around, encoders, kinds, run: execute }) }),
+    execute: (rows, signal) =>
+      execute(
+        rows.map((row) => filled(repeated.row, row)),
+        signal,
+      ),
+  };
+}
+
+function executeMany(pool: MysqlPool, repeated: Repeated): LiteralStatement["run"] {
+  return async (groups, signal) => {
     try {
-      await run(pool, (session) => statementsOf(repeated, rows, session, pool.target), false, signal);
+      await run(pool, (session) => statementsOf(repeated, groups, session, pool.target), false, signal);
     } catch (error) {
       const cause = (error as { readonly cause?: { readonly errno?: unknown } }).cause;
       if (cause?.errno !== SEVERAL_ROWS || !repeated.tail.includes(ANOTHER_KEY)) throw error;

@@ -8,8 +8,6 @@ export interface Repeated {
   readonly tail: string;
 }
 
-type Rows = readonly (readonly Bound[])[];
-
 /** Longer statements are no faster, and hold more memory. */
 const LONGEST = 1 << 20;
 
@@ -28,14 +26,18 @@ export function withMarks(pieces: StatementPieces): string {
   return pieces.map((piece) => (typeof piece === "number" ? "?" : piece)).join("");
 }
 
-/** The rows as few statements, none longer than the server takes. Throws a `permanent` error for a row that is. */
-export function statementsOf({ head, row, tail }: Repeated, rows: Rows, session: Session, target: string): string[] {
+/** Filled groups as few statements, none longer than the server takes. Throws a `permanent` error for a row that is. */
+export function statementsOf(
+  { head, tail }: Repeated,
+  groups: readonly string[],
+  session: Session,
+  target: string,
+): string[] {
   // A character has at most three bytes.
   const most = Math.min(LONGEST, session.maxPacket >> 2);
   const statements: string[] = [];
   let text = "";
-  for (let i = 0; i < rows.length; i++) {
-    const group = filled(row, rows[i]!);
+  for (const group of groups) {
     if (text !== "" && text.length + group.length > most) {
       statements.push(text + tail);
       text = "";

@@ -11,7 +11,13 @@ export type ValueForm = "digits" | "plain" | "text" | "real" | "hex" | "characte
 
 const NULL = Buffer.from("null");
 const NEWLINE = Buffer.from("\n");
+const NO_FRACTION = Buffer.from(".0");
 const QUOTE = 0x22;
+const MINUS = 0x2d;
+const POINT = 0x2e;
+const ZERO = 0x30;
+const NINE = 0x39;
+
 /** Writes rows of the text protocol as lines of JSON, from bytes to bytes. */
 export class RowBytes implements RowSink {
   private readonly keys: readonly Buffer[];
@@ -65,15 +71,15 @@ export class RowBytes implements RowSink {
   slab(): Slab {
     return {
       bytes: this.out.subarray(0, this.length),
-      starts: Uint32Array.from(this.starts),
-      ends: Uint32Array.from(this.ends),
+      starts: new Uint32Array(this.starts),
+      ends: new Uint32Array(this.ends),
       terminator: NEWLINE,
     };
   }
 
   private value(form: ValueForm, bytes: Buffer, start: number, end: number): void {
     if (form === "digits") this.copy(bytes, start, end);
-    else if (form === "real") this.ascii(realText(bytes.toString("latin1", start, end)));
+    else if (form === "real") this.real(bytes, start, end);
     else {
       this.out[this.length++] = QUOTE;
       if (form === "plain") this.copy(bytes, start, end);
@@ -85,6 +91,20 @@ export class RowBytes implements RowSink {
       }
       this.out[this.length++] = QUOTE;
     }
+  }
+
+  /** Up to 15 digits, without a zero in front or at the end of a fraction, are the shortest text of their double. */
+  private real(bytes: Buffer, start: number, end: number): void {
+    let isShort = end - start <= 15 && bytes[bytes[start] === MINUS ? start + 1 : start] !== ZERO;
+    let hasPoint = false;
+    for (let at = start; isShort && at < end; at++) {
+      hasPoint ||= bytes[at] === POINT;
+      isShort = bytes[at]! <= NINE;
+    }
+    if (isShort && !(hasPoint && bytes[end - 1] === ZERO)) {
+      this.copy(bytes, start, end);
+      if (!hasPoint) this.copy(NO_FRACTION, 0, 2);
+    } else this.ascii(realText(bytes.toString("latin1", start, end)));
   }
 
   private copy(bytes: Buffer, start: number, end: number): void {

@@ -3,12 +3,23 @@ import { quoteIdentifier, sqlErrors } from "@mqb/sql";
 import { parameterTypes } from "../catalog.ts";
 import type { PostgresPool } from "../client/pool.ts";
 import { numbered, raw } from "../raw.ts";
-import { checked, columnEncoder, hexText, type PgType, tokenEncoder, withoutQuotes } from "../types.ts";
-import { copyRows } from "./copy.ts";
-import { arraysOf, statementName, unnested } from "./unnest.ts";
+import {
+  checked,
+  columnEncoder,
+  hexText,
+  isElement,
+  type PgType,
+  readingOf,
+  tokenEncoder,
+  withoutQuotes,
+} from "../types.ts";
+import { copiesAsInserts, copyIn, payloadRows } from "./copy.ts";
+import { TextRows, type TextStatement } from "./text-rows.ts";
+import { statementName, unnested } from "./unnest.ts";
 
 type TemplatePlan = Extract<InsertPlan, { readonly kind: "template" }>;
 type ColumnsPlan = Extract<InsertPlan, { readonly kind: "columns" }>;
+type Values = Pick<TextStatement, "encoders" | "readings">;
 
 const binding: Pick<PreparedInsert, "text" | "bytes"> = {
   text: (_value, text) => checked(text, "a value"),
@@ -31,16 +42,10 @@ export async function prepareTemplate(
     }
   });
   const encoders = types.map(tokenEncoder);
-  if (plan.copy && copied) {
-    const sql = copyInto(copied.sql, plan.copy.columns);
-    return {
-      ...binding,
-      encoders,
-      execute: (rows, signal) => pool.use((client) => copyRows(client, sql, rows), signal),
-    };
-  }
+  const values = { encoders, readings: types.map(readingOf) };
+  if (plan.copy && copied) return byCopy(pool, copyInto(copied.sql, plan.copy.columns), values);
   const many = plan.repeated && repeatedStatement(plan.repeated, types);
-  if (many !== undefined) return { ...binding, encoders, execute: executeMany(pool, many, types.length) };
+  if (many !== undefined) return { ...byArrays(pool, many, values), ...(await ofPayloads(pool, plan, types)) };
   const name = statementName(whole);
   return {
     ...binding,
@@ -58,19 +63,15 @@ export function prepareColumns(pool: PostgresPool, { table, columns, key, copy }
   const types = columns.map(typeOf);
   const encoders = columns.map((column, i) => columnEncoder(types[i]!, column.name));
   const names = columns.map((column) => column.name);
-  if (copy) {
-    const sql = copyInto(table, names);
-    return {
-      ...binding,
-      encoders,
-      execute: (rows, signal) => pool.use((client) => copyRows(client, sql, rows), signal),
-    };
-  }
-  const { from, names: values } = unnested(types);
+  const values = { encoders, readings: types.map(readingOf) };
+  if (copy) return byCopy(pool, copyInto(table, names), values);
+  const { from, names: elements } = unnested(types);
   const tail = key.length > 0 ? ` ON CONFLICT (${list(key)}) ${updateOf(names, key)}` : "";
   const into = `INSERT INTO ${table} (${list(names)}) SELECT`;
-  const sql = `${into} ${values.join(", ")} FROM ${from}${tail}`;
-  const insert = { ...binding, encoders, execute: executeMany(pool, sql, types.length) };
+  const sql = `${into} ${elements.join(", ")} FROM ${from}${tail}`;
+  const insert = byArrays(pool, sql, values);
+  // The server takes arrays of plain values apart sooner than records.
+  if (types.every(isElement) && !values.readings.includes("encoded")) return insert;
   // There a text would be its own characters, and never hex.
   if (types.some(({ base }) => base.endsWith(".bytea"))) return insert;
   const whole = `${into} ${list(names)} FROM json_populate_recordset(NULL::${table}, $1)${tail}`;
@@ -81,10 +82,53 @@ export function prepareColumns(pool: PostgresPool, { table, columns, key, copy }
   };
 }
 
-function executeMany(pool: PostgresPool, sql: string, width: number): PreparedInsert["execute"] {
+function byCopy(pool: PostgresPool, sql: string, values: Values): PreparedInsert {
+  return ofText({
+    ...values,
+    form: "lines",
+    run: ([lines], signal) => pool.use((client) => copyIn(client, sql, lines!), signal),
+  });
+}
+
+function byArrays(pool: PostgresPool, sql: string, values: Values): PreparedInsert {
   const name = statementName(sql);
-  return (rows, signal) =>
-    pool.use(async (client) => void (await raw(client, sql, arraysOf(rows, width), name)), signal);
+  return ofText({
+    ...values,
+    form: "arrays",
+    async run(texts, signal) {
+      const arrays = texts.map((elements) => `{${elements.toString("utf8", 0, elements.length - 1)}}`);
+      await pool.use((client) => raw(client, sql, arrays, name), signal);
+    },
+  });
+}
+
+function ofText(statement: TextStatement): PreparedInsert {
+  return {
+    ...binding,
+    encoders: statement.encoders,
+    writer: () => new TextRows(statement),
+    execute(rows, signal) {
+      const writer = new TextRows(statement);
+      for (const row of rows) for (let value = 0; value < row.length; value++) writer.bound(value, row[value]);
+      return writer.execute(signal);
+    },
+  };
+}
+
+async function ofPayloads(
+  pool: PostgresPool,
+  { payloadsInto: table }: TemplatePlan,
+  [type]: readonly PgType[],
+): Promise<Pick<PreparedInsert, "executePayloads">> {
+  if (table === undefined || type?.base !== "pg_catalog.bytea") return {};
+  if (!(await pool.use((client) => copiesAsInserts(client, table)))) return {};
+  const sql = `${copyInto(table, ["payload"])} (FORMAT binary)`;
+  return {
+    executePayloads(batch, signal) {
+      const rows = payloadRows(batch);
+      return pool.use((client) => copyIn(client, sql, rows), signal);
+    },
+  };
 }
 
 /** The group of VALUES as a SELECT from the rows; undefined where it says DEFAULT, which only VALUES can. */

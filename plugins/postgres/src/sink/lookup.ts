@@ -1,9 +1,10 @@
-import { type PreparedLookup, type StatementPieces, sqlErrors } from "@mqb/sql";
+import type { PreparedLookup, StatementPieces } from "@mqb/sql";
 import type pg from "pg";
 import { parameterTypes } from "../catalog.ts";
 import type { PostgresPool } from "../client/pool.ts";
 import { numbered, raw } from "../raw.ts";
 import { checked, tokenEncoder } from "../types.ts";
+import { understood } from "../understood.ts";
 import { ResultJson } from "./result-json.ts";
 import { arraysOf, statementName, unnested } from "./unnest.ts";
 
@@ -13,7 +14,7 @@ type Rows = Parameters<PreparedLookup["ask"]>[0];
 export async function prepareLookup(pool: PostgresPool, query: StatementPieces): Promise<PreparedLookup> {
   const whole = numbered(query).replace(/;\s*$/, "");
   const { types, together } = await pool.use(async (client) => {
-    const found = await understood(parameterTypes(client, whole));
+    const found = await understood(parameterTypes(client, whole), "lookup_query");
     if (/\b(?:insert|update|delete|merge)\b/i.test(whole)) return { types: found, together: undefined };
     const { from, names } = unnested(found, { ordinal: true });
     const inner = query
@@ -57,16 +58,6 @@ async function askEach(client: pg.PoolClient, sql: string, rows: Rows): Promise<
     answers.push(first && Buffer.from(new ResultJson(fields).text(first)));
   }
   return answers;
-}
-
-async function understood<T>(prepared: Promise<T>): Promise<T> {
-  try {
-    return await prepared;
-  } catch (cause) {
-    const { code, message } = cause as { readonly code?: unknown; readonly message: string };
-    if (!/^(?:0A|22|42)/.test(String(code))) throw cause;
-    throw sqlErrors.STATEMENT({ field: "lookup_query", reason: message }, { cause });
-  }
 }
 
 async function isUnderstood(client: pg.PoolClient, sql: string): Promise<boolean> {

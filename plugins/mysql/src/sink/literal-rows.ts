@@ -1,0 +1,97 @@
+import { FieldKind } from "@mqb/json";
+import {
+  type Bound,
+  type Encoder,
+  isInteger,
+  type Kind,
+  RowText,
+  type RowWriter,
+  type StatementPieces,
+} from "@mqb/sql";
+import type { Kind as ColumnKind } from "../types.ts";
+
+const APOSTROPHE = 0x27;
+/** Of a number that every encoder leaves as it is. */
+const MOST_DIGITS = 20;
+
+/** One statement whose group of values is repeated. */
+export interface LiteralStatement {
+  /** What stands before each value of a group, and behind the last. */
+  readonly around: readonly string[];
+  readonly encoders: readonly Encoder[];
+  readonly kinds: readonly (ColumnKind | "token")[];
+  run(groups: readonly string[], signal: AbortSignal): Promise<void>;
+}
+
+/** The texts around the values of a group; undefined unless each of them stands there once, in their order. */
+export function textsAround(row: StatementPieces, values: number): string[] | undefined {
+  const around = [""];
+  for (const piece of row) {
+    if (typeof piece === "string") around[around.length - 1] += piece;
+    else if (piece === around.length - 1) around.push("");
+    else return undefined;
+  }
+  return values > 0 && around.length === values + 1 ? around : undefined;
+}
+
+/** Groups of literals. Fields of which their encoder would make the same characters are copied; the others are encoded. */
+export class LiteralRows implements RowWriter {
+  private readonly statement: LiteralStatement;
+  private readonly text = new RowText();
+  private readonly groups: string[] = [];
+  private failure: unknown;
+
+  constructor(statement: LiteralStatement) {
+    this.statement = statement;
+    this.text.write(statement.around[0]!);
+  }
+
+  field(value: number, kind: Kind, bytes: Buffer, start: number, end: number): void {
+    try {
+      if (this.copy(value, kind, bytes, start, end)) this.behind(value);
+      else this.bound(value, this.statement.encoders[value]!(kind, bytes, start, end));
+    } catch (error) {
+      this.failure ??= error;
+    }
+  }
+
+  bound(value: number, bound: Bound): void {
+    this.text.write((bound as string | null | undefined) ?? "NULL");
+    this.behind(value);
+  }
+
+  async execute(signal: AbortSignal): Promise<void> {
+    if (this.failure !== undefined) throw this.failure;
+    await this.statement.run(this.groups, signal);
+  }
+
+  private copy(value: number, kind: Kind, bytes: Buffer, start: number, end: number): boolean {
+    const place = this.statement.kinds[value];
+    if (kind === FieldKind.string)
+      return (place === "other" || place === "token") && this.quote(bytes, start + 1, end - 1);
+    if (kind !== FieldKind.number || end - start > MOST_DIGITS) return false;
+    if (place === "other" || place === "real") return this.quote(bytes, start, end);
+    return (
+      (place === "token" || (place === "whole" && isInteger(bytes, start, end))) && this.text.copy(bytes, start, end)
+    );
+  }
+
+  private quote(bytes: Buffer, start: number, end: number): boolean {
+    const { text } = this;
+    text.byte(APOSTROPHE);
+    const isSafe = text.copy(bytes, start, end, APOSTROPHE);
+    if (isSafe) text.byte(APOSTROPHE);
+    else text.length -= 1;
+    return isSafe;
+  }
+
+  private behind(value: number): void {
+    const { text } = this;
+    const { around } = this.statement;
+    text.write(around[value + 1]!);
+    if (value + 2 < around.length) return;
+    this.groups.push(text.bytes.toString("utf8", 0, text.length));
+    text.length = 0;
+    text.write(around[0]!);
+  }
+}

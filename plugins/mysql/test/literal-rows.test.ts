@@ -1,0 +1,45 @@
+import { expect, it } from "vitest";
+import { bothWays, ODD_FIELDS } from "../../../packages/sql/test/odd-fields.ts";
+import { LiteralRows, textsAround } from "../src/sink/literal-rows.ts";
+import { RowBytes, realText } from "../src/source/row-bytes.ts";
+import { columnEncoder, kindOf, tokenEncoder } from "../src/types.ts";
+
+it.each(["token", "text", "bigint", "double", "bit", "blob", "json", "enum", "year"])(
+  "fields for %s are the literals that its encoder makes",
+  async (type) => {
+    const column = { name: "a", type, generated: false };
+    const [encode, kind] = type === "token" ? ([tokenEncoder, type] as const) : [columnEncoder(column), kindOf(column)];
+    const statement = { around: ["(", ", ", ")"], encoders: [encode, encode], kinds: [kind, kind] };
+    for (const field of ODD_FIELDS) {
+      const [copied, encoded] = await bothWays(
+        field,
+        encode,
+        (ran) => new LiteralRows({ ...statement, run: async (groups) => ran(groups.join()) }),
+      );
+      expect(copied, field).toBe(encoded);
+    }
+  },
+);
+
+it("only a group with each value once, in their order, is written field by field", () => {
+  expect(textsAround(["(", "f(", 0, "), ", 1, ")"], 2)).toEqual(["(f(", "), ", ")"]);
+  for (const row of [[1, 0], [0, 0], [0]]) expect(textsAround(row, 2)).toBeUndefined();
+});
+
+it.each([
+  "0",
+  "-0",
+  "100",
+  "-1.25",
+  "1.50",
+  "0012.5",
+  "0.000001",
+  "1e15",
+  "1.5e-7",
+  "999999999999999",
+  "9007199254740993",
+])("the real %s is read as its double is written", (text) => {
+  const rows = new RowBytes(["a"], ["real"]);
+  rows.row(Buffer.from([text.length, ...Buffer.from(text)]), 0, text.length + 1);
+  expect(rows.slab().bytes.toString()).toBe(`{"a":${realText(text)}}\n`);
+});

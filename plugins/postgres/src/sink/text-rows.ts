@@ -1,0 +1,85 @@
+import { FieldKind } from "@mqb/json";
+import { type Bound, type Encoder, isInteger, type Kind, RowText, type RowWriter } from "@mqb/sql";
+import { type Reading, quoteElement } from "../types.ts";
+
+const TAB = 0x09;
+const LINE_FEED = 0x0a;
+const COMMA = 0x2c;
+const COPY_ESCAPES: Readonly<Record<string, string>> = { "\\": "\\\\", "\t": "\\t", "\n": "\\n", "\r": "\\r" };
+
+/** One statement that takes rows as text. */
+export interface TextStatement {
+  /** The lines of a COPY, or for each value the elements of an array, with a comma behind each. */
+  readonly form: "lines" | "arrays";
+  readonly encoders: readonly Encoder[];
+  readonly readings: readonly Reading[];
+  run(texts: readonly Buffer[], signal: AbortSignal): Promise<void>;
+}
+
+/** Rows as the text that the server reads. Most fields are that text in JSON already, and are copied; the others are encoded. */
+export class TextRows implements RowWriter {
+  private readonly statement: TextStatement;
+  private readonly isLines: boolean;
+  private readonly texts: readonly RowText[];
+  private failure: unknown;
+
+  constructor(statement: TextStatement) {
+    this.statement = statement;
+    this.isLines = statement.form === "lines";
+    this.texts = this.isLines ? [new RowText()] : statement.encoders.map(() => new RowText());
+  }
+
+  field(value: number, kind: Kind, bytes: Buffer, start: number, end: number): void {
+    const { isLines, statement } = this;
+    if (isAsWritten(statement.readings[value]!, kind, bytes, start, end)) {
+      // An element keeps its quotes.
+      const quote = isLines && kind === FieldKind.string ? 1 : 0;
+      const text = this.textOf(value);
+      if (text.copy(bytes, start + quote, end - quote)) {
+        text.byte(this.behind(value));
+        return;
+      }
+    }
+    try {
+      this.bound(value, statement.encoders[value]!(kind, bytes, start, end));
+    } catch (error) {
+      this.failure ??= error;
+    }
+  }
+
+  bound(value: number, bound: Bound): void {
+    const text = bound as string | null | undefined;
+    this.textOf(value).write(this.isLines ? copyField(text) : element(text));
+    this.textOf(value).byte(this.behind(value));
+  }
+
+  async execute(signal: AbortSignal): Promise<void> {
+    if (this.failure !== undefined) throw this.failure;
+    await this.statement.run(
+      this.texts.map(({ bytes, length }) => bytes.subarray(0, length)),
+      signal,
+    );
+  }
+
+  private textOf(value: number): RowText {
+    return this.texts[this.isLines ? 0 : value]!;
+  }
+
+  private behind(value: number): number {
+    if (!this.isLines) return COMMA;
+    return value === this.statement.encoders.length - 1 ? LINE_FEED : TAB;
+  }
+}
+
+function isAsWritten(reading: Reading, kind: Kind, bytes: Buffer, start: number, end: number): boolean {
+  if (reading === "encoded" || kind === FieldKind.object || kind === FieldKind.array) return false;
+  return reading === "plain" || kind !== FieldKind.number || isInteger(bytes, start, end);
+}
+
+function copyField(text: string | null | undefined): string {
+  return text == null ? "\\N" : text.replace(/[\\\t\n\r]/g, (char) => COPY_ESCAPES[char]!);
+}
+
+function element(text: string | null | undefined): string {
+  return text == null ? "NULL" : quoteElement(text);
+}

@@ -1,0 +1,56 @@
+import { Message } from "@mqb/core/plugin";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { send } from "./ends.ts";
+import { freshDatabase, sql } from "./server.ts";
+
+let database: Awaited<ReturnType<typeof freshDatabase>>;
+beforeAll(async () => {
+  database = await freshDatabase();
+});
+afterAll(() => database.drop());
+
+const values = async (query: string) => (await sql(query, database.url)).flat();
+const PAYLOADS = Array.from({ length: 300 }, (_, n) => Buffer.alloc(n, n - 1));
+const HEX = PAYLOADS.map((payload) => payload.toString("hex"));
+const sendAll = (table: string) =>
+  send(
+    { url: database.url, table },
+    PAYLOADS.map((payload) => new Message(payload)),
+  );
+const stored = (table: string) => values(`SELECT encode(payload, 'hex') FROM ${table} ORDER BY id`);
+
+describe("many payloads", () => {
+  it("go by one COPY, byte for byte and in their order", async () => {
+    await values("CREATE TABLE plain (id serial, payload bytea, how text DEFAULT left(current_query(), 4))");
+    expect(await sendAll("plain")).toEqual(new Map());
+    expect(await stored("plain")).toEqual(HEX);
+    expect(await values("SELECT DISTINCT how FROM plain")).toEqual(["COPY"]);
+  });
+
+  it("are kept but for one that is refused, also where that is only at the commit", async () => {
+    await values(
+      "CREATE TABLE late (id serial, payload bytea UNIQUE INITIALLY DEFERRED); INSERT INTO late (payload) VALUES ('')",
+    );
+    expect([...(await sendAll("late")).keys()]).toEqual([0]);
+    expect(await stored("late")).toEqual(HEX);
+  });
+
+  it.each([
+    ["view", "CREATE VIEW by_view AS SELECT * FROM behind_view"],
+    [
+      "rule",
+      "CREATE TABLE by_rule (payload bytea); CREATE RULE r AS ON INSERT TO by_rule DO INSTEAD INSERT INTO behind_rule (payload) VALUES (NEW.payload)",
+    ],
+  ])("follow a %s, as COPY would not", async (name, definition) => {
+    await values(`CREATE TABLE behind_${name} (id serial, payload bytea); ${definition}`);
+    expect(await sendAll(`by_${name}`)).toEqual(new Map());
+    expect(await stored(`behind_${name}`)).toEqual(HEX);
+  });
+});
+
+it("fields without a column are kept also where the record has a field of the name of extra_column", async () => {
+  await values("CREATE TABLE extras (id int, rest jsonb)");
+  const options = { url: database.url, table: "extras", columns: "auto", extra_column: "rest" };
+  await send(options, ['{"id":1,"rest":{"a":1},"b":2}']);
+  expect(await values("SELECT rest::text FROM extras")).toEqual(['{"a": 1, "b": 2}']);
+});
