@@ -12,6 +12,7 @@ import { lateRows } from "./late-rows.ts";
 import { plainColumns, tailOf } from "./statement/insert.ts";
 import { checkLookup } from "./statement/lookup.ts";
 import { parseStatement, type Statement } from "./statement/parse.ts";
+import { checkSelect } from "./statement/select.ts";
 import { parseTableName } from "./table-name.ts";
 
 /** What is wrong with a configuration of the right shape, as far as it can be told without the database. */
@@ -147,11 +148,7 @@ function checkInput(
       throw errors.NEEDS({ field, needs: "publication" });
     });
   }
-  if (config.select_query != null) {
-    refuse("select_query", () => {
-      throw errors.NOT_HERE({ field: "select_query", reason: "create a view and name it as table" });
-    });
-  }
+  refuse("select_query", () => checkSelect(config, driver));
   if (column == null) {
     for (const field of ["cursor_id", "checkpoint_store"] as const) {
       if (config[field] != null)

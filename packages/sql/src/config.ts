@@ -147,7 +147,8 @@ export const sqlxSchema = z
     shared: flag.meta({ default: true, description: "Share one pool with all endpoints of the same settings." }),
     select_query: text.meta({
       ...input,
-      description: "Not supported: name a view as `table`.",
+      description:
+        "PostgreSQL, queue mode: the statement that fetches rows, in the place of the built-in claim. It takes the batch size as `$1` and gives the columns `id` and `payload`.",
     }),
     publication: text.meta({
       ...input,

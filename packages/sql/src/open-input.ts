@@ -25,7 +25,7 @@ export async function openInput(config: SqlxConfig, context: OpenContext): Promi
     const pauses = new Pauses(clock, config.polling_interval_ms ?? 100, config.max_polling_interval_ms ?? undefined);
     const common = { pauses, log, draining, target, release: () => shared.release() };
     if (config.cursor_column == null) {
-      const queue = await shared.value.queue(table);
+      const queue = await shared.value.queue(table, config.select_query ?? undefined);
       await releaseLeft(queue, context.session);
       const details = { driver: driver.dialect, mode: "queue" };
       return new QueueConsumer({

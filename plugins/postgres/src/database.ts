@@ -7,6 +7,7 @@ import { prepareColumns, prepareTemplate } from "./sink/insert.ts";
 import { prepareLookup } from "./sink/lookup.ts";
 import { preparePages } from "./source/pages.ts";
 import { openQueue } from "./source/queue.ts";
+import { openSelectedQueue } from "./source/selected-queue.ts";
 
 const BYTEA = 17;
 
@@ -42,7 +43,10 @@ export function postgresDatabase(pool: PostgresPool): SqlDatabase {
     },
     prepareLookup: (query) => prepareLookup(pool, query),
     preparePages: async (source) => preparePages(pool, source, await existing(source.table)),
-    queue: async (table) => openQueue(pool, await existing(table)),
+    async queue(table, select) {
+      const info = await existing(table);
+      return select === undefined ? openQueue(pool, info) : openSelectedQueue(pool, info, select);
+    },
     execute(sql, values) {
       if (!/^CREATE /.test(sql)) return pool.use((client) => run(client, sql, values));
       return pool.transaction(async (client) => {

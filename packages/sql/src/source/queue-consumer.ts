@@ -11,6 +11,7 @@ import {
 import type { Claim, SqlQueue } from "../contract.ts";
 import { errors } from "../errors.ts";
 import type { Pauses } from "./pause.ts";
+import { UnderWay } from "./under-way.ts";
 import { untilThere } from "./until-there.ts";
 
 export interface QueueSetup {
@@ -41,6 +42,7 @@ interface Held {
 export class QueueConsumer implements Consumer {
   private readonly setup: QueueSetup;
   private readonly held = new Set<Held>();
+  private readonly underWay: UnderWay | undefined;
   private readonly closed = new AbortController();
   private closing: Promise<void> | undefined;
   private cancelRenewal: (() => void) | undefined;
@@ -49,6 +51,7 @@ export class QueueConsumer implements Consumer {
 
   constructor(setup: QueueSetup) {
     this.setup = setup;
+    this.underWay = setup.queue.repeats && new UnderWay();
   }
 
   receive(max: number, signal: AbortSignal): Promise<Delivery> {
@@ -76,7 +79,8 @@ export class QueueConsumer implements Consumer {
 
   private async claim(max: number, stop: AbortSignal): Promise<Delivery | undefined> {
     const { queue } = this.setup;
-    const claiming = queue.claim(max, LEASE_MS, stop);
+    const ask = (): Promise<Claim> => queue.claim(max, LEASE_MS, stop);
+    const claiming = this.underWay ? this.underWay.next(ask, stop) : ask();
     this.claiming = claiming.catch(() => {});
     let claim: Claim;
     try {
@@ -94,7 +98,11 @@ export class QueueConsumer implements Consumer {
     this.waiting += claim.ids.length;
     this.schedule();
     const batch = batchOf(claim.payloads.map((payload) => new Message(payload)));
-    return { batch, commit: (dispositions) => this.commit(held, dispositions) };
+    const commit: Delivery["commit"] = (dispositions) => {
+      const committing = this.commit(held, dispositions);
+      return this.underWay?.settle(claim, dispositions, committing) ?? committing;
+    };
+    return { batch, commit };
   }
 
   private async commit(held: Held, dispositions: readonly Disposition[] | undefined): Promise<void> {

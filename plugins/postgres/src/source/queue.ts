@@ -1,12 +1,8 @@
-import { setTimeout as pause } from "node:timers/promises";
-import { kindOf } from "@mqb/core/plugin";
 import { type Claim, type SqlQueue, sqlErrors, type TableInfo } from "@mqb/sql";
 import type { PostgresPool } from "../client/pool.ts";
 import { lastRows, type RawResult, raw } from "../raw.ts";
 import { withoutQuotes } from "../types.ts";
-
-const TRIES = 5;
-const PAUSE_MS = 50;
+import { arrayOf, claiming, patiently } from "./claims.ts";
 
 /** A table as a queue. A lease is the time at which it ends; the same time tells whose it is. */
 export function openQueue(pool: PostgresPool, { sql, columns }: TableInfo): SqlQueue {
@@ -30,27 +26,8 @@ export function openQueue(pool: PostgresPool, { sql, columns }: TableInfo): SqlQ
   const ours = "id = ANY($1::text::int8[]) AND locked_until::text = $2";
   const run = (statement: string, values: readonly unknown[]): Promise<Awaited<ReturnType<typeof raw>>> =>
     patiently(() => pool.use((client) => raw(client, statement, values)));
-  const unsure: Claim[] = [];
   return {
-    async claim(max, leaseMs, signal) {
-      // Committed when the rows are here: those that were lost on the way are free again at once.
-      return patiently(() =>
-        pool.use(async (client) => {
-          let claim: Claim | undefined;
-          try {
-            claim = claimOf(await lastRows(client, claimSql(max, leaseMs)));
-            await client.query("COMMIT");
-            return claim;
-          } catch (error) {
-            // Nobody knows whether the server has taken the COMMIT.
-            if (claim && claim.ids.length > 0) unsure.push(claim);
-            await client.query("ROLLBACK").catch(() => {});
-            throw error;
-          }
-        }, signal),
-      );
-    },
-    takeUnsure: () => unsure.splice(0),
+    ...claiming(pool, async (client, max, leaseMs) => claimOf(await lastRows(client, claimSql(max, leaseMs)))),
     async remove({ token }, ids) {
       await run(`DELETE FROM ${sql} WHERE ${ours}`, [arrayOf(ids), token]);
     },
@@ -76,20 +53,4 @@ function claimOf(rows: RawResult["rows"]): Claim {
     payloads: sorted.map(([, payload]) => Buffer.from(payload ?? "", "base64")),
     token: sorted[0]?.[2] ?? "",
   };
-}
-
-function arrayOf(ids: readonly string[]): string {
-  return `{${ids.join(",")}}`;
-}
-
-/** A deadlock ends by itself. */
-async function patiently<T>(work: () => Promise<T>): Promise<T> {
-  for (let tries = 1; ; tries++) {
-    try {
-      return await work();
-    } catch (error) {
-      if (tries === TRIES || kindOf(error, "connection") !== "retryable") throw error;
-    }
-    await pause(PAUSE_MS);
-  }
 }

@@ -1,0 +1,29 @@
+import { expect, it } from "vitest";
+import type { SqlxConfig } from "../src/config.ts";
+import type { SqlDriver } from "../src/contract.ts";
+import { checkSelect } from "../src/statement/select.ts";
+
+const SELECT = "SELECT id, payload FROM t LIMIT";
+
+function checking(select: string, dialect = "postgres", more = {}): () => void {
+  return () => checkSelect({ select_query: select, ...more } as SqlxConfig, { dialect } as SqlDriver);
+}
+
+it.each(["$1", "$1; -- $2; no more", "least($1, $1, length('$2; x'))"])("select_query may end with LIMIT %s", (end) => {
+  expect(checking(`${SELECT} ${end}`)).not.toThrow();
+});
+
+it.each(["5", "$10", "'$1'", "5 -- $1", "$1 OFFSET $2", "$1; DELETE FROM t"])(
+  "select_query is refused with LIMIT %s",
+  (end) => {
+    expect(checking(`${SELECT} ${end}`)).toThrow(/^select_query/);
+  },
+);
+
+it.each(["mysql", "sqlite"])("select_query is refused for %s", (dialect) => {
+  expect(checking(`${SELECT} $1`, dialect)).toThrow(/PostgreSQL only/);
+});
+
+it("select_query is refused beside a cursor, which would not use it", () => {
+  expect(checking(`${SELECT} $1`, "postgres", { cursor_column: "id" })).toThrow(/cursor_column/);
+});

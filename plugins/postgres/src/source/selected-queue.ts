@@ -1,0 +1,59 @@
+import { type Claim, type SqlQueue, sqlErrors, type TableInfo } from "@mqb/sql";
+import { parameterTypes } from "../catalog.ts";
+import type { PostgresPool } from "../client/pool.ts";
+import { type RawResult, raw, rawRows } from "../raw.ts";
+import { understood } from "../understood.ts";
+import { arrayOf, claiming, patiently } from "./claims.ts";
+
+const field = "select_query";
+const BYTEA = 17;
+const INTEGERS: readonly number[] = [20, 21, 23];
+
+/**
+ * A queue whose rows a statement of the user's fetches. Leases are that statement's business; the token of a claim is the
+ * values of `locked_until` that it has left, so that rows can be freed as long as nobody else has taken them.
+ */
+export async function openSelectedQueue(
+  pool: PostgresPool,
+  { sql, columns }: TableInfo,
+  select: string,
+): Promise<SqlQueue> {
+  await pool.use((client) => understood(parameterTypes(client, select), field));
+  const hasLeases = ["id", "locked_until"].every((wanted) => columns.some(({ name }) => name === wanted));
+  const those = "id = ANY($1::text::int8[])";
+  // A transaction has a number once it writes: a statement that only reads has leased nothing.
+  const leases = `SELECT array_agg(DISTINCT locked_until::text) FROM ${sql} WHERE ${those} AND locked_until IS NOT NULL AND txid_current_if_assigned() IS NOT NULL`;
+  const run = async (statement: string, values: readonly string[]): Promise<void> => {
+    await patiently(() => pool.use((client) => raw(client, statement, values)));
+  };
+  return {
+    repeats: true,
+    ...claiming(pool, async (client, max) => {
+      await client.query("BEGIN");
+      const rows = rowsOf(await raw(client, select, [max]));
+      const [left] = hasLeases && rows.ids.length > 0 ? await rawRows(client, leases, [arrayOf(rows.ids)]) : [];
+      return { ...rows, token: left?.[0] ?? "" };
+    }),
+    remove: (_, ids) => run(`DELETE FROM ${sql} WHERE ${those}`, [arrayOf(ids)]),
+    async release({ token }, ids) {
+      if (token === "") return;
+      const ours = `${those} AND locked_until::text = ANY($2::text::text[])`;
+      await run(`UPDATE ${sql} SET locked_until = NULL WHERE ${ours}`, [arrayOf(ids), token]);
+    },
+    renew: async (claim) => claim,
+    // Only the statement knows which rows are meant, and it has given none.
+    pending: async () => 0,
+  };
+}
+
+function rowsOf({ rows, fields }: RawResult): Omit<Claim, "token"> {
+  const refuse = (reason: string): Error => sqlErrors.STATEMENT({ field, reason });
+  const id = fields.findIndex(({ name }) => name === "id");
+  const payload = fields.findIndex(({ name }) => name === "payload");
+  if (id < 0 || payload < 0) throw refuse(`it gives no column ${id < 0 ? "id" : "payload"}`);
+  if (!INTEGERS.includes(fields[id]!.dataTypeID) || rows.some((row) => row[id] === null))
+    throw refuse("it gives an id that is no integer");
+  const isBytes = fields[payload]!.dataTypeID === BYTEA;
+  const bytesOf = (text: string): Buffer => (isBytes ? Buffer.from(text.slice(2), "hex") : Buffer.from(text));
+  return { ids: rows.map((row) => row[id]!), payloads: rows.map((row) => bytesOf(row[payload] ?? "")) };
+}

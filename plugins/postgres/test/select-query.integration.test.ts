@@ -1,0 +1,91 @@
+import { createBridge, createRegistry } from "@mqb/core";
+import { ACK, NACK } from "@mqb/core/plugin";
+import { CollectingPublisher, fakePlugin, texts } from "@mqb/testkit";
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from "vitest";
+import plugin from "../src/index.ts";
+import { freshDatabase, sql } from "./server.ts";
+
+let database: Awaited<ReturnType<typeof freshDatabase>>;
+beforeAll(async () => {
+  database = await freshDatabase();
+});
+afterAll(() => database.drop());
+beforeEach(async () => {
+  await rows(`DROP TABLE IF EXISTS jobs; CREATE TABLE jobs (id bigserial, payload bytea, locked_until timestamptz);
+    INSERT INTO jobs (payload) SELECT n::text::bytea FROM generate_series(1, 30) AS n`);
+});
+
+const READS = "SELECT payload, id FROM jobs WHERE id > 1 ORDER BY id LIMIT $1";
+const LEASES = `WITH picked AS (SELECT id FROM jobs WHERE id > 1 AND locked_until IS NULL ORDER BY id LIMIT $1 FOR UPDATE SKIP LOCKED)
+  UPDATE jobs SET locked_until = clock_timestamp() + interval '1 hour' WHERE id IN (TABLE picked) RETURNING`;
+
+const never = new AbortController().signal;
+const rows = async (query: string) => (await sql(query, database.url)).flat();
+const leased = () => rows("SELECT id FROM jobs WHERE locked_until IS NOT NULL ORDER BY id");
+const input = (select: string, remove: boolean) => ({
+  sqlx: { url: database.url, table: "jobs", select_query: select, delete_after_read: remove },
+});
+
+async function open(select: string) {
+  const consumer = await createBridge({ registry: createRegistry([plugin]) }).openConsumer(input(select, false));
+  onTestFinished(() => consumer.close());
+  return consumer;
+}
+
+describe("a select_query", () => {
+  it.each([
+    ["only reads", READS],
+    ["makes a text", "SELECT id::int, id::text AS payload FROM jobs WHERE id > 1 LIMIT $1; -- all but one"],
+    ["leases", `${LEASES} id, payload`],
+  ])("that %s gives each of its rows once, and a nacked one again", async (_, select) => {
+    const sink = new CollectingPublisher();
+    sink.rejectNext(new Error("not now"));
+    const registry = createRegistry([plugin, fakePlugin({ sink: { publisher: sink } })]);
+    const options = { exit_on_empty: true, batch_size: 4, concurrency: 4 };
+    const route = createBridge({ registry }).route("r", {
+      input: input(select, true),
+      output: { sink: {} },
+      ...options,
+    });
+    await route.start();
+    expect((await route.done).outcome).toBe("completed");
+    const numbers = sink.messages.map((message) => Number(message.text())).sort((a, b) => a - b);
+    expect(numbers).toEqual(Array.from({ length: 29 }, (_, n) => n + 2));
+    expect(await rows("SELECT id FROM jobs")).toEqual(["1"]);
+  });
+
+  it("gives no row that is on its way, and a close ends the wait for others", async () => {
+    const consumer = await open(READS);
+    expect(texts((await consumer.receive(2, never)).batch)).toEqual(["2", "3"]);
+    expect(texts((await consumer.receive(3, never)).batch)).toEqual(["4"]);
+    const waiting = consumer.receive(3, never);
+    await consumer.close();
+    expect((await waiting).batch.length).toBe(0);
+  });
+
+  it("has its leases ended by a nack and a close, but not by an ack, nor when they are somebody else's", async () => {
+    const consumer = await open(`${LEASES} id, payload`);
+    const acked = await consumer.receive(1, never);
+    const nacked = await consumer.receive(2, never);
+    await consumer.receive(1, never);
+    await rows("UPDATE jobs SET locked_until = now() + interval '1 day' WHERE id = 4");
+    await acked.commit([ACK]);
+    await nacked.commit([NACK, NACK]);
+    expect(await leased()).toEqual(["2", "4", "5"]);
+    await consumer.close();
+    expect(await leased()).toEqual(["2", "4"]);
+  });
+
+  it.each([
+    ["id", "no column payload"],
+    ["payload", "no column id"],
+    ["id::text, payload", "no integer"],
+    ["NULL::int AS id, payload", "no integer"],
+    ["id, paylod", "paylod"],
+    ["id, payload, $2", "no other parameter"],
+  ])("that gives %s is refused, and has changed nothing", async (columns, words) => {
+    const reading = open(`${LEASES} ${columns}`).then((consumer) => consumer.receive(5, never));
+    await expect(reading).rejects.toMatchObject({ kind: "config", message: expect.stringContaining(words) });
+    expect(await leased()).toEqual([]);
+  });
+});
