@@ -1,0 +1,18 @@
+import { TempDir } from "@mqb/testkit";
+import { afterAll, beforeAll } from "vitest";
+import { testInjection } from "../../../packages/sql/test/injection.ts";
+import plugin from "../src/index.ts";
+import { sql } from "./ends.ts";
+
+let dir: TempDir;
+beforeAll(async () => {
+  dir = await TempDir.make();
+});
+afterAll(() => dir.remove());
+
+testInjection({
+  plugin,
+  url: () => `sqlite://${dir.file("s.db")}`,
+  sql: (statement) => sql(dir.file("s.db"), statement),
+  quote: '"',
+});
