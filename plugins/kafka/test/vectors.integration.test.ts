@@ -44,6 +44,12 @@ interface Vector {
   readonly observed: { readonly exit_code: number };
 }
 
+/** `ours.json`, of a run that is meant to go differently: `why` stands in docs/compatibility.md, too. */
+interface Ours extends Partial<Vector> {
+  readonly why?: string;
+  readonly expected?: unknown;
+}
+
 await withKafka(() => {
   it.each(names)("recorded run %s", { timeout: 60_000 }, async (name) => {
     const unique = freshName("v");
@@ -52,8 +58,11 @@ await withKafka(() => {
     await cp(source, dir.path, { recursive: true });
     // Topics and groups of this run alone; a topic named after the route is the route's name.
     const rename = (text: string): string =>
-      text.replace(/\b([vg]4\d\d[a-z]?)\b/g, `${unique}-$1`).replace('"topic": "r"', `"topic": "${unique}-r"`);
-    const vector = JSON.parse(rename(await dir.read("vector.json"))) as Vector;
+      text
+        .replace(/\b((?:[vg]|nowhere)[45]\d\d[a-z]?)\b/g, `${unique}-$1`)
+        .replace('"topic": "r"', `"topic": "${unique}-r"`);
+    const ours = JSON.parse(rename(await dir.read("ours.json").catch(() => "{}"))) as Ours;
+    const vector = { ...(JSON.parse(rename(await dir.read("vector.json"))) as Vector), ...ours };
     const document = rename(await dir.read("config.yaml")).replaceAll("@KAFKA@", KAFKA_URL);
     const config = (parse(document) as Record<string, unknown>)["r"];
     const run = new Run(config, name.includes("default-topic") ? `${unique}-r` : "r", dir, unique);
@@ -65,7 +74,7 @@ await withKafka(() => {
     for (const operation of vector.after) await run.perform(operation);
 
     const wanted = await readFile(new URL("expected.json", source), "utf8").catch(() => "{}");
-    expect(run.seen).toEqual(expectation(rename(wanted)));
+    expect(run.seen).toEqual(ours.expected ?? expectation(rename(wanted)));
     for (const [output, { expected }] of Object.entries(vector.outputs)) {
       const [got, want] = await Promise.all([
         dir.read(output).catch(() => ""),
@@ -145,6 +154,15 @@ class Run {
       case "stop":
         this.stopped = true;
         return void (await this.route!.stop());
+      case "wait_offset":
+        return void (await eventually(
+          async () => {
+            const offsets = (await this.look({ ...operation, op: "kafka.offsets" })) as { offset: number }[];
+            return offsets.some(({ offset }) => offset >= operation.n);
+          },
+          "the commit",
+          20_000,
+        ));
       case "wait_lines":
         return void (await eventually(
           async () => (await this.dir.read(operation.file).catch(() => "")).split("\n").length > operation.n,

@@ -1,6 +1,7 @@
 import { execFile } from "node:child_process";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { cp, readFile, writeFile } from "node:fs/promises";
+import { basename, dirname } from "node:path";
 import { promisify } from "node:util";
 import aggregate from "@mqb/aggregate";
 import { createBridge, createRegistry } from "@mqb/core";
@@ -45,7 +46,7 @@ interface Vector {
   readonly routes: readonly { readonly routes: readonly string[] }[];
   readonly before?: readonly { readonly file: string }[];
   readonly between?: readonly { readonly file: string }[];
-  readonly after?: readonly { readonly file: string; readonly stdout?: string }[];
+  readonly after?: readonly { readonly client: string; readonly file: string; readonly stdout?: string }[];
   readonly outputs: Readonly<Record<string, { readonly expected: string; readonly compare: string }>>;
   readonly exit_codes: readonly (number | string)[];
 }
@@ -58,6 +59,14 @@ async function psql(url: string, path: string): Promise<string> {
   return stdout;
 }
 
+/** What the script of a recording printed: every file of positions, with its folder and its text. */
+function checkpointFiles(dir: TempDir): string {
+  return readdirSync(dir.path, { recursive: true, encoding: "utf8" })
+    .filter((path) => path.includes("cp.json"))
+    .map((path) => `./${dirname(path)} ${basename(path)} ${readFileSync(dir.file(path), "utf8")}\n`)
+    .join("");
+}
+
 /** What differs in each run: ids, times, and the texts of errors. */
 function masked(text: string): string {
   return text
@@ -65,7 +74,7 @@ function masked(text: string): string {
       id.startsWith("01900000") ? id : "<UUID7>",
     )
     .replace(/("mq_bridge\.dlq\.timestamp_ms":)"\d+"/g, '$1"<MS>"')
-    .replace(/("updated_at_ms":)\d+/g, "$1<MS>")
+    .replace(/("updated_at_ms\\?":)\d+/g, "$1<MS>")
     .replace(/("mq_bridge\.dlq\.error":)"(?:[^"\\]|\\.)*"/g, '$1"<ERROR>"');
 }
 
@@ -110,7 +119,7 @@ async function run(name: string): Promise<void> {
       await bridge.stop();
     }
     for (const step of vector.after ?? []) {
-      const dump = await psql(database.url, dir.file(step.file));
+      const dump = step.client === "py" ? checkpointFiles(dir) : await psql(database.url, dir.file(step.file));
       if (step.stdout !== undefined) await writeFile(dir.file(step.stdout), dump);
     }
     for (const [output, { expected }] of Object.entries(vector.outputs)) {
