@@ -1,5 +1,6 @@
-import { fakeContext } from "@mqb/testkit";
-import { expect, it } from "vitest";
+import { Message } from "@mqb/core/plugin";
+import { FakeClock, FakeStateStore, fakeContext, slabOf } from "@mqb/testkit";
+import { expect, it, vi } from "vitest";
 import type { SqlxConfig } from "../src/config.ts";
 import { openInput } from "../src/open-input.ts";
 
@@ -19,4 +20,33 @@ it("a store of positions is closed when the input cannot be opened after all", a
   const opening = openInput({ ...config, checkpoint_store: "file:positions.json" } as SqlxConfig, context);
   await expect(opening).rejects.toMatchObject({ code: "MQB_SQL_CHECKPOINT_VALUE" });
   expect(closed).toEqual(["store", "database"]);
+});
+
+it("a position that was acked and not stored is stored by the next connection, though no further row comes", async () => {
+  const read = async (after: string | undefined) => slabOf(after === undefined ? [new Message('{"id":7}')] : []).slab;
+  const database = {
+    preparePages: async () => ({ kind: "int", read }),
+    describe: async () => {},
+    close: async () => {},
+  };
+  const driver = { dialect: "postgres", target: () => "postgres://h/d", connect: async () => database };
+  const store = new FakeStateStore(new FakeClock());
+  vi.spyOn(store, "close").mockResolvedValue();
+  const put = vi.spyOn(store, "putMany").mockRejectedValueOnce(Object.assign(new Error("no"), { retryable: false }));
+  const stored = async () => Buffer.from((await store.getMany(["t:c"]))[0]?.value ?? []).toString();
+  const context = fakeContext({ service: () => driver as never, openStore: async () => store });
+  const config = { url: "postgres://h/d", table: "t", cursor_column: "id", cursor_id: "c" };
+  const open = () => openInput({ ...config, checkpoint_store: "file:positions.json" } as SqlxConfig, context);
+
+  const first = await open();
+  await (await first.receive(10, context.signal)).commit();
+  await first.close();
+  expect(await stored()).toBe("");
+
+  const second = await open();
+  expect(await stored()).toContain('"value":"int:7"');
+  await second.close();
+
+  await (await open()).close();
+  expect(put, "what is stored is not stored again").toHaveBeenCalledTimes(2);
 });

@@ -1,0 +1,79 @@
+import { execFileSync } from "node:child_process";
+import { fileURLToPath } from "node:url";
+import { createBridge, createRegistry } from "@mqb/core";
+import { CollectingPublisher, fakePlugin, runProcess, TempDir } from "@mqb/testkit";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import plugin from "../src/index.ts";
+import { freshLab, type Lab } from "./cdc/slots.ts";
+
+const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
+
+let dir: TempDir;
+let lab: Lab;
+beforeAll(async () => {
+  execFileSync(process.execPath, [`${ROOT}/apps/cli/scripts/bundle.mjs`]);
+  [dir, lab] = await Promise.all([TempDir.make(), freshLab()]);
+});
+afterAll(() => Promise.all([dir.remove(), lab.drop()]));
+
+/** What the command prints; rejects with what it says when it fails. */
+async function checkpoint(input: object, ...words: readonly string[]): Promise<string> {
+  const config = JSON.stringify({ routes: { r: { input, output: { null: null } } } });
+  const flags = ["--route", "r", "--config-str", config, "--plugin", `${ROOT}/plugins/postgres`];
+  const args = [`${ROOT}/apps/cli/dist/mqb.cjs`, "checkpoint", ...words, ...flags];
+  await using mqb = runProcess({ args, cwd: dir.path, env: { HOME: dir.path } });
+  if ((await mqb.ended).code !== 0) throw new Error(mqb.stderr);
+  return mqb.stdout;
+}
+
+/** The ids of the rows that a drain reads now. */
+async function drained(input: object): Promise<number[]> {
+  const sink = new CollectingPublisher();
+  const registry = createRegistry([plugin, fakePlugin({ sink: { publisher: sink } })]);
+  const route = createBridge({ registry }).route("r", { input, output: { sink: {} }, exit_on_empty: true });
+  await route.start();
+  expect((await route.done).outcome).toBe("completed");
+  return sink.messages.map((message) => (JSON.parse(message.text()) as { id: number }).id);
+}
+
+describe("mqb checkpoint", () => {
+  it("shows, sets and resets a cursor in a postgres: store, and the route goes on from there", async () => {
+    await lab.sql("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1), (2), (3)");
+    const kept = { cursor_id: "c", checkpoint_store: `${lab.url}/positions` };
+    const input = { sqlx: { url: lab.url, table: "t", cursor_column: "id", ...kept } };
+    expect(await drained(input)).toEqual([1, 2, 3]);
+    expect(await checkpoint(input, "show")).toMatch(/^value: +int:3\nsource: +sqlx:t:id\nupdated: /);
+
+    await checkpoint(input, "set", "--value", "int:1");
+    expect(await lab.sql("SELECT cursor_id, last_value::json->>'value' FROM positions")).toEqual([["t:c", "int:1"]]);
+    await expect(checkpoint(input, "set", "--value", "int:x")).rejects.toThrow(/int:/);
+    expect(await drained(input)).toEqual([2, 3]);
+
+    await checkpoint(input, "reset");
+    expect(await drained(input)).toEqual([1, 2, 3]);
+  });
+
+  it("shows a slot of postgres_cdc, sets it forward only, and resets nothing but its copy in a store", async () => {
+    await lab.sql("CREATE TABLE c (id int PRIMARY KEY); CREATE PUBLICATION p FOR TABLE c");
+    const one = async (query: string) => (await lab.sql(query))[0]![0]!;
+    const slot = () => one(`SELECT confirmed_flush_lsn FROM pg_replication_slots WHERE slot_name = '${lab.slot}'`);
+    const start = await one(`SELECT lsn FROM pg_create_logical_replication_slot('${lab.slot}', 'pgoutput')`);
+    await lab.sql("SET synchronous_commit = on; INSERT INTO c VALUES (1)");
+    const between = await one("SELECT pg_current_wal_flush_lsn()");
+    await lab.sql("SET synchronous_commit = on; INSERT INTO c VALUES (2)");
+    const bare = { url: lab.url, publication: "p", slot_name: lab.slot, consume: "capture_new" };
+    const input = { postgres_cdc: { ...bare, cursor_id: "c", checkpoint_store: `${lab.url}/copies` } };
+    expect(await checkpoint(input, "show")).toContain(`value:   ${start}\n`);
+
+    await checkpoint(input, "set", "--value", between);
+    await expect(checkpoint(input, "set", "--value", start)).rejects.toThrow(/goes forward only/);
+    expect(await slot()).toBe(between);
+    expect(await one("SELECT string_agg(convert_from(value, 'UTF8'), '') FROM copies")).toContain(between);
+    expect(await drained(input)).toEqual([2]);
+
+    await expect(checkpoint({ postgres_cdc: bare }, "reset")).rejects.toThrow(/drop the slot/);
+    await checkpoint(input, "reset");
+    expect(await one("SELECT count(*) FROM copies")).toBe("0");
+    expect(await drained(input)).toEqual([]);
+  });
+});
