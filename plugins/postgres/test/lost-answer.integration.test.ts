@@ -1,0 +1,60 @@
+import { createBridge, createRegistry } from "@mqb/core";
+import standard from "@mqb/standard";
+import { eventually, FaultProxy, recordingLogger } from "@mqb/testkit";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import plugin from "../src/index.ts";
+import { freshDatabase, freshName, sql } from "./server.ts";
+
+/** ReadyForQuery outside a transaction: what came before it is committed. */
+const IDLE = Buffer.from("Z\0\0\0\x05I");
+
+let database: Awaited<ReturnType<typeof freshDatabase>>;
+beforeAll(async () => {
+  database = await freshDatabase();
+  await sql("CREATE TABLE source (id int PRIMARY KEY); INSERT INTO source VALUES (1), (2), (3)", database.url);
+});
+afterAll(() => database.drop());
+
+/** A way to the database that breaks once, in the place of the answer that rows are committed. */
+async function losingOneAnswer(): Promise<string> {
+  const url = new URL(database.url);
+  let state: "waiting" | "written" | "cut" = "waiting";
+  const rewrite = (bytes: Buffer): Buffer => {
+    if (state === "waiting" && /(?:INSERT 0|COPY) 3/.test(bytes.toString("latin1"))) state = "written";
+    if (state === "written" && bytes.includes(IDLE)) {
+      state = "cut";
+      proxy.cut();
+    }
+    return bytes;
+  };
+  const proxy = await FaultProxy.to({ host: url.hostname, port: Number(url.port) }, { rewrite });
+  onTestFinished(() => proxy.close());
+  url.host = `${proxy.address.host}:${proxy.address.port}`;
+  url.searchParams.set("sslmode", "disable");
+  return url.href;
+}
+
+describe("rows that were written while the answer was lost", () => {
+  const twice = /at_least_once .*may write a repeated message twice/;
+
+  it.each([
+    ["twice when they are appended", "", {}, "1,1,2,2,3,3", twice],
+    ["twice when they are copied", "", { bulk_copy: true }, "1,1,2,2,3,3", twice],
+    ["once with a key", "PRIMARY KEY", { key: "id" }, "1,2,3", /effectively_once/],
+  ])("are there %s, as the route says at its start", async (_, constraint, options, ids, said) => {
+    const table = freshName();
+    await sql(`CREATE TABLE ${table} (id int ${constraint})`, database.url);
+    const log = recordingLogger();
+    const sqlx = { url: await losingOneAnswer(), table, columns: "auto", ...options };
+    const route = createBridge({ registry: createRegistry([plugin, standard]), log }).route("r", {
+      input: { sqlx: { url: database.url, table: "source", cursor_column: "id" } },
+      output: { sqlx, middlewares: [{ retry: { max_attempts: 3, initial_interval_ms: 1 } }] },
+      reconnect_interval_ms: 1,
+    });
+    await route.start();
+    await eventually(() => route.status().accounting.delivered === 3, "the rows").finally(() => route.stop());
+    expect(route.status().accounting).toMatchObject({ nacked: 3, dropped: 0 });
+    expect(await sql(`SELECT string_agg(id::text, ',' ORDER BY id) FROM ${table}`, database.url)).toEqual([[ids]]);
+    expect(JSON.stringify(log.entries)).toMatch(said);
+  });
+});
