@@ -73,6 +73,8 @@ export async function connect(url: string, options: Options): Promise<SqlDatabas
     if (writeAhead && isNew) await session.use(() => session.prepare("PRAGMA journal_mode = WAL").get());
     // Only a statement that reads finds out that a file is no database.
     await session.use(() => session.prepare("SELECT count(*) FROM sqlite_master").get());
+    // With a write-ahead log `@photostructure/sqlite` would not wait for the disk: a power cut would take acknowledged rows.
+    await session.use(() => session.prepare("PRAGMA synchronous = FULL").run());
     return sqliteDatabase(session);
   } catch (cause) {
     connection?.close();
