@@ -46,7 +46,8 @@ export async function readTls(tls: TlsConfig | null | undefined, place: TlsPlace
   if (place.role === "listener") {
     return { ...identity, ...(ca && { ca, requestCert: true }), rejectUnauthorized: ca !== undefined };
   }
-  const trusted = ca ?? (await systemAuthorities());
+  // They take a tenth of a second, which is lost where nothing is checked.
+  const trusted = ca ?? (tls.accept_invalid_certs === true ? undefined : await systemAuthorities());
   const material = { ...identity, ...(trusted && { ca: trusted }) };
   const secureContext = createSecureContext(material);
   return { ...material, rejectUnauthorized: tls.accept_invalid_certs !== true, secureContext };

@@ -30,7 +30,10 @@ export async function waysTo(
     ...(address.sslKey === undefined ? {} : { key_file: address.sslKey }),
   };
   const withFiles = async (verify: { rejectUnauthorized: boolean; verifyIdentity: boolean }): Promise<SslOptions> =>
-    ({ ...(await readTls(files, place)), ...verify }) as SslOptions;
+    ({
+      ...(await readTls({ ...files, accept_invalid_certs: !verify.rejectUnauthorized }, place)),
+      ...verify,
+    }) as SslOptions;
   const unchecked = { rejectUnauthorized: false, verifyIdentity: false };
   switch (sslMode) {
     case "DISABLED":
