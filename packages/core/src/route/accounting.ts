@@ -20,7 +20,8 @@ export class Accounting {
   /** Where the causes are kept; nobody asks for them of an endpoint that is opened by itself. */
   readonly drops: Drops | undefined;
   private closed = false;
-  private ending = false;
+  /** Set by the route when it stops or reconnects; read by `isEnding`. */
+  ending = false;
   /** Batches of which something went back to the transport, also those that only a middleware has given back. */
   returns = 0;
 
@@ -56,11 +57,6 @@ export class Accounting {
   drop(count: number, id: string, error: unknown): void {
     if (!this.closed) this.drops?.add(id, error, count);
     this.settle("dropped", count);
-  }
-
-  /** The route stops or reconnects. */
-  beginEnd(): void {
-    this.ending = true;
   }
 
   /** What is nacked now may not have been tried, whatever its error says: no source may give a message up for that. */

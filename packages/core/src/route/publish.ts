@@ -67,13 +67,8 @@ export function judge(
   }
   if (first && !fatal) accounting.drops?.returned(counts.nacked, batch.id(first.index), first.error);
   for (const ending of Object.keys(counts) as (keyof typeof counts)[]) accounting.settle(ending, counts[ending]);
-  return {
-    dispositions,
-    nacked: counts.nacked,
-    delivered: counts.delivered + counts.replied,
-    error: first?.error,
-    ...(fatal ? { fatal } : {}),
-  };
+  const delivered = counts.delivered + counts.replied;
+  return { dispositions, nacked: counts.nacked, delivered, error: first?.error, ...(fatal ? { fatal } : {}) };
 }
 
 /** The verdict for a batch that goes back to its source as a whole, and the route reconnects. */

@@ -331,7 +331,7 @@ export class Pump {
   private finish(end: PumpEnd): void {
     if (this.end) return;
     this.end = end;
-    this.s.accounting.beginEnd();
+    this.s.accounting.ending = true;
     this.reading.abort();
     this.wakeReader();
     const giveUpReading = (): void => {
