@@ -39,7 +39,8 @@ export function testInjection({ plugin, url, sql, quote, hasCopy }: InjectedData
 
   async function send(options: object, messages: readonly Message[]): Promise<readonly Outcome[]> {
     const publisher = await output(options);
-    const outcomes = (await publisher.send(batchOf(messages), never).finally(() => publisher.close())) ?? [];
+    const outcomes = (await publisher.send(batchOf(messages), never)) ?? [];
+    await publisher.close();
     expect(outcomes.filter(({ type }) => type === "failed")).toEqual([]);
     return outcomes;
   }
@@ -141,7 +142,8 @@ export function testInjection({ plugin, url, sql, quote, hasCopy }: InjectedData
           batch.map((text) => new Message(text)),
         );
       const consumer = await input({ table: "queue" });
-      const { batch } = await consumer.receive(1000, never).finally(() => consumer.close());
+      const { batch } = await consumer.receive(1000, never);
+      await consumer.close();
       expect(texts(batch)).toEqual(batches.flat());
     });
 

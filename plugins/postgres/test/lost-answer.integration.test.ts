@@ -51,8 +51,9 @@ describe("rows that were written while the answer was lost", () => {
       output: { sqlx, middlewares: [{ retry: { max_attempts: 3, initial_interval_ms: 1 } }] },
       reconnect_interval_ms: 1,
     });
+    onTestFinished(async () => void (await route.stop()));
     await route.start();
-    await eventually(() => route.status().accounting.delivered === 3, "the rows").finally(() => route.stop());
+    await eventually(() => route.status().accounting.delivered === 3, "the rows");
     expect(route.status().accounting).toMatchObject({ nacked: 3, dropped: 0 });
     expect(await sql(`SELECT string_agg(id::text, ',' ORDER BY id) FROM ${table}`, database.url)).toEqual([[ids]]);
     expect(JSON.stringify(log.entries)).toMatch(said);
