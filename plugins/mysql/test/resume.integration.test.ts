@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { randomFrom, runBrokenOff, TempDir } from "@mqb/testkit";
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
-import { freshDatabase, sql } from "./server.ts";
+import { freshDatabase, numbers, sql } from "./server.ts";
 
 const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
 /** How often each copy is broken off; the long form is MQB_TEST_INTERRUPTIONS=20. */
@@ -34,7 +34,7 @@ afterEach(async () => {
 
 const rows = (query: string) => sql(query, database.url);
 const fill = (from: number, to: number) =>
-  rows(`INSERT INTO source SELECT seq, CONCAT('row ', seq) FROM seq_${from}_to_${to}`);
+  rows(`INSERT INTO source SELECT seq, CONCAT('row ', seq) FROM ${numbers(from, to)}`);
 const written = async () => Number((await rows("SELECT COUNT(*) FROM sink"))[0]![0]);
 
 /** Breaks a copy off again and again, by SIGKILL and by SIGTERM, at a moment after its first batch; then lets it end. */

@@ -49,3 +49,26 @@ export async function freshDatabase(server = SERVER): Promise<{ readonly url: st
   url.pathname = `/${name}`;
   return { url: url.href, drop: async () => void (await sql(`DROP DATABASE ${name}`, server)) };
 }
+
+/** Whether the server of the tests is a MySQL: the README says how to run them on one. */
+export async function isMysql(): Promise<boolean> {
+  return !/mariadb/i.test(String(await sql("SELECT VERSION()")));
+}
+
+/** A table of these whole numbers, in the column `seq`. */
+export function numbers(from: number, to: number): string {
+  const list = `CONCAT('[0', REPEAT(',0', ${to - from}), ']')`;
+  return `(SELECT n + ${from} - 1 AS seq FROM JSON_TABLE(${list}, '$[*]' COLUMNS (n FOR ORDINALITY)) AS list) AS numbers`;
+}
+
+/** Runs work whose new sessions take zero dates, which those of MySQL do not by default. */
+export async function withZeroDates<T>(work: () => Promise<T>): Promise<T> {
+  const mode = String(await sql("SELECT @@GLOBAL.sql_mode"));
+  if (!mode.includes("NO_ZERO")) return work();
+  await sql(`SET GLOBAL sql_mode = '${mode.replace(/NO_ZERO\w+,?/g, "")}'`);
+  try {
+    return await work();
+  } finally {
+    await sql(`SET GLOBAL sql_mode = '${mode}'`);
+  }
+}

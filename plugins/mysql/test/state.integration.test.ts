@@ -100,19 +100,19 @@ describe("positions in MariaDB", () => {
     ["an envelope", '{"mqb_checkpoint":1,"source":"sqlx:t:id","value":"uint:5","updated_at_ms":1}'],
   ])("of the original are taken over: %s", async (_, stored) => {
     await rows(
-      `CREATE TABLE mqb_cursors_t (cursor_id VARCHAR(255) PRIMARY KEY, last_value TEXT); INSERT INTO mqb_cursors_t VALUES ('t:c', '${stored}')`,
+      `CREATE TABLE mqb_cursors_t (cursor_id VARCHAR(255) PRIMARY KEY, \`last_value\` TEXT); INSERT INTO mqb_cursors_t VALUES ('t:c', '${stored}')`,
     );
     expect(await read(input({ cursor_id: "c" }))).toEqual(['{"id":6}', '{"id":7}']);
-    expect(await rows("SELECT JSON_VALUE(last_value, '$.value') FROM mqb_cursors_t")).toEqual([["int:7"]]);
+    expect(await rows("SELECT JSON_VALUE(`last_value`, '$.value') FROM mqb_cursors_t")).toEqual([["int:7"]]);
   });
 
   it("that belong to another table are refused, and kept", async () => {
     const stored = '{"mqb_checkpoint":1,"source":"sqlx:other:id","value":"int:5","updated_at_ms":1}';
     await rows(
-      `CREATE TABLE mqb_cursors_t (cursor_id VARCHAR(255) PRIMARY KEY, last_value TEXT); INSERT INTO mqb_cursors_t VALUES ('t:c', '${stored}')`,
+      `CREATE TABLE mqb_cursors_t (cursor_id VARCHAR(255) PRIMARY KEY, \`last_value\` TEXT); INSERT INTO mqb_cursors_t VALUES ('t:c', '${stored}')`,
     );
     await expect(read(input({ cursor_id: "c" }))).rejects.toMatchObject({ code: "MQB_SQL_CHECKPOINT_OTHER" });
-    expect(await rows("SELECT last_value FROM mqb_cursors_t")).toEqual([[stored]]);
+    expect(await rows("SELECT `last_value` FROM mqb_cursors_t")).toEqual([[stored]]);
   });
 
   it("may be kept in a table of another name, or in a store of the other scheme", async () => {

@@ -42,3 +42,8 @@ export const TYPES: Readonly<Record<string, readonly string[]>> = {
   point: ["point(1.5, -2)"],
   geometry: ["st_geomfromtext('POLYGON((0 0,1 0,1 1,0 0))', 4326)"],
 };
+
+/** Those that the server has. */
+export function typesOf(isMysql: boolean): [type: string, values: readonly string[]][] {
+  return Object.entries(TYPES).filter(([type]) => !isMysql || !["uuid", "inet6"].includes(type));
+}

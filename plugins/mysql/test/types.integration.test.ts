@@ -2,8 +2,8 @@ import { readFile, writeFile } from "node:fs/promises";
 import { compileFields } from "@mqb/json";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { read, send } from "./ends.ts";
-import { freshDatabase, sql } from "./server.ts";
-import { TYPES } from "./type-values.ts";
+import { freshDatabase, isMysql, sql, withZeroDates } from "./server.ts";
+import { typesOf } from "./type-values.ts";
 
 const PAGE = new URL("../../../docs/types/mariadb.md", import.meta.url);
 
@@ -20,7 +20,7 @@ function cell(text: string): string {
 }
 
 it("a value of each type comes out of a table as JSON and goes into another one as the same value", async () => {
-  const types = Object.entries(TYPES);
+  const types = typesOf(await isMysql());
   const columns = types.map(([type], i) => `c${i} ${type}`).join(", ");
   await rows(`CREATE TABLE source (id INT PRIMARY KEY, ${columns}); CREATE TABLE sink LIKE source`);
   const most = Math.max(...types.map(([, values]) => values.length));
@@ -30,7 +30,9 @@ it("a value of each type comes out of a table as JSON and goes into another one 
     await rows(`SET sql_mode = ''; INSERT INTO source VALUES (${id}, ${values.join(", ")})`);
   }
   const texts = await read({ url: database.url, table: "source", cursor_column: "id" });
-  expect(await send({ url: database.url, table: "sink", columns: "auto" }, texts)).toEqual(new Map());
+  expect(await withZeroDates(() => send({ url: database.url, table: "sink", columns: "auto" }, texts))).toEqual(
+    new Map(),
+  );
   const lines: string[] = [];
   for (const [i, [type, values]] of types.entries()) {
     const shown = (table: string) => `HEX(CAST(${table}.c${i} AS BINARY))`;
@@ -49,6 +51,7 @@ it("a value of each type comes out of a table as JSON and goes into another one 
       lines.push(`| ${type.replaceAll("|", "\\|")} | ${cell(written)} | ${cell(json)} | the same |`);
     }
   }
+  if (await isMysql()) return;
   const page = `# Types of MySQL and MariaDB
 
 What values are as JSON, read by a cursor, and what they are when such a row is written with \`columns: auto\` into a table of

@@ -3,7 +3,7 @@ import { batchOf, kindOf, Message } from "@mqb/core/plugin";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import plugin from "../src/index.ts";
 import { read, send } from "./ends.ts";
-import { freshDatabase, sql } from "./server.ts";
+import { freshDatabase, isMysql, sql } from "./server.ts";
 
 let database: Awaited<ReturnType<typeof freshDatabase>>;
 beforeAll(async () => {
@@ -18,6 +18,9 @@ const output = (table: string, options: Readonly<Record<string, unknown>>) => ({
 });
 const columns = (table: string) => output(table, { columns: "auto" });
 const rows = (query: string) => sql(query, database.url);
+/** MariaDB keeps the text of JSON, MySQL its value. */
+const kept = async (json: string) =>
+  (await isMysql()) ? String(await rows(`SELECT CONCAT(CAST('${json}' AS JSON))`)) : json;
 
 describe("rows written by columns", () => {
   it("of integers beyond the column, or between two of them, fail alone, and are never clamped or rounded", async () => {
@@ -154,9 +157,9 @@ describe("rows written by columns", () => {
       '{"q":true}',
     ]);
     expect(await rows("SELECT id, more FROM extra ORDER BY id")).toEqual([
-      [null, '{"q":true}'],
-      ["1", '{"x":1.50,"y":[1]}'],
-      ["2", '{"x":0,"z":2}'],
+      [null, await kept('{"q":true}')],
+      ["1", await kept('{"x":1.50,"y":[1]}')],
+      ["2", await kept('{"x":0,"z":2}')],
     ]);
   });
 
@@ -171,8 +174,8 @@ describe("rows written by columns", () => {
     ]);
     expect(await rows("SELECT j FROM jsons ORDER BY id")).toEqual([
       ["true"],
-      ["1.50"],
-      ['{"a":1}'],
+      [await kept("1.50")],
+      [await kept('{"a":1}')],
       ["[12345678901234567890]"],
     ]);
   });
@@ -190,15 +193,16 @@ describe("rows written by columns", () => {
   });
 
   it("are all there or none when a trigger fails in the middle of a batch that needs several statements", async () => {
-    await rows("CREATE TABLE parts (id INT, v LONGTEXT) ENGINE=InnoDB; CREATE TABLE calls (n INT) ENGINE=MyISAM");
+    await rows("CREATE TABLE parts (id INT, v LONGTEXT) ENGINE=InnoDB");
     await rows(
-      "CREATE TRIGGER once BEFORE INSERT ON parts FOR EACH ROW BEGIN IF NEW.id = 25 THEN INSERT INTO calls VALUES (1); IF (SELECT COUNT(*) FROM calls) = 1 THEN SIGNAL SQLSTATE '40001' SET MESSAGE_TEXT = 'try again'; END IF; END IF; END",
+      "CREATE TRIGGER once BEFORE INSERT ON parts FOR EACH ROW BEGIN IF NEW.id = 25 THEN SIGNAL SQLSTATE '40001' SET MESSAGE_TEXT = 'try again'; END IF; END",
     );
     const payloads = Array.from({ length: 30 }, (_, id) => JSON.stringify({ id, v: "x".repeat(200_000) }));
     const failed = await send(columns("parts"), payloads);
     expect(new Set(failed.values())).toEqual(new Set([expect.stringMatching(/^MQB_SQL_BUSY.*try again/)]));
     expect(failed.size).toBe(30);
     expect(await rows("SELECT COUNT(*) FROM parts")).toEqual([["0"]]);
+    await rows("DROP TRIGGER once");
     expect(await send(columns("parts"), payloads)).toEqual(new Map());
     expect(await rows("SELECT COUNT(*) FROM parts")).toEqual([["30"]]);
   });
@@ -276,7 +280,7 @@ describe("a lookup", () => {
     [" LIMIT 5 FOR UPDATE", "3"],
   ])("with an order gives the first row of that order: ORDER BY …%s", async (end, first) => {
     await rows(
-      "CREATE OR REPLACE TABLE ordered (id INT PRIMARY KEY, k INT, v INT); INSERT INTO ordered VALUES (1, 1, 1), (2, 1, 3), (3, 1, 2), (4, 2, 9), (5, 2, 8), (6, 2, 7)",
+      "DROP TABLE IF EXISTS ordered; CREATE TABLE ordered (id INT PRIMARY KEY, k INT, v INT); INSERT INTO ordered VALUES (1, 1, 1), (2, 1, 3), (3, 1, 2), (4, 2, 9), (5, 2, 8), (6, 2, 7)",
     );
     const query = `SELECT v FROM ordered WHERE k = \${payload:k} ORDER BY v DESC${end}`;
     const other = String(Number(first) + 6);
@@ -294,7 +298,9 @@ describe("a lookup", () => {
     "SELECT (SELECT MAX(stock) FROM goods) * ${payload:qty} AS n FROM goods WHERE id = ${payload:id}",
     "SELECT 5 * ${payload:qty} AS n",
   ])("answers a message the same alone and beside others: %s", async (query) => {
-    await rows("CREATE OR REPLACE TABLE goods (id INT PRIMARY KEY, stock INT); INSERT INTO goods VALUES (1, 5)");
+    await rows(
+      "DROP TABLE IF EXISTS goods; CREATE TABLE goods (id INT PRIMARY KEY, stock INT); INSERT INTO goods VALUES (1, 5)",
+    );
     const asked = ['{"id":1,"qty":2}', '{"id":1,"qty":1.5}', '{"id":1,"qty":"x"}'];
     const alone: string[] = [];
     for (const one of asked) alone.push(...(await answers(query, [one])));

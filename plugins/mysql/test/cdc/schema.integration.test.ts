@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { freshDatabase, freshName, sql } from "../server.ts";
+import { freshDatabase, freshName, isMysql, sql } from "../server.ts";
 import { Capture } from "./capture.ts";
 
 let database: Awaited<ReturnType<typeof freshDatabase>>;
@@ -69,9 +69,10 @@ it("a table that is made later comes too, where all of a database are captured, 
 });
 
 it("tables without transactions come like others, and how far a sequence is does not", async () => {
-  await rows("CREATE TABLE t (id INT PRIMARY KEY, v INT) ENGINE = MyISAM; CREATE SEQUENCE s");
+  await rows("CREATE TABLE t (id INT PRIMARY KEY, v INT) ENGINE = MyISAM");
   await open();
-  await rows("INSERT INTO t VALUES (1, NEXT VALUE FOR s), (2, NEXT VALUE FOR s); UPDATE t SET v = 9 WHERE id = 2");
+  if (!(await isMysql())) await rows("CREATE SEQUENCE s; DO NEXT VALUE FOR s");
+  await rows("INSERT INTO t VALUES (1, 1), (2, 2); UPDATE t SET v = 9 WHERE id = 2");
   await rows("START TRANSACTION; INSERT INTO t VALUES (3, 3); ROLLBACK");
   expect((await source.take(4)).map((message) => message.text())).toEqual([
     '{"id":1,"v":1}',
@@ -100,7 +101,7 @@ it("texts of every character set come in UTF-8, and one that cannot is refused b
     `CREATE TABLE t (id INT PRIMARY KEY, a VARCHAR(9) CHARACTER SET latin1, b VARCHAR(9) CHARACTER SET cp1251,
        c VARCHAR(9) CHARACTER SET utf16, d VARCHAR(9) CHARACTER SET utf32, e TEXT CHARACTER SET ucs2,
        f ENUM('ä', 'x"') CHARACTER SET latin1, g SET('é', 'b') CHARACTER SET latin2, h VARCHAR(9) CHARACTER SET utf16le,
-       i CHAR(4) CHARACTER SET ascii, j VARCHAR(9) COLLATE utf8mb4_uca1400_as_cs)`,
+       i CHAR(4) CHARACTER SET ascii, j VARCHAR(9) COLLATE utf8mb4_${(await isMysql()) ? "0900" : "uca1400"}_as_cs)`,
   );
   await open();
   await rows("INSERT INTO t VALUES (1, '€ü', 'Дж', 'é🚀', 'é🚀', 'é\\n', 'x\"', 'é,b', 'ж', 'a', 'ß')");
@@ -112,8 +113,9 @@ it("texts of every character set come in UTF-8, and one that cannot is refused b
 });
 
 it("addresses and numbers with leading zeros are as the server prints them", async () => {
+  const own = (await isMysql()) ? "a TEXT, b TEXT, c TEXT" : "a INET6, b INET4, c UUID";
   await rows(
-    "CREATE TABLE t (id INT PRIMARY KEY, a INET6, b INET4, c UUID, d TINYINT(4) ZEROFILL, e DECIMAL(8,2) ZEROFILL, f MEDIUMINT ZEROFILL, g BINARY(4), h CHAR(4))",
+    `CREATE TABLE t (id INT PRIMARY KEY, ${own}, d TINYINT(4) ZEROFILL, e DECIMAL(8,2) ZEROFILL, f MEDIUMINT ZEROFILL, g BINARY(4), h CHAR(4))`,
   );
   await open();
   const addresses = [

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { checkpointCdc } from "../../src/cdc/checkpoint.ts";
 import { cdcSchema } from "../../src/cdc/config.ts";
 import { probeCdc } from "../../src/cdc/probe.ts";
-import { freshDatabase, freshName, SERVER, sql } from "../server.ts";
+import { freshDatabase, freshName, isMysql, numbers, SERVER, sql } from "../server.ts";
 import { Capture } from "./capture.ts";
 import { pin, withFiles } from "./fixture.ts";
 
@@ -107,11 +107,11 @@ describe("the position", () => {
     const error = await Capture.open(options()).catch((thrown: unknown) => thrown);
     expect(error).toMatchObject({ code: "MQB_MYSQL_PURGED", kind: "config" });
     expect((error as { hint: string }).hint).toContain("mqb checkpoint reset");
-    const [[file, byte] = []] = await sql("SHOW MASTER STATUS");
+    const [[file, byte] = []] = (await sql("SHOW BINARY LOGS")).slice(-1);
     await put(`${file}:${byte}`, "another one");
     await expect(Capture.open(options())).rejects.toMatchObject({ code: "MQB_MYSQL_FOREIGN", kind: "config" });
     // Not where an event begins: the server would wait there for ever.
-    const [[identity] = []] = await rows("SELECT @@server_uid");
+    const [[identity] = []] = await rows((await isMysql()) ? "SELECT @@server_uuid" : "SELECT @@server_uid");
     await put(`${file}:${Number(byte) - 3}`, identity!);
     await expect(Capture.open(options())).rejects.toMatchObject({ code: "MQB_MYSQL_FOREIGN", kind: "config" });
     await expect(checkpoint().write(`${file}:${Number(byte) - 3}`)).rejects.toMatchObject({
@@ -151,7 +151,7 @@ describe("a user without the rights", () => {
       expect(`${error.message} ${JSON.stringify(log)}`).not.toContain("secret-word");
     };
     await failing();
-    await sql(`GRANT BINLOG MONITOR ON *.* TO ${user}`);
+    await sql(`GRANT REPLICATION CLIENT ON *.* TO ${user}`);
     await failing();
     await sql(`GRANT REPLICATION SLAVE ON *.* TO ${user}`);
     const source = await Capture.open(options({ url: url.href }));
@@ -164,7 +164,7 @@ describe("a user without the rights", () => {
 
 it("a log is read over TLS as over plain text", async () => {
   await pin(options());
-  await rows("INSERT INTO t SELECT seq, seq FROM seq_1_to_5000");
+  await rows(`INSERT INTO t SELECT seq, seq FROM ${numbers(1, 5000)}`);
   const source = await Capture.open(options({ url: `${database.url}?ssl-mode=REQUIRED` }), { draining: true });
   expect(await source.drain()).toHaveLength(5000);
   await source.close();
@@ -190,7 +190,7 @@ it("a probe finds nothing wrong where nothing is, and names what is", async () =
 it("a transaction that is larger than what is held is handed out while it comes, and is one transaction for the position", async () => {
   await rows("CREATE TABLE big (id INT PRIMARY KEY, v VARCHAR(500))");
   await pin(options());
-  await rows("INSERT INTO big SELECT seq, REPEAT('x', 500) FROM seq_1_to_40000");
+  await rows(`INSERT INTO big SELECT seq, REPEAT('x', 500) FROM ${numbers(1, 40000)}`);
   const first = await Capture.open(options());
   const before = first.details()["confirmed_position"];
   expect((await first.take(5000)).length).toBeGreaterThanOrEqual(5000);
