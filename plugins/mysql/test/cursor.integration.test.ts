@@ -3,7 +3,7 @@ import { createConnection } from "mysql2/promise";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import plugin from "../src/index.ts";
 import { read, send } from "./ends.ts";
-import { freshDatabase, sql } from "./server.ts";
+import { freshDatabase, isMysql, sql, withZeroDates } from "./server.ts";
 
 let database: Awaited<ReturnType<typeof freshDatabase>>;
 beforeAll(async () => {
@@ -45,10 +45,13 @@ describe("rows in the order of a column", () => {
     expect(found).toEqual(["A", "b", "c", "D"]);
   });
 
-  it.each([
+  it.for<[string, string[]]>([
     ["DECIMAL(30,10)", ["-12345678901234567890.1", "9007199254740993.1", "9007199254740993.2"]],
-    ["DATETIME(6)", ["0000-00-00 00:00:00", "2024-01-02 03:04:05.000001", "2024-01-02 03:04:05.000002"]],
-    ["TIMESTAMP(3) NULL", ["2024-01-02 03:04:05.001", "2024-06-02 03:04:05.002"]],
+    [
+      "DATETIME(6)",
+      ["0000-00-00 00:00:00", "2024-00-15 00:00:00", "2024-01-02 03:04:05.000001", "2024-01-02 03:04:05.000002"],
+    ],
+    ["TIMESTAMP(3) NULL", ["0000-00-00 00:00:00", "2024-01-02 03:04:05.001", "2024-06-02 03:04:05.002"]],
     ["TIME", ["-12:30:00", "01:00:00", "100:00:00"]],
     ["YEAR", ["1999", "2024"]],
     ["TINYINT", ["-5", "3", "20"]],
@@ -56,7 +59,8 @@ describe("rows in the order of a column", () => {
     ["BIGINT UNSIGNED", ["5", "9223372036854775808", "18446744073709551615"]],
     ["ENUM('z','a')", ["z", "a"]],
     ["VARCHAR(9) CHARACTER SET latin1", ["a", "é"]],
-  ])("of the type %s, also one at a time over several starts", async (type, values) => {
+  ])("of the type %s, also one at a time over several starts", async ([type, values], { skip }) => {
+    if (type === "UUID" && (await isMysql())) skip("MySQL has no such type");
     const table = `t_${type.replaceAll(/\W/g, "")}`;
     await rows(
       `SET sql_mode = ''; CREATE TABLE ${table} (id INT, k ${type}); INSERT INTO ${table} VALUES ${values.map((value, i) => `(${i}, '${value}')`).join(", ")}`,
@@ -129,7 +133,9 @@ it("zero dates travel from table to table", async () => {
     '{"id":1,"d":"0000-00-00","t":"0000-00-00 00:00:00"}',
     '{"id":2,"d":"2024-00-15","t":"2024-01-02 03:04:05"}',
   ]);
-  expect(await send({ url: database.url, table: "zero2", columns: "auto" }, texts)).toEqual(new Map());
+  expect(await withZeroDates(() => send({ url: database.url, table: "zero2", columns: "auto" }, texts))).toEqual(
+    new Map(),
+  );
   expect(await rows("SELECT * FROM zero2 EXCEPT SELECT * FROM zero")).toEqual([]);
   expect(await rows("SELECT COUNT(*) FROM zero2")).toEqual([["2"]]);
 });

@@ -14,7 +14,8 @@ export function preparePages(pool: PagePool, source: PageSource, table: MysqlTab
   const cursor = cursorOf(column, table, pool.target);
   const forms = table.columns.map(formOf);
   const names = table.columns.map(({ name }) => name);
-  const from = `SELECT ${table.columns.map(selected).join(", ")} FROM ${table.sql}`;
+  const mode = DATES.test(column.base) ? ANY_DATE : "";
+  const from = `SELECT ${mode}${table.columns.map(selected).join(", ")} FROM ${table.sql}`;
   const isThere = `${quoteName(column.name)} IS NOT NULL`;
   return {
     kind: cursor.kind,
@@ -45,6 +46,9 @@ interface Cursor {
 
 const NUMBERS = /^(?:tinyint|mediumint|decimal|year)$/;
 const PLAIN = /^(?:date|datetime|timestamp|time|uuid|inet4|inet6)$/;
+const DATES = /^(?:date|datetime|timestamp)$/;
+/** By default MySQL refuses to compare with a zero date, also with one that the table has. */
+const ANY_DATE = "/*+ SET_VAR(sql_mode = 'ALLOW_INVALID_DATES') */ ";
 const TEXTS = /^(?:char|varchar|tinytext|text|mediumtext|longtext|enum|set)$/;
 
 function cursorOf(column: MysqlColumn, table: MysqlTable, target: string): Cursor {
