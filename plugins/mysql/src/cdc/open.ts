@@ -6,6 +6,7 @@ import type { Session } from "../client/session.ts";
 import { target as targetOf } from "../client/url.ts";
 import { errors } from "../errors.ts";
 import { BackfillConsumer } from "./backfill/backfill-consumer.ts";
+import { committedEnd } from "./committed-end.ts";
 import { type CdcConfig, consumeOf, heartbeatOf, sourceName } from "./config.ts";
 import { formatPlace, parsePlace } from "./place.ts";
 import { Positions, type Progress, type StoredPlace, storeUrl } from "./positions.ts";
@@ -103,7 +104,7 @@ class Opening {
     const server = await this.ask((one) => checkServer(one, target));
     this.positions = await this.openPositions(consumeOf(this.config));
     if (session.has(ACKED) || (await this.positions!.readPlace())) return;
-    const end = await this.ask(endOfLog);
+    const end = await this.ask((one) => committedEnd(one, this.context.signal));
     session.set(ACKED, end.place);
     await this.positions!.writePlace(formatPlace(end.base, end.place), server.identity);
   }
@@ -180,7 +181,7 @@ class Opening {
     let running: Promise<void> = Promise.resolve();
     const { session, end } = await new Promise<{ session: Session; end: LogEnd }>((resolve, reject) => {
       running = ask(pool, async (one) => {
-        resolve({ session: one, end: await beginSnapshot(one) });
+        resolve({ session: one, end: await beginSnapshot(one, context.signal) });
         await isReleased;
         if (!one.lost) await one.query("ROLLBACK").catch(() => one.destroy());
       }).catch(reject);

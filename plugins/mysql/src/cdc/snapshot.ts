@@ -2,7 +2,8 @@ import { describe } from "../catalog.ts";
 import type { Session } from "../client/session.ts";
 import { errors } from "../errors.ts";
 import type { BackfillTable } from "./backfill/backfill-consumer.ts";
-import { endAt, endOfLog, type LogEnd } from "./server.ts";
+import { committedEnd } from "./committed-end.ts";
+import { endAt, type LogEnd } from "./server.ts";
 import type { Wanted } from "./tables.ts";
 
 const LASTING_S = 31_536_000;
@@ -39,8 +40,8 @@ async function primaryKey(session: Session, sql: string): Promise<string[]> {
  * Begins a transaction that sees one state of all tables, and says where in the log that is. MariaDB knows it to the byte.
  * MySQL tells where the log ended just before: what was committed in between is in the rows, and comes once more as changes.
  */
-export async function beginSnapshot(session: Session): Promise<LogEnd> {
-  const before = await endOfLog(session);
+export async function beginSnapshot(session: Session, signal: AbortSignal): Promise<LogEnd> {
+  const before = await committedEnd(session, signal);
   // Nobody ends what waits for a slow sink.
   const patience = session.isMariaDb
     ? ", @@SESSION.idle_transaction_timeout = 0, @@SESSION.idle_readonly_transaction_timeout = 0, @@SESSION.max_statement_time = 0"

@@ -1,6 +1,6 @@
 import { TempDir } from "@mqb/testkit";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { freshDatabase, sql } from "../server.ts";
+import { freshDatabase, isMysql, numbers, sql } from "../server.ts";
 import { Capture } from "./capture.ts";
 
 let database: Awaited<ReturnType<typeof freshDatabase>>;
@@ -31,8 +31,9 @@ interface Row {
 describe("rows first, then the changes behind them", () => {
   it("give each row and each change once, while others write", { timeout: 60_000 }, async () => {
     await rows(
-      "CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY, v INT NOT NULL); INSERT INTO t (v) SELECT 0 FROM seq_1_to_5000",
+      `CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY, v INT NOT NULL); INSERT INTO t (v) SELECT 0 FROM ${numbers(1, 5000)}`,
     );
+    const isExact = !(await isMysql());
     let isOver = false;
     const inserted: Promise<number>[] = [0, 1, 2].map(async (writer) => {
       let count = 0;
@@ -55,7 +56,8 @@ describe("rows first, then the changes behind them", () => {
         if (isRow) snapshot++;
         else changes++;
         // An insert of a row that is there, or an update that does not go on from what was seen, is a gap or a double.
-        if (kind === "insert") expect(seen.has(id)).toBe(false);
+        if (!isExact) expect(v).toBeLessThanOrEqual((seen.get(id) ?? v) + 1);
+        else if (kind === "insert") expect(seen.has(id)).toBe(false);
         else expect(v).toBe(seen.get(id)! + 1);
         seen.set(id, v);
       }
@@ -73,8 +75,30 @@ describe("rows first, then the changes behind them", () => {
     await source.close();
   });
 
+  it("miss no row that is in the log at the start and not yet in its table", async () => {
+    await rows("CREATE TABLE t (id INT PRIMARY KEY)");
+    const end = async () => String(await rows("SHOW BINARY LOGS"));
+    const before = await end();
+    // Only MySQL can be held between the two.
+    const delay = async (micros: number) =>
+      (await isMysql()) && rows(`SET GLOBAL binlog_group_commit_sync_delay = ${micros}`);
+    await delay(1_000_000);
+    try {
+      const writing = rows("INSERT INTO t VALUES (1)");
+      await expect.poll(end).not.toBe(before);
+      const source = await Capture.open(options());
+      await writing;
+      expect((await source.take(1))[0]!.text()).toBe('{"id":1}');
+      await source.close();
+    } finally {
+      await delay(0);
+    }
+  });
+
   it("go on behind the last acked row after a restart, and lose nothing that has changed meanwhile", async () => {
-    await rows("CREATE TABLE t (id INT PRIMARY KEY, v INT NOT NULL); INSERT INTO t SELECT seq, 0 FROM seq_1_to_100");
+    await rows(
+      `CREATE TABLE t (id INT PRIMARY KEY, v INT NOT NULL); INSERT INTO t SELECT seq, 0 FROM ${numbers(1, 100)}`,
+    );
     const first = await Capture.open(options());
     const begun = await first.take(40, 20);
     await first.close();
@@ -100,7 +124,9 @@ describe("rows first, then the changes behind them", () => {
   });
 
   it("come once more as their changes, where they changed while the reading was interrupted: as the README says", async () => {
-    await rows("CREATE TABLE t (id INT PRIMARY KEY, v INT NOT NULL); INSERT INTO t SELECT seq, 0 FROM seq_1_to_100");
+    await rows(
+      `CREATE TABLE t (id INT PRIMARY KEY, v INT NOT NULL); INSERT INTO t SELECT seq, 0 FROM ${numbers(1, 100)}`,
+    );
     const first = await Capture.open(options());
     await first.take(40, 20);
     await first.close();

@@ -1,0 +1,34 @@
+import { describe, expect, it } from "vitest";
+import { placeOf } from "../../src/cdc/place.ts";
+import { beginSnapshot } from "../../src/cdc/snapshot.ts";
+import type { Session } from "../../src/client/session.ts";
+
+describe.each(["with", "without"])("the snapshot of a MySQL %s GTIDs", (mode) => {
+  /** A server that is in the next of these moments after each pause. Gives the one in which the snapshot began. */
+  async function begun(ends: number[], underWay: number[], signal = new AbortController().signal): Promise<number> {
+    let [now, began] = [0, -1];
+    const answer = (sql: string): unknown[] => {
+      if (sql.includes("MASTER STATUS")) return ["binlog.000001", ends[now]];
+      if (sql.includes("anonymous")) return ["", mode === "with" ? 0 : underWay[now]];
+      if (sql.includes("gtid_owned")) return [mode === "with" ? ":7#12".repeat(underWay[now]!) : ""];
+      if (sql.includes("SLEEP")) now++;
+      if (sql.startsWith("START")) began = now;
+      return [];
+    };
+    const session = { isMariaDb: false, query: async (sql: string) => ({ rows: [answer(sql)] }) };
+    expect((await beginSnapshot(session as unknown as Session, signal)).place).toBe(placeOf(1, ends[0]!));
+    return began;
+  }
+
+  it.each([
+    ["begins at once when all is committed", [100], [0]],
+    ["waits for what is logged and not committed", [100, 100, 100], [2, 1, 0]],
+    ["does not wait for what was logged later", [100, 200, 300, 300], [1, 2, 3, 2]],
+  ])("%s", async (_, ends, underWay) => {
+    expect(await begun(ends, underWay)).toBe(ends.length - 1);
+  });
+
+  it("is not waited for by a route that stops", async () => {
+    await expect(begun([100], [1], AbortSignal.abort())).rejects.toMatchObject({ name: "AbortError" });
+  });
+});
