@@ -37,6 +37,7 @@ const NEEDED_OF_MYSQL: typeof NEEDED = [
 /** Throws what is wrong with the settings of the server for this, with the remedy. */
 export async function checkServer(session: Session, target: string): Promise<Server> {
   const { isMariaDb } = session;
+  if (!isMariaDb) await checkVersion(session, target);
   const needed = isMariaDb ? NEEDED : [...NEEDED, ...NEEDED_OF_MYSQL];
   const columns = needed.map(([setting]) => `@@GLOBAL.${setting}`).join(", ");
   const { rows } = await session.query(
@@ -53,6 +54,17 @@ export async function checkServer(session: Session, target: string): Promise<Ser
     hasChecksums: checksum !== "NONE",
     foldsNames: lowerCase !== "0",
   };
+}
+
+/** Older ones log no sign for a YEAR: each integer behind one would be read with the sign of its neighbour. */
+async function checkVersion(session: Session, target: string): Promise<void> {
+  const version = String((await session.query("SELECT VERSION()")).rows[0]![0]);
+  const [major = 0, minor = 0, patch = 0] = version.split(/\D/, 3).map(Number);
+  if (major * 10_000 + minor * 100 + patch >= 80_022) return;
+  throw errors.CONFIG({
+    field: "url",
+    reason: `${target} is MySQL ${version}, and changes are captured from 8.0.22 on`,
+  });
 }
 
 async function identityOf(session: Session, serverId: string): Promise<string> {

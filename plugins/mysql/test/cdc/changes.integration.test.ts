@@ -1,8 +1,9 @@
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { read } from "../ends.ts";
-import { freshDatabase, sql } from "../server.ts";
-import { TYPES } from "../type-values.ts";
+import { freshDatabase, isMysql, sql } from "../server.ts";
+import { typesOf } from "../type-values.ts";
 import { Capture } from "./capture.ts";
+import { MIXED_ROWS } from "./mixed-rows.ts";
 
 let database: Awaited<ReturnType<typeof freshDatabase>>;
 let opened: Capture[];
@@ -49,7 +50,8 @@ it("changes come with what they were, in the order of their commits", async () =
   expect(of("mysql.old_key")).toEqual([undefined, undefined, undefined, "[2]", undefined, undefined]);
   expect(new Set(of("mysql.table"))).toEqual(new Set(["t"]));
   expect(new Set(of("mysql.schema"))).toEqual(new Set([new URL(database.url).pathname.slice(1)]));
-  expect(of("mysql.gtid").every((gtid) => /^\d+-\d+-\d+$/.test(gtid ?? ""))).toBe(true);
+  const form = (await isMysql()) ? /^[\da-f-]{36}:\d+$/ : /^\d+-\d+-\d+$/;
+  expect(of("mysql.gtid").every((gtid) => form.test(gtid ?? ""))).toBe(true);
   expect(new Set(of("mysql.gtid")).size).toBe(5);
   expect(of("mysql.position").every((place) => /^binlog\.\d{6}:\d+$/.test(place ?? ""))).toBe(true);
   expect(of("mqb.src.mysql_ordinal")).toEqual(["0", "1", "0", "0", "0", "0"]);
@@ -57,7 +59,7 @@ it("changes come with what they were, in the order of their commits", async () =
 });
 
 it("each type is what a cursor reads, as a change and as a row that was there before", async () => {
-  const types = Object.entries(TYPES);
+  const types = typesOf(await isMysql());
   const columns = types.map(([type], i) => `c${i} ${type}`).join(", ");
   await rows(`CREATE TABLE source (id INT PRIMARY KEY, ${columns})`);
   const source = await capture();
@@ -70,4 +72,11 @@ it("each type is what a cursor reads, as a change and as a row that was there be
   expect(texts(await source.take(most + 1))).toEqual(wanted);
   const snapshot = await capture({ consume: "snapshot" }, { draining: true });
   expect(texts(await snapshot.drain())).toEqual(wanted);
+});
+
+it("JSON of every kind, signs behind a YEAR and texts behind a geometry are what a cursor reads", async () => {
+  const source = await capture();
+  await rows(MIXED_ROWS);
+  const wanted = await read({ url: database.url, table: "t", cursor_column: "id" });
+  expect(texts(await source.take(wanted.length))).toEqual(wanted);
 });

@@ -43,6 +43,13 @@ describe("a recorded log", () => {
     expect(texts(feed.take())).toEqual(wanted);
   });
 
+  it("of MySQL 8.4 has its binary JSON, its signs and its GTIDs as the server prints them", async () => {
+    const messages = (await new Feed({ isMariaDb: false }).all(recorded("mysql"))).take();
+    const wanted = readFileSync(new URL("./streams/mysql.jsonl", import.meta.url), "utf8");
+    expect(texts(messages)).toEqual(wanted.trimEnd().split("\n"));
+    expect(messages[0]!.metadata.get("mysql.gtid")).toMatch(/^[\da-f-]{36}:\d+$/);
+  });
+
   it("of changes has their operations, keys, transactions and places", async () => {
     const feed = await new Feed().all(recorded("changes"));
     const messages = feed.take();

@@ -25,6 +25,7 @@ const COLLATIONS = [
   ["45", "utf8mb4"],
   ["46", "utf8mb4"],
   ["63", "binary"],
+  ["255", "utf8mb4"],
 ];
 
 /** Answers what is asked about columns. `types`: what the catalog says, by their names. */
@@ -51,7 +52,13 @@ export class Feed {
   private readonly session: Session;
   private readonly tables = new Map<TableMap, Table>();
 
-  constructor(options: { readonly splitsKeyChange?: boolean; readonly types?: Readonly<Record<string, string>> } = {}) {
+  constructor(
+    options: {
+      readonly isMariaDb?: boolean;
+      readonly splitsKeyChange?: boolean;
+      readonly types?: Readonly<Record<string, string>>;
+    } = {},
+  ) {
     this.session = answering(options.types ?? {});
     const host = {
       wants: () => true,
@@ -61,7 +68,7 @@ export class Feed {
       warn: (message: string) => void this.warned.push(message),
     };
     this.decoder = new Decoder(this.log, host, {
-      isMariaDb: true,
+      isMariaDb: options.isMariaDb ?? true,
       hasChecksums: true,
       splitsKeyChange: options.splitsKeyChange ?? false,
       file: 1,

@@ -1,5 +1,6 @@
 import { doubleText } from "@mqb/json";
 import { writeEscaped, writeHex } from "../../json-text.ts";
+import { binaryJsonText } from "./binary-json.ts";
 import { type Charset, toUtf8 } from "./charset.ts";
 import { StreamFault } from "./fault.ts";
 import { decimalBytes, writeDecimal, writeDigits, writeWhole } from "./number-text.ts";
@@ -14,6 +15,7 @@ import {
   FLOAT,
   GEOMETRY,
   INT24,
+  JSON_TYPE,
   LONG,
   LONGLONG,
   NEWDATE,
@@ -61,6 +63,7 @@ export function lengthBytes({ type, meta }: Column): number {
     case STRING:
       return meta < 256 ? 1 : 2;
     case BLOB:
+    case JSON_TYPE:
     case GEOMETRY:
       return meta;
     default:
@@ -104,7 +107,7 @@ export function fixedBytes({ type, meta }: Column): number {
   }
 }
 
-/** How many bytes its JSON may have beside what its bytes become: six for each. */
+/** How many bytes its JSON may have beside what its bytes become. */
 export function overheadOf({ label, labels, size }: Column): number {
   return label.length + 100 + 2 * size + labels.reduce((sum, one) => sum + one.length + 1, 0);
 }
@@ -164,6 +167,11 @@ export function writeValue(column: Column, bytes: Buffer, from: number, to: numb
     case GEOMETRY:
       at = writeHex(bytes, from, to, out, at);
       break;
+    case JSON_TYPE: {
+      const text = Buffer.from(binaryJsonText(bytes, from, to));
+      at = writeEscaped(text, 0, text.length, out, at);
+      break;
+    }
     default:
       at = writeString(column, bytes, from, to, out, at);
   }

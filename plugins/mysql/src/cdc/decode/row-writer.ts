@@ -90,7 +90,8 @@ export class RowWriter {
     ordinal: number,
   ): ChangeChunk {
     const size = end - begin;
-    const worst = size < SMALL ? 6 * size : 3 * size + 5 * countEscapes(bytes, begin, end);
+    // A control character inside binary JSON is escaped twice, into seven bytes.
+    const worst = size < SMALL ? 7 * size : 3 * size + 5 * countEscapes(bytes, begin, end);
     const key = Math.min(worst, 6 * LONGEST_KEY) + table.overhead;
     const chunk = this.log.room(worst + table.overhead + key);
     const out = chunk.bytes;

@@ -55,7 +55,7 @@ const PRIMARY_KEY_WITH_PREFIX = 9;
 const ENUM_AND_SET_DEFAULT_CHARSET = 10;
 const ENUM_AND_SET_COLUMN_CHARSET = 11;
 
-const NUMERIC = new Set([TINY, SHORT, INT24, LONG, LONGLONG, NEWDECIMAL, FLOAT, DOUBLE]);
+const NUMERIC = new Set([TINY, SHORT, INT24, LONG, LONGLONG, NEWDECIMAL, FLOAT, DOUBLE, YEAR]);
 const CHARACTER = new Set([STRING, VAR_STRING, VARCHAR, BLOB]);
 
 /** The names of an event of a table, which stand at its front. */
@@ -79,22 +79,22 @@ export function readTableMap(
   const columns = types.map((type) => columnOf(type, meta));
   // Whether they may be NULL.
   reader.take((types.length + 7) >> 3);
-  const is = (set: ReadonlySet<number>, also: number) =>
-    columns.filter(({ type }) => set.has(type) || (isMariaDb && type === also));
+  const numbers = columns.filter(({ type }) => NUMERIC.has(type));
+  const texts = columns.filter(({ type }) => CHARACTER.has(type) || (isMariaDb && type === GEOMETRY));
   while (reader.left > 0) {
     const kind = reader.byte();
     const body = reader.slice(reader.length());
     const field = new Reader(body, 0, body.length);
     switch (kind) {
       case SIGNEDNESS:
-        for (const [i, column] of is(NUMERIC, YEAR).entries())
+        for (const [i, column] of numbers.entries())
           column.isUnsigned = ((body[i >> 3] ?? 0) & (0x80 >> (i & 7))) !== 0;
         break;
       case DEFAULT_CHARSET:
-        readDefaultCharset(field, is(CHARACTER, GEOMETRY));
+        readDefaultCharset(field, texts);
         break;
       case COLUMN_CHARSET:
-        for (const column of is(CHARACTER, GEOMETRY)) column.collation = field.length();
+        for (const column of texts) column.collation = field.length();
         break;
       case ENUM_AND_SET_DEFAULT_CHARSET:
         readDefaultCharset(field, columns.filter(hasLabels));

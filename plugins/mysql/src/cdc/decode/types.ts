@@ -31,5 +31,4 @@ export const UNREAD: ReadonlyMap<number, string> = new Map([
   [140, "a compressed BLOB"],
   [141, "a compressed VARCHAR"],
   [242, "a VECTOR"],
-  [JSON_TYPE, "the binary JSON of MySQL"],
 ]);
