@@ -722,15 +722,24 @@ importers:
         specifier: 'catalog:'
         version: 4.6.7
     devDependencies:
+      '@mqb/aggregate':
+        specifier: workspace:*
+        version: link:../aggregate
       '@mqb/core':
         specifier: workspace:*
         version: link:../../packages/core
       '@mqb/dedup':
         specifier: workspace:*
         version: link:../dedup
+      '@mqb/expression':
+        specifier: workspace:*
+        version: link:../expression
       '@mqb/file':
         specifier: workspace:*
         version: link:../file
+      '@mqb/lookup':
+        specifier: workspace:*
+        version: link:../lookup
       '@mqb/postgres':
         specifier: workspace:*
         version: link:../postgres

@@ -60,7 +60,7 @@ export const aggregateSchema = z
       .nullish()
       .meta({
         description:
-          "Where the states are kept: `file:` or `memory:`, or `postgres://host/db[/table]` or `sqlite:///path[?table=name]`, where other processes can write them too; not MySQL or MariaDB. Required, except with `consistency: single_writer`.",
+          "Where the states are kept: `file:` or `memory:`, or `postgres://host/db[/table]` (also `mysql:`, `mariadb:`) or `sqlite:///path[?table=name]`, where other processes can write them too. Required, except with `consistency: single_writer`.",
         examples: ["file:states.json", "postgres://localhost/telemetry/sensor_states"],
         "x-mqb-store": true,
       }),

@@ -8,7 +8,7 @@ import { prepareLookup } from "./sink/lookup.ts";
 import { fits } from "./sink/statement.ts";
 import { preparePages } from "./source/pages.ts";
 import { openQueue } from "./source/queue.ts";
-import { DEDUP, ENTRIES, type Layout, POSITIONS } from "./state/layouts.ts";
+import { AGGREGATE, DEDUP, ENTRIES, type Layout, POSITIONS } from "./state/layouts.ts";
 import { PositionTable } from "./state/positions.ts";
 import { RowStore } from "./state/row-store.ts";
 
@@ -40,25 +40,19 @@ export function mysqlDatabase(pool: MysqlPool): SqlDatabase {
     transaction: (work) => pool.transaction((session) => work((sql, values) => run(session, sql, values, pool.target))),
     own: {
       positions: (table) => new PositionTable(pool, table),
-      store: (kept, table, clock) => new RowStore(database, layoutOf(kept, pool.target), table, clock),
+      store: (kept, table, clock) => new RowStore(database, LAYOUTS[kept], table, clock),
     },
     close: () => pool.close(),
   };
   return database;
 }
 
-function layoutOf(kept: Kept, target: string): Layout {
-  switch (kept) {
-    case "entries":
-      return ENTRIES;
-    case "dedup":
-      return DEDUP;
-    case "positions":
-      return POSITIONS;
-    case "aggregate":
-      throw sqlErrors.STORE_URL({ url: target, reason: "states of aggregates are not kept in MySQL" });
-  }
-}
+const LAYOUTS: Readonly<Record<Kept, Layout>> = {
+  entries: ENTRIES,
+  dedup: DEDUP,
+  positions: POSITIONS,
+  aggregate: AGGREGATE,
+};
 
 /** `?` stands for a value; there is none inside a text of our own statements. */
 async function run(

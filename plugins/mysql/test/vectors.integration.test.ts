@@ -2,8 +2,10 @@ import { execFile } from "node:child_process";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { cp, readFile, writeFile } from "node:fs/promises";
 import { promisify } from "node:util";
+import aggregate from "@mqb/aggregate";
 import { createBridge, createRegistry } from "@mqb/core";
 import dedup from "@mqb/dedup";
+import expression from "@mqb/expression";
 import file from "@mqb/file";
 import postgres from "@mqb/postgres";
 import standard from "@mqb/standard";
@@ -27,6 +29,7 @@ const DIFFERENT: Readonly<Record<string, string>> = {
   "701-mariadb-cursor-bad-types": "geometries are read as their bytes",
   "702-mariadb-out-warning-truncation-row": "a value that the column refuses fails its row only",
   "703-mariadb-unsigned-cursor-max": "unsigned integers do not wrap",
+  "762-aggregate-mariadb": "states of aggregates are kept here too, with the results that PostgreSQL gives",
 };
 
 interface Step {
@@ -51,7 +54,7 @@ interface Databases {
 }
 
 const folder = new URL("./vectors/", import.meta.url);
-const registry = createRegistry([standard, file, dedup, postgres, plugin]);
+const registry = createRegistry([standard, file, dedup, aggregate, expression, postgres, plugin]);
 const POSTGRES = process.env["MQB_TEST_POSTGRES_URL"] ?? "postgres://mqb:test-password@127.0.0.1:25432/postgres";
 
 async function client({ client: name, file: path }: Step, databases: Databases, dir: string): Promise<string> {

@@ -1,11 +1,13 @@
 import { inLayout, tableOfRoute } from "@mqb/standard";
 
-/** The stores that states can be kept in. One of MySQL is refused, as the original does. */
+/** The stores that states can be kept in. */
 export const SCHEMES: readonly string[] = [
   "file",
   "memory",
   "postgres",
   "postgresql",
+  "mysql",
+  "mariadb",
   "sqlite",
   "mongodb",
   "mongodb+srv",

@@ -26,7 +26,10 @@ export interface Layout {
   /** Undefined for a row that stands for nothing. */
   state(cells: readonly Cell[]): State | undefined;
   /** The literals of the columns, and the state that they say. */
-  written(write: StateWrite): { readonly literals: readonly string[]; readonly state: State };
+  written(
+    write: StateWrite,
+    current: State | undefined,
+  ): { readonly literals: readonly string[]; readonly state: State };
 }
 
 /** Our own. Keys are compared byte by byte. */
@@ -87,5 +90,22 @@ export const POSITIONS: Layout = {
     const text = Buffer.from(value).toString("utf8");
     if (!Buffer.from(text).equals(value)) throw sqlErrors.STORE_VALUE({ key, reason: "a position is a text" });
     return { literals: [textLiteral(text)], state: POSITIONS.state([text])! };
+  },
+};
+
+/** States of an aggregate, in the columns that they have in other databases. Keys are bytes; the version counts the writes. */
+export const AGGREGATE: Layout = {
+  create:
+    "`agg_key` VARBINARY(2048) PRIMARY KEY, `state` LONGTEXT CHARACTER SET utf8mb4 NOT NULL, `version` BIGINT NOT NULL",
+  key: "`agg_key`",
+  columns: ["`state`", "`version`"],
+  nothing: ["''", "0"],
+  outlives: false,
+  state: ([text, version]) =>
+    String(version) === "0" ? undefined : { value: Buffer.from(text!), version: String(version) },
+  written({ key, value, expiresAt }, current) {
+    if (expiresAt !== undefined) throw sqlErrors.STORE_VALUE({ key, reason: "a table of states knows no expiry" });
+    const version = String(BigInt(current?.version ?? 0) + 1n);
+    return { literals: [textLiteral(Buffer.from(value).toString("utf8")), version], state: { value, version } };
   },
 };

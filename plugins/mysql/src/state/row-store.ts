@@ -53,7 +53,7 @@ export class RowStore extends TableStore {
       const version = layout.outlives ? current?.version : live?.version;
       const fits = expectedVersion === undefined || (expectedVersion === null ? !live : version === expectedVersion);
       if (!fits) return live ? { type: "conflict", current: live } : { type: "conflict" };
-      const { literals, state } = layout.written(write);
+      const { literals, state } = layout.written(write, current);
       const isOver = layout.outlives && state.expiresAt !== undefined && state.expiresAt <= now;
       changes.set(key, isOver ? "removed" : literals);
       if (isOver) states.delete(key);
@@ -78,8 +78,7 @@ export class RowStore extends TableStore {
     const { key, columns } = this.layout;
     const updates = columns.map((column) => `${column} = VALUES(${column})`).join(", ");
     const written = [...changes].filter(([, change]) => change !== "removed");
-    for (const some of chunks(written, ROWS)) {
-      const rows = some.map(([one, literals]) => `(${[textLiteral(one), ...literals].join(",")})`).join(",");
+    for (const rows of lists(written.map(([one, literals]) => `(${[textLiteral(one), ...literals].join(",")})`))) {
       const into = `INSERT INTO ${this.table} (${[key, ...columns].join(",")}) VALUES ${rows}`;
       await run(execute, `${into} ON DUPLICATE KEY UPDATE ${updates}`);
     }
@@ -141,6 +140,20 @@ export class RowStore extends TableStore {
 
 const ROWS = 1000;
 const SWEPT_AT_ONCE = 10_000;
+const LONGEST_LIST = 1 << 18;
+
+/** Cut by their length: many large values together would be more than the server takes at once. */
+function* lists(rows: readonly string[]): Generator<string> {
+  let list = "";
+  for (const row of rows) {
+    if (list !== "" && list.length + row.length > LONGEST_LIST) {
+      yield list;
+      list = "";
+    }
+    list += list === "" ? row : `,${row}`;
+  }
+  if (list !== "") yield list;
+}
 
 /** The values stand in the text: a question mark in one of them is no place for a value. */
 function run(execute: Execute, sql: string): ReturnType<Execute> {

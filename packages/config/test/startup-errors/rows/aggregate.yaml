@@ -47,8 +47,8 @@
   yaml: '{input: {memory: {topic: a}, middlewares: [{aggregate: {consistency: single_writer, key: "${payload:k}", into: s, fields: {m: count(v)}}}]}}'
   error: ["fields.m", "count"]
 - what: "store with an unsupported scheme"
-  yaml: '{input: {memory: {topic: a}, middlewares: [{aggregate: {store: "mysql://localhost/db", key: "${payload:k}", into: s, fields: {n: count}}}]}}'
-  error: ["aggregate.store", "mysql", "postgres", "sqlite", "mongodb"]
+  yaml: '{input: {memory: {topic: a}, middlewares: [{aggregate: {store: "ftp://localhost/db", key: "${payload:k}", into: s, fields: {n: count}}}]}}'
+  error: ["aggregate.store", "ftp", "mysql", "postgres", "sqlite", "mongodb"]
 - what: "consistency outside its values"
   yaml: '{input: {memory: {topic: a}, middlewares: [{aggregate: {consistency: strong, key: "${payload:k}", into: s, fields: {n: count}}}]}}'
   error: ["aggregate.consistency", "shared", "single_writer"]
