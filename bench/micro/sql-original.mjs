@@ -38,7 +38,9 @@ const runs = Number(second);
 const SUMS = { count: rows, ids: (rows * (rows + 1)) / 2, quantities: sumOfQuantities() };
 
 const folder = mkdtempSync(join(tmpdir(), "mqb-bench-sql-"));
-const [source, sink, database] = ["in.jsonl", "out.jsonl", "bench.db"].map((name) => join(folder, name));
+const [source, readyRows, sink, database] = ["in.jsonl", "in.tsv", "out.jsonl", "bench.db"].map((name) =>
+  join(folder, name),
+);
 const { Client } = driverOf("postgres")("pg");
 const pg = new Client({ connectionString: POSTGRES });
 const maria = await driverOf("mysql")("mysql2/promise").createConnection({ uri: MARIADB, multipleStatements: true });
@@ -125,14 +127,19 @@ const columns = (db, mode, options, input = fromFile, from = "JSONL") => ({
   before: () => anew(db, "dst", options.columns ? db.columns : db.columns.replace("timestamptz", "text")),
   found: () => sumsOf(db, "dst", IN_COLUMNS),
 });
+/** What the server alone takes: the file holds what COPY reads, and all of it is one transaction. */
+const psql = (into, path) => ({
+  name: "psql \\copy",
+  argv: ["psql", POSTGRES, "-c", `\\copy ${TABLE}_${into} FROM '${path}'`],
+});
 const AUTO = { columns: "auto" };
 const BULK = { bulk_copy: true };
 const OUT_OF_TABLE = [table(POSTGRES, `${TABLE}_src`, { cursor_column: "id" }), "PostgreSQL"];
 const CASES = [
   { ...reading(POSTGRES_DB), aim: 1.5 },
-  { ...payloads(POSTGRES_DB), aim: 3 },
+  { ...payloads(POSTGRES_DB), aim: 3, floor: psql("queue (payload)", source) },
   { ...columns(POSTGRES_DB, "columns: auto", AUTO), aim: 3 },
-  { ...columns(POSTGRES_DB, "columns: auto, bulk_copy", { ...AUTO, ...BULK }), aim: 3 },
+  { ...columns(POSTGRES_DB, "columns: auto, bulk_copy", { ...AUTO, ...BULK }), aim: 3, floor: psql("dst", readyRows) },
   { ...columns(POSTGRES_DB, "insert_query", { insert_query: INSERT }), aim: 3 },
   { ...columns(POSTGRES_DB, "insert_query, bulk_copy", { insert_query: INSERT, ...BULK }), aim: 3 },
   columns(POSTGRES_DB, "columns: auto", AUTO, ...OUT_OF_TABLE),
@@ -159,14 +166,12 @@ try {
   rmSync(folder, { recursive: true });
 }
 
-async function compare({ title, aim, input, output, dbs, before = async () => {}, found }) {
+async function compare({ title, aim, input, output, dbs, before = async () => {}, found, floor }) {
   const [theirs, mine] = contenders(input, output, dbs);
-  const samples = new Map([
-    [theirs, []],
-    [mine, []],
-  ]);
+  const all = [theirs, mine, ...(floor ? [floor] : [])];
+  const samples = new Map(all.map((one) => [one, []]));
   for (let round = 0; round <= runs; round++) {
-    for (const contender of [theirs, mine]) {
+    for (const contender of all) {
       if (contender.missing) continue;
       await before();
       rmSync(sink, { force: true });
@@ -183,11 +188,10 @@ async function compare({ title, aim, input, output, dbs, before = async () => {}
     }
   }
   console.log(`${title}, ${rows} rows${aim === undefined ? "" : `, aim ${aim}`}`);
-  const [their, our] = [theirs, mine].map((one) => (one.missing ? undefined : medians(samples.get(one))));
-  for (const [contender, those] of [
-    [theirs, their],
-    [mine, our],
-  ]) {
+  const figures = all.map((one) => (one.missing ? undefined : medians(samples.get(one))));
+  const [their, our, least] = figures;
+  for (const [n, contender] of all.entries()) {
+    const those = figures[n];
     if (!those) {
       console.log(`  ${contender.name}: ${contender.missing}`);
       continue;
@@ -199,6 +203,7 @@ async function compare({ title, aim, input, output, dbs, before = async () => {}
     );
   }
   if (!their || !our) return;
+  if (least) console.log(`  ${floor.name} is ${(their.wall / least.wall).toFixed(2)} times as fast as the original`);
   const ratio = (of) => (of(their) / of(our)).toFixed(2);
   console.log(
     `  mqb is ${ratio(({ wall }) => wall)} times as fast, ${ratio(({ cpu }) => cpu)} by CPU, ${ratio(({ cpu, server }) => cpu + server)} by CPU with the server's`,
@@ -249,7 +254,11 @@ async function fill() {
     if (!CASES.some(({ title }) => title.startsWith(`${db.name} ->`))) continue;
     await anew(db, "src", db.columns);
     await db.ask(`INSERT INTO ${TABLE}_src ${db.rows()}`);
+    // Without statistics the server may sort the table for each page, until it has made some in the middle of the runs.
+    if (db === POSTGRES_DB) await db.ask(`VACUUM ANALYZE ${TABLE}_src`);
   }
+  if (CASES.some(({ floor }) => floor))
+    execFileSync("psql", [POSTGRES, "-c", `\\copy (${POSTGRES_DB.rows()}) TO '${readyRows}'`]);
   const start = Date.UTC(2024, 0, 1);
   const line = (i) => {
     const at = new Date(start + 1000 * i).toISOString().slice(0, 19).replace("T", " ");
