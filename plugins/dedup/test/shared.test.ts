@@ -153,7 +153,8 @@ describe("keys in a store that others use as well", () => {
     expect([batch.length, emptied]).toEqual([0, true]);
     await commit();
     await expect(consumer.receive(10, NEVER)).rejects.toMatchObject({ code: "MQB_DEDUP_STORE_GONE" });
-    expect(await toldOf(source, 0)).toEqual(["nack", "nack"]);
+    const untried = { type: "nack", error: { kind: "connection" } };
+    expect(await source.deliveries[0]!.committed).toMatchObject([untried, untried]);
   });
 });
 

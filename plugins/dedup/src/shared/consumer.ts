@@ -109,7 +109,8 @@ export class SharedDeduplicator implements Consumer {
     this.trouble = error;
     const { length } = delivery.batch;
     this.count("nacked", length);
-    const dispositions = new Array<Disposition>(length).fill(nack(error));
+    // No failure of the messages, for which a source might give them up.
+    const dispositions = new Array<Disposition>(length).fill(nack(errors.STORE_GONE({}, { cause: error })));
     return {
       batch: delivery.batch.select(new Uint32Array(0)),
       emptied: true,
