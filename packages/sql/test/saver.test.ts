@@ -19,7 +19,7 @@ function failing(error = new Error("the server is away")) {
   const stored = { place: { key: "k", source: "the table" }, positions } as never;
   const saver = new Saver({ kind: "int", acked: undefined, session: new Map(), stored, clock, log });
   const step = async (ms: number): Promise<void> => {
-    clock.advance(ms);
+    await clock.advance(ms);
     await turns();
   };
   return { saver, log, written, place, step };

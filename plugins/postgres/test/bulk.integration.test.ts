@@ -54,3 +54,18 @@ it("fields without a column are kept also where the record has a field of the na
   await send(options, ['{"id":1,"rest":{"a":1},"b":2}']);
   expect(await values("SELECT rest::text FROM extras")).toEqual(['{"a": 1, "b": 2}']);
 });
+
+it.each([true, false])("a value is read as its column says; bulk_copy: %s", async (bulk) => {
+  const table = `modified_${bulk}`;
+  await values(
+    `CREATE TABLE ${table} (m interval minute, "d's" interval day, i interval, b bit(3), c char(3), v varchar(2))`,
+  );
+  const options = { url: database.url, table, columns: "auto", bulk_copy: bulk };
+  const record = { m: 5, "d's": "30", i: null, b: "101", c: "abc", v: "ab" };
+  const failed = await send(
+    options,
+    [record, { ...record, v: "abc" }].map((one) => JSON.stringify(one)),
+  );
+  expect([...failed.keys()]).toEqual([1]);
+  expect(await values(`SELECT t::text FROM ${table} t`)).toEqual(['(00:05:00,"30 days",,101,abc,ab)']);
+});

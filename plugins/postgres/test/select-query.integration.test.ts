@@ -1,6 +1,6 @@
 import { createBridge, createRegistry } from "@mqb/core";
 import { ACK, NACK } from "@mqb/core/plugin";
-import { CollectingPublisher, fakePlugin, texts } from "@mqb/testkit";
+import { CollectingPublisher, eventually, fakePlugin, texts } from "@mqb/testkit";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import plugin from "../src/index.ts";
 import { freshDatabase, sql } from "./server.ts";
@@ -26,8 +26,8 @@ const input = (select: string, remove: boolean) => ({
   sqlx: { url: database.url, table: "jobs", select_query: select, delete_after_read: remove },
 });
 
-async function open(select: string) {
-  const consumer = await createBridge({ registry: createRegistry([plugin]) }).openConsumer(input(select, false));
+async function open(select: string, remove = false) {
+  const consumer = await createBridge({ registry: createRegistry([plugin]) }).openConsumer(input(select, remove));
   onTestFinished(() => consumer.close());
   return consumer;
 }
@@ -61,6 +61,28 @@ describe("a select_query", () => {
     const waiting = consumer.receive(3, never);
     await consumer.close();
     expect((await waiting).batch.length).toBe(0);
+  });
+
+  it("gives no second message of a row that the ack of the first one will delete", async () => {
+    const consumer = await open(
+      "SELECT id, id || ' ' || clock_timestamp() AS payload FROM jobs ORDER BY id LIMIT $1",
+      true,
+    );
+    await consumer.receive(1, never);
+    expect(texts((await consumer.receive(2, never)).batch)).toEqual([expect.stringMatching(/^2 /)]);
+  });
+
+  it("is asked on while rows are on their way, and frees those that it has leased anew", async () => {
+    const consumer = await open(`${LEASES.replace("locked_until IS NULL", "id > 29")} id, payload`);
+    const first = await consumer.receive(5, never);
+    const lease = async () => (await rows("SELECT locked_until::text FROM jobs WHERE id = 30"))[0];
+    const before = await lease();
+    const second = consumer.receive(5, never);
+    await eventually(async () => (await lease()) !== before, "a further question");
+    await rows("INSERT INTO jobs (payload) VALUES ('late')");
+    expect(texts((await second).batch)).toEqual(["late"]);
+    await first.commit([NACK]);
+    expect(await leased()).toEqual(["31"]);
   });
 
   it("has its leases ended by a nack and a close, but not by an ack, nor when they are somebody else's", async () => {

@@ -51,7 +51,7 @@ export class QueueConsumer implements Consumer {
 
   constructor(setup: QueueSetup) {
     this.setup = setup;
-    this.underWay = setup.queue.repeats && new UnderWay();
+    this.underWay = setup.queue.repeats && new UnderWay(setup.pauses, setup.remove);
   }
 
   receive(max: number, signal: AbortSignal): Promise<Delivery> {
@@ -114,17 +114,25 @@ export class QueueConsumer implements Consumer {
     const acked = nacked.length === 0 ? claim.ids : claim.ids.filter((_, i) => dispositions![i]!.type !== "nack");
     try {
       if (this.setup.remove && acked.length > 0) await this.setup.queue.remove(claim, acked);
-      if (nacked.length > 0) await this.setup.queue.release(claim, nacked);
+      if (nacked.length > 0) await this.free(claim, nacked);
     } catch (error) {
       this.leave(claim);
       throw error;
     }
   }
 
+  private async free(claim: Claim, ids: readonly string[]): Promise<void> {
+    for (const lease of this.leases(claim)) await this.setup.queue.release(lease, ids);
+  }
+
+  private leases(claim: Claim): readonly Claim[] {
+    return this.underWay?.leases(claim) ?? [claim];
+  }
+
   /** Rows that could not be given back: the next opening does it, so that they need not wait for their lease to end. */
   private leave(claim: Claim): void {
     const { session } = this.setup;
-    session.set(LEFT, [...leftIn(session), claim]);
+    session.set(LEFT, [...leftIn(session), ...this.leases(claim)]);
   }
 
   private schedule(): void {
@@ -156,7 +164,7 @@ export class QueueConsumer implements Consumer {
     for (const { claim, renewing } of left) {
       try {
         await renewing;
-        await this.setup.queue.release(claim, claim.ids);
+        await this.free(claim, claim.ids);
       } catch {
         this.leave(claim);
       }

@@ -3,6 +3,7 @@ import { quoteIdentifier, sqlErrors } from "@mqb/sql";
 import { parameterTypes } from "../catalog.ts";
 import type { PostgresPool } from "../client/pool.ts";
 import { numbered, raw } from "../raw.ts";
+import { literal } from "../source/row-json.ts";
 import {
   checked,
   columnEncoder,
@@ -20,6 +21,8 @@ import { statementName, unnested } from "./unnest.ts";
 type TemplatePlan = Extract<InsertPlan, { readonly kind: "template" }>;
 type ColumnsPlan = Extract<InsertPlan, { readonly kind: "columns" }>;
 type Values = Pick<TextStatement, "encoders" | "readings">;
+
+const TEXT: PgType = { sql: "pg_catalog.text", base: "pg_catalog.text" };
 
 const binding: Pick<PreparedInsert, "text" | "bytes"> = {
   text: (_value, text) => checked(text, "a value"),
@@ -65,7 +68,8 @@ export function prepareColumns(pool: PostgresPool, { table, columns, key, copy }
   const names = columns.map((column) => column.name);
   const values = { encoders, readings: types.map(readingOf) };
   if (copy) return byCopy(pool, copyInto(table, names), values);
-  const { from, names: elements } = unnested(types);
+  const { from, names: given } = unnested(types.map((type) => (isInterval(type) ? TEXT : type)));
+  const elements = given.map((value, i) => (isInterval(types[i]!) ? intervalOf(value, table, names[i]!) : value));
   const tail = key.length > 0 ? ` ON CONFLICT (${list(key)}) ${updateOf(names, key)}` : "";
   const into = `INSERT INTO ${table} (${list(names)}) SELECT`;
   const sql = `${into} ${elements.join(", ")} FROM ${from}${tail}`;
@@ -144,6 +148,16 @@ function repeatedStatement(
   const texts = row.filter((piece) => typeof piece === "string").join(" ");
   if (/\bdefault\b/i.test(texts) || !/\bvalues\s*$/i.test(head)) return undefined;
   return `${head.replace(/\bvalues\s*$/i, "")}SELECT ${group.slice(1, -1)} FROM ${from}${tail.replace(/;\s*$/, "")}`;
+}
+
+function isInterval({ sql }: PgType): boolean {
+  return withoutQuotes(sql) === "pg_catalog.interval";
+}
+
+/** The one type whose text is read by the modifier of its column: 5 is five minutes in an `interval minute`, else five seconds. */
+function intervalOf(text: string, table: string, column: string): string {
+  const modifier = `SELECT atttypmod FROM pg_attribute WHERE attrelid = ${literal(table)}::regclass AND attname = ${literal(column)}`;
+  return `interval_in(textout(${text}), 0, (${modifier}))`;
 }
 
 function copyInto(table: string, columns: readonly string[]): string {
