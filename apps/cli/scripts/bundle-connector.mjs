@@ -5,6 +5,7 @@ import { mkdirSync, readFileSync, realpathSync, renameSync, writeFileSync } from
 import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
+import { root } from "../../../scripts/workspace.mjs";
 
 /** Does nothing for a package without the condition. Throws when the bundle would hold code of others than the workspace and zod. */
 export async function bundleConnector(folder) {
@@ -38,7 +39,7 @@ export async function bundleConnector(folder) {
 }
 
 function zodLicense() {
-  return readFileSync(new URL("../../../packages/standard/node_modules/zod/LICENSE", import.meta.url), "utf8");
+  return readFileSync(join(root, "packages/standard/node_modules/zod/LICENSE"), "utf8");
 }
 
 if (realpathSync(process.argv[1]) === fileURLToPath(import.meta.url)) await bundleConnector(resolve(process.argv[2]));
