@@ -54,21 +54,22 @@ export class CopyText {
 
   private read(chunk: Buffer, from: number, to: number): void {
     const { tuple } = this;
-    const first = chunk.indexOf(BACKSLASH, from);
-    if (first < 0 || first >= to) this.readPlain(chunk, from, to);
-    else this.readEscaped(chunk, from, to);
+    if (!this.readPlain(chunk, from, to)) this.readEscaped(chunk, from, to);
     if (tuple.length !== 3 * this.columns) throw new StreamFault("a row of another number of columns");
   }
 
-  private readPlain(chunk: Buffer, from: number, to: number): void {
+  /** False for a row with an escape. */
+  private readPlain(chunk: Buffer, from: number, to: number): boolean {
     this.bytes = chunk;
     this.end = to;
     this.tuple.length = 0;
     for (let start = from, i = from; i <= to; i++) {
+      if (chunk[i] === BACKSLASH) return false;
       if (i < to && chunk[i] !== TAB) continue;
       this.tuple.push(TEXT, start, i);
       start = i + 1;
     }
+    return true;
   }
 
   private readEscaped(chunk: Buffer, from: number, to: number): void {

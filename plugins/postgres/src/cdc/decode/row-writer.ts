@@ -63,7 +63,7 @@ export class RowWriter {
 
   /** A row that was read from its table; `tuple` says where its values lie in `bytes`: kind, from, to of each. */
   row(relation: Relation, bytes: Buffer, tuple: readonly number[], end: number, ordinal: number): void {
-    this.write(relation, INSERT, bytes, tuple, undefined, 0, end, ordinal);
+    this.write(relation, INSERT, bytes, tuple, undefined, tuple[1] ?? end, end, ordinal);
   }
 
   truncate(relation: Relation, ordinal: number): void {

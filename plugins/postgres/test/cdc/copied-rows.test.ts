@@ -1,0 +1,21 @@
+import type { ChangeLog } from "@mqb/sql";
+import { expect, it } from "vitest";
+import { CopyText } from "../../src/cdc/backfill/copy-text.ts";
+import { relationOf } from "../../src/cdc/decode/relation.ts";
+import { RowWriter } from "../../src/cdc/decode/row-writer.ts";
+import { UserTypes } from "../../src/user-types.ts";
+
+it("a row of a table is measured by itself, not with all that came before it in its chunk", () => {
+  const asked = new Set<number>();
+  const room = (bytes: number): never => {
+    asked.add(bytes);
+    throw new Error("measured");
+  };
+  const rows = new RowWriter({ room } as unknown as ChangeLog, false);
+  const columns = [{ name: "a", type: 25, isKey: true }];
+  const relation = relationOf({ schema: "s", table: "t", isFull: false, columns }, new UserTypes());
+  const text = new CopyText(1);
+  text.push(Buffer.from("same\n".repeat(10)));
+  while (text.next()) expect(() => rows.row(relation, text.bytes, text.tuple, text.end, 0)).toThrow("measured");
+  expect(asked.size).toBe(1);
+});
