@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { type SqlDatabase, type SqlDriver, sqlErrors } from "@mqb/sql";
-import { classify } from "./client/classify.ts";
+import { classify, passes } from "./client/classify.ts";
 import { collectStatements } from "./client/collect.ts";
 import { absolute, type Location, readLocation } from "./client/location.ts";
 import { loadProvider } from "./client/provider.ts";
@@ -78,9 +78,8 @@ export async function connect(url: string, options: Options): Promise<SqlDatabas
     return sqliteDatabase(session);
   } catch (cause) {
     connection?.close();
-    const known = classify(cause, target(url));
     // A lock, or a disk that is full, is no fault of the configuration.
-    if (known.kind === "retryable") throw known;
+    if (passes(cause)) throw classify(cause, target(url));
     throw sqliteErrors.CANNOT_OPEN({ path, reason: (cause as Error).message }, { cause });
   }
 }

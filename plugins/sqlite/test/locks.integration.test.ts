@@ -89,3 +89,10 @@ describe("a database that somebody else has locked", () => {
     await bridge.stop();
   });
 });
+
+it("a database that may not be written gives rows back, and refuses none of them", async () => {
+  await using dir = await TempDir.make();
+  await sql(dir.file("it.db"), "CREATE TABLE t (a INTEGER)");
+  const failed = await send({ url: `sqlite://${dir.file("it.db")}?mode=ro`, table: "t", columns: "auto" }, ['{"a":1}']);
+  expect([...failed.values()]).toEqual([expect.stringMatching(/^MQB_SQL_BUSY.*readonly/)]);
+});

@@ -5,6 +5,8 @@ const BUSY = 5;
 const LOCKED = 6;
 /** Out of memory, a disk that is full or fails: it may go on later. */
 const LATER = [7, 10, 13];
+/** The file may not be written, cannot be opened or is damaged: no fault of a row. */
+const UNUSABLE = [3, 8, 11, 14, 15, 26];
 const MISUSE = 21;
 /** What SQLite says where the provider leaves the number out, as `@photostructure/sqlite` does of `all`. */
 const BY_TEXT: readonly (readonly [RegExp, number])[] = [
@@ -13,6 +15,10 @@ const BY_TEXT: readonly (readonly [RegExp, number])[] = [
   [/^out of memory/, 7],
   [/^disk I\/O error/, 10],
   [/^database or disk is full/, 13],
+  [/^attempt to write a readonly database/, 8],
+  [/^database disk image is malformed/, 11],
+  [/^unable to open database file/, 14],
+  [/^file is not a database/, 26],
 ];
 
 /** The mqb error for what SQLite throws. */
@@ -20,13 +26,19 @@ export function classify(error: unknown, target: string): MqbError {
   if (isMqbError(error)) return error;
   const reason = (error as Error).message;
   const code = primaryCode(error);
-  if (code === BUSY || code === LOCKED || (code !== undefined && LATER.includes(code))) {
+  if (passes(error) || UNUSABLE.includes(code ?? 0)) {
     return sqlErrors.BUSY({ target, reason }, { cause: error });
   }
   if (code === MISUSE || /database is not open|statement has been finalized/i.test(reason)) {
     return sqlErrors.LOST({ target, reason }, { cause: error });
   }
   return sqlErrors.REFUSED({ target, reason }, { cause: error });
+}
+
+/** Whether it may be over without anybody doing something about the database. Takes what `classify` has made, too. */
+export function passes(error: unknown): boolean {
+  const thrown = isMqbError(error) ? (error.cause ?? error) : error;
+  return isBusy(thrown) || LATER.includes(primaryCode(thrown) ?? 0);
 }
 
 export function isBusy(error: unknown): boolean {
