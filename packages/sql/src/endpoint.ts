@@ -64,12 +64,16 @@ function inputCapabilities(config: SqlxConfig): InputCapabilities {
   };
 }
 
+/** A statement that may change rows that are there. One that only mentions such a word loses speed, nothing else. */
+const OVERWRITES = /\b(?:update|delete|merge|replace(?!\s*\())\b/i;
+
 function outputCapabilities(config: SqlxConfig): OutputCapabilities {
   const answers = config.lookup_query != null;
   return {
     acknowledges: true,
     replies: answers,
-    orderedPublish: false,
+    // Of two batches that are written at once the older one could have the last word.
+    orderedPublish: !answers && (isUpsert(config) || OVERWRITES.test(config.insert_query ?? "")),
     idempotent: !answers && (isUpsert(config) || doesNothingTwice(config.insert_query)),
     keepsNothing: true,
     ...(answers ? { answersBatches: true } : {}),

@@ -95,7 +95,7 @@ export const errors = defineErrors("MQB_SQL", {
   }),
   NOT_AN_OBJECT: errorRow<{ what: string }>({
     kind: "permanent",
-    message: (p) => `columns: auto takes JSON objects, and the payload is ${p.what}`,
+    message: (p) => `fields are read from a JSON object, and the payload is ${p.what}`,
   }),
   NO_FIELD: errorRow<{ target: string }>({
     kind: "permanent",

@@ -1,5 +1,7 @@
 import { ACK, NACK } from "@mqb/core/plugin";
+import { FakeClock } from "@mqb/testkit";
 import { expect, it } from "vitest";
+import { Pauses } from "../src/source/pause.ts";
 import { UnderWay } from "../src/source/under-way.ts";
 
 const never = new AbortController().signal;
@@ -10,7 +12,7 @@ const claimOf = (...texts: string[]) => ({
 });
 
 it("of rows that are settled while a claim runs, it keeps the nacked ones and those with another payload", async () => {
-  const underWay = new UnderWay();
+  const underWay = new UnderWay(new Pauses(new FakeClock(), 100, undefined), false);
   const first = await underWay.next(async () => claimOf("a", "b", "c"), never);
   const second = await underWay.next(async () => {
     await underWay.settle(first, [ACK, NACK, ACK], Promise.resolve());

@@ -1,0 +1,22 @@
+import type { EndpointDefinition } from "@mqb/core/plugin";
+import { expect, it } from "vitest";
+import { sqlx } from "../src/index.ts";
+
+const INTO = "INTO t (id, updated) VALUES (1, 2)";
+
+it.each([
+  [{ columns: "auto", key: "id" }, true],
+  [{ insert_query: `INSERT ${INTO} ON CONFLICT (id) DO UPDATE SET updated = 2` }, true],
+  [{ insert_query: `INSERT ${INTO} on duplicate key update updated = 2` }, true],
+  [{ insert_query: `INSERT OR REPLACE ${INTO}` }, true],
+  [{ insert_query: "DELETE FROM t WHERE id = 1" }, true],
+  [{ insert_query: `INSERT ${INTO} ON CONFLICT DO NOTHING` }, false],
+  [{ insert_query: "INSERT INTO t VALUES (replace('a', 'b', 'c'))" }, false],
+  [{ columns: "auto" }, false],
+  [{}, false],
+])("a sink with %j takes one batch after the other: %s", (options, orderedPublish) => {
+  const { capabilities } = (sqlx as EndpointDefinition).output!;
+  expect(capabilities({ url: "sqlite::memory:", table: "t", ...options }, undefined as never)).toMatchObject({
+    orderedPublish,
+  });
+});
