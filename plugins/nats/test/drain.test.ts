@@ -72,3 +72,26 @@ describe("a drain of a stream", () => {
     await reader.close();
   });
 });
+
+describe("of a backlog", () => {
+  it("the rest of a batch is waited for", async () => {
+    const { reader, give } = draining(50);
+    const receiving = reader.receive(3, never);
+    for (const place of [1, 2, 3]) {
+      expect(await isPending(receiving)).toBe(true);
+      give(place, 50 - place);
+    }
+    expect((await receiving).batch.length).toBe(3);
+    await reader.close();
+  });
+
+  it("what is there is given when the rest does not come in 20 ms", async () => {
+    const { clock, reader, give } = draining(50);
+    give(1, 49);
+    const receiving = reader.receive(3, never);
+    expect(await isPending(receiving)).toBe(true);
+    await clock.advance(20);
+    expect((await receiving).batch.length).toBe(1);
+    await reader.close();
+  });
+});

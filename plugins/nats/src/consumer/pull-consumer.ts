@@ -11,16 +11,15 @@ import {
 } from "@mqb/core/plugin";
 import type { Subscription } from "nats";
 import type { Connection, Watcher } from "../client/connection.ts";
-import type { ConsumerInfo, JetStreamApi } from "../client/jetstream-api.ts";
+import type { JetStreamApi } from "../client/jetstream-api.ts";
 import { errors } from "../errors.ts";
 import { isAckOf, originIn } from "../wire/ack-subject.ts";
 import { Frame } from "../wire/frame.ts";
-import type { Reading, Received } from "../wire/received.ts";
-import { type Progress, placeNext } from "./durable.ts";
-import type { LastDelivery } from "./last-delivery.ts";
+import type { Received } from "../wire/received.ts";
+import { placeNext } from "./durable.ts";
+import type { PullSettings } from "./pull-settings.ts";
 import { HEARTBEAT_MS, Pulls } from "./pulls.ts";
 import { ReceivedQueue } from "./queue.ts";
-import type { Replier } from "./replying.ts";
 import { ACK_BODY, NAK_BODY, nakBody, TERM_BODY, tell, tellAll, WORKING_BODY } from "./settling.ts";
 import { orAborted, within } from "./waiting.ts";
 
@@ -30,25 +29,12 @@ const DEFAULT_ACK_WAIT_MS = 30_000;
 const SILENCE = 2.5;
 const LOOK_AGAIN_MS = 1000;
 const DRAIN_POLL_MS = 50;
+/** Of a backlog the rest of a batch is waited for so long: each read of the socket would be a batch, with its write and its flush. */
+const GATHER_MS = 20;
 /** What may be on the way to us when we say goodbye is waited for so long. */
 const GOODBYE_MS = 700;
 /** A third of the silence after which a consumer of our own is forgotten, at most. */
 const PRESENCE_MS = 60_000;
-
-export interface PullSettings {
-  readonly stream: string;
-  readonly subject: string;
-  readonly info: ConsumerInfo;
-  readonly inbox: string;
-  readonly reading: Reading;
-  readonly prefetch: number;
-  readonly replier: Replier;
-  /** Ack subjects of messages that an earlier connection had received and could not give back, and since when. */
-  readonly leftOver: Map<string, number>;
-  /** Of a consumer that is only ours. */
-  readonly progress?: Progress;
-  readonly lastDelivery?: LastDelivery;
-}
 
 /** Reads a JetStream consumer. Messages are asked for ahead of the route; each is acknowledged by itself. */
 export class PullConsumer implements Consumer, Watcher {
@@ -112,9 +98,16 @@ export class PullConsumer implements Consumer, Watcher {
     const { clock, draining } = this.context;
     // What the last message says is nearer than an answer, which comes behind all that is on its way to us.
     let isExpected = draining && this.waitingThere > 0;
+    let hasGathered = false;
     while (!signal.aborted && !stop.aborted) {
       if (this.failure) throw this.failure;
       this.ask();
+      const coming = hasGathered ? 0 : this.coming(max);
+      if (coming > this.queue.length) {
+        hasGathered = true;
+        await this.queue.arrival(signal, clock, GATHER_MS, coming);
+        continue;
+      }
       if (this.queue.length > 0) return this.deliver(max);
       if (draining && !isExpected && (await this.isDrained(signal))) break;
       isExpected = false;
@@ -208,6 +201,13 @@ export class PullConsumer implements Consumer, Watcher {
       }
     }
     this.connection.write(tellAll(received, ACK_BODY, (i) => dispositions[i]!.type !== "nack"));
+  }
+
+  /** How many messages there will be in a moment, where the server is handing out a backlog; else 0. */
+  private coming(max: number): number {
+    const { length } = this.queue;
+    if (length === 0 || length >= max || this.waitingThere < max) return 0;
+    return Math.min(max, length + this.pulls.asked, this.s.prefetch - this.outstanding);
   }
 
   private deliver(max: number): Delivery {

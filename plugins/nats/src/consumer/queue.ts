@@ -29,6 +29,7 @@ export class ReceivedQueue {
   private taken = 0;
   private come = 0;
   private wakeUp: (() => void) | undefined;
+  private awaited = 1;
   private soon: NodeJS.Immediate | undefined;
 
   get length(): number {
@@ -58,7 +59,7 @@ export class ReceivedQueue {
     this.come += 1;
     this.bytes += frame.end - frame.head;
     // What comes with it in the same turn belongs to the same batch.
-    if (this.wakeUp) this.soon ??= setImmediate(() => this.wake());
+    if (this.wakeUp && this.length >= this.awaited) this.soon ??= setImmediate(() => this.wake());
   }
 
   /** The first ones, at most so many, in one piece of memory: a copy only where they came in several. */
@@ -83,9 +84,10 @@ export class ReceivedQueue {
     this.wakeUp?.();
   }
 
-  /** Resolves when a message is there, when somebody wakes, when the signal aborts, or after `ms`. */
-  arrival(signal: AbortSignal, clock: Clock, ms?: number): Promise<void> {
-    if (signal.aborted || this.length > 0) return Promise.resolve();
+  /** Resolves when `count` messages are there, when somebody wakes, when the signal aborts, or after `ms`. */
+  arrival(signal: AbortSignal, clock: Clock, ms?: number, count = 1): Promise<void> {
+    if (signal.aborted || this.length >= count) return Promise.resolve();
+    this.awaited = count;
     return new Promise((resolve) => {
       const done = (): void => {
         this.wakeUp = undefined;

@@ -140,8 +140,10 @@ export class FrameWriter {
       this.text(batch.id(index).replaceAll("-", ""));
       return;
     }
-    const { scratch } = this;
+    const { scratch, buffer } = this;
+    let { used } = this;
     batch.writeId(index, scratch, 0);
-    for (let i = 0; i < 36; i++) if (scratch[i] !== HYPHEN) this.buffer[this.used++] = scratch[i]!;
+    for (let i = 0; i < 36; i++) if (scratch[i] !== HYPHEN) buffer[used++] = scratch[i]!;
+    this.used = used;
   }
 }
