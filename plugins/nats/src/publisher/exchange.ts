@@ -3,7 +3,7 @@ import type { Connection, Watcher } from "../client/connection.ts";
 import { errors } from "../errors.ts";
 import { digits } from "../wire/digits.ts";
 import type { Frame } from "../wire/frame.ts";
-import { FrameWriter } from "../wire/frames.ts";
+import { FrameWriter, type NumberedSubject } from "../wire/frames.ts";
 import type { Withheld } from "../wire/headers.ts";
 import { AbortWatch } from "./abort-watch.ts";
 import { FastIngest } from "./fast-ingest.ts";
@@ -146,7 +146,7 @@ export class Exchange implements Watcher {
   private sendSegment(segment: Segment): void {
     const { sending } = segment;
     let index = 0;
-    const replyTo = (size: number): string => {
+    const replyTo = (size: number): NumberedSubject => {
       const isLast = !sending.hasMore || this.inFlight + 1 >= WINDOW || this.bytes + size >= WINDOW_BYTES;
       return segment.add(index, isLast);
     };

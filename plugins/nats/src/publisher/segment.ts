@@ -1,4 +1,5 @@
 import type { MessageBatch } from "@mqb/core/plugin";
+import type { NumberedSubject } from "../wire/frames.ts";
 import type { Sending } from "./sending.ts";
 
 /** The stream confirms after so many messages at the latest, and at the end. */
@@ -9,6 +10,7 @@ const START = 0;
 const APPEND = 1;
 export const COMMIT = 2;
 export const END = 3;
+const TAILS = [START, APPEND, COMMIT, END].map((operation) => Buffer.from(`.${operation}.$FI`));
 
 /** Messages of one batch that a stream confirms together: a batch of its fast ingest, of which a gap is the end. */
 export class Segment {
@@ -22,20 +24,20 @@ export class Segment {
   isKnown = false;
   /** The last one was sent. */
   isComplete = false;
-  private readonly replyTo: string;
+  private readonly head: Buffer;
   private hasEnd = false;
 
   constructor(inbox: string, id: string, sending: Sending) {
     this.id = id;
     this.sending = sending;
-    this.replyTo = `${inbox}.${id}.${flowOf(sending.batch)}.fail.`;
+    this.head = Buffer.from(`${inbox}.${id}.${flowOf(sending.batch)}.fail.`);
   }
 
   /** The reply subject of the next message. */
-  add(index: number, isLast: boolean): string {
+  add(index: number, isLast: boolean): NumberedSubject {
     const number = this.indexes.push(index);
     this.isComplete = isLast;
-    return this.at(number, this.isComplete ? COMMIT : number === 1 ? START : APPEND);
+    return { head: this.head, number, tail: TAILS[this.isComplete ? COMMIT : number === 1 ? START : APPEND]! };
   }
 
   /**
@@ -47,11 +49,7 @@ export class Segment {
     this.isComplete = this.hasEnd = true;
     if (hasEnd || indexes.length === 0) return undefined;
     // A message that was refused has no number.
-    return this.at(indexes.length + (isComplete ? 0 : 1), END);
-  }
-
-  private at(number: number, operation: number): string {
-    return `${this.replyTo}${number}.${operation}.$FI`;
+    return `${this.head}${indexes.length + (isComplete ? 0 : 1)}${TAILS[END]}`;
   }
 }
 

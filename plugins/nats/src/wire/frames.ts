@@ -5,6 +5,11 @@ const FIRST_LINE = "NATS/1.0\r\n";
 /** `mq_bridge.message_id: `, 32 digits and a line end. */
 const ID_LINE_LENGTH = ID_HEADER.length + 2 + 32 + 2;
 const DEDUP_LINE_LENGTH = DEDUP_HEADER.length + 2 + 32 + 2;
+const BEFORE_ID = Buffer.from(`\r\n${FIRST_LINE}${ID_HEADER}: `);
+/** Of a command beside its subjects and its message: three numbers, blanks and line ends. */
+const AROUND = 48;
+const SPACE = 32;
+const ZERO = 48;
 const HYPHEN = 45;
 const CARRIAGE_RETURN = 13;
 const LINE_FEED = 10;
@@ -21,11 +26,19 @@ export interface FrameSettings {
   readonly withheld: Withheld;
 }
 
+/** A reply subject with a number in it, in parts: a text for each message was a third of the work. */
+export interface NumberedSubject {
+  readonly head: Uint8Array;
+  readonly number: number;
+  readonly tail: Uint8Array;
+}
+
 /** Writes messages as `HPUB` commands, many of them with one write: the driver's own `publish` makes six objects of each. */
 export class FrameWriter {
   private readonly s: FrameSettings;
   /** The bytes of the subject, one as each character. */
   private readonly subject: string;
+  private readonly verb: Buffer;
   private readonly scratch = new Uint8Array(36);
   private buffer = Buffer.alloc(0);
   private used = 0;
@@ -37,6 +50,7 @@ export class FrameWriter {
   constructor(settings: FrameSettings) {
     this.s = settings;
     this.subject = Buffer.from(settings.subject).toString("latin1");
+    this.verb = Buffer.from(`HPUB ${settings.subject} `);
   }
 
   /** Whether something is collected that was not handed over. */
@@ -48,11 +62,8 @@ export class FrameWriter {
    * Adds one message; `replyTo` is its reply subject, or "", or says it to the bytes of a message that is sent. Returns the
    * bytes that it has for the server when they are more than it takes: nothing is written then, and 0 otherwise.
    */
-  add(batch: MessageBatch, index: number, replyTo: string | ((bytes: number) => string)): number {
-    const {
-      subject,
-      s: { deduplicate, limit },
-    } = this;
+  add(batch: MessageBatch, index: number, replyTo: string | ((bytes: number) => NumberedSubject)): number {
+    const { deduplicate, limit } = this.s;
     const metadata = batch.metadata(index);
     const lines = this.linesOf(metadata);
     const dedup = deduplicate && !metadata.get(DEDUP_HEADER);
@@ -61,10 +72,11 @@ export class FrameWriter {
     const total = headLength + payload.length;
     this.lastSize = total;
     if (total > limit) return total;
-    const reply = typeof replyTo === "string" ? replyTo : replyTo(total);
-    const command = `HPUB ${subject} ${reply === "" ? "" : `${reply} `}${headLength} ${total}\r\n${FIRST_LINE}${ID_HEADER}: `;
-    this.reserve(command.length + total);
-    this.text(command);
+    this.begin(typeof replyTo === "string" ? replyTo : replyTo(total), total);
+    this.number(headLength);
+    this.buffer[this.used++] = SPACE;
+    this.number(total);
+    this.bytes(BEFORE_ID);
     const id = this.used;
     this.id(batch, index);
     this.endLine();
@@ -97,6 +109,26 @@ export class FrameWriter {
     // The bytes are the driver's until the socket has them.
     this.buffer = this.buffer.subarray(this.used);
     this.used = 0;
+  }
+
+  /** Makes room for a command with a message of `total` bytes, and writes it up to its sizes. */
+  private begin(reply: string | NumberedSubject, total: number): void {
+    const replyLength = typeof reply === "string" ? reply.length : reply.head.length + reply.tail.length;
+    this.reserve(this.verb.length + replyLength + AROUND + total);
+    this.bytes(this.verb);
+    if (reply === "") return;
+    if (typeof reply === "string") this.text(reply);
+    else {
+      this.bytes(reply.head);
+      this.number(reply.number);
+      this.bytes(reply.tail);
+    }
+    this.buffer[this.used++] = SPACE;
+  }
+
+  private number(value: number): void {
+    if (value >= 10) this.number(Math.floor(value / 10));
+    this.buffer[this.used++] = ZERO + (value % 10);
   }
 
   private reserve(bytes: number): void {
