@@ -58,6 +58,13 @@ await compare(
         const into = client.query(copyFrom("COPY mqb_bench_dst FROM STDIN"));
         await pipeline([Buffer.from(text.join(""))], into);
       }),
+    // What the route with a key is to be held against: it too writes one batch after the other.
+    "bare: json_populate_recordset, ON CONFLICT": () =>
+      lines(1024, async (some) => {
+        const updates = NAMES.slice(1).map((name) => `${name} = EXCLUDED.${name}`);
+        const text = `${POPULATE.text} ON CONFLICT (id) DO UPDATE SET ${updates.join(", ")}`;
+        await client.query({ name: "bare upsert", text, values: [`[${some.join(",")}]`] });
+      }),
     ...bench.columnRoutes(sink),
     "route, columns: auto, bulk_copy": () => route(input, sink({ columns: "auto", bulk_copy: true })),
   },
