@@ -15,11 +15,19 @@ const STANDSTILL_MS = 250;
 const TURNS_TO_NOTICE = 50;
 const SOON = { reconnect_interval_ms: 20 };
 
+/** The route under a disturbance. */
+interface Disturbed {
+  /** Lets it go on, so that it needs its connection. */
+  readonly goOn: () => Promise<unknown>;
+  /** The same, and resolves when it tries again. */
+  readonly felt: () => Promise<unknown>;
+}
+
 interface Disturbance {
   /** After "whose connection". */
   readonly name: string;
-  /** Disturbs, and sets things right again; `felt` resolves when the route tries again. */
-  readonly disturb: (proxy: FaultProxy, felt: () => Promise<unknown>) => Promise<void>;
+  /** Disturbs, and sets things right again. */
+  readonly disturb: (proxy: FaultProxy, route: Disturbed) => Promise<void>;
 }
 
 const DISTURBANCES: readonly Disturbance[] = [
@@ -29,7 +37,7 @@ const DISTURBANCES: readonly Disturbance[] = [
   },
   {
     name: "is cut, and refused for a while,",
-    async disturb(proxy, felt) {
+    async disturb(proxy, { felt }) {
       await proxy.refuse();
       proxy.cut();
       await felt();
@@ -38,7 +46,7 @@ const DISTURBANCES: readonly Disturbance[] = [
   },
   {
     name: "is cut, and reset whenever it is made again for a while,",
-    async disturb(proxy, felt) {
+    async disturb(proxy, { felt }) {
       await proxy.refuse("reset");
       proxy.cut();
       await felt();
@@ -47,8 +55,9 @@ const DISTURBANCES: readonly Disturbance[] = [
   },
   {
     name: "stands still for a while",
-    async disturb(proxy) {
+    async disturb(proxy, { goOn }) {
       proxy.stall();
+      await goOn();
       await new Promise((resolve) => setTimeout(resolve, STANDSTILL_MS));
       proxy.resume();
     },
@@ -96,8 +105,9 @@ async function sourceGetsOver(lab: ConnectorLab, disturb: Disturbance["disturb"]
   const goOn = async (): Promise<void> => {
     await turns(TURNS_TO_NOTICE);
     sink.release();
+    await turns(TURNS_TO_NOTICE);
   };
-  await disturb(proxy, () => goOn().then(() => triesAgain(route, lab)));
+  await disturb(proxy, { goOn, felt: () => goOn().then(() => triesAgain(route, lab)) });
   await goOn();
   const seen = () => new Set(sink.messages.map((message) => lab.number(message)));
   await eventually(() => seen().size === COUNT, "every message at the sink", lab.patienceMs);
@@ -111,7 +121,7 @@ async function sinkGetsOver(lab: ConnectorLab, disturb: Disturbance["disturb"]):
   const route = lab.routes.into(source, { ...SOON, config: via(lab, proxy).output, batch_size: 10 });
   await lab.soon(route.start(), "the start of the route");
   await eventually(() => source.acked >= BEFORE, `${BEFORE} acked messages`, lab.patienceMs);
-  const disturbed = disturb(proxy, () => triesAgain(route, lab));
+  const disturbed = disturb(proxy, { goOn: () => turns(TURNS_TO_NOTICE), felt: () => triesAgain(route, lab) });
   source.allow(COUNT);
   await disturbed;
   await eventually(() => source.acked >= COUNT, "every message to be acked", lab.patienceMs);
