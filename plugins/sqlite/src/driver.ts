@@ -1,4 +1,4 @@
-import { existsSync } from "node:fs";
+import { existsSync, realpathSync, statSync } from "node:fs";
 import { type SqlDatabase, type SqlDriver, sqlErrors } from "@mqb/sql";
 import { classify, passes } from "./client/classify.ts";
 import { collectStatements } from "./client/collect.ts";
@@ -69,6 +69,7 @@ export async function connect(url: string, options: Options): Promise<SqlDatabas
       target(url),
       patienceMs,
       keepsStatements ? collectStatements : async () => {},
+      path === ":memory:" ? undefined : watchName(realpathSync(path)),
     );
     if (writeAhead && isNew) await session.use(() => session.prepare("PRAGMA journal_mode = WAL").get());
     // Only a statement that reads finds out that a file is no database.
@@ -82,6 +83,18 @@ export async function connect(url: string, options: Options): Promise<SqlDatabas
     if (passes(cause)) throw classify(cause, target(url));
     throw sqliteErrors.CANNOT_OPEN({ path, reason: (cause as Error).message }, { cause });
   }
+}
+
+/** Tells whether the path names another file than now, or none. */
+function watchName(path: string): () => boolean {
+  const { ino } = statSync(path, { bigint: true });
+  return () => {
+    try {
+      return statSync(path, { bigint: true }).ino !== ino;
+    } catch {
+      return true;
+    }
+  };
 }
 
 function mayMake({ mode }: Location, create: boolean): boolean {

@@ -1,3 +1,4 @@
+import type { MessageBatch } from "@mqb/core/plugin";
 import {
   type Bound,
   type Encoder,
@@ -9,52 +10,55 @@ import {
 import { Cast, hasCast, textValue } from "./cast.ts";
 import { GroupCommit } from "./client/group-commit.ts";
 import type { Session } from "./client/session.ts";
-import { columnEncoder, tokenEncoder } from "./values.ts";
+import { FlatRows } from "./flat-rows.ts";
+import { columnEncoder, keepsText, tokenEncoder } from "./values.ts";
 
 /** Values of one statement; more of them at once make it slower, not faster. */
-const VALUES_AT_ONCE = 200;
+const VALUES_AT_ONCE = 256;
 
 /** Rows of several statements, all in one transaction. */
 export function prepareInsert(session: Session, plan: InsertPlan): PreparedInsert {
-  const { encoders, whole, repeated } = plan.kind === "columns" ? columnStatement(plan) : templateStatement(plan);
+  const { encoders, keepsTexts, whole, repeated } =
+    plan.kind === "columns" ? columnStatement(plan) : templateStatement(plan);
   const width = encoders.length;
-  const rowsAtOnce = repeated === undefined ? 1 : Math.max(1, Math.floor(VALUES_AT_ONCE / Math.max(1, width)));
+  // A power of two leaves no rest of the usual batches.
+  const rowsAtOnce =
+    repeated === undefined ? 1 : 2 ** Math.max(0, Math.floor(Math.log2(VALUES_AT_ONCE / Math.max(1, width))));
   const single = sqlOf(whole);
-  const many = repeated === undefined || rowsAtOnce === 1 ? undefined : repeatedSql(repeated, rowsAtOnce);
+  const many = repeated === undefined || rowsAtOnce === 1 ? undefined : repeatedSql(repeated, width, rowsAtOnce);
   const commits = new GroupCommit(session);
+  // `values`: those of all rows, one after the other.
+  const run = (values: readonly Bound[], rows = values.length / width): Promise<void> =>
+    commits.write(() => {
+      for (let at = 0; at < rows; at += rowsAtOnce) {
+        const count = Math.min(rowsAtOnce, rows - at);
+        const some = values.slice(at * width, (at + count) * width);
+        if (many !== undefined && count === rowsAtOnce && !hasCast(some)) {
+          session.prepare(many).run(...some);
+          continue;
+        }
+        for (let i = 0; i < count; i++) {
+          const row = some.slice(i * width, (i + 1) * width);
+          const { sql, order } = hasCast(row) ? sqlOf(whole, row) : single;
+          session.prepare(sql).run(...valuesOf(order, row));
+        }
+      }
+    });
   return {
     encoders,
     text: (_value, text) => textValue(text),
     bytes: (_value, bytes) => bytes,
-    async execute(rows) {
-      await commits.write(() => {
-        let at = 0;
-        while (at < rows.length) {
-          const plain = plainRows(rows, at, rowsAtOnce);
-          if (many !== undefined && plain === rowsAtOnce) {
-            const { order } = many;
-            const values = new Array<Bound>(rowsAtOnce * order.length);
-            for (let i = at, n = 0; i < at + rowsAtOnce; i++)
-              for (let j = 0; j < order.length; j++) values[n++] = rows[i]![order[j]!];
-            session.prepare(many.sql).run(...values);
-            at += rowsAtOnce;
-          } else {
-            const row = rows[at++]!;
-            const { sql, order } = hasCast(row) ? sqlOf(whole, row) : single;
-            session.prepare(sql).run(...valuesOf(order, row));
-          }
-        }
-      });
-    },
+    ...(width > 0 && { writer: () => new FlatRows({ encoders, keepsTexts, run }) }),
+    ...(plan.kind === "template" &&
+      plan.payloadsInto !== undefined && { executePayloads: (batch) => run(payloadsOf(batch)) }),
+    execute: (rows) => run(rows.flat(), rows.length),
   };
 }
 
-/** How many rows, at most `most`, can be bound as they are. */
-function plainRows(rows: readonly (readonly Bound[])[], from: number, most: number): number {
-  const end = Math.min(from + most, rows.length);
-  let at = from;
-  while (at < end && !hasCast(rows[at]!)) at++;
-  return at - from;
+function payloadsOf(batch: MessageBatch): Uint8Array[] {
+  const payloads = new Array<Uint8Array>(batch.length);
+  for (let i = 0; i < batch.length; i++) payloads[i] = batch.payload(i);
+  return payloads;
 }
 
 export function valuesOf(order: readonly number[], row: readonly Bound[]): Bound[] {
@@ -66,13 +70,14 @@ export function valuesOf(order: readonly number[], row: readonly Bound[]): Bound
 
 interface InsertStatement {
   readonly encoders: readonly Encoder[];
+  readonly keepsTexts: readonly boolean[];
   readonly whole: StatementPieces;
   readonly repeated: Extract<InsertPlan, { readonly kind: "template" }>["repeated"];
 }
 
 function templateStatement(plan: Extract<InsertPlan, { readonly kind: "template" }>): InsertStatement {
   const encoders = new Array<Encoder>(plan.values).fill(tokenEncoder);
-  return { encoders, whole: plan.whole, repeated: plan.repeated };
+  return { encoders, keepsTexts: encoders.map(() => true), whole: plan.whole, repeated: plan.repeated };
 }
 
 function columnStatement(plan: Extract<InsertPlan, { readonly kind: "columns" }>): InsertStatement {
@@ -87,7 +92,12 @@ function columnStatement(plan: Extract<InsertPlan, { readonly kind: "columns" }>
           key,
         )}`
       : "";
-  return { encoders: columns.map(columnEncoder), whole: [head, ...row, tail], repeated: { head, row, tail } };
+  return {
+    encoders: columns.map(columnEncoder),
+    keepsTexts: columns.map(keepsText),
+    whole: [head, ...row, tail],
+    repeated: { head, row, tail },
+  };
 }
 
 /** What the record has; other columns keep what they have. */
@@ -117,7 +127,13 @@ export function sqlOf(pieces: StatementPieces, row: readonly Bound[] = []): Sql 
   return { sql, order };
 }
 
-function repeatedSql({ head, row, tail }: NonNullable<InsertStatement["repeated"]>, times: number): Sql {
+/** Undefined unless each value stands once in the group, in their order. */
+function repeatedSql(
+  { head, row, tail }: NonNullable<InsertStatement["repeated"]>,
+  width: number,
+  times: number,
+): string | undefined {
   const { sql, order } = sqlOf(row);
-  return { sql: `${head}${new Array<string>(times).fill(sql).join(", ")}${tail}`, order };
+  if (order.length !== width || order.some((value, i) => value !== i)) return undefined;
+  return `${head}${new Array<string>(times).fill(sql).join(", ")}${tail}`;
 }

@@ -3,6 +3,9 @@ import type { Bound, ColumnInfo, Encoder } from "@mqb/sql";
 import { sqlErrors } from "@mqb/sql";
 import { realValue, textValue } from "./cast.ts";
 
+const BYTES = /blob|binary/i;
+/** Smaller doubles have fewer digits. */
+const LEAST_FULL = 2 ** -1022;
 const MOST = 2n ** 63n - 1n;
 const LEAST = -(2n ** 63n);
 
@@ -16,18 +19,23 @@ export function affinityOf(type: string): Affinity {
   return /real|floa|doub/i.test(type) ? "real" : "numeric";
 }
 
+/** Whether a string goes into the column as it is, whatever it says. */
+export function keepsText({ type }: ColumnInfo): boolean {
+  return !BYTES.test(type) && !makesNumbers(affinityOf(type));
+}
+
 /** A field of a record into its column. */
 export function columnEncoder({ name, type }: ColumnInfo): Encoder {
   const affinity = affinityOf(type);
-  const isBytes = /blob|binary/i.test(type);
+  const isBytes = BYTES.test(type);
   return (kind, bytes, start, end) => {
     switch (kind) {
       case FieldKind.string: {
         const text = readString(bytes, start, end);
         if (isBytes) return asBytes(text);
         // SQLite makes a number of it there.
-        if (makesNumbers(affinity) && NUMBER.test(text)) numberValue(text, affinity, name);
-        return textValue(text);
+        const number = makesNumbers(affinity) && NUMBER.test(text) ? numberValue(text, affinity, name) : undefined;
+        return typeof number === "bigint" && /[.eE]/.test(text) ? number : textValue(text);
       }
       case FieldKind.number:
         return numberOf(bytes, start, end, affinity, name);
@@ -106,10 +114,16 @@ function numberValue(text: string, affinity: Affinity, column: string): Bound {
   // A column that makes a real of any number takes whole ones as they are.
   if (affinity === "real" && Number.isInteger(double) && !Object.is(double, -0)) return double;
   if (affinity === "real" && Number.isFinite(double)) return realValue(double, text);
-  if (Number.isFinite(double) && hasFewDigits(text)) return realValue(double, text);
+  if (Math.abs(double) >= LEAST_FULL && Math.abs(double) <= Number.MAX_SAFE_INTEGER && hasFewDigits(text))
+    return realValue(double, text);
   // A text may have zeros in front.
-  const number = text.replace(/^(-?)0+(?=\d)/, "$1");
-  if (Number.isFinite(double) && JsonNumber.of(double).equals(new JsonNumber(number))) return realValue(double, text);
+  const number = new JsonNumber(text.replace(/^(-?)0+(?=\d)/, "$1"));
+  // SQLite would make an integer of it by way of a double.
+  const whole =
+    Math.abs(double) > Number.MAX_SAFE_INTEGER && Math.abs(double) <= 2 ** 63 ? number.toBigInt() : undefined;
+  const isDouble = Number.isFinite(double) && JsonNumber.of(double).equals(number);
+  if (whole !== undefined && whole >= LEAST && whole <= MOST && (makesNumbers(affinity) || !isDouble)) return whole;
+  if (isDouble) return realValue(double, text);
   if (makesNumbers(affinity)) throw sqlErrors.OUT_OF_RANGE({ column });
   return text;
 }

@@ -33,6 +33,18 @@ it("numbers with a point are bound as doubles when a double gives all their digi
   expect(bound("", "1e400")).toBe("1e400");
 });
 
+it("whole numbers with a point or an exponent keep the digits that a double has not", () => {
+  for (const type of ["INTEGER", "NUMERIC", ""]) expect(bound(type, "9007199254740993.0")).toBe(9007199254740993n);
+  expect(bound("INTEGER", "1.23456789012345e18")).toBe(1234567890123450000n);
+  expect(bound("", "1e18")).toBe(1e18);
+});
+
+it("a number too small for a double does not become 0", () => {
+  expect(() => bound("NUMERIC", "1e-400")).toThrow("c");
+  expect(bound("", "1e-400")).toBe("1e-400");
+  expect(bound("NUMERIC", "0.0")).toBe("REAL 0.0");
+});
+
 it("numbers are texts in a column of texts, as they are written", () => {
   for (const text of ["7", "1.0", "1e2", "-0"]) expect(bound("TEXT", text)).toBe(text);
 });

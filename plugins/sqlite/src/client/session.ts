@@ -1,4 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
+import { sqlErrors } from "@mqb/sql";
 import { classify, isBusy } from "./classify.ts";
 import type { Connection, Prepared } from "./provider.ts";
 
@@ -19,10 +20,18 @@ export class Session {
   private readonly prepared = new Map<string, Prepared>();
   private last: Promise<unknown> = Promise.resolve();
   private closing: Promise<void> | undefined;
-
+  /** With a write-ahead log SQLite goes on writing into a file that was deleted. */
+  private readonly isGone: () => boolean;
   private readonly afterClose: () => Promise<void>;
 
-  constructor(connection: Connection, target: string, patienceMs: number, afterClose: () => Promise<void>) {
+  constructor(
+    connection: Connection,
+    target: string,
+    patienceMs: number,
+    afterClose: () => Promise<void>,
+    isGone = (): boolean => false,
+  ) {
+    this.isGone = isGone;
     this.connection = connection;
     this.afterClose = afterClose;
     this.target = target;
@@ -53,6 +62,7 @@ export class Session {
       try {
         const result = await work();
         await this.patiently(() => this.connection.exec("COMMIT"));
+        if (this.isGone()) throw sqlErrors.LOST({ target: this.target, reason: "its file was deleted or replaced" });
         return result;
       } catch (error) {
         this.rollBack();
