@@ -1,6 +1,4 @@
-import { Readable } from "node:stream";
-import { pipeline } from "node:stream/promises";
-import type { MessageBatch } from "@mqb/core/plugin";
+import type { MessageBatch, Slab } from "@mqb/core/plugin";
 import type pg from "pg";
 import { rawRows } from "../raw.ts";
 
@@ -9,31 +7,39 @@ const BINARY_HEAD = Buffer.from("PGCOPY\n\xff\r\n\0\0\0\0\0\0\0\0\0", "latin1");
 /** The number of fields, and the length of the one. */
 const ROW_HEAD = 6;
 
-/** Writes rows by one COPY: all or none. `sql` is `COPY table (columns) FROM STDIN`. */
-export async function copyIn(client: pg.PoolClient, sql: string, rows: Buffer): Promise<void> {
-  const { from: copyFrom } = await import("pg-copy-streams");
-  try {
-    await pipeline(Readable.from([rows]), client.query(copyFrom(sql)));
-  } catch (error) {
-    // Of a COPY the server does not say where in the statement the name stands that it does not know.
-    throw Object.assign(error as Error, { statement: sql });
-  }
-}
-
 /** Each payload as a row of one `bytea`, in the binary format of COPY. */
 export function payloadRows(batch: MessageBatch): Buffer {
-  const payloads: Uint8Array[] = [];
-  let size = BINARY_HEAD.length + 2;
-  for (let i = 0; i < batch.length; i++) size += ROW_HEAD + (payloads[i] = batch.payload(i)).length;
-  const rows = Buffer.allocUnsafe(size);
+  const { bytes, starts, ends } = packed(batch);
+  const heads = BINARY_HEAD.length + ROW_HEAD * batch.length;
+  const rows = Buffer.allocUnsafe(heads + bytes.length + 2);
+  const view = new DataView(rows.buffer, rows.byteOffset, rows.length);
+  // All of them go behind the room for the heads and move up from there: within one array that takes no view for each.
+  rows.set(bytes, heads);
+  const shift = heads - (starts[0] ?? 0);
   let at = BINARY_HEAD.copy(rows);
-  for (const payload of payloads) {
-    at = rows.writeInt32BE(payload.length, rows.writeInt16BE(1, at));
-    rows.set(payload, at);
-    at += payload.length;
+  for (let i = 0; i < batch.length; i++) {
+    const size = ends[i]! - starts[i]!;
+    view.setInt16(at, 1);
+    view.setInt32(at + 2, size);
+    rows.copyWithin(at + ROW_HEAD, starts[i]! + shift, ends[i]! + shift);
+    at += ROW_HEAD + size;
   }
-  rows.writeInt16BE(-1, at);
-  return rows;
+  return rows.subarray(0, rows.writeInt16BE(-1, at));
+}
+
+/** The payloads in their order, perhaps with something between them. `bytes` begins at the first start. */
+function packed(batch: MessageBatch): Pick<Slab, "bytes" | "starts" | "ends"> {
+  const { slab, length } = batch;
+  if (slab && length > 0) {
+    const { bytes, starts, ends } = slab;
+    let ordered = 1;
+    while (ordered < length && starts[ordered]! >= ends[ordered - 1]!) ordered++;
+    if (ordered === length) return { bytes: bytes.subarray(starts[0], ends[length - 1]), starts, ends };
+  }
+  const payloads: Uint8Array[] = [];
+  const bounds = new Uint32Array(length + 1);
+  for (let i = 0; i < length; i++) bounds[i + 1] = bounds[i]! + (payloads[i] = batch.payload(i)).length;
+  return { bytes: Buffer.concat(payloads), starts: bounds, ends: bounds.subarray(1) };
 }
 
 /** Whether COPY does to a table what INSERT does: it passes rules by, and is refused for views and with row security. */

@@ -14,7 +14,8 @@ import {
   tokenEncoder,
   withoutQuotes,
 } from "../types.ts";
-import { copiesAsInserts, copyIn, payloadRows } from "./copy.ts";
+import { copiesAsInserts, payloadRows } from "./copy.ts";
+import { copyIn } from "./copy-in.ts";
 import { TextRows, type TextStatement } from "./text-rows.ts";
 import { statementName, unnested } from "./unnest.ts";
 

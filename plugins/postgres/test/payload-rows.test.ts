@@ -1,0 +1,19 @@
+import { batchOf, slabBatch } from "@mqb/core/plugin";
+import { expect, it } from "vitest";
+import { payloadRows } from "../src/sink/copy.ts";
+
+const TEXT = "abcdefghijklmnopqrstuvwxyz";
+
+it.each([
+  ["side by side", [0, 3, 3], [3, 3, 26]],
+  ["with gaps", [2, 9, 24], [5, 10, 25]],
+  ["out of order", [9, 0], [12, 4]],
+  ["over each other", [1, 1, 2], [20, 20, 4]],
+])("payloads that lie %s become a row each", (_, starts, ends) => {
+  const rows = starts.map(
+    (start, i) => `\0\x01\0\0\0${String.fromCharCode(ends[i]! - start)}${TEXT.slice(start, ends[i])}`,
+  );
+  const batch = slabBatch({ bytes: Buffer.from(TEXT), starts: Uint32Array.from(starts), ends: Uint32Array.from(ends) });
+  for (const one of [batch, batchOf([...batch])])
+    expect(payloadRows(one).toString("latin1")).toBe(`PGCOPY\n\xff\r\n${"\0".repeat(9)}${rows.join("")}\xff\xff`);
+});
