@@ -78,6 +78,9 @@ describe("variables in a URI", () => {
 
   it("are an error when they are not set", () => {
     expect(() => parse("file:${NOPE_VAR}")).toThrow(/variable NOPE_VAR .* is not set/);
+    expect(() => parse("nats://u:pw12@h?subject=$NOPE_VAR")).toThrow(/variable NOPE_VAR .* is not set/);
+    for (const uri of ["nats://u:pa$sWord7@h", "nats://h?password=pa$sWord7"])
+      expect(() => parse(uri)).toThrow(/^(?!.*sWord7).*behind a \$ of a secret .* is not set/s);
     expect(() => parse("file:a?x=$nope")).toThrow(/variable nope/);
   });
 
