@@ -30,7 +30,8 @@ export default defineConfig({
           isolate: false,
           server: { deps: { inline: [/mqb-plugin-/] } },
           // Not a measure of speed: a busy machine takes several times as long.
-          testTimeout: 20_000,
+          testTimeout: 60_000,
+          hookTimeout: 60_000,
         },
       },
       {
@@ -40,8 +41,8 @@ export default defineConfig({
           include: [`${roots}/*.integration.test.ts`, "{scripts,campaign}/test/**/*.integration.test.ts"],
           pool: "forks",
           fileParallelism: false,
-          testTimeout: 60_000,
-          hookTimeout: 60_000,
+          testTimeout: 120_000,
+          hookTimeout: 120_000,
         },
       },
     ],

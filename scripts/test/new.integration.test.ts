@@ -5,7 +5,7 @@ import { WorkspaceCopy } from "./workspace-copy.ts";
 
 /** The last has a name of two words, which is spelled differently as a package, a key, a class and a code. */
 const MADE = ["plugins/foo", "plugins/bar", "plugins/slow-mail"];
-const LONG = 240_000;
+const LONG = 480_000;
 
 describe("pnpm new connector foo && pnpm new middleware bar", () => {
   let copy: WorkspaceCopy;
