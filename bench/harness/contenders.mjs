@@ -40,10 +40,10 @@ export function oursBare(...args) {
 }
 
 /** The same route in the original, from a configuration file. */
-export function original(name, input, output, { batchSize = 1024, ...rest } = {}) {
+export function original(name, input, output, { batchSize = 1024, concurrency = 4, ...rest } = {}) {
   const config = outPath(`${name}.yaml`);
-  // The defaults of `copy`. With one worker it takes as long: the differences lie within the spread.
-  const route = { input, output, batch_size: batchSize, concurrency: 4, exit_on_empty: true };
+  // The defaults of `copy`. Between files it takes as long with one worker: the differences lie within the spread.
+  const route = { input, output, batch_size: batchSize, concurrency, exit_on_empty: true };
   writeFileSync(config, JSON.stringify({ [name]: route }));
   const argv = [python(), join(PEERS, "original.py"), config, name];
   return { name: "original", kind: "peer", argv, ...installed("original.py"), ...rest };

@@ -6,10 +6,12 @@
 // server: scripts/services up postgres
 import { fork } from "node:child_process";
 import { createHash } from "node:crypto";
-import { closeSync, openSync, readFileSync, readSync, rmSync, statSync, writeSync } from "node:fs";
+import { once } from "node:events";
+import { closeSync, openSync, readFileSync, readSync, rmSync, statSync, watch, writeSync } from "node:fs";
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { createBridge, createRegistry } from "../../packages/core/dist/index.js";
 import file from "../../plugins/file/dist/index.js";
@@ -24,6 +26,8 @@ const SERVER =
 const CASES = process.argv.length > 4 ? process.argv.slice(4) : ["rate", "latency", "memory"];
 const TOGETHER = 1000;
 const PER_SECOND = 1000;
+/** Commits that are told apart: the code is still being compiled. */
+const WARMING = 3000;
 const COLUMNS =
   "id bigint PRIMARY KEY, name text, city text, amount numeric, score double precision, ok boolean, at timestamptz";
 
@@ -86,58 +90,61 @@ async function memory() {
 }
 
 async function latency() {
+  for (let round = 0; round < 3; round++) {
+    for (const who of ["floor", "route"]) {
+      const { took, rate } = await delays(who);
+      const warm = took.splice(WARMING);
+      console.log(
+        `commit -> file at ${rate.toFixed(0)}/s, ${who}: ${spread(warm)}; the first ${WARMING}: ${spread(took)}`,
+      );
+    }
+  }
+}
+
+function spread(took) {
+  took.sort((a, b) => a - b);
+  const at = (share) => took[Math.min(took.length - 1, Math.floor(took.length * share))].toFixed(2);
+  return `p50 ${at(0.5)} ms, p99 ${at(0.99)} ms, most ${at(1)} ms`;
+}
+
+/** Waits for events: looking all the time would take one of two cores from the server and the contender. */
+async function delays(who) {
   const place = await lab(1);
   const path = join(tmpdir(), `mqb-bench-cdc-${process.pid}.jsonl`);
   const child = fork(SELF, [String(ROWS), SERVER]);
-  child.send({ who: "live", slot: place.slots[0], publication: place.name, path });
-  await new Promise((resolve) => child.once("message", resolve));
+  const count = WARMING + 8 * PER_SECOND;
+  child.send({ who, isLive: true, slot: place.slots[0], publication: place.name, path, rows: count });
+  await once(child, "message");
   const client = new Client({ connectionString: SERVER });
   await client.connect();
-  const [count, took] = [5 * PER_SECOND, []];
   const out = openSync(path, "r");
-  const committed = new Map();
   const bytes = Buffer.alloc(1 << 16);
-  let [seen, done] = [0, 0];
-  const look = () => {
-    for (
-      let size = readSync(out, bytes, 0, bytes.length, null);
-      size > 0;
-      size = readSync(out, bytes, 0, bytes.length, null)
-    ) {
+  const [committed, arrived] = [[], []];
+  const watcher = watch(path, () => {
+    for (let size = bytes.length; size === bytes.length; ) {
+      size = readSync(out, bytes, 0, bytes.length, null);
       const now = performance.now();
-      for (let i = 0; i < size; i++) if (bytes[i] === 10) arrived(++seen, now);
+      for (let i = 0; i < size; i++) if (bytes[i] === 10) arrived.push(now);
     }
-  };
-  const arrived = (id, now) => {
-    const since = committed.get(id);
-    // It was here before the answer to the commit.
-    took.push(since === undefined ? 0 : now - since);
-  };
+  });
+  const text = `INSERT INTO ${place.name} VALUES ($1, 'customer', 'town', 1.5, 0.5, true, now())`;
   const began = performance.now();
-  while (seen < count) {
-    const due = Math.min(count, Math.floor(((performance.now() - began) * PER_SECOND) / 1000));
-    if (done < due) {
-      const id = ++done;
-      client
-        .query({
-          name: "one",
-          text: `INSERT INTO ${place.name} VALUES ($1, 'customer', 'town', 1.5, 0.5, true, now())`,
-          values: [id],
-        })
-        .then(() => committed.set(id, performance.now()));
-    }
-    look();
-    await new Promise((resolve) => setImmediate(resolve));
+  for (let id = 0; id < count; id++) {
+    if (performance.now() < began + (1000 * id) / PER_SECOND) await pause(1);
+    await client.query({ name: "one", text, values: [id] });
+    committed.push(performance.now());
   }
-  took.sort((a, b) => a - b);
-  const at = (share) => took[Math.min(took.length - 1, Math.floor(took.length * share))].toFixed(2);
-  console.log(`commit -> file at ${PER_SECOND}/s: p50 ${at(0.5)} ms, p99 ${at(0.99)} ms, most ${at(1)} ms`);
+  while (arrived.length < count) await once(watcher, "change");
+  watcher.close();
   closeSync(out);
   child.send("stop");
-  await new Promise((resolve) => child.once("exit", resolve));
+  await once(child, "exit");
   await client.end();
   rmSync(path, { force: true });
   await place.drop();
+  // A line may be there before the answer to its commit.
+  const took = arrived.map((at, id) => Math.max(0, at - committed[id]));
+  return { took, rate: (1000 * count) / (committed.at(-1) - began) };
 }
 
 function report(name, results) {
@@ -161,8 +168,8 @@ function run(job) {
   });
 }
 
-async function work({ who, ...job }) {
-  if (who === "live") return live(job);
+async function work({ who, isLive, ...job }) {
+  if (isLive) return who === "floor" ? liveByHand(job) : live(job);
   const path = join(tmpdir(), `mqb-bench-cdc-${process.pid}.jsonl`);
   const [began, cpu] = [performance.now(), process.cpuUsage()];
   await (who === "floor" ? byHand(job, path) : route(job, path));
@@ -197,6 +204,13 @@ async function live({ path, ...job }) {
     await one.stop();
     process.exit(0);
   });
+}
+
+async function liveByHand(job) {
+  const done = byHand(job, job.path);
+  process.send("started");
+  await Promise.all([done, once(process, "message")]);
+  process.exit(0);
 }
 
 /** The least that the job takes: a maker of lines for the table, and one write for so many of them. */

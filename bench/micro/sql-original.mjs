@@ -1,7 +1,8 @@
-// node sql-original.mjs [ROWS] [RUNS] [ONLY]: whole processes, ours and the original, with one configuration file, out of
+// node sql-original.mjs [ROWS] [RUNS] [ONLY] [WORKERS] [BATCH]: whole processes, ours and the original, with one configuration file, out of
 // tables and into them: PostgreSQL, MariaDB and SQLite, seven columns. In turns; a first round warms up, is looked at (number of
 // rows, sums of two columns) and does not count. Tables and files are made anew before each run, outside of the clock. ONLY is a
-// part of the titles of those that run. Prints medians: rows and seconds by the clock, CPU of the process and, where the server
+// pattern for the titles of those that run. WORKERS and BATCH, of both: 4 and 1024 as for `copy`; a route has 1 and 512.
+// Prints medians: rows and seconds by the clock, CPU of the process and, where the server
 // runs on this machine, of the server. Build first: pnpm build; the original: bench/peers/install.sh; servers: scripts/services
 // up postgres mariadb
 import { execFileSync } from "node:child_process";
@@ -32,7 +33,7 @@ const pathOf = (path) => fileURLToPath(new URL(`../../${path}`, import.meta.url)
 const driverOf = (plugin) => createRequire(pathOf(`plugins/${plugin}/package.json`));
 /** The ticks of /proc in a second. */
 const TICKS = 100;
-const [, , first = "1000000", second = "3", only = ""] = process.argv;
+const [, , first = "1000000", second = "3", only = "", workers = "4", batch = "1024"] = process.argv;
 const rows = Number(first);
 const runs = Number(second);
 const SUMS = { count: rows, ids: (rows * (rows + 1)) / 2, quantities: sumOfQuantities() };
@@ -152,7 +153,7 @@ const CASES = [
   { ...payloads(SQLITE_DB), aim: 1 },
   { ...columns(SQLITE_DB, "columns: auto", AUTO), aim: 1 },
   { ...columns(SQLITE_DB, "insert_query", { insert_query: INSERT }), aim: 1 },
-].filter(({ title }) => title.includes(only));
+].filter(({ title }) => new RegExp(only).test(title));
 
 try {
   await fill();
@@ -212,7 +213,7 @@ async function compare({ title, aim, input, output, dbs, before = async () => {}
 
 /** The original, and the command with the same file. */
 function contenders(input, output, dbs) {
-  const theirs = original("bench-sql", input, output);
+  const theirs = original("bench-sql", input, output, { concurrency: Number(workers), batchSize: Number(batch) });
   const plugins = dbs.flatMap(({ plugin }) => ["--plugin", pathOf(`plugins/${plugin}`)]);
   const argv = [process.execPath, CLI, "--config", theirs.argv.at(-2), "--no-ui", "--no-metrics", ...plugins];
   return [theirs, { name: "mqb", argv, ...(existsSync(CLI) ? {} : { missing: "not built (pnpm build)" }) }];
