@@ -35,7 +35,8 @@ export class TailMark {
     if (this.unusable) return;
     try {
       this.fd ??= fs.openSync(this.path, MARK_FLAGS, 0o600);
-      const append: Append = { ...thisProcess(), ino: String(ino), size, length };
+      const { pid, began } = thisProcess();
+      const append: Append = { pid, began, ino: String(ino), size, length };
       fs.writeSync(this.fd, JSON.stringify(append).padEnd(MARK_LENGTH), 0);
     } catch {
       // A folder that takes no new files: the records themselves are still appended.
