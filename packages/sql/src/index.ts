@@ -22,3 +22,4 @@ export { parseTableName, quoteIdentifier, type TableName } from "./table-name.ts
 export { sqlScheme } from "./uri.ts";
 export { afterGrace } from "./grace.ts";
 export { isInteger, RowText } from "./sink/row-text.ts";
+export { SparePages } from "./source/spare-pages.ts";

@@ -4,6 +4,7 @@ import {
   type PageSource,
   type PreparedPages,
   quoteIdentifier,
+  SparePages,
   sqlErrors,
   type TableInfo,
 } from "@mqb/sql";
@@ -31,8 +32,10 @@ export async function preparePages(session: Session, source: PageSource, table: 
   const greatest = `SELECT ${name} ${from} ${name} IS NOT NULL ORDER BY ${cursor} DESC LIMIT 1`;
   const all = table.columns.map((one) => quotingText(quoteIdentifier(one.name))).join(", ");
   const bound = (value: string): unknown => (kind === "int" ? BigInt(value) : value);
+  const spare = new SparePages();
   return {
     kind,
+    giveBack: (page) => spare.giveBack(page),
     async read(after, limit, _signal, upTo) {
       const marks = [after, upTo].filter((value) => value !== undefined).map(bound);
       const behind = after === undefined ? `${name} IS NOT NULL` : `${cursor} > ?`;
@@ -44,15 +47,15 @@ export async function preparePages(session: Session, source: PageSource, table: 
         // A subquery with a limit is never merged into an aggregate: its order stays.
         const [page] = await rows(`SELECT group_concat(line, char(10)) FROM (${select(`${line} AS line`)})`);
         const text = (page![0] as string | null) ?? "";
-        if (!text.includes(INEXACT)) return slabOf(text);
+        if (!text.includes(INEXACT)) return slabOf(text, spare);
         way = "pieces";
       }
       if (way === "pieces") {
         const texts = textsOf(await rows(select(pieces.sql)), pieces);
-        if (texts) return slabOf(texts.join("\n"));
+        if (texts) return slabOf(texts.join("\n"), spare);
         way = "values";
       }
-      return slabOf((await rows(select(all))).map((row) => values.text(row)).join("\n"));
+      return slabOf((await rows(select(all))).map((row) => values.text(row)).join("\n"), spare);
     },
     async last() {
       const row = (await session.use(() => session.prepare(greatest).get())) as [unknown] | undefined;
@@ -98,8 +101,10 @@ function textsOf(rows: readonly unknown[][], pieces: RowPieces): string[] | unde
 }
 
 /** JSON has no line feeds in it: they tell the rows apart. */
-function slabOf(lines: string): Slab {
-  const bytes = Buffer.from(lines === "" ? "" : `${lines}\n`);
+function slabOf(lines: string, spare: SparePages): Slab {
+  const size = lines === "" ? 0 : Buffer.byteLength(lines) + 1;
+  const bytes = spare.take(size).subarray(0, size);
+  if (size > 0) bytes[bytes.write(lines)] = 10;
   const starts: number[] = [];
   const ends: number[] = [];
   for (let at = 0; at < bytes.length; at++) {

@@ -1,9 +1,11 @@
-import { type PageSource, type PreparedPages, sqlErrors } from "@mqb/sql";
+import { type PageSource, type PreparedPages, SparePages, sqlErrors } from "@mqb/sql";
 import type { MysqlColumn, MysqlTable } from "../catalog.ts";
 import type { MysqlPool } from "../client/pool.ts";
 import { quoteName, textLiteral } from "../literal.ts";
 import { kindOf } from "../types.ts";
 import { RowBytes, type ValueForm } from "./row-bytes.ts";
+
+const FIRST_BYTES = 64 * 1024;
 
 /** Where pages are read. */
 export type PagePool = Pick<MysqlPool, "target" | "use">;
@@ -17,13 +19,15 @@ export function preparePages(pool: PagePool, source: PageSource, table: MysqlTab
   const mode = DATES.test(column.base) ? ANY_DATE : "";
   const from = `SELECT ${mode}${table.columns.map(selected).join(", ")} FROM ${table.sql}`;
   const isThere = `${quoteName(column.name)} IS NOT NULL`;
+  const spare = new SparePages();
   return {
     kind: cursor.kind,
+    giveBack: (page) => spare.giveBack(page),
     async read(after, limit, signal, upTo) {
       const behind = after === undefined ? isThere : `${cursor.sql} > ${cursor.literal(after)}`;
       const before = upTo === undefined ? "" : ` AND ${cursor.sql} <= ${cursor.literal(upTo)}`;
       const sql = `${from} WHERE ${behind}${before} ORDER BY ${cursor.sql} LIMIT ${limit}`;
-      const bytes = new RowBytes(names, forms);
+      const bytes = new RowBytes(names, forms, spare.take(FIRST_BYTES));
       await pool.use((session) => session.rows(sql, bytes), signal);
       return bytes.slab();
     },

@@ -22,12 +22,13 @@ const NINE = 0x39;
 export class RowBytes implements RowSink {
   private readonly keys: readonly Buffer[];
   private readonly forms: readonly ValueForm[];
-  private out = Buffer.allocUnsafe(64 * 1024);
+  private out: Buffer;
   private length = 0;
   private readonly starts: number[] = [];
   private readonly ends: number[] = [];
 
-  constructor(names: readonly string[], forms: readonly ValueForm[]) {
+  constructor(names: readonly string[], forms: readonly ValueForm[], memory: Buffer = Buffer.alloc(0)) {
+    this.out = memory;
     this.keys = names.map((name, i) => Buffer.from(`${i === 0 ? "{" : ","}${JSON.stringify(name)}:`));
     this.forms = forms;
   }
@@ -125,7 +126,7 @@ export class RowBytes implements RowSink {
 
   private makeRoom(bytes: number): void {
     if (this.length + bytes <= this.out.length) return;
-    const larger = Buffer.allocUnsafe(Math.max(this.out.length * 2, this.length + bytes));
+    const larger = Buffer.allocUnsafeSlow(Math.max(this.out.length * 2, this.length + bytes));
     this.out.copy(larger, 0, 0, this.length);
     this.out = larger;
   }
