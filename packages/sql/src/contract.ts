@@ -194,6 +194,11 @@ export interface PreparedInsert {
   executeJson?(records: Buffer, signal: AbortSignal): Promise<void>;
   /** Begins the rows of one statement, where the driver can write them without making values. What it refuses is tried again as rows. */
   writer?(): RowWriter;
+  /**
+   * One statement whose first rows the server takes while the others are made: all or none. `next` writes one row, or gives false
+   * when there is none; nothing else runs between its calls. What is refused is tried again as rows.
+   */
+  executeWhile?(next: (writer: Pick<RowWriter, "field" | "bound">) => boolean, signal: AbortSignal): Promise<void>;
   /** Of a plan with `payloadsInto`: a row for each payload, all or none. What it refuses is tried again as rows. */
   executePayloads?(batch: MessageBatch, signal: AbortSignal): Promise<void>;
   /** Writes the rows in their order, all or none of them. The arrays are the caller's again when it has settled. */

@@ -20,6 +20,12 @@ export interface ColumnSetup {
   readonly log: Logger;
 }
 
+/** A record whose members have been found. */
+interface Read {
+  readonly bytes: Buffer;
+  readonly mapping: Mapping;
+}
+
 interface Open {
   readonly insert: PreparedInsert;
   readonly positions: number[];
@@ -50,7 +56,41 @@ export class ColumnRows implements RowMaker {
     this.map = new ColumnMap(setup.columns, setup.extra);
   }
 
-  async make(batch: MessageBatch): Promise<Rows> {
+  make(batch: MessageBatch): Rows | Promise<Rows> {
+    const isText = isTextThroughout(batch);
+    const first = this.setup.key.length === 0 ? this.tryRead(batch, 0, isText) : undefined;
+    const insert = first && this.known(first.mapping);
+    return insert?.executeWhile ? this.streamed(batch, isText, insert) : this.grouped(batch, isText, 0);
+  }
+
+  /** Records are read while their statement runs, up to the first one that it does not fit. */
+  private streamed(batch: MessageBatch, isText: boolean, insert: PreparedInsert): Rows {
+    const positions: number[] = [];
+    const next = (writer: ValueTaker): boolean => {
+      const record = this.tryRead(batch, positions.length, isText);
+      if (!record || this.known(record.mapping) !== insert) return false;
+      positions.push(positions.length);
+      this.write(writer, record.mapping, record.bytes);
+      return true;
+    };
+    const group: ByteGroup = {
+      positions,
+      execute: (signal) => insert.executeWhile!(next, signal),
+      asRows: () => this.asRows(insert, positions, batch),
+    };
+    return { groups: [group], failed: new Map(), rest: () => this.grouped(batch, isText, positions.length) };
+  }
+
+  /** Why a record cannot be read is said by `grouped`. */
+  private tryRead(batch: MessageBatch, index: number, isText: boolean): Read | undefined {
+    try {
+      return index < batch.length ? this.read(batch, index, isText) : undefined;
+    } catch {
+      return undefined;
+    }
+  }
+
+  private async grouped(batch: MessageBatch, isText: boolean, from: number): Promise<Rows> {
     const failed = new Map<number, unknown>();
     const groups: (RowGroup | ByteGroup)[] = [];
     let open = new Map<PreparedInsert, Open>();
@@ -61,8 +101,7 @@ export class ColumnRows implements RowMaker {
       open = new Map();
       keys = new Set();
     };
-    const isText = isTextThroughout(batch);
-    for (let i = 0; i < batch.length; i++) {
+    for (let i = from; i < batch.length; i++) {
       try {
         let { bytes, mapping } = this.read(batch, i, isText);
         let insert = this.known(mapping);
@@ -120,11 +159,7 @@ export class ColumnRows implements RowMaker {
     return { groups: rows.length > 0 ? [{ insert, positions: kept, rows }] : [], failed };
   }
 
-  private read(
-    batch: MessageBatch,
-    index: number,
-    isText: boolean,
-  ): { readonly bytes: Buffer; readonly mapping: Mapping } {
+  private read(batch: MessageBatch, index: number, isText: boolean): Read {
     const { bytes, start, end } = payloadAt(batch, index);
     if (!this.members.read(bytes, start, end)) throw errors.NOT_AN_OBJECT({ what: "no JSON object" });
     if (!isText && !isUtf8(bytes.subarray(start, end))) throw errors.NOT_AN_OBJECT({ what: "not UTF-8" });

@@ -6,8 +6,13 @@ const SHORT = 12;
 
 /** The text that a `RowWriter` puts together: UTF-8 in `bytes[0 .. length)`. */
 export class RowText {
-  bytes = Buffer.allocUnsafe(FIRST_BYTES);
+  bytes: Buffer;
   length = 0;
+
+  /** `room`: bytes that it takes before it has to grow. */
+  constructor(room = FIRST_BYTES) {
+    this.bytes = Buffer.allocUnsafe(room);
+  }
 
   /** Adds a part of a JSON document as it is. False, and nothing is added, where it holds an escape or the byte `unsafe`. */
   copy(from: Buffer, start: number, end: number, unsafe = BACKSLASH): boolean {

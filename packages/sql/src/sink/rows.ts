@@ -21,6 +21,8 @@ export interface ByteGroup {
 export interface Rows {
   readonly groups: readonly (RowGroup | ByteGroup)[];
   readonly failed: ReadonlyMap<number, unknown>;
+  /** The messages that the groups have not taken; asked when those have run. */
+  readonly rest?: () => Promise<Rows>;
 }
 
 /** Makes rows of messages. */

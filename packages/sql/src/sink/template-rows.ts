@@ -1,6 +1,7 @@
 import type { MessageBatch } from "@mqb/core/plugin";
 import type { Bound, PreparedInsert } from "../contract.ts";
 import type { ValueSource } from "../statement/parse.ts";
+import type { ValueTaker } from "./encoded-row.ts";
 import { isTextThroughout, type RowMaker, type Rows, wholeBatch } from "./rows.ts";
 import { TokenValues } from "./token-values.ts";
 
@@ -15,6 +16,7 @@ export class TemplateRows implements RowMaker {
   }
 
   make(batch: MessageBatch): Rows {
+    if (this.insert.executeWhile) return this.streamed(batch);
     const writer = this.insert.writer?.();
     if (!writer) return this.asRows(batch);
     const isText = isTextThroughout(batch);
@@ -27,6 +29,21 @@ export class TemplateRows implements RowMaker {
     return wholeBatch(
       batch,
       (signal) => writer.execute(signal),
+      () => this.asRows(batch),
+    );
+  }
+
+  private streamed(batch: MessageBatch): Rows {
+    const isText = isTextThroughout(batch);
+    let index = 0;
+    const next = (writer: ValueTaker): boolean => {
+      if (index === batch.length) return false;
+      this.values.write(batch, index++, isText, writer);
+      return true;
+    };
+    return wholeBatch(
+      batch,
+      (signal) => this.insert.executeWhile!(next, signal),
       () => this.asRows(batch),
     );
   }

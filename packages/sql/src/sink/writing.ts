@@ -16,12 +16,13 @@ export class Writing {
     this.signal = signal;
   }
 
-  async write({ groups, failed }: Rows): Promise<void> {
+  async write({ groups, failed, rest }: Rows): Promise<void> {
     for (const [position, error] of failed) this.faults.set(position, error);
     for (const group of groups) {
       if ("rows" in group) await this.inHalves(group);
       else if (await this.refusalOf(group.positions, group.execute)) await this.write(group.asRows());
     }
+    if (rest) await this.write(await rest());
   }
 
   private async inHalves({ insert, positions, rows }: RowGroup): Promise<void> {

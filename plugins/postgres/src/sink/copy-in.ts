@@ -2,9 +2,11 @@ import type { Writable } from "node:stream";
 import type pg from "pg";
 
 const COPY_DATA = 0x64;
-const COPY_DONE = Buffer.from([0x63, 0, 0, 0, 4]);
-/** The server begins with a message when it has all of it. */
-const MESSAGE_BYTES = 64 * 1024;
+const COPY_DONE = 0x63;
+const COPY_FAIL = 0x66;
+const REASON = Buffer.from("a row could not be made\0");
+/** The server holds a message as a whole. */
+const MESSAGE_BYTES = 1 << 20;
 
 interface Connection {
   readonly stream: Writable;
@@ -12,32 +14,43 @@ interface Connection {
 }
 
 /**
- * Writes rows by one COPY: all or none. `sql` is `COPY table (columns) FROM STDIN`. They leave in one write together with their
- * end; a stream for each batch costs as much as making its rows.
+ * Writes rows by one COPY: all or none. `sql` is `COPY table (columns) FROM STDIN`. `parts` is run to its end at once and each
+ * part leaves as it is made, so that the server reads meanwhile; what it throws fails the COPY.
  */
-export function copyIn(client: pg.ClientBase, sql: string, rows: Buffer): Promise<void> {
+export function copyIn(client: pg.ClientBase, sql: string, parts: Iterable<Buffer>): Promise<void> {
   return new Promise((resolve, reject) => {
+    let failure: unknown;
     const query = {
-      submit: (connection: Connection) => connection.query(sql),
-      handleCopyInResponse: ({ stream }: Connection) => send(stream, rows),
+      submit(connection: Connection) {
+        // Its answer is not waited for: a server that refuses the statement drops what follows (protocol, "COPY Operations").
+        connection.query(sql);
+        const { stream } = connection;
+        try {
+          for (const part of parts)
+            for (let at = 0; at < part.length; at += MESSAGE_BYTES)
+              send(stream, COPY_DATA, part.subarray(at, at + MESSAGE_BYTES));
+          send(stream, COPY_DONE);
+        } catch (error) {
+          failure = error;
+          send(stream, COPY_FAIL, REASON);
+        }
+      },
+      handleCopyInResponse() {},
       handleCommandComplete() {},
       handleReadyForQuery: () => resolve(),
       // Of a COPY the server does not say where in the statement the name stands that it does not know.
-      handleError: (error: Error) => reject(Object.assign(error, { statement: sql })),
+      handleError: (error: Error) => reject(failure ?? Object.assign(error, { statement: sql })),
     };
     client.query(query as unknown as pg.Submittable);
   });
 }
 
-function send(stream: Writable, rows: Buffer): void {
+function send(stream: Writable, kind: number, body?: Buffer): void {
+  if (!stream.writable) return;
+  const head = Buffer.from([kind, 0, 0, 0, 0]);
+  head.writeUInt32BE(4 + (body?.length ?? 0), 1);
   stream.cork();
-  for (let at = 0; at < rows.length; at += MESSAGE_BYTES) {
-    const part = rows.subarray(at, at + MESSAGE_BYTES);
-    const head = Buffer.from([COPY_DATA, 0, 0, 0, 0]);
-    head.writeUInt32BE(4 + part.length, 1);
-    stream.write(head);
-    stream.write(part);
-  }
-  stream.write(COPY_DONE);
+  stream.write(head);
+  if (body) stream.write(body);
   stream.uncork();
 }

@@ -88,11 +88,10 @@ export function prepareColumns(pool: PostgresPool, { table, columns, key, copy }
 }
 
 function byCopy(pool: PostgresPool, sql: string, values: Values): PreparedInsert {
-  return ofText({
-    ...values,
-    form: "lines",
-    run: ([lines], signal) => pool.use((client) => copyIn(client, sql, lines!), signal),
-  });
+  const copy = (parts: Iterable<Buffer>, signal: AbortSignal) =>
+    pool.use((client) => copyIn(client, sql, parts), signal);
+  const statement: TextStatement = { ...values, form: "lines", run: copy };
+  return { ...ofText(statement), executeWhile: (next, signal) => copy(new TextRows(statement).parts(next), signal) };
 }
 
 function byArrays(pool: PostgresPool, sql: string, values: Values): PreparedInsert {
@@ -131,7 +130,7 @@ async function ofPayloads(
   return {
     executePayloads(batch, signal) {
       const rows = payloadRows(batch);
-      return pool.use((client) => copyIn(client, sql, rows), signal);
+      return pool.use((client) => copyIn(client, sql, [rows]), signal);
     },
   };
 }

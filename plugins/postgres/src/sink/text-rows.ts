@@ -5,6 +5,8 @@ import { type Reading, quoteElement } from "../types.ts";
 const TAB = 0x09;
 const LINE_FEED = 0x0a;
 const COMMA = 0x2c;
+const FIRST_PART = 8 * 1024;
+const PART = 20 * 1024;
 const COPY_ESCAPES: Readonly<Record<string, string>> = { "\\": "\\\\", "\t": "\\t", "\n": "\\n", "\r": "\\r" };
 
 /** One statement that takes rows as text. */
@@ -20,7 +22,7 @@ export interface TextStatement {
 export class TextRows implements RowWriter {
   private readonly statement: TextStatement;
   private readonly isLines: boolean;
-  private readonly texts: readonly RowText[];
+  private readonly texts: RowText[];
   private failure: unknown;
 
   constructor(statement: TextStatement) {
@@ -59,6 +61,17 @@ export class TextRows implements RowWriter {
       this.texts.map(({ bytes, length }) => bytes.subarray(0, length)),
       signal,
     );
+  }
+
+  /** The lines of the rows that `next` writes, some at a time. Throws what an encoder has thrown. */
+  *parts(next: (writer: RowWriter) => boolean): Generator<Buffer> {
+    // The first one is small: the server has nothing to do until it comes.
+    for (let size = FIRST_PART, more = true; more; size = PART) {
+      const text = (this.texts[0] = new RowText(size + FIRST_PART));
+      while (more && text.length < size) more = next(this);
+      if (this.failure !== undefined) throw this.failure;
+      yield text.bytes.subarray(0, text.length);
+    }
   }
 
   private textOf(value: number): RowText {
