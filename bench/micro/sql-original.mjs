@@ -23,7 +23,7 @@ import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { fileURLToPath } from "node:url";
 import { loadProvider } from "../../plugins/sqlite/dist/client/provider.js";
-import { CLI, original } from "../harness/contenders.mjs";
+import { CLI, floor as bare, original } from "../harness/contenders.mjs";
 import { NAMES } from "./tables.mjs";
 
 const POSTGRES = process.env.MQB_TEST_POSTGRES_URL ?? "postgres://mqb:test-password@127.0.0.1:25432/postgres";
@@ -150,7 +150,11 @@ const CASES = [
   { ...columns(MARIADB_DB, "columns: auto", AUTO), aim: 1 },
   { ...columns(MARIADB_DB, "insert_query", { insert_query: INSERT }), aim: 1 },
   { ...reading(SQLITE_DB), aim: 1 },
-  { ...payloads(SQLITE_DB), aim: 1 },
+  {
+    ...payloads(SQLITE_DB),
+    aim: 1,
+    floor: bare("the bare driver", "sqlite-payloads.mjs", [source, database, `${TABLE}_queue`, batch]),
+  },
   { ...columns(SQLITE_DB, "columns: auto", AUTO), aim: 1 },
   { ...columns(SQLITE_DB, "insert_query", { insert_query: INSERT }), aim: 1 },
 ].filter(({ title }) => new RegExp(only).test(title));
