@@ -49,7 +49,7 @@ export function sqliteDatabase(session: Session): SqlDatabase {
     prepareLookup: (query) => prepareLookup(session, query),
     preparePages: async (source) => preparePages(session, source, await existing(source.table)),
     queue: async (table) => openQueue(session, await existing(table)),
-    execute: (sql, values) => session.use(() => run(sql, values)),
+    execute: (sql, values) => session.write(() => run(sql, values)),
     transaction: (work) => session.transaction(() => work(async (sql, values) => run(sql, values))),
     close: () => session.close(),
   };

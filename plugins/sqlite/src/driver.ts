@@ -91,8 +91,8 @@ function watchName(path: string): () => boolean {
   return () => {
     try {
       return statSync(path, { bigint: true }).ino !== ino;
-    } catch {
-      return true;
+    } catch (error) {
+      return ["ENOENT", "ENOTDIR"].includes((error as NodeJS.ErrnoException).code ?? "");
     }
   };
 }

@@ -12,6 +12,11 @@ export const sqliteErrors = defineErrors("MQB_SQLITE", {
     message: (p) => `there is no database ${p.path}`,
     hint: "check the path; outputs create it unless the URL has a mode, inputs with ?mode=rwc",
   }),
+  GONE: errorRow<{ target: string }>({
+    kind: "config",
+    message: (p) => `the file of ${p.target} was deleted, moved or replaced while it was open`,
+    hint: "put it back if its rows are needed, and start all routes that use it again",
+  }),
   CANNOT_OPEN: errorRow<{ path: string; reason: string }>({
     kind: "config",
     message: (p) => `the database ${p.path} cannot be opened: ${p.reason}`,

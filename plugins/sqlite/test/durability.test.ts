@@ -1,4 +1,4 @@
-import { rmSync } from "node:fs";
+import { renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { TempDir } from "@mqb/testkit";
 import { expect, it } from "vitest";
@@ -14,19 +14,20 @@ it.each([true, false])("a commit waits for the disk; write-ahead log: %s", async
   expect(String(level)).toBe(FULL);
 });
 
-it("what is written into a file that was deleted does not count as written", async () => {
-  await using dir = await TempDir.make();
-  const database = await connect("sqlite://it.db", {
-    baseDir: dir.path,
-    create: true,
-    patienceMs: 0,
-    writeAhead: true,
-  });
-  await database.transaction((run) => run("CREATE TABLE t (a)", []));
-  rmSync(join(dir.path, "it.db"));
-  await expect(database.transaction((run) => run("INSERT INTO t VALUES (1)", []))).rejects.toMatchObject({
-    kind: "connection",
-    message: expect.stringContaining("deleted"),
-  });
-  await database.close();
-});
+it.each([true, false])(
+  "nothing is written into a file that was taken away; write-ahead log: %s",
+  async (writeAhead) => {
+    await using dir = await TempDir.make();
+    const database = await connect("sqlite://it.db", { baseDir: dir.path, create: true, patienceMs: 0, writeAhead });
+    const [here, away] = [join(dir.path, "it.db"), join(dir.path, "away.db")];
+    const gone = { code: "MQB_SQLITE_GONE", kind: "config" };
+    await database.execute("CREATE TABLE t (a)", []);
+    renameSync(here, away);
+    await expect(database.transaction((run) => run("INSERT INTO t VALUES (1)", []))).rejects.toMatchObject(gone);
+    await expect(database.execute("INSERT INTO t VALUES (2)", [])).rejects.toMatchObject(gone);
+    renameSync(away, here);
+    expect(await database.execute("SELECT a FROM t", [])).toEqual([]);
+    await expect(database.transaction(async () => rmSync(here))).rejects.toMatchObject(gone);
+    await database.close();
+  },
+);

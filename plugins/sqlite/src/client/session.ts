@@ -1,5 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { sqlErrors } from "@mqb/sql";
+import { sqliteErrors } from "../errors.ts";
 import { classify, isBusy } from "./classify.ts";
 import type { Connection, Prepared } from "./provider.ts";
 
@@ -55,14 +55,25 @@ export class Session {
     return this.inTurn(() => this.patiently(work));
   }
 
+  /** The same for a statement that may write. */
+  write<T>(work: () => T): Promise<T> {
+    return this.use(() => {
+      this.checkFile();
+      const result = work();
+      this.checkFile();
+      return result;
+    });
+  }
+
   /** Runs work in a transaction that may write: all or nothing. */
   transaction<T>(work: () => T | Promise<T>): Promise<T> {
     return this.inTurn(async () => {
+      this.checkFile();
       await this.patiently(() => this.connection.exec("BEGIN IMMEDIATE"));
       try {
         const result = await work();
         await this.patiently(() => this.connection.exec("COMMIT"));
-        if (this.isGone()) throw sqlErrors.LOST({ target: this.target, reason: "its file was deleted or replaced" });
+        this.checkFile();
         return result;
       } catch (error) {
         this.rollBack();
@@ -77,6 +88,11 @@ export class Session {
       this.connection.close();
       await this.afterClose();
     }));
+  }
+
+  /** Not a lost connection: to go on in a new file would hide that the rows of the old one are gone. */
+  private checkFile(): void {
+    if (this.isGone()) throw sqliteErrors.GONE({ target: this.target });
   }
 
   private inTurn<T>(work: () => Promise<T>): Promise<T> {
