@@ -20,7 +20,7 @@ export function expandVariables(uri: string, shown: string, environment: Environ
     const value = environment[name];
     if (fallback !== undefined && (value === undefined || value === "")) return fallback;
     // Where it is hidden, a `$` without braces may be a character of a password, and the name the rest of it.
-    const isSecret = value === undefined && bare !== undefined && !shown.includes(written);
+    const isSecret = value === undefined && bare !== undefined && !shown.match(REFERENCE)?.includes(written);
     if (value === undefined)
       throw configErrors.URI_VARIABLE({ name: isSecret ? "behind a $ of a secret" : name, uri: shown });
     return value;
