@@ -23,10 +23,12 @@ export function encodeRows(connection: Connection, sql: string, sink: RowSink): 
       error ? reject(error) : resolve(),
     ) as unknown as RunningQuery;
     const { row: next } = query;
-    query.row = function row(packet, owner) {
+    // Not written into the assignment: V8 would make it old at once, and keep each page until a full collection.
+    function row(this: RunningQuery, packet: Packet, owner: unknown): unknown {
       if (packet.isEOF()) return next.call(this, packet, owner);
       sink.row(packet.buffer, packet.offset, packet.end);
       return row;
-    };
+    }
+    query.row = row;
   });
 }
