@@ -4,6 +4,8 @@ import type pg from "pg";
 const COPY_DATA = 0x64;
 const COPY_DONE = 0x63;
 const COPY_FAIL = 0x66;
+/** What the server answers to that. */
+const CANCELED = "57014";
 const REASON = Buffer.from("a row could not be made\0");
 /** The server holds a message as a whole. */
 const MESSAGE_BYTES = 1 << 20;
@@ -21,10 +23,9 @@ export function copyIn(client: pg.ClientBase, sql: string, parts: Iterable<Buffe
   return new Promise((resolve, reject) => {
     let failure: unknown;
     const query = {
-      submit(connection: Connection) {
-        // Its answer is not waited for: a server that refuses the statement drops what follows (protocol, "COPY Operations").
-        connection.query(sql);
-        const { stream } = connection;
+      submit: (connection: Connection) => connection.query(sql),
+      // Never sooner: behind a refused statement PgBouncer 1.18 hands a server the middle of the rows as messages.
+      handleCopyInResponse({ stream }: Connection) {
         try {
           for (const part of parts)
             for (let at = 0; at < part.length; at += MESSAGE_BYTES)
@@ -35,11 +36,11 @@ export function copyIn(client: pg.ClientBase, sql: string, parts: Iterable<Buffe
           send(stream, COPY_FAIL, REASON);
         }
       },
-      handleCopyInResponse() {},
       handleCommandComplete() {},
       handleReadyForQuery: () => resolve(),
       // Of a COPY the server does not say where in the statement the name stands that it does not know.
-      handleError: (error: Error) => reject(failure ?? Object.assign(error, { statement: sql })),
+      handleError: (error: Error & { code?: string }) =>
+        reject((error.code === CANCELED && failure) || Object.assign(error, { statement: sql })),
     };
     client.query(query as unknown as pg.Submittable);
   });
