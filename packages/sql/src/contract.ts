@@ -186,6 +186,7 @@ export interface PreparedInsert {
   readonly encoders: readonly Encoder[];
   /** For a text that is no JSON, such as metadata. Throws as an encoder does. */
   text(value: number, text: string): Bound;
+  /** For a whole payload. Throws as an encoder does. */
   bytes(value: number, bytes: Uint8Array): Bound;
   /**
    * The same from a JSON array of records that all have exactly the plan's columns as fields, where the database can take

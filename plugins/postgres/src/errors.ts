@@ -6,11 +6,21 @@ interface OfSlot {
   readonly target: string;
 }
 
-/** What change capture meets beyond the errors that every SQL database has. None shows credentials or a value of a row. */
+/** What PostgreSQL and its change capture meet beyond the errors that every SQL database has. None shows credentials or a value of a row. */
 export const errors = defineErrors("MQB_POSTGRES", {
   CONFIG: errorRow<{ field: string; reason: string }>({
     kind: "config",
     message: (p) => `${p.field}: ${p.reason}`,
+  }),
+  POOLER: errorRow<{ target: string; reason: string }>({
+    kind: "config",
+    message: (p) => `${p.target} does not keep the settings or prepared statements of a session: ${p.reason}`,
+    hint: "connect to the server itself, not to a pooler such as PgBouncer",
+  }),
+  NOT_TEXT: errorRow<{ type: string }>({
+    kind: "permanent",
+    message: (p) => `the payload is not UTF-8, and its column has the type ${p.type}`,
+    hint: "a bytea column takes any bytes",
   }),
   TEMPORARY: errorRow<{ place: string }>({
     kind: "config",

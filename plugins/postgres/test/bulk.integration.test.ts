@@ -69,3 +69,12 @@ it.each([true, false])("a value is read as its column says; bulk_copy: %s", asyn
   expect([...failed.keys()]).toEqual([1]);
   expect(await values(`SELECT t::text FROM ${table} t`)).toEqual(['(00:05:00,"30 days",,101,abc,ab)']);
 });
+
+it.each(["text", "varchar", "json", "jsonb"])("a payload in a column of %s is its text", async (type) => {
+  const table = `payload_${type}`;
+  await values(`CREATE TABLE ${table} (payload ${type})`);
+  const text = '{"a": "é\\n"}';
+  const failed = await send({ url: database.url, table }, [new Message(Buffer.from([0x22, 0xff, 0x22])), text]);
+  expect([...failed]).toEqual([[0, expect.stringContaining("MQB_POSTGRES_NOT_TEXT")]]);
+  expect(await values(`SELECT payload::text FROM ${table}`)).toEqual([text]);
+});

@@ -26,10 +26,15 @@ export class PayloadRows implements RowMaker {
   private asRows(batch: MessageBatch): Rows {
     const positions: number[] = [];
     const rows: Bound[][] = [];
+    const failed = new Map<number, unknown>();
     for (let i = 0; i < batch.length; i++) {
-      positions.push(i);
-      rows.push([this.insert.bytes(0, batch.payload(i))]);
+      try {
+        rows.push([this.insert.bytes(0, batch.payload(i))]);
+        positions.push(i);
+      } catch (error) {
+        failed.set(i, error);
+      }
     }
-    return { groups: [{ insert: this.insert, positions, rows }], failed: new Map() };
+    return { groups: [{ insert: this.insert, positions, rows }], failed };
   }
 }

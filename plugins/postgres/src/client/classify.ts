@@ -1,5 +1,6 @@
 import { isMqbError, type MqbError } from "@mqb/core/plugin";
 import { sqlErrors } from "@mqb/sql";
+import { errors } from "../errors.ts";
 import { isSqlState, type ServerFault, serverWords } from "./server-words.ts";
 
 /** The server goes away, or was never there: https://www.postgresql.org/docs/current/errcodes-appendix.html */
@@ -8,6 +9,9 @@ const LOST = /^(?:08|57P0[1-5]|53300)/;
 const ACCESS = /^(?:28|3D000)/;
 /** What the driver says itself, where the server asks for one. */
 const NO_PASSWORD = /^SASL: .*client password must be/;
+/** A prepared statement is there twice, or not at all: no fault of a row. */
+const OTHER_SESSION = /^(?:42P05|26000)$/;
+const NO_OPTIONS = /^unsupported (?:options )?startup parameter/;
 /** Of this statement with these values, for good. */
 const REFUSED = /^(?:0A|21|22|23|42|44)/;
 
@@ -19,6 +23,7 @@ export function classify(error: unknown, target: string): MqbError {
   const options = { cause };
   const { code } = error as { readonly code?: unknown };
   if (NO_PASSWORD.test(reason)) return sqlErrors.ACCESS({ target, reason: "it wants a password" }, options);
+  if (OTHER_SESSION.test(String(code)) || NO_OPTIONS.test(reason)) return errors.POOLER(of, options);
   if (!isSqlState(code) || LOST.test(code)) return sqlErrors.LOST(of, options);
   if (ACCESS.test(code)) return sqlErrors.ACCESS(of, options);
   if (REFUSED.test(code)) return sqlErrors.REFUSED(of, options);

@@ -1,7 +1,9 @@
+import { isUtf8 } from "node:buffer";
 import type { ColumnInfo, InsertPlan, PreparedInsert, TableInfo } from "@mqb/sql";
 import { quoteIdentifier, sqlErrors } from "@mqb/sql";
 import { parameterTypes } from "../catalog.ts";
 import type { PostgresPool } from "../client/pool.ts";
+import { errors } from "../errors.ts";
 import { numbered, raw } from "../raw.ts";
 import { literal } from "../source/row-json.ts";
 import {
@@ -41,7 +43,7 @@ export async function prepareTemplate(
       return await parameterTypes(client, whole);
     } catch (cause) {
       const { code, message } = cause as { readonly code?: unknown; readonly message: string };
-      if (!/^(?:0A|22|42)/.test(String(code))) throw cause;
+      if (!/^(?:0A|22|42(?!P05))/.test(String(code))) throw cause;
       throw sqlErrors.STATEMENT({ field: "insert_query", reason: message }, { cause });
     }
   });
@@ -123,8 +125,9 @@ async function ofPayloads(
   pool: PostgresPool,
   { payloadsInto: table }: TemplatePlan,
   [type]: readonly PgType[],
-): Promise<Pick<PreparedInsert, "executePayloads">> {
-  if (table === undefined || type?.base !== "pg_catalog.bytea") return {};
+): Promise<Partial<Pick<PreparedInsert, "executePayloads" | "bytes">>> {
+  if (table === undefined || !type) return {};
+  if (type.base !== "pg_catalog.bytea") return { bytes: (_value, bytes) => payloadText(bytes, type) };
   if (!(await pool.use((client) => copiesAsInserts(client, table)))) return {};
   const sql = `${copyInto(table, ["payload"])} (FORMAT binary)`;
   return {
@@ -133,6 +136,12 @@ async function ofPayloads(
       return pool.use((client) => copyIn(client, sql, [rows]), signal);
     },
   };
+}
+
+/** A column of texts or of JSON would keep the hex of bytes as it is. */
+function payloadText(bytes: Uint8Array, type: PgType): string {
+  if (!isUtf8(bytes)) throw errors.NOT_TEXT({ type: type.base });
+  return checked(Buffer.from(bytes).toString(), "the payload");
 }
 
 /** The group of VALUES as a SELECT from the rows; undefined where it says DEFAULT, which only VALUES can. */
