@@ -64,7 +64,7 @@ async function fill(name, from, to) {
 }
 
 async function rate() {
-  const rounds = 3;
+  const rounds = 6;
   const place = await lab(2 * rounds);
   for (let at = 0; at < ROWS; at += TOGETHER) await fill(place.name, at + 1, at + TOGETHER);
   const results = { floor: [], route: [] };

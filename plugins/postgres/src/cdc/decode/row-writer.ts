@@ -93,7 +93,7 @@ export class RowWriter {
     let at = chunk.front;
     let isFirst = true;
     let keys = 0;
-    this.unchanged.length = 0;
+    if (this.unchanged.length > 0) this.unchanged.length = 0;
     out[at++] = OPEN;
     for (let i = 0, k = 0; i < columns.length; i++, k += 3) {
       const column = columns[i]!;
