@@ -217,7 +217,7 @@ importers:
         version: link:../../plugins/lookup
       '@mqb/standard':
         specifier: workspace:*
-        version: link:../../packages/standard
+        version: link:../../plugins/standard
       '@mqb/transform':
         specifier: workspace:*
         version: link:../../plugins/transform
@@ -276,7 +276,7 @@ importers:
         version: link:../plugins/nats
       '@mqb/standard':
         specifier: workspace:*
-        version: link:../packages/standard
+        version: link:../plugins/standard
       '@mqb/websocket':
         specifier: workspace:*
         version: link:../plugins/websocket
@@ -301,7 +301,7 @@ importers:
         version: link:../../plugins/file
       '@mqb/standard':
         specifier: workspace:*
-        version: link:../standard
+        version: link:../../plugins/standard
       '@mqb/testkit':
         specifier: workspace:*
         version: link:../testkit
@@ -343,7 +343,7 @@ importers:
     dependencies:
       '@mqb/standard':
         specifier: workspace:*
-        version: link:../standard
+        version: link:../../plugins/standard
     devDependencies:
       '@mqb/core':
         specifier: workspace:*
@@ -371,6 +371,35 @@ importers:
         specifier: 'catalog:'
         version: 0.28.20
 
+  packages/net:
+    dependencies:
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
+    devDependencies:
+      '@mqb/core':
+        specifier: workspace:*
+        version: link:../core
+      '@mqb/testkit':
+        specifier: workspace:*
+        version: link:../testkit
+
+  packages/sdk:
+    dependencies:
+      '@mqb/json':
+        specifier: workspace:*
+        version: link:../json
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
+    devDependencies:
+      '@mqb/core':
+        specifier: workspace:*
+        version: link:../core
+      '@mqb/testkit':
+        specifier: workspace:*
+        version: link:../testkit
+
   packages/sql:
     dependencies:
       '@mqb/json':
@@ -379,12 +408,12 @@ importers:
       '@mqb/kernel':
         specifier: workspace:*
         version: link:../kernel
+      '@mqb/net':
+        specifier: workspace:*
+        version: link:../net
       '@mqb/standard':
         specifier: workspace:*
-        version: link:../standard
-      '@mqb/tls':
-        specifier: workspace:*
-        version: link:../tls
+        version: link:../../plugins/standard
       zod:
         specifier: 'catalog:'
         version: 4.6.7
@@ -395,47 +424,12 @@ importers:
       '@mqb/testkit':
         specifier: workspace:*
         version: link:../testkit
-
-  packages/standard:
-    dependencies:
-      '@mqb/json':
-        specifier: workspace:*
-        version: link:../json
-      zod:
-        specifier: 'catalog:'
-        version: 4.6.7
-    devDependencies:
-      '@mqb/core':
-        specifier: workspace:*
-        version: link:../core
-      '@mqb/testkit':
-        specifier: workspace:*
-        version: link:../testkit
-      msgpackr:
-        specifier: 'catalog:'
-        version: 2.1.4
-      yaml:
-        specifier: 'catalog:'
-        version: 2.9.1
 
   packages/testkit:
     devDependencies:
       '@mqb/core':
         specifier: workspace:*
         version: link:../core
-
-  packages/tls:
-    dependencies:
-      zod:
-        specifier: 'catalog:'
-        version: 4.6.7
-    devDependencies:
-      '@mqb/core':
-        specifier: workspace:*
-        version: link:../core
-      '@mqb/testkit':
-        specifier: workspace:*
-        version: link:../testkit
 
   plugins/aggregate:
     dependencies:
@@ -444,7 +438,7 @@ importers:
         version: link:../../packages/json
       '@mqb/standard':
         specifier: workspace:*
-        version: link:../../packages/standard
+        version: link:../standard
       zod:
         specifier: 'catalog:'
         version: 4.6.7
@@ -482,7 +476,7 @@ importers:
         version: link:../file
       '@mqb/standard':
         specifier: workspace:*
-        version: link:../../packages/standard
+        version: link:../standard
       '@mqb/testkit':
         specifier: workspace:*
         version: link:../../packages/testkit
@@ -497,7 +491,7 @@ importers:
         version: link:../../packages/json
       '@mqb/standard':
         specifier: workspace:*
-        version: link:../../packages/standard
+        version: link:../standard
       zod:
         specifier: 'catalog:'
         version: 4.6.7
@@ -535,7 +529,7 @@ importers:
         version: link:../file
       '@mqb/standard':
         specifier: workspace:*
-        version: link:../../packages/standard
+        version: link:../standard
       '@mqb/testkit':
         specifier: workspace:*
         version: link:../../packages/testkit
@@ -589,9 +583,9 @@ importers:
       '@mqb/formats':
         specifier: workspace:*
         version: link:../../packages/formats
-      '@mqb/tls':
+      '@mqb/net':
         specifier: workspace:*
-        version: link:../../packages/tls
+        version: link:../../packages/net
       fzstd:
         specifier: 'catalog:'
         version: 0.1.1
@@ -619,7 +613,7 @@ importers:
         version: link:../lookup
       '@mqb/standard':
         specifier: workspace:*
-        version: link:../../packages/standard
+        version: link:../standard
       '@mqb/testkit':
         specifier: workspace:*
         version: link:../../packages/testkit
@@ -641,9 +635,9 @@ importers:
       '@mqb/formats':
         specifier: workspace:*
         version: link:../../packages/formats
-      '@mqb/tls':
+      '@mqb/net':
         specifier: workspace:*
-        version: link:../../packages/tls
+        version: link:../../packages/net
       fzstd:
         specifier: 'catalog:'
         version: 0.1.1
@@ -668,7 +662,7 @@ importers:
         version: link:../file
       '@mqb/standard':
         specifier: workspace:*
-        version: link:../../packages/standard
+        version: link:../standard
       '@mqb/testkit':
         specifier: workspace:*
         version: link:../../packages/testkit
@@ -686,7 +680,7 @@ importers:
         version: link:../../packages/kernel
       '@mqb/standard':
         specifier: workspace:*
-        version: link:../../packages/standard
+        version: link:../standard
       zod:
         specifier: 'catalog:'
         version: 4.6.7
@@ -709,12 +703,12 @@ importers:
       '@mqb/json':
         specifier: workspace:*
         version: link:../../packages/json
+      '@mqb/net':
+        specifier: workspace:*
+        version: link:../../packages/net
       '@mqb/sql':
         specifier: workspace:*
         version: link:../../packages/sql
-      '@mqb/tls':
-        specifier: workspace:*
-        version: link:../../packages/tls
       mysql2:
         specifier: 'catalog:'
         version: 3.24.6(@types/node@20.19.43)
@@ -745,7 +739,7 @@ importers:
         version: link:../postgres
       '@mqb/standard':
         specifier: workspace:*
-        version: link:../../packages/standard
+        version: link:../standard
       '@mqb/testkit':
         specifier: workspace:*
         version: link:../../packages/testkit
@@ -755,9 +749,9 @@ importers:
 
   plugins/nats:
     dependencies:
-      '@mqb/tls':
+      '@mqb/net':
         specifier: workspace:*
-        version: link:../../packages/tls
+        version: link:../../packages/net
       nats:
         specifier: 'catalog:'
         version: 2.29.3
@@ -773,7 +767,7 @@ importers:
         version: link:../file
       '@mqb/standard':
         specifier: workspace:*
-        version: link:../../packages/standard
+        version: link:../standard
       '@mqb/testkit':
         specifier: workspace:*
         version: link:../../packages/testkit
@@ -805,12 +799,12 @@ importers:
       '@mqb/json':
         specifier: workspace:*
         version: link:../../packages/json
+      '@mqb/net':
+        specifier: workspace:*
+        version: link:../../packages/net
       '@mqb/sql':
         specifier: workspace:*
         version: link:../../packages/sql
-      '@mqb/tls':
-        specifier: workspace:*
-        version: link:../../packages/tls
       pg:
         specifier: 'catalog:'
         version: 8.23.1
@@ -844,7 +838,7 @@ importers:
         version: link:../sqlite
       '@mqb/standard':
         specifier: workspace:*
-        version: link:../../packages/standard
+        version: link:../standard
       '@mqb/testkit':
         specifier: workspace:*
         version: link:../../packages/testkit
@@ -890,7 +884,7 @@ importers:
         version: link:../lookup
       '@mqb/standard':
         specifier: workspace:*
-        version: link:../../packages/standard
+        version: link:../standard
       '@mqb/testkit':
         specifier: workspace:*
         version: link:../../packages/testkit
@@ -904,6 +898,28 @@ importers:
       '@photostructure/sqlite':
         specifier: 'catalog:'
         version: 1.2.1
+
+  plugins/standard:
+    dependencies:
+      '@mqb/json':
+        specifier: workspace:*
+        version: link:../../packages/json
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
+    devDependencies:
+      '@mqb/core':
+        specifier: workspace:*
+        version: link:../../packages/core
+      '@mqb/testkit':
+        specifier: workspace:*
+        version: link:../../packages/testkit
+      msgpackr:
+        specifier: 'catalog:'
+        version: 2.1.4
+      yaml:
+        specifier: 'catalog:'
+        version: 2.9.1
 
   plugins/transform:
     dependencies:
@@ -928,7 +944,7 @@ importers:
         version: link:../file
       '@mqb/standard':
         specifier: workspace:*
-        version: link:../../packages/standard
+        version: link:../standard
       '@mqb/testkit':
         specifier: workspace:*
         version: link:../../packages/testkit
@@ -938,9 +954,9 @@ importers:
 
   plugins/websocket:
     dependencies:
-      '@mqb/tls':
+      '@mqb/net':
         specifier: workspace:*
-        version: link:../../packages/tls
+        version: link:../../packages/net
       ws:
         specifier: 'catalog:'
         version: 8.23.0
@@ -962,7 +978,7 @@ importers:
         version: link:../nats
       '@mqb/standard':
         specifier: workspace:*
-        version: link:../../packages/standard
+        version: link:../standard
       '@mqb/testkit':
         specifier: workspace:*
         version: link:../../packages/testkit
@@ -3060,6 +3076,12 @@ packages:
     resolution: {integrity: sha512-uKdg2G3GNCKQn9byYOpxbGqrT2fGO5KRt5J/8b3pok8rT6qxGWF6hxMyJiEYtAf+FVyYuD9hRaDqX5uPFYJ4ZQ==}
     engines: {node: ^10 || ^12 || ^13.7 || ^14 || >=15.0.1}
     hasBin: true
+
+  napi-windows-process-start-time@0.1.0:
+    resolution: {integrity: sha512-zHxhzKsIFu3elch3eFw69WEUGc79DFhbc3nD/WEOzWL/pFFLZRW13EHnuO0c+0YjncE5uCaS9ICHxOBXkb6vPw==}
+    engines: {node: '>=20'}
+    cpu: [x64, arm64]
+    os: [win32]
 
   nats@2.29.3:
     resolution: {integrity: sha512-tOQCRCwC74DgBTk4pWZ9V45sk4d7peoE2njVprMRCBXrhJ5q5cYM7i6W+Uvw2qUrcfOSnuisrX7bEx3b3Wx4QA==}
@@ -5321,6 +5343,9 @@ snapshots:
 
   nanoid@3.3.20: {}
 
+  napi-windows-process-start-time@0.1.0:
+    optional: true
+
   nats@2.29.3:
     dependencies:
       nkeys.js: 1.1.0
@@ -5795,6 +5820,7 @@ snapshots:
       esbuild: 0.28.2
       fsevents: 2.3.3
       jiti: 2.7.0
+      napi-windows-process-start-time: 0.1.0
       tsx: 4.23.15
       yaml: 2.9.1
 

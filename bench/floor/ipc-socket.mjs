@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 // It is a dependency of the tests of @mqb/standard.
-const { Packr } = createRequire(new URL("../../packages/standard/package.json", import.meta.url))("msgpackr");
+const { Packr } = createRequire(new URL("../../plugins/standard/package.json", import.meta.url))("msgpackr");
 const packr = new Packr({ useRecords: false });
 const [size, total] = process.argv.slice(2, 4).map(Number);
 

@@ -8,7 +8,7 @@ import { connect } from "node:net";
 import { fileURLToPath } from "node:url";
 import { createBridge, createRegistry } from "../../packages/core/dist/index.js";
 import { batchOf, Message } from "../../packages/core/dist/plugin.js";
-import standard from "../../packages/standard/dist/index.js";
+import standard from "../../plugins/standard/dist/index.js";
 import http from "../../plugins/http/dist/index.js";
 
 const SELF = fileURLToPath(import.meta.url);

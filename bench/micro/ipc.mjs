@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { batchOf, createBridge, createRegistry, Message } from "../../packages/core/dist/index.js";
-import standard from "../../packages/standard/dist/index.js";
+import standard from "../../plugins/standard/dist/index.js";
 
 const [size, total] = process.argv.slice(2, 4).map(Number);
 const bridge = createBridge({ registry: createRegistry([standard]) });

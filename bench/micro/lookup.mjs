@@ -2,7 +2,7 @@
 // bytes, against the floor: parse the line, get the record from a Map, write the line again. Build first: pnpm tsc -b plugins/lookup
 import { createBridge, createRegistry } from "../../packages/core/dist/index.js";
 import { slabBatch } from "../../packages/core/dist/plugin.js";
-import standard from "../../packages/standard/dist/index.js";
+import standard from "../../plugins/standard/dist/index.js";
 import lookup from "../../plugins/lookup/dist/index.js";
 
 const [batches = "500"] = process.argv.slice(2);

@@ -1,7 +1,7 @@
 // node memory-null.mjs BATCH MESSAGES RUNS: one process sends batches to a memory topic while a route carries them to
 // `null`. Prints the nanoseconds that a message took, one figure a run, as JSON; the first run is not counted.
 import { batchOf, createBridge, createRegistry, Message } from "../../packages/core/dist/index.js";
-import standard from "../../packages/standard/dist/index.js";
+import standard from "../../plugins/standard/dist/index.js";
 
 const [size, total, runs] = process.argv.slice(2).map(Number);
 const payload = Buffer.alloc(190, "x");

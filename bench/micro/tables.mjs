@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { createBridge, createRegistry } from "../../packages/core/dist/index.js";
-import standard from "../../packages/standard/dist/index.js";
+import standard from "../../plugins/standard/dist/index.js";
 import file from "../../plugins/file/dist/index.js";
 
 /** The columns of the tables that are read and written. */

@@ -20,7 +20,7 @@ it("the plugin of the README is built by its command, also below somebody's tsco
   const own = join(folder, "own");
   const installed = {
     "@mqb/core": "packages/core",
-    zod: "packages/standard/node_modules/zod",
+    zod: "plugins/standard/node_modules/zod",
     "@types/node": "node_modules/@types/node",
   };
   for (const [name, from] of Object.entries(installed)) {

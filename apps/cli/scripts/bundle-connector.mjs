@@ -39,7 +39,7 @@ export async function bundleConnector(folder) {
 }
 
 function zodLicense() {
-  return readFileSync(join(root, "packages/standard/node_modules/zod/LICENSE"), "utf8");
+  return readFileSync(join(root, "plugins/standard/node_modules/zod/LICENSE"), "utf8");
 }
 
 if (realpathSync(process.argv[1]) === fileURLToPath(import.meta.url)) await bundleConnector(resolve(process.argv[2]));

@@ -1,6 +1,6 @@
 import type { CheckContext, Finding } from "@mqb/core/plugin";
 import { isMqbError } from "@mqb/core/plugin";
-import { checkTls } from "@mqb/tls";
+import { checkTls } from "@mqb/net";
 import { captureOf, settingsOf } from "./changes.ts";
 import { cursorPlace } from "./checkpoint/open.ts";
 import type { SqlxConfig } from "./config.ts";

@@ -1,4 +1,4 @@
-import { tlsSchema } from "@mqb/tls";
+import { tlsSchema } from "@mqb/net";
 import * as z from "zod";
 
 const input = { "x-mqb-side": "input" } as const;

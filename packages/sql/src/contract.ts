@@ -11,7 +11,7 @@ import type {
   Slab,
 } from "@mqb/core/plugin";
 import type { FieldKind } from "@mqb/json";
-import type { TlsConfig } from "@mqb/tls";
+import type { TlsConfig } from "@mqb/net";
 import type { OwnTables } from "./own-tables.ts";
 import type { TableName } from "./table-name.ts";
 

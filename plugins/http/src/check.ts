@@ -1,5 +1,5 @@
 import { type CheckContext, type Finding, isMqbError, type Side } from "@mqb/core/plugin";
-import { checkTls } from "@mqb/tls";
+import { checkTls } from "@mqb/net";
 import { parseTarget } from "./client/target.ts";
 import { parseListenAddress } from "./listener/index.ts";
 import type { HttpConfig } from "./schema.ts";

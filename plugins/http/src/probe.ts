@@ -1,6 +1,6 @@
 import { createServer } from "node:net";
 import type { ProbeContext, ProbeFinding } from "@mqb/core/plugin";
-import { readTls, tlsFailure } from "@mqb/tls";
+import { readTls, tlsFailure } from "@mqb/net";
 import { parseTarget, type Target } from "./client/target.ts";
 import { reasonOf } from "./errors.ts";
 import { formatAddress, type ListenAddress, parseListenAddress } from "./listener/index.ts";

@@ -1,5 +1,5 @@
 import { CODEC_NAMES } from "@mqb/formats";
-import { tlsSchema } from "@mqb/tls";
+import { tlsSchema } from "@mqb/net";
 import * as z from "zod";
 import { field, integer, milliseconds } from "./fields.ts";
 import { signatureSchema } from "./webhook/schema.ts";

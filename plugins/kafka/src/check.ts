@@ -1,5 +1,5 @@
 import type { CheckContext, Finding } from "@mqb/core/plugin";
-import { checkTls } from "@mqb/tls";
+import { checkTls } from "@mqb/net";
 import { securityOf } from "./client/open.ts";
 import { consumerOptions } from "./options/consumer.ts";
 import type { OptionProblem } from "./options/option.ts";

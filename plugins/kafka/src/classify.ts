@@ -1,5 +1,5 @@
 import { describeError, isMqbError, type MqbError } from "@mqb/core/plugin";
-import { type TlsConfig, tlsFailure } from "@mqb/tls";
+import { type TlsConfig, tlsFailure } from "@mqb/net";
 import { kafkaErrors } from "./errors.ts";
 
 /** Numbers of the errors that this package looks at; the protocol's own. */

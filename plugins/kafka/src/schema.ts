@@ -1,4 +1,4 @@
-import { tlsSchema } from "@mqb/tls";
+import { tlsSchema } from "@mqb/net";
 import * as z from "zod";
 import { parseBrokers } from "./client/settings.ts";
 

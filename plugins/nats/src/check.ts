@@ -1,5 +1,5 @@
 import type { CheckContext, Finding, MqbError } from "@mqb/core/plugin";
-import { checkTls } from "@mqb/tls";
+import { checkTls } from "@mqb/net";
 import { parseServers } from "./client/servers.ts";
 import { errors } from "./errors.ts";
 import { streamFault, subjectFault } from "./names.ts";

@@ -1,4 +1,4 @@
-import { tlsSchema } from "@mqb/tls";
+import { tlsSchema } from "@mqb/net";
 import * as z from "zod";
 
 const MAX_TIMER_MS = 2 ** 31 - 1;

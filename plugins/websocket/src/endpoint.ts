@@ -1,5 +1,5 @@
 import { type CheckContext, defineEndpoint, type Finding, isMqbError } from "@mqb/core/plugin";
-import { checkTls } from "@mqb/tls";
+import { checkTls } from "@mqb/net";
 import { listenAddress, targetOf } from "./address.ts";
 import { openConsumer } from "./consumer/consumer.ts";
 import { probe } from "./probe.ts";

@@ -1,5 +1,5 @@
 import { ACCEPTED, failed, type MessageBatch, type Outcome, replied } from "@mqb/core/plugin";
-import { tlsFailure } from "@mqb/tls";
+import { tlsFailure } from "@mqb/net";
 import { codeOfSystem, errors, reasonOf } from "../errors.ts";
 import { CODINGS, codingsOf, TooLarge } from "../wire/codings.ts";
 import { AnswerTooLarge, type BodySink, ClientExchange, type ExchangeEvents } from "./exchange.ts";

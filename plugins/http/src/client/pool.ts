@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import type { OpenContext, Shared } from "@mqb/core/plugin";
-import { readTls } from "@mqb/tls";
+import { readTls } from "@mqb/net";
 import type { Dispatcher } from "undici";
 import type { HttpConfig } from "../schema.ts";
 import type { Target } from "./target.ts";

@@ -1,6 +1,6 @@
 import type { Publisher } from "@mqb/core/plugin";
 import type { CodecName } from "@mqb/formats";
-import type { TlsConfig } from "@mqb/tls";
+import type { TlsConfig } from "@mqb/net";
 import type { Signer } from "../webhook/check.ts";
 import type { Codings } from "../wire/codings.ts";
 import type { RequestHeaders } from "./request-headers.ts";

@@ -1,5 +1,5 @@
 import type { OpenContext, Shared } from "@mqb/core/plugin";
-import { readTls, type TlsConfig } from "@mqb/tls";
+import { readTls, type TlsConfig } from "@mqb/net";
 import { errors } from "../errors.ts";
 import { formatAddress, parseListenAddress } from "./address.ts";
 import { Listener } from "./listener.ts";

@@ -4,7 +4,7 @@ import { createServer as createSecure } from "node:https";
 import type { AddressInfo, Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import type { Clock } from "@mqb/core/plugin";
-import type { TlsMaterial } from "@mqb/tls";
+import type { TlsMaterial } from "@mqb/net";
 import { codeOfSystem, errors, reasonOf } from "../errors.ts";
 import { formatAddress, type ListenAddress } from "./address.ts";
 import type { Request, Response, ServerProtocol } from "./protocol.ts";

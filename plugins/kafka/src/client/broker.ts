@@ -1,7 +1,7 @@
 import { connect, isIP, type Socket } from "node:net";
 import { type ConnectionOptions, connect as connectTls } from "node:tls";
 import { describeError, isMqbError } from "@mqb/core/plugin";
-import type { TlsConfig } from "@mqb/tls";
+import type { TlsConfig } from "@mqb/net";
 import { connectFailure, type Peer } from "../classify.ts";
 import {
   type ApiName,

@@ -1,5 +1,5 @@
 import { type Clock, kindOf, sleep } from "@mqb/core/plugin";
-import type { TlsConfig } from "@mqb/tls";
+import type { TlsConfig } from "@mqb/net";
 import { CODE, nameOf, refusal } from "../classify.ts";
 import type { Driver } from "../driver/driver.ts";
 import { kafkaErrors } from "../errors.ts";

@@ -1,5 +1,5 @@
 import type { OpenContext } from "@mqb/core/plugin";
-import { readTls, type TlsConfig } from "@mqb/tls";
+import { readTls, type TlsConfig } from "@mqb/net";
 import { loadDriver } from "../driver/driver.ts";
 import type { ConnectionOptions } from "../options/connection.ts";
 import type { KafkaConfig } from "../schema.ts";

@@ -1,7 +1,7 @@
 import type { CheckContext, Finding } from "@mqb/core/plugin";
 import { isMqbError } from "@mqb/core/plugin";
 import { sqlErrors } from "@mqb/sql";
-import { checkTls } from "@mqb/tls";
+import { checkTls } from "@mqb/net";
 import { readAddress } from "../client/url.ts";
 import { errors } from "../errors.ts";
 import { type CdcConfig, consumeOf } from "./config.ts";

@@ -2,7 +2,7 @@ import { connect, isIP, type Socket } from "node:net";
 import { setTimeout as pause } from "node:timers/promises";
 import type { ConnectContext, ConnectSettings } from "@mqb/sql";
 import { afterGrace, sqlErrors } from "@mqb/sql";
-import { tlsFailure } from "@mqb/tls";
+import { tlsFailure } from "@mqb/net";
 import type { ConnectionOptions } from "mysql2";
 import { classify } from "./classify.ts";
 import { Session } from "./session.ts";

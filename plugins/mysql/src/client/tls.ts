@@ -1,5 +1,5 @@
 import type { ConnectContext, ConnectSettings } from "@mqb/sql";
-import { readTls } from "@mqb/tls";
+import { readTls } from "@mqb/net";
 import type { SslOptions } from "mysql2";
 import type { Address } from "./url.ts";
 

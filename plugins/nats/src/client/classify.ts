@@ -1,5 +1,5 @@
 import { isMqbError, type MqbError } from "@mqb/core/plugin";
-import { type TlsConfig, tlsFailure } from "@mqb/tls";
+import { type TlsConfig, tlsFailure } from "@mqb/net";
 import type { Status } from "nats";
 import { errors } from "../errors.ts";
 

@@ -1,5 +1,5 @@
 import { kindOf, type MqbError, type OpenContext } from "@mqb/core/plugin";
-import { readTls, type TlsConfig, tlsErrors } from "@mqb/tls";
+import { readTls, type TlsConfig, tlsErrors } from "@mqb/net";
 import type { ConnectionOptions, NatsConnection } from "nats";
 import type { NatsConfig } from "../schema.ts";
 import { connectFailure, type Peer } from "./classify.ts";

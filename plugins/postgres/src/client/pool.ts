@@ -1,7 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { ConnectContext, ConnectSettings } from "@mqb/sql";
 import { afterGrace, sqlErrors } from "@mqb/sql";
-import { tlsFailure } from "@mqb/tls";
+import { tlsFailure } from "@mqb/net";
 import type pg from "pg";
 import { classify } from "./classify.ts";
 import { LendingSocket } from "./lending-socket.ts";

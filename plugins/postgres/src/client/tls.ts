@@ -1,6 +1,6 @@
 import type { ConnectionOptions } from "node:tls";
 import type { ConnectContext, ConnectSettings } from "@mqb/sql";
-import { readTls } from "@mqb/tls";
+import { readTls } from "@mqb/net";
 import type { Address } from "./url.ts";
 
 /** How to speak to the server: with these TLS options, or in plain text. */

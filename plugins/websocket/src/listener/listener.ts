@@ -3,7 +3,7 @@ import { createServer as createTlsServer } from "node:https";
 import type { AddressInfo, Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import type { Clock } from "@mqb/core/plugin";
-import type { TlsMaterial } from "@mqb/tls";
+import type { TlsMaterial } from "@mqb/net";
 import { addressText } from "../address.ts";
 import { websocketErrors } from "../errors.ts";
 import { refuse } from "./refusal.ts";

@@ -1,5 +1,5 @@
 import type { OpenContext, Shared } from "@mqb/core/plugin";
-import { readTls } from "@mqb/tls";
+import { readTls } from "@mqb/net";
 import { addressText, type ListenAddress } from "../address.ts";
 import { websocketErrors } from "../errors.ts";
 import type { WebSocketSettings } from "../schema.ts";

@@ -1,7 +1,7 @@
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import type { OpenContext } from "@mqb/core/plugin";
-import { readTls, type TlsConfig, tlsFailure } from "@mqb/tls";
+import { readTls, type TlsConfig, tlsFailure } from "@mqb/net";
 import type { WebSocket } from "ws";
 import { shownUrl, type Target, targetOf } from "../address.ts";
 import { websocketErrors } from "../errors.ts";

@@ -10,7 +10,7 @@
 - what: "unix:// on Windows"
   yaml: '{input: {memory: {url: "unix:///run/q.sock"}}}'
   error: ["unix:///run/q.sock"]
-  start: packages/standard/test/memory/ipc/address.test.ts
+  start: plugins/standard/test/memory/ipc/address.test.ts
 - what: "pipe:// on Unix"
   yaml: '{input: {memory: {url: "pipe://q"}}}'
   error: ["pipe://q"]
@@ -29,7 +29,7 @@
 - what: "a second consumer on a live socket (given: another process listens on it)"
   yaml: '{input: {memory: {url: "ipc:///tmp/q.sock"}}}'
   error: ["another consumer listens at the socket"]
-  start: packages/standard/test/memory/ipc/processes.integration.test.ts
+  start: plugins/standard/test/memory/ipc/processes.integration.test.ts
 - what: ".. in an ipc:// name"
   yaml: '{input: {memory: {url: "ipc://../q"}}}'
   error: ["ipc://../q"]

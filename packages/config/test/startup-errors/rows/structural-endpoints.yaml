@@ -103,7 +103,7 @@
 - what: "phase marker of other endpoint types (given: the marker was stored for [file, kafka])"
   yaml: '{input: {sequence: {endpoints: [{file: {path: f}}, {nats: {url: "nats://localhost", stream: s, subject: s.a}}], cursor_id: c, checkpoint_store: /tmp/m.json}}}'
   error: ["cursor_id", "cursor_id"]
-  start: packages/standard/test/sequence/phases.test.ts
+  start: plugins/standard/test/sequence/phases.test.ts
 - what: "static without body"
   yaml: "{output: {static: {raw: true}}}"
   error: ["static.body"]

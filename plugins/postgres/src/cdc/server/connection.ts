@@ -1,6 +1,6 @@
 import type { OpenContext } from "@mqb/core/plugin";
 import { sqlErrors } from "@mqb/sql";
-import { type TlsConfig, tlsFailure } from "@mqb/tls";
+import { type TlsConfig, tlsFailure } from "@mqb/net";
 import type pg from "pg";
 import { classify, shown } from "../../client/classify.ts";
 import { isAboutTls, SESSION } from "../../client/pool.ts";

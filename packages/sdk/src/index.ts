@@ -1,0 +1,3 @@
+/** Building blocks for mqb connectors and middlewares. */
+
+export * from "@mqb/core/plugin";
