@@ -136,9 +136,6 @@ catalogs:
       specifier: 4.6.7
       version: 4.6.7
 
-overrides:
-  node-rdkafka: '-'
-
 importers:
 
   .:

@@ -8,9 +8,6 @@ packages:
 catalogMode: strict
 managePackageManagerVersions: false
 strictDepBuilds: true
-# An optional peer that is built from its sources: users install it who want it, and tests find it in a cache.
-overrides:
-  node-rdkafka: "-"
 allowBuilds:
   esbuild: true
   msgpackr-extract: false

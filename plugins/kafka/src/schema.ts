@@ -93,12 +93,6 @@ export const kafkaSchema = z
         "Write records and the offsets of the kafka input in one transaction, so that each message takes effect once. Different for each running instance.",
       examples: ["orders-to-billing-1"],
     }),
-    engine: z.enum(["kafkajs", "rdkafka"]).nullish().meta({
-      default: "kafkajs",
-      advanced: true,
-      description:
-        "The client library. `rdkafka` is librdkafka, by the package `node-rdkafka`, which is to be installed beside mqb.",
-    }),
   })
   .meta({ "x-mqb-source": { named: ["url", "topic"], apart: ["group_id"] } })
   .transform(({ url, brokers, ...rest }, context) => {

@@ -1,7 +1,6 @@
 import { type Consumer, freshId, type OpenContext } from "@mqb/core/plugin";
 import { makeClient } from "../client/open.ts";
 import { consumerOptions } from "../options/consumer.ts";
-import { openRdkafkaConsumer } from "../rdkafka/open.ts";
 import { type KafkaConfig, topicsOf } from "../schema.ts";
 import { KafkaConsumer } from "./consumer.ts";
 
@@ -20,7 +19,6 @@ export async function openConsumer(config: KafkaConfig, context: OpenContext): P
     options,
     drainJoinMs: drainJoinMs(),
   };
-  if (config.engine === "rdkafka") return openRdkafkaConsumer(config, settings, context);
   const client = await makeClient(config, options, context);
   const consumer = new KafkaConsumer(client, settings, context);
   const aborted = (): void => client.close();

@@ -4,7 +4,6 @@ import { makeClient } from "../client/open.ts";
 import { findTopic, makeTopic } from "../client/topic.ts";
 import { kafkaErrors } from "../errors.ts";
 import { producerOptions } from "../options/producer.ts";
-import { openRdkafkaPublisher } from "../rdkafka/open.ts";
 import { DEFAULT_PARTITIONS, type KafkaConfig, topicsOf } from "../schema.ts";
 import { transactionLink } from "../transaction-source.ts";
 import { Producer } from "./producer.ts";
@@ -18,7 +17,6 @@ export async function openPublisher(config: KafkaConfig, context: OpenContext): 
     const reason = "the output is only a part of another one";
     throw kafkaErrors.NOT_OUR_INPUT({ id: config.transactional_id, reason });
   }
-  if (config.engine === "rdkafka") return openRdkafkaPublisher(config, context);
   const topic = topicsOf(config, context.route)[0]!;
   const held = await producerFor(config, context);
   const { value: producer } = held;
