@@ -235,25 +235,6 @@ importers:
         specifier: 'catalog:'
         version: 0.28.2
 
-  campaign:
-    dependencies:
-      '@mqb/core':
-        specifier: workspace:*
-        version: link:../packages/core
-      '@mqb/testkit':
-        specifier: workspace:*
-        version: link:../packages/testkit
-      kafkajs:
-        specifier: 'catalog:'
-        version: 2.2.4
-      pg:
-        specifier: 'catalog:'
-        version: 8.23.1
-    devDependencies:
-      '@types/pg':
-        specifier: 'catalog:'
-        version: 8.23.1
-
   examples:
     dependencies:
       '@mqb/core':
@@ -1014,6 +995,25 @@ importers:
       '@mqb/testkit':
         specifier: workspace:*
         version: link:../../packages/testkit
+
+  tests/chaos:
+    dependencies:
+      '@mqb/core':
+        specifier: workspace:*
+        version: link:../../packages/core
+      '@mqb/testkit':
+        specifier: workspace:*
+        version: link:../../packages/testkit
+      kafkajs:
+        specifier: 'catalog:'
+        version: 2.2.4
+      pg:
+        specifier: 'catalog:'
+        version: 8.23.1
+    devDependencies:
+      '@types/pg':
+        specifier: 'catalog:'
+        version: 8.23.1
 
 packages:
 

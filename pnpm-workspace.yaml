@@ -4,7 +4,7 @@ packages:
   - apps/*
   - templates/*
   - examples
-  - campaign
+  - tests/*
 catalogMode: strict
 managePackageManagerVersions: false
 strictDepBuilds: true

@@ -1,48 +1,45 @@
 import { availableParallelism } from "node:os";
 import { defaultServerConditions } from "vite";
-import { defineConfig } from "vitest/config";
+import { defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
 
-// Tests run on the sources: the condition `@mqb/source` resolves workspace packages to `src`, no build needed.
+// The `@mqb/source` condition resolves workspace packages to `src`, so only tests that spawn the CLI need a build.
 const conditions = ["@mqb/source", ...defaultServerConditions];
 
-const roots = "{packages,plugins,apps,templates}/*/test/**";
+function files(suffix: string): string[] {
+  return [`{packages,plugins,apps,templates,tests}/*/test/**/*${suffix}`, `scripts/test/**/*${suffix}`];
+}
+
+/** A project for the files named `*.NAME.test.ts`. CONTRIBUTING.md describes the tiers. */
+function tier(name: string, options: TestProjectInlineConfiguration["test"] = {}): TestProjectInlineConfiguration {
+  return { extends: true, test: { name, include: files(`.${name}.test.ts`), pool: "forks", ...options } };
+}
 
 export default defineConfig({
   resolve: { conditions },
   ssr: { resolve: { conditions } },
   test: {
-    // By default one core is left alone: of two, only one would be used.
+    // Vitest's default leaves one core idle, which is half of a two-core machine.
     maxWorkers: Math.max(2, availableParallelism() - 1),
     reporters: ["default", "./scripts/vitest-summary.ts"],
     restoreMocks: true,
     unstubEnvs: true,
     unstubGlobals: true,
+    // Timeouts only detect hangs. They are generous because a loaded machine is many times slower.
+    testTimeout: 120_000,
+    hookTimeout: 120_000,
+    expect: { poll: { timeout: 30_000 } },
     projects: [
-      {
-        extends: true,
-        test: {
-          name: "unit",
-          include: [`${roots}/*.test.ts`, "{scripts,campaign}/test/**/*.test.ts"],
-          exclude: ["**/node_modules/**", "**/*.integration.test.ts"],
-          pool: "threads",
-          isolate: false,
-          server: { deps: { inline: [/mqb-plugin-/] } },
-          // Not a measure of speed: a busy machine takes several times as long.
-          testTimeout: 60_000,
-          hookTimeout: 60_000,
-        },
-      },
-      {
-        extends: true,
-        test: {
-          name: "integration",
-          include: [`${roots}/*.integration.test.ts`, "{scripts,campaign}/test/**/*.integration.test.ts"],
-          pool: "forks",
-          fileParallelism: false,
-          testTimeout: 120_000,
-          hookTimeout: 120_000,
-        },
-      },
+      tier("unit", {
+        include: files(".test.ts"),
+        exclude: ["**/node_modules/**", "**/*.{e2e,integration,serial,nightly}.test.ts"],
+        pool: "threads",
+        isolate: false,
+        server: { deps: { inline: [/mqb-plugin-/] } },
+      }),
+      tier("e2e"),
+      tier("integration"),
+      tier("serial", { fileParallelism: false }),
+      tier("nightly", { fileParallelism: false, testTimeout: 600_000 }),
     ],
   },
 });

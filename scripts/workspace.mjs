@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 export const root = fileURLToPath(new URL("..", import.meta.url)).replace(/[/\\]$/, "");
 
 /** The folders that hold packages, one level deep; the same list as in pnpm-workspace.yaml. */
-const groups = ["packages", "plugins", "apps", "templates"];
+const groups = ["packages", "plugins", "apps", "templates", "tests"];
 
 /** Folders that are packages themselves. */
 const singles = ["examples"];

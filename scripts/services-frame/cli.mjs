@@ -1,14 +1,15 @@
 import { installPackages } from "./apt.mjs";
+import { installConda } from "./conda.mjs";
 import { stateOf, verbs } from "./lifecycle.mjs";
 import { withLock } from "./lock.mjs";
 import { readRecord } from "./processes.mjs";
 import { makeScratch, scratch } from "./scratch.mjs";
-import { configuredPorts, makeData, meansOf } from "./server.mjs";
+import { configuredPorts, isInstalled, makeData, meansOf } from "./server.mjs";
 import { loadServers } from "./servers.mjs";
 
 const USAGE = `usage: scripts/services VERB NAME…   ("all" = every server that is installed; for install, every one)
 
-  install   what the servers need, without starting anything (root, Debian)
+  install   what the servers need, without starting anything (Debian packages need root, conda-forge ones micromamba)
   up        start, and return when the server answers; the first start makes its data
   down      end cleanly; the data stays          kill      SIGKILL; the data stays
   restart   down, then up                        wipe      down, then remove the data
@@ -18,6 +19,7 @@ const USAGE = `usage: scripts/services VERB NAME…   ("all" = every server that
   env       lines for the shell that tell the tests where the servers are (without names: those that run)
 
 MQB_SERVICES_DIR   the scratch folder (mqb-services in the temporary folder)
+MQB_SERVICES_CONDA_DIR  where conda-forge packages are installed (/var/tmp/mqb-conda-UID)
 MQB_SERVICES_WAIT  seconds that a start or a stop may take (60)
 MQB_SERVICES_<NAME>_PORT  another port, below 32768
 Exit codes: 0 done, 1 a server failed, 2 not understood.
@@ -67,7 +69,7 @@ function choose(servers, verb, names, context) {
   }
   if (verb === "install" && names.includes("all")) return all;
   if (names.includes("all")) {
-    return all.filter((server) => server.isInstalled(meansOf(server, context.places, context.env)));
+    return all.filter((server) => isInstalled(server, meansOf(server, context.places, context.env)));
   }
   if (names.length === 0) return all;
   return [...new Set(names)].map((name) => /** @type {Server} */ (servers.get(name)));
@@ -99,16 +101,17 @@ async function install(chosen, context) {
   // A build from source may take minutes, and whoever comes second waits for it.
   await withLock(context.places.lock("install"), 3600, async () => {
     installPackages(
-      chosen.flatMap(({ packages }) => packages),
+      chosen.flatMap(({ packages = [] }) => packages),
       (line) => process.stdout.write(`${line}\n`),
     );
     for (const server of chosen) {
       const means = meansOf(server, context.places, context.env);
+      if (server.conda) await installConda(server.conda, (line) => process.stdout.write(`${line}\n`));
       if (server.install !== undefined) {
         makeData(means);
         await server.install(means);
       }
-      if (!server.isInstalled(means)) throw new Error(`${server.name}: its packages do not bring what is expected`);
+      if (!isInstalled(server, means)) throw new Error(`${server.name}: its packages do not bring what is expected`);
       process.stdout.write(`${server.name}: is installed\n`);
     }
   });

@@ -4,7 +4,7 @@ import { withLock } from "./lock.mjs";
 import { isFree } from "./probe.mjs";
 import { family, gone, isAlive, isStopped, readRecord, removeRecord, signal } from "./processes.mjs";
 import { makeScratch } from "./scratch.mjs";
-import { configuredPorts, makeData, meansOf } from "./server.mjs";
+import { configuredPorts, isInstalled, makeData, meansOf } from "./server.mjs";
 
 /** @typedef {import("./server.mjs").Server} Server */
 /** @typedef {{ places: import("./scratch.mjs").Scratch, env: Readonly<Record<string, string | undefined>> }} Context */
@@ -38,7 +38,7 @@ export const verbs = {
 export async function stateOf(server, context) {
   const record = readRecord(context.places.record(server.name));
   const means = meansOf(server, context.places, context.env);
-  if (record === undefined) return server.isInstalled(means) ? "down" : "missing";
+  if (record === undefined) return isInstalled(server, means) ? "down" : "missing";
   if (!record.processes.every(isAlive)) return "dead";
   if (record.processes.some(isStopped)) return "paused";
   return server.ready(means).then(

@@ -5,6 +5,7 @@ import { chownSync, closeSync, mkdirSync, openSync, readFileSync } from "node:fs
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { certificates, copyCertificates } from "./certificates.mjs";
+import { condaPrefix, isCondaInstalled } from "./conda.mjs";
 import { identify, readRecord, writeRecord } from "./processes.mjs";
 import { checkReachable } from "./scratch.mjs";
 
@@ -15,11 +16,13 @@ import { checkReachable } from "./scratch.mjs";
  * @property {string} about             one line for the list of servers
  * @property {Record<string, number>} ports  by role, the first one is `main`; all below 32768, where no outgoing
  *   connection is given a port. MQB_SERVICES_<NAME>_PORT moves `main`, MQB_SERVICES_<NAME>_<ROLE>_PORT another.
- * @property {readonly string[]} packages    Debian packages
- * @property {string} [user]            who it runs as when we are root; the package makes this user
+ * @property {readonly string[]} [packages]  Debian packages
+ * @property {readonly string[]} [conda]     conda-forge packages with versions, such as `redis-server=8.8.0`. Their
+ *   `bin` and `sbin` directories are first on the PATH of `spawn` and `run`.
+ * @property {string} [user]            the user that runs the server when the caller is root; `nobody` for conda servers
  * @property {NodeJS.Signals} [stopSignal]   asks for a clean end without waiting for clients; SIGTERM if absent
  * @property {number} [waitSeconds]     how long a start or a stop may take; MQB_SERVICES_WAIT overrides it; 60 if absent
- * @property {(means: Means) => boolean} isInstalled
+ * @property {(means: Means) => boolean} [isInstalled]  not needed for conda packages
  * @property {(means: Means) => Promise<void>} [install]  what the packages do not bring; called when they are there,
  *   and again at every `install`: it must find out for itself what is done already
  * @property {(means: Means) => Promise<void>} start  prepares the data folder if it is empty and spawns; the record says
@@ -32,6 +35,7 @@ import { checkReachable } from "./scratch.mjs";
 /**
  * @typedef {object} Means
  * @property {string} data              the server's own folder, there and owned by its user
+ * @property {string} prefix            installation directory: the conda environment, or /usr
  * @property {Record<string, number>} ports   as the running server has them, else as configured
  * @property {(argv: readonly string[], options?: SpawnOptions) => Promise<void>} spawn  starts a process of the server
  *   in a session of its own; its output goes to the log. The processes end in the opposite order.
@@ -53,13 +57,20 @@ import { checkReachable } from "./scratch.mjs";
 export function meansOf(server, places, env) {
   const record = places.record(server.name);
   const data = places.data(server.name);
-  const base = { PATH: env["PATH"] ?? "/usr/sbin:/usr/bin:/sbin:/bin", LANG: "C.UTF-8", HOME: data };
+  const prefix = server.conda ? condaPrefix(server.conda) : "/usr";
+  const inherited = env["PATH"] ?? "/usr/sbin:/usr/bin:/sbin:/bin";
+  const base = {
+    PATH: server.conda ? `${prefix}/bin:${prefix}/sbin:${inherited}` : inherited,
+    LANG: "C.UTF-8",
+    HOME: data,
+  };
   const give = (/** @type {string} */ path) => {
     const owner = ownerOf(server);
     if (owner !== undefined) chownSync(path, owner.uid, owner.gid);
   };
   return {
     data,
+    prefix,
     ports: readRecord(record)?.ports ?? configuredPorts(server, env),
     give,
     ca: join(places.certificates, "made", "ca.pem"),
@@ -96,6 +107,14 @@ export function meansOf(server, places, env) {
       writeRecord(record, { ...before, processes: [...before.processes, known] });
     },
   };
+}
+
+/**
+ * @param {Server} server
+ * @param {Means} means
+ */
+export function isInstalled(server, means) {
+  return (server.conda === undefined || isCondaInstalled(server.conda)) && (server.isInstalled?.(means) ?? true);
 }
 
 /**

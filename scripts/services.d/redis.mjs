@@ -1,14 +1,12 @@
-import { existsSync } from "node:fs";
 import { ask } from "../services-frame/probe.mjs";
 
-const BINARY = "/usr/bin/redis-server";
 const PASSWORD = "test-password";
 
 /** @type {import("../services-frame/server.mjs").Server} */
 const open = {
   ...common(),
   name: "redis",
-  about: "Redis, without a password",
+  about: "Redis 8, without a password",
   ports: { main: 26379 },
   start: (means) => means.spawn([...command(means), "--port", `${means.ports["main"]}`]),
   ready: (means) => ping(means.ports["main"] ?? 0, "PING\r\n"),
@@ -35,10 +33,19 @@ const guarded = {
   }),
 };
 
-export default [open, guarded];
+/** @type {import("../services-frame/server.mjs").Server} */
+const spare = {
+  ...open,
+  name: "redis-spare",
+  about: "A second Redis, for tests that stop, kill and restart it",
+  ports: { main: 26382 },
+  env: (means) => ({ MQB_TEST_REDIS_SPARE_URL: `redis://127.0.0.1:${means.ports["main"]}` }),
+};
+
+export default [open, guarded, spare];
 
 function common() {
-  return { packages: ["redis-server", "openssl"], user: "redis", isInstalled: () => existsSync(BINARY) };
+  return { conda: ["redis-server=8.8.0"], user: "nobody" };
 }
 
 /**
@@ -58,7 +65,7 @@ function command(means) {
     "--logfile",
     "",
   ];
-  return [BINARY, "--bind", "127.0.0.1", "--daemonize", "no", "--enable-debug-command", "local", ...files];
+  return ["redis-server", "--bind", "127.0.0.1", "--daemonize", "no", "--enable-debug-command", "local", ...files];
 }
 
 /**

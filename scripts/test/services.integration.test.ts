@@ -2,13 +2,14 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import redis from "../services.d/redis.mjs";
+import { isCondaInstalled } from "../services-frame/conda.mjs";
 import { ask } from "../services-frame/probe.mjs";
 import { requireService } from "./require-service.ts";
 import { freePort, scratchFolder, servicesIn } from "./services-call.ts";
 
-const binary = "/usr/bin/redis-server";
 const missing = await requireService("redis", async () =>
-  existsSync(binary) ? undefined : `${binary} is not installed`,
+  isCondaInstalled(redis[0]?.conda ?? []) ? undefined : "it is not installed",
 );
 
 // One story in order: each test starts from what the one before it has left.

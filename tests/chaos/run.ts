@@ -1,4 +1,4 @@
-// pnpm campaign: README.md says what it does and what its figures mean.
+// pnpm test:chaos: README.md says what it does and what its figures mean.
 import { parseArgs } from "node:util";
 import { type CampaignResult, runCampaign } from "./src/campaign.ts";
 import { pairs } from "./src/pairs/index.ts";
@@ -8,13 +8,13 @@ import { isInstalled } from "./src/servers.ts";
 
 const SHORT = 8;
 const LONG = 200;
-const USAGE = `usage: pnpm campaign [PAIR…] [--rounds ${SHORT} | --long] [--minutes N] [--seed N] [--events LIST] [--fault NAME] [--keep]
+const USAGE = `usage: pnpm test:chaos [PAIR…] [--rounds ${SHORT} | --long] [--minutes N] [--seed N] [--events LIST] [--fault NAME] [--keep]
 
   --long   ${LONG} rounds a pair
   --minutes of a pair: no round begins after that, and the ledger says how many there were
   --seed   repeats the rounds of an earlier campaign; without it one is chosen, and printed
   --events only these happen, separated by commas: ${EVENT_KINDS.join(", ")}
-  --fault  puts a fault of campaign/faults into each route, which the campaign has to find: commits-early
+  --fault  puts a fault of tests/chaos/faults into each route, which the campaign has to find: commits-early
   --keep   keeps the folders
   pairs    ${pairs.map(({ name }) => name).join(" ")}`;
 

@@ -1,11 +1,11 @@
-// pnpm soak: README.md says what it does and what its figures mean.
+// pnpm test:soak: README.md says what it does and what its figures mean.
 import { parseArgs } from "node:util";
 import { isInstalled } from "./src/servers.ts";
 import { brokers } from "./src/soak/brokers.ts";
 import { soakReport } from "./src/soak/report.ts";
 import { runSoak, type SoakResult } from "./src/soak/soak.ts";
 
-const USAGE = `usage: pnpm soak [BROKER…] [--minutes 30] [--restart-every 120] [--rate ROWS]
+const USAGE = `usage: pnpm test:soak [BROKER…] [--minutes 30] [--restart-every 120] [--rate ROWS]
 
   --restart-every  seconds between two restarts of the broker; 0 = none
   --rate           rows a second; without it half of what goes through at most, which is measured first

@@ -4,7 +4,7 @@ import { setTimeout as wait } from "node:timers/promises";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { type ProcessEnd, type RunningProcess, runProcess, within } from "@mqb/testkit";
 
-const ROOT = new URL("../../", import.meta.url);
+const ROOT = new URL("../../../", import.meta.url);
 const CLI = fileURLToPath(new URL("apps/cli/dist/mqb.cjs", ROOT));
 const CLOCK = pathToFileURL(fileURLToPath(new URL("clock.mjs", import.meta.url))).href;
 const START_MS = 180_000;

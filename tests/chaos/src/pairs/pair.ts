@@ -73,5 +73,5 @@ export interface Pair {
 
 /** Where a plugin of this repository lies, built. */
 export function pluginFolder(name: string): string {
-  return fileURLToPath(new URL(`../../../plugins/${name}`, import.meta.url));
+  return fileURLToPath(new URL(`../../../../plugins/${name}`, import.meta.url));
 }

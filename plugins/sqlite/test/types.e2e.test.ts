@@ -67,7 +67,7 @@ it("a value of each declared type comes out of a table as JSON and goes into ano
 
 What values are as JSON, read by a cursor, and what they are when such a row is written with \`columns: auto\` into a table of
 the same columns. SQLite keeps any value in any column; the second column is how it was written, the third what SQLite made of it.
-Made by \`plugins/sqlite/test/types.integration.test.ts\`, which fails when this page is not what it finds;
+Made by \`plugins/sqlite/test/types.e2e.test.ts\`, which fails when this page is not what it finds;
 \`MQB_WRITE_DOCS=1 pnpm vitest run --project integration plugins/sqlite/test/types\` writes it anew.
 
 | declared | value | kept as | as JSON | back |

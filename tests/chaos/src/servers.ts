@@ -6,7 +6,7 @@ import { promisify } from "node:util";
 import { type Address, FaultProxy, type FaultProxyOptions } from "@mqb/testkit";
 import type { World } from "./pairs/pair.ts";
 
-const SCRIPTS = new URL("../../scripts/", import.meta.url);
+const SCRIPTS = new URL("../../../scripts/", import.meta.url);
 const SERVICES = fileURLToPath(new URL("services", SCRIPTS));
 /** Below the ports of outgoing connections, and away from those that tests share. */
 const PORTS = { from: 15_000, to: 19_000 };

@@ -4,7 +4,7 @@ import { fileURLToPath } from "node:url";
 import { type RunningProcess, runProcess } from "@mqb/testkit";
 import type { World } from "./pair.ts";
 
-const CLI = fileURLToPath(new URL("../../../apps/cli/dist/mqb.cjs", import.meta.url));
+const CLI = fileURLToPath(new URL("../../../../apps/cli/dist/mqb.cjs", import.meta.url));
 const BATCH = 64;
 /** Batches that one process may have in flight when it is killed. */
 const IN_FLIGHT = 1 + 2;

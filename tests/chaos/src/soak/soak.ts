@@ -11,7 +11,7 @@ import type { Broker } from "./brokers.ts";
 import { RowReader, RowWriter } from "./rows.ts";
 import { growing, type Sample } from "./verdict.ts";
 
-const CLI = fileURLToPath(new URL("../../../apps/cli/dist/mqb.cjs", import.meta.url));
+const CLI = fileURLToPath(new URL("../../../../apps/cli/dist/mqb.cjs", import.meta.url));
 const GAUGE = pathToFileURL(fileURLToPath(new URL("gauge.mjs", import.meta.url))).href;
 const BATCH = 512;
 const START_MS = 60_000;

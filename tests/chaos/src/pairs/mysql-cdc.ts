@@ -7,7 +7,7 @@ import { MariadbDatabase } from "../ends/mariadb.ts";
 import { PrivateServer, proxyTo } from "../servers.ts";
 import { type Pair, pluginFolder, type World } from "./pair.ts";
 
-const CLI = fileURLToPath(new URL("../../../apps/cli/dist/mqb.cjs", import.meta.url));
+const CLI = fileURLToPath(new URL("../../../../apps/cli/dist/mqb.cjs", import.meta.url));
 /** Statements cost more than lines of a file. */
 const SHARE = 0.4;
 /** Rows that are committed together: a process that is killed reads the transaction again in which it was. */
