@@ -1,0 +1,108 @@
+import { defineErrors, errorRow, type Metadata } from "@mqb/core/plugin";
+
+/** Metadata keys of a change event. Every CDC source sets them in addition to its system-specific metadata. */
+export const CHANGE_METADATA = {
+  operation: "mqb.change.operation",
+  table: "mqb.change.table",
+  key: "mqb.change.key",
+  previousKey: "mqb.change.previous_key",
+  unchanged: "mqb.change.unchanged",
+} as const;
+
+const OPERATIONS = ["insert", "update", "delete", "truncate"] as const;
+
+/** Snapshot rows are inserts. Events can be redelivered, so a sink applies both `insert` and `update` as upserts. */
+export type ChangeOperation = (typeof OPERATIONS)[number];
+
+/**
+ * A system-neutral description of one change. The message payload is a JSON object: the new row for `insert` and
+ * `update`, at least the key fields for `delete`, and `{}` for `truncate`.
+ */
+export interface ChangeEvent {
+  readonly operation: ChangeOperation;
+  /** Qualified name of the source table or collection, such as `public.orders`. */
+  readonly table?: string | undefined;
+  /** The row's key, from {@link formatChangeKey}. Absent for `truncate` and for tables without a key. */
+  readonly key?: string | undefined;
+  /** The key before an update that changed it, in the same format. */
+  readonly previousKey?: string | undefined;
+  /** Fields that the payload omits because they did not change. A sink must keep their stored values. */
+  readonly unchanged?: readonly string[] | undefined;
+}
+
+/** Errors thrown by {@link readChangeEvent}. */
+export const changeErrors = defineErrors("MQB_CHANGE", {
+  INVALID: errorRow<{ key: string; expected: string }>({
+    kind: "permanent",
+    message: (p) => `invalid change event: metadata ${p.key} must be ${p.expected}`,
+    hint: "forward the mqb.change.* metadata of the CDC source unmodified",
+  }),
+});
+
+/**
+ * Formats a row key as a JSON object with sorted field names, so that one row always yields the same bytes.
+ * Parse it with `parseJson` from `@mqb/json`: `JSON.parse` rounds 64-bit integers.
+ *
+ * @param fields Pairs of field name and JSON-encoded value, encoded as in the payload.
+ * @example formatChangeKey([["tenant", '"eu"'], ["id", "7"]]) // {"id":7,"tenant":"eu"}
+ */
+export function formatChangeKey(fields: Iterable<readonly [name: string, json: string]>): string {
+  const sorted = [...fields].sort(([a], [b]) => (a < b ? -1 : 1));
+  return `{${sorted.map(([name, json]) => `${JSON.stringify(name)}:${json}`).join(",")}}`;
+}
+
+/** Adds a change event to the metadata of a new message. Omits `previousKey` if it equals `key`. */
+export function writeChangeEvent(metadata: Map<string, string>, event: ChangeEvent): void {
+  const { operation, table, key, previousKey, unchanged } = event;
+  metadata.set(CHANGE_METADATA.operation, operation);
+  if (table !== undefined) metadata.set(CHANGE_METADATA.table, table);
+  if (key !== undefined) metadata.set(CHANGE_METADATA.key, key);
+  if (previousKey !== undefined && previousKey !== key) metadata.set(CHANGE_METADATA.previousKey, previousKey);
+  if (unchanged?.length) metadata.set(CHANGE_METADATA.unchanged, JSON.stringify(unchanged));
+}
+
+/**
+ * Reads the change event from a message's metadata. Returns `undefined` for an ordinary message.
+ *
+ * @throws `MQB_CHANGE_INVALID` (permanent) if the metadata is malformed.
+ */
+export function readChangeEvent(metadata: Metadata): ChangeEvent | undefined {
+  const name = metadata.get(CHANGE_METADATA.operation);
+  if (name === undefined) return undefined;
+  const operation = OPERATIONS.find((known) => known === name);
+  if (!operation)
+    throw changeErrors.INVALID({ key: CHANGE_METADATA.operation, expected: `one of ${OPERATIONS.join(", ")}` });
+  return {
+    operation,
+    table: metadata.get(CHANGE_METADATA.table),
+    key: readKey(metadata, CHANGE_METADATA.key),
+    previousKey: readKey(metadata, CHANGE_METADATA.previousKey),
+    unchanged: readUnchanged(metadata),
+  };
+}
+
+function readKey(metadata: Metadata, key: string): string | undefined {
+  const json = metadata.get(key);
+  if (json === undefined) return undefined;
+  const value = tryParse(json);
+  // An empty key would match every row.
+  if (typeof value === "object" && value !== null && !Array.isArray(value) && Object.keys(value).length > 0)
+    return json;
+  throw changeErrors.INVALID({ key, expected: "a JSON object with at least one field" });
+}
+
+function readUnchanged(metadata: Metadata): string[] | undefined {
+  const json = metadata.get(CHANGE_METADATA.unchanged);
+  if (json === undefined) return undefined;
+  const value = tryParse(json);
+  if (Array.isArray(value) && value.every((name) => typeof name === "string")) return value;
+  throw changeErrors.INVALID({ key: CHANGE_METADATA.unchanged, expected: "a JSON array of field names" });
+}
+
+function tryParse(json: string): unknown {
+  try {
+    return JSON.parse(json);
+  } catch {
+    return undefined;
+  }
+}
