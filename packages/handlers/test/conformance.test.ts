@@ -16,7 +16,7 @@ testMiddleware(
     }),
     middleware: "mine",
     config: "anything",
-    removed: (n) => new Message(`unwanted ${n}`),
-    looksInside: true,
+    filteredMessage: (n) => new Message(`unwanted ${n}`),
+    inspectsMessages: true,
   },
 );

@@ -3,12 +3,13 @@
 export { type TestCertificates, testCertificates } from "./certificates/certificates.ts";
 export { testConnector } from "./connector/index.ts";
 export type {
-  BadConfig,
   ConnectorFixture,
   ConnectorUnderTest,
-  Holds,
-  Place,
+  EnvironmentFault,
+  InvalidConfig,
+  Preserves,
   SideConfigs,
+  TestTarget,
 } from "./connector/types.ts";
 export { FakeClock } from "./fakes/clock.ts";
 export { CollectingPublisher, type FailureRule } from "./fakes/collecting-publisher.ts";
@@ -22,13 +23,13 @@ export { ScriptedConsumer, type ScriptedDelivery } from "./fakes/scripted-consum
 export { FakeStateStore } from "./fakes/state-store.ts";
 export { testMiddleware } from "./middleware/index.ts";
 export type { MiddlewareUnderTest } from "./middleware/types.ts";
-export { type BrokenOffOptions, runBrokenOff } from "./process/run-broken-off.ts";
+export { type InterruptOptions, runInterrupted } from "./process/run-interrupted.ts";
 export { type ProcessEnd, type ProcessOptions, RunningProcess, runProcess } from "./process/run-process.ts";
 export { TempDir } from "./process/temp-dir.ts";
 export { type Address, FaultProxy, type FaultProxyOptions } from "./proxy/fault-proxy.ts";
 export { integer, pick, type Random, randomFrom } from "./random.ts";
 export type { Runner } from "./runner.ts";
 export { testStateStore } from "./store/index.ts";
-export type { StateStoreUnderTest, StorePlace } from "./store/types.ts";
+export type { StateStoreUnderTest, StoreTarget } from "./store/types.ts";
 export { eventually, isPending, turns } from "./wait/eventually.ts";
 export { within } from "./wait/within.ts";

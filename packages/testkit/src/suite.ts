@@ -15,46 +15,20 @@ export interface Suite<S, L extends AsyncDisposable> {
   readonly timeoutMs: number;
   /** Called once per scenario; disposed of after it, also when it failed. */
   readonly lab: () => Promise<L>;
-  /** The subject as a test finds it: a left-out scenario checks that the reason holds for it too. */
-  readonly found: () => Promise<S>;
 }
 
-const GROUPED_FROM = 9;
-
-/**
- * Registers the scenarios with the runner. One that is left out stays visible as a test named `left out: …`, which
- * fails when what the tests are run against does not give the reason that left it out. Many with one reason, as when a
- * side is not tested at all, are one such test.
- */
+/** Registers the applicable scenarios. The others are not tests, so a runner cannot count them as passed. */
 export function registerSuite<S, L extends AsyncDisposable>(runner: Runner, suite: Suite<S, L>): void {
+  const scenarios = suite.scenarios.filter((scenario) => applies(scenario, suite.subject));
   runner.describe(suite.title, () => {
-    const leftOut = new Map<string, Scenario<S, L>[]>();
-    for (const scenario of suite.scenarios) {
-      const reason = scenario.leftOut?.(suite.subject);
-      if (reason === undefined) runner.it(scenario.name, { timeout: suite.timeoutMs }, () => runOne(scenario, suite));
-      else leftOut.set(reason, [...(leftOut.get(reason) ?? []), scenario]);
-    }
-    for (const [reason, scenarios] of leftOut) {
-      const groups = scenarios.length < GROUPED_FROM ? scenarios.map((one) => [one]) : [scenarios];
-      for (const group of groups) {
-        const what = group.length === 1 ? group[0]!.name : `${group.length} scenarios`;
-        const name = `left out: ${what} (${reason})`;
-        runner.it(name, { timeout: suite.timeoutMs }, () => confirmLeftOut(group, suite, reason));
-      }
+    for (const scenario of scenarios) {
+      runner.it(scenario.name, { timeout: suite.timeoutMs }, () => runOne(scenario, suite));
     }
   });
 }
 
-async function confirmLeftOut<S, L extends AsyncDisposable>(
-  scenarios: readonly Scenario<S, L>[],
-  suite: Suite<S, L>,
-  reason: string,
-): Promise<void> {
-  const found = await suite.found();
-  for (const scenario of scenarios) {
-    if (scenario.leftOut?.(found) !== undefined) continue;
-    throw new Error(`"${scenario.name}" was left out because ${reason}, but a fresh fixture declares otherwise`);
-  }
+export function applies<S, L>(scenario: Scenario<S, L>, subject: S): boolean {
+  return scenario.leftOut?.(subject) === undefined;
 }
 
 async function runOne<S, L extends AsyncDisposable>(scenario: Scenario<S, L>, suite: Suite<S, L>): Promise<void> {

@@ -48,22 +48,22 @@ function register(runner: CapturedRunner, broken: Broken): void {
   let n = 0;
   const endpoint = broken.in ?? "queue";
   const plugin = endpoint === "queue" ? queuePlugin(broken.fault) : logPlugin(broken.fault);
-  const suiteOnly = broken.scenario.startsWith("left out");
+  const suiteOnly = broken.scenario.startsWith("the sample configuration");
   const config = { topic: "any", ...(suiteOnly ? {} : broken.config) };
   testConnector(runner, {
     plugin,
     endpoint,
     config: { input: config, output: config },
     fixture: {
-      patienceMs: 250,
-      refused: () => new Message("refuse me"),
-      keyed: (message, key) => message.with({ metadata: [["key", key]] }),
-      counts: true,
+      waitTimeoutMs: 250,
+      rejectedMessage: () => new Message("refuse me"),
+      withKey: (message, key) => message.with({ metadata: [["key", key]] }),
+      reportsBacklog: true,
       async fresh() {
         const place = { topic: `topic-${n++}`, password: "geheim-7", ...broken.config };
         return { input: place, output: place };
       },
-      narrow: {
+      limitedCapacity: {
         capacity: 3,
         async fresh() {
           const place = { topic: `narrow-${n++}`, capacity: 3 };

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { type Place, testConnector } from "../src/index.ts";
+import { type TestTarget, testConnector } from "../src/index.ts";
 import { CapturedRunner } from "./support/captured-runner.ts";
 import { Listening } from "./support/listening.ts";
 import { livePlugin } from "./support/live-connector.ts";
@@ -17,7 +17,7 @@ describe("with a system that keeps nothing while nobody reads,", () => {
       endpoint: "live",
       config: { input: config, output: config },
       fixture: {
-        live: true,
+        ephemeral: true,
         async fresh() {
           const place = { topic: `live ${n++}` };
           return { input: place, output: place };
@@ -51,7 +51,7 @@ describe("with a source that listens,", () => {
       plugin: queuePlugin(listening.fault),
       endpoint: "queue",
       config: place(),
-      fixture: { fresh: async () => place(), listens: listening.address },
+      fixture: { fresh: async () => place(), listenAddress: listening.address },
     },
   );
 });
@@ -89,7 +89,7 @@ describe("testConnector refuses", () => {
 });
 
 /** Places whose topics are outside of the process, as those of a server are. */
-function oneSided(side: "input" | "output"): () => Promise<Place> {
+function oneSided(side: "input" | "output"): () => Promise<TestTarget> {
   return async () => {
     const server = new Topic();
     const place: QueueConfig = { topic: `one-sided ${n++}`, server };

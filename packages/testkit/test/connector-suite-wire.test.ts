@@ -35,7 +35,7 @@ function fixture(more: Partial<ConnectorFixture> = {}): ConnectorFixture {
     },
     restart: () => server.restart(),
     kill: () => server.restart(),
-    shares: ["output"],
+    sharesConnection: ["output"],
     ...more,
   };
 }
@@ -67,7 +67,7 @@ testConnector(
     endpoint: "wire",
     config: { input: beating, output: beating },
     fixture: fixture({
-      noticesSilence: true,
+      detectsDeadPeer: true,
       async fresh() {
         const topic = `beating ${Math.random()}`;
         const via = (address: Address) => {
@@ -85,7 +85,7 @@ describe("the suite of connectors finds, over a bad connection,", () => {
     it(`one that ${name}`, { timeout: 20_000 }, async () => {
       const captured = new CapturedRunner();
       const tested = { plugin: wirePlugin(fault), endpoint: "wire", config: sides };
-      testConnector(captured, { ...tested, fixture: fixture({ patienceMs: 500, ...more }) });
+      testConnector(captured, { ...tested, fixture: fixture({ waitTimeoutMs: 500, ...more }) });
       const found = captured.named(scenario);
       expect(found).toHaveLength(1);
       const failure = await captured.failure(found[0]!);

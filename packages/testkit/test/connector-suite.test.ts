@@ -13,14 +13,14 @@ const fixture = (more: object = {}): ConnectorFixture => {
       const config = { topic: `topic-${n++}`, password: "geheim-7", ...more };
       return { input: config, output: config };
     },
-    refused: () => new Message("refuse me"),
-    keyed,
-    counts: true,
-    bad: [
+    rejectedMessage: () => new Message("refuse me"),
+    withKey: keyed,
+    reportsBacklog: true,
+    invalidConfigs: [
       { name: "no topic", side: "input", config: { topic: "" } },
       { name: "topic of the wrong type", side: "output", config: { topic: 7 } },
     ],
-    narrow: {
+    limitedCapacity: {
       capacity: 3,
       async fresh() {
         const config = { topic: `narrow-${n++}`, capacity: 3 };
@@ -43,6 +43,6 @@ testConnector(
     plugin: logPlugin(),
     endpoint: "log",
     config: { input: config, output: config },
-    fixture: { fresh: fixture().fresh, keyed, counts: true },
+    fixture: { fresh: fixture().fresh, withKey: keyed, reportsBacklog: true },
   },
 );

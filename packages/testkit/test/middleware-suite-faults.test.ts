@@ -27,6 +27,6 @@ function underTest(fault: MiddlewareFault): MiddlewareUnderTest {
   const { removes } = fault;
   const sides = "input" in fault ? { input: fault.input } : { output: fault.output };
   const plugin = middlewarePlugin(sides);
-  const tested = { plugin, middleware: "mw", patienceMs: 100 };
-  return removes ? { ...tested, removed, looksInside: true } : tested;
+  const tested = { plugin, middleware: "mw", waitTimeoutMs: 100 };
+  return removes ? { ...tested, filteredMessage: removed, inspectsMessages: true } : tested;
 }

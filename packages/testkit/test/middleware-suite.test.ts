@@ -21,8 +21,8 @@ testMiddleware(
   {
     plugin: middlewarePlugin({ input: filterConsumer, output: filterPublisher }),
     middleware: "mw",
-    removed,
-    looksInside: true,
+    filteredMessage: removed,
+    inspectsMessages: true,
   },
 );
 

@@ -9,7 +9,7 @@ describe("under node:test", { timeout: MINUTE }, () => {
     await using child = nodeTest({});
     const { code } = await within(child.ended, "the end of the tests", MINUTE);
     expect(child.stdout).toMatch(/^# fail 0$/m);
-    expect(Number(/^# pass (\d+)$/m.exec(child.stdout)?.[1])).toBeGreaterThan(60);
+    expect(Number(/^# pass (\d+)$/m.exec(child.stdout)?.[1])).toBeGreaterThan(40);
     expect(code).toBe(0);
   });
 

@@ -24,7 +24,7 @@ function fixture(): ConnectorFixture {
       const config = { topic: `uneven-${n++}` };
       return { input: config, output: config };
     },
-    counts: true,
+    reportsBacklog: true,
   };
 }
 

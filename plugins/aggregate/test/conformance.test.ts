@@ -14,7 +14,7 @@ const common = {
   plugin,
   middleware: "aggregate",
   message,
-  changes: true,
+  transforms: true,
   context: () => ({ plugins: [expression, standard] }),
 };
 
@@ -42,6 +42,11 @@ for (const name of ["in memory", "shared", "written behind"] as const) {
   describe(`${name}, with messages that cannot be folded`, () =>
     testMiddleware(
       { describe, it },
-      { ...common, plugin: { ...plugin, middlewares: { aggregate: input } }, config: MODES[name], removed },
+      {
+        ...common,
+        plugin: { ...plugin, middlewares: { aggregate: input } },
+        config: MODES[name],
+        filteredMessage: removed,
+      },
     ));
 }

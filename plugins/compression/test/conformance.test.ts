@@ -14,7 +14,7 @@ for (const algorithm of CODECS) {
     middleware: "compression",
     config: { algorithm },
     message: (n: number, side: string) => (side === "input" ? compressed[n]! : plain[n]!),
-    changes: true,
+    transforms: true,
   };
   testMiddleware(runner, common);
 
@@ -24,7 +24,7 @@ for (const algorithm of CODECS) {
     ...common,
     plugin: { ...plugin, middlewares: { compression: input } },
     config: { algorithm, on_error: "drop" },
-    removed: (n) => new Message(`no frame ${n}`),
+    filteredMessage: (n) => new Message(`no frame ${n}`),
   });
 }
 

@@ -45,7 +45,7 @@ describe("with keys that were seen before", () => {
       middleware: "deduplication",
       message,
       config: { store: "memory://", ...keyed },
-      removed: (n) => new Message(`{"k":"seen ${n}"}`),
+      filteredMessage: (n) => new Message(`{"k":"seen ${n}"}`),
       context: () => ({ scope: seen() }),
     },
   );

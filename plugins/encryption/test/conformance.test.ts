@@ -13,8 +13,8 @@ for (const cipher of CIPHERS) {
       const text = `message ${n}`;
       return new Message(side === "input" ? sealOne(text, config, METADATA) : text, METADATA);
     };
-    const common = { plugin, middleware: "encryption", config, message, changes: true };
-    testMiddleware({ describe, it }, { ...common, looksInside: authenticate_metadata.length > 0 });
+    const common = { plugin, middleware: "encryption", config, message, transforms: true };
+    testMiddleware({ describe, it }, { ...common, inspectsMessages: authenticate_metadata.length > 0 });
 
     // On an input what is not authentic is taken out.
     const { output: _, ...input } = plugin.middlewares!["encryption"]!;
@@ -24,8 +24,8 @@ for (const cipher of CIPHERS) {
       {
         ...common,
         plugin: { ...plugin, middlewares: { encryption: input } },
-        removed,
-        looksInside: authenticate_metadata.length > 0,
+        filteredMessage: removed,
+        inspectsMessages: authenticate_metadata.length > 0,
       },
     );
   }

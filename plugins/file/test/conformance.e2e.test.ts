@@ -1,5 +1,5 @@
 import { Message } from "@mqb/core/plugin";
-import { type ConnectorFixture, type Holds, TempDir, testConnector } from "@mqb/testkit";
+import { type ConnectorFixture, type Preserves, TempDir, testConnector } from "@mqb/testkit";
 import { describe, it } from "vitest";
 import type { FileOptions } from "../src/index.ts";
 import plugin from "../src/index.ts";
@@ -11,27 +11,27 @@ interface Kind {
   readonly fixture?: Partial<ConnectorFixture>;
 }
 
-const lines: Holds = { empty: false, bytes: false, oddCharacters: false, metadata: false, ids: false };
+const lines: Preserves = { empty: false, bytes: false, specialCharacters: false, metadata: false, ids: false };
 const row: Partial<ConnectorFixture> = {
-  holds: lines,
+  preserves: lines,
   message: (n) => new Message(JSON.stringify({ n: `${n}` })),
   identify: (message) => Number((message.json() as { n: string }).n),
-  refused: () => new Message("no object"),
+  rejectedMessage: () => new Message("no object"),
 };
-const halfPair: Partial<ConnectorFixture> = { refused: () => new Message("x", new Map([["k", "\ud800"]])) };
+const halfPair: Partial<ConnectorFixture> = { rejectedMessage: () => new Message("x", new Map([["k", "\ud800"]])) };
 
 const kinds: readonly Kind[] = [
   { name: "normal", fixture: halfPair },
   { name: "normal in a group", input: { mode: "group_subscribe", group_id: "g" }, fixture: halfPair },
   { name: "normal, deleting", input: { mode: "consume", delete: true } },
   { name: "json", both: { format: "json" } },
-  { name: "raw", both: { format: "raw" }, fixture: { holds: lines } },
+  { name: "raw", both: { format: "raw" }, fixture: { preserves: lines } },
   { name: "csv", both: { format: "csv" }, fixture: row },
   { name: "gzip", both: { compression: "gzip" } },
   { name: "zstd", both: { compression: "zstd" } },
 ];
 
-const bad: ConnectorFixture["bad"] = [
+const bad: ConnectorFixture["invalidConfigs"] = [
   { name: "a directory", side: "input", config: { path: "/" } },
   { name: "a directory to write to", side: "output", config: { path: "/" } },
   { name: "an unknown codec", side: "output", config: { path: "x", compression: "brotli" } },
@@ -47,7 +47,8 @@ for (const { name, input, both, fixture } of kinds) {
       endpoint: "file",
       config: { input: { path: "x", ...both, ...input }, output: { path: "x", ...both } },
       fixture: {
-        bad,
+        environmentFaults: { none: "pending" },
+        invalidConfigs: bad,
         ...fixture,
         async fresh() {
           const dir = await TempDir.make();

@@ -12,7 +12,8 @@ testConnector(
     endpoint: "file",
     config: { output: { path: "x", format: "raw", name_by: "source_position" } },
     fixture: {
-      holds: { empty: false, bytes: false, oddCharacters: false, large: false, metadata: false, ids: false },
+      environmentFaults: { none: "pending" },
+      preserves: { empty: false, bytes: false, specialCharacters: false, large: false, metadata: false, ids: false },
       message: (n) =>
         new Message(
           `message ${n}`,
@@ -21,7 +22,7 @@ testConnector(
             ["mqb.src.file_record", `${n}`],
           ]),
         ),
-      refused: () => new Message("no position"),
+      rejectedMessage: () => new Message("no position"),
       async fresh() {
         const dir = await TempDir.make();
         const parts = dir.file("parts");

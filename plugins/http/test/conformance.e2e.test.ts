@@ -25,7 +25,7 @@ const kinds: readonly Kind[] = [
   },
 ];
 
-const bad: ConnectorFixture["bad"] = [
+const bad: ConnectorFixture["invalidConfigs"] = [
   { name: "no address", side: "input", config: { url: "somewhere" } },
   { name: "a port that is none", side: "input", config: { url: "127.0.0.1:70000" } },
   { name: "an address of another machine", side: "input", config: { url: "192.0.2.1:1" } },
@@ -60,14 +60,18 @@ for (const { name, input, output } of kinds) {
       endpoint: "http",
       config: { input: { url: "127.0.0.1:1", ...input }, output: { url: "http://127.0.0.1:1", ...output } },
       fixture: {
-        live: true,
-        patienceMs: 30_000,
+        environmentFaults: { none: "pending" },
+        ephemeral: true,
+        waitTimeoutMs: 30_000,
         timeoutMs: 120_000,
-        bad,
+        invalidConfigs: bad,
         // What cannot be a header is left out with a warning; see headers.test.ts.
-        holds: { oddMetadata: false, metadataCase: false, metadataSpaces: false },
-        shares: ["output"],
-        listens: (place) => ({ host: "127.0.0.1", port: Number(/\d+$/.exec((place.input as HttpOptions).url)![0]) }),
+        preserves: { nonAsciiMetadata: false, metadataCase: false, metadataSpaces: false },
+        sharesConnection: ["output"],
+        listenAddress: (place) => ({
+          host: "127.0.0.1",
+          port: Number(/\d+$/.exec((place.input as HttpOptions).url)![0]),
+        }),
         async fresh() {
           const port = await freePort();
           return {

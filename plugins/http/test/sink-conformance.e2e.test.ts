@@ -40,10 +40,11 @@ for (const [name, options] of Object.entries<Partial<HttpOptions>>({
       endpoint: "http",
       config: { output: { url: "http://127.0.0.1:1", ...options } },
       fixture: {
-        patienceMs: 30_000,
+        environmentFaults: { none: "pending" },
+        waitTimeoutMs: 30_000,
         timeoutMs: 120_000,
-        holds: { oddMetadata: false, metadataCase: false, metadataSpaces: false, ids: false },
-        refused: () => new Message("refuse me"),
+        preserves: { nonAsciiMetadata: false, metadataCase: false, metadataSpaces: false, ids: false },
+        rejectedMessage: () => new Message("refuse me"),
         async fresh() {
           const { server, kept } = await store();
           return {

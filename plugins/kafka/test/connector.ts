@@ -23,13 +23,14 @@ export function connectorOn(
     endpoint: "kafka",
     config: { input: { url, topic: "t", group_id: "g" }, output: { url, topic: "t" } },
     fixture: {
-      patienceMs: 20_000,
+      environmentFaults: { none: "pending" },
+      waitTimeoutMs: 20_000,
       timeoutMs: 90_000,
-      shares: ["output"],
-      counts: true,
+      sharesConnection: ["output"],
+      reportsBacklog: true,
       ...more,
-      keyed: (message, key) => message.with({ metadata: { key } }),
-      bad: [
+      withKey: (message, key) => message.with({ metadata: { key } }),
+      invalidConfigs: [
         {
           name: "a topic that does not exist",
           side: "input",

@@ -7,22 +7,22 @@ import plugin from "../src/index.ts";
 const METADATA = new Map([["kept", "ä b"]]);
 const message = (n: number) => new Message(`{"n":${n},"rest":[ ${n} ]}`, METADATA);
 const from = { static: { body: '{"name":"${payload:n}"}', raw: true } };
-const common = { plugin, middleware: "lookup", changes: true, context: () => ({ plugins: [standard] }) };
+const common = { plugin, middleware: "lookup", transforms: true, context: () => ({ plugins: [standard] }) };
 // An endpoint in a test's context says nothing of itself, so that it is asked with one message after another.
-const looksInside = true;
+const inspectsMessages = true;
 const children = [{ type: "static", output: standard.endpoints!["static"]!.output!.capabilities({}, {} as never) }];
 
 for (const concurrency of [1, 8]) {
   testMiddleware(
     { describe, it },
-    { ...common, message, looksInside, config: { from, into: "user.rec", concurrency } },
+    { ...common, message, inspectsMessages, config: { from, into: "user.rec", concurrency } },
   );
   testMiddleware(
     { describe, it },
     {
       ...common,
       message,
-      looksInside,
+      inspectsMessages,
       config: {
         concurrency,
         on_error: "write_null",
@@ -47,16 +47,16 @@ testMiddleware(
 );
 
 // The payload is replaced, and may be anything.
-testMiddleware({ describe, it }, { ...common, looksInside, config: { from, into: "$" } });
+testMiddleware({ describe, it }, { ...common, inspectsMessages, config: { from, into: "$" } });
 
 // What is not found is taken out.
 testMiddleware(
   { describe, it },
   {
     ...common,
-    looksInside,
+    inspectsMessages,
     message: (n) => new Message(`{"id":"u${n}"}`, METADATA),
-    removed: () => new Message('{"id":""}', METADATA),
+    filteredMessage: () => new Message('{"id":""}', METADATA),
     config: { from: { static: { body: "${payload:id}", raw: true } }, into: "user", on_missing: "drop" },
   },
 );

@@ -6,7 +6,7 @@ import { freshDatabase, SERVER } from "./server.ts";
 
 for (const kind of kinds) {
   const named = (title: string, body: () => void) => describe(`${title}, ${kind.name}`, body);
-  testConnector({ describe: named, it }, connectorOn(SERVER, kind, { bad }));
+  testConnector({ describe: named, it }, connectorOn(SERVER, kind, { invalidConfigs: bad }));
 }
 
 testStateStore(

@@ -4,10 +4,10 @@ import plugin from "../src/index.ts";
 import { freshName, SERVER, sql } from "./server.ts";
 
 const record: Partial<ConnectorFixture> = {
-  holds: { empty: false, bytes: false, oddCharacters: false, large: false, metadata: false, ids: false },
+  preserves: { empty: false, bytes: false, specialCharacters: false, large: false, metadata: false, ids: false },
   message: (n) => new Message(JSON.stringify({ id: n, text: `message ${n}` })),
   identify: (message) => (message.json() as { id: number }).id,
-  refused: () => new Message(`{"id":"none","text":"x"}`),
+  rejectedMessage: () => new Message(`{"id":"none","text":"x"}`),
 };
 
 function at(server: string, change: (url: URL) => void): string {
@@ -16,7 +16,7 @@ function at(server: string, change: (url: URL) => void): string {
   return url.href;
 }
 
-export const bad: NonNullable<ConnectorFixture["bad"]> = [
+export const bad: NonNullable<ConnectorFixture["invalidConfigs"]> = [
   {
     name: "a wrong password",
     side: "input",
@@ -80,7 +80,7 @@ const queue: Kind = {
   input: { delete_after_read: true },
   output: () => ({}),
   columns: QUEUE,
-  fixture: { holds: { metadata: false, ids: false } },
+  fixture: { preserves: { metadata: false, ids: false } },
 };
 
 export const kinds: readonly Kind[] = [
@@ -115,8 +115,9 @@ export function connectorOn(
     endpoint: "sqlx",
     config: { input: { url: server, table: "t", ...input }, output: { url: server, table: "t", ...output("t") } },
     fixture: {
+      environmentFaults: { none: "pending" },
       server: { host: url.hostname, port: Number(url.port) },
-      shares: ["input", "output"],
+      sharesConnection: ["input", "output"],
       ...fixture,
       ...more,
       async fresh() {

@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
-import { randomFrom, runBrokenOff, TempDir } from "@mqb/testkit";
+import { randomFrom, runInterrupted, TempDir } from "@mqb/testkit";
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { freshDatabase, numbers, sql } from "./server.ts";
 
@@ -41,7 +41,7 @@ const written = async () => Number((await rows("SELECT COUNT(*) FROM sink"))[0]!
 async function brokenOff(source: string, before?: (run: number) => Promise<void>): Promise<void> {
   const target = `${database.url}?table=sink&columns=auto&key=id|delay?delay_ms=20`;
   const flags = ["--drain", "--resume", "--concurrency", "1", "--batch-size", `${BATCH}`];
-  const broken = await runBrokenOff({
+  const broken = await runInterrupted({
     args: [`${ROOT}/apps/cli/dist/mqb.cjs`, "copy", source, target, ...flags, "--plugin", `${ROOT}/plugins/mysql`],
     ...{ cwd: dir.path, env: { HOME: dir.path } },
     ...{ times: INTERRUPTIONS, random: randomFrom(SEED), progress: written, ...(before && { before }) },

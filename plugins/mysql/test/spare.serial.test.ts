@@ -18,8 +18,7 @@ beforeAll(() => service("up"), 150_000);
 // What the other server has shown already is not shown again.
 const disturbing = Object.assign(
   ((name: string, ...rest: readonly unknown[]) => {
-    if (/server that is|restart of the server/.test(name) && !name.startsWith("left out"))
-      Reflect.apply(it, undefined, [name, ...rest]);
+    if (/server that is|restart of the server/.test(name)) Reflect.apply(it, undefined, [name, ...rest]);
   }) as typeof it,
   it,
 );
@@ -31,7 +30,7 @@ describe("a server that is stopped and killed", () => {
       await service("kill");
       await service("up");
     };
-    const more = { restart: () => service("restart"), kill, patienceMs: 60_000, timeoutMs: 180_000 };
+    const more = { restart: () => service("restart"), kill, waitTimeoutMs: 60_000, timeoutMs: 180_000 };
     testConnector({ describe: named, it: disturbing }, connectorOn(SPARE, kind, more));
   }
 });

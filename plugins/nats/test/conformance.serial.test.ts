@@ -18,14 +18,15 @@ function streamed(url: string): ConnectorUnderTest {
     endpoint: "nats",
     config: { input: { url, stream: "s", subject: "s.a" }, output: { url, stream: "s", subject: "s.a" } },
     fixture: {
+      environmentFaults: { none: "pending" },
       server: addressOf(url),
-      holds: { oddMetadata: false, metadataSpaces: false },
-      shares: ["input", "output"],
-      counts: true,
-      noticesSilence: true,
-      patienceMs: 20_000,
-      refused: () => tooLarge(),
-      bad: [
+      preserves: { nonAsciiMetadata: false, metadataSpaces: false },
+      sharesConnection: ["input", "output"],
+      reportsBacklog: true,
+      detectsDeadPeer: true,
+      waitTimeoutMs: 20_000,
+      rejectedMessage: () => tooLarge(),
+      invalidConfigs: [
         { name: "an input without a stream", side: "input", config: { url, subject: "a" } },
         { name: "an output to a wildcard", side: "output", config: { url, stream: "s", subject: "s.*" } },
         {
@@ -69,12 +70,13 @@ const core: ConnectorUnderTest = {
   endpoint: "nats",
   config: coreSides(NATS_URL, "core"),
   fixture: {
-    live: true,
+    environmentFaults: { none: "pending" },
+    ephemeral: true,
     server: addressOf(NATS_URL),
-    holds: { oddMetadata: false, metadataSpaces: false },
-    refused: tooLarge,
-    noticesSilence: true,
-    patienceMs: 20_000,
+    preserves: { nonAsciiMetadata: false, metadataSpaces: false },
+    rejectedMessage: tooLarge,
+    detectsDeadPeer: true,
+    waitTimeoutMs: 20_000,
     fresh: async () => {
       const subject = freshName();
       return {

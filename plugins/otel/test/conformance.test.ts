@@ -23,5 +23,5 @@ for (const spans of ["message", "batch"] as const) {
       },
     },
   });
-  testMiddleware({ describe, it }, { plugin: traced, middleware: "otel", config: { spans }, changes: true });
+  testMiddleware({ describe, it }, { plugin: traced, middleware: "otel", config: { spans }, transforms: true });
 }

@@ -4,10 +4,10 @@ import plugin from "../src/index.ts";
 import { freshName, sql } from "./server.ts";
 
 const record: Partial<ConnectorFixture> = {
-  holds: { empty: false, bytes: false, oddCharacters: false, large: false, metadata: false, ids: false },
+  preserves: { empty: false, bytes: false, specialCharacters: false, large: false, metadata: false, ids: false },
   message: (n) => new Message(JSON.stringify({ id: n, text: `message ${n}` })),
   identify: (message) => (message.json() as { id: number }).id,
-  refused: () => new Message(`{"id":"none","text":"x"}`),
+  rejectedMessage: () => new Message(`{"id":"none","text":"x"}`),
 };
 
 function at(server: string, change: (url: URL) => void): string {
@@ -16,7 +16,7 @@ function at(server: string, change: (url: URL) => void): string {
   return url.href;
 }
 
-const bad = (server: string): NonNullable<ConnectorFixture["bad"]> => [
+const bad = (server: string): NonNullable<ConnectorFixture["invalidConfigs"]> => [
   {
     name: "a wrong password",
     side: "input",
@@ -76,7 +76,7 @@ export const kinds: readonly Kind[] = [
     output: {},
     columns:
       "id bigserial primary key, payload bytea not null, locked_until timestamptz, created_at timestamptz default now()",
-    fixture: { holds: { metadata: false, ids: false } },
+    fixture: { preserves: { metadata: false, ids: false } },
   },
   {
     name: "cursor and columns",
@@ -123,9 +123,10 @@ export function connectorOn(server: string, kind: Kind, more: Partial<ConnectorF
       output: { url: server, table: "t", ...outputOf("t") },
     },
     fixture: {
-      bad: bad(server),
+      environmentFaults: { none: "pending" },
+      invalidConfigs: bad(server),
       server: { host: url.hostname, port: Number(url.port) },
-      shares: ["input", "output"],
+      sharesConnection: ["input", "output"],
       ...fixture,
       ...more,
       async fresh() {

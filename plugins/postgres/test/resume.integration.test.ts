@@ -1,6 +1,6 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
-import { randomFrom, runBrokenOff, TempDir } from "@mqb/testkit";
+import { randomFrom, runInterrupted, TempDir } from "@mqb/testkit";
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { dropSlots } from "./cdc/slots.ts";
 import { freshDatabase, freshName, sql } from "./server.ts";
@@ -59,7 +59,7 @@ async function brokenOff(
 ): Promise<void> {
   const plugins = ["postgres", "sqlite"].flatMap((name) => ["--plugin", `${ROOT}/plugins/${name}`]);
   const flags = ["--drain", "--resume", "--concurrency", "1", "--batch-size", `${BATCH}`, ...plugins];
-  const broken = await runBrokenOff({
+  const broken = await runInterrupted({
     args: [CLI, "copy", source, `${target}|delay?delay_ms=20`, ...flags],
     ...{ cwd: dir.path, env: { HOME: dir.path } },
     ...{ times: INTERRUPTIONS, random: randomFrom(SEED), progress, ...(before && { before }) },

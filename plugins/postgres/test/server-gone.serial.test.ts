@@ -4,13 +4,12 @@ import { connectorOn, kinds } from "./connectors.ts";
 import { SPARE } from "./server.ts";
 import { killSpare, restartSpare, startSpare } from "./spare.ts";
 
-const SLOW = { patienceMs: 60_000, timeoutMs: 180_000 };
+const SLOW = { waitTimeoutMs: 60_000, timeoutMs: 180_000 };
 
 // What the other server has shown already is not shown again.
 const needsIt = Object.assign(
   ((name: string, ...rest: readonly unknown[]) => {
-    if (/server that is|restart of the server/.test(name) && !name.startsWith("left out"))
-      Reflect.apply(it, undefined, [name, ...rest]);
+    if (/server that is|restart of the server/.test(name)) Reflect.apply(it, undefined, [name, ...rest]);
   }) as typeof it,
   it,
 );

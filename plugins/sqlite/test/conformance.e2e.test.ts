@@ -4,13 +4,13 @@ import { describe, it } from "vitest";
 import plugin from "../src/index.ts";
 
 const record: Partial<ConnectorFixture> = {
-  holds: { empty: false, bytes: false, oddCharacters: false, large: false, metadata: false, ids: false },
+  preserves: { empty: false, bytes: false, specialCharacters: false, large: false, metadata: false, ids: false },
   message: (n) => new Message(JSON.stringify({ id: n, text: `message ${n}` })),
   identify: (message) => (message.json() as { id: number }).id,
-  refused: () => new Message("no object"),
+  rejectedMessage: () => new Message("no object"),
 };
 
-const bad: ConnectorFixture["bad"] = [
+const bad: ConnectorFixture["invalidConfigs"] = [
   { name: "a file that is not there", side: "input", config: { url: "sqlite:///nowhere/at/all.db", table: "t" } },
   { name: "a folder that is not there", side: "output", config: { url: "sqlite:///nowhere/at/all.db", table: "t" } },
   { name: "a table name that is none", side: "output", config: { url: "sqlite::memory:", table: "t; drop table t" } },
@@ -33,7 +33,7 @@ const kinds: readonly Kind[] = [
     name: "queue",
     input: { delete_after_read: true },
     output: { auto_create_table: true },
-    fixture: { holds: { metadata: false, ids: false } },
+    fixture: { preserves: { metadata: false, ids: false } },
   },
   {
     name: "cursor",
@@ -57,7 +57,8 @@ for (const { name, input, output, create, fixture } of kinds) {
         output: { url: "sqlite:x.db", table: "t", ...output },
       },
       fixture: {
-        bad,
+        environmentFaults: { none: "pending" },
+        invalidConfigs: bad,
         ...fixture,
         async fresh() {
           const dir = await TempDir.make();

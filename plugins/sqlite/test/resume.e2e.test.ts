@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
-import { randomFrom, runBrokenOff, TempDir } from "@mqb/testkit";
+import { randomFrom, runInterrupted, TempDir } from "@mqb/testkit";
 import { afterEach, beforeAll, beforeEach, expect, it } from "vitest";
 import { sql } from "./ends.ts";
 
@@ -48,7 +48,7 @@ it(
       "--plugin",
       `${ROOT}/plugins/sqlite`,
     ];
-    const broken = await runBrokenOff({
+    const broken = await runInterrupted({
       args: [`${ROOT}/apps/cli/dist/mqb.cjs`, "copy", source, target, ...flags],
       cwd: dir.path,
       env: { HOME: dir.path },

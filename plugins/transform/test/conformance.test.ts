@@ -8,7 +8,7 @@ const METADATA = new Map([["kept", "ä b"]]);
 const message = (n: number) => new Message(`{"n":"${n}","rest":[ ${n} ]}`, METADATA);
 const schema = { type: "object", properties: { n: { type: "integer" } }, required: ["n"] };
 
-const common = { plugin, middleware: "transform", message, changes: true };
+const common = { plugin, middleware: "transform", message, transforms: true };
 
 // A schema, also behind a mapping, makes no message of bytes; an expression is asked about one.
 testMiddleware({ describe, it }, { ...common, config: { schema } });
@@ -19,7 +19,7 @@ testMiddleware(
     ...common,
     config: { mapping: { n: "n", "inner.rest": "rest[0]" }, expression: "{ n: n, rest: inner.rest }", schema },
     context: () => ({ plugins: [expression] }),
-    looksInside: true,
+    inspectsMessages: true,
   },
 );
 
@@ -31,5 +31,5 @@ const { output: _, ...input } = plugin.middlewares!["transform"]!;
 const removed = (n: number) => new Message(`{"n":"no number ${n}"}`, METADATA);
 testMiddleware(
   { describe, it },
-  { ...common, plugin: { ...plugin, middlewares: { transform: input } }, config: { schema }, removed },
+  { ...common, plugin: { ...plugin, middlewares: { transform: input } }, config: { schema }, filteredMessage: removed },
 );

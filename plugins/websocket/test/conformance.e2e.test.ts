@@ -28,7 +28,8 @@ for (const scheme of ["ws", "wss"]) {
         endpoint: "websocket",
         config: { input: { url: "127.0.0.1:9" }, output: { url: "ws://127.0.0.1:9" } },
         fixture: {
-          holds,
+          environmentFaults: { none: "pending" },
+          preserves: holds,
           async fresh() {
             const port = await freePort();
             const path = `/relayed/${places++}`;
@@ -40,7 +41,7 @@ for (const scheme of ["ws", "wss"]) {
               cleanup: () => feeder.stop(),
             };
           },
-          listens: (place) => {
+          listenAddress: (place) => {
             const [host = "", port] = (place.input as { url: string }).url.split(":");
             return { host, port: Number(port) };
           },
@@ -57,7 +58,8 @@ for (const scheme of ["ws", "wss"]) {
         endpoint: "websocket",
         config: { output: { url: "ws://127.0.0.1:9" } },
         fixture: {
-          holds,
+          environmentFaults: { none: "pending" },
+          preserves: holds,
           server: relay.address,
           async fresh() {
             const path = `/kept/${places++}`;

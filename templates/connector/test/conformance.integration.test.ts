@@ -13,6 +13,7 @@ testConnector(
     endpoint: "pigeonhole",
     config: { input: { path: "inbox" }, output: { path: "inbox" } },
     fixture: {
+      environmentFaults: { none: "pending" },
       fresh: async () => {
         const path = await mkdtemp(join(tmpdir(), "mqb-pigeonhole-"));
         return {
@@ -21,8 +22,10 @@ testConnector(
           cleanup: () => rm(path, { recursive: true, force: true }),
         };
       },
-      patienceMs: 30_000,
-      bad: [{ name: "a path that is a file", side: "input", config: { path: fileURLToPath(import.meta.url) } }],
+      waitTimeoutMs: 30_000,
+      invalidConfigs: [
+        { name: "a path that is a file", side: "input", config: { path: fileURLToPath(import.meta.url) } },
+      ],
     },
   },
 );

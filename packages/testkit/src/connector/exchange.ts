@@ -11,8 +11,8 @@ export interface Exchange {
 
 /** Sends messages through the sink and receives what it takes. A live source reads while they are sent. */
 export async function exchange(lab: ConnectorLab, sent: readonly Message[]): Promise<Exchange> {
-  const { live } = lab.tested.fixture;
-  if (!live || lab.place.read) {
+  const { ephemeral } = lab.tested.fixture;
+  if (!ephemeral || lab.place.read) {
     const outcomes = await sendAndFlush(lab, sent);
     const taken = count(outcomes);
     return { outcomes, received: taken > 0 ? await lab.arrived(taken) : [] };
@@ -24,7 +24,7 @@ export async function exchange(lab: ConnectorLab, sent: readonly Message[]): Pro
   const reading = reader.readInto(received, stop.signal);
   try {
     const outcomes = await sendAndFlush(lab, sent);
-    await eventually(() => received.length >= count(outcomes), "the messages to arrive", lab.patienceMs);
+    await eventually(() => received.length >= count(outcomes), "the messages to arrive", lab.waitTimeoutMs);
     return { outcomes, received };
   } finally {
     stop.abort();

@@ -1,5 +1,6 @@
+import { deepEqual } from "node:assert/strict";
 import type { Runner } from "../runner.ts";
-import { registerSuite } from "../suite.ts";
+import { applies, registerSuite } from "../suite.ts";
 import { declared } from "./declared.ts";
 import { ConnectorLab } from "./lab.ts";
 import { acks } from "./scenarios/acks.ts";
@@ -39,7 +40,7 @@ import { silentPeer } from "./scenarios/silent-peer.ts";
 import { stalledSink } from "./scenarios/stalled-sink.ts";
 import { status } from "./scenarios/status.ts";
 import { statusNumbers } from "./scenarios/status-numbers.ts";
-import type { ConnectorScenario, ConnectorUnderTest } from "./types.ts";
+import type { ConnectorScenario, ConnectorSubject, ConnectorUnderTest, TestTarget } from "./types.ts";
 
 export const connectorScenarios: readonly ConnectorScenario[] = [
   ...payloads,
@@ -82,34 +83,60 @@ export const connectorScenarios: readonly ConnectorScenario[] = [
   ...reconnecting,
 ];
 
+const smokeScenarios: readonly ConnectorScenario[] = [
+  ...payloads,
+  ...metadata,
+  ...ids,
+  acks[0]!,
+  nacks[0]!,
+  draining[0]!,
+  ...publishing,
+  ...replies,
+];
+
+/** Prevents a sample configuration that declares too little from disabling scenarios. */
+const sampleConfigMatches: ConnectorScenario = {
+  name: "the sample configuration enables every scenario that applies to the fixture's targets",
+  async run({ tested, subject, place }) {
+    const actual = declared(tested, {
+      ...(subject.input && { input: place.input }),
+      ...(subject.output && { output: place.output }),
+    });
+    const disabled = connectorScenarios.filter((scenario) => applies(scenario, actual) && !applies(scenario, subject));
+    deepEqual(
+      disabled.map(({ name }) => name),
+      [],
+    );
+  },
+};
+
 /**
- * Registers the conformance suite of connectors: endpoints that talk to a system. Which scenarios run follows from the
- * capabilities that the endpoint declares for `config`, and from what the fixture can do; the others stay visible as
- * `left out: …` with the reason.
+ * Registers the connector conformance suite. The capabilities that the endpoint declares for `config` and the members
+ * of the fixture determine which scenarios apply; the others are not registered.
+ *
+ * @throws TypeError if the endpoint does not exist, `config` is invalid or `fixture.environmentFaults` is missing.
+ * @example
+ * testConnector({ describe, it }, { plugin, endpoint: "queue", config: { input, output }, fixture });
  */
-export function testConnector(runner: Runner, tested: ConnectorUnderTest): void {
+export function testConnector<T extends TestTarget>(runner: Runner, tested: ConnectorUnderTest<T>): void {
   const subject = declared(tested, tested.config);
-  let found: Promise<typeof subject> | undefined;
   registerSuite(runner, {
     title: `connector ${tested.endpoint}`,
     subject,
-    scenarios: connectorScenarios,
+    scenarios: selectScenarios(subject, tested.subset),
     timeoutMs: tested.fixture.timeoutMs ?? 60_000,
     lab: () => ConnectorLab.open(tested, subject),
-    found: () => (found ??= declaredByFresh(tested)),
   });
 }
 
-/** What a configuration of the fixture declares: the suite must not be run with one that claims less. */
-async function declaredByFresh(tested: ConnectorUnderTest): Promise<ReturnType<typeof declared>> {
-  const place = await tested.fixture.fresh();
-  const { input, output } = tested.config;
-  try {
-    return declared(tested, {
-      ...(input !== undefined && { input: place.input }),
-      ...(output !== undefined && { output: place.output }),
-    });
-  } finally {
-    await place.cleanup?.();
+function selectScenarios(
+  subject: ConnectorSubject,
+  subset: ConnectorUnderTest["subset"],
+): readonly ConnectorScenario[] {
+  if (subset === "smoke") return [sampleConfigMatches, ...smokeScenarios];
+  if (subset === "restart") {
+    const { restart: _restart, kill: _kill, ...fixture } = subject.fixture;
+    return connectorScenarios.filter((scenario) => !applies(scenario, { ...subject, fixture }));
   }
+  return [sampleConfigMatches, ...connectorScenarios];
 }

@@ -20,9 +20,9 @@ import { within } from "../wait/within.ts";
 import { Reader, type ReaderOptions } from "./reader.ts";
 import { RouteLab } from "./route-lab.ts";
 import { secretsOf } from "./secrets.ts";
-import type { ConnectorSubject, ConnectorUnderTest, Place } from "./types.ts";
+import type { ConnectorSubject, ConnectorUnderTest, TestTarget } from "./types.ts";
 
-const PATIENCE_MS = 10_000;
+const WAIT_TIMEOUT_MS = 10_000;
 const SEED_BATCH = 500;
 const FIRST_MARK = 900_000;
 
@@ -38,21 +38,21 @@ export interface OpenOptions {
 export class ConnectorLab implements AsyncDisposable {
   readonly tested: ConnectorUnderTest;
   readonly subject: ConnectorSubject;
-  readonly place: Place;
+  readonly place: TestTarget;
   readonly scope: FakeScope = new FakeScope();
   readonly log: RecordingLogger = recordingLogger();
-  readonly patienceMs: number;
+  readonly waitTimeoutMs: number;
   readonly routes: RouteLab;
   private readonly opened: { close(): Promise<void> }[] = [];
   private readonly sessions: Record<Side, Map<string, unknown>> = { input: new Map(), output: new Map() };
   private readonly left: Map<string, unknown>[] = [];
   private marks = FIRST_MARK;
 
-  private constructor(tested: ConnectorUnderTest, subject: ConnectorSubject, place: Place) {
+  private constructor(tested: ConnectorUnderTest, subject: ConnectorSubject, place: TestTarget) {
     this.tested = tested;
     this.subject = subject;
     this.place = place;
-    this.patienceMs = tested.fixture.patienceMs ?? PATIENCE_MS;
+    this.waitTimeoutMs = tested.fixture.waitTimeoutMs ?? WAIT_TIMEOUT_MS;
     this.routes = new RouteLab(tested, place, this.scope, this.log, this.sessions);
   }
 
@@ -61,7 +61,7 @@ export class ConnectorLab implements AsyncDisposable {
   }
 
   /** The same set-up in another place. */
-  in(place: Place): ConnectorLab {
+  in(place: TestTarget): ConnectorLab {
     return new ConnectorLab(this.tested, this.subject, place);
   }
 
@@ -127,7 +127,7 @@ export class ConnectorLab implements AsyncDisposable {
   /** Messages for a reader to find. A live source is opened before they are sent; `sent` then ends with the commits. */
   async begin(sent: readonly Message[], options: ReaderOptions = {}): Promise<{ reader: Reader; sent: Promise<void> }> {
     const reader = this.reader(options);
-    if (!this.tested.fixture.live) {
+    if (!this.tested.fixture.ephemeral) {
       await this.seed(sent);
       return { reader, sent: Promise.resolve() };
     }
@@ -184,7 +184,7 @@ export class ConnectorLab implements AsyncDisposable {
 
   /** Waits for a promise, as long as the fixture grants. */
   soon<T>(promise: PromiseLike<T>, what: string): Promise<T> {
-    return within(promise, what, this.patienceMs);
+    return within(promise, what, this.waitTimeoutMs);
   }
 
   context(side: Side, options: OpenOptions = {}): FakeContext<Clock> {

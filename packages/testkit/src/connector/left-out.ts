@@ -1,5 +1,5 @@
 import type { Side } from "@mqb/core/plugin";
-import type { ConnectorSubject, Holds } from "./types.ts";
+import type { ConnectorSubject, Preserves } from "./types.ts";
 
 /** Why a scenario does not apply, or undefined. The first of several reasons counts. */
 type Reason = (subject: ConnectorSubject) => string | undefined;
@@ -40,20 +40,20 @@ export const unordered: Reason = (s) =>
   output(s) ?? (s.output!.orderedPublish ? "the sink takes one send at a time" : undefined);
 export const idempotent: Reason = (s) => output(s) ?? (s.output!.idempotent ? undefined : "the sink is not idempotent");
 
-export const stored: Reason = (s) => (s.fixture.live ? "the system keeps nothing while nobody reads" : undefined);
+export const stored: Reason = (s) => (s.fixture.ephemeral ? "the system keeps nothing while nobody reads" : undefined);
 
 export const holds =
-  (what: keyof Holds): Reason =>
+  (what: keyof Preserves): Reason =>
   (s) =>
-    s.fixture.holds?.[what] === false ? `the system does not hold ${WORDS[what]}` : undefined;
+    s.fixture.preserves?.[what] === false ? `the system does not hold ${WORDS[what]}` : undefined;
 
-const WORDS: Record<keyof Holds, string> = {
+const WORDS: Record<keyof Preserves, string> = {
   empty: "empty payloads",
   bytes: "arbitrary bytes",
-  oddCharacters: "every character",
+  specialCharacters: "every character",
   large: "large payloads",
   metadata: "metadata",
-  oddMetadata: "arbitrary metadata",
+  nonAsciiMetadata: "arbitrary metadata",
   metadataCase: "the case of metadata names",
   metadataSpaces: "spaces at the ends of metadata values",
   ids: "ids",
@@ -64,20 +64,23 @@ export const server: Reason = (s) =>
 export const restart: Reason = (s) => (s.fixture.restart ? undefined : "the fixture cannot restart the server");
 export const kill: Reason = (s) => (s.fixture.kill ? undefined : "the fixture cannot kill the server");
 export const noticesSilence: Reason = (s) =>
-  s.fixture.noticesSilence ? undefined : "the fixture does not say that the source looks after its peer";
-export const keyed: Reason = (s) => (s.fixture.keyed ? undefined : "the fixture makes no messages with keys");
+  s.fixture.detectsDeadPeer ? undefined : "the fixture does not say that the source looks after its peer";
+export const keyed: Reason = (s) => (s.fixture.withKey ? undefined : "the fixture makes no messages with keys");
 export const counts: Reason = (s) =>
-  s.fixture.counts ? undefined : "the fixture does not say that the source counts what waits";
+  s.fixture.reportsBacklog ? undefined : "the fixture does not say that the source counts what waits";
 export const shares =
   (side: Side): Reason =>
   (s) =>
-    s.fixture.shares?.includes(side) ? undefined : `the fixture does not say that an ${side} shares its connection`;
+    s.fixture.sharesConnection?.includes(side)
+      ? undefined
+      : `the fixture does not say that an ${side} shares its connection`;
 /** Some scenarios need payloads that the suite chooses. */
 export const ownPayloads: Reason = (s) => (s.fixture.message ? "the fixture makes its own payloads" : undefined);
 export const narrow: Reason = (s) =>
-  output(s) ?? input(s) ?? (s.fixture.narrow ? undefined : "the fixture has no place with a small capacity");
+  output(s) ?? input(s) ?? (s.fixture.limitedCapacity ? undefined : "the fixture has no place with a small capacity");
 export const listens: Reason = (s) =>
-  s.fixture.listens ? undefined : "the fixture names no address that the source listens at";
+  s.fixture.listenAddress ? undefined : "the fixture names no address that the source listens at";
 export const refusal: Reason = (s) =>
-  output(s) ?? (s.fixture.refused ? undefined : "the fixture makes no message that the sink refuses");
-export const badConfigs: Reason = (s) => (s.fixture.bad?.length ? undefined : "the fixture names no bad configuration");
+  output(s) ?? (s.fixture.rejectedMessage ? undefined : "the fixture makes no message that the sink refuses");
+export const badConfigs: Reason = (s) =>
+  s.fixture.invalidConfigs?.length ? undefined : "the fixture names no bad configuration";

@@ -129,8 +129,8 @@ export class Reader {
     body: (receive: (max: number) => Promise<Delivery>) => Promise<T>,
   ): Promise<T> {
     const late = new AbortController();
-    const { patienceMs } = this.lab;
-    const timer = setTimeout(() => late.abort(), patienceMs);
+    const { waitTimeoutMs } = this.lab;
+    const timer = setTimeout(() => late.abort(), waitTimeoutMs);
     const seen: number[] = [];
     const receive = async (max: number): Promise<Delivery> => {
       for (;;) {
@@ -138,7 +138,7 @@ export class Reader {
         let failure: unknown;
         try {
           // A source that does not heed the signal must not hang the test.
-          const delivery = await within(consumer.receive(max, late.signal), "a receive", patienceMs + 1000);
+          const delivery = await within(consumer.receive(max, late.signal), "a receive", waitTimeoutMs + 1000);
           if (!late.signal.aborted || delivery.batch.length > 0) {
             for (const message of delivery.batch) seen.push(this.lab.number(message));
             if (delivery.batch.length === 0) await pause();
@@ -150,7 +150,7 @@ export class Reader {
         if (late.signal.aborted) {
           const why = failure === undefined || failure === late.signal.reason ? "" : `; ${describeError(failure)}`;
           throw new AssertionError({
-            message: `${what} did not come within ${patienceMs} ms; these did: ${summary(seen)}${why}`,
+            message: `${what} did not come within ${waitTimeoutMs} ms; these did: ${summary(seen)}${why}`,
           });
         }
         if (!this.mayReopen(failure)) throw failure as Error;

@@ -13,7 +13,7 @@ import {
 import type { RecordingLogger } from "../fakes/logger.ts";
 import { fakePlugin } from "../fakes/plugin.ts";
 import type { FakeScope } from "../fakes/scope.ts";
-import type { ConnectorUnderTest, Place } from "./types.ts";
+import type { ConnectorUnderTest, TestTarget } from "./types.ts";
 
 type Options = Omit<RouteConfig, "input" | "output">;
 
@@ -31,7 +31,7 @@ export class RouteLab {
   /** How often the tested endpoint was opened by routes. */
   openings = 0;
   private readonly tested: ConnectorUnderTest;
-  private readonly place: Place;
+  private readonly place: TestTarget;
   private readonly scope: FakeScope;
   private readonly log: RecordingLogger;
   private readonly sessions: Readonly<Record<Side, Map<string, unknown>>>;
@@ -39,7 +39,7 @@ export class RouteLab {
 
   constructor(
     tested: ConnectorUnderTest,
-    place: Place,
+    place: TestTarget,
     scope: FakeScope,
     log: RecordingLogger,
     sessions: Readonly<Record<Side, Map<string, unknown>>>,

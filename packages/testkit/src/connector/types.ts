@@ -12,107 +12,139 @@ import type { Address } from "../proxy/fault-proxy.ts";
 import type { Scenario } from "../suite.ts";
 import type { ConnectorLab } from "./lab.ts";
 
-/** What `testConnector` needs to know of an endpoint that talks to a system. */
-export interface ConnectorUnderTest {
+/** The argument of `testConnector`. `T` is the type of the targets that the fixture creates. */
+export interface ConnectorUnderTest<T extends TestTarget = TestTarget> {
   readonly plugin: Plugin;
   /** The endpoint's key in the plugin. */
   readonly endpoint: string;
   /**
-   * Configurations of both sides, as a user writes them. Only the declared capabilities are read from them; the tests
-   * open what `fixture.fresh` gives. A side that is left out is not tested.
+   * Sample configurations, used only to read the declared capabilities; tests open the configurations returned by
+   * `fixture.fresh`. An omitted side is not tested.
    */
   readonly config: SideConfigs;
-  readonly fixture: ConnectorFixture;
-  /** Plugins of nested endpoints and stores that the configurations name. */
+  readonly fixture: ConnectorFixture<T>;
+  /** Plugins that provide nested endpoints and stores named in the configurations. */
   readonly plugins?: readonly Plugin[];
+  /**
+   * Registers only part of the suite. Default: every applicable scenario.
+   * - `smoke`: round trips, acks, nacks and a drain, for variants of a connector that is fully tested elsewhere.
+   * - `restart`: the scenarios that call `fixture.restart` or `fixture.kill`.
+   */
+  readonly subset?: "smoke" | "restart";
 }
 
+/** Endpoint configurations as a user writes them, without the endpoint key. */
 export interface SideConfigs {
   readonly input?: unknown;
   readonly output?: unknown;
 }
 
-/** How the suite gets at the system. */
-export interface ConnectorFixture {
-  /** A topic, table, folder, … that nobody has used; called for every test. */
-  readonly fresh: () => Promise<Place>;
-  /** Message number `n`, where the format holds only certain payloads [payload `message <n>`, metadata `n`]. */
+/** Gives the suite access to the system under test. Most optional members enable additional scenarios. */
+export interface ConnectorFixture<T extends TestTarget = TestTarget> {
+  /** Creates an unused topic, table or directory. Called once per test. */
+  readonly fresh: () => Promise<T>;
+  /**
+   * Ways to break a target so that valid messages fail; each becomes one test. Required when the full suite tests an
+   * output: provide at least one output fault, or `{ none: reason }` if the system cannot have one.
+   */
+  readonly environmentFaults?: readonly EnvironmentFault<T>[] | { readonly none: string };
+  /** Creates message number `n`, for formats that restrict payloads. Default: payload `message <n>`, metadata `n`. */
   readonly message?: (n: number) => Message;
-  /** The number of a message that was received; the inverse of `message` [read from the payload]. */
+  /** The inverse of `message`. Default: parses the default payload. */
   readonly identify?: (message: Message) => number;
-  /** What the format or system cannot hold, where it is a property of the system and not of the connector. */
-  readonly holds?: Holds;
-  /** Messages that are sent while nobody reads are lost or refused (a socket, an HTTP server) [false]. */
-  readonly live?: boolean;
-  /** A message that the sink refuses while it takes others. */
-  readonly refused?: () => Message;
-  /** A place that holds only `capacity` messages: a send beyond them has to wait for a reader. */
-  readonly narrow?: { readonly capacity: number; readonly fresh: () => Promise<Place> };
-  /** Configurations that must be refused: by the schema, by `check`, or with a `config` error when opened. */
-  readonly bad?: readonly BadConfig[];
-  /** Where an open source of this place waits for clients; unlocks what clients do that say nothing. */
-  readonly listens?: (place: Place) => MaybePromise<Address>;
-  /** Where the server listens; with `Place.via` it unlocks the scenarios that disturb the connection. */
+  /** Limits of the format or system itself. Do not use it to excuse a limitation of the connector. */
+  readonly preserves?: Preserves;
+  /** Messages sent while no consumer is connected are lost or rejected (a socket, an HTTP server). Default: false. */
+  readonly ephemeral?: boolean;
+  /** Creates a message that the sink rejects while it accepts the rest of the batch. */
+  readonly rejectedMessage?: () => Message;
+  /** Creates a target that stores at most `capacity` messages, so that further sends must wait for a consumer. */
+  readonly limitedCapacity?: { readonly capacity: number; readonly fresh: () => Promise<TestTarget> };
+  /** Configurations that must be rejected by the schema, by `check`, or with a `config` error from `open`. */
+  readonly invalidConfigs?: readonly InvalidConfig[];
+  /** The address on which the target's open source accepts clients. Enables the idle client scenario. */
+  readonly listenAddress?: (target: TestTarget) => MaybePromise<Address>;
+  /** The server's address. Together with `TestTarget.via` it enables the network fault scenarios. */
   readonly server?: Address;
-  /** Stops and starts the server; resolves when it takes connections again. */
+  /** Restarts the server gracefully and resolves when it accepts connections again. */
   readonly restart?: () => Promise<void>;
-  /** Kills the server as a crash does (SIGKILL) and starts it again; resolves when it takes connections again. */
+  /** Kills the server with SIGKILL, starts it and resolves when it accepts connections again. */
   readonly kill?: () => Promise<void>;
-  /** The source finds out by itself, within `patienceMs`, that its peer is gone without a word (heartbeats) [false]. */
-  readonly noticesSilence?: boolean;
-  /** Gives a message a key, where the system keeps the order of each key. The message stays what it is otherwise. */
-  readonly keyed?: (message: Message, key: string) => Message;
-  /** Sides that share one connection with others of the same settings [none]. */
-  readonly shares?: readonly Side[];
-  /** `pending` of the source's status is the number of messages that wait [false]. */
-  readonly counts?: boolean;
-  /** How long the system may take to give or take a few messages, redelivery included, in milliseconds [10000]. */
-  readonly patienceMs?: number;
-  /** Longest duration of one test in milliseconds [60000]. */
+  /** The source detects an unresponsive peer within `waitTimeoutMs`, for example with heartbeats. Default: false. */
+  readonly detectsDeadPeer?: boolean;
+  /** Returns the message with a partition key, for systems that preserve order per key. */
+  readonly withKey?: (message: Message, key: string) => Message;
+  /** The sides on which endpoints with equal settings share one connection. Default: none. */
+  readonly sharesConnection?: readonly Side[];
+  /** The source's `status().pending` is the number of unacknowledged messages. Default: false. */
+  readonly reportsBacklog?: boolean;
+  /** Timeout for one step, such as a send or a redelivery, in milliseconds. Default: 10,000. */
+  readonly waitTimeoutMs?: number;
+  /** Timeout for one test in milliseconds. Default: 60,000. */
   readonly timeoutMs?: number;
 }
 
-/** What a system keeps of a message. Everything is true unless it is said to be false. */
-export interface Holds {
+/**
+ * A condition under which every message fails until an operator intervenes: a revoked permission, a missing table, a
+ * read-only server. The connector must report it as an error of kind `connection`, also when it is reopened.
+ */
+export interface EnvironmentFault<T extends TestTarget = TestTarget> {
+  /** Appears in the test name, for example "permission revoked". */
+  readonly name: string;
+  /** The side that the fault affects. Default: `output`. */
+  readonly side?: Side;
+  /**
+   * Breaks the target while a route is using it, and returns the function that repairs it. Messages delivered before
+   * the call may be destroyed. Other targets must not be affected, because test files run in parallel.
+   */
+  inject(target: T): MaybePromise<() => unknown>;
+}
+
+/** The parts of a message that survive a round trip through the system. Every member defaults to true. */
+export interface Preserves {
+  /** Empty payloads. */
   readonly empty?: boolean;
-  /** Any bytes; false: text only. */
+  /** Arbitrary bytes; false means text only. */
   readonly bytes?: boolean;
-  /** Line breaks, quotes, NUL and other characters that formats like to use for themselves. */
-  readonly oddCharacters?: boolean;
-  /** Payloads of a mebibyte. */
+  /** Line breaks, quotes, NUL and other characters that formats use as delimiters. */
+  readonly specialCharacters?: boolean;
+  /** Payloads of 1 MiB. */
   readonly large?: boolean;
   readonly metadata?: boolean;
-  /** Metadata values beyond printable ASCII. */
-  readonly oddMetadata?: boolean;
-  /** The case of metadata names; false: they arrive in lower case. */
+  /** Metadata values outside printable ASCII. */
+  readonly nonAsciiMetadata?: boolean;
+  /** The case of metadata names; false means that they arrive in lower case. */
   readonly metadataCase?: boolean;
-  /** Spaces at both ends of metadata values. */
+  /** Leading and trailing spaces in metadata values. */
   readonly metadataSpaces?: boolean;
-  /** The id that a message was sent with. */
+  /** Message ids. */
   readonly ids?: boolean;
 }
 
 /**
- * One test's own part of the system. Input and output name the same topic, table, folder, … The `context` of its
- * functions belongs to the test: endpoints opened through it share `local` and `share` with those that are tested.
+ * The topic, table or directory owned by one test; `input` and `output` both refer to it. Endpoints opened through the
+ * `context` argument of its methods share `local` and `share` with the endpoints under test.
  */
-export interface Place extends SideConfigs {
-  /** Puts messages where the input finds them [through the output]. Needed where there is no output. */
+export interface TestTarget extends SideConfigs {
+  /** Writes messages for the input to read. Default: sends them through the output. Required without an output. */
   seed?(messages: readonly Message[], context: OpenContext): Promise<void>;
-  /** Everything that the output has put there, in order [through the input]. Needed where there is no input. */
+  /** Returns everything the output wrote, in order. Default: reads through the input. Required without an input. */
   read?(context: OpenContext): Promise<readonly Message[]>;
-  /** Sends a message as somebody outside would and waits for the reply [through the output, where it can reply]. */
+  /** Sends a request as an external client and returns the reply. Default: uses the output, if it supports replies. */
   request?(message: Message, context: OpenContext): Promise<Message>;
-  /** The folder that the place is, where it is one: after close no file in it may be open. */
+  /** The target's directory, if any. No file in it may remain open after `close`. */
   readonly folder?: string;
-  /** The same configurations, connecting to another address. */
+  /** Returns the same configurations with the server's address replaced by that of a proxy. */
   via?(address: Address): SideConfigs;
+  /** Called after the test, when all endpoints are closed. */
   cleanup?(): MaybePromise<void>;
 }
 
-export interface BadConfig {
+/** A configuration that the endpoint must reject. */
+export interface InvalidConfig {
+  /** Identifies the case in assertion messages. */
   readonly name: string;
-  readonly side: "input" | "output";
+  readonly side: Side;
   readonly config: unknown;
 }
 

@@ -9,7 +9,7 @@ interface Timer {
 
 const START = Date.UTC(2026, 0, 1);
 const AN_HOUR = 3_600_000;
-const PATIENCE_MS = 5_000;
+const WAIT_TIMEOUT_MS = 5_000;
 
 /** A clock that stands still until a test moves it. `monotonic` starts at 0. */
 export class FakeClock implements Clock {
@@ -83,23 +83,27 @@ export class FakeClock implements Clock {
   /**
    * Jumps from timer to timer until the promise settles, over at most `limitMs` of this clock's time. For code whose
    * pauses do not matter to the test. Rejects when the promise is open and no timer within the limit is
-   * left; work outside of the process gets `patienceMs` of real time.
+   * left; work outside of the process gets `waitTimeoutMs` of real time.
    */
-  async runUntil<T>(promise: PromiseLike<T>, limitMs: number = AN_HOUR, patienceMs: number = PATIENCE_MS): Promise<T> {
+  async runUntil<T>(
+    promise: PromiseLike<T>,
+    limitMs: number = AN_HOUR,
+    waitTimeoutMs: number = WAIT_TIMEOUT_MS,
+  ): Promise<T> {
     let settled = false;
     const mark = (): void => {
       settled = true;
     };
     promise.then(mark, mark);
     const until = this.time + limitMs;
-    let giveUp = performance.now() + patienceMs;
+    let giveUp = performance.now() + waitTimeoutMs;
     for (;;) {
       await turns();
       if (settled) return promise;
       const next = this.timers[0];
       if (next && next.at <= until) {
         await this.advance(next.at - this.time);
-        giveUp = performance.now() + patienceMs;
+        giveUp = performance.now() + waitTimeoutMs;
       } else if (performance.now() > giveUp) {
         const left = next ? "the next timer is beyond the limit" : "no timer is armed";
         throw new AssertionError({ message: `still waiting after ${this.monotonic()} ms of fake time, and ${left}` });

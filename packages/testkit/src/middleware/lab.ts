@@ -49,7 +49,7 @@ function labFor(subject: MiddlewareSubject, side: Side): Omit<MiddlewareLab, typ
     context,
     message,
     messages: (count, from = 0) => Array.from({ length: count }, (_, i) => message(from + i)),
-    settled: (promise) => context.clock.runUntil(promise, undefined, tested.patienceMs),
+    settled: (promise) => context.clock.runUntil(promise, undefined, tested.waitTimeoutMs),
   };
 }
 

@@ -73,6 +73,6 @@ export class RouteLab {
   }
 
   settled<T>(promise: PromiseLike<T>): Promise<T> {
-    return this.clock.runUntil(promise, undefined, this.subject.tested.patienceMs);
+    return this.clock.runUntil(promise, undefined, this.subject.tested.waitTimeoutMs);
   }
 }

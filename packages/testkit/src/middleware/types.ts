@@ -6,31 +6,28 @@ import type { RecordingLogger } from "../fakes/logger.ts";
 import type { ScriptedConsumer } from "../fakes/scripted-consumer.ts";
 import type { Scenario } from "../suite.ts";
 
-/** What `testMiddleware` needs to know of a middleware. */
+/** The argument of `testMiddleware`. */
 export interface MiddlewareUnderTest {
   readonly plugin: Plugin;
-  /** Its key in the plugin. */
+  /** The middleware's key in the plugin. */
   readonly middleware: string;
-  /**
-   * A configuration as a user writes it, under which the messages of `message` pass unchanged [`{}`]. Where the sides
-   * need different ones, the function form.
-   */
+  /** A configuration that lets the messages of `message` pass, or a function that returns one per side. Default: `{}`. */
   readonly config?: unknown | ((side: Side) => unknown);
-  /** Message number `n`, one that passes [`messages`: payload `message n`]. Ids and payloads differ from each other. */
+  /** Creates message number `n`, which must pass and have a unique id and payload. Default: payload `message <n>`. */
   readonly message?: (n: number, side: Side) => Message;
-  /** A message that this configuration takes out of the batch; unlocks the scenarios for middlewares that remove. */
-  readonly removed?: (n: number, side: Side) => Message;
-  /** The middleware changes every message (compression, transform): contents are not compared [false]. */
-  readonly changes?: boolean;
-  /** Its configuration makes it look at messages one by one, so it may make message objects [false]. */
-  readonly looksInside?: boolean;
-  /** It gathers messages of several batches into one, or cuts batches up: batches are not compared one by one [false]. */
-  readonly regroups?: boolean;
-  /** What the middleware finds in its context: plugins for nested endpoints and stores, references. */
+  /** Creates a message that the middleware removes from its batch. Enables the filtering scenarios. */
+  readonly filteredMessage?: (n: number, side: Side) => Message;
+  /** The middleware modifies messages, so their contents are not compared. Default: false. */
+  readonly transforms?: boolean;
+  /** The middleware reads messages individually, so it may materialize `Message` objects. Default: false. */
+  readonly inspectsMessages?: boolean;
+  /** The middleware merges or splits batches, so batch boundaries are not compared. Default: false. */
+  readonly rebatches?: boolean;
+  /** Overrides for the middleware's context, such as plugins for nested endpoints and stores. */
   readonly context?: () => FakeContextOverrides<FakeClock, RecordingLogger>;
-  /** How long a call may take in real time when it waits for no timer, in milliseconds [5000]. */
-  readonly patienceMs?: number;
-  /** Longest duration of one test in milliseconds [20000]. */
+  /** Real-time timeout for a call that is not waiting on the fake clock, in milliseconds. Default: 5,000. */
+  readonly waitTimeoutMs?: number;
+  /** Timeout for one test in milliseconds. Default: 20,000. */
   readonly timeoutMs?: number;
 }
 

@@ -18,7 +18,7 @@ import { orderWithinCall } from "./scenarios/order-within-call.ts";
 import { putGetDelete } from "./scenarios/put-get-delete.ts";
 import { reopening } from "./scenarios/reopening.ts";
 import { values } from "./scenarios/values.ts";
-import type { StateStoreUnderTest, StoreLab, StorePlace, StoreScenario } from "./types.ts";
+import type { StateStoreUnderTest, StoreLab, StoreScenario, StoreTarget } from "./types.ts";
 
 export const storeScenarios: readonly StoreScenario[] = [
   absentKeys,
@@ -47,12 +47,11 @@ export function testStateStore(runner: Runner, store: StateStoreUnderTest): void
     scenarios: storeScenarios,
     timeoutMs: store.timeoutMs ?? 60_000,
     lab: () => openLab(definition, store),
-    found: async () => subject,
   });
 }
 
 async function openLab(definition: StoreDefinition, store: StateStoreUnderTest): Promise<StoreLab> {
-  const place: StorePlace = await store.fresh();
+  const place: StoreTarget = await store.fresh();
   // Starts at the real time: a server that expires by its own clock must not take every entry for an old one.
   const clock = new FakeClock(Date.now());
   const opened: { close(): Promise<void> }[] = [];

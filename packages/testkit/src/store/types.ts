@@ -2,23 +2,24 @@ import type { MaybePromise, Plugin, StateStore } from "@mqb/core/plugin";
 import type { FakeClock } from "../fakes/clock.ts";
 import type { Scenario } from "../suite.ts";
 
-/** What `testStateStore` needs to know of a state store. */
+/** The argument of `testStateStore`. */
 export interface StateStoreUnderTest {
-  /** The plugin that brings the store. */
+  /** The plugin that provides the store. */
   readonly plugin: Plugin;
-  /** The URL scheme it is registered for, without the colon. */
+  /** The store's URL scheme, without the colon. */
   readonly scheme: string;
-  /** A place where no state is yet; called for every test. */
-  readonly fresh: () => MaybePromise<StorePlace>;
-  /** Only one handle can be open on the same URL; a second `open` is refused with an mqb error [false]. */
+  /** Creates an empty store. Called once per test. */
+  readonly fresh: () => MaybePromise<StoreTarget>;
+  /** Only one handle per URL can be open; a second `open` fails with a coded error. Default: false. */
   readonly exclusive?: boolean;
-  /** Entries of the test with many keys [10000]. */
+  /** Number of entries in the bulk scenario. Default: 10,000. */
   readonly manyKeys?: number;
-  /** Longest duration of one test in milliseconds [60000]. */
+  /** Timeout for one test in milliseconds. Default: 60,000. */
   readonly timeoutMs?: number;
 }
 
-export interface StorePlace {
+/** The store owned by one test. */
+export interface StoreTarget {
   readonly url: string;
   cleanup?(): MaybePromise<void>;
 }

@@ -24,7 +24,7 @@ export const closeFaults: Faults = {
   "waits for its clients at close": {
     scenario: "clients that are connected and say nothing",
     fault: patient.fault,
-    fixture: { listens: patient.address },
+    fixture: { listenAddress: patient.address },
   },
   "waits for commits at close": {
     scenario: "close does not wait for deliveries",

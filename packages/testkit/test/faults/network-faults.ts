@@ -126,7 +126,7 @@ export const networkFaults: Readonly<Record<string, WireBroken>> = {
   "never looks after its peer": {
     scenario: "a source whose peer is gone without a word",
     fault: {},
-    fixture: { noticesSilence: true },
+    fixture: { detectsDeadPeer: true },
   },
   "waits for its receive when it closes": {
     scenario: "close of a source wakes its receive although",
@@ -187,7 +187,7 @@ export const networkFaults: Readonly<Record<string, WireBroken>> = {
   "opens a connection for each source": {
     scenario: "two sources with the same settings share",
     fault: {},
-    fixture: { shares: ["input"] },
+    fixture: { sharesConnection: ["input"] },
   },
   "is healthy whatever happens": {
     scenario: "the status of a sink says when its connection is gone",

@@ -84,7 +84,7 @@ export const stateFaults = (leaks: NodeJS.Timeout[]): Faults => ({
   "opens with a bad configuration": {
     scenario: "a bad configuration is refused",
     fault: {},
-    fixture: { bad: [{ name: "fine in truth", side: "input", config: { topic: "a" } }] },
+    fixture: { invalidConfigs: [{ name: "fine in truth", side: "input", config: { topic: "a" } }] },
   },
   "leaves a timer behind when it refuses": {
     scenario: "a bad configuration is refused",
@@ -94,7 +94,7 @@ export const stateFaults = (leaks: NodeJS.Timeout[]): Faults => ({
         throw new MqbError("MQB_TEST", "config", "too late");
       },
     },
-    fixture: { bad: [{ name: "refused late", side: "input", config: { topic: "a" } }] },
+    fixture: { invalidConfigs: [{ name: "refused late", side: "input", config: { topic: "a" } }] },
   },
   "refuses a bad configuration as if the connection were bad": {
     scenario: "a bad configuration is refused",
@@ -103,7 +103,7 @@ export const stateFaults = (leaks: NodeJS.Timeout[]): Faults => ({
         throw new MqbError("MQB_TEST", "connection", "no such topic");
       },
     },
-    fixture: { bad: [{ name: "refused late", side: "input", config: { topic: "a" } }] },
+    fixture: { invalidConfigs: [{ name: "refused late", side: "input", config: { topic: "a" } }] },
   },
   "tells a password when it refuses": {
     scenario: "a bad configuration is refused",
@@ -112,7 +112,9 @@ export const stateFaults = (leaks: NodeJS.Timeout[]): Faults => ({
         throw new MqbError("MQB_TEST", "config", `cannot use ${JSON.stringify(config)}`);
       },
     },
-    fixture: { bad: [{ name: "refused late", side: "input", config: { topic: "a", password: "geheim-8" } }] },
+    fixture: {
+      invalidConfigs: [{ name: "refused late", side: "input", config: { topic: "a", password: "geheim-8" } }],
+    },
   },
   "leaves a timer open": {
     scenario: "leaves no socket, file, timer",
@@ -179,7 +181,7 @@ export const pressureFaults: Faults = {
 
 export const suiteFaults: Faults = {
   "claims less for the suite than for its tests": {
-    scenario: "left out: a reply reaches the one who sent",
+    scenario: "the sample configuration enables",
     fault: {},
     config: { replies: true },
   },

@@ -79,7 +79,7 @@ export const wholeFaults: Faults = {
         throw new MqbError("MQB_TEST", "connection", "wrong password");
       },
     },
-    fixture: { bad: [{ name: "refused as if unreachable", side: "input", config: { topic: "a" } }] },
+    fixture: { invalidConfigs: [{ name: "refused as if unreachable", side: "input", config: { topic: "a" } }] },
   },
   "reads everything into memory while the sink stands still": {
     scenario: "a route whose sink stands still",

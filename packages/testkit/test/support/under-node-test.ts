@@ -16,7 +16,7 @@ testMiddleware(
 const some: Runner = {
   describe,
   it(name, options, body) {
-    if (/acked|nacked|sent|leaves no|left out/.test(name)) void it(name, options, body);
+    if (/acked|nacked|sent|leaves no/.test(name)) void it(name, options, body);
   },
 };
 
@@ -25,7 +25,7 @@ testConnector(some, {
   endpoint: "queue",
   config: { input: config, output: config },
   fixture: {
-    patienceMs: process.env["BROKEN"] ? 1000 : 10_000,
+    waitTimeoutMs: process.env["BROKEN"] ? 1000 : 10_000,
     async fresh() {
       const place = { topic: `topic ${n++}` };
       return { input: place, output: place };

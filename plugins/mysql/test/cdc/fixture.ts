@@ -14,7 +14,7 @@ function at(server: string, change: (url: URL) => void): string {
 
 const STORE = { cursor_id: "c", checkpoint_store: "state.json" };
 
-export const bad: NonNullable<ConnectorFixture["bad"]> = [
+export const bad: NonNullable<ConnectorFixture["invalidConfigs"]> = [
   ["a wrong password", { url: at(SERVER, (url) => void (url.password = "wrong")), ...STORE }],
   ["an unknown user", { url: at(SERVER, (url) => void (url.username = "nobody")), ...STORE }],
   ["an unknown database", { url: at(SERVER, (url) => void (url.pathname = "/nothing")), ...STORE }],
@@ -39,10 +39,10 @@ export function pin(options: Readonly<Record<string, unknown>>): Promise<void> {
 export function fixtureAt(server: string, more: Partial<ConnectorFixture> = {}): ConnectorFixture {
   const { hostname, port } = new URL(server);
   return {
-    bad,
+    invalidConfigs: bad,
     server: { host: hostname, port: Number(port) },
-    noticesSilence: true,
-    holds: { empty: false, bytes: false, oddCharacters: false, large: false, metadata: false, ids: false },
+    detectsDeadPeer: true,
+    preserves: { empty: false, bytes: false, specialCharacters: false, large: false, metadata: false, ids: false },
     message: (n) => new Message(JSON.stringify({ id: n, text: `message ${n}` })),
     identify: (message) => (message.json() as { id: number }).id,
     async fresh() {

@@ -17,8 +17,7 @@ beforeAll(() => service("up"), 150_000);
 // What the other server has shown already is not shown again.
 const disturbing = Object.assign(
   ((name: string, ...rest: readonly unknown[]) => {
-    if (/server that is|restart of the server/.test(name) && !name.startsWith("left out"))
-      Reflect.apply(it, undefined, [name, ...rest]);
+    if (/server that is|restart of the server/.test(name)) Reflect.apply(it, undefined, [name, ...rest]);
   }) as typeof it,
   it,
 );
@@ -37,7 +36,7 @@ describe("a server that is stopped and killed", () => {
       fixture: fixtureAt(SPARE, {
         restart: () => service("restart"),
         kill,
-        patienceMs: 60_000,
+        waitTimeoutMs: 60_000,
         timeoutMs: 180_000,
       }),
     },

@@ -22,7 +22,7 @@ function at(change: (url: URL) => void): string {
   return url.href;
 }
 
-const bad: NonNullable<ConnectorFixture["bad"]> = [
+const bad: NonNullable<ConnectorFixture["invalidConfigs"]> = [
   ["a wrong password", { url: at((url) => void (url.password = "wrong")), publication: "p" }],
   ["an unknown user", { url: at((url) => void (url.username = "nobody")), publication: "p" }],
   ["no password", { url: at((url) => void (url.password = "")), publication: "p" }],
@@ -42,10 +42,10 @@ const bad: NonNullable<ConnectorFixture["bad"]> = [
 function fixtureAt(server: string, more: Partial<ConnectorFixture>): ConnectorFixture {
   const { hostname, port } = new URL(server);
   return {
-    bad,
+    invalidConfigs: bad,
     server: { host: hostname, port: Number(port) },
-    noticesSilence: true,
-    holds: { empty: false, bytes: false, oddCharacters: false, large: false, metadata: false, ids: false },
+    detectsDeadPeer: true,
+    preserves: { empty: false, bytes: false, specialCharacters: false, large: false, metadata: false, ids: false },
     message: (n) => new Message(JSON.stringify({ id: n, text: `message ${n}` })),
     identify: (message) => (message.json() as { id: number }).id,
     async fresh() {
@@ -102,7 +102,7 @@ testConnector(
     endpoint: "postgres_cdc",
     config: { input: { url: SPARE, publication: "p" } },
     fixture: fixtureAt(SPARE, {
-      patienceMs: 30_000,
+      waitTimeoutMs: 30_000,
       restart: service("restart"),
       async kill() {
         await service("kill")();

@@ -13,23 +13,23 @@ testMiddleware(runner, {
   plugin: standard,
   middleware: "buffer",
   config: { max_messages: 2_000, max_delay_ms: 20 },
-  regroups: true,
+  rebatches: true,
 });
 testMiddleware(runner, {
   plugin: standard,
   middleware: "id",
   config: "${payload:n}",
   message: json,
-  changes: true,
-  looksInside: true,
+  transforms: true,
+  inspectsMessages: true,
 });
 testMiddleware(runner, {
   plugin: standard,
   middleware: "weak_join",
   config: { group_by: "n", expected_count: 1, timeout_ms: 1_000 },
-  changes: true,
-  looksInside: true,
-  regroups: true,
+  transforms: true,
+  inspectsMessages: true,
+  rebatches: true,
 });
 testMiddleware(runner, { plugin: standard, middleware: "cookie_jar" });
 testMiddleware(runner, {

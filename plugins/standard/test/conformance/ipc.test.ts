@@ -14,6 +14,7 @@ for (const enable_nack of [true, false]) {
         endpoint: "memory",
         config: { input: { url, enable_nack }, output: { url } },
         fixture: {
+          environmentFaults: { none: "pending" },
           // A socket keeps nothing while nobody listens; the relay does.
           async fresh() {
             const dir = await TempDir.make();
@@ -27,7 +28,7 @@ for (const enable_nack of [true, false]) {
               },
             };
           },
-          bad: [
+          invalidConfigs: [
             { name: "an empty name", side: "input", config: { url: "ipc://" } },
             { name: "a relative path", side: "output", config: { url: "unix://q.sock" } },
             { name: "a subscriber", side: "input", config: { url, subscribe_mode: true } },

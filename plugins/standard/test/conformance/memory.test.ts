@@ -29,9 +29,10 @@ for (const input of WAYS) {
         endpoint: "memory",
         config: place(input),
         fixture: {
+          environmentFaults: { none: "pending" },
           fresh: async () => place(input),
-          narrow: { capacity: 1, fresh: async () => place(input, { capacity: 1 }) },
-          bad: [
+          limitedCapacity: { capacity: 1, fresh: async () => place(input, { capacity: 1 }) },
+          invalidConfigs: [
             { name: "an unknown transport", side: "input", config: { topic: "http://h/q" } },
             { name: "no topic", side: "output", config: {} },
             { name: "no slots", side: "input", config: { topic: "t", capacity: 0 } },

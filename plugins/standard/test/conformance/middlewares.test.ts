@@ -19,16 +19,16 @@ testMiddleware(runner, {
   plugin: standard,
   middleware: "filter",
   config: "drop me",
-  removed: (n) => new Message(`drop me ${n}`),
+  filteredMessage: (n) => new Message(`drop me ${n}`),
   context: () => ({ plugins: [fakeExpressions] }),
-  regroups: true,
+  rebatches: true,
 });
 testMiddleware(runner, {
   plugin: standard,
   middleware: "pack",
   config: { max_messages: 1 },
-  changes: true,
-  regroups: true,
+  transforms: true,
+  rebatches: true,
 });
 
 const frames = await Promise.all(messages(2100, { metadata: true }).map((message) => packedMessage([message])));
@@ -37,7 +37,7 @@ testMiddleware(runner, {
   middleware: "unpack",
   config: { on_error: "drop" },
   message: (n) => frames[n]!,
-  removed: (n) => new Message(`not packed ${n}`),
-  changes: true,
-  regroups: true,
+  filteredMessage: (n) => new Message(`not packed ${n}`),
+  transforms: true,
+  rebatches: true,
 });

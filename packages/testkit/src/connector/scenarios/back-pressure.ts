@@ -27,7 +27,7 @@ export const backPressure: readonly ConnectorScenario[] = [
     name: "a send into a full sink waits until somebody reads",
     leftOut: unless(narrow),
     async run(lab) {
-      const { capacity, fresh } = lab.tested.fixture.narrow!;
+      const { capacity, fresh } = lab.tested.fixture.limitedCapacity!;
       await using inside = lab.in(await fresh());
       const publisher = await inside.publisher();
       await inside.send(publisher, inside.messages(capacity));

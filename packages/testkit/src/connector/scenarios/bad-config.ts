@@ -23,7 +23,7 @@ export const badConfig: readonly ConnectorScenario[] = [
     name: "a bad configuration is refused with a coded error of kind config, without a trace",
     leftOut: unless(badConfigs),
     async run(lab) {
-      for (const { name, side, config } of lab.tested.fixture.bad!) {
+      for (const { name, side, config } of lab.tested.fixture.invalidConfigs!) {
         using opened = newResources();
         const error = await refusal(lab, side, config);
         ok(error !== undefined, `${name}: it was opened`);
@@ -33,7 +33,7 @@ export const badConfig: readonly ConnectorScenario[] = [
         for (const secret of secretsOf(lab.subject.definition.schema, config)) {
           ok(!text.includes(secret), `${name}: the error holds a secret`);
         }
-        deepEqual(await opened.left(lab.patienceMs), [], `${name}: something is left open`);
+        deepEqual(await opened.left(lab.waitTimeoutMs), [], `${name}: something is left open`);
       }
     },
   },

@@ -7,7 +7,7 @@ export const closing: readonly ConnectorScenario[] = [
     name: "close of a source may be called again, also at the same time",
     leftOut: unless(input),
     async run(lab) {
-      if (!lab.tested.fixture.live) await lab.seed(lab.messages(1));
+      if (!lab.tested.fixture.ephemeral) await lab.seed(lab.messages(1));
       const consumer = await lab.consumer();
       await lab.soon(Promise.all([consumer.close(), consumer.close()]), "closing twice");
       await lab.soon(consumer.close(), "closing again");

@@ -73,13 +73,13 @@ export const disturbed: readonly ConnectorScenario[] = [
         await lab.soon(sink.collected(count), `${count} messages`);
         // The sink holds on, so that there are messages on their way when the connection goes.
         sink.stall();
-        await eventually(() => sink.inFlight > 0, "a batch at the sink", lab.patienceMs);
+        await eventually(() => sink.inFlight > 0, "a batch at the sink", lab.waitTimeoutMs);
         proxy.cut();
         await turns(TURNS_TO_NOTICE);
         sink.release();
       }
       const seen = () => new Set(sink.messages.map((message) => lab.number(message)));
-      await eventually(() => seen().size === 300, "every message at the sink", lab.patienceMs);
+      await eventually(() => seen().size === 300, "every message at the sink", lab.waitTimeoutMs);
       await route.stop();
     },
   },
@@ -93,7 +93,7 @@ export const disturbed: readonly ConnectorScenario[] = [
       const route = lab.routes.into(source, options);
       await lab.soon(route.start(), "the start of the route");
       for (const count of [20, 100, 200]) {
-        await eventually(() => source.acked >= count, `${count} acked messages`, lab.patienceMs);
+        await eventually(() => source.acked >= count, `${count} acked messages`, lab.waitTimeoutMs);
         proxy.cut();
       }
       const result = await lab.soon(route.done, "the end of the route");

@@ -30,7 +30,7 @@ export const handlers: readonly ConnectorScenario[] = [
       const route = lab.routes.from(sink, { reconnect_interval_ms: 20, batch_size: 5, handler });
       await lab.soon(route.start(), "the start of the route");
       const arrived = () => new Set(sink.messages.map((message) => lab.number(message)));
-      await eventually(() => arrived().size === COUNT, "every message at the sink", lab.patienceMs);
+      await eventually(() => arrived().size === COUNT, "every message at the sink", lab.waitTimeoutMs);
       await lab.soon(route.stop(), "the stop of the route");
       deepEqual([...failing.keys()], []);
     },

@@ -20,7 +20,7 @@ export const handles: readonly ConnectorScenario[] = [
   },
   {
     name: "leaves nothing open after a close with messages in hand and a receive that waits",
-    leftOut: unless(input, (s) => (s.fixture.live ? "the system keeps nothing while nobody reads" : undefined)),
+    leftOut: unless(input, (s) => (s.fixture.ephemeral ? "the system keeps nothing while nobody reads" : undefined)),
     async run(lab) {
       await useOnce(lab, 0);
       await lab.seed(lab.messages(5, 10));
@@ -49,7 +49,7 @@ async function useOnce(lab: ConnectorLab, from: number): Promise<void> {
 }
 
 async function nothingLeft(lab: ConnectorLab, opened: NewResources): Promise<void> {
-  deepEqual(await opened.left(lab.patienceMs), []);
+  deepEqual(await opened.left(lab.waitTimeoutMs), []);
   const { folder } = lab.place;
   if (folder !== undefined) deepEqual(openFiles(folder), [], "files that are still open");
 }

@@ -85,7 +85,7 @@ async function carries(lab: ConnectorLab, pairs: readonly Pair[]): Promise<void>
 }
 
 function unharmed(lab: ConnectorLab, message: Message, n: number, [key, value]: Pair, what: string): void {
-  const { metadataCase, metadataSpaces } = lab.tested.fixture.holds ?? {};
+  const { metadataCase, metadataSpaces } = lab.tested.fixture.preserves ?? {};
   const name = metadataCase === false ? key.toLowerCase() : key;
   // Half of a surrogate pair is no text: encoders write U+FFFD for it, and no other program can have meant it.
   const text = Buffer.from(value).toString();

@@ -25,7 +25,7 @@ export const idleClients: readonly ConnectorScenario[] = [
 ];
 
 async function client(lab: ConnectorLab): Promise<Socket> {
-  const socket = connect(await lab.tested.fixture.listens!(lab.place));
+  const socket = connect(await lab.tested.fixture.listenAddress!(lab.place));
   socket.on("error", () => {});
   socket.resume();
   await lab.soon(once(socket, "connect"), "connecting to the source");

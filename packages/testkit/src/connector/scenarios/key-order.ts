@@ -36,8 +36,8 @@ export const keyOrder: readonly ConnectorScenario[] = [
 ];
 
 function keyedMessages(lab: ConnectorLab, count: number, from: number): Message[] {
-  const { keyed: giveKey } = lab.tested.fixture;
-  return lab.messages(count, from).map((message, i) => giveKey!(message, `key-${(from + i) % KEYS}`));
+  const { withKey } = lab.tested.fixture;
+  return lab.messages(count, from).map((message, i) => withKey!(message, `key-${(from + i) % KEYS}`));
 }
 
 /** The first arrivals of each key; a message that comes a second time is older than what has come since. */

@@ -24,7 +24,7 @@ export const liveDrain: ConnectorScenario = {
     sink.stall();
     const route = lab.routes.from(sink, { exit_on_empty: true, concurrency: 4, batch_size: 16 });
     await lab.soon(route.start(), "the start of the route");
-    await eventually(() => sink.inFlight > 0, "a batch at the sink", lab.patienceMs);
+    await eventually(() => sink.inFlight > 0, "a batch at the sink", lab.waitTimeoutMs);
     await produce();
     sink.release();
     let ended = false;

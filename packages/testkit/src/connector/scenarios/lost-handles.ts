@@ -14,7 +14,7 @@ export const lostHandles: ConnectorScenario = {
     await loseOnce(lab, 0);
     using opened = newResources();
     await loseOnce(lab, 10);
-    deepEqual(await opened.left(lab.patienceMs), []);
+    deepEqual(await opened.left(lab.waitTimeoutMs), []);
     deepEqual(lab.scope.held, [], "shared resources that nobody has released");
   },
 };

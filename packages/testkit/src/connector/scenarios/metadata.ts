@@ -38,7 +38,7 @@ export const metadata: readonly ConnectorScenario[] = [
   ...ODD.map(
     ({ name, pair }): ConnectorScenario => ({
       name: `metadata with ${name} arrives unchanged or is refused`,
-      leftOut: unless(output, holds("metadata"), holds("oddMetadata")),
+      leftOut: unless(output, holds("metadata"), holds("nonAsciiMetadata")),
       run: (lab) => unchangedOrRefused(lab, pair),
     }),
   ),

@@ -3,22 +3,22 @@ import { codeOf, describeError, kindOf, type Message } from "@mqb/core/plugin";
 import { exchange } from "../exchange.ts";
 import type { ConnectorLab } from "../lab.ts";
 import { holds, input, output, ownPayloads, unless } from "../left-out.ts";
-import type { ConnectorScenario, Holds } from "../types.ts";
+import type { ConnectorScenario, Preserves } from "../types.ts";
 
 const MEBIBYTE = 1024 * 1024;
 
-const CASES: readonly { readonly name: string; readonly needs?: keyof Holds; readonly payload: Uint8Array }[] = [
+const CASES: readonly { readonly name: string; readonly needs?: keyof Preserves; readonly payload: Uint8Array }[] = [
   { name: "an empty payload", needs: "empty", payload: new Uint8Array(0) },
   { name: "every byte value", needs: "bytes", payload: Buffer.from(Array.from({ length: 256 }, (_, byte) => byte)) },
   { name: "ill-formed UTF-8", needs: "bytes", payload: Buffer.from([0xff, 0xfe, 0x41, 0xc0, 0xaf, 0xed, 0xa0, 0x80]) },
   {
     name: "line breaks, quotes and separators",
-    needs: "oddCharacters",
+    needs: "specialCharacters",
     payload: Buffer.from('a\nb\r\nc\r"d",\'e\';\tf\\n\\ \u2028 {"g":1}\n'),
   },
   {
     name: "NUL and control characters",
-    needs: "oddCharacters",
+    needs: "specialCharacters",
     payload: Buffer.from("\u0000a\u0001\u001b[0m\u007f\u0000"),
   },
   { name: "text beyond ASCII", payload: Buffer.from("\ufeffgrüße, 日本語, 🚀, e\u0301") },

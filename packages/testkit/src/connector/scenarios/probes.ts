@@ -63,7 +63,7 @@ async function probe(lab: ConnectorLab, side: Side, written: unknown): Promise<r
   using opened = newResources();
   const config = checkConfig(definition.schema, written, side);
   const findings = await lab.soon(definition.probe!(config, lab.context(side)), "the probe");
-  deepEqual(await opened.left(lab.patienceMs), [], "something is left open");
+  deepEqual(await opened.left(lab.waitTimeoutMs), [], "something is left open");
   const text = JSON.stringify(findings);
   for (const secret of secretsOf(definition.schema, written)) ok(!text.includes(secret), "a finding holds a secret");
   return findings;

@@ -70,7 +70,7 @@ export const publishing: readonly ConnectorScenario[] = [
     leftOut: unless(output, stored, refusal),
     async run(lab) {
       const publisher = await lab.publisher();
-      const refused = lab.tested.fixture.refused!();
+      const refused = lab.tested.fixture.rejectedMessage!();
       const outcomes = await lab.send(publisher, [lab.message(0), refused, lab.message(1), lab.message(2)]);
       deepEqual(
         outcomes.map((outcome) => (outcome.type === "replied" ? "accepted" : outcome.type)),

@@ -101,7 +101,7 @@ async function sourceGetsOver(lab: ConnectorLab, disturb: Disturbance["disturb"]
   await lab.soon(sink.collected(BEFORE), `${BEFORE} messages`);
   // The sink holds on, so that there are messages on their way when it happens.
   sink.stall();
-  await eventually(() => sink.inFlight > 0, "a batch at the sink", lab.patienceMs);
+  await eventually(() => sink.inFlight > 0, "a batch at the sink", lab.waitTimeoutMs);
   const goOn = async (): Promise<void> => {
     await turns(TURNS_TO_NOTICE);
     sink.release();
@@ -110,7 +110,7 @@ async function sourceGetsOver(lab: ConnectorLab, disturb: Disturbance["disturb"]
   await disturb(proxy, { goOn, felt: () => goOn().then(() => triesAgain(route, lab)) });
   await goOn();
   const seen = () => new Set(sink.messages.map((message) => lab.number(message)));
-  await eventually(() => seen().size === COUNT, "every message at the sink", lab.patienceMs);
+  await eventually(() => seen().size === COUNT, "every message at the sink", lab.waitTimeoutMs);
   await lab.soon(route.stop(), "the stop of the route");
 }
 
@@ -120,11 +120,11 @@ async function sinkGetsOver(lab: ConnectorLab, disturb: Disturbance["disturb"]):
   source.allow(BEFORE);
   const route = lab.routes.into(source, { ...SOON, config: via(lab, proxy).output, batch_size: 10 });
   await lab.soon(route.start(), "the start of the route");
-  await eventually(() => source.acked >= BEFORE, `${BEFORE} acked messages`, lab.patienceMs);
+  await eventually(() => source.acked >= BEFORE, `${BEFORE} acked messages`, lab.waitTimeoutMs);
   const disturbed = disturb(proxy, { goOn: () => turns(TURNS_TO_NOTICE), felt: () => triesAgain(route, lab) });
   source.allow(COUNT);
   await disturbed;
-  await eventually(() => source.acked >= COUNT, "every message to be acked", lab.patienceMs);
+  await eventually(() => source.acked >= COUNT, "every message to be acked", lab.waitTimeoutMs);
   await lab.soon(route.stop(), "the stop of the route");
   deepEqual(
     [...new Set(await lab.stored(COUNT))],
@@ -133,5 +133,5 @@ async function sinkGetsOver(lab: ConnectorLab, disturb: Disturbance["disturb"]):
 }
 
 function triesAgain(route: Route, lab: ConnectorLab): Promise<unknown> {
-  return eventually(() => route.state === "reconnecting", "the route to notice", lab.patienceMs);
+  return eventually(() => route.state === "reconnecting", "the route to notice", lab.waitTimeoutMs);
 }

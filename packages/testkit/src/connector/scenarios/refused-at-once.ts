@@ -5,14 +5,14 @@ import { CollectingPublisher } from "../../fakes/collecting-publisher.ts";
 import type { ConnectorLab } from "../lab.ts";
 import { badConfigs, unless } from "../left-out.ts";
 import { ReplayingSource } from "../replaying-source.ts";
-import type { BadConfig, ConnectorScenario } from "../types.ts";
+import type { ConnectorScenario, InvalidConfig } from "../types.ts";
 
 /** Wrong credentials, a wrong topic or a wrong TLS name are not mended by trying again. */
 export const refusedAtOnce: ConnectorScenario = {
   name: "a route with a bad configuration fails at once with a coded error, and does not try again",
   leftOut: unless(badConfigs),
   async run(lab) {
-    for (const bad of lab.tested.fixture.bad!) {
+    for (const bad of lab.tested.fixture.invalidConfigs!) {
       const opened = lab.routes.openings;
       const error = await refusal(lab, bad);
       ok(error !== undefined, `${bad.name}: the route runs`);
@@ -24,7 +24,7 @@ export const refusedAtOnce: ConnectorScenario = {
   },
 };
 
-async function refusal(lab: ConnectorLab, bad: BadConfig): Promise<unknown> {
+async function refusal(lab: ConnectorLab, bad: InvalidConfig): Promise<unknown> {
   let route: Route;
   try {
     route = make(lab, bad);
@@ -41,7 +41,7 @@ async function refusal(lab: ConnectorLab, bad: BadConfig): Promise<unknown> {
   }
 }
 
-function make(lab: ConnectorLab, { side, config }: BadConfig): Route {
+function make(lab: ConnectorLab, { side, config }: InvalidConfig): Route {
   if (side === "input") return lab.routes.from(new CollectingPublisher(), { config });
   return lab.routes.into(new ReplayingSource(lab.messages(1)), { config });
 }

@@ -37,13 +37,13 @@ async function fromServer(lab: ConnectorLab, disturb: () => Promise<void>): Prom
   await lab.soon(route.start(), "the start of the route");
   await lab.soon(sink.collected(BEFORE), `${BEFORE} messages`);
   sink.stall();
-  await eventually(() => sink.inFlight > 0, "a batch at the sink", lab.patienceMs);
+  await eventually(() => sink.inFlight > 0, "a batch at the sink", lab.waitTimeoutMs);
   const back = disturb();
   await turns(TURNS_TO_NOTICE);
   sink.release();
   await lab.soon(back, "the server to be back");
   const seen = () => new Set(sink.messages.map((message) => lab.number(message)));
-  await eventually(() => seen().size === COUNT, "every message at the sink", lab.patienceMs);
+  await eventually(() => seen().size === COUNT, "every message at the sink", lab.waitTimeoutMs);
   await lab.soon(route.stop(), "the stop of the route");
 }
 
@@ -52,11 +52,11 @@ async function intoServer(lab: ConnectorLab, disturb: () => Promise<void>): Prom
   source.allow(BEFORE);
   const route = lab.routes.into(source, { ...SOON, batch_size: 10 });
   await lab.soon(route.start(), "the start of the route");
-  await eventually(() => source.acked >= BEFORE, `${BEFORE} acked messages`, lab.patienceMs);
+  await eventually(() => source.acked >= BEFORE, `${BEFORE} acked messages`, lab.waitTimeoutMs);
   const back = disturb();
   source.allow(COUNT);
   await lab.soon(back, "the server to be back");
-  await eventually(() => source.acked >= COUNT, "every message to be acked", lab.patienceMs);
+  await eventually(() => source.acked >= COUNT, "every message to be acked", lab.waitTimeoutMs);
   await lab.soon(route.stop(), "the stop of the route");
   deepEqual(
     [...new Set(await lab.stored(COUNT))],

@@ -21,7 +21,7 @@ export const sharing: readonly ConnectorScenario[] = [
       await lab.soon(first.close(), "closing the first sink");
       await lab.send(second, lab.messages(1, 2));
       await lab.soon(second.close(), "closing the second sink");
-      await eventually(() => proxy.connections === 0, "the connection to end", lab.patienceMs);
+      await eventually(() => proxy.connections === 0, "the connection to end", lab.waitTimeoutMs);
       deepEqual(lab.scope.held, [], "shared resources that nobody has released");
       deepEqual(await lab.stored(3), [0, 1, 2]);
     },
@@ -43,7 +43,7 @@ export const sharing: readonly ConnectorScenario[] = [
       await second.commit(await second.take(1));
       equal(proxy.accepted, accepted, "connections that were opened");
       await second.close();
-      await eventually(() => proxy.connections === 0, "the connection to end", lab.patienceMs);
+      await eventually(() => proxy.connections === 0, "the connection to end", lab.waitTimeoutMs);
       deepEqual(lab.scope.held, [], "shared resources that nobody has released");
     },
   },

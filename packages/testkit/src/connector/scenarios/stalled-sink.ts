@@ -18,12 +18,12 @@ export const stalledSink: ConnectorScenario = {
     sink.stall();
     const route = lab.routes.from(sink, { concurrency: 2, batch_size: 4 });
     await lab.soon(route.start(), "the start of the route");
-    await eventually(() => sink.inFlight > 0, "a batch at the sink", lab.patienceMs);
+    await eventually(() => sink.inFlight > 0, "a batch at the sink", lab.waitTimeoutMs);
     const grown = (await settledMemory()) - before;
     ok(grown < BOUND, `the sink has taken nothing, and memory has grown by ${kibibytes(grown)}`);
     sink.release();
     const seen = () => new Set(sink.messages.map((message) => lab.number(message)));
-    await eventually(() => seen().size === LARGE_COUNT, "every message at the sink", lab.patienceMs);
+    await eventually(() => seen().size === LARGE_COUNT, "every message at the sink", lab.waitTimeoutMs);
     await lab.soon(route.stop(), "the stop of the route");
   },
 };

@@ -14,9 +14,9 @@ export const statusNumbers: readonly ConnectorScenario[] = [
       const reader = lab.reader();
       const consumer = await reader.open();
       const pending = (count: number) => () => consumer.status?.().pending === count;
-      await eventually(pending(WAITING), `the status to say that ${WAITING} wait`, lab.patienceMs);
+      await eventually(pending(WAITING), `the status to say that ${WAITING} wait`, lab.waitTimeoutMs);
       await reader.commit(await reader.take(WAITING));
-      await eventually(pending(0), "the status to say that none waits", lab.patienceMs);
+      await eventually(pending(0), "the status to say that none waits", lab.waitTimeoutMs);
     },
   },
   {
@@ -30,7 +30,7 @@ export const statusNumbers: readonly ConnectorScenario[] = [
       proxy.cut();
       // Who has no connection between two requests learns it from the next one.
       await lab.soon(Promise.allSettled([lab.send(publisher, lab.messages(1, 1))]), "the end of a send");
-      await eventually(() => publisher.status?.().healthy === false, "the status to be bad", lab.patienceMs);
+      await eventually(() => publisher.status?.().healthy === false, "the status to be bad", lab.waitTimeoutMs);
     },
   },
 ];

@@ -11,7 +11,7 @@ export const status: readonly ConnectorScenario[] = [
     name: "an open source says that it is healthy, what it reads from, and no secret",
     leftOut: unless(input),
     async run(lab) {
-      if (!lab.tested.fixture.live) await lab.seed(lab.messages(1));
+      if (!lab.tested.fixture.ephemeral) await lab.seed(lab.messages(1));
       const consumer = await lab.consumer();
       await showsState(lab, () => consumer.status?.(), lab.place.input);
     },
@@ -28,7 +28,7 @@ export const status: readonly ConnectorScenario[] = [
 
 async function showsState(lab: ConnectorLab, look: () => EndpointStatus | undefined, config: unknown): Promise<void> {
   ok(look(), "it has no status");
-  const state = await eventually(() => look()?.healthy && look(), "the status to be healthy", lab.patienceMs);
+  const state = await eventually(() => look()?.healthy && look(), "the status to be healthy", lab.waitTimeoutMs);
   ok(state.target.length > 0, "it does not say what it is connected to");
   equal(state.error, undefined, "a healthy end has no error");
   for (const depth of [state.pending, state.capacity]) ok(depth === undefined || depth >= 0);

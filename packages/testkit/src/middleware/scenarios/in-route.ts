@@ -16,9 +16,9 @@ export const inRoute: readonly RouteScenario[] = [
     const { accounting } = await lab.drained();
     balances(accounting, lab);
     deepEqual([accounting.delivered, lab.source.acked, lab.source.nacked], [lab.sent.length, lab.sent.length, 0]);
-    const { changes } = lab.subject.tested;
-    if (!changes && lab.concurrency === 1) sameMessages(lab.sink.messages, lab.sent);
-    else if (!changes) deepEqual(sortedTexts(lab.sink.messages), sortedTexts(lab.sent));
+    const { transforms } = lab.subject.tested;
+    if (!transforms && lab.concurrency === 1) sameMessages(lab.sink.messages, lab.sent);
+    else if (!transforms) deepEqual(sortedTexts(lab.sink.messages), sortedTexts(lab.sent));
   }),
   ...on("what is refused for good is lost alone, and counted", async (lab) => {
     let asked = 0;
@@ -85,7 +85,7 @@ function on(name: string, run: (lab: RouteLab) => Promise<void>): RouteScenario[
 
 /** Each message that goes in comes out as one. */
 function isOneToOne({ subject: { tested } }: RouteLab): boolean {
-  return !(tested.changes && tested.regroups);
+  return !(tested.transforms && tested.rebatches);
 }
 
 function balances(accounting: RouteResult["accounting"], { source, sink }: RouteLab): void {

@@ -6,7 +6,7 @@ export const accountingBalances: InputScenario = {
   name: "every message that the source gave is accounted for",
   async run(lab) {
     const { accounting } = lab.context;
-    const make = lab.subject.tested.removed;
+    const make = lab.subject.tested.filteredMessage;
     const out = make ? Array.from({ length: 3 }, (_, n) => make(n, "input")) : [];
     lab.source.push([...lab.messages(5), ...out]).push(lab.messages(2, 5));
     const { deliveries, messages } = await receiveAll(lab, 7);

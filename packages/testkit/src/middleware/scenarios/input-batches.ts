@@ -13,7 +13,7 @@ export const inputBatches: readonly InputScenario[] = [
         lab.source.push(sent);
         const { messages, deliveries } = await receiveAll(lab, size);
         equal(messages.length, size);
-        if (!lab.subject.tested.changes) sameMessages(messages, sent);
+        if (!lab.subject.tested.transforms) sameMessages(messages, sent);
         for (const delivery of deliveries) await lab.settled(delivery.commit());
         ok(lab.source.deliveries.every((given) => given.commits === 1));
       },
@@ -29,7 +29,7 @@ export const inputBatches: readonly InputScenario[] = [
         left -= delivery.batch.length;
         await lab.settled(delivery.commit());
       }
-      if (!lab.subject.tested.regroups)
+      if (!lab.subject.tested.rebatches)
         ok(Math.max(...lab.source.asked) <= 8, `asked the source for ${lab.source.asked}`);
     },
   },
@@ -58,7 +58,7 @@ export const inputBatches: readonly InputScenario[] = [
   },
   {
     name: "bytes in a slab stay where they are",
-    leftOut: ({ tested }) => (tested.changes ? "it changes payloads" : undefined),
+    leftOut: ({ tested }) => (tested.transforms ? "it changes payloads" : undefined),
     async run(lab) {
       const lines = slabOf(lab.messages(16));
       lab.source.push(lines);
@@ -66,7 +66,7 @@ export const inputBatches: readonly InputScenario[] = [
       for (let i = 0; i < delivery.batch.length; i++) {
         equal(delivery.batch.payload(i).buffer, lines.payload(i).buffer, "the payload was copied");
       }
-      if (!lab.subject.tested.looksInside) ok(delivery.batch.slab, "the slab is gone");
+      if (!lab.subject.tested.inspectsMessages) ok(delivery.batch.slab, "the slab is gone");
       await lab.settled(delivery.commit());
     },
   },

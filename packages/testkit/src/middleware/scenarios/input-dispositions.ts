@@ -29,7 +29,7 @@ export const inputDispositions: readonly InputScenario[] = [
       deepEqual(await atSource(lab), ["ack", "nack", "reply", "ack", "nack"]);
       const all = (await committed(lab)).flat();
       equal((all[1] as { error?: unknown }).error, error, "the reason of a nack is kept");
-      if (!lab.subject.tested.changes) equal((all[2] as { message: unknown }).message, answer);
+      if (!lab.subject.tested.transforms) equal((all[2] as { message: unknown }).message, answer);
       deepEqual(lab.source.violations, []);
     },
   },

@@ -4,7 +4,7 @@ import { receiveAll } from "../receive.ts";
 import type { InputLab, InputScenario, MiddlewareSubject } from "../types.ts";
 
 const removesNothing = ({ tested }: MiddlewareSubject): string | undefined =>
-  tested.removed ? undefined : "the test gives no message that it removes";
+  tested.filteredMessage ? undefined : "the test gives no message that it removes";
 
 export const inputEmptied: readonly InputScenario[] = [
   {
@@ -42,6 +42,6 @@ export const inputEmptied: readonly InputScenario[] = [
 ];
 
 function removed(lab: InputLab, count: number): ReturnType<InputLab["messages"]> {
-  const make = lab.subject.tested.removed!;
+  const make = lab.subject.tested.filteredMessage!;
   return Array.from({ length: count }, (_, n) => make(n, "input"));
 }

@@ -13,9 +13,9 @@ export const outputBatches: readonly OutputScenario[] = [
         const sent = lab.messages(size);
         const outcomes = await send(lab, batchOf(sent));
         ok(outcomes.every((outcome) => outcome.type === "accepted"));
-        if (lab.subject.tested.changes) return;
+        if (lab.subject.tested.transforms) return;
         sameMessages(lab.sink.messages, sent);
-        if (!lab.subject.tested.regroups) equal(lab.sink.sends.length, 1, "the batch was cut up");
+        if (!lab.subject.tested.rebatches) equal(lab.sink.sends.length, 1, "the batch was cut up");
       },
     }),
   ),
@@ -28,7 +28,7 @@ export const outputBatches: readonly OutputScenario[] = [
   },
   {
     name: "bytes in a slab stay where they are",
-    leftOut: ({ tested }) => (tested.changes ? "it changes payloads" : undefined),
+    leftOut: ({ tested }) => (tested.transforms ? "it changes payloads" : undefined),
     async run(lab) {
       const lines = slabOf(lab.messages(16));
       await send(lab, lines);
@@ -36,7 +36,7 @@ export const outputBatches: readonly OutputScenario[] = [
         for (let i = 0; i < batch.length; i++) {
           equal(batch.payload(i).buffer, lines.payload(i).buffer, "the payload was copied");
         }
-        if (!lab.subject.tested.looksInside && !lab.subject.tested.regroups) ok(batch.slab, "the slab is gone");
+        if (!lab.subject.tested.inspectsMessages && !lab.subject.tested.rebatches) ok(batch.slab, "the slab is gone");
       }
     },
   },

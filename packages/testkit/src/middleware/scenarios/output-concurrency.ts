@@ -9,7 +9,7 @@ export const outputConcurrency: readonly OutputScenario[] = [
   {
     name: "batches that are sent at the same time keep their outcomes apart",
     leftOut: ({ tested }) =>
-      tested.changes && tested.regroups ? "what arrives at the sink cannot be told apart" : undefined,
+      tested.transforms && tested.rebatches ? "what arrives at the sink cannot be told apart" : undefined,
     async run(lab) {
       const batches = Array.from({ length: 4 }, (_, n) => batchOf(lab.messages(3, n * 3)));
       const bad = new Set(batches.map((batch, n) => batch.at(n % 3)).map((message) => message.text()));

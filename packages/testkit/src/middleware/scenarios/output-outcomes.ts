@@ -35,15 +35,15 @@ export const outputOutcomes: readonly OutputScenario[] = [
       equal(outcomes.length, 3);
       outcomes.forEach((outcome, i) => {
         ok(outcome.type === "replied", `outcome ${i} is ${outcome.type}`);
-        if (!lab.subject.tested.changes) equal(outcome.message.text(), expected[i]);
+        if (!lab.subject.tested.transforms) equal(outcome.message.text(), expected[i]);
       });
     },
   },
   {
     name: "what it takes out keeps its position among the outcomes of the rest",
-    leftOut: ({ tested }) => (tested.removed ? undefined : "the test gives no message that it removes"),
+    leftOut: ({ tested }) => (tested.filteredMessage ? undefined : "the test gives no message that it removes"),
     async run(lab) {
-      const removed = (n: number) => lab.subject.tested.removed!(n, "output");
+      const removed = (n: number) => lab.subject.tested.filteredMessage!(n, "output");
       const [a, b, c] = lab.messages(3) as [Message, Message, Message];
       lab.sink.failWhen((message) => (message.id === b.id || message.text() === b.text() ? REFUSED : undefined));
       const outcomes = await send(lab, batchOf([removed(0), a, removed(1), b, c, removed(2)]));
@@ -61,9 +61,9 @@ export const outputOutcomes: readonly OutputScenario[] = [
   },
   {
     name: "a batch that it empties is a success for every message and does not reach the sink",
-    leftOut: ({ tested }) => (tested.removed ? undefined : "the test gives no message that it removes"),
+    leftOut: ({ tested }) => (tested.filteredMessage ? undefined : "the test gives no message that it removes"),
     async run(lab) {
-      const batch = batchOf([0, 1, 2].map((n) => lab.subject.tested.removed!(n, "output")));
+      const batch = batchOf([0, 1, 2].map((n) => lab.subject.tested.filteredMessage!(n, "output")));
       const outcomes = await send(lab, batch);
       ok(outcomes.every((outcome) => outcome.type === "filtered" || outcome.type === "dead_lettered"));
       equal(lab.sink.messages.length, 0);

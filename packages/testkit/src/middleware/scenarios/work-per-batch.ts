@@ -9,8 +9,8 @@ const LARGE = 1024;
 const timers = "arms no timer per message";
 const objects = "makes no message objects of bytes that nobody asks it to look into";
 
-const looksInside = ({ tested }: MiddlewareSubject): string | undefined =>
-  tested.looksInside ? "its configuration asks for it" : undefined;
+const inspectsMessages = ({ tested }: MiddlewareSubject): string | undefined =>
+  tested.inspectsMessages ? "its configuration asks for it" : undefined;
 
 export const inputWork: readonly InputScenario[] = [
   {
@@ -24,7 +24,7 @@ export const inputWork: readonly InputScenario[] = [
   },
   {
     name: objects,
-    leftOut: looksInside,
+    leftOut: inspectsMessages,
     async run(lab) {
       const watched = watch(slabOf(lab.messages(LARGE)));
       lab.source.push(watched.batch);
@@ -45,7 +45,7 @@ export const outputWork: readonly OutputScenario[] = [
   },
   {
     name: objects,
-    leftOut: looksInside,
+    leftOut: inspectsMessages,
     async run(lab) {
       const watched = watch(slabOf(lab.messages(LARGE)));
       // The sink fails without a look at the messages, so only the middleware could have made them.

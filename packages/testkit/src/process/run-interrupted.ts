@@ -2,7 +2,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { integer, type Random } from "../random.ts";
 import { type ProcessOptions, runProcess } from "./run-process.ts";
 
-export interface BrokenOffOptions extends ProcessOptions {
+export interface InterruptOptions extends ProcessOptions {
   /** How often it is broken off; then it may end. */
   readonly times: number;
   /** Chooses the moments, and between SIGKILL and SIGTERM. */
@@ -21,7 +21,7 @@ const WITHIN_MS = 60;
  * Runs a program again and again, and breaks it off each time a moment after it has brought something more; the last run
  * ends by itself, with 0. Gives the number of runs that were broken off: one that was quicker had ended before.
  */
-export async function runBrokenOff(options: BrokenOffOptions): Promise<number> {
+export async function runInterrupted(options: InterruptOptions): Promise<number> {
   const { times, random, progress, before, ...process } = options;
   let broken = 0;
   for (let run = 0; ; run++) {
