@@ -389,6 +389,9 @@ importers:
       '@mqb/net':
         specifier: workspace:*
         version: link:../net
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../sdk
       '@mqb/standard':
         specifier: workspace:*
         version: link:../../plugins/standard
@@ -414,6 +417,9 @@ importers:
       '@mqb/json':
         specifier: workspace:*
         version: link:../../packages/json
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../../packages/sdk
       '@mqb/standard':
         specifier: workspace:*
         version: link:../standard
@@ -467,6 +473,9 @@ importers:
       '@mqb/json':
         specifier: workspace:*
         version: link:../../packages/json
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../../packages/sdk
       '@mqb/standard':
         specifier: workspace:*
         version: link:../standard
@@ -564,6 +573,9 @@ importers:
       '@mqb/net':
         specifier: workspace:*
         version: link:../../packages/net
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../../packages/sdk
       fzstd:
         specifier: 'catalog:'
         version: 0.1.1
@@ -656,6 +668,9 @@ importers:
       '@mqb/kernel':
         specifier: workspace:*
         version: link:../../packages/kernel
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../../packages/sdk
       '@mqb/standard':
         specifier: workspace:*
         version: link:../standard
@@ -882,6 +897,9 @@ importers:
       '@mqb/json':
         specifier: workspace:*
         version: link:../../packages/json
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../../packages/sdk
       zod:
         specifier: 'catalog:'
         version: 4.6.7

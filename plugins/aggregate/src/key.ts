@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import type { Clock } from "@mqb/core/plugin";
 import { parsePath } from "@mqb/json";
-import { parseTemplate, type Segment, Template } from "@mqb/standard";
+import { parseTemplate, type Segment, Template } from "@mqb/sdk";
 import { errors } from "./errors.ts";
 import type { Paths } from "./paths.ts";
 import type { Reading } from "./reading.ts";

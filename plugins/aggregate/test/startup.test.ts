@@ -59,7 +59,7 @@ describe("aggregate before the start", () => {
     ];
     expect(codes({ ...byK, fields: { n: "count" }, entries, time: "a..b" })).toEqual([
       "time MQB_JSON_PATH",
-      "entries.0.key MQB_STANDARD_TEMPLATE",
+      "entries.0.key MQB_TEMPLATE_INVALID_TOKEN",
       "entries.0.into INTO",
       "entries.0.fields.a FIELD",
       "entries.0.fields.c FIELD",

@@ -1,7 +1,7 @@
 import { CODEC_NAMES } from "@mqb/formats";
 import { tlsSchema } from "@mqb/net";
+import { field, integer, milliseconds } from "@mqb/sdk";
 import * as z from "zod";
-import { field, integer, milliseconds } from "./fields.ts";
 import { signatureSchema } from "./webhook/schema.ts";
 
 const name = z.string().regex(/^[!#$%&'*+\-.^_`|~0-9A-Za-z]+$/, { error: "expected the name of a header" });

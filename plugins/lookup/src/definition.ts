@@ -1,5 +1,5 @@
 import { defineMiddleware, isMap, type MiddlewareContext } from "@mqb/core/plugin";
-import { Reopening } from "@mqb/standard";
+import { ReconnectingPublisher } from "@mqb/sdk";
 import { AnswerCache } from "./cache.ts";
 import { check } from "./check.ts";
 import { type CacheSettings, type LookupSettings, lookupSchema } from "./config.ts";
@@ -62,7 +62,7 @@ async function openLookup(
   const first = await open();
   const source = new Source({
     // The route does not connect anew for a failure that it does not see.
-    publisher: on_error === "fail" ? first : new Reopening({ open, path, route, clock, log }, first),
+    publisher: on_error === "fail" ? first : new ReconnectingPublisher({ open, path, route, clock, log }, first),
     path,
     requests,
     answersBatches,

@@ -1,6 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import { canonicalJson, FieldKind, JsonNumber, type JsonPath, numberText, parseJson, readString } from "@mqb/json";
-import type { Template } from "@mqb/standard";
+import type { Template } from "@mqb/sdk";
 import { errors } from "./errors.ts";
 import type { FoundFields } from "./fields.ts";
 import type { Compile } from "./templates.ts";

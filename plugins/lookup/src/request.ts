@@ -7,7 +7,7 @@ import {
   type SlabFields,
   slabBatch,
 } from "@mqb/core/plugin";
-import type { Template } from "@mqb/standard";
+import type { Template } from "@mqb/sdk";
 import { HTTP_STATUS } from "./answer.ts";
 import type { EntrySettings } from "./config.ts";
 import type { Compile } from "./templates.ts";

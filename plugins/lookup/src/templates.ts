@@ -1,5 +1,5 @@
 import type { OpenContext } from "@mqb/core/plugin";
-import { Template } from "@mqb/standard";
+import { Template } from "@mqb/sdk";
 
 /** Compiles a template; with `json`, what comes from messages is escaped. Throws a `config` error. */
 export type Compile = (text: string, options?: { readonly json: boolean }) => Template;

@@ -100,11 +100,6 @@ export const errors = defineErrors("MQB_STANDARD", {
     message: (p) =>
       `stopped waiting for the answer to the request "${p.correlationId}" from the memory topic "${p.topic}"`,
   }),
-  TEMPLATE: errorRow<{ token: string; reason: string }>({
-    kind: "config",
-    message: (p) => `the template token ${p.token} cannot be used: ${p.reason}`,
-    hint: "write `$${` for a literal `${`",
-  }),
   REF_UNKNOWN: errorRow<{ name: string; known: readonly string[] }>({
     kind: "config",
     message: (p) => `no endpoint is registered under the name "${p.name}"; there are: ${p.known.join(", ") || "none"}`,
@@ -243,10 +238,6 @@ export const errors = defineErrors("MQB_STANDARD", {
   READER_BROKEN: errorRow<{ path: string }>({
     kind: "config",
     message: (p) => `${p.path} cannot be read any further`,
-  }),
-  REOPEN_CLOSED: errorRow<{ path: string }>({
-    kind: "connection",
-    message: (p) => `${p.path} is closed`,
   }),
   STORE_URL: errorRow<{ url: string; reason: string }>({
     kind: "config",

@@ -1,7 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import type { MessageBatch } from "@mqb/core/plugin";
 import { FieldKind } from "@mqb/json";
-import { PayloadFields } from "@mqb/standard";
+import { PayloadFields } from "@mqb/sdk";
 import type { Bound, Encoder, Kind } from "../contract.ts";
 import { errors } from "../errors.ts";
 import type { ValueSource } from "../statement/parse.ts";
@@ -39,7 +39,7 @@ export class TokenValues {
   /** The same, handed over one by one. */
   write(batch: MessageBatch, index: number, isText: boolean, taker: ValueTaker): void {
     const { fields, sources } = this;
-    fields.look(batch, index);
+    fields.select(batch, index);
     if (fields.json && !isText && !isUtf8(batch.payload(index))) throw errors.NOT_AN_OBJECT({ what: "not UTF-8" });
     for (let i = 0; i < sources.length; i++) {
       const source = sources[i]!;
@@ -51,10 +51,10 @@ export class TokenValues {
   }
 
   private field(token: number, taker: ValueTaker): void {
-    const { json, places } = this.fields;
-    const at = json ? this.fields.placeOf(this.numbers[token]!) : -1;
-    const kind = at < 0 ? FieldKind.null : (places!.kinds[at] as Kind);
+    const { json, spans } = this.fields;
+    const at = json ? this.fields.spanIndex(this.numbers[token]!) : -1;
+    const kind = at < 0 ? FieldKind.null : (spans!.kinds[at] as Kind);
     if (kind === FieldKind.null) taker.bound(token, null);
-    else taker.field(token, kind, json!, places!.starts[at]!, places!.ends[at]!);
+    else taker.field(token, kind, json!, spans!.starts[at]!, spans!.ends[at]!);
   }
 }

@@ -1,4 +1,4 @@
-import { parseTemplate, type TokenSource } from "@mqb/standard";
+import { parseTemplate, type TokenSource } from "@mqb/sdk";
 import type { StatementPieces } from "../contract.ts";
 import { errors } from "../errors.ts";
 import { stretches } from "./lexer.ts";

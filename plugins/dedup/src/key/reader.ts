@@ -1,6 +1,6 @@
 import { asBuffer, type MessageBatch } from "@mqb/core/plugin";
 import { type BatchFields, compileBatchFields, FieldKind, type JsonPath, readString } from "@mqb/json";
-import type { Segment } from "@mqb/standard";
+import type { Segment } from "@mqb/sdk";
 import { Origin } from "./hash.ts";
 import { Scratch } from "./scratch.ts";
 import { type Env, type KeyText, parseKey } from "./template.ts";

@@ -1,5 +1,5 @@
 import { isMqbError } from "@mqb/core/plugin";
-import { parseTemplate, type Segment } from "@mqb/standard";
+import { parseTemplate, type Segment } from "@mqb/sdk";
 import { errors } from "../errors.ts";
 
 export type Env = Readonly<Record<string, string | undefined>>;

@@ -1,8 +1,8 @@
 import type { Consumer, Delivery, InputCapabilities, MiddlewareContext } from "@mqb/core/plugin";
+import { wrapConsumer } from "@mqb/sdk";
 import { Ahead } from "../batch/ahead.ts";
 import { joinDeliveries } from "../batch/join-deliveries.ts";
 import { Pauses } from "../pause.ts";
-import { wrapConsumer } from "../wrap.ts";
 import type { BufferSettings } from "./definition.ts";
 
 type Context = Pick<MiddlewareContext<InputCapabilities>, "clock" | "draining" | "below">;

@@ -1,6 +1,6 @@
 import { defineMiddleware } from "@mqb/core/plugin";
+import { integer, milliseconds } from "@mqb/sdk";
 import * as z from "zod";
-import { integer, milliseconds } from "../fields.ts";
 import { bufferedConsumer } from "./consumer.ts";
 import { BufferedPublisher } from "./publisher.ts";
 

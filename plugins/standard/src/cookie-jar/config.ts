@@ -1,5 +1,5 @@
+import { field, integer } from "@mqb/sdk";
 import * as z from "zod";
-import { field, integer } from "../fields.ts";
 
 const key = z.string().min(1, { error: "expected a metadata key" });
 

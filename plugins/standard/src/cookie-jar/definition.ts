@@ -1,5 +1,5 @@
 import { defineMiddleware, type OpenContext, replied } from "@mqb/core/plugin";
-import { wrapConsumer, wrapPublisher } from "../wrap.ts";
+import { wrapConsumer, wrapPublisher } from "@mqb/sdk";
 import { type CookieJarSettings, cookieJarSchema } from "./config.ts";
 import { Jar } from "./jar.ts";
 import { Session } from "./session.ts";

@@ -1,9 +1,8 @@
 import { defineMiddleware } from "@mqb/core/plugin";
+import { milliseconds, wrapConsumer, wrapPublisher } from "@mqb/sdk";
 import * as z from "zod";
 import { errors } from "../errors.ts";
-import { milliseconds } from "../fields.ts";
 import { Pauses } from "../pause.ts";
-import { wrapConsumer, wrapPublisher } from "../wrap.ts";
 
 export const delaySchema = z.strictObject({
   delay_ms: milliseconds().meta({

@@ -1,6 +1,6 @@
 import type { EndpointConfig } from "@mqb/core/plugin";
+import { integer } from "@mqb/sdk";
 import * as z from "zod";
-import { integer } from "../fields.ts";
 
 const PERCENT = /^(100|[0-9]{1,2})(\.[0-9]+)?%$/;
 

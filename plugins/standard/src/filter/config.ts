@@ -1,5 +1,5 @@
+import { field } from "@mqb/sdk";
 import * as z from "zod";
-import { field } from "../fields.ts";
 import { withShorthand } from "../shorthand.ts";
 
 const filterObject = z

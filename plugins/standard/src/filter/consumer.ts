@@ -9,9 +9,9 @@ import {
   type MiddlewareContext,
   scatter,
 } from "@mqb/core/plugin";
+import { wrapConsumer } from "@mqb/sdk";
 import { Ahead } from "../batch/ahead.ts";
 import { joinDeliveries } from "../batch/join-deliveries.ts";
-import { wrapConsumer } from "../wrap.ts";
 import { type Sieve, settleFiltered } from "./sieve.ts";
 
 export type FilterContext = Pick<MiddlewareContext<InputCapabilities>, "accounting" | "clock" | "below" | "draining">;

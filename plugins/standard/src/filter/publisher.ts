@@ -1,5 +1,5 @@
 import { ACCEPTED, FILTERED, type MessageBatch, type Outcome, type Publisher, scatter } from "@mqb/core/plugin";
-import { wrapPublisher } from "../wrap.ts";
+import { wrapPublisher } from "@mqb/sdk";
 import type { Sieve } from "./sieve.ts";
 
 /** What is left of a batch, or why that cannot be said. */

@@ -1,7 +1,7 @@
 import type { Consumer, MessageBatch, OpenContext } from "@mqb/core/plugin";
+import type { Template } from "@mqb/sdk";
+import { wrapConsumer } from "@mqb/sdk";
 import { withMetadata } from "../batch/with-metadata.ts";
-import type { Template } from "../template/template.ts";
-import { wrapConsumer } from "../wrap.ts";
 
 const KEY = "mqb.id";
 const WARNED = "id warned";

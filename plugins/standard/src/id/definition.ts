@@ -1,7 +1,7 @@
 import { type CheckContext, type Clock, defineMiddleware, type Finding, systemClock } from "@mqb/core/plugin";
+import { Template } from "@mqb/sdk";
 import * as z from "zod";
 import { errors } from "../errors.ts";
-import { Template } from "../template/template.ts";
 import { idConsumer } from "./consumer.ts";
 
 export const idSchema = z.string({ error: "expected a string, the template of the id" }).meta({

@@ -5,8 +5,8 @@ import {
   type InputCapabilities,
   type MiddlewareContext,
 } from "@mqb/core/plugin";
+import { wrapConsumer } from "@mqb/sdk";
 import { Pauses } from "../pause.ts";
-import { wrapConsumer } from "../wrap.ts";
 import { type Pace, rest } from "./pace.ts";
 
 type Context = Pick<MiddlewareContext<InputCapabilities>, "clock" | "draining" | "below">;

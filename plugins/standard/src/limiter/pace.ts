@@ -1,5 +1,5 @@
 import type { Clock } from "@mqb/core/plugin";
-import { MAX_TIMER_MS } from "../fields.ts";
+import { MAX_TIMER_MS } from "@mqb/sdk";
 import type { Pauses } from "../pause.ts";
 
 /** How much may be made up for when something came late; a timer is never exact. */

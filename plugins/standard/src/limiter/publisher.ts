@@ -1,6 +1,6 @@
 import type { OpenContext, Publisher } from "@mqb/core/plugin";
+import { wrapPublisher } from "@mqb/sdk";
 import { errors } from "../errors.ts";
-import { wrapPublisher } from "../wrap.ts";
 import { Gate } from "./gate.ts";
 import type { Pace } from "./pace.ts";
 

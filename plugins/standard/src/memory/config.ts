@@ -1,5 +1,5 @@
+import { field, integer, milliseconds } from "@mqb/sdk";
 import * as z from "zod";
-import { field, integer, milliseconds } from "../fields.ts";
 import { parseAddress } from "./address.ts";
 import { DEFAULT_CAPACITY } from "./capacity.ts";
 

@@ -1,5 +1,5 @@
 import { type Clock, type Consumer, type Delivery, kindOf } from "@mqb/core/plugin";
-import { wrapConsumer } from "../wrap.ts";
+import { wrapConsumer } from "@mqb/sdk";
 import type { SideMetrics } from "./registry.ts";
 
 /** Counts what is received, and follows it to its commit. All of it once per batch. */

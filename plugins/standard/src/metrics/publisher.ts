@@ -1,5 +1,5 @@
 import { type Clock, kindOf, type MessageBatch, type Outcome, type Publisher } from "@mqb/core/plugin";
-import { wrapPublisher } from "../wrap.ts";
+import { wrapPublisher } from "@mqb/sdk";
 import type { SideMetrics } from "./registry.ts";
 
 /** Counts what is sent, once per batch; looks at messages one by one only when the sink says something of each. */

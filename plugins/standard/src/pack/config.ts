@@ -1,5 +1,5 @@
+import { field, integer } from "@mqb/sdk";
 import * as z from "zod";
-import { field, integer } from "../fields.ts";
 
 export const FRAME_FORMATS = ["mqb", "benthos_binary"] as const;
 export type FrameFormat = (typeof FRAME_FORMATS)[number];

@@ -1,5 +1,5 @@
 import { ACCEPTED, failed, type MessageBatch, type Outcome, type Publisher } from "@mqb/core/plugin";
-import { wrapPublisher } from "../wrap.ts";
+import { wrapPublisher } from "@mqb/sdk";
 import type { PackSettings } from "./config.ts";
 import { COUNT } from "./frame-writer.ts";
 import { packBatch, REFUSED } from "./pack-batch.ts";

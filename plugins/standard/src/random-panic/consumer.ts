@@ -1,5 +1,5 @@
 import { batchOf, type Consumer, type Delivery, Message, type OpenContext } from "@mqb/core/plugin";
-import { wrapConsumer } from "../wrap.ts";
+import { wrapConsumer } from "@mqb/sdk";
 import { type Fault, faultError } from "./faults.ts";
 import type { Trigger } from "./trigger.ts";
 

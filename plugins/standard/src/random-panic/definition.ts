@@ -1,6 +1,6 @@
 import { type CheckContext, defineMiddleware, type Finding, type OpenContext } from "@mqb/core/plugin";
+import { field, integer } from "@mqb/sdk";
 import * as z from "zod";
-import { field, integer } from "../fields.ts";
 import { faultyConsumer } from "./consumer.ts";
 import { FAULTS } from "./faults.ts";
 import { faultyPublisher } from "./publisher.ts";

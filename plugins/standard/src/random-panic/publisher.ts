@@ -1,5 +1,5 @@
 import type { Publisher } from "@mqb/core/plugin";
-import { wrapPublisher } from "../wrap.ts";
+import { wrapPublisher } from "@mqb/sdk";
 import { type Fault, faultError } from "./faults.ts";
 import type { Trigger } from "./trigger.ts";
 

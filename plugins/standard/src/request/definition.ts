@@ -8,9 +8,9 @@ import {
   type OutputCapabilities,
   type Publisher,
 } from "@mqb/core/plugin";
+import { ReconnectingPublisher } from "@mqb/sdk";
 import { combined } from "../structural/capabilities.ts";
 import { probeNothing } from "../structural/probe.ts";
-import { Reopening } from "../structural/reopening.ts";
 import { type RequestSettings, requestSchema } from "./config.ts";
 import { RequestPublisher } from "./publisher.ts";
 
@@ -43,7 +43,7 @@ async function open({ to, forward_to: next }: RequestSettings, context: OpenCont
     if (discards && kindOf(error, "connection") === "connection") return undefined;
     throw error;
   });
-  const asked = new Reopening({ open: openTo, path: `${path}.request.to`, route, clock, log }, first);
+  const asked = new ReconnectingPublisher({ open: openTo, path: `${path}.request.to`, route, clock, log }, first);
   try {
     const forward = await context.openPublisher(next, "forward_to");
     return new RequestPublisher({

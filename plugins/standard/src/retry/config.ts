@@ -1,5 +1,5 @@
+import { decimal, field, integer, milliseconds } from "@mqb/sdk";
 import * as z from "zod";
-import { decimal, field, integer, milliseconds } from "../fields.ts";
 
 export const retrySchema = z.strictObject({
   max_attempts: field(integer(1), 3, {

@@ -1,5 +1,5 @@
 import { isMqbError } from "@mqb/core/plugin";
-import { MAX_TIMER_MS } from "../fields.ts";
+import { MAX_TIMER_MS } from "@mqb/sdk";
 import type { RetrySettings } from "./config.ts";
 
 /** The pause before attempt `attempt` (2 = the first retry). `askedMs`: how long the other side asked to wait. */

@@ -9,9 +9,9 @@ import {
   type Outcome,
   type Publisher,
 } from "@mqb/core/plugin";
+import { wrapPublisher } from "@mqb/sdk";
 import { errors } from "../errors.ts";
 import { Pauses } from "../pause.ts";
-import { wrapPublisher } from "../wrap.ts";
 import type { RetrySettings } from "./config.ts";
 import { askedWait, pauseBefore } from "./pause-length.ts";
 

@@ -1,5 +1,5 @@
 import type { Clock } from "@mqb/core/plugin";
-import { Template } from "../template/template.ts";
+import { Template } from "@mqb/sdk";
 import type { StaticSettings } from "./config.ts";
 
 export interface BodyOptions {

@@ -8,7 +8,7 @@ import {
   type Slab,
   slabBatch,
 } from "@mqb/core/plugin";
-import type { Template } from "../template/template.ts";
+import type { Template } from "@mqb/sdk";
 import type { StaticSettings } from "./config.ts";
 
 const DONE: Promise<void> = Promise.resolve();

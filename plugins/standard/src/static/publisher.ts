@@ -1,5 +1,5 @@
 import { Message, type Outcome, type Publisher, replied } from "@mqb/core/plugin";
-import type { Template } from "../template/template.ts";
+import type { Template } from "@mqb/sdk";
 import type { StaticSettings } from "./config.ts";
 
 /** Answers every message with the body. */

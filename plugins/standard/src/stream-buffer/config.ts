@@ -1,5 +1,5 @@
+import { field, integer, MAX_TIMER_MS } from "@mqb/sdk";
 import * as z from "zod";
-import { field, integer, MAX_TIMER_MS } from "../fields.ts";
 import { DEFAULT_CAPACITY } from "../memory/capacity.ts";
 
 export const streamBufferSchema = z.strictObject({

@@ -7,8 +7,8 @@ import {
   type OpenContext,
   type OutputCapabilities,
 } from "@mqb/core/plugin";
+import { wrapConsumer } from "@mqb/sdk";
 import { MemoryConsumer } from "../memory/consumer.ts";
-import { wrapConsumer } from "../wrap.ts";
 import { type StreamBufferSettings, streamBufferSchema } from "./config.ts";
 import { StreamBufferPublisher } from "./publisher.ts";
 import { Streams } from "./streams.ts";

@@ -1,5 +1,5 @@
+import type { FieldMeta } from "@mqb/sdk";
 import * as z from "zod";
-import type { FieldMeta } from "../fields.ts";
 
 /** A field that holds an endpoint of the output side; null stands for the `null` endpoint. */
 export function outputField(meta: FieldMeta) {

@@ -1,6 +1,6 @@
 import { defineMiddleware } from "@mqb/core/plugin";
+import { milliseconds } from "@mqb/sdk";
 import * as z from "zod";
-import { milliseconds } from "../fields.ts";
 import { timeoutPublisher } from "./publisher.ts";
 
 export const timeoutSchema = z

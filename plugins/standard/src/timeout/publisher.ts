@@ -7,8 +7,8 @@ import {
   type OutputCapabilities,
   type Publisher,
 } from "@mqb/core/plugin";
+import { wrapPublisher } from "@mqb/sdk";
 import { errors } from "../errors.ts";
-import { wrapPublisher } from "../wrap.ts";
 import { TimeLimit } from "./time-limit.ts";
 
 /**

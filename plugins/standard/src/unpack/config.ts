@@ -1,5 +1,5 @@
+import { field, integer } from "@mqb/sdk";
 import * as z from "zod";
-import { field, integer } from "../fields.ts";
 import { FRAME_FORMATS } from "../pack/config.ts";
 
 export const unpackSchema = z.strictObject({

@@ -1,5 +1,5 @@
+import { field, integer, milliseconds } from "@mqb/sdk";
 import * as z from "zod";
-import { field, integer, milliseconds } from "../fields.ts";
 
 const text = z.string().min(1, { error: "expected a metadata key" });
 

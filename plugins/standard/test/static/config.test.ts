@@ -18,7 +18,7 @@ it.each([
       expect(check(endpoint, side)).toEqual([
         expect.objectContaining({
           level: "error",
-          code: "MQB_STANDARD_TEMPLATE",
+          code: "MQB_TEMPLATE_INVALID_TOKEN",
           message: expect.stringMatching(message),
         }),
       ]);

@@ -1,4 +1,4 @@
-import { errors } from "../errors.ts";
+import { templateErrors } from "./errors.ts";
 
 /** Where the value of a token comes from. */
 export type TokenSource =
@@ -12,7 +12,7 @@ export interface Token {
   readonly filter: "raw" | "base64" | undefined;
 }
 
-/** A piece of a template: text as it is, or a token. */
+/** Literal text or a token. */
 export type Segment = string | Token;
 
 type Env = Readonly<Record<string, string | undefined>>;
@@ -20,7 +20,11 @@ type Env = Readonly<Record<string, string | undefined>>;
 const NAMESPACES = ["payload", "metadata", "message", "gen", "env"];
 const GENERATORS = ["uuid", "now", "timestamp", "counter"] as const;
 
-/** Takes a template apart. Environment variables are read now. Throws a `config` error that names the token. */
+/**
+ * Splits a template into segments and substitutes environment variables.
+ *
+ * @throws A `config` error that names the invalid token.
+ */
 export function parseTemplate(text: string, env: Env): Segment[] {
   const segments: Segment[] = [];
   let literal = "";
@@ -37,7 +41,8 @@ export function parseTemplate(text: string, env: Env): Segment[] {
     const close = text.indexOf("}", at);
     if (close < 0) {
       const rest = text.slice(at);
-      if (namespaceOf(rest.slice(2))) throw errors.TEMPLATE({ token: rest, reason: "the closing } is missing" });
+      if (namespaceOf(rest.slice(2)))
+        throw templateErrors.INVALID_TOKEN({ token: rest, reason: "the closing } is missing" });
       literal += rest;
       break;
     }
@@ -55,7 +60,7 @@ export function parseTemplate(text: string, env: Env): Segment[] {
   return segments;
 }
 
-/** A token, or the text that stands for it: an environment variable, or itself when its namespace is unknown. */
+/** Returns a string for an environment variable (its value) and for an unknown namespace (the token, unchanged). */
 function parseToken(written: string, env: Env): Token | string {
   const inner = written.slice(2, -1);
   const namespace = namespaceOf(inner);
@@ -64,9 +69,9 @@ function parseToken(written: string, env: Env): Token | string {
   const spec = bar < 0 ? inner : inner.slice(0, bar);
   const filter = bar < 0 ? undefined : inner.slice(bar + 1).trim();
   const selector = spec.slice(spec.indexOf(":") + 1).trim();
-  const refuse = (reason: string) => errors.TEMPLATE({ token: written, reason });
+  const invalid = (reason: string) => templateErrors.INVALID_TOKEN({ token: written, reason });
   if (filter !== undefined && filter !== "raw" && filter !== "base64") {
-    throw refuse(`unknown filter "${filter}"; there are: raw, base64`);
+    throw invalid(`unknown filter "${filter}"; there are: raw, base64`);
   }
   switch (namespace) {
     case "payload":
@@ -76,29 +81,29 @@ function parseToken(written: string, env: Env): Token | string {
     case "message":
       if (selector === "id") return { source: { from: "id" }, filter };
       if (selector === "payload") return { source: { from: "body" }, filter };
-      throw refuse(`there is no "${selector}"; message has id, payload`);
+      throw invalid(`there is no "${selector}"; message has id, payload`);
     case "env": {
       const value = env[selector];
-      if (value === undefined) throw refuse(`the environment variable ${selector} is not set`);
+      if (value === undefined) throw invalid(`the environment variable ${selector} is not set`);
       return filter === "base64" ? Buffer.from(value).toString("base64") : value;
     }
     default:
-      return { source: parseGenerator(selector, refuse), filter };
+      return { source: parseGenerator(selector, invalid), filter };
   }
 }
 
-function parseGenerator(selector: string, refuse: (reason: string) => Error): TokenSource {
+function parseGenerator(selector: string, invalid: (reason: string) => Error): TokenSource {
   const simple = GENERATORS.find((name) => name === selector);
   if (simple) return { from: simple };
   const random = /^random\s*\(\s*(-?\d+)\s*,\s*(-?\d+)\s*\)$/.exec(selector);
   if (!random) {
-    throw refuse(`there is no "${selector}"; gen has ${GENERATORS.join(", ")}, random(min,max)`);
+    throw invalid(`there is no "${selector}"; gen has ${GENERATORS.join(", ")}, random(min,max)`);
   }
   const [min, max] = [Number(random[1]), Number(random[2])];
   if (!Number.isSafeInteger(min) || !Number.isSafeInteger(max) || !Number.isSafeInteger(max - min)) {
-    throw refuse("the bounds of random are too far from 0");
+    throw invalid("the bounds of random exceed the safe integer range");
   }
-  if (max < min) throw refuse(`the upper bound ${max} is below the lower bound ${min}`);
+  if (max < min) throw invalid(`the upper bound ${max} is below the lower bound ${min}`);
   return { from: "random", min, max };
 }
 

@@ -5,7 +5,7 @@ import { PayloadFields } from "../../src/template/payload-fields.ts";
 
 const find = (document: string | Uint8Array, path: string) => {
   const fields = new PayloadFields([path.split(".").filter((step) => step !== "")]);
-  fields.look(batchOf([new Message(document)]), 0);
+  fields.select(batchOf([new Message(document)]), 0);
   return fields.text(0);
 };
 
@@ -137,7 +137,7 @@ it("finds several fields of messages that lie in one buffer, whatever was looked
   const fields = new PayloadFields([["a"], ["b", "0"], ["a"], []]);
   const batch = slabOf([new Message('{"a":1,"b":["x"]}'), new Message("no JSON"), new Message('{"b":{"0":"é"}}')]);
   const read = (index: number) => {
-    fields.look(batch, index);
+    fields.select(batch, index);
     return [0, 1, 2, 3].map((field) => fields.text(field));
   };
   expect(read(0)).toEqual(["1", "x", "1", '{"a":1,"b":["x"]}']);

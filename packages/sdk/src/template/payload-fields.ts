@@ -3,23 +3,23 @@ import { asBuffer, type MessageBatch } from "@mqb/core/plugin";
 import { type BatchFields, compileBatchFields, FieldKind, type JsonPath, readString } from "@mqb/json";
 
 /**
- * Finds fields of payloads by paths of keys and array positions, all of them in one pass over the bytes. No value is parsed,
- * so no digit of a number changes. Of a key that is there twice the last one counts.
+ * Locates JSON payload fields by path in a single pass. Values are not parsed, so numbers keep every digit. If a key
+ * is duplicated, the last occurrence wins.
  */
 export class PayloadFields {
   private readonly found: BatchFields | undefined;
-  /** For each field the paths that it may mean, of which at most one is there. */
-  private readonly meanings: readonly (readonly number[])[];
+  /** Candidate paths of each field. At most one exists in a given payload. */
+  private readonly candidates: readonly (readonly number[])[];
   private bytes: Buffer | undefined;
 
   constructor(fields: readonly (readonly string[])[]) {
     const paths: JsonPath[] = [];
-    this.meanings = fields.map((steps) => meaningsOf(steps).map((path) => paths.push(path) - 1));
+    this.candidates = fields.map((steps) => candidatePaths(steps).map((path) => paths.push(path) - 1));
     this.found = paths.length > 0 ? compileBatchFields(paths) : undefined;
   }
 
-  /** Looks into a message, and at the first of a batch into all of them; `text` answers about that one until the next call. */
-  look(batch: MessageBatch, index: number): void {
+  /** Selects the message that the other methods read. The first call for a batch scans the whole batch. */
+  select(batch: MessageBatch, index: number): void {
     const { found } = this;
     this.bytes = undefined;
     if (!found) return;
@@ -29,29 +29,29 @@ export class PayloadFields {
     this.bytes = asBuffer(found.bytes);
   }
 
-  /** Of the last `look`. There are none where no field was asked for. */
-  get places(): Pick<BatchFields, "kinds" | "starts" | "ends"> | undefined {
+  /** Kinds and byte ranges of the fields, indexed by `spanIndex`. Undefined if no fields were requested. */
+  get spans(): Pick<BatchFields, "kinds" | "starts" | "ends"> | undefined {
     return this.found;
   }
 
-  /** Whether `text` is a text. */
+  /** Whether `text` would return a string. */
   has(field: number): boolean {
     const { bytes } = this;
-    const at = bytes ? this.placeOf(field) : -1;
+    const at = bytes ? this.spanIndex(field) : -1;
     if (at < 0) return false;
     const { kinds, starts, ends } = this.found!;
     return kinds[at] !== FieldKind.null && isText(bytes!, starts[at]!, ends[at]!);
   }
 
   /**
-   * A string without quotes and escapes, everything else as written. Undefined when the field is not there, the payload is
-   * no JSON, or the value no UTF-8.
+   * Returns a string value unescaped, null for a JSON null, and any other value as written. Returns undefined if the
+   * field is missing, the payload is not JSON, or the value is not UTF-8.
    */
   text(field: number): string | null | undefined {
     const { bytes } = this;
     if (!bytes) return undefined;
     const { kinds, starts, ends } = this.found!;
-    const at = this.placeOf(field);
+    const at = this.spanIndex(field);
     if (at < 0) return undefined;
     const kind = kinds[at];
     if (kind === FieldKind.null) return null;
@@ -61,17 +61,17 @@ export class PayloadFields {
     return kind === FieldKind.string ? readString(bytes, start, end) : bytes.toString("utf8", start, end);
   }
 
-  /** The bytes that the last `look` found JSON in; undefined where it found none. */
+  /** The buffer that `spans` points into. Undefined if the selected payload is not JSON. */
   get json(): Buffer | undefined {
     return this.bytes;
   }
 
-  /** Where `kinds`, `starts` and `ends` of `places` tell of the field's value; -1 = it is not there. */
-  placeOf(field: number): number {
+  /** Index of the field in `spans`, or -1 if it is missing. */
+  spanIndex(field: number): number {
     const { kinds, base } = this.found!;
-    const meanings = this.meanings[field]!;
-    for (let i = 0; i < meanings.length; i++) {
-      const at = base + meanings[i]!;
+    const candidates = this.candidates[field]!;
+    for (let i = 0; i < candidates.length; i++) {
+      const at = base + candidates[i]!;
       if (kinds[at] !== FieldKind.absent) return at;
     }
     return -1;
@@ -82,14 +82,14 @@ function isText(bytes: Uint8Array, start: number, end: number): boolean {
   return isAscii(bytes, start, end) || isUtf8(bytes.subarray(start, end));
 }
 
-/** Mostly so, and told sooner than by a call for bytes that are few. */
+/** For short values this loop is faster than a native call. */
 function isAscii(bytes: Uint8Array, start: number, end: number): boolean {
   for (let at = start; at < end; at++) if (bytes[at]! > 0x7f) return false;
   return true;
 }
 
-/** Digits are the key of an object or a position in an array, as the document has it. */
-function meaningsOf(steps: readonly string[]): JsonPath[] {
+/** A numeric step matches either an object key or an array index. */
+function candidatePaths(steps: readonly string[]): JsonPath[] {
   let paths: (string | number)[][] = [[]];
   for (const step of steps) {
     const here = /^\d{1,9}$/.test(step) ? [step, Number(step)] : [step];

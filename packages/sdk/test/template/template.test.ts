@@ -96,7 +96,7 @@ it.each([
   ["${gen:ulid}", /"ulid".*uuid, now, timestamp, counter, random\(min,max\)/],
   ["${gen:random(5)}", /random/],
   ["${gen:random(5,1)}", /upper bound 1 is below the lower bound 5/],
-  ["${gen:random(0,99999999999999999999)}", /too far/],
+  ["${gen:random(0,99999999999999999999)}", /safe integer/],
   ["${message:body}", /"body".*id, payload/],
   ["${payload:a | upper}", /"upper".*raw, base64/],
   ["${env:MQB_UNSET}", /MQB_UNSET is not set/],

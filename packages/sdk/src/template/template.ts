@@ -3,24 +3,29 @@ import { PayloadFields } from "./payload-fields.ts";
 import { parseTemplate, type Segment, type Token } from "./token.ts";
 
 export interface TemplateOptions {
-  /** Values taken from messages are escaped for use inside a JSON string, unless the token says `| raw`. */
+  /** Escapes message values for use inside a JSON string, except in tokens marked `| raw`. Default: false. */
   readonly json?: boolean;
   readonly clock: Clock;
-  /** Where `${env:…}` looks, once, when the template is compiled. */
+  /** Values of `${env:…}`, read once at compile time. */
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** The number that `${gen:counter}` gives next; kept by the caller, so that it may outlive the template. */
+  /** Next value of `${gen:counter}`. Owned by the caller so that it survives a reconnect. */
   readonly counter: { next: number };
 }
 
 /**
- * A text with `${namespace:selector}` tokens, compiled once and rendered for each message. Compiling throws a `config`
- * error for a malformed token, an unknown selector or filter, and an environment variable that is not set.
+ * A string with `${namespace:selector}` tokens, compiled once and rendered per message.
+ *
+ * @example
+ * const topic = new Template("orders.${payload:region}", { clock, env, counter: { next: 0 } });
+ * topic.render(batch, 0); // "orders.eu"
+ *
+ * @throws A `config` error for a malformed token, an unknown selector or filter, or an unset environment variable.
  */
 export class Template {
   private readonly segments: readonly Segment[];
   private readonly options: TemplateOptions;
   private readonly fields: PayloadFields | undefined;
-  /** For each segment, which of the fields it is. */
+  /** Payload field index of each segment, or -1. */
   private readonly fieldOf: readonly number[];
 
   constructor(text: string, options: TemplateOptions) {
@@ -34,23 +39,23 @@ export class Template {
     if (paths.length > 0) this.fields = new PayloadFields(paths);
   }
 
-  /** The text of a template whose result never changes; undefined when it has tokens. */
+  /** The rendered string if the template has no tokens, otherwise undefined. */
   get constant(): string | undefined {
     if (this.segments.length === 0) return "";
     const [only] = this.segments;
     return this.segments.length === 1 && typeof only === "string" ? only : undefined;
   }
 
-  /** Whether the result depends on messages only, so that it is the same when a message is delivered again. */
+  /** Whether the result depends only on the message, so that a redelivery renders the same string. */
   get repeatable(): boolean {
     return this.segments.every(
       (segment) => typeof segment === "string" || ["payload", "metadata", "id", "body"].includes(segment.source.from),
     );
   }
 
-  /** The text for a message, or for none; a value that is not there is the empty text. */
+  /** Renders the message at `index`. Missing and null values become empty strings. */
   render(batch?: MessageBatch, index = 0): string {
-    if (batch) this.fields?.look(batch, index);
+    if (batch) this.fields?.select(batch, index);
     let text = "";
     for (let i = 0; i < this.segments.length; i++) {
       const segment = this.segments[i]!;
@@ -59,12 +64,9 @@ export class Template {
     return text;
   }
 
-  /**
-   * As `render`, but undefined as soon as one value is not there, or is null: for keys and identities, which must not be
-   * guessed.
-   */
+  /** Like `render`, but returns undefined if any value is missing or null. Use it for keys, ids and destinations. */
   resolve(batch: MessageBatch, index: number): string | undefined {
-    this.fields?.look(batch, index);
+    this.fields?.select(batch, index);
     let text = "";
     for (let i = 0; i < this.segments.length; i++) {
       const segment = this.segments[i]!;
@@ -75,9 +77,9 @@ export class Template {
     return text;
   }
 
-  /** Whether `resolve` gives a text, without making it. For templates that are `repeatable`. */
+  /** Whether `resolve` would return a string, without building it. Valid only for `repeatable` templates. */
   resolves(batch: MessageBatch, index: number): boolean {
-    this.fields?.look(batch, index);
+    this.fields?.select(batch, index);
     for (let i = 0; i < this.segments.length; i++) {
       const segment = this.segments[i]!;
       if (typeof segment === "string") continue;
@@ -88,7 +90,7 @@ export class Template {
     return true;
   }
 
-  /** Undefined when it is not there, null when it is null. */
+  /** Returns undefined for a missing value and null for a JSON null. */
   private value(
     { source, filter }: Token,
     segment: number,

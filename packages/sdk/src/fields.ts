@@ -1,14 +1,23 @@
 import * as z from "zod";
 
-/** The longest time that a timer of JavaScript takes; a longer one would fire at once. */
+/** Longest delay that `setTimeout` supports; a longer one fires immediately. */
 export const MAX_TIMER_MS = 2 ** 31 - 1;
 
+/** JSON Schema annotations of a configuration field. */
 export interface FieldMeta {
   readonly description: string;
   readonly examples?: unknown[];
+  /** Restricts the field to one side of an endpoint. Default: both. */
+  readonly "x-mqb-side"?: "input" | "output";
+  readonly [annotation: `x-mqb-${string}`]: unknown;
 }
 
-/** A field that may be left out or null and is then `fallback`. */
+/**
+ * An optional field. An omitted or null value becomes `fallback`, which is also documented as the default.
+ *
+ * @example
+ * field(milliseconds(1), 30_000, { description: "Request timeout." })
+ */
 export function field<S extends z.ZodType, F extends z.output<S>>(schema: S, fallback: F, meta: FieldMeta) {
   return schema
     .nullish()
@@ -16,19 +25,19 @@ export function field<S extends z.ZodType, F extends z.output<S>>(schema: S, fal
     .transform((value): z.output<S> => value ?? fallback);
 }
 
-/** An integer within bounds; the error says which. */
+/** An integer from `min` to `max`, inclusive. */
 export function integer(min: number, max = Number.MAX_SAFE_INTEGER) {
   const range = max === Number.MAX_SAFE_INTEGER ? `of at least ${min}` : `from ${min} to ${max}`;
   const error = `expected an integer ${range}`;
   return z.int({ error }).min(min, { error }).max(max, { error });
 }
 
-/** A time in milliseconds. */
+/** A duration from `min` to {@link MAX_TIMER_MS} milliseconds. */
 export function milliseconds(min = 0) {
   return integer(min, MAX_TIMER_MS);
 }
 
-/** A number of at least `min`, with fractions. */
+/** A number from `min` to `max`, inclusive; fractions are allowed. */
 export function decimal(min: number, max?: number) {
   const error = `expected a number ${max === undefined ? `of at least ${min}` : `from ${min} to ${max}`}`;
   const number = z.number({ error }).min(min, { error });
