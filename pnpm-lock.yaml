@@ -1033,6 +1033,45 @@ importers:
         specifier: 'catalog:'
         version: 8.23.1
 
+  tests/sql:
+    devDependencies:
+      '@mqb/config':
+        specifier: workspace:*
+        version: link:../../packages/config
+      '@mqb/core':
+        specifier: workspace:*
+        version: link:../../packages/core
+      '@mqb/mysql':
+        specifier: workspace:*
+        version: link:../../plugins/mysql
+      '@mqb/postgres':
+        specifier: workspace:*
+        version: link:../../plugins/postgres
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../../packages/sdk
+      '@mqb/sqlite':
+        specifier: workspace:*
+        version: link:../../plugins/sqlite
+      '@mqb/standard':
+        specifier: workspace:*
+        version: link:../../plugins/standard
+      '@mqb/testkit':
+        specifier: workspace:*
+        version: link:../../packages/testkit
+      '@photostructure/sqlite':
+        specifier: 'catalog:'
+        version: 1.2.1
+      '@types/pg':
+        specifier: 'catalog:'
+        version: 8.23.1
+      mysql2:
+        specifier: 'catalog:'
+        version: 3.24.6(@types/node@20.19.43)
+      pg:
+        specifier: 'catalog:'
+        version: 8.23.1
+
 packages:
 
   '@andrewbranch/untar.js@1.0.4':
@@ -4508,7 +4547,6 @@ snapshots:
     dependencies:
       node-addon-api: 8.9.2
       node-gyp-build: 4.8.4
-    optional: true
 
   '@publint/pack@0.1.7':
     dependencies:
@@ -5369,8 +5407,7 @@ snapshots:
     dependencies:
       tweetnacl: 1.0.3
 
-  node-addon-api@8.9.2:
-    optional: true
+  node-addon-api@8.9.2: {}
 
   node-emoji@2.2.0:
     dependencies:
@@ -5384,8 +5421,7 @@ snapshots:
       detect-libc: 2.1.2
     optional: true
 
-  node-gyp-build@4.8.4:
-    optional: true
+  node-gyp-build@4.8.4: {}
 
   object-assign@4.1.1: {}
 

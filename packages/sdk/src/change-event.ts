@@ -7,6 +7,7 @@ export const CHANGE_METADATA = {
   key: "mqb.change.key",
   previousKey: "mqb.change.previous_key",
   unchanged: "mqb.change.unchanged",
+  position: "mqb.change.position",
 } as const;
 
 const OPERATIONS = ["insert", "update", "delete", "truncate"] as const;
@@ -28,6 +29,8 @@ export interface ChangeEvent {
   readonly previousKey?: string | undefined;
   /** Fields that the payload omits because they did not change. A sink must keep their stored values. */
   readonly unchanged?: readonly string[] | undefined;
+  /** Opaque log position: unique per change and the same on redelivery. Absent for snapshot rows. */
+  readonly position?: string | undefined;
 }
 
 /** Errors thrown by {@link readChangeEvent}. */
@@ -53,11 +56,12 @@ export function formatChangeKey(fields: Iterable<readonly [name: string, json: s
 
 /** Adds a change event to the metadata of a new message. Omits `previousKey` if it equals `key`. */
 export function writeChangeEvent(metadata: Map<string, string>, event: ChangeEvent): void {
-  const { operation, table, key, previousKey, unchanged } = event;
+  const { operation, table, key, previousKey, unchanged, position } = event;
   metadata.set(CHANGE_METADATA.operation, operation);
   if (table !== undefined) metadata.set(CHANGE_METADATA.table, table);
   if (key !== undefined) metadata.set(CHANGE_METADATA.key, key);
   if (previousKey !== undefined && previousKey !== key) metadata.set(CHANGE_METADATA.previousKey, previousKey);
+  if (position !== undefined) metadata.set(CHANGE_METADATA.position, position);
   if (unchanged?.length) metadata.set(CHANGE_METADATA.unchanged, JSON.stringify(unchanged));
 }
 
@@ -78,6 +82,7 @@ export function readChangeEvent(metadata: Metadata): ChangeEvent | undefined {
     key: readKey(metadata, CHANGE_METADATA.key),
     previousKey: readKey(metadata, CHANGE_METADATA.previousKey),
     unchanged: readUnchanged(metadata),
+    position: metadata.get(CHANGE_METADATA.position),
   };
 }
 

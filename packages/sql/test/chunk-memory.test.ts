@@ -8,7 +8,7 @@ import { ChangeLog } from "../src/changes/log.ts";
 import { PhasedConsumer, type TablesConsumer } from "../src/changes/phased-consumer.ts";
 import { RowEnds } from "../src/changes/row-ends.ts";
 
-const TABLE = { schema: "s", table: "t", idPrefix: [0, 0, 0, 0] as never };
+const TABLE = { schema: "s", table: "t", keyColumns: [], idPrefix: [0, 0, 0, 0] as never };
 const WIDTH = 10_000;
 /** More than one chunk has room for. */
 const MANY = 150;

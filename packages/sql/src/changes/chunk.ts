@@ -10,6 +10,8 @@ export const TRUNCATE = 3;
 export interface ChangedTable {
   readonly schema: string;
   readonly table: string;
+  /** Names of the columns that identify a row, in table order. */
+  readonly keyColumns: readonly string[];
   /** The hash of ids as far as all of its rows have it in common. */
   readonly idPrefix: Fnv128;
 }
@@ -18,8 +20,12 @@ export interface ChangedTable {
 export interface Rare {
   /** The key before it was changed. */
   oldKey?: string;
-  /** Names of columns whose values the server has left out, since they have not changed. */
-  unchanged?: string;
+  /** JSON values of `keyColumns`, if they differ from the system-specific key stored in the chunk. */
+  key?: readonly string[];
+  /** JSON values of `keyColumns` before an update that changed them. */
+  previousKey?: readonly string[];
+  /** Columns that the server omitted because they did not change. */
+  unchanged?: readonly string[];
 }
 
 /** A row has about so many bytes; of large ones there are few. */

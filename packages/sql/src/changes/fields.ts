@@ -1,5 +1,7 @@
 import type { MessageId, Metadata, SlabFields } from "@mqb/core/plugin";
 import { idFromBytes } from "@mqb/core/plugin";
+import { MAX_JSON_DEPTH, scanJsonValue, skipJsonBlank } from "@mqb/kernel";
+import { formatChangeKey, writeChangeEvent } from "@mqb/sdk";
 import type { ChangeIds } from "./change-id.ts";
 import { type ChangeChunk, OPERATIONS } from "./chunk.ts";
 
@@ -58,6 +60,7 @@ export interface FieldOptions {
 
 const DIGITS = Buffer.from("0123456789abcdef");
 const HYPHEN = 45;
+const SCAN_STACK = new Uint8Array(MAX_JSON_DEPTH);
 
 /** Ids and metadata of changes, made when somebody asks. `base` is the row at position 0. */
 export class ChangeFields implements SlabFields {
@@ -105,7 +108,15 @@ export class ChangeFields implements SlabFields {
     if (options.isSnapshot) metadata.set(names.snapshot, "true");
     const rare = chunk.rare?.get(row);
     if (rare?.oldKey !== undefined) metadata.set(names.oldKey, rare.oldKey);
-    if (rare?.unchanged !== undefined) metadata.set(names.unchanged, rare.unchanged);
+    if (rare?.unchanged !== undefined) metadata.set(names.unchanged, rare.unchanged.join(","));
+    writeChangeEvent(metadata, {
+      operation: OPERATIONS[chunk.operations[row]!]!,
+      table: `${relation.schema}.${relation.table}`,
+      key: to > from ? formatKey(relation.keyColumns, rare?.key ?? arrayItems(chunk.bytes, from, to)) : undefined,
+      previousKey: rare?.previousKey && formatKey(relation.keyColumns, rare.previousKey),
+      unchanged: rare?.unchanged,
+      position: options.isSnapshot ? undefined : `${names.formatPosition(lsn)}#${chunk.ordinals[row]}`,
+    });
     if (options.stamps) {
       metadata.set(names.sourceStamp, options.source);
       metadata.set(names.positionStamp, `${lsn}`);
@@ -132,4 +143,20 @@ export class ChangeFields implements SlabFields {
     options.ids.hash(change, chunk.bytes, from, to);
     return true;
   }
+}
+
+function formatKey(columns: readonly string[], values: readonly string[]): string {
+  return formatChangeKey(columns.map((name, i) => [name, values[i] ?? "null"]));
+}
+
+/** Splits the JSON array in `bytes[from .. to)` without re-encoding its items. */
+function arrayItems(bytes: Buffer, from: number, to: number): string[] {
+  const items: string[] = [];
+  for (let start = from + 1; start < to; ) {
+    const end = scanJsonValue(bytes, start, to, SCAN_STACK);
+    if (end < 0) break;
+    items.push(bytes.toString("utf8", start, end));
+    start = skipJsonBlank(bytes, end, to) + 1;
+  }
+  return items;
 }

@@ -42,6 +42,7 @@ export class Columns {
       table,
       columns,
       isSequence: columns.map(({ name }) => name).join() === SEQUENCE,
+      keyColumns: columns.filter(({ isKey }) => isKey).map(({ name }) => name),
       hasKey: columns.some(({ isKey }) => isKey),
       overhead: 16 + columns.reduce((sum, column) => sum + overheadOf(column), 0),
       idPrefix: Fnv128.of(Buffer.from(`${schema}.${table}\0`)),

@@ -32,13 +32,16 @@ async function opened(): Promise<StreamConsumer> {
     tickMs: 60_000,
     silentMs: 60_000,
     types,
-    askTypes: async (wanted) => {
+    queryCatalog: async ({ columns }) => {
+      const wanted = columns.map(({ type }) => type);
+      if (wanted.every((type) => types.knows(type))) return [];
       asked.push(wanted);
       await new Promise<void>((resolve) => {
         answer = resolve;
       });
       for (const type of wanted)
         if (!types.knows(type)) types.learn(type, { kind: "array", element: 23, delimiter: "," });
+      return [];
     },
     idHash: "fnv1a",
     stamps: false,

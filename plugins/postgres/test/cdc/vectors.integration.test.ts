@@ -53,6 +53,8 @@ async function psql(url: string, path: string): Promise<string> {
 
 function comparable(text: string, name: string, slot: string): unknown {
   const clean = text
+    // mq-bridge has no system-neutral change metadata.
+    .replace(/,"mqb\.change\.\w+":"(?:[^"\\]|\\.)*"/g, "")
     .replaceAll(slot, "mqbs")
     .replace(/(\\?"updated_at_ms\\?":)\d+/g, "$1<MS>")
     .replace(/"postgres_cdc:[^"]*:backfill": .*\n/g, "")

@@ -135,7 +135,12 @@ export class BackfillConsumer implements TablesConsumer {
         { table: { table: name, schema, written: name }, cursor: key, rfc3339: false },
         described,
       );
-      const changed = { schema, table: name, idPrefix: Fnv128.of(Buffer.from(`${schema}.${name}\0`)) };
+      const changed = {
+        schema,
+        table: name,
+        keyColumns: [key],
+        idPrefix: Fnv128.of(Buffer.from(`${schema}.${name}\0`)),
+      };
       const finder = compileFields([[key]]);
       for (;;) {
         const slab = await pages.read(after, PAGE_ROWS, this.over.signal);

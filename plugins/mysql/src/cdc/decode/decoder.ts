@@ -279,7 +279,7 @@ export class Decoder {
 
   private truncate({ schema, table }: { readonly schema: string; readonly table: string }): void {
     if (!this.log.isOpen) this.start(undefined, false);
-    const changed = { schema, table, idPrefix: Fnv128.of(Buffer.from(`${schema}.${table}\0`)) };
+    const changed = { schema, table, keyColumns: [], idPrefix: Fnv128.of(Buffer.from(`${schema}.${table}\0`)) };
     this.rows.truncate(changed, this.ordinal++);
     this.named();
   }

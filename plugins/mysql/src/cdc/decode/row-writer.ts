@@ -68,7 +68,11 @@ export class RowWriter {
       return { next, changes: 2 };
     }
     const chunk = this.write(table, UPDATE, bytes, this.row, middle, next, ordinal);
-    if (movesKey) rareOf(chunk).oldKey = keyText(table, bytes, this.old);
+    if (movesKey) {
+      const rare = rareOf(chunk);
+      rare.previousKey = keyValues(table, bytes, this.old);
+      rare.oldKey = `[${rare.previousKey.join(",")}]`;
+    }
     return { next, changes: 1 };
   }
 
@@ -146,7 +150,7 @@ function readRow(into: number[], { columns }: Table, bytes: Buffer, at: number, 
   return next;
 }
 
-function keyText({ columns }: Table, bytes: Buffer, row: readonly number[]): string {
+function keyValues({ columns }: Table, bytes: Buffer, row: readonly number[]): string[] {
   const texts: string[] = [];
   for (const [i, column] of columns.entries()) {
     if (!column.isKey) continue;
@@ -154,5 +158,5 @@ function keyText({ columns }: Table, bytes: Buffer, row: readonly number[]): str
     const out = Buffer.allocUnsafe(6 * (to - from) + overheadOf(column));
     texts.push(out.toString("utf8", 0, writeValue(column, bytes, from, to, out, 0)));
   }
-  return `[${texts.join(",")}]`;
+  return texts;
 }

@@ -38,7 +38,7 @@ export interface Replay {
 export class Decoder {
   /** Set when a commit has arrived for what lies in a file: that has to be read before the next message. */
   replay: Replay | undefined;
-  /** Set when a table has columns of types that are not known: the catalog has to be asked before the next message. */
+  /** Set when the catalog must be queried before the next message, for column types or the primary key. */
   asks: Described | undefined;
   private readonly types: UserTypes;
   private readonly log: ChangeLog;
@@ -121,11 +121,11 @@ export class Decoder {
     this.log.commit(lsn);
   }
 
-  /** The types are known now. */
-  answered(): void {
+  /** Continues after the catalog query for `asks`. */
+  answered(primaryKey: readonly string[] = []): void {
     const { asks } = this;
     this.asks = undefined;
-    if (asks) this.describe(asks);
+    if (asks) this.describe({ ...asks, primaryKey });
   }
 
   private change(bytes: Buffer, at: number, end: number): void {
@@ -180,7 +180,7 @@ export class Decoder {
 
   private relation(fields: Fields): void {
     const described = readDescription(fields);
-    if (described.columns.every(({ type }) => this.types.knows(type))) this.describe(described);
+    if (!described.isFull && described.columns.every(({ type }) => this.types.knows(type))) this.describe(described);
     else this.asks = described;
   }
 

@@ -66,6 +66,8 @@ export interface Described {
   readonly table: string;
   readonly isFull: boolean;
   readonly columns: readonly { readonly name: string; readonly type: number; readonly isKey: boolean }[];
+  /** From the catalog. With REPLICA IDENTITY FULL the stream marks every column as a key column. */
+  readonly primaryKey?: readonly string[];
 }
 
 /** The rest of a message R, behind its kind. */
@@ -87,12 +89,19 @@ export function readDescription(fields: Fields): Described {
 }
 
 /** A table as it was described; `types` knows those of its columns. */
-export function relationOf({ schema, table, columns, isFull }: Omit<Described, "oid">, types: UserTypes): Relation {
+export function relationOf(
+  { schema, table, columns, isFull, primaryKey = [] }: Omit<Described, "oid">,
+  types: UserTypes,
+): Relation {
   const all = columns.map(({ name, type, isKey }) => columnOf(name, type, isKey, types.of(type)));
+  const identity = all.filter(({ isKey }) => isKey).map(({ name }) => name);
+  // The catalog can be newer than the stream, so its key may name columns that this version of the table lacks.
+  const usesPrimaryKey = isFull && primaryKey.length > 0 && primaryKey.every((name) => identity.includes(name));
   return {
     schema,
     table,
     columns: all,
+    keyColumns: usesPrimaryKey ? identity.filter((name) => primaryKey.includes(name)) : identity,
     hasKey: all.some(({ isKey }) => isKey),
     isFull,
     // A label and `null` for each.

@@ -51,14 +51,22 @@ export class RowWriter {
     if (bytes[next - 1] !== 78 || next > end) throw new StreamFault("an update without its new row");
     this.readTuple(this.tuple, relation, bytes, next, end);
     const old = hasOld ? this.old : undefined;
-    if (isKey && this.splitsKeyChange) {
+    // An insert cannot refer to unchanged values of the deleted row, so such an update is never split.
+    if (isKey && this.splitsKeyChange && !this.omitsValues()) {
       this.write(relation, DELETE, bytes, this.old, undefined, at, end, ordinal);
       this.write(relation, INSERT, bytes, this.tuple, old, at, end, ordinal + 1);
       return 2;
     }
     const chunk = this.write(relation, UPDATE, bytes, this.tuple, old, at, end, ordinal);
-    if (isKey) rareOf(chunk).oldKey = this.keyText(relation, bytes, this.old);
+    if (!old) return 1;
+    const rare = rareOf(chunk);
+    rare.previousKey = this.keyValues(relation, bytes, old);
+    if (isKey) rare.oldKey = `[${rare.previousKey.join(",")}]`;
     return 1;
+  }
+
+  private omitsValues(): boolean {
+    return this.tuple.some((kind, k) => k % 3 === 0 && kind === UNCHANGED && this.old[k] !== TEXT);
   }
 
   /** A row that was read from its table; `tuple` says where its values lie in `bytes`: kind, from, to of each. */
@@ -124,14 +132,21 @@ export class RowWriter {
     }
     out[at++] = CLOSE;
     this.ends.finish(chunk, relation, operation, at, ordinal, keys);
-    if (this.unchanged.length > 0) rareOf(chunk).unchanged = this.unchanged.join(",");
+    if (this.unchanged.length > 0) rareOf(chunk).unchanged = [...this.unchanged];
+    if (relation.isFull) rareOf(chunk).key = this.keyValues(relation, bytes, tuple, old);
     return chunk;
   }
 
-  private keyText({ columns }: Relation, bytes: Buffer, tuple: readonly number[]): string {
+  private keyValues(
+    { columns, keyColumns }: Relation,
+    bytes: Buffer,
+    row: readonly number[],
+    old?: readonly number[],
+  ): string[] {
     const texts: string[] = [];
     for (const [i, column] of columns.entries()) {
-      if (!column.isKey) continue;
+      if (!keyColumns.includes(column.name)) continue;
+      const tuple = old && row[3 * i] === UNCHANGED ? old : row;
       const [kind, from, to] = [tuple[3 * i], tuple[3 * i + 1]!, tuple[3 * i + 2]!];
       if (kind !== TEXT) texts.push("null");
       else {
@@ -139,7 +154,7 @@ export class RowWriter {
         texts.push(out.toString("utf8", 0, writeValue(column, bytes, from, to, out, 0)));
       }
     }
-    return `[${texts.join(",")}]`;
+    return texts;
   }
 
   /** Finds the values of a tuple. Gives where it ends. */

@@ -1,7 +1,7 @@
 import { LatestWriter, quoteIdentifier } from "@mqb/sql";
 import type pg from "pg";
 import { errors } from "../../errors.ts";
-import { type SlotState, versionOf } from "../server/catalog.ts";
+import { type SlotState, versionOf, primaryKeyOf } from "../server/catalog.ts";
 import { formatLsn, parseLsn } from "../server/lsn.ts";
 import { currentPosition, endOfLog, senderTimeout, serverOf } from "../server/server.ts";
 import { existingSlot } from "../server/slot.ts";
@@ -45,7 +45,14 @@ export async function openStream(opening: Opening, admin: pg.Client, behindRows:
     log: context.log,
     serverEnd: (signal) => opening.aside(currentPosition, signal),
     types: opening.types,
-    askTypes: (types, signal) => opening.aside((aside) => opening.types.ask(aside, types), signal),
+    queryCatalog: ({ oid, columns }, signal) =>
+      opening.aside(async (aside) => {
+        await opening.types.ask(
+          aside,
+          columns.map(({ type }) => type),
+        );
+        return primaryKeyOf(aside, oid);
+      }, signal),
     release: async () => positions?.close(),
   });
   opening.handOver(client);

@@ -81,6 +81,17 @@ export async function findPublication(client: pg.ClientBase, name: string): Prom
   return { forAll: found[0] === "t", tables };
 }
 
+/** Empty if the table has no primary key or no longer exists. */
+export async function primaryKeyOf(client: pg.ClientBase, oid: number): Promise<string[]> {
+  const rows = await rawRows(
+    client,
+    `SELECT a.attname FROM pg_constraint c JOIN pg_attribute a ON a.attrelid = c.conrelid AND a.attnum = ANY (c.conkey)
+     WHERE c.conrelid = $1 AND c.contype = 'p'`,
+    [oid],
+  );
+  return rows.map(([name]) => name!);
+}
+
 export async function versionOf(client: pg.ClientBase): Promise<number> {
   const [row] = await rawRows(client, "SELECT current_setting('server_version_num')");
   return Number(row![0]);

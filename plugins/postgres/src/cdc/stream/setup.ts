@@ -2,6 +2,7 @@ import type { Logger } from "@mqb/core/plugin";
 import type { IdHash, LatestWriter } from "@mqb/sql";
 import type pg from "pg";
 import type { UserTypes } from "../../user-types.ts";
+import type { Described } from "../decode/relation.ts";
 import type { KeepAliveSetup } from "./keep-alive.ts";
 
 export interface StreamSetup extends KeepAliveSetup {
@@ -16,8 +17,8 @@ export interface StreamSetup extends KeepAliveSetup {
   readonly end: bigint | undefined;
   /** Knows those of the tables, as far as they were there when it was opened. */
   readonly types: UserTypes;
-  /** Makes it know these. */
-  readonly askTypes: (types: readonly number[], signal: AbortSignal) => Promise<void>;
+  /** Loads the column types of a table into `types` and returns its primary key columns. */
+  readonly queryCatalog: (table: Described, signal: AbortSignal) => Promise<readonly string[]>;
   readonly idHash: IdHash;
   readonly stamps: boolean;
   readonly splitsKeyChange: boolean;

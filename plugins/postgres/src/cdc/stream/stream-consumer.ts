@@ -173,7 +173,7 @@ export class StreamConsumer implements Consumer, StreamHost, KeepAliveHost {
       for await (const { bytes, ranges } of replay.spool.messages()) {
         for (let i = 0; i < ranges.length; i += 2) {
           decoder.replayed(bytes, ranges[i]!, ranges[i + 1]!);
-          if (decoder.asks) await this.askTypes();
+          if (decoder.asks) await this.queryCatalog();
         }
         log.release(replay.lsn);
         this.turns.hasRows();
@@ -200,20 +200,16 @@ export class StreamConsumer implements Consumer, StreamHost, KeepAliveHost {
   /** A table has come with a type that was made meanwhile. */
   private async learn(): Promise<void> {
     try {
-      await this.askTypes();
+      await this.queryCatalog();
     } catch (error) {
       this.lost(error);
     }
     this.work();
   }
 
-  private async askTypes(): Promise<void> {
+  private async queryCatalog(): Promise<void> {
     const { decoder } = this;
-    await this.s.askTypes(
-      decoder.asks!.columns.map(({ type }) => type),
-      this.signal,
-    );
-    decoder.answered();
+    decoder.answered(await this.s.queryCatalog(decoder.asks!, this.signal));
   }
 
   private get isOver(): boolean {
