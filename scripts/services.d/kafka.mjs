@@ -57,7 +57,25 @@ const spare = {
   env: (means) => ({ MQB_TEST_KAFKA_SPARE_URL: address(means, "main") }),
 };
 
-export default [kafka, spare];
+const CLUSTER_CONTROLLER_PORT = 28290;
+
+/**
+ * A three-broker cluster: `up kafka-quorum kafka-broker-1 kafka-broker-2 kafka-broker-3`. Each node is a separate
+ * service so that tests can kill and restart it.
+ * @type {import("../services-frame/server.mjs").Server[]}
+ */
+const cluster = [0, 1, 2, 3].map((node) => ({
+  ...common(),
+  name: node === 0 ? "kafka-quorum" : `kafka-broker-${node}`,
+  about: `${node === 0 ? "The controller" : `Broker ${node}`} of a three-broker Apache Kafka cluster`,
+  ports: { main: CLUSTER_CONTROLLER_PORT + node },
+  start: (means) => launch(means, clusterSettings(means, node)),
+  // ApiVersions: a broker responds once the controller has unfenced it.
+  ready: async (means) => void (await ask(means.ports["main"] ?? 0, request(18, 0), 10)),
+  env: (means) => (node === 0 ? {} : { [`MQB_TEST_KAFKA_BROKER_${node}_URL`]: address(means, "main") }),
+}));
+
+export default [kafka, spare, ...cluster];
 
 function common() {
   const packages = ["default-jre-headless", "maven", "openssl"];
@@ -91,8 +109,15 @@ async function install(means) {
 
 /** @param {import("../services-frame/server.mjs").Means} means */
 async function start(means) {
+  await launch(means, await brokerSettings(means));
+}
+
+/**
+ * @param {import("../services-frame/server.mjs").Means} means
+ * @param {Record<string, string | number>} properties
+ */
+async function launch(means, properties) {
   const settings = join(means.data, "server.properties");
-  const properties = await brokerSettings(means);
   const lines = Object.entries(properties).map(([name, value]) => `${name}=${value}`);
   writeFileSync(settings, `${lines.join("\n")}\n`, { mode: 0o600 });
   if (!existsSync(join(means.data, "formatted"))) {
@@ -189,7 +214,12 @@ async function brokerSettings(means) {
     "controller.quorum.election.timeout.ms": 200,
     "controller.quorum.election.backoff.max.ms": 100,
     "controller.quorum.fetch.timeout.ms": 1000,
-    "sasl.enabled.mechanisms": "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512",
+    "sasl.enabled.mechanisms": "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512,OAUTHBEARER",
+    // Makes an OAuth session end when its token expires.
+    "connections.max.reauth.ms": 3_600_000,
+    // Everything is allowed until a test adds an ACL to its own topic or group.
+    "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+    "allow.everyone.if.no.acl.found": "true",
   };
   for (const topic of ["offsets.topic", "transaction.state.log", "share.coordinator.state.topic"]) {
     settings[`${topic}.num.partitions`] = 1;
@@ -200,6 +230,9 @@ async function brokerSettings(means) {
   for (const listener of ["sasl_plaintext", "sasl_ssl"]) {
     const at = `listener.name.${listener}`;
     settings[`${at}.plain.sasl.jaas.config`] = `${login}.plain.PlainLoginModule required user_${USER}="${PASSWORD}";`;
+    // Kafka's built-in validator checks the claims of unsigned JWTs.
+    settings[`${at}.oauthbearer.sasl.jaas.config`] =
+      `${login}.oauthbearer.OAuthBearerLoginModule required unsecuredLoginStringClaim_sub="broker" unsecuredValidatorRequiredScope="kafka";`;
     for (const bits of [256, 512])
       settings[`${at}.scram-sha-${bits}.sasl.jaas.config`] = `${login}.scram.ScramLoginModule required;`;
   }
@@ -220,4 +253,27 @@ async function brokerSettings(means) {
  */
 function address(means, role) {
   return `127.0.0.1:${means.ports[role]}`;
+}
+
+/**
+ * @param {import("../services-frame/server.mjs").Means} means
+ * @param {number} node 0 is the controller
+ */
+function clusterSettings(means, node) {
+  const controllerPort = process.env["MQB_SERVICES_KAFKA_QUORUM_PORT"] || CLUSTER_CONTROLLER_PORT;
+  return {
+    "process.roles": node === 0 ? "controller" : "broker",
+    "node.id": node,
+    "controller.quorum.voters": `0@127.0.0.1:${controllerPort}`,
+    "controller.listener.names": "CONTROLLER",
+    listeners: `${node === 0 ? "CONTROLLER" : "PLAINTEXT"}://${address(means, "main")}`,
+    "log.dirs": join(means.data, "logs"),
+    "default.replication.factor": 3,
+    "min.insync.replicas": 2,
+    "offsets.topic.num.partitions": 3,
+    "transaction.state.log.num.partitions": 3,
+    "auto.create.topics.enable": "false",
+    "group.initial.rebalance.delay.ms": 0,
+    "log.cleaner.dedupe.buffer.size": 4 << 20,
+  };
 }
