@@ -1,7 +1,7 @@
 import type { Registry } from "@mqb/core";
 import { isMap } from "@mqb/core/plugin";
 import type { Path } from "../document/place.ts";
-import { isSecretName } from "../redact/secret-names.ts";
+import { isSecretName, isSecretPair } from "../redact/secret-names.ts";
 import { entryOf, type Field, memberOf, membersOf } from "./field.ts";
 import type { Schemas } from "./schemas.ts";
 
@@ -83,7 +83,10 @@ class Walk {
         value: member,
         ...(known ? { field: known } : {}),
         ...(owner ? { owner: { name: owner.name, path: [...owner.path, key] } } : {}),
-        isSecret: isSecret || (known?.isSecret ?? false) || (typeof key === "string" && isSecretName(key)),
+        isSecret:
+          isSecret ||
+          (known?.isSecret ?? false) ||
+          (typeof key === "string" ? isSecretName(key) : key === 1 && isSecretPair(value)),
       });
     // What takes anything takes anything inside, too.
     const open = field && field.types.size === 0 ? field : undefined;

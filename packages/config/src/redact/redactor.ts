@@ -1,4 +1,4 @@
-import { isSecretName } from "./secret-names.ts";
+import { isSecretName, isSecretPair } from "./secret-names.ts";
 import { secretText } from "./secret-text.ts";
 import { passwordsIn, redactUri } from "./uri.ts";
 import { oddPasswords } from "./user-passwords.ts";
@@ -45,6 +45,7 @@ export function createRedactor(): Redactor {
       }
       for (const { from, to } of oddPasswords(value)) add(value.slice(from, to));
     } else if (value !== null) {
+      if (isSecretPair(value)) learn(value[1], "secret");
       const secret = isSecretName(name) ? name : undefined;
       for (const [key, member] of Object.entries(value)) learn(member, secret ?? key);
     }

@@ -46,3 +46,14 @@ const UNDESCRIBED = [
 export function mayBeSecretName(name: string): boolean {
   return isSecretName(name) || nearest(name, UNDESCRIBED) !== undefined;
 }
+
+/** Whether a value is a `[name, value]` setting whose value is a secret, such as `[sasl.password, …]`. */
+export function isSecretPair(value: unknown): value is readonly [name: string, secret: unknown] {
+  if (!Array.isArray(value) || value.length !== 2) return false;
+  const [name] = value as unknown[];
+  // Only dotted names: `[tokens, orders]` is more likely a list of topics or columns.
+  if (typeof name !== "string" || !/^\w+(?:\.\w+)+$/.test(name)) return false;
+  return /\.(?:password|passphrase|secret|token|key\.pem|keystore\.key|user\.info|(?:jaas|oauthbearer)\.config)$/i.test(
+    name,
+  );
+}

@@ -1,5 +1,5 @@
 import { paramsIn, replaceParams } from "./params.ts";
-import { isSecretName } from "./secret-names.ts";
+import { isSecretName, isSecretPair } from "./secret-names.ts";
 import { userInfos } from "./user-info.ts";
 import type { Range } from "./user-passwords.ts";
 
@@ -79,6 +79,7 @@ function redactJson(text: string, owner: string): string {
     const json = JSON.stringify(JSON.parse(text), (key, member: unknown) => {
       const secret = isSecretName(key) || (owner === "encryption" && (key === "key" || key === "decrypt_keys"));
       if (secret && member !== null) return hide(HIDDEN);
+      if (isSecretPair(member)) return [member[0], hide(HIDDEN)];
       if (typeof member !== "string") return member;
       const shown = redactUri(member);
       return shown === member ? member : hide(shown);

@@ -1,7 +1,7 @@
 import { isMap } from "@mqb/core/plugin";
 import type { Place } from "../document/place.ts";
 import type { Environment } from "../environment.ts";
-import { isSecretName } from "./secret-names.ts";
+import { isSecretName, isSecretPair } from "./secret-names.ts";
 import { passwordsIn } from "./uri.ts";
 
 /**
@@ -21,7 +21,8 @@ export function variableSecrets(document: unknown, root: Place, environment: Env
         if (text !== undefined && text !== "" && passwords.some((one) => one.includes(text))) secrets.add(text);
       }
     } else if (Array.isArray(value)) {
-      for (const [index, item] of value.entries()) walk(item, place.children.get(index), isSecret);
+      for (const [index, item] of value.entries())
+        walk(item, place.children.get(index), isSecret || (index === 1 && isSecretPair(value)));
     } else if (isMap(value)) {
       for (const [key, item] of Object.entries(value))
         walk(item, place.children.get(key), isSecret || isSecretName(key));

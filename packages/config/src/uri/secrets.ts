@@ -1,5 +1,5 @@
 import { isMqbError, MqbError } from "@mqb/core/plugin";
-import { isSecretName } from "../redact/secret-names.ts";
+import { isSecretName, isSecretPair } from "../redact/secret-names.ts";
 import { secretText } from "../redact/secret-text.ts";
 import { redactUri } from "../redact/uri.ts";
 import { oddPasswords, userPasswords } from "../redact/user-passwords.ts";
@@ -82,6 +82,7 @@ function texts(value: unknown, isSecret: boolean): string[] {
   const text = secretText(value);
   if (text !== undefined) return isSecret ? [text] : [];
   if (typeof value !== "object" || value === null) return [];
+  if (!isSecret && isSecretPair(value)) return texts(value[1], true);
   return Object.entries(value).flatMap(([name, member]) =>
     texts(member, isSecret || isSecretName(name) || name === "key"),
   );
