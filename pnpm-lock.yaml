@@ -628,6 +628,9 @@ importers:
       '@mqb/net':
         specifier: workspace:*
         version: link:../../packages/net
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../../packages/sdk
       fzstd:
         specifier: 'catalog:'
         version: 0.1.1

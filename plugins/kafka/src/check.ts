@@ -1,10 +1,11 @@
 import type { CheckContext, Finding } from "@mqb/core/plugin";
 import { checkTls } from "@mqb/net";
+import { usesOAuth } from "./client/oauth.ts";
 import { securityOf } from "./client/open.ts";
 import { consumerOptions } from "./options/consumer.ts";
 import type { OptionProblem } from "./options/option.ts";
 import { producerOptions } from "./options/producer.ts";
-import { type KafkaConfig, topicsOf } from "./schema.ts";
+import { isPattern, type KafkaConfig, topicsOf } from "./schema.ts";
 
 const OPTION = "MQB_KAFKA_OPTION";
 const ONE_TOPIC = "MQB_KAFKA_ONE_TOPIC";
@@ -27,16 +28,23 @@ export function checkKafka(config: KafkaConfig, context: CheckContext): Finding[
   found.push(...optionFindings("consumer_options", consumer.problems));
   found.push(...checkTls(config.tls ?? undefined, ["tls"], "client"));
 
-  const [, ...more] = topicsOf(config, route);
-  if (side === "output" && more.length > 0) error(["topic"], ONE_TOPIC, "an output writes to one topic");
+  const [topic, ...more] = topicsOf(config, route);
+  if (side === "output" && (more.length > 0 || isPattern(topic!)))
+    error(["topic"], ONE_TOPIC, "an output writes to one topic");
   const options = side === "input" ? consumer.options : producer.options;
   const { sasl } = securityOf(config, options);
-  if (sasl && config.username == null) error(["username"], LOGIN, "the login by SASL needs a `username`");
+  const [login, extra] = (["username", "oauth2", "token_provider"] as const).filter((name) => config[name] != null);
+  if (extra) error([extra], LOGIN, `\`${login}\` and \`${extra}\` cannot be combined`);
+  const { mechanism } = options;
+  if (mechanism !== undefined && (mechanism === "OAUTHBEARER" ? !usesOAuth(config) : config.username == null)) {
+    const needed = mechanism === "OAUTHBEARER" ? "`oauth2` or `token_provider`" : "`username` and `password`";
+    error([side === "input" ? "consumer_options" : "producer_options"], LOGIN, `SASL ${mechanism} requires ${needed}`);
+  } else if (sasl && !login) error(["username"], LOGIN, "the login by SASL needs a `username`");
   if (config.username != null && config.password == null) error(["password"], LOGIN, "`username` needs a `password`");
   if (config.username == null && config.password != null) error(["username"], LOGIN, "`password` needs a `username`");
-  if (config.username != null && !sasl) {
-    const message = "`security.protocol` has no login, so that `username` would not be used";
-    error(["username"], LOGIN, message, 'say "sasl_ssl" or "sasl_plaintext"');
+  if (login && !sasl) {
+    const message = `\`security.protocol\` has no login, so that \`${login}\` would not be used`;
+    error([login], LOGIN, message, 'say "sasl_ssl" or "sasl_plaintext"');
   }
   if (side === "output" && config.transactional_id != null) {
     const refuse = (message: string, hint?: string): void => error(["transactional_id"], TRANSACTION, message, hint);

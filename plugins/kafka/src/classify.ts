@@ -1,4 +1,4 @@
-import { describeError, isMqbError, type MqbError } from "@mqb/core/plugin";
+import { codeOf, describeError, isMqbError, MqbError } from "@mqb/core/plugin";
 import { type TlsConfig, tlsFailure } from "@mqb/net";
 import { kafkaErrors } from "./errors.ts";
 
@@ -135,6 +135,23 @@ export function refusal(code: number, what: string): MqbError | undefined {
   return known.includes(code) ? kafkaErrors.NOT_ALLOWED({ what, reason: nameOf(code) }) : undefined;
 }
 
+/**
+ * Reclassifies a `config` error of an endpoint that has opened before. A missing topic, permission or certificate fails
+ * the start of a route, but a running route keeps its messages and retries until the environment is repaired.
+ */
+export function asEnvironmentFault(error: unknown): unknown {
+  if (!isMqbError(error) || error.kind !== "config") return error;
+  const { code, message, hint } = error;
+  if (code === kafkaErrors.NOT_OUR_INPUT.code || code === kafkaErrors.NO_OFFSET.code) return error;
+  return new MqbError(code, "connection", message, { cause: error, ...(hint === undefined ? {} : { hint }) });
+}
+
+/** Whether a broker was unreachable or did not respond, as opposed to rejecting the request. */
+export function isNetworkFailure(error: unknown): boolean {
+  const { UNREACHABLE, LOST, REQUEST_FAILED, NO_LEADER } = kafkaErrors;
+  return [UNREACHABLE, LOST, REQUEST_FAILED, NO_LEADER].some(({ code }) => code === codeOf(error));
+}
+
 export interface Peer {
   readonly target: string;
   readonly tls?: TlsConfig | undefined;
@@ -147,8 +164,12 @@ export function connectFailure(error: unknown, peer: Peer): MqbError {
   const { target, mechanism } = peer;
   const handshake = tlsFailure(error, target, peer.tls);
   if (handshake) return handshake;
-  const { name } = (error ?? {}) as { name?: unknown };
-  if (name === "KafkaJSSASLAuthenticationError") {
+  const { name, type } = (error ?? {}) as { name?: unknown; type?: unknown };
+  if (
+    name === "KafkaJSSASLAuthenticationError" ||
+    type === "UNSUPPORTED_SASL_MECHANISM" ||
+    type === "SASL_AUTHENTICATION_FAILED"
+  ) {
     const reason = describeError(error);
     return kafkaErrors.NOT_LOGGED_IN({ target, mechanism: mechanism ?? "SASL", reason }, { cause: error });
   }

@@ -1,10 +1,13 @@
-import { defineEndpoint, type InputCapabilities, type OutputCapabilities } from "@mqb/core/plugin";
+import { defineEndpoint, type InputCapabilities, type OpenContext, type OutputCapabilities } from "@mqb/core/plugin";
 import { checkKafka } from "./check.ts";
+import { asEnvironmentFault } from "./classify.ts";
 import { openConsumer } from "./consumer/open.ts";
 import { producerOptions } from "./options/producer.ts";
 import { probeKafka } from "./probe.ts";
 import { openPublisher } from "./publisher/open.ts";
 import { type KafkaConfig, kafkaSchema } from "./schema.ts";
+
+const OPENED = "kafka opened";
 
 export const kafka = defineEndpoint<KafkaConfig>({
   description:
@@ -29,7 +32,7 @@ export const kafka = defineEndpoint<KafkaConfig>({
       replayablePosition: true,
       bounded: true,
     }),
-    open: openConsumer,
+    open: reopening(openConsumer),
   },
   output: {
     capabilities: (config): OutputCapabilities => ({
@@ -41,6 +44,20 @@ export const kafka = defineEndpoint<KafkaConfig>({
       ...(config.transactional_id == null ? {} : { needsPositions: "transactional_id" }),
       keepsNothing: config.delayed_ack !== true,
     }),
-    open: openPublisher,
+    open: reopening(openPublisher),
   },
 });
+
+/** Once an endpoint has opened, its configuration is known to work: later failures to open are environment faults. */
+function reopening<T>(open: (config: KafkaConfig, context: OpenContext, isReopened: boolean) => Promise<T>) {
+  return async (config: KafkaConfig, context: OpenContext): Promise<T> => {
+    const isReopened = context.session.has(OPENED);
+    try {
+      const opened = await open(config, context, isReopened);
+      context.session.set(OPENED, true);
+      return opened;
+    } catch (error) {
+      throw isReopened ? asEnvironmentFault(error) : error;
+    }
+  };
+}

@@ -31,7 +31,7 @@ export const kafkaErrors = defineErrors("MQB_KAFKA", {
   NOT_LOGGED_IN: errorRow<{ target: string; mechanism: string; reason: string }>({
     kind: "config",
     message: (p) => `Kafka at ${p.target} refused the login by ${p.mechanism}: ${p.reason}`,
-    hint: "check username and password, and the mechanism (`sasl.mechanism` in the options)",
+    hint: "check the credentials, and the mechanism (`sasl.mechanism` in the options)",
   }),
   TOO_OLD: errorRow<{ target: string; request: string; needed: number }>({
     kind: "config",
@@ -106,14 +106,34 @@ export const kafkaErrors = defineErrors("MQB_KAFKA", {
   REFUSED: errorRow<OfPartition>({
     kind: "permanent",
     message: (p) => `partition ${p.partition} of "${p.topic}" refused the record: ${p.reason}`,
+    hint: "a compacted topic requires a key: set `partition_key` if the source has records without one",
+  }),
+  TIMESTAMP_REJECTED: errorRow<OfTopic & { timestamp: number }>({
+    kind: "permanent",
+    message: (p) => `the topic "${p.topic}" rejected the record timestamp ${p.timestamp}`,
+    hint: "set `preserve_timestamp: false`, or raise message.timestamp.before.max.ms or message.timestamp.after.max.ms of the topic",
+  }),
+  WRITE_REJECTED: errorRow<OfPartition>({
+    kind: "connection",
+    message: (p) => `partition ${p.partition} of "${p.topic}" rejects writes: ${p.reason}`,
+    hint: "check that the topic is not internal and that the broker supports the `producer_options`",
+  }),
+  TOKEN_UNAVAILABLE: errorRow<{ source: string; reason: string }>({
+    kind: "connection",
+    message: (p) => `failed to get an OAuth token from ${p.source}: ${p.reason}`,
+  }),
+  TOKEN_DENIED: errorRow<{ source: string; status: number }>({
+    kind: "config",
+    message: (p) => `${p.source} denied the OAuth token request with HTTP ${p.status}`,
+    hint: "check `token_url`, `client_id`, `client_secret` and `scope` in `oauth2`",
   }),
   CLOCK: errorRow<OfTopic>({
-    kind: "retryable",
+    kind: "connection",
     message: (p) => `the topic "${p.topic}" takes no records of the time that this machine's clock shows`,
     hint: "set the clock of this machine or of the broker right: they may differ by what message.timestamp.after.max.ms and message.timestamp.before.max.ms of the topic allow, an hour into the future by default",
   }),
   NOT_STORED: errorRow<OfPartition>({
-    kind: "retryable",
+    kind: "connection",
     message: (p) => `partition ${p.partition} of "${p.topic}" did not confirm the records: ${p.reason}`,
   }),
   GIVEN_UP: errorRow<OfTopic>({
@@ -143,10 +163,6 @@ export const kafkaErrors = defineErrors("MQB_KAFKA", {
     kind: "config",
     message: (p) => `transactional_id "${p.id}": ${p.reason}`,
     hint: "transactions work on routes from kafka with a group_id to kafka on the same cluster",
-  }),
-  NO_RESUME: errorRow<{ reason: string }>({
-    kind: "config",
-    message: (p) => `this source cannot resume: ${p.reason}`,
   }),
   BAD_URI: errorRow<{ reason: string }>({
     kind: "config",

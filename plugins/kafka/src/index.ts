@@ -4,7 +4,7 @@ import type { KafkaOptions } from "./schema.ts";
 import { kafkaScheme } from "./uri.ts";
 
 export { kafkaErrors } from "./errors.ts";
-export type { KafkaConfig, KafkaOptions } from "./schema.ts";
+export type { KafkaConfig, KafkaOptions, KafkaToken, KafkaTokenProvider } from "./schema.ts";
 
 declare module "@mqb/core/plugin" {
   interface EndpointConfigs {

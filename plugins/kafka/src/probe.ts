@@ -1,11 +1,13 @@
 import { describeError, isMqbError, type ProbeContext, type ProbeFinding } from "@mqb/core/plugin";
 import type { KafkaClient } from "./client/client.ts";
+import { usesOAuth } from "./client/oauth.ts";
 import { makeClient } from "./client/open.ts";
 import { findTopic } from "./client/topic.ts";
+import { matchTopics } from "./consumer/subscription.ts";
 import { kafkaErrors } from "./errors.ts";
 import { consumerOptions } from "./options/consumer.ts";
 import { producerOptions } from "./options/producer.ts";
-import { DEFAULT_PARTITIONS, type KafkaConfig, topicsOf } from "./schema.ts";
+import { DEFAULT_PARTITIONS, isPattern, type KafkaConfig, topicsOf } from "./schema.ts";
 
 /** Connects, logs in and looks at the topics. Joins no group and makes nothing. */
 export async function probeKafka(config: KafkaConfig, context: ProbeContext): Promise<ProbeFinding[]> {
@@ -20,13 +22,15 @@ export async function probeKafka(config: KafkaConfig, context: ProbeContext): Pr
     client = await makeClient(config, limited, context);
     const broker = await client.anyBroker();
     const found: ProbeFinding[] = [{ check: "reachable", ok: true, detail: `Kafka answers at ${broker.target}` }];
-    if (config.username != null)
-      found.push({ check: "credentials", ok: true, detail: `${config.username} is logged in` });
+    if (config.username != null || usesOAuth(config))
+      found.push({ check: "credentials", ok: true, detail: `${config.username ?? "the OAuth client"} is logged in` });
     for (const topic of topicsOf(config, context.route)) found.push(await probeTopic(client, topic, config, side));
     return found;
   } catch (error) {
     signal.throwIfAborted();
-    const isLogin = isMqbError(error) && error.code === kafkaErrors.NOT_LOGGED_IN.code;
+    const isLogin =
+      isMqbError(error) &&
+      [kafkaErrors.NOT_LOGGED_IN, kafkaErrors.TOKEN_DENIED].some(({ code }) => code === error.code);
     return [failing(isLogin ? "credentials" : "reachable", error)];
   } finally {
     signal.removeEventListener("abort", aborted);
@@ -40,6 +44,10 @@ async function probeTopic(
   config: KafkaConfig,
   side: "input" | "output",
 ): Promise<ProbeFinding> {
+  if (isPattern(topic)) {
+    const { size } = await matchTopics(client, [topic]);
+    return { check: "exists", ok: size > 0, detail: `${topic} matches ${size} topic${size === 1 ? "" : "s"}` };
+  }
   const identity = `kafka ${client.target} ${topic}`;
   try {
     const { leaders } = await findTopic(client, topic, side);

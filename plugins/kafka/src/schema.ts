@@ -13,9 +13,70 @@ const optionList = z
   .nullish();
 /** Names that topics can have. */
 export const TOPIC = /^(?!\.{1,2}$)[a-zA-Z0-9._-]{1,249}$/;
-const topicName = z
-  .string()
-  .regex(TOPIC, "is no name for a Kafka topic: at most 249 letters, digits, dots, underscores and hyphens");
+const topicName = z.string().superRefine((value, context) => {
+  try {
+    if (isPattern(value)) new RegExp(value);
+    else if (!TOPIC.test(value))
+      context.addIssue(
+        "is no name for a Kafka topic: at most 249 letters, digits, dots, underscores and hyphens, or a pattern that begins with ^",
+      );
+  } catch (error) {
+    context.addIssue(`is not a valid topic pattern: ${(error as Error).message}`);
+  }
+});
+
+/** As in librdkafka, a topic that begins with `^` is a regular expression. */
+export function isPattern(topic: string): boolean {
+  return topic.startsWith("^");
+}
+
+/** An OAuth access token. */
+export interface KafkaToken {
+  readonly token: string;
+  /** SASL extensions (KIP-342), such as Confluent Cloud's `logicalCluster`. */
+  readonly extensions?: Readonly<Record<string, string>>;
+}
+
+/**
+ * Supplies the token for SASL OAUTHBEARER. Called for every new connection and shortly before a session expires, so it
+ * should cache. `signal` aborts after `socket.connection.setup.timeout.ms`. If it throws, the route reconnects with backoff.
+ */
+export type KafkaTokenProvider = (signal: AbortSignal) => string | KafkaToken | Promise<string | KafkaToken>;
+
+// `z.custom` has no JSON Schema form.
+const tokenProvider = z
+  .unknown()
+  .refine((value) => typeof value === "function", "must be a function; in YAML, use `oauth2`") as z.ZodType<
+  KafkaTokenProvider,
+  KafkaTokenProvider
+>;
+
+const oauth2 = z.strictObject({
+  token_url: z.url({ protocol: /^https?$/ }).meta({
+    description: "Token endpoint of the identity provider.",
+    examples: ["https://login.example.com/oauth2/token"],
+  }),
+  client_id: z.string().min(1).meta({ description: "Client id." }),
+  client_secret: z.string().min(1).meta({ secret: true, description: "Client secret." }),
+  scope: text.meta({ description: "Scopes to request, separated by spaces." }),
+  audience: text.meta({ description: "Audience to request, if the provider requires one." }),
+  extensions: z
+    .record(z.string().regex(/^(?!auth$)[A-Za-z]+$/), z.string())
+    .nullish()
+    .meta({ description: "SASL extensions sent to the broker, such as `logicalCluster`." }),
+});
+
+const isoTime = z.union([z.iso.datetime({ offset: true }), z.iso.date()]);
+const startPosition = z.union([z.string(), z.int()]).transform((value, context) => {
+  if (value === "earliest" || value === "latest") return value;
+  // At least 12 digits: an offset or a time in seconds would silently mean "earliest".
+  if (/^\d{12,15}$/.test(`${value}`)) return Number(value);
+  if (isoTime.safeParse(value).success) return Math.max(0, Date.parse(`${value}`));
+  context.addIssue(
+    "must be `earliest`, `latest`, a time such as 2026-01-31T12:00:00Z, or milliseconds since the epoch",
+  );
+  return z.NEVER;
+});
 
 const brokerList = z
   .string()
@@ -35,22 +96,41 @@ export const kafkaSchema = z
     topic: z
       .union([topicName, z.array(topicName).min(1)])
       .nullish()
-      .meta({ description: "The topic [name of the route]. An input may name several.", examples: ["orders"] }),
+      .meta({
+        description:
+          "The topic [name of the route]. An input may list several, and regular expressions that begin with `^`.",
+        examples: ["orders"],
+      }),
     username: text.meta({
       description: "SASL login. With it connections use TLS, unless `security.protocol` says otherwise.",
     }),
     password: z.string().nullish().meta({ secret: true, description: "Password of the login." }),
+    oauth2: oauth2.nullish().meta({
+      description:
+        "Authenticate with SASL OAUTHBEARER and the OAuth 2.0 client credentials grant. Implies TLS, like `username`.",
+    }),
+    token_provider: tokenProvider.nullish().meta({
+      advanced: true,
+      description: "TypeScript only: a function that returns the token for SASL OAUTHBEARER.",
+    }),
     tls: tlsSchema.nullish().meta({ description: "TLS, and the client's certificate." }),
     group_id: text.meta({
       "x-mqb-side": "input",
       description:
-        "Consumer group that shares the partitions and keeps the position. Without it the input is a subscriber: it gets what comes from now on.",
+        "Consumer group that shares the partitions and keeps the position. Without it the input reads every partition and commits nothing.",
       examples: ["billing"],
+    }),
+    start_from: startPosition.nullish().meta({
+      "x-mqb-side": "input",
+      description:
+        "Where to start in a partition without a committed offset: `earliest`, `latest`, an ISO 8601 time or milliseconds since the epoch. Default: `earliest` with a `group_id` or in a drain, otherwise `latest`.",
+      examples: ["2026-01-31T12:00:00Z"],
     }),
     source_metadata: z.boolean().nullish().meta({
       "x-mqb-side": "input",
       default: false,
-      description: "Give each message its position as `mqb.src.kafka_topic`, `_partition`, `_offset`.",
+      description:
+        "Give each message its position as `mqb.src.kafka_topic`, `_partition`, `_offset`, and as `mqb.kafka.topic`, `.partition`, `.offset`, which outputs also write.",
     }),
     delayed_ack: z.boolean().nullish().meta({
       "x-mqb-side": "output",
@@ -77,6 +157,10 @@ export const kafkaSchema = z
       default: DEFAULT_PARTITIONS,
       description: "Partitions of the topic when the output makes it.",
     }),
+    replication_factor: z.int().min(1).max(32_767).nullish().meta({
+      "x-mqb-side": "output",
+      description: "Replicas of a topic that the output creates. Default: the broker's `default.replication.factor`.",
+    }),
     create_topic: z.boolean().nullish().meta({
       "x-mqb-side": "output",
       default: true,
@@ -84,8 +168,14 @@ export const kafkaSchema = z
     }),
     partition_key: text.meta({
       "x-mqb-side": "output",
-      description: "Name of the metadata entry whose value is the record's key [the message's id].",
+      description:
+        "Name of the metadata entry whose value is the record's key. Default: the key of a record read from Kafka, the primary key of a change event, or the message id.",
       examples: ["customer_id"],
+    }),
+    preserve_timestamp: z.boolean().nullish().meta({
+      "x-mqb-side": "output",
+      description:
+        "Keep the timestamp of a record read from Kafka instead of using the current time. Default: true, except in a `dlq`.",
     }),
     transactional_id: text.meta({
       "x-mqb-side": "output",

@@ -1,6 +1,17 @@
 import { GrowingBuffer } from "@mqb/formats";
 import { eventually } from "@mqb/testkit";
-import { type Admin, CompressionCodecs, type ITopicConfig, Kafka, logLevel, type Message } from "kafkajs";
+import {
+  AclOperationTypes,
+  AclPermissionTypes,
+  AclResourceTypes,
+  type Admin,
+  CompressionCodecs,
+  type ITopicConfig,
+  Kafka,
+  logLevel,
+  type Message,
+  ResourcePatternTypes,
+} from "kafkajs";
 import { Codecs, MOST_UNPACKED } from "../src/wire/codecs.ts";
 import { KAFKA_URL } from "./server.ts";
 
@@ -20,8 +31,8 @@ for (const number of [2, 3, 4]) {
 /** The client as others use it: what it writes and reads did not go through this package. */
 export const foreign: Kafka = foreignOn(KAFKA_URL);
 
-function foreignOn(url: string): Kafka {
-  return new Kafka({ clientId: "test", brokers: [url], logLevel: logLevel.NOTHING, retry: { retries: 20 } });
+export function foreignOn(url: string): Kafka {
+  return new Kafka({ clientId: "test", brokers: url.split(","), logLevel: logLevel.NOTHING, retry: { retries: 20 } });
 }
 
 export async function withAdmin<T>(body: (admin: Admin) => Promise<T>, url: string = KAFKA_URL): Promise<T> {
@@ -62,4 +73,34 @@ export async function produce(topic: string, messages: readonly Message[]): Prom
   } finally {
     await producer.disconnect();
   }
+}
+
+/** The sum of a group's committed offsets. */
+export async function committedTotal(groupId: string, url: string = KAFKA_URL): Promise<number> {
+  const topics = await withAdmin((admin) => admin.fetchOffsets({ groupId }), url);
+  return topics
+    .flatMap(({ partitions }) => partitions)
+    .reduce((sum, { offset }) => sum + Math.max(0, Number(offset)), 0);
+}
+
+/** Denies an operation on a topic to all users. Resolves with a function that allows it again. */
+export async function deny(
+  operation: "READ" | "WRITE",
+  topic: string,
+  url: string = KAFKA_URL,
+): Promise<() => Promise<void>> {
+  const resource = {
+    resourceType: AclResourceTypes.TOPIC,
+    resourceName: topic,
+    resourcePatternType: ResourcePatternTypes.LITERAL,
+    principal: "User:*",
+    host: "*",
+  };
+  const allowed = { ...resource, operation: AclOperationTypes.ALL, permissionType: AclPermissionTypes.ALLOW };
+  const denied = { ...resource, operation: AclOperationTypes[operation], permissionType: AclPermissionTypes.DENY };
+  await withAdmin(async (admin) => {
+    await admin.createAcls({ acl: [allowed, denied] });
+    await eventually(async () => (await admin.describeAcls(denied)).resources.length > 0, "the ACL", 30_000);
+  }, url);
+  return async () => void (await withAdmin((admin) => admin.deleteAcls({ filters: [denied] }), url));
 }

@@ -34,6 +34,8 @@ export class AdvertisingProxy {
   /** How often the broker was asked, by the number of the request. */
   readonly asked = new Map<number, number>();
   private readonly swallowed = new Map<number, { left: number; readonly how: Swallowing }>();
+  /** Called before a request is forwarded. */
+  onRequest: ((api: number) => void) | undefined;
   private port: number;
   private readonly server: Server;
 
@@ -76,6 +78,7 @@ export class AdvertisingProxy {
       const api = frame.readInt16BE(4);
       asked.set(frame.readInt32BE(8), { api, version: frame.readInt16BE(6) });
       this.asked.set(api, (this.asked.get(api) ?? 0) + 1);
+      this.onRequest?.(api);
       broker.write(frame);
     });
     const answers = frames((frame) => {

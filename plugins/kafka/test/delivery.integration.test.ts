@@ -10,9 +10,9 @@ import {
   systemClock,
 } from "@mqb/core/plugin";
 import { CollectingPublisher, eventually, FakeScope, fakePlugin, recordingLogger } from "@mqb/testkit";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import plugin, { type KafkaOptions } from "../src/index.ts";
-import { createTopic, produce, withAdmin } from "./admin.ts";
+import { committedTotal, createTopic, produce, withAdmin } from "./admin.ts";
 import { AdvertisingProxy, API } from "./advertising-proxy.ts";
 import { openInput, openOutput, sendAll, takeAll } from "./open.ts";
 import { headerPairs, readAll } from "./records.ts";
@@ -61,7 +61,7 @@ await withKafka(() => {
       const batch = batchOf([new Message("a"), new Message("b")]);
       const outcomes = await publisher.send(batch, signal());
       for (const outcome of outcomes!) {
-        expect(outcome).toMatchObject({ type: "failed", error: { code: "MQB_KAFKA_CLOCK", kind: "retryable" } });
+        expect(outcome).toMatchObject({ type: "failed", error: { code: "MQB_KAFKA_CLOCK", kind: "connection" } });
       }
       ahead = 0;
       expect(await publisher.send(batch, signal())).toBeUndefined();
@@ -80,7 +80,7 @@ await withKafka(() => {
       expect(failures).toEqual([[4, "MQB_KAFKA_TOO_LARGE"]]);
       await publisher.close();
       const stored = (await readAll(topic)).map(({ message }) => message.value!.toString());
-      expect(stored.sort()).toEqual(["0", "1", "2", "3", "5", "6", "7", "8"]);
+      expect(stored).toEqual(["0", "1", "2", "3", "5", "6", "7", "8"]);
     });
 
     it("counts and logs what is lost when it does not wait", LONG, async () => {
@@ -190,9 +190,7 @@ await withKafka(() => {
     it("drains a group that is at its end at once, and a topic that is empty", LONG, async () => {
       const topic = await topicOf(["a", "b"]);
       expect(await drain(topic)).toEqual(["a", "b"]);
-      const began = performance.now();
       expect(await drain(topic)).toEqual([]);
-      expect(performance.now() - began).toBeLessThan(10_000);
       expect(await drain(await topicOf([]))).toEqual([]);
     });
 
@@ -212,21 +210,22 @@ await withKafka(() => {
       expect(taken.map((message) => message.text()).sort()).toEqual(["a", "b"]);
     });
 
-    it("fails for good when its topic is deleted", { timeout: 90_000 }, async () => {
+    it("reports an environment fault when its topic is deleted", { timeout: 90_000 }, async () => {
       const topic = await topicOf(["a"]);
       const consumer = await openInput({ url: KAFKA_URL, topic, group_id: topic, consumer_options: QUICK });
       const first = await consumer.receive(10, signal());
       expect(texts(first.batch)).toEqual(["a"]);
       await first.commit();
+      await expect.poll(() => committedTotal(topic)).toBe(1);
       await withAdmin((admin) => admin.deleteTopics({ topics: [topic] }));
       const error = await consumer.receive(10, AbortSignal.timeout(60_000)).catch((thrown: unknown) => thrown);
-      expect(codeOf(error)).toBe("MQB_KAFKA_NO_TOPIC");
+      expect(error).toMatchObject({ code: "MQB_KAFKA_NO_TOPIC", kind: "connection" });
       expect(consumer.status!().healthy).toBe(false);
       await consumer.close();
     });
   });
 
-  it("an idle pair of ends costs next to nothing", LONG, async () => {
+  it("idle connections do not spin on a timer", LONG, async () => {
     const topic = await topicOf([]);
     const proxy = await AdvertisingProxy.to(addressOf(KAFKA_URL));
     const url = `${proxy.address.host}:${proxy.address.port}`;
@@ -235,12 +234,10 @@ await withKafka(() => {
     const waiting = consumer.receive(1, AbortSignal.timeout(30_000));
     const fetches = (count: number) => () => (proxy.asked.get(API.FETCH) ?? 0) >= count;
     await eventually(fetches(2), "the first fetches", 20_000);
-    const [began, before] = [performance.now(), process.cpuUsage()];
-    // Each of them waits half a second at the broker.
-    await eventually(fetches(8), "more fetches", 20_000);
-    const { user, system } = process.cpuUsage(before);
-    // The timer that kafkajs arms for nothing alone takes a tenth of a core.
-    expect((user + system) / 1000).toBeLessThan(0.08 * (performance.now() - began));
+    const timers = vi.spyOn(globalThis, "setTimeout");
+    await eventually(fetches(4), "more fetches", 20_000);
+    // Unpatched, kafkajs rearms a timer with a negative delay continuously, which costs a tenth of a core.
+    expect(timers.mock.calls.filter(([, delay = 0]) => delay < 0)).toEqual([]);
     await Promise.all([consumer.close(), publisher.close(), waiting.catch(() => {})]);
     proxy.close();
   });

@@ -1,5 +1,5 @@
 import type { Metadata } from "@mqb/core/plugin";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { EXACT_HEADERS } from "../src/wire/names.ts";
 import { type Header, headersOf, metadataOf } from "./headers.ts";
 
@@ -139,14 +139,16 @@ describe("the headers of a record", () => {
   });
 
   it.each([
-    ["many", Array.from({ length: 1001 }, (): Header => ["a", null])],
-    ["long", [["a", Buffer.alloc(8 * 1024, 255)] as Header]],
+    ["many", Array.from({ length: 10_001 }, (): Header => ["a", null])],
+    ["long", [["a", Buffer.alloc(2 * 1024 * 1024, 255)] as Header]],
   ])("are what metadata show of them where they are too %s", (_, headers) => {
-    expect([...metadataOf(headers).keys()]).toEqual(["a"]);
+    const report = vi.fn();
+    expect([...metadataOf(headers, report).keys()]).toEqual(["a"]);
+    expect(report).toHaveBeenCalledOnce();
   });
 
   it("are those of the metadata where what was kept is longer than what mqb keeps", () => {
-    const text = JSON.stringify(Array.from({ length: 20_000 }, (_, n) => `${n}`));
-    expect(headersOf(new Map([[EXACT_HEADERS, text]]))).toEqual([[EXACT_HEADERS, Buffer.from(text)]]);
+    const text = JSON.stringify(Array.from({ length: 300_000 }, (_, n) => `${n}`));
+    expect(headersOf(new Map([[EXACT_HEADERS, text]])).join()).toBe(`${EXACT_HEADERS},${text}`);
   });
 });

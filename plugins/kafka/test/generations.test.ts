@@ -20,7 +20,14 @@ function memberIn(numbers: readonly number[], joined: (member: GroupMember) => v
   const client = { clock: systemClock, coordinator: async () => broker } as unknown as KafkaClient;
   const assigned = new Assigned();
   const { options } = consumerOptions(null);
-  const settings = { groupId: "g", topics: ["t"], options, counts: async () => new Map(), memberId: "", remember() {} };
+  const settings = {
+    groupId: "g",
+    subscription: { topics: ["t"] },
+    options,
+    counts: async () => new Map(),
+    memberId: "",
+    remember() {},
+  };
   const member = new GroupMember(client, settings);
   let over = false;
   const turned = async (): Promise<Turn> => {

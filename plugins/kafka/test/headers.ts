@@ -6,12 +6,20 @@ import { RecordWriter } from "../src/wire/record-writer.ts";
 export type Header = readonly [name: string, value: Buffer | null];
 
 /** The metadata of a record with these headers. */
-export function metadataOf(headers: readonly Header[]): Metadata {
+export function metadataOf(headers: readonly Header[], onInexactHeaders = (): void => {}): Metadata {
   const parts = headers.map(([name, value]) => Buffer.concat([counted(Buffer.from(name)), counted(value)]));
   const bytes = Buffer.concat([varint(headers.length), ...parts]);
   const builder = new ChunkBuilder(1);
-  builder.add(0, -1, 0, 0, 0, 0);
-  return new RecordFields(builder.build(bytes, 1), 0, { topic: "t", partition: 0, stamps: false }).metadata(0);
+  builder.add(0, -1, 0, 0, 0, 0, -1);
+  const fields = new RecordFields("t", 0, { ...FIELDS, onInexactHeaders });
+  return withoutRecordFields(fields.metadata(builder.build(bytes, 1, bytes.length), 0));
+}
+
+export const FIELDS = { stamps: false, showsPositions: false, hasManyTopics: false, onInexactHeaders(): void {} };
+
+/** Metadata without the record's key, timestamp and position. */
+export function withoutRecordFields(metadata: Iterable<readonly [string, string]>): Metadata {
+  return new Map([...metadata].filter(([name]) => !/^mqb\.kafka\.(?!tombstone|headers)/.test(name)));
 }
 
 /** The headers of the record that a message with this metadata becomes, without that of the id. */

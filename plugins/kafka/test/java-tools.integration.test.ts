@@ -1,6 +1,7 @@
 import { Message } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
 import { createTopic } from "./admin.ts";
+import { withoutRecordFields } from "./headers.ts";
 import { javaLibrary, runTool } from "./java-tools.ts";
 import { sendAll, takeAll } from "./open.ts";
 import { freshName, KAFKA_URL, withKafka } from "./server.ts";
@@ -71,12 +72,12 @@ await withKafka(() => {
       );
       expect(messages[0]!.text()).toBe("first");
       expect(messages[0]!.id).toBe(ID);
-      expect([...messages[0]!.metadata]).toEqual([
+      expect([...withoutRecordFields(messages[0]!.metadata)]).toEqual([
         ["kind", "order"],
         ["mq_bridge.message_id", ID],
       ]);
       expect(messages[1]!.payload).toHaveLength(0);
-      expect([...messages[1]!.metadata]).toEqual([
+      expect([...withoutRecordFields(messages[1]!.metadata)]).toEqual([
         ["a", "1"],
         ["mqb.kafka.tombstone", "true"],
       ]);

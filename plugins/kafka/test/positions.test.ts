@@ -1,7 +1,7 @@
 import { batchOf, Message } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
 import { Partition } from "../src/consumer/partition.ts";
-import { type OpenDelivery, TransactionPositions } from "../src/consumer/positions.ts";
+import { TransactionPositions } from "../src/consumer/positions.ts";
 import { partitionKey } from "../src/wire/produce.ts";
 
 function message(offset: number): Message {
@@ -16,12 +16,12 @@ function partitionWith(...deliveries: readonly (readonly number[])[]) {
   const partition = new Partition("t", 0, 0, undefined);
   const settled: Partition[] = [];
   const positions = new TransactionPositions(new Map([[partitionKey("t", 0), partition]]), () => settled);
-  const open = deliveries.map((offsets): OpenDelivery => {
+  const open = deliveries.map((offsets) => {
     const next = offsets.at(-1)! + 1;
     const batch = messages(...offsets);
-    const delivery = { batch, partition, epoch: 0, offsets: Float64Array.from(offsets), next, transacted: 0 };
+    const delivery = { batch, partition, epoch: 0, runs: [], offsets: [...offsets], next, transacted: 0 };
     partition.open.push(delivery);
-    positions.handOut(delivery);
+    positions.handOut(batch, [delivery]);
     return delivery;
   });
   const commit = (batch = messages()) => {

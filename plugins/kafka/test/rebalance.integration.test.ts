@@ -97,7 +97,7 @@ await withKafka(() => {
         const second = routeInto(sinks[1]!, input, { batch_size: 5 });
         await second.start();
         await eventually(
-          async () => (await committed(input.topic)).every((offset) => offset === 100),
+          async () => (await committed(input.topic)).join() === "100,100,100,100",
           "all to be committed",
           60_000,
         );

@@ -7,6 +7,7 @@ import { parseId, RecordFields } from "../src/wire/fields.ts";
 import { partitionerOf } from "../src/wire/partitioner.ts";
 import { batchHead, NO_PRODUCER, TRANSACTIONAL } from "../src/wire/record-batch.ts";
 import { DamagedBatch, FetchedRecords } from "../src/wire/record-reader.ts";
+import { FIELDS, withoutRecordFields } from "./headers.ts";
 
 const codecs = new Codecs();
 const OPTIONS = {
@@ -41,10 +42,10 @@ async function readBack(bytes: Buffer, from = 0): Promise<Message[]> {
   const messages: Message[] = [];
   while (!records.isEmpty) {
     const chunk = records.read();
-    const fields = new RecordFields(chunk, 0, { topic: "t", partition: 3, stamps: false });
+    const fields = new RecordFields("t", 3, FIELDS);
     for (let i = 0; i < chunk.count; i++) {
       const payload = chunk.bytes.subarray(chunk.starts[i], chunk.ends[i]);
-      messages.push(new Message(payload, fields.metadata(i), fields.id(i)));
+      messages.push(new Message(payload, withoutRecordFields(fields.metadata(chunk, i)), fields.id(chunk, i)));
     }
   }
   return messages;
@@ -129,9 +130,9 @@ describe("record batches", () => {
     bytes.write("feffffff0f", at - 4, "hex");
     const records = (await FetchedRecords.scan(bytes, 0, bytes.length, 0, { ...read, checks: false }))!;
     const chunk = { ...records.read(), headers: Uint32Array.of(at - 4) };
-    const fields = new RecordFields(chunk, 0, { topic: "t", partition: 0, stamps: false });
-    expect(fields.metadata(0).size).toBeLessThan(50);
-    expect(fields.id(0)).toMatch(/^[0-9a-f-]{36}$/);
+    const fields = new RecordFields("t", 0, FIELDS);
+    expect(fields.metadata(chunk, 0).size).toBeLessThan(50);
+    expect(fields.id(chunk, 0)).toMatch(/^[0-9a-f-]{36}$/);
   });
 
   it("of an aborted transaction are left out, up to its marker", async () => {

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import type { IHeaders, KafkaMessage } from "kafkajs";
-import { foreign, withAdmin } from "./admin.ts";
-import { freshName } from "./server.ts";
+import { foreignOn, withAdmin } from "./admin.ts";
+import { freshName, KAFKA_URL } from "./server.ts";
 
 export interface SeenRecord {
   readonly partition: number;
@@ -9,21 +9,24 @@ export interface SeenRecord {
 }
 
 /** Every record of a topic, read by the other client, by partition and offset. */
-export async function readAll(topic: string): Promise<SeenRecord[]> {
-  const ends = await withAdmin((admin) => admin.fetchTopicOffsets(topic));
+export async function readAll(topic: string, url: string = KAFKA_URL): Promise<SeenRecord[]> {
+  const ends = await withAdmin((admin) => admin.fetchTopicOffsets(topic), url);
   const left = new Map(ends.filter(({ low, high }) => low !== high).map((one) => [one.partition, BigInt(one.high)]));
   const seen: SeenRecord[] = [];
   if (left.size === 0) return seen;
-  const consumer = foreign.consumer({ groupId: freshName("reader"), maxWaitTimeInMs: 50 });
+  const consumer = foreignOn(url).consumer({ groupId: freshName("reader"), maxWaitTimeInMs: 50 });
   await consumer.connect();
   await consumer.subscribe({ topic, fromBeginning: true });
   await new Promise<void>((resolve, reject) => {
     consumer.on("consumer.crash", ({ payload }) => reject(payload.error));
     const eachBatch = async ({ batch }: { batch: import("kafkajs").Batch }): Promise<void> => {
       for (const message of batch.messages) seen.push({ partition: batch.partition, message });
-      if (BigInt(batch.lastOffset()) + 1n >= (left.get(batch.partition) ?? 0n)) left.delete(batch.partition);
-      if (left.size === 0) resolve();
     };
+    // Also emitted for batches that hold only transaction markers, which `eachBatch` never sees.
+    consumer.on("consumer.end_batch_process", ({ payload: { partition, lastOffset } }) => {
+      if (BigInt(lastOffset) + 1n >= (left.get(partition) ?? 0n)) left.delete(partition);
+      if (left.size === 0) resolve();
+    });
     consumer.run({ eachBatch }).catch(reject);
   });
   await consumer.disconnect();

@@ -32,7 +32,7 @@ it("shares out the topics of all members, and what it has counted before when a 
       new Map(names.map((name) => [name, known.get(name) ?? { error: 3, leaders: [] }])),
   } as unknown as KafkaClient;
   const membership = new Membership(client, {
-    topics: ["mine"],
+    subscription: { topics: ["mine"], refresh: async () => {} },
     groupId: "g",
     options: consumerOptions(null).options,
     session: new Map(),

@@ -7,8 +7,8 @@ export const SPARE_URL: string = process.env["MQB_TEST_KAFKA_SPARE_URL"] ?? "127
 
 const SERVICES = fileURLToPath(new URL("../../../scripts/services", import.meta.url));
 
-async function services(verb: string): Promise<void> {
-  await promisify(execFile)(SERVICES, [verb, "kafka-spare"], { env: { ...process.env, MQB_SERVICES_WAIT: "120" } });
+export async function services(verb: string, names: readonly string[] = ["kafka-spare"]): Promise<void> {
+  await promisify(execFile)(SERVICES, [verb, ...names], { env: { MQB_SERVICES_WAIT: "120", ...process.env } });
 }
 
 /** Starts it, if it does not run; it runs on afterwards. */

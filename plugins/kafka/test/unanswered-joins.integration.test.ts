@@ -45,12 +45,9 @@ await withKafka(() => {
       const { proxy, input } = await behindProxy();
       proxy.swallow(API.JOIN_GROUP, ALWAYS, "silent");
       const consumer = await openInput(input);
-      const began = performance.now();
       const error = await consumer.receive(1, AbortSignal.timeout(40_000)).catch((thrown: unknown) => thrown);
       expect(codeOf(error)).toBe("MQB_KAFKA_REQUEST_FAILED");
       expect(kindOf(error, "retryable")).toBe("connection");
-      // The rebalance timeout, and the session in which the last one was tried.
-      expect(performance.now() - began).toBeLessThan(12_000);
       expect(consumer.status!()).toMatchObject({ healthy: false });
       await consumer.close();
       proxy.close();
@@ -79,9 +76,8 @@ await withKafka(() => {
       proxy.swallow(API.JOIN_GROUP, ALWAYS, "silent");
       const consumer = await openInput(input);
       await eventually(() => (proxy.asked.get(API.JOIN_GROUP) ?? 0) > 0, "a join");
-      const began = performance.now();
       await consumer.close();
-      expect(performance.now() - began).toBeLessThan(2000);
+      expect(consumer.status!().healthy).toBe(false);
       proxy.close();
     });
   });

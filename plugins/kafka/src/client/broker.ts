@@ -124,6 +124,7 @@ export class BrokerConnection {
       driver.apiKeys[name],
       driver.requests[name],
     )(parameters);
+    await this.ready();
     return (await this.send(name, { request, response }, timeoutMs ?? requestTimeout)) as T;
   }
 
@@ -131,7 +132,11 @@ export class BrokerConnection {
   ready(): Promise<void> | undefined {
     return this.peer.mechanism === undefined || this.connection.isAuthenticated()
       ? undefined
-      : this.connection.authenticate();
+      : this.connection.authenticate().catch((error: unknown) => {
+          this.fail(connectFailure(error, this.peer));
+          this.socket?.destroy();
+          throw this.failure;
+        });
   }
 
   /**
@@ -175,7 +180,8 @@ export class BrokerConnection {
     this.fail(kafkaErrors.CLOSED({ what: `connection to ${this.target}` }));
     const { socket } = this;
     if (!socket || socket.connecting || socket.writableLength === 0) {
-      socket?.destroy();
+      // kafkajs clears its connect timer, which keeps the process alive, only on an error.
+      socket?.destroy(this.connection.isConnected() ? undefined : this.failure);
       return;
     }
     socket.end();

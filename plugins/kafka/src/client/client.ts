@@ -1,6 +1,6 @@
 import { type Clock, kindOf, sleep } from "@mqb/core/plugin";
 import type { TlsConfig } from "@mqb/net";
-import { CODE, nameOf, refusal } from "../classify.ts";
+import { CODE, isNetworkFailure, nameOf, refusal } from "../classify.ts";
 import type { Driver } from "../driver/driver.ts";
 import { kafkaErrors } from "../errors.ts";
 import { BrokerConnection } from "./broker.ts";
@@ -11,11 +11,16 @@ export interface TopicInfo {
   readonly error: number;
   /** The leader of each partition by number; -1 = none at the moment. */
   readonly leaders: readonly number[];
+  readonly isInternal?: boolean;
 }
 
 /** Of what is asked for the first time in a cluster, or after a restart of one, the coordinator is not there at once. */
 const COORDINATOR_PAUSE_MS = 200;
 const COORDINATOR_TRIES = 50;
+/** Delay before the next bootstrap address is tried in parallel. */
+const BOOTSTRAP_STAGGER_MS = 250;
+/** A cluster takes about 10 seconds to notice a dead broker (`broker.session.timeout.ms`). */
+const FAILOVER_TIMEOUT_MS = 30_000;
 
 interface MetadataAnswer {
   readonly brokers: readonly { readonly nodeId: number; readonly host: string; readonly port: number }[];
@@ -23,6 +28,7 @@ interface MetadataAnswer {
   readonly clusterId?: string;
   readonly topicMetadata: readonly {
     readonly topic: string;
+    readonly isInternal: boolean;
     readonly topicErrorCode: number;
     readonly partitionMetadata: readonly { readonly partitionId: number; readonly leader: number }[];
   }[];
@@ -49,7 +55,9 @@ export class KafkaClient {
   private controllerId = -1;
   /** Known after the first look at topics. */
   clusterId: string | undefined;
-  private nextBootstrap = 0;
+  /** More than one broker was seen, so another one can take over from a failed one. */
+  isCluster = false;
+  private control: BrokerConnection | undefined;
 
   constructor(options: ClientOptions) {
     this.options = options;
@@ -61,18 +69,21 @@ export class KafkaClient {
     return this.settings.brokers.map(describeBroker).join(",");
   }
 
-  /** Who leads the partitions of these topics now. */
+  /** The current partition leaders of these topics, or of all topics if `names` is empty. */
   async topics(names: readonly string[]): Promise<ReadonlyMap<string, TopicInfo>> {
-    const broker = await this.anyBroker();
-    const answer = await broker.request<MetadataAnswer>("Metadata", { topics: names, allowAutoTopicCreation: false });
+    const answer = await this.withFailover(async () => {
+      const broker = await this.anyBroker();
+      return broker.request<MetadataAnswer>("Metadata", { topics: names, allowAutoTopicCreation: false });
+    }, this.closing.signal);
     this.brokers = new Map(answer.brokers.map(({ nodeId, host, port }) => [nodeId, { host, port }]));
+    this.isCluster ||= this.brokers.size > 1;
     this.controllerId = answer.controllerId;
     this.clusterId = answer.clusterId;
     return new Map(
-      answer.topicMetadata.map(({ topic, topicErrorCode, partitionMetadata }) => {
+      answer.topicMetadata.map(({ topic, topicErrorCode, isInternal, partitionMetadata }) => {
         const leaders: number[] = new Array(partitionMetadata.length).fill(-1);
         for (const { partitionId, leader } of partitionMetadata) leaders[partitionId] = leader;
-        return [topic, { error: topicErrorCode, leaders }];
+        return [topic, { error: topicErrorCode, leaders, isInternal }];
       }),
     );
   }
@@ -91,7 +102,29 @@ export class KafkaClient {
   }
 
   /** The broker that looks after a group or a transactional id. */
-  async coordinator(of: "group" | "transaction", key: string, signal: AbortSignal): Promise<BrokerConnection> {
+  coordinator(of: "group" | "transaction", key: string, signal: AbortSignal): Promise<BrokerConnection> {
+    return this.withFailover(() => this.findCoordinator(of, key, signal), signal);
+  }
+
+  /** Retries an idempotent operation while its broker is down and the rest of the cluster is reachable. */
+  async withFailover<T>(operation: () => Promise<T>, signal: AbortSignal): Promise<T> {
+    const deadline = this.clock.monotonic() + FAILOVER_TIMEOUT_MS;
+    for (;;) {
+      try {
+        return await operation();
+      } catch (error) {
+        if (!this.isCluster || !isNetworkFailure(error) || this.clock.monotonic() > deadline) throw error;
+        if (!(await sleep(this.clock, COORDINATOR_PAUSE_MS, signal))) throw error;
+        await this.anyBroker();
+      }
+    }
+  }
+
+  private async findCoordinator(
+    of: "group" | "transaction",
+    key: string,
+    signal: AbortSignal,
+  ): Promise<BrokerConnection> {
     const coordinatorType = of === "group" ? 0 : 1;
     for (let attempt = 1; ; attempt++) {
       const broker = await this.anyBroker();
@@ -113,25 +146,28 @@ export class KafkaClient {
     }
   }
 
-  /** Any broker that answers: one that is known, else those of the configuration in turn. */
+  /** A connection to the first broker that responds. Attempts overlap, so an unresponsive address delays only briefly. */
   async anyBroker(): Promise<BrokerConnection> {
+    if (this.control && !this.control.isLost) return this.control;
     const { brokers } = this.settings;
     const known = [...this.brokers.values()].filter((one) => !brokers.some((other) => same(one, other)));
-    let last: unknown;
-    for (let i = 0; i < brokers.length + known.length; i++) {
-      const address =
-        i < brokers.length ? brokers[(this.nextBootstrap + i) % brokers.length]! : known[i - brokers.length]!;
-      try {
-        const connection = await this.connectionTo(address, `control ${describeBroker(address)}`);
-        if (i < brokers.length) this.nextBootstrap = (this.nextBootstrap + i) % brokers.length;
-        return connection;
-      } catch (error) {
-        // A wrong password is wrong everywhere.
-        if (kindOf(error, "connection") === "config") throw error;
-        last = error;
+    const attempts: Promise<BrokerConnection>[] = [];
+    const done = new AbortController();
+    try {
+      for (const address of [...brokers, ...known]) {
+        attempts.push(this.connectionTo(address, `control ${describeBroker(address)}`));
+        const connected = Promise.any(attempts).catch(() => false);
+        const result = await Promise.race([connected, sleep(this.clock, BOOTSTRAP_STAGGER_MS, done.signal)]);
+        if (typeof result !== "boolean") break;
       }
+      return (this.control = await Promise.any(attempts));
+    } catch (failure) {
+      const { errors } = failure as AggregateError;
+      // A rejected login explains more than an unreachable address.
+      throw errors.find((error) => kindOf(error, "connection") === "config") ?? errors.at(-1);
+    } finally {
+      done.abort();
     }
-    throw last;
   }
 
   /** Ends every connection at once. Idempotent. */

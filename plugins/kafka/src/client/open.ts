@@ -4,6 +4,7 @@ import { loadDriver } from "../driver/driver.ts";
 import type { ConnectionOptions } from "../options/connection.ts";
 import type { KafkaConfig } from "../schema.ts";
 import { KafkaClient } from "./client.ts";
+import { oauthBearer, usesOAuth } from "./oauth.ts";
 import { type ConnectionSettings, parseBrokers } from "./settings.ts";
 
 /** With a user name the login is always encrypted, unless somebody says otherwise in so many words. */
@@ -12,9 +13,9 @@ export function securityOf(
   options: ConnectionOptions,
 ): { readonly tls: boolean; readonly sasl: boolean } {
   const { protocol } = options;
-  const sasl = protocol === undefined ? config.username != null : protocol.startsWith("sasl_");
-  const tls =
-    protocol === undefined ? config.username != null || config.tls?.required === true : protocol.endsWith("ssl");
+  const hasCredentials = config.username != null || usesOAuth(config);
+  const sasl = protocol === undefined ? hasCredentials : protocol.startsWith("sasl_");
+  const tls = protocol === undefined ? hasCredentials || config.tls?.required === true : protocol.endsWith("ssl");
   return { tls, sasl };
 }
 
@@ -41,13 +42,14 @@ export async function makeClient(
     ...(ciphers === undefined ? {} : { ciphers }),
     ...(checksName ? {} : { checkServerIdentity: () => undefined }),
   };
+  const login = usesOAuth(config)
+    ? oauthBearer(config, options.connectTimeoutMs, context.clock)
+    : { mechanism: options.mechanism ?? "PLAIN", username: config.username ?? "", password: config.password ?? "" };
   const settings: ConnectionSettings = {
     brokers: parseBrokers(config.url)!,
     clientId: options.clientId,
     ...(tls ? { tls } : {}),
-    ...(sasl
-      ? { sasl: { mechanism: options.mechanism, username: config.username ?? "", password: config.password ?? "" } }
-      : {}),
+    ...(sasl ? { sasl: login } : {}),
     connectTimeoutMs: options.connectTimeoutMs,
     requestTimeoutMs: options.requestTimeoutMs,
     socket: { keepAlive: options.keepAlive, noDelay: options.noDelay, family },

@@ -1,10 +1,14 @@
+import type { Mechanism } from "kafkajs";
+
 /** How brokers are reached. Made from a configuration by `connectionSettings`. */
 export interface ConnectionSettings {
   readonly brokers: readonly BrokerAddress[];
   readonly clientId: string;
   /** What `tls.connect` takes. */
   readonly tls?: object;
-  readonly sasl?: { readonly mechanism: SaslMechanism; readonly username: string; readonly password: string };
+  readonly sasl?:
+    | Mechanism
+    | { readonly mechanism: SaslMechanism; readonly username: string; readonly password: string };
   readonly connectTimeoutMs: number;
   readonly requestTimeoutMs: number;
   readonly socket: { readonly keepAlive: boolean; readonly noDelay: boolean; readonly family: 0 | 4 | 6 };
@@ -16,7 +20,7 @@ export interface BrokerAddress {
   readonly port: number;
 }
 
-export const SASL_MECHANISMS = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"] as const;
+export const SASL_MECHANISMS = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER"] as const;
 export type SaslMechanism = (typeof SASL_MECHANISMS)[number];
 
 const DEFAULT_PORT = 9092;

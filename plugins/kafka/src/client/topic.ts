@@ -3,6 +3,7 @@ import { CODE, nameOf, refusal } from "../classify.ts";
 import { kafkaErrors } from "../errors.ts";
 import type { KafkaClient, TopicInfo } from "./client.ts";
 
+const CREATE_TOPICS = 19;
 const PAUSE_MS = 100;
 /** A topic that was made a moment ago is not known to every broker. */
 const TRIES = 100;
@@ -42,11 +43,17 @@ export async function findTopicAgain(
   }
 }
 
-/** Finds a topic, or makes it with so many partitions and one replica. Resolves when its partitions have leaders. */
+interface TopicLayout {
+  readonly partitions: number;
+  /** Default: the broker's `default.replication.factor`. */
+  readonly replicas: number | undefined;
+}
+
+/** Finds or creates a topic. Resolves when its partitions have leaders. */
 export async function makeTopic(
   client: KafkaClient,
   topic: string,
-  partitions: number,
+  layout: TopicLayout,
   signal: AbortSignal,
 ): Promise<TopicInfo> {
   for (let attempt = 0; ; attempt++) {
@@ -59,14 +66,16 @@ export async function makeTopic(
       if (isMissing) throw kafkaErrors.NOT_CREATED({ topic, reason: "it was made, and no broker knows it" });
       throw kafkaErrors.NO_LEADER({ topic, partition: found?.leaders.indexOf(-1) ?? 0, reason: "it has none yet" });
     }
-    if (isMissing) await create(client, topic, partitions);
+    if (isMissing) await create(client, topic, layout);
     if (!(await sleep(client.clock, PAUSE_MS, signal))) throw kafkaErrors.CLOSED({ what: "client" });
   }
 }
 
-async function create(client: KafkaClient, topic: string, partitions: number): Promise<void> {
+async function create(client: KafkaClient, topic: string, { partitions, replicas }: TopicLayout): Promise<void> {
   const broker = await client.controller();
-  const wanted = { topic, numPartitions: partitions, replicationFactor: 1, replicaAssignment: [], configEntries: [] };
+  // Brokers since 2.4 read -1 as their default (KIP-464).
+  const replicationFactor = replicas ?? (broker.knows(CREATE_TOPICS, 4) ? -1 : 1);
+  const wanted = { topic, numPartitions: partitions, replicationFactor, replicaAssignment: [], configEntries: [] };
   const answer = await broker.request<{
     readonly topicErrors: readonly { readonly errorCode: number; readonly errorMessage?: string | null }[];
   }>("CreateTopics", { topics: [wanted], validateOnly: false, timeout: 10_000 });

@@ -1,5 +1,9 @@
+import type { Segment } from "./delivery.ts";
 import { corrupt } from "./fetcher.ts";
-import type { Partition, Taken } from "./partition.ts";
+import type { Partition } from "./partition.ts";
+
+/** A batch is not filled further once its records exceed this uncompressed size. */
+const MAX_BATCH_BYTES = 4 * 1024 * 1024;
 
 /** The partitions that this member has, and whose turn it is: they are read in a circle. */
 export class Assigned {
@@ -7,6 +11,9 @@ export class Assigned {
   /** Lost ones with deliveries on their way. */
   private readonly lost = new Map<string, Partition>();
   private order: Partition[] = [];
+  private cursor = 0;
+  /** A corrupt record batch, reported after the records before it were delivered. */
+  private failure: unknown;
 
   add(partition: Partition): void {
     this.partitions.set(partition.key, partition);
@@ -37,27 +44,25 @@ export class Assigned {
     return (this.order = [...this.partitions.values()]);
   }
 
-  /** Records of the partition whose turn it is. `dropped` is called where all that was read is left out. */
-  take(max: number, dropped: () => void): { readonly partition: Partition; readonly taken: Taken } | undefined {
+  /** Takes up to `max` queued records, one segment per partition. The next call begins with the next partition. */
+  take(max: number): Segment[] {
     const { order } = this;
-    for (;;) {
-      const at = order.findIndex((one) => one.hasRecords);
-      if (at < 0) return undefined;
-      const partition = order[at]!;
-      const taken = this.takeFrom(partition, max);
-      if (!taken) {
-        dropped();
-        continue;
+    const segments: Segment[] = [];
+    const budget = { records: max, bytes: MAX_BATCH_BYTES };
+    for (let left = order.length; left > 0 && budget.records > 0 && budget.bytes > 0 && !this.failure; left--) {
+      const partition = order[this.cursor++ % order.length]!;
+      try {
+        takeFrom(partition, budget, segments);
+      } catch (cause) {
+        this.failure = corrupt(cause, partition);
       }
-      // The others come before it is its turn again.
-      if (order.length > 1 && !(partition.hasRecords && taken.to - taken.from < max))
-        this.order = [...order.slice(at + 1), ...order.slice(0, at + 1)];
-      return { partition, taken };
     }
+    if (this.failure && segments.length === 0) throw this.failure;
+    return segments;
   }
 
   get isDrained(): boolean {
-    return this.order.every((one) => one.isDrained);
+    return this.failure === undefined && this.order.every((one) => one.isDrained);
   }
 
   /** Something is on its way. */
@@ -75,12 +80,23 @@ export class Assigned {
   get names(): string[] {
     return Array.from(this.partitions.values(), ({ topic, number }) => `${topic}/${number}`);
   }
+}
 
-  private takeFrom(partition: Partition, max: number): Taken | undefined {
-    try {
-      return partition.take(max);
-    } catch (cause) {
-      throw corrupt(cause, partition);
+function takeFrom(partition: Partition, budget: { records: number; bytes: number }, segments: Segment[]): void {
+  let segment: Segment | undefined;
+  while (partition.hasRecords && budget.records > 0 && budget.bytes > 0) {
+    const run = partition.take(budget.records);
+    if (!run) continue;
+    const { chunk, from, to, next } = run;
+    if (!segment) {
+      segment = { partition, epoch: partition.epoch, runs: [], offsets: [], next, transacted: 0 };
+      partition.open.push(segment);
+      segments.push(segment);
     }
+    segment.runs.push(run);
+    segment.next = next;
+    for (let i = from; i < to; i++) segment.offsets.push(chunk.offsets[i]!);
+    budget.records -= to - from;
+    budget.bytes -= (chunk.size * (to - from)) / chunk.count;
   }
 }

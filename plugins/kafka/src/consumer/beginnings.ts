@@ -3,6 +3,7 @@ import { kafkaErrors } from "../errors.ts";
 import { partitionKey } from "../wire/produce.ts";
 import { committedOffsets, EARLIEST, LATEST, listOffsets, type Place } from "./offsets.ts";
 import type { Partition } from "./partition.ts";
+import type { Start } from "./settings.ts";
 
 export interface Beginning extends Place {
   /** Where reading begins. */
@@ -15,7 +16,9 @@ export interface Beginning extends Place {
 
 export interface BeginningSettings {
   readonly groupId: string;
-  readonly reset: "earliest" | "latest" | "error";
+  readonly start: Start;
+  /** Whether a partition was created after the route started. */
+  readonly isAdded: (place: Place) => boolean;
   /** Positions by partition, where they are not the group's. */
   readonly known: ReadonlyMap<string, number> | undefined;
   readonly readsCommitted: boolean;
@@ -30,14 +33,20 @@ export async function findBeginnings(
   places: readonly Place[],
   settings: BeginningSettings,
 ): Promise<Beginning[]> {
-  const { groupId, reset, readsCommitted, signal } = settings;
+  const { groupId, start, readsCommitted, signal } = settings;
   const positions = settings.known ?? (await committedOffsets(client, groupId, places, signal));
   const unknown = places.filter(({ topic, partition }) => !positions.has(partitionKey(topic, partition)));
   const [first] = unknown;
-  if (first && reset === "error")
+  if (first && start === "error")
     throw kafkaErrors.NO_OFFSET({ topic: first.topic, partition: first.partition, group: groupId });
-  const which = reset === "earliest" ? EARLIEST : LATEST;
-  const fresh = await listOffsets(client, unknown, which, readsCommitted, signal);
+  const list = (some: readonly Place[], which: number) => listOffsets(client, some, which, readsCommitted, signal);
+  const fresh = await list(unknown, start === "earliest" ? EARLIEST : LATEST);
+  if (typeof start === "number") {
+    // The ends were listed first, so a record that arrives between the two requests is not skipped.
+    for (const [key, offset] of await list(unknown, start)) if (offset >= 0) fresh.set(key, offset);
+  } else if (start === "latest") {
+    for (const [key, offset] of await list(unknown.filter(settings.isAdded), EARLIEST)) fresh.set(key, offset);
+  }
   const ends = settings.withEnds ? await listOffsets(client, places, LATEST, readsCommitted, signal) : undefined;
   return places.map(({ topic, partition }) => {
     const key = partitionKey(topic, partition);
@@ -50,7 +59,7 @@ export async function findBeginnings(
 export async function beginAgain(
   client: KafkaClient,
   partition: Partition,
-  reset: BeginningSettings["reset"],
+  reset: Exclude<Start, number>,
   readsCommitted: boolean,
   signal: AbortSignal,
 ): Promise<number> {
@@ -59,7 +68,7 @@ export async function beginAgain(
   const which = reset === "earliest" ? EARLIEST : LATEST;
   const found = await listOffsets(client, [{ topic, partition: number }], which, readsCommitted, signal);
   const offset = found.get(partition.key)!;
-  partition.rewind(offset);
-  partition.settled = offset;
+  // A nack may have rewound it meanwhile; the next fetch finds out whether that offset exists.
+  if (partition.position === position) partition.reset(offset);
   return offset;
 }

@@ -59,6 +59,8 @@ export class MemberCommits implements Commits {
 
   private async run(): Promise<void> {
     const { member } = this.host;
+    // Lets all partitions of one delivery share a request.
+    await Promise.resolve();
     while (this.dirty.size > 0) {
       const sent: Partition[] = [...this.dirty].filter((one) => !one.isLost);
       this.dirty.clear();

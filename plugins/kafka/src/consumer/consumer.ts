@@ -1,30 +1,27 @@
-import {
-  batchOf,
-  type Consumer,
-  type Delivery,
-  type EndpointStatus,
-  type OpenContext,
-  slabBatch,
-} from "@mqb/core/plugin";
+import { batchOf, type Consumer, type Delivery, type EndpointStatus, type OpenContext } from "@mqb/core/plugin";
+import { asEnvironmentFault } from "../classify.ts";
 import type { KafkaClient } from "../client/client.ts";
-import { findTopic, findTopicAgain } from "../client/topic.ts";
 import { kafkaErrors } from "../errors.ts";
 import type { ConsumerOptions } from "../options/consumer.ts";
+import { outputTopics } from "../output-topics.ts";
+import { isPattern } from "../schema.ts";
 import { type TransactionLink, transactionLink } from "../transaction-source.ts";
 import { Codecs } from "../wire/codecs.ts";
-import { RecordFields } from "../wire/fields.ts";
+import type { FieldOptions } from "../wire/fields.ts";
+import { TOMBSTONE } from "../wire/names.ts";
 import { Assigned } from "./assigned.ts";
 import { beginAgain } from "./beginnings.ts";
 import { type Commits, MemberCommits } from "./commits.ts";
-import { KafkaDelivery } from "./delivery.ts";
+import { type Segment, toBatch } from "./delivery.ts";
 import { Fetcher, type FetchHost } from "./fetcher.ts";
 import { Generations } from "./generations.ts";
 import { Membership } from "./membership.ts";
-import type { Partition, Taken } from "./partition.ts";
+import type { Partition } from "./partition.ts";
 import { TransactionPositions } from "./positions.ts";
 import { Remembered } from "./remembered.ts";
-import { type ConsumerSettings, resetOf } from "./settings.ts";
+import type { ConsumerSettings } from "./settings.ts";
 import { Settler } from "./settler.ts";
+import { Subscription } from "./subscription.ts";
 import { TransactionCommits } from "./transaction-commits.ts";
 import { TransactionInput } from "./transaction-input.ts";
 import { watchEnds } from "./watermarks.ts";
@@ -32,10 +29,9 @@ import { watchEnds } from "./watermarks.ts";
 const NOTHING: Delivery = { batch: batchOf([]), commit: () => Promise.resolve() };
 const LEAVE_LIMIT_MS = 1000;
 const FLUSH_LIMIT_MS = 800;
-const OPENED = "kafka opened";
 
 /**
- * Reads topics as a member of a consumer group. A delivery holds records of one partition; settled positions are committed
+ * Reads topics as a member of a consumer group. A delivery holds the queued records of any partitions; settled positions are committed
  * behind the route's back, so that a crash repeats a little more than what was on its way, and loses nothing.
  */
 export class KafkaConsumer implements Consumer, FetchHost {
@@ -45,6 +41,9 @@ export class KafkaConsumer implements Consumer, FetchHost {
   private readonly s: ConsumerSettings;
   private readonly context: OpenContext;
   private readonly assigned = new Assigned();
+  private readonly subscription: Subscription;
+  private readonly fieldOptions: FieldOptions;
+  private inexactHeaders = 0;
   private readonly membership: Membership;
   private readonly commits: Commits;
   private readonly positions: TransactionPositions;
@@ -73,8 +72,15 @@ export class KafkaConsumer implements Consumer, FetchHost {
     this.joining = new Promise((resolve) => {
       this.joined = resolve;
     });
+    this.fieldOptions = {
+      stamps: settings.stamps,
+      showsPositions: settings.showsPositions,
+      hasManyTopics: topics.length > 1 || topics.some(isPattern),
+      onInexactHeaders: (record) => this.warnAboutHeaders(record),
+    };
+    this.subscription = new Subscription(client, topics, context);
     this.membership = new Membership(client, {
-      topics,
+      subscription: this.subscription,
       groupId,
       options,
       session: context.session,
@@ -118,6 +124,7 @@ export class KafkaConsumer implements Consumer, FetchHost {
       ...parts,
       draining: context.draining,
       membership: this.membership,
+      subscription: this.subscription,
       signal: stopping.signal,
       isOver: () => this.isOver,
       began: () => this.begin(),
@@ -130,10 +137,7 @@ export class KafkaConsumer implements Consumer, FetchHost {
 
   /** Looks for the topics, and begins to join. A subscriber has joined when this resolves: it misses nothing from here on. */
   async open(signal: AbortSignal): Promise<void> {
-    const { session } = this.context;
-    const find = session.has(OPENED) ? findTopicAgain : findTopic;
-    for (const topic of this.s.topics) await find(this.client, topic, "input", signal);
-    session.set(OPENED, true);
+    await this.subscription.open();
     this.generations.run().catch((error: unknown) => this.failed(error));
     const quietMs = 2 * this.options.maxWaitMs;
     void watchEnds(this.client, this.assigned.partitions, quietMs, this.stopping.signal);
@@ -163,11 +167,11 @@ export class KafkaConsumer implements Consumer, FetchHost {
 
   status(): EndpointStatus {
     const { topics, groupId, isSubscriber } = this.s;
-    const error = this.failure?.error;
+    const error = this.failure?.error ?? this.fetcher?.errors.values().next().value;
     const { hasJoined, rebalances } = this.generations;
     const { lateCommits } = this.settler;
     return {
-      healthy: !this.failure && !this.closed,
+      healthy: error === undefined && !this.closed,
       target: topics.join(","),
       ...(hasJoined ? { pending: this.assigned.lag } : {}),
       capacity: this.options.queuedBytes,
@@ -178,6 +182,7 @@ export class KafkaConsumer implements Consumer, FetchHost {
         mode: isSubscriber ? "subscriber" : "group",
         assigned: this.assigned.names,
         rebalances,
+        ...(this.inexactHeaders > 0 ? { inexact_headers: this.inexactHeaders } : {}),
         ...(lateCommits > 0 ? { late_commits: lateCommits } : {}),
       },
     };
@@ -191,7 +196,7 @@ export class KafkaConsumer implements Consumer, FetchHost {
 
   failed(error: unknown): void {
     if (this.failure || this.closed) return;
-    this.failure = { error };
+    this.failure = { error: asEnvironmentFault(error) };
     this.fetcher?.stop();
     this.joined();
     this.arrived();
@@ -200,7 +205,8 @@ export class KafkaConsumer implements Consumer, FetchHost {
 
   async outOfRange(partition: Partition): Promise<void> {
     const { position, topic, number } = partition;
-    const reset = resetOf(this.s);
+    // Wherever the input started, the oldest remaining record skips the least.
+    const reset = this.options.reset ?? "earliest";
     const offset = await beginAgain(this.client, partition, reset, this.options.readsCommitted, this.stopping.signal);
     this.context.log.warn(
       `offset ${position} of partition ${number} of "${topic}" does not exist (any more); going on at ${offset}`,
@@ -216,28 +222,34 @@ export class KafkaConsumer implements Consumer, FetchHost {
     this.arrived();
   }
 
-  private take(max: number): KafkaDelivery | undefined {
-    const found = this.assigned.take(max, () => this.fetcher?.wake());
-    if (!found) return undefined;
+  private take(max: number): Delivery | undefined {
+    const segments = this.assigned.take(max);
     this.fetcher?.wake();
-    return this.deliver(found.partition, found.taken);
+    if (segments.length === 0) return undefined;
+    const batch = toBatch(segments, this.fieldOptions);
+    if (this.s.stamps) this.positions.handOut(batch, segments);
+    this.warnAboutTombstones(segments);
+    return { batch, commit: (dispositions) => this.settler.settle(batch, segments, dispositions) };
   }
 
-  private deliver(partition: Partition, { chunk, from, to, next }: Taken): KafkaDelivery {
-    const { topic, number, epoch } = partition;
-    const slab = { bytes: chunk.bytes, starts: chunk.starts.subarray(from, to), ends: chunk.ends.subarray(from, to) };
-    const fields = new RecordFields(chunk, from, { topic, partition: number, stamps: this.s.stamps });
-    const delivery = new KafkaDelivery(
-      slabBatch(slab, fields),
-      this.settler,
-      partition,
-      epoch,
-      chunk.offsets.subarray(from, to),
-      next,
+  private warnAboutTombstones(segments: readonly Segment[]): void {
+    const found = segments.find(({ runs }) => runs.some(({ chunk }) => chunk.nulls));
+    const { session, log, route } = this.context;
+    if (!found || session.has(TOMBSTONE) || outputTopics(this.context).has("output")) return;
+    session.set(TOMBSTONE, true);
+    log.warn(
+      `the topic "${found.partition.topic}" contains tombstones. They are delivered as empty payloads with the metadata ${TOMBSTONE}; an output that omits metadata, such as format: raw, writes them as empty records`,
+      { route },
     );
-    partition.open.push(delivery);
-    if (this.s.stamps) this.positions.handOut(delivery);
-    return delivery;
+  }
+
+  private warnAboutHeaders(record: string): void {
+    if (this.inexactHeaders++ > 0) return;
+    const { log, route } = this.context;
+    log.warn(
+      `the record at ${record} has too many or too large headers to preserve: binary, null and repeated ones are reduced to strings`,
+      { route },
+    );
   }
 
   private isDrained(): boolean {

@@ -1,40 +1,57 @@
-import type { Delivery, Disposition, MessageBatch } from "@mqb/core/plugin";
-import type { Partition } from "./partition.ts";
-import type { OpenDelivery } from "./positions.ts";
+import { type MessageBatch, type Slab, slabBatch } from "@mqb/core/plugin";
+import { type FieldOptions, RecordFields } from "../wire/fields.ts";
+import type { Partition, Taken } from "./partition.ts";
 
-/** Who settles deliveries. */
-export interface Settler {
-  settle(delivery: KafkaDelivery, dispositions: readonly Disposition[] | undefined): Promise<void>;
+/** The records of one partition within a delivery. */
+export interface Segment {
+  readonly partition: Partition;
+  /** The partition's epoch when the records were taken. */
+  readonly epoch: number;
+  readonly runs: Taken[];
+  readonly offsets: number[];
+  /** The offset to commit once all records are acked. */
+  next: number;
+  /** How many leading records transactions have already committed. */
+  transacted: number;
 }
 
-/** Records of one partition in the hands of a route. */
-export class KafkaDelivery implements Delivery, OpenDelivery {
-  readonly batch: MessageBatch;
-  readonly partition: Partition;
-  readonly epoch: number;
-  readonly offsets: Float64Array;
-  /** The position behind it, what is left out between it and the next record included. */
-  readonly next: number;
-  transacted = 0;
-  private readonly consumer: Settler;
-
-  constructor(
-    batch: MessageBatch,
-    consumer: Settler,
-    partition: Partition,
-    epoch: number,
-    offsets: Float64Array,
-    next: number,
-  ) {
-    this.batch = batch;
-    this.consumer = consumer;
-    this.partition = partition;
-    this.epoch = epoch;
-    this.offsets = offsets;
-    this.next = next;
+/** One batch of the segments' records, in order. Ids and metadata are decoded on demand. */
+export function toBatch(segments: readonly Segment[], options: FieldOptions): MessageBatch {
+  const sources: { readonly fields: RecordFields; readonly chunk: Taken["chunk"]; readonly shift: number }[] = [];
+  for (const { partition, runs } of segments) {
+    const fields = new RecordFields(partition.topic, partition.number, options);
+    for (const { chunk, from, to } of runs) {
+      const source = { fields, chunk, shift: from - sources.length };
+      for (let i = from; i < to; i++) sources.push(source);
+    }
   }
+  const runs = segments.flatMap((segment) => segment.runs);
+  return slabBatch(toSlab(runs, sources.length), {
+    id(index) {
+      const { fields, chunk, shift } = sources[index]!;
+      return fields.id(chunk, index + shift);
+    },
+    metadata(index) {
+      const { fields, chunk, shift } = sources[index]!;
+      return fields.metadata(chunk, index + shift);
+    },
+  });
+}
 
-  commit(dispositions?: readonly Disposition[]): Promise<void> {
-    return this.consumer.settle(this, dispositions);
-  }
+/** Copies only if there are several runs. */
+function toSlab(runs: readonly Taken[], count: number): Slab {
+  const starts = new Uint32Array(count);
+  const ends = new Uint32Array(count);
+  let index = 0;
+  let length = 0;
+  const parts = runs.map(({ chunk, from, to }) => {
+    const shift = length - chunk.starts[from]!;
+    for (let i = from; i < to; i++, index++) {
+      starts[index] = chunk.starts[i]! + shift;
+      ends[index] = chunk.ends[i]! + shift;
+    }
+    length = ends[index - 1]!;
+    return chunk.bytes.subarray(chunk.starts[from], chunk.ends[to - 1]);
+  });
+  return { bytes: parts.length === 1 ? parts[0]! : Buffer.concat(parts), starts, ends };
 }

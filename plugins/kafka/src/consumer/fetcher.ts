@@ -1,5 +1,5 @@
 import { sleep } from "@mqb/core/plugin";
-import { CODE, hasMoved, nameOf, refusal } from "../classify.ts";
+import { CODE, hasMoved, isNetworkFailure, nameOf, refusal } from "../classify.ts";
 import type { BrokerConnection } from "../client/broker.ts";
 import type { KafkaClient } from "../client/client.ts";
 import { findTopicAgain } from "../client/topic.ts";
@@ -40,6 +40,8 @@ export class Fetcher {
   private readonly share: number;
   private readonly stopping = new AbortController();
   private wakers: (() => void)[] = [];
+  /** The partitions that are currently unreadable, with the cause. */
+  readonly errors = new Map<Partition, Error>();
   /** Answers that were fine. */
   private answers = 0;
 
@@ -50,6 +52,7 @@ export class Fetcher {
   }
 
   start(): void {
+    if (this.partitions.length === 0) return;
     this.run().catch((error: unknown) => {
       if (!this.stopping.signal.aborted) this.host.failed(error);
     });
@@ -71,18 +74,19 @@ export class Fetcher {
   }
 
   private async run(): Promise<void> {
-    for (let fruitless = 0; !this.isStopped; fruitless++) {
+    for (let attemptsWithoutProgress = 0; !this.isStopped; attemptsWithoutProgress++) {
       const before = this.answers;
       const leaders = await this.leaders();
       if (this.isStopped) return;
       const leaderless = leaders.get(-1)?.[0];
+      for (const partition of leaders.get(-1) ?? []) this.errors.set(partition, noLeader(partition));
       leaders.delete(-1);
       const round = new AbortController();
       const asksAgain = leaderless && this.endLater(round);
       const moved = await this.readFrom(leaders, round);
       if (this.isStopped) return;
-      if (this.answers !== before) fruitless = 0;
-      if (fruitless >= MOVED_TRIES) throw moved ?? noLeader(leaderless);
+      if (this.answers !== before) attemptsWithoutProgress = 0;
+      if (attemptsWithoutProgress >= MOVED_TRIES) throw moved ?? noLeader(leaderless);
       // The others were read while nobody led one of them: they need not wait.
       if (await asksAgain) continue;
       if (!(await sleep(this.host.client.clock, MOVED_PAUSE_MS, this.stopping.signal))) return;
@@ -97,6 +101,12 @@ export class Fetcher {
     const loops = Array.from(leaders, async ([leader, those]) => {
       try {
         return await this.loop(leader, those, round.signal);
+      } catch (error) {
+        if (!this.host.client.isCluster || !isNetworkFailure(error)) throw error;
+        for (const partition of those) this.errors.set(partition, error as Error);
+        // Another broker will take over. The other leaders are read until it is time to look it up.
+        await this.endLater(round);
+        return error as Error;
       } finally {
         this.endRound(round);
       }
@@ -131,13 +141,15 @@ export class Fetcher {
     const broker = await this.host.client.broker(leader, "fetch");
     const version = FETCH_VERSIONS.find((one) => broker.knows(FETCH, one));
     if (version === undefined) throw tooOld(broker, "Fetch", FETCH_VERSIONS[1]);
-    while (!this.isStopped && !round.aborted) {
+    for (let rotation = 0; !this.isStopped && !round.aborted; ) {
       const wanted = partitions.filter((one) => one.mayFetch && one.queuedBytes < this.share);
       const room = this.room();
       if (wanted.length === 0 || room <= 0) {
         await new Promise<void>((resolve) => this.wakers.push(resolve));
         continue;
       }
+      // The broker fills a response in request order, so a fixed order would starve the last partitions.
+      wanted.push(...wanted.splice(0, rotation++ % wanted.length));
       const moved = await this.fetch(broker, version, wanted, room, wanted.length < partitions.length);
       if (moved) return moved;
     }
@@ -188,7 +200,7 @@ export class Fetcher {
       const one = asked.find(
         ({ partition, state }) => partition === fetched.partition && state.topic === fetched.topic,
       );
-      if (one) moved ??= await this.take(one.state, one.offset, fetched, bytes);
+      if (one) moved = (await this.take(one.state, one.offset, fetched, bytes)) ?? moved;
       if (this.isStopped) return undefined;
     }
     this.host.arrived();
@@ -216,6 +228,7 @@ export class Fetcher {
       );
     }
     this.answers += 1;
+    this.errors.delete(partition);
     partition.sees(fetched.highWatermark, this.host.client.clock.monotonic());
     if (fetched.end === fetched.start) return undefined;
     const { codecs, options } = this.host;

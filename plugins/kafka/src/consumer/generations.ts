@@ -9,13 +9,15 @@ import type { Membership } from "./membership.ts";
 import type { Place } from "./offsets.ts";
 import { Partition } from "./partition.ts";
 import type { Remembered } from "./remembered.ts";
-import { type ConsumerSettings, resetOf } from "./settings.ts";
+import type { ConsumerSettings } from "./settings.ts";
+import type { Subscription } from "./subscription.ts";
 
 export interface GenerationsHost {
   readonly client: KafkaClient;
   readonly settings: ConsumerSettings;
   readonly draining: boolean;
   readonly membership: Membership;
+  readonly subscription: Subscription;
   readonly assigned: Assigned;
   readonly commits: Commits;
   /** Where a subscriber keeps its positions; undefined for a member of a group. */
@@ -98,10 +100,10 @@ export class Generations {
   private async add(places: readonly Place[]): Promise<void> {
     if (places.length === 0) return;
     const { client, settings, draining, signal, assigned, remembered, commits } = this.host;
-    const reset = resetOf(settings);
     const beginnings = await findBeginnings(client, places, {
       groupId: settings.groupId,
-      reset,
+      start: settings.start,
+      isAdded: (place) => this.host.subscription.isAdded(place),
       known: remembered?.positions,
       readsCommitted: settings.options.readsCommitted,
       withEnds: draining,
@@ -113,7 +115,7 @@ export class Generations {
       partition.end = end;
       assigned.add(partition);
       if (remembered) remembered.keep(partition);
-      else if (isNew && reset === "latest") {
+      else if (isNew && settings.start === "latest") {
         // What comes before the first commit would be skipped by the next start.
         partition.committed = -1;
         commits.add(partition);

@@ -32,7 +32,7 @@ export type Turn = "rebalance" | "lost";
 
 export interface GroupSettings {
   readonly groupId: string;
-  readonly topics: readonly string[];
+  readonly subscription: { readonly topics: readonly string[] };
   readonly options: ConsumerOptions;
   /** How many partitions each of the topics has now. */
   readonly counts: (topics: readonly string[]) => Promise<ReadonlyMap<string, number>>;
@@ -72,6 +72,8 @@ export class GroupMember {
   memberId: string;
   /** The leader shares out: it looks for new partitions. */
   isLeader = false;
+  /** The topics sent in the last join request. */
+  joinedWith: readonly string[] = [];
   private readonly client: KafkaClient;
   private readonly s: GroupSettings;
   private readonly leaving = new AbortController();
@@ -131,7 +133,13 @@ export class GroupMember {
   }
 
   /** Commits positions of this generation. Undefined = they are taken. */
-  async commit(offsets: readonly CommittedOffset[]): Promise<Turn | undefined> {
+  commit(offsets: readonly CommittedOffset[]): Promise<Turn | undefined> {
+    // A retry must not commit under a later generation, in which the partition may belong to another member.
+    const { generation } = this;
+    return this.client.withFailover(() => this.sendCommit(offsets, generation), this.leaving.signal);
+  }
+
+  private async sendCommit(offsets: readonly CommittedOffset[], generation: number): Promise<Turn | undefined> {
     const topics = [...groupBy(offsets, ({ topic }) => topic)].map(([topic, those]) => ({
       topic,
       partitions: those.map(({ partition, offset }) => ({ partition, offset: `${offset}`, metadata: null })),
@@ -142,7 +150,7 @@ export class GroupMember {
         readonly responses: readonly { readonly partitions: readonly { readonly errorCode: number }[] }[];
       }>("OffsetCommit", {
         groupId: this.s.groupId,
-        groupGenerationId: this.generation,
+        groupGenerationId: generation,
         memberId: this.memberId,
         topics,
       });
@@ -153,7 +161,7 @@ export class GroupMember {
       if (GONE.has(code)) return "lost";
       const refused = refusal(code, `the consumer group "${this.s.groupId}" to commit`);
       if (refused) throw refused;
-      if (!ELSEWHERE.has(code)) throw this.failed("commit", nameOf(code));
+      if (!ELSEWHERE.has(code) && code !== CODE.REQUEST_TIMED_OUT) throw this.failed("commit", nameOf(code));
       this.coordinator = undefined;
       await this.pause();
     }
@@ -194,9 +202,10 @@ export class GroupMember {
   }
 
   private async askToJoin(broker: BrokerConnection): Promise<JoinAnswer | undefined> {
-    const { groupId, topics, options } = this.s;
+    const { groupId, subscription, options } = this.s;
     const { sessionTimeoutMs, rebalanceTimeoutMs, strategies } = options;
-    const metadata = encodeSubscription(topics);
+    this.joinedWith = subscription.topics;
+    const metadata = encodeSubscription(this.joinedWith);
     const call = {
       groupId,
       sessionTimeout: sessionTimeoutMs,

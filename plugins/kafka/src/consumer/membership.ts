@@ -4,9 +4,10 @@ import { findTopicAgain } from "../client/topic.ts";
 import type { ConsumerOptions } from "../options/consumer.ts";
 import { GroupMember, type Joined, type Turn } from "./group.ts";
 import { notJoined } from "./settings.ts";
+import type { Subscription } from "./subscription.ts";
 
 export interface MembershipSettings {
-  readonly topics: readonly string[];
+  readonly subscription: Pick<Subscription, "topics" | "refresh">;
   readonly groupId: string;
   readonly options: ConsumerOptions;
   readonly session: Map<string, unknown>;
@@ -35,11 +36,11 @@ export class Membership {
   constructor(client: KafkaClient, settings: MembershipSettings) {
     this.client = client;
     this.s = settings;
-    const { session, groupId, topics, options } = settings;
-    this.shared = topics;
+    const { session, groupId, subscription, options } = settings;
+    this.shared = subscription.topics;
     this.member = new GroupMember(client, {
       groupId,
-      topics,
+      subscription,
       options,
       counts: async (wanted) => {
         this.shared = wanted;
@@ -92,15 +93,17 @@ export class Membership {
 
   private async beat(signal: AbortSignal): Promise<void> {
     while (await sleep(this.client.clock, this.s.options.heartbeatMs, signal)) {
-      const turn = await this.member.heartbeat();
+      const turn = await this.client.withFailover(() => this.member.heartbeat(), signal);
       if (turn && !signal.aborted) this.end(turn);
       if (turn === "lost") return;
     }
   }
 
-  /** The leader of the group notices partitions that were added, and has them shared out. */
+  /** Starts a rebalance when a pattern matches other topics or, in the group leader, when partitions were added. */
   private async lookForPartitions(signal: AbortSignal): Promise<void> {
     while (await sleep(this.client.clock, this.s.options.metadataMaxAgeMs, signal)) {
+      await this.s.subscription.refresh();
+      if (!signal.aborted && this.member.joinedWith !== this.s.subscription.topics) this.end("rebalance");
       if (!this.member.isLeader) continue;
       const now = await this.countPartitions();
       if (!signal.aborted && [...now].some(([topic, count]) => this.counts.get(topic) !== count)) this.end("rebalance");
@@ -109,14 +112,14 @@ export class Membership {
 
   /** A broker that has just started may not know a topic: what was counted before stands. */
   private async countPartitions(): Promise<ReadonlyMap<string, number>> {
-    const { topics, signal } = this.s;
+    const { subscription, signal } = this.s;
     const infos = await this.client.topics(this.shared);
     const counts = new Map<string, number>();
     for (const topic of this.shared) {
       const seen = infos.get(topic)?.leaders.length ?? 0;
       let count = seen > 0 ? seen : (this.counts.get(topic) ?? 0);
       // Of a topic that only others want and nobody knows there is nothing to share out yet.
-      if (count === 0 && topics.includes(topic))
+      if (count === 0 && subscription.topics.includes(topic))
         count = (await findTopicAgain(this.client, topic, "input", signal)).leaders.length;
       if (count > 0) counts.set(topic, count);
     }

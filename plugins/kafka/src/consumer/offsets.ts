@@ -20,11 +20,25 @@ const OFFSET_FETCH = 9;
 /** The first version that waits for offsets of transactions that are about to end. */
 const STABLE_OFFSETS = 7;
 
-/** The first or last offset of each partition, by key. `readsCommitted`: the last one that no open transaction holds up. */
-export async function listOffsets(
+/**
+ * The offset of each partition, by key. `which` is `EARLIEST`, `LATEST`, or a time in milliseconds since the epoch, which
+ * yields -1 if no record is that recent. With `readsCommitted`, `LATEST` is the last stable offset.
+ */
+export function listOffsets(
   client: KafkaClient,
   places: readonly Place[],
-  which: typeof EARLIEST | typeof LATEST,
+  which: number,
+  readsCommitted: boolean,
+  signal: AbortSignal,
+): Promise<Map<string, number>> {
+  if (places.length === 0) return Promise.resolve(new Map());
+  return client.withFailover(() => requestOffsets(client, places, which, readsCommitted, signal), signal);
+}
+
+async function requestOffsets(
+  client: KafkaClient,
+  places: readonly Place[],
+  which: number,
   readsCommitted: boolean,
   signal: AbortSignal,
 ): Promise<Map<string, number>> {
@@ -82,6 +96,7 @@ export async function committedOffsets(
 ): Promise<Map<string, number>> {
   for (let attempt = 0; ; attempt++) {
     const broker = await client.coordinator("group", groupId, signal);
+    await broker.ready();
     const answer = broker.knows(OFFSET_FETCH, STABLE_OFFSETS)
       ? parseStable(
           await broker.raw({

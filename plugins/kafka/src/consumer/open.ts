@@ -3,6 +3,7 @@ import { makeClient } from "../client/open.ts";
 import { consumerOptions } from "../options/consumer.ts";
 import { type KafkaConfig, topicsOf } from "../schema.ts";
 import { KafkaConsumer } from "./consumer.ts";
+import type { ConsumerSettings } from "./settings.ts";
 
 const DRAIN_JOIN_MS = 30_000;
 const SUBSCRIBER = "kafka subscriber";
@@ -11,13 +12,15 @@ const SUBSCRIBER = "kafka subscriber";
 export async function openConsumer(config: KafkaConfig, context: OpenContext): Promise<Consumer> {
   const { options } = consumerOptions(config.consumer_options);
   const isSubscriber = config.group_id == null;
-  const settings = {
+  const settings: ConsumerSettings = {
     topics: topicsOf(config, context.route),
     groupId: config.group_id ?? subscriberGroup(context),
     isSubscriber,
     stamps: config.source_metadata === true || context.positions,
+    showsPositions: config.source_metadata === true,
+    start: config.start_from ?? options.reset ?? (isSubscriber && !context.draining ? "latest" : "earliest"),
     options,
-    drainJoinMs: drainJoinMs(),
+    drainJoinMs: drainJoinMs(options.sessionTimeoutMs),
   };
   const client = await makeClient(config, options, context);
   const consumer = new KafkaConsumer(client, settings, context);
@@ -42,7 +45,9 @@ function subscriberGroup({ session }: OpenContext): string {
   return name;
 }
 
-function drainJoinMs(): number {
-  const given = Number(process.env["MQ_BRIDGE_DRAIN_JOIN_TIMEOUT_MS"] || DRAIN_JOIN_MS);
-  return Number.isFinite(given) && given >= 0 ? given : DRAIN_JOIN_MS;
+function drainJoinMs(sessionTimeoutMs: number): number {
+  // After a crash the group waits for the old member's session to expire.
+  const fallback = sessionTimeoutMs + DRAIN_JOIN_MS;
+  const given = Number(process.env["MQ_BRIDGE_DRAIN_JOIN_TIMEOUT_MS"] || fallback);
+  return Number.isFinite(given) && given >= 0 ? given : fallback;
 }

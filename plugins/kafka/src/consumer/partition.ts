@@ -1,7 +1,10 @@
 import type { RecordChunk } from "../wire/chunk.ts";
 import { partitionKey } from "../wire/produce.ts";
 import type { FetchedRecords } from "../wire/record-reader.ts";
-import type { OpenDelivery } from "./positions.ts";
+import type { Segment } from "./delivery.ts";
+
+/** Approximate memory that a queued response needs besides its records; it dominates under live traffic. */
+const RESPONSE_OVERHEAD = 1024;
 
 /** Records that lie together. */
 export interface Taken {
@@ -26,7 +29,7 @@ export class Partition {
   /** What the group has from us, or from a transaction; -1 = not known any more. */
   committed: number;
   /** Deliveries that are not settled, in their order. */
-  readonly open: OpenDelivery[] = [];
+  readonly open: Segment[] = [];
   /** Where a drain ends. */
   end: number | undefined;
   highWatermark: number;
@@ -67,6 +70,8 @@ export class Partition {
 
   get mayFetch(): boolean {
     if (this.waits && this.handed === 0) this.waits = false;
+    // Otherwise a live producer could keep a drain running forever.
+    if (this.end !== undefined && this.position >= this.end) return false;
     return !this.isLost && !this.waits && (this.before === undefined || this.before.handed === 0);
   }
 
@@ -90,7 +95,7 @@ export class Partition {
     // Only markers and aborted records: nothing will be settled for them.
     if (!fetched.isEmpty) {
       this.queue.push(fetched);
-      this.queuedBytes += fetched.size;
+      this.queuedBytes += fetched.size + RESPONSE_OVERHEAD;
     } else if (!this.hasRecords && this.handed === 0) this.settled = fetched.next;
   }
 
@@ -119,7 +124,7 @@ export class Partition {
     const chunk = first.read();
     if (first.isEmpty) {
       this.queue.shift();
-      this.queuedBytes -= first.size;
+      this.queuedBytes -= first.size + RESPONSE_OVERHEAD;
     }
     return chunk;
   }
@@ -135,6 +140,14 @@ export class Partition {
     this.taken = 0;
     this.queuedBytes = 0;
     this.waits = this.handed > 0;
+  }
+
+  /** Continues at `offset` after an out-of-range fetch. Prefetched records that the broker has since deleted are kept. */
+  reset(offset: number): void {
+    const isBackwards = offset < this.position;
+    if (isBackwards) this.rewind(offset);
+    this.position = offset;
+    if (isBackwards || (!this.hasRecords && this.handed === 0)) this.settled = offset;
   }
 
   lose(): void {

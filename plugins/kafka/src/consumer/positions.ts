@@ -3,19 +3,9 @@ import { kafkaErrors } from "../errors.ts";
 import type { TransactionOffsets } from "../transaction-source.ts";
 import { SOURCE } from "../wire/names.ts";
 import { partitionKey } from "../wire/produce.ts";
+import type { Segment } from "./delivery.ts";
 import type { CommittedOffset } from "./group.ts";
 import type { Partition } from "./partition.ts";
-
-/** A delivery, as far as positions count. */
-export interface OpenDelivery {
-  readonly batch: MessageBatch;
-  readonly partition: Partition;
-  readonly epoch: number;
-  readonly offsets: Float64Array;
-  readonly next: number;
-  /** How many of its records are committed by transactions already. */
-  transacted: number;
-}
 
 /**
  * How far each partition has come with a batch that is written in a transaction: to the first record that was handed out and is
@@ -26,20 +16,22 @@ export class TransactionPositions {
   /** What is settled without a transaction. */
   private readonly pending: () => readonly Partition[];
   /** By the batch that the route was given: most come as they went. */
-  private readonly byBatch = new WeakMap<MessageBatch, OpenDelivery>();
+  private readonly byBatch = new WeakMap<MessageBatch, readonly Segment[]>();
 
   constructor(partitions: ReadonlyMap<string, Partition>, pending: () => readonly Partition[]) {
     this.partitions = partitions;
     this.pending = pending;
   }
 
-  handOut(delivery: OpenDelivery): void {
-    this.byBatch.set(delivery.batch, delivery);
+  handOut(batch: MessageBatch, segments: readonly Segment[]): void {
+    this.byBatch.set(batch, segments);
   }
 
   of(batch: MessageBatch, id: string): TransactionOffsets {
     const whole = this.byBatch.get(batch);
-    const sent = whole ? new Map([[whole.partition.key, new Set(whole.offsets)]]) : offsetsIn(batch, id);
+    const sent = whole
+      ? new Map(whole.map(({ partition, offsets }) => [partition.key, new Set(offsets)]))
+      : offsetsIn(batch, id);
     const made = new Offsets();
     for (const [key, those] of sent) {
       const partition = this.partitions.get(key);

@@ -1,6 +1,7 @@
-import { kindOf, type Logger, type Message, type Metadata } from "@mqb/core/plugin";
+import { codeOf, type Logger, type Message, type Metadata } from "@mqb/core/plugin";
 import { nameOf } from "../classify.ts";
 import type { KafkaClient } from "../client/client.ts";
+import { kafkaErrors } from "../errors.ts";
 import { groupBy } from "../group-by.ts";
 import { producerOptions } from "../options/producer.ts";
 import { type Chunk, halves, OVERHEAD } from "../publisher/encode.ts";
@@ -63,8 +64,9 @@ export class Replier {
     }
     if (!failure) return;
     // The name comes from a message: nobody mends it by waiting, and the route must not stand still for it.
-    const kind = kindOf(failure, "permanent");
-    if (kind === "config" || kind === "permanent") this.drop(topic, replies.length, failure.message);
+    const { NO_TOPIC, INVALID_TOPIC, NOT_ALLOWED, WRITE_REJECTED } = kafkaErrors;
+    if ([NO_TOPIC, INVALID_TOPIC, NOT_ALLOWED, WRITE_REJECTED].some(({ code }) => code === codeOf(failure)))
+      this.drop(topic, replies.length, failure.message);
     else throw failure;
   }
 

@@ -7,15 +7,15 @@ export interface ConsumerSettings {
   /** The group is made up for this input: its position is kept in the session, not by the group. */
   readonly isSubscriber: boolean;
   readonly stamps: boolean;
+  readonly showsPositions: boolean;
+  readonly start: Start;
   readonly options: ConsumerOptions;
   /** How long a drain waits for its first partitions. */
   readonly drainJoinMs: number;
 }
 
-/** Where reading begins in a partition that nobody has read. */
-export function resetOf({ options, isSubscriber }: ConsumerSettings): "earliest" | "latest" | "error" {
-  return options.reset ?? (isSubscriber ? "latest" : "earliest");
-}
+/** Where reading starts in a partition without an offset. A number is a time in milliseconds since the epoch. */
+export type Start = "earliest" | "latest" | "error" | number;
 
 /** The error of a drain that has waited for its first partitions long enough. */
 export function notJoined(group: string, ms: number): Error {

@@ -1,8 +1,8 @@
-import type { Disposition, OpenContext } from "@mqb/core/plugin";
+import type { Disposition, MessageBatch, OpenContext } from "@mqb/core/plugin";
 import type { KafkaClient } from "../client/client.ts";
 import type { Assigned } from "./assigned.ts";
 import type { Commits } from "./commits.ts";
-import type { KafkaDelivery } from "./delivery.ts";
+import type { Segment } from "./delivery.ts";
 import type { Remembered } from "./remembered.ts";
 import { Replier, type Reply } from "./replies.ts";
 
@@ -34,28 +34,41 @@ export class Settler {
   }
 
   /** Called once by each delivery, in the order of receipt. */
-  settle(delivery: KafkaDelivery, dispositions: readonly Disposition[] | undefined): Promise<void> {
+  settle(
+    batch: MessageBatch,
+    segments: readonly Segment[],
+    dispositions: readonly Disposition[] | undefined,
+  ): Promise<void> {
     const { host } = this;
-    const replies = dispositions ? this.repliesIn(delivery, dispositions) : [];
+    const replies = dispositions ? this.repliesIn(batch, dispositions) : [];
     if (replies.length > 0) {
       this.replier ??= new Replier(host.client, host.context.log, host.context.route);
       return this.replier.send(replies).then(
-        () => this.advance(delivery, dispositions),
+        () => this.advanceAll(segments, dispositions),
         (error: unknown) => {
           host.failed(error);
-          throw error;
+          throw host.failure()?.error ?? error;
         },
       );
     }
-    this.advance(delivery, dispositions);
+    this.advanceAll(segments, dispositions);
     const failure = host.failure();
     return failure ? Promise.reject(failure.error) : DONE;
   }
 
-  private advance(delivery: KafkaDelivery, dispositions: readonly Disposition[] | undefined): void {
+  private advanceAll(segments: readonly Segment[], dispositions: readonly Disposition[] | undefined): void {
+    let from = 0;
+    for (const segment of segments) {
+      const to = from + segment.offsets.length;
+      this.advance(segment, dispositions?.slice(from, to));
+      from = to;
+    }
+  }
+
+  private advance(segment: Segment, dispositions: readonly Disposition[] | undefined): void {
     const { assigned, commits, remembered, context } = this.host;
-    const { partition, epoch, offsets, next } = delivery;
-    partition.open.splice(partition.open.indexOf(delivery), 1);
+    const { partition, epoch, offsets, next } = segment;
+    partition.open.splice(partition.open.indexOf(segment), 1);
     const nacked = dispositions ? dispositions.findIndex(({ type }) => type === "nack") : -1;
     if (partition.isLost) {
       // Whoever has the partition now reads these messages again: nothing is lost, and nothing may be said about it.
@@ -75,7 +88,7 @@ export class Settler {
     if (partition.handed === 0) this.host.emptied();
   }
 
-  private repliesIn({ batch }: KafkaDelivery, dispositions: readonly Disposition[]): Reply[] {
+  private repliesIn(batch: MessageBatch, dispositions: readonly Disposition[]): Reply[] {
     if (this.host.remembered) return [];
     const replies: Reply[] = [];
     for (const [i, disposition] of dispositions.entries()) {

@@ -5,7 +5,7 @@ import { choice, flag, number, type OptionTable } from "./option.ts";
 export interface ConnectionOptions {
   clientId: string;
   protocol?: "plaintext" | "ssl" | "sasl_plaintext" | "sasl_ssl";
-  mechanism: SaslMechanism;
+  mechanism?: SaslMechanism;
   verifies?: boolean;
   checksName: boolean;
   ciphers?: string;
@@ -20,7 +20,6 @@ export interface ConnectionOptions {
 export function connectionDefaults(): ConnectionOptions {
   return {
     clientId: "mqb",
-    mechanism: "PLAIN",
     checksName: true,
     connectTimeoutMs: 30_000,
     requestTimeoutMs: 30_000,
@@ -47,6 +46,12 @@ const FIELDS: OptionTable<ConnectionOptions> = {
   "bootstrap.servers": field("url"),
   "sasl.username": field("username"),
   "sasl.password": field("password"),
+  "sasl.oauthbearer.method": field("oauth2"),
+  "sasl.oauthbearer.token.endpoint.url": field("oauth2.token_url"),
+  "sasl.oauthbearer.client.id": field("oauth2.client_id"),
+  "sasl.oauthbearer.client.secret": field("oauth2.client_secret"),
+  "sasl.oauthbearer.scope": field("oauth2.scope"),
+  "sasl.oauthbearer.extensions": field("oauth2.extensions"),
   "ssl.ca.location": field("tls.ca_file"),
   "ssl.certificate.location": field("tls.cert_file"),
   "ssl.key.location": field("tls.key_file"),

@@ -104,6 +104,8 @@ export function consumerOptions(list: OptionList | null | undefined): {
 } {
   const options: ConsumerOptions = {
     ...connectionDefaults(),
+    // New topics and partitions are discovered at this interval.
+    metadataMaxAgeMs: 30_000,
     readsCommitted: true,
     sessionTimeoutMs: 45_000,
     heartbeatMs: 3000,

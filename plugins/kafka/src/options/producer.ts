@@ -95,7 +95,7 @@ const PRODUCER_OPTIONS: OptionTable<Draft> = {
   "transactional.id": { refused: "use the field `transactional_id`" },
   "linger.ms": lingers,
   "queue.buffering.max.ms": lingers,
-  "sticky.partitioning.linger.ms": { idle: "every record has a key" },
+  "sticky.partitioning.linger.ms": { idle: "each record without a key goes to a random partition" },
   retries,
   "message.send.max.retries": retries,
   "delivery.report.only.error": { refused: "reports are not events here; see `delayed_ack`" },

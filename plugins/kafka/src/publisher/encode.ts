@@ -1,4 +1,6 @@
-import { idToBytes, type MessageBatch } from "@mqb/core/plugin";
+import { idToBytes, type MessageBatch, type Metadata } from "@mqb/core/plugin";
+import { CHANGE_METADATA } from "@mqb/sdk";
+import { RECORD } from "../wire/names.ts";
 import type { Partitioner } from "../wire/partitioner.ts";
 import { RecordWriter } from "../wire/record-writer.ts";
 import type { Identity } from "./identity.ts";
@@ -12,6 +14,10 @@ export interface Chunk {
   codec: number;
   /** Where their messages stand in the batch of the route. */
   readonly positions: readonly number[];
+  /** Absent if the records get the time of sending. */
+  readonly timestamps?: { readonly first: number; readonly max: number } | undefined;
+  /** A record has a key other than its id, so consumers may depend on the order. */
+  readonly isKeyed?: boolean;
   /** How an idempotent producer has numbered it. It keeps its numbers as long as a broker may have it. */
   numbers?: Numbers | undefined;
 }
@@ -27,6 +33,8 @@ export interface EncodeOptions {
   readonly partitioner: Partitioner;
   /** Metadata entry that holds the key. */
   readonly keyField: string | undefined;
+  /** Whether `mqb.kafka.timestamp` becomes the record's timestamp. */
+  readonly preservesTimestamps?: boolean;
   readonly maxRecords: number;
   readonly maxBytes: number;
 }
@@ -36,8 +44,8 @@ export const OVERHEAD = 100;
 
 /** Encodes messages of a batch, in their order within each partition. `positions` undefined = all of them. */
 export function encodeBatch(batch: MessageBatch, options: EncodeOptions, positions?: readonly number[]): Chunk[] {
-  const open = new Map<number, { readonly writer: RecordWriter; positions: number[] }>();
-  const chunks: Chunk[] = [];
+  const open = new Map<number, Draft>();
+  const drafts: Draft[] = [];
   const { partitions, partitioner, keyField, maxRecords, maxBytes } = options;
   const ids = batch.idBytes?.();
   const count = positions?.length ?? batch.length;
@@ -46,32 +54,60 @@ export function encodeBatch(batch: MessageBatch, options: EncodeOptions, positio
     const id = ids ?? idToBytes(batch.id(i));
     const idAt = ids ? 16 * i : 0;
     const metadata = batch.metadata(i);
-    const written = keyField === undefined ? undefined : metadata.get(keyField);
-    const key = written === undefined ? null : Buffer.from(written);
-    const partition = key ? partitioner(key, 0, key.length, partitions) : partitioner(id, idAt, idAt + 16, partitions);
+    const ownKey = keyOf(metadata, keyField);
+    const key = ownKey === undefined ? id.subarray(idAt, idAt + 16) : ownKey;
+    const partition = partitioner(key, 0, key?.length ?? 0, partitions);
     const payload = batch.payload(i);
-    let into = open.get(partition);
-    if (!into) open.set(partition, (into = { writer: new RecordWriter(), positions: [] }));
-    const { writer } = into;
-    const isFull = writer.count >= maxRecords || writer.length + payload.length + OVERHEAD > maxBytes;
-    if (isFull && writer.count > 0) {
-      chunks.push(chunkOf(partition, writer, into.positions));
-      into.positions = [];
-      writer.restart();
+    const timestamp = options.preservesTimestamps ? timestampOf(metadata) : undefined;
+    let draft = open.get(partition);
+    if (
+      !draft ||
+      draft.writer.count >= maxRecords ||
+      draft.writer.length + payload.length + OVERHEAD > maxBytes ||
+      (draft.timestamps === undefined) !== (timestamp === undefined)
+    ) {
+      const timestamps = timestamp === undefined ? undefined : { first: timestamp, max: timestamp };
+      draft = { partition, writer: new RecordWriter(), positions: [], timestamps, isKeyed: false };
+      open.set(partition, draft);
+      drafts.push(draft);
     }
-    writer.message(id, idAt, key, payload, metadata);
-    into.positions.push(i);
+    const { timestamps } = draft;
+    if (timestamps) timestamps.max = Math.max(timestamps.max, timestamp!);
+    draft.writer.message(id, idAt, key, payload, metadata, timestamps ? timestamp! - timestamps.first : 0);
+    draft.positions.push(i);
+    draft.isKeyed ||= ownKey !== undefined;
   }
-  for (const [partition, { writer, positions: those }] of open) chunks.push(chunkOf(partition, writer, those));
-  return chunks;
+  return drafts.map(({ writer, ...rest }) => ({ ...rest, body: writer.written(), codec: 0 }));
+}
+
+interface Draft {
+  readonly partition: number;
+  readonly writer: RecordWriter;
+  readonly positions: number[];
+  readonly timestamps: { readonly first: number; max: number } | undefined;
+  isKeyed: boolean;
+}
+
+/** The record key: null for no key, undefined for the message id. */
+function keyOf(metadata: Metadata, keyField: string | undefined): Buffer | null | undefined {
+  if (metadata.size === 0) return undefined;
+  const key = metadata.get(keyField ?? RECORD.key);
+  if (key !== undefined) return Buffer.from(key);
+  if (keyField !== undefined && keyField !== RECORD.key) return undefined;
+  const binary = metadata.get(RECORD.keyBase64);
+  if (binary !== undefined) return Buffer.from(binary, "base64");
+  if (metadata.get(RECORD.nullKey) === "true") return null;
+  const primaryKey = metadata.get(CHANGE_METADATA.key);
+  return primaryKey === undefined ? undefined : Buffer.from(primaryKey);
+}
+
+function timestampOf(metadata: Metadata): number | undefined {
+  const value = metadata.get(RECORD.timestamp);
+  return value !== undefined && /^\d+$/.test(value) && Number(value) < 2 ** 52 ? Number(value) : undefined;
 }
 
 /** Parts in which one that the broker refuses is told from the others. */
 export function halves(positions: readonly number[]): (readonly number[])[] {
   const middle = positions.length >> 1;
   return [positions.slice(0, middle), positions.slice(middle)];
-}
-
-function chunkOf(partition: number, writer: RecordWriter, positions: readonly number[]): Chunk {
-  return { partition, body: writer.written(), codec: 0, positions };
 }

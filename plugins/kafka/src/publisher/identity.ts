@@ -23,6 +23,11 @@ export class Identity {
     return first;
   }
 
+  /** Reuses the sequence numbers from `sequence` on, after the broker rejected the only batch in flight. */
+  release(topic: string, partition: number, sequence: number): void {
+    this.next.set(partitionKey(topic, partition), sequence);
+  }
+
   /**
    * The broker has stored a batch in the partition and knows which number has to come next. Before that it takes any, also that
    * of a later batch while an earlier one has to be written again (KIP-360).

@@ -4,6 +4,7 @@ import { makeClient } from "../client/open.ts";
 import { findTopic, makeTopic } from "../client/topic.ts";
 import { kafkaErrors } from "../errors.ts";
 import { producerOptions } from "../options/producer.ts";
+import { outputTopics } from "../output-topics.ts";
 import { DEFAULT_PARTITIONS, type KafkaConfig, topicsOf } from "../schema.ts";
 import { transactionLink } from "../transaction-source.ts";
 import { Producer } from "./producer.ts";
@@ -12,12 +13,20 @@ import { RecordBatches } from "./record-batches.ts";
 import { TransactionalPublisher } from "./transactional.ts";
 
 /** Connects, and finds or makes the topic. */
-export async function openPublisher(config: KafkaConfig, context: OpenContext): Promise<Publisher> {
+export async function openPublisher(
+  config: KafkaConfig,
+  context: OpenContext,
+  isReopened: boolean,
+): Promise<Publisher> {
   if (config.transactional_id != null && context.path !== "output") {
     const reason = "the output is only a part of another one";
     throw kafkaErrors.NOT_OUR_INPUT({ id: config.transactional_id, reason });
   }
   const topic = topicsOf(config, context.route)[0]!;
+  const layout = {
+    partitions: config.partitions ?? DEFAULT_PARTITIONS,
+    replicas: config.replication_factor ?? undefined,
+  };
   const held = await producerFor(config, context);
   const { value: producer } = held;
   const aborted = (): void => void held.release();
@@ -26,7 +35,7 @@ export async function openPublisher(config: KafkaConfig, context: OpenContext): 
     const info =
       config.create_topic === false
         ? await findTopic(producer.client, topic, "output")
-        : await makeTopic(producer.client, topic, config.partitions ?? DEFAULT_PARTITIONS, context.signal);
+        : await makeTopic(producer.client, topic, layout, context.signal);
     producer.learn(topic, info);
   } catch (error) {
     await held.release();
@@ -34,13 +43,23 @@ export async function openPublisher(config: KafkaConfig, context: OpenContext): 
   } finally {
     context.signal.removeEventListener("abort", aborted);
   }
-  const records = new RecordBatches(producer, topic, config.partition_key ?? undefined);
+  const isDeadLetterTopic = context.path.includes(".dlq.");
+  outputTopics(context).set(context.path, { clusterId: producer.client.clusterId, topic });
+  const records = new RecordBatches(producer, topic, {
+    keyField: config.partition_key ?? undefined,
+    // Retention goes by timestamp: a dead letter must not expire early because its record was old.
+    preservesTimestamps: config.preserve_timestamp ?? !isDeadLetterTopic,
+  });
   const publisher = new KafkaPublisher(records, {
     topic,
     delayedAck: config.delayed_ack ?? false,
+    isReopened,
     route: context.route,
     log: context.log,
-    release: () => held.release(),
+    release: () => {
+      outputTopics(context).delete(context.path);
+      return held.release();
+    },
   });
   if (config.transactional_id == null) return publisher;
   const transactional = new TransactionalPublisher(
@@ -62,12 +81,13 @@ export async function openPublisher(config: KafkaConfig, context: OpenContext): 
 async function producerFor(config: KafkaConfig, context: OpenContext): Promise<Shared<Producer>> {
   const { options } = producerOptions(config.producer_options);
   const make = async (): Promise<Producer> => new Producer(await makeClient(config, options, context), options);
-  if (config.shared === false) {
+  // A function cannot be part of the sharing key.
+  if (config.shared === false || config.token_provider) {
     const value = await make();
     return { value, release: async () => value.close() };
   }
-  const { url, username, password, tls } = config;
-  const settings = JSON.stringify([url, username, password, tls, options, context.baseDir]);
+  const { url, username, password, oauth2, tls } = config;
+  const settings = JSON.stringify([url, username, password, oauth2, tls, options, context.baseDir]);
   // The password is part of what connections have in common, and of no key that anybody sees.
   const key = `kafka producer ${createHash("sha256").update(settings).digest("hex")}`;
   return context.share(key, make, async (producer) => producer.close());

@@ -1,4 +1,5 @@
 import { ACCEPTED, failed, type Outcome } from "@mqb/core/plugin";
+import { asEnvironmentFault } from "../classify.ts";
 
 /** Collects what became of the messages of a batch; the first word about each counts. */
 export class Outcomes {
@@ -11,9 +12,14 @@ export class Outcomes {
     this.size = size;
   }
 
+  /** Whether every message has an outcome. */
+  get isComplete(): boolean {
+    return this.known === this.size;
+  }
+
   set(positions: readonly number[], error: Error | undefined): void {
     const list = (this.list ??= new Array<Outcome | undefined>(this.size));
-    const outcome = error ? failed(error) : ACCEPTED;
+    const outcome = error ? failed(asEnvironmentFault(error)) : ACCEPTED;
     for (const position of positions) {
       if (list[position] !== undefined) continue;
       list[position] = outcome;
@@ -24,7 +30,7 @@ export class Outcomes {
 
   /** Of every message that nothing is known of. */
   fail(error: Error): void {
-    if (this.known === this.size) return;
+    if (this.isComplete) return;
     this.set(
       Array.from({ length: this.size }, (_, i) => i),
       error,

@@ -1,5 +1,15 @@
-import { type Clock, kindOf, type MqbError, sleep } from "@mqb/core/plugin";
-import { CODE, hasMoved, isFenced, isFinal, isOutOfStep, isUnsure, nameOf, refusal } from "../classify.ts";
+import { type Clock, type MqbError, sleep } from "@mqb/core/plugin";
+import {
+  CODE,
+  hasMoved,
+  isFenced,
+  isFinal,
+  isNetworkFailure,
+  isOutOfStep,
+  isUnsure,
+  nameOf,
+  refusal,
+} from "../classify.ts";
 import type { BrokerConnection } from "../client/broker.ts";
 import type { KafkaClient, TopicInfo } from "../client/client.ts";
 import { findTopic, findTopicAgain } from "../client/topic.ts";
@@ -19,7 +29,7 @@ import type { Chunk } from "./encode.ts";
 import { Identity } from "./identity.ts";
 import { layers } from "./layers.ts";
 import { Line, type Place } from "./line.ts";
-import { type Cause, Patience } from "./patience.ts";
+import { type Cause, RetryBudget } from "./retry-budget.ts";
 
 /** What became of one chunk. */
 export type Written =
@@ -149,7 +159,11 @@ export class Producer {
 
   private async attempts(write: Write): Promise<void> {
     const { topic, line, place } = write;
-    const patience = new Patience(this.options, this.clock);
+    const { options } = this;
+    const { isCluster } = this.client;
+    // In a cluster another broker takes over, which is worth waiting for.
+    const repeatTimeoutMs = isCluster ? options.deliveryTimeoutMs : options.repeatTimeoutMs;
+    const budget = new RetryBudget({ ...options, repeatTimeoutMs }, this.clock);
     let left = write.chunks;
     for (let isAgain = false; left.length > 0; isAgain = true) {
       // Also before it asks for anything: what is new would fail at once where a broker is away, and then what is repeated, too.
@@ -163,8 +177,8 @@ export class Producer {
       };
       const fail = (chunk: Chunk, error: MqbError): void => {
         // What was held back behind a first batch has no numbers yet, and keeps its place all the same.
-        const hasPlace = line && (chunk.numbers || isAgain);
-        if (hasPlace && kindOf(error, "connection") === "connection" && !this.isClosed) repeat(chunk, error);
+        const canRetry = isCluster ? options.idempotent : line && (chunk.numbers || isAgain);
+        if (canRetry && isNetworkFailure(error) && !this.isClosed) repeat(chunk, error);
         else this.settle(write, chunk, { type: "failed", error });
       };
       const judge = (chunk: Chunk, code: number): void => {
@@ -179,8 +193,9 @@ export class Producer {
       }
       if (again.size === 0) return;
       left = left.filter((chunk) => again.has(chunk));
-      const pauseMs = patience.pauseBefore([...again.values()]);
-      this.trouble = [...again.values()].find((cause) => typeof cause === "object")?.message;
+      const pauseMs = budget.pauseBefore([...again.values()]);
+      const reason = again.get(left[0]!)!;
+      this.trouble = (typeof reason === "number" ? notStored(topic, left[0]!, reason) : reason).message;
       if (pauseMs !== undefined && (await sleep(this.clock, pauseMs, this.closing.signal))) continue;
       this.trouble = undefined;
       for (const [chunk, cause] of again) {
@@ -191,10 +206,12 @@ export class Producer {
     }
   }
 
-  private settle({ settled, transaction }: Write, chunk: Chunk, written: Written): void {
+  private settle({ topic, settled, transaction }: Write, chunk: Chunk, written: Written): void {
     if (written.type === "stored") this.trouble = undefined;
     // The numbers that it has taken are missing in the line: what comes behind it begins a new one.
     else if (chunk.numbers && !transaction) this.forgetIdentity(chunk.numbers.identity);
+    else if (written.type === "refused")
+      chunk.numbers?.identity.release(topic, chunk.partition, chunk.numbers.sequence);
     settled(chunk, written);
   }
 
@@ -300,13 +317,13 @@ export class Producer {
     const records = layer.map((chunk): PartitionRecords => {
       const { partition, body, codec, positions } = chunk;
       const count = positions.length;
-      if (identity && (transaction || !chunk.numbers))
-        chunk.numbers = { identity, sequence: identity.take(topic, partition, count) };
+      if (identity && !chunk.numbers) chunk.numbers = { identity, sequence: identity.take(topic, partition, count) };
       const head = batchHead(
         {
           codec,
           count,
-          timestamp,
+          timestamp: chunk.timestamps?.first ?? timestamp,
+          maxTimestamp: chunk.timestamps?.max,
           producer: chunk.numbers?.identity.producer ?? NO_PRODUCER,
           sequence: chunk.numbers?.sequence ?? -1,
           transactional: transaction !== undefined,
@@ -334,16 +351,18 @@ export class Producer {
       chunk.numbers = undefined;
       return undefined;
     }
-    if (transaction === undefined && hasMoved(code)) return undefined;
-    if (transaction === undefined && chunk.numbers && isUnsure(code)) return undefined;
-    if (REFUSED.has(code)) return { type: "refused", code };
+    if (hasMoved(code)) return undefined;
+    if (chunk.numbers && isUnsure(code)) return undefined;
+    if (REFUSED.has(code) || (code === CODE.INVALID_TIMESTAMP && chunk.timestamps)) return { type: "refused", code };
     // The time is ours, and no fault of the messages.
     if (code === CODE.INVALID_TIMESTAMP) return { type: "failed", error: kafkaErrors.CLOCK({ topic }) };
     if (transaction && isFenced(code)) return { type: "failed", error: kafkaErrors.FENCED({ id: transaction.id }) };
     const { partition } = chunk;
     const error =
       refusal(code, `to write to the topic "${topic}"`) ??
-      (isFinal(code) ? kafkaErrors.REFUSED({ topic, partition, reason: nameOf(code) }) : notStored(topic, chunk, code));
+      (isFinal(code)
+        ? kafkaErrors.WRITE_REJECTED({ topic, partition, reason: nameOf(code) })
+        : notStored(topic, chunk, code));
     return { type: "failed", error };
   }
 

@@ -28,6 +28,8 @@ export interface BatchWriter {
 export interface PublisherSettings {
   readonly topic: string;
   readonly delayedAck: boolean;
+  /** The route is reconnecting after a failure. */
+  readonly isReopened: boolean;
   readonly route: string;
   readonly log: Logger;
   /** Gives the producer back. */
@@ -46,30 +48,37 @@ export class KafkaPublisher implements Publisher {
   private lost = 0;
   private lastError: string | undefined;
   private closing: Promise<void> | undefined;
-  private stop: (error: Error) => void = () => {};
-  private readonly stopped: Promise<never>;
-  private room: (() => void)[] = [];
+  /** Ends the wait of each pending `send`. */
+  private readonly cancels = new Set<() => void>();
+  /** Suspends `delayed_ack` until a write succeeds, so that an outage does not consume the source. */
+  private isFailing: boolean;
 
   constructor(writer: BatchWriter, settings: PublisherSettings) {
     this.writer = writer;
     this.settings = settings;
-    this.stopped = new Promise((_, reject) => {
-      this.stop = reject;
-    });
-    this.stopped.catch(() => {});
+    this.isFailing = settings.isReopened;
   }
 
   async send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
     if (this.closing) throw kafkaErrors.CLOSED({ what: "output" });
-    if (this.settings.delayedAck) return this.sendDelayed(batch, signal);
+    if (this.settings.delayedAck) {
+      await this.waitForCapacity(batch.byteLength, signal);
+      if (!this.isFailing && this.writer.trouble === undefined) return this.sendDelayed(batch);
+    }
     const outcomes = new Outcomes(batch.length);
     const work = this.writer.write(batch, outcomes);
-    await this.whileWanted(work, batch.length, outcomes, signal);
+    this.track(work, batch.length);
+    await this.wait(work, signal);
+    if (!outcomes.isComplete) {
+      const { topic } = this.settings;
+      outcomes.fail(this.closing ? kafkaErrors.CLOSED({ what: "output" }) : kafkaErrors.GIVEN_UP({ topic }));
+    }
     const result = outcomes.result();
     // Trouble with single messages is the route's; a lost connection is the output's own state.
     const failure = result && outcomes.failures().error;
     if (!failure || kindOf(failure, "retryable") === "connection")
       this.lastError = failure ? describeError(failure) : undefined;
+    this.isFailing = isOutage(failure);
     return result;
   }
 
@@ -94,42 +103,36 @@ export class KafkaPublisher implements Publisher {
     };
   }
 
-  /** Waits for a send; when nobody wants it any more, what is not known by then counts as failed. */
-  private async whileWanted(
-    work: Promise<void>,
-    count: number,
-    outcomes: Outcomes,
-    signal: AbortSignal,
-  ): Promise<void> {
-    this.track(work, count);
-    let aborted: (() => void) | undefined;
-    const unwanted = new Promise<void>((resolve) => {
-      aborted = resolve;
-      if (signal.aborted) resolve();
-      else signal.addEventListener("abort", aborted, { once: true });
+  /** Resolves when `work` settles, `signal` aborts or the output closes. */
+  private wait(work: Promise<unknown>, signal: AbortSignal): Promise<void> {
+    return new Promise((resolve) => {
+      const done = (): void => {
+        this.cancels.delete(done);
+        signal.removeEventListener("abort", done);
+        resolve();
+      };
+      this.cancels.add(done);
+      signal.addEventListener("abort", done);
+      work.then(done, done);
+      if (signal.aborted) done();
     });
-    try {
-      await Promise.race([work, unwanted, this.stopped]);
-      outcomes.fail(kafkaErrors.GIVEN_UP({ topic: this.settings.topic }));
-    } catch (error) {
-      outcomes.fail(error as Error);
-    } finally {
-      if (aborted) signal.removeEventListener("abort", aborted);
+  }
+
+  private async waitForCapacity(bytes: number, signal: AbortSignal): Promise<void> {
+    for (const work of this.pending.keys()) {
+      if (this.queuedBytes + bytes <= this.writer.queuedBytes) return;
+      await this.wait(work, signal);
+      signal.throwIfAborted();
+      if (this.closing) throw kafkaErrors.CLOSED({ what: "output" });
     }
   }
 
-  private async sendDelayed(batch: MessageBatch, signal: AbortSignal): Promise<undefined> {
+  private sendDelayed(batch: MessageBatch): undefined {
     const bytes = batch.byteLength;
-    const most = this.writer.queuedBytes;
-    while (this.queuedBytes > 0 && this.queuedBytes + bytes > most) {
-      signal.throwIfAborted();
-      await Promise.race([new Promise<void>((resolve) => this.room.push(resolve)), this.stopped]);
-    }
     this.queuedBytes += bytes;
     const outcomes = new Outcomes(batch.length);
     const work = this.writer.write(batch, outcomes).then(() => {
       this.queuedBytes -= bytes;
-      for (const wake of this.room.splice(0)) wake();
       this.lose(outcomes);
     });
     this.track(work, batch.length);
@@ -142,6 +145,7 @@ export class KafkaPublisher implements Publisher {
       this.lastError = undefined;
       return;
     }
+    this.isFailing ||= isOutage(error);
     this.lost += count;
     this.lastError = error instanceof Error ? error.message : String(error);
     const { topic, log, route } = this.settings;
@@ -163,7 +167,11 @@ export class KafkaPublisher implements Publisher {
       await Promise.race([this.flush(), sleep(this.writer.clock, CLOSE_LIMIT_MS, enough.signal)]);
       enough.abort();
     }
-    this.stop(kafkaErrors.CLOSED({ what: "output" }));
+    for (const cancel of this.cancels) cancel();
     await this.settings.release();
   }
+}
+
+function isOutage(error: unknown): boolean {
+  return error !== undefined && kindOf(error, "retryable") !== "permanent";
 }

@@ -2,22 +2,33 @@ import type { Clock, MessageBatch, MqbError } from "@mqb/core/plugin";
 import { CODE, nameOf } from "../classify.ts";
 import { kafkaErrors } from "../errors.ts";
 import { partitionerOf } from "../wire/partitioner.ts";
-import { type Chunk, encodeBatch, halves } from "./encode.ts";
+import { type Chunk, type EncodeOptions, encodeBatch, halves } from "./encode.ts";
+import { layers } from "./layers.ts";
 import type { Outcomes } from "./outcomes.ts";
 import type { Producer, Transaction, Written } from "./producer.ts";
 import type { BatchWriter } from "./publisher.ts";
+
+type Mapping = Pick<EncodeOptions, "keyField" | "preservesTimestamps">;
+
+interface Job {
+  readonly batch: MessageBatch;
+  readonly outcomes: Outcomes;
+  readonly transaction: Transaction | undefined;
+}
 
 /** Writes messages to a topic as record batches of its own making, through the connections of kafkajs. */
 export class RecordBatches implements BatchWriter {
   readonly producer: Producer;
   private readonly topic: string;
-  private readonly keyField: string | undefined;
+  private readonly mapping: Mapping;
+  /** Resolves when the next write may begin. */
+  private previous: Promise<void> = Promise.resolve();
   private readonly partitioner;
 
-  constructor(producer: Producer, topic: string, keyField: string | undefined) {
+  constructor(producer: Producer, topic: string, mapping: Mapping) {
     this.producer = producer;
     this.topic = topic;
-    this.keyField = keyField;
+    this.mapping = mapping;
     this.partitioner = partitionerOf(producer.options.partitioner);
   }
 
@@ -37,30 +48,57 @@ export class RecordBatches implements BatchWriter {
     return this.producer.trouble;
   }
 
+  /** Batches reach the producer in call order, however long each takes to compress. */
   async write(batch: MessageBatch, outcomes: Outcomes, transaction?: Transaction): Promise<void> {
-    let parts: (readonly number[] | undefined)[] = [undefined];
+    const job = { batch, outcomes, transaction };
+    const { previous } = this;
+    let release = (): void => {};
+    this.previous = new Promise((resolve) => {
+      release = () => resolve(previous);
+    });
     try {
-      while (parts.length > 0) {
-        const refused: (readonly number[])[] = [];
-        for (const part of parts) {
-          const settled = (chunk: Chunk, written: Written): void => {
-            if (written.type === "refused" && chunk.positions.length > 1) refused.push(chunk.positions);
-            else outcomes.set(chunk.positions, this.errorOf(batch, chunk, written));
-          };
-          await this.producer.write(this.topic, await this.encode(batch, part), settled, transaction);
-        }
-        parts = refused.flatMap(halves);
+      const chunks = await this.encode(job);
+      await previous;
+      if (transaction || chunks.some(({ isKeyed }) => isKeyed)) {
+        // No pipelining: later records would overtake those of a record batch that is rejected and has to be split.
+        for (const layer of layers(chunks)) await this.writeChunks(job, layer);
+      } else {
+        const written = this.writeChunks(job, chunks);
+        release();
+        await written;
       }
     } catch (error) {
       outcomes.fail(error as Error);
+    } finally {
+      release();
     }
   }
 
-  private async encode(batch: MessageBatch, positions: readonly number[] | undefined): Promise<Chunk[]> {
-    const { producer, partitioner, keyField } = this;
+  /** Bisects rejected chunks to find the records at fault. Throws any other failure, so that no later record is written. */
+  private async writeChunks(job: Job, chunks: readonly Chunk[]): Promise<void> {
+    const { batch, outcomes, transaction } = job;
+    if (outcomes.isComplete) return;
+    const rejected: (readonly number[])[] = [];
+    let failure: MqbError | undefined;
+    const settled = (chunk: Chunk, written: Written): void => {
+      if (written.type === "failed") failure ??= written.error;
+      if (written.type === "refused" && chunk.positions.length > 1) rejected.push(chunk.positions);
+      else outcomes.set(chunk.positions, this.errorOf(batch, chunk, written));
+    };
+    await this.producer.write(this.topic, chunks, settled, transaction);
+    if (failure) throw failure;
+    for (const half of rejected.flatMap(halves)) {
+      for (const layer of layers(await this.encode(job, half))) await this.writeChunks(job, layer);
+    }
+  }
+
+  private async encode({ batch, outcomes }: Job, positions?: readonly number[]): Promise<Chunk[]> {
+    const { producer, partitioner, mapping } = this;
     const { leaders } = await producer.topic(this.topic);
+    // After `send` was aborted, the source may have reused the batch's buffer.
+    if (outcomes.isComplete) return [];
     const { maxBatchRecords: maxRecords, maxBatchBytes: maxBytes } = producer.options;
-    const options = { partitions: leaders.length, partitioner, keyField, maxRecords, maxBytes };
+    const options = { partitions: leaders.length, partitioner, ...mapping, maxRecords, maxBytes };
     const chunks = encodeBatch(batch, options, positions);
     for (const chunk of chunks) await producer.compress(chunk);
     return chunks;
@@ -74,6 +112,8 @@ export class RecordBatches implements BatchWriter {
     if (tooLarge.includes(written.code)) {
       return kafkaErrors.TOO_LARGE({ topic, bytes: batch.payload(chunk.positions[0]!).length });
     }
+    if (written.code === CODE.INVALID_TIMESTAMP)
+      return kafkaErrors.TIMESTAMP_REJECTED({ topic, timestamp: chunk.timestamps!.first });
     return kafkaErrors.REFUSED({ topic, partition: chunk.partition, reason: nameOf(written.code) });
   }
 }

@@ -10,7 +10,7 @@ import {
   type Publisher,
   sleep,
 } from "@mqb/core/plugin";
-import { CODE, isFenced, isFinal, nameOf, refusal } from "../classify.ts";
+import { asEnvironmentFault, CODE, isFenced, isFinal, isNetworkFailure, nameOf, refusal } from "../classify.ts";
 import type { BrokerConnection } from "../client/broker.ts";
 import type { CommittedOffset } from "../consumer/group.ts";
 import { kafkaErrors } from "../errors.ts";
@@ -144,7 +144,7 @@ export class TransactionalPublisher implements Publisher, TransactionSink {
     } catch (error) {
       // What was written is not to be seen.
       await this.abandon([error]);
-      return new Array<Outcome>(batch.length).fill(failed(error));
+      return new Array<Outcome>(batch.length).fill(failed(asEnvironmentFault(error)));
     }
   }
 
@@ -170,6 +170,11 @@ export class TransactionalPublisher implements Publisher, TransactionSink {
     if (signal.aborted)
       throw kafkaErrors.TRANSACTION({ id: this.id, what: "be committed", reason: "nobody waits any more" });
     await this.end(identity, positions);
+    if (signal.aborted) {
+      // A timeout or a stop may already have nacked the batch. The input would then move the group back before it.
+      const reason = "the send was aborted during the commit; resuming from the group's offsets";
+      this.doubt = kafkaErrors.TRANSACTION_LOST({ id: this.id, what: "be confirmed", reason });
+    }
     return undefined;
   }
 
@@ -246,6 +251,7 @@ export class TransactionalPublisher implements Publisher, TransactionSink {
         ),
       ];
       const request = { apiKey: TXN_OFFSET_COMMIT, name: "TxnOffsetCommit", version: TXN_OFFSETS_VERSION, body };
+      await broker.ready();
       const code = parseTxnOffsets(await broker.raw({ ...request, flexible: true }));
       if (code === 0) return;
       if (!WAITS.has(code) || attempt >= TRIES) throw this.failure(code, "take the offsets");
@@ -262,7 +268,7 @@ export class TransactionalPublisher implements Publisher, TransactionSink {
     const { identity, isOpen } = this;
     this.identity = undefined;
     this.isOpen = false;
-    if (!identity || !isOpen || errors.some((error) => kindOf(error, "retryable") === "connection")) return;
+    if (!identity || !isOpen || errors.some(isNetworkFailure)) return;
     const enough = new AbortController();
     await this.within(this.abort(identity, enough.signal), enough);
   }
@@ -310,7 +316,7 @@ export class TransactionalPublisher implements Publisher, TransactionSink {
   }
 
   private failure(code: number, what: string): MqbError {
-    const refused = refusal(code, `the transactional id "${this.id}"`);
+    const refused = refusal(code, `the transaction of "${this.id}" to ${what}`);
     if (refused) return refused;
     if (isFenced(code)) return kafkaErrors.FENCED({ id: this.id });
     if (isFinal(code)) return kafkaErrors.TRANSACTION_REFUSED({ id: this.id, what, reason: nameOf(code) });

@@ -10,39 +10,53 @@ export interface RecordChunk {
   /** Where the number of headers stands. */
   readonly headers: Uint32Array;
   readonly offsets: Float64Array;
+  /** Milliseconds since the epoch; negative if the record has none. */
+  readonly timestamps: Float64Array;
+  /** Uncompressed size of the records in bytes. */
+  readonly size: number;
   /** 1 = the value is null. Absent = none is. */
   readonly nulls: Uint8Array | undefined;
   /** The offset behind all of it, records that are left out (markers, aborted ones) included. */
   readonly next: number;
 }
 
-/** Collects the places of records; grows as needed. */
+/** Collects the byte ranges of up to `capacity` records. */
 export class ChunkBuilder {
-  private capacity: number;
-  private starts: Uint32Array;
-  private ends: Uint32Array;
-  private keys: Int32Array;
-  private keyEnds: Int32Array;
-  private headers: Uint32Array;
-  private offsets: Float64Array;
+  private readonly capacity: number;
+  private readonly starts: Uint32Array;
+  private readonly ends: Uint32Array;
+  private readonly keys: Int32Array;
+  private readonly keyEnds: Int32Array;
+  private readonly headers: Uint32Array;
+  private readonly offsets: Float64Array;
+  private readonly timestamps: Float64Array;
   private nulls: Uint8Array | undefined;
   count = 0;
 
   constructor(capacity: number) {
-    this.capacity = Math.max(16, capacity);
+    this.capacity = capacity;
     this.starts = new Uint32Array(this.capacity);
     this.ends = new Uint32Array(this.capacity);
     this.keys = new Int32Array(this.capacity);
     this.keyEnds = new Int32Array(this.capacity);
     this.headers = new Uint32Array(this.capacity);
     this.offsets = new Float64Array(this.capacity);
+    this.timestamps = new Float64Array(this.capacity);
   }
 
   /** A value of -1 bytes is null. */
-  add(offset: number, key: number, keyEnd: number, value: number, valueSize: number, headers: number): void {
-    if (this.count === this.capacity) this.grow();
+  add(
+    offset: number,
+    key: number,
+    keyEnd: number,
+    value: number,
+    valueSize: number,
+    headers: number,
+    timestamp: number,
+  ): void {
     const at = this.count++;
     this.offsets[at] = offset;
+    this.timestamps[at] = timestamp;
     this.keys[at] = key;
     this.keyEnds[at] = keyEnd;
     this.starts[at] = value;
@@ -51,7 +65,7 @@ export class ChunkBuilder {
     if (valueSize < 0) (this.nulls ??= new Uint8Array(this.capacity))[at] = 1;
   }
 
-  build(bytes: Buffer, next: number): RecordChunk {
+  build(bytes: Buffer, next: number, size: number): RecordChunk {
     const { count, nulls } = this;
     return {
       bytes,
@@ -62,24 +76,10 @@ export class ChunkBuilder {
       keyEnds: this.keyEnds,
       headers: this.headers,
       offsets: this.offsets,
+      timestamps: this.timestamps,
+      size,
       nulls,
       next,
     };
   }
-
-  private grow(): void {
-    this.capacity *= 2;
-    this.starts = copied(this.starts, new Uint32Array(this.capacity));
-    this.ends = copied(this.ends, new Uint32Array(this.capacity));
-    this.keys = copied(this.keys, new Int32Array(this.capacity));
-    this.keyEnds = copied(this.keyEnds, new Int32Array(this.capacity));
-    this.headers = copied(this.headers, new Uint32Array(this.capacity));
-    this.offsets = copied(this.offsets, new Float64Array(this.capacity));
-    if (this.nulls) this.nulls = copied(this.nulls, new Uint8Array(this.capacity));
-  }
-}
-
-function copied<T extends Uint8Array | Int32Array | Uint32Array | Float64Array>(from: T, to: T): T {
-  to.set(from);
-  return to;
 }

@@ -43,7 +43,8 @@ export class CompactReader {
   tags(): void {
     for (let left = this.uvarint(); left > 0; left--) {
       this.uvarint();
-      this.at += this.uvarint();
+      const size = this.uvarint();
+      this.at += size;
     }
   }
 }

@@ -7,11 +7,9 @@ export type Header = readonly [name: string, value: Buffer | string | null];
 /** A name alone stands for an entry of the metadata; the other form keeps what an entry cannot hold. */
 type Entry = string | readonly [name: string, value: string | null | { readonly b64: string }];
 
-/** More headers than these, or more text, are not kept: an entry of the metadata may become a header of HTTP, and cost more than its record. */
-export const MOST_HEADERS = 1000;
-const MOST_TEXT = 8 * 1024;
-/** What another system has carried may have been written anew. */
-const MOST_READ = 8 * MOST_TEXT;
+/** Limits of the exact form, which can be several times larger than the headers themselves. */
+export const MAX_HEADERS = 10_000;
+export const MAX_EXACT_LENGTH: number = 2 * 1024 * 1024;
 
 /** What one entry of the metadata shows of a header: text, with a sign of its own in place of bytes that are none. */
 export function shownText(value: Buffer | null): string {
@@ -20,11 +18,9 @@ export function shownText(value: Buffer | null): string {
 
 /**
  * Headers of a record of which metadata keep too little: bytes that are no UTF-8, no value at all, one name more than once. JSON
- * that `exactHeaders` reads, in the order of the record; undefined where metadata hold all of it, and where it is more than
- * 1,000 headers or 8 KiB: then headers are what metadata show of them.
+ * that `exactHeaders` reads, in the order of the record; undefined where metadata hold all of it.
  */
 export function keptHeaders(headers: readonly (readonly [name: string, value: Buffer | null])[]): string | undefined {
-  if (headers.length > MOST_HEADERS) return undefined;
   const times = new Map<string, number>();
   for (const [name] of headers) times.set(name, (times.get(name) ?? 0) + 1);
   const entries = headers
@@ -36,8 +32,7 @@ export function keptHeaders(headers: readonly (readonly [name: string, value: Bu
       return times.get(name) === 1 ? name : [name, text];
     });
   if (entries.every((entry) => typeof entry === "string")) return undefined;
-  const kept = JSON.stringify(entries);
-  return kept.length > MOST_TEXT ? undefined : kept;
+  return JSON.stringify(entries);
 }
 
 /**
@@ -47,7 +42,7 @@ export function keptHeaders(headers: readonly (readonly [name: string, value: Bu
  */
 export function exactHeaders(metadata: Metadata): readonly Header[] | undefined {
   const kept = metadata.get(EXACT_HEADERS);
-  const entries = kept === undefined || kept.length > MOST_READ ? undefined : parse(kept);
+  const entries = kept === undefined || kept.length > MAX_EXACT_LENGTH ? undefined : parse(kept);
   if (!entries) return undefined;
   const shown = new Map<string, string>();
   for (const entry of entries) {

@@ -1,42 +1,40 @@
-import {
-  idFromBigInt,
-  idFromBytes,
-  type MessageId,
-  type Metadata,
-  NO_METADATA,
-  type SlabFields,
-} from "@mqb/core/plugin";
+import { isUtf8 } from "node:buffer";
+import { createHash } from "node:crypto";
+import { idFromBigInt, type MessageId, type Metadata } from "@mqb/core/plugin";
 import type { RecordChunk } from "./chunk.ts";
-import { keptHeaders, MOST_HEADERS } from "./exact-headers.ts";
-import { EXACT_HEADERS, FOREIGN_ID_HEADER, ID_HEADER, isReserved, SOURCE, TOMBSTONE } from "./names.ts";
+import { keptHeaders, MAX_EXACT_LENGTH, MAX_HEADERS } from "./exact-headers.ts";
+import { EXACT_HEADERS, FOREIGN_ID_HEADER, ID_HEADER, isReserved, RECORD, SOURCE, TOMBSTONE } from "./names.ts";
 import { Cursor } from "./record-reader.ts";
 
 const ID_NAMES = [Buffer.from(ID_HEADER), Buffer.from(FOREIGN_ID_HEADER)];
-const ID_BYTES = 16;
+const CONTROL_CHARACTER = /\p{Cc}/u;
 
-export interface ChunkPlace {
-  readonly topic: string;
-  readonly partition: number;
-  /** Whether messages carry their positions. */
+export interface FieldOptions {
+  /** Adds the position as `mqb.src.kafka_*`. */
   readonly stamps: boolean;
+  /** Adds the position as `mqb.kafka.*`. */
+  readonly showsPositions: boolean;
+  /** The input can read several topics, so partition and offset do not identify a record. */
+  readonly hasManyTopics: boolean;
+  /** Called with the record's location when its headers exceed the limits of the exact form. */
+  readonly onInexactHeaders: (record: string) => void;
 }
 
-/** Ids and metadata of records, found in their bytes when somebody asks. `base` is the record at position 0. */
-export class RecordFields implements SlabFields {
-  private readonly chunk: RecordChunk;
-  private readonly base: number;
-  private readonly place: ChunkPlace;
+/** Decodes the id and metadata of one partition's records on demand. */
+export class RecordFields {
+  private readonly topic: string;
+  private readonly partition: number;
+  private readonly options: FieldOptions;
+  private idPrefix: bigint | undefined;
 
-  constructor(chunk: RecordChunk, base: number, place: ChunkPlace) {
-    this.chunk = chunk;
-    this.base = base;
-    this.place = place;
+  constructor(topic: string, partition: number, options: FieldOptions) {
+    this.topic = topic;
+    this.partition = partition;
+    this.options = options;
   }
 
-  /** The first header that holds an id, else a key of 16 bytes, else the place in the log. */
-  id(index: number): MessageId {
-    const { bytes, keys, keyEnds, offsets, headers } = this.chunk;
-    const at = this.base + index;
+  /** The first id header, else the position. Unlike in mq-bridge, a 16-byte key is not an id: many records share a key. */
+  id({ bytes, offsets, headers }: RecordChunk, at: number): MessageId {
     const cursor = new Cursor(bytes, headers[at]!);
     for (let left = headerCount(cursor); left > 0; left--) {
       const nameSize = cursor.varint();
@@ -49,39 +47,50 @@ export class RecordFields implements SlabFields {
       const id = parseId(bytes.toString("latin1", value, value + size));
       if (id !== undefined) return id;
     }
-    const key = keys[at]!;
-    if (key >= 0 && keyEnds[at]! - key === ID_BYTES) return idFromBytes(bytes.subarray(key, key + ID_BYTES));
-    return idFromBigInt((BigInt(this.place.partition) << 64n) | BigInt(offsets[at]!));
+    this.idPrefix ??= this.options.hasManyTopics
+      ? createHash("sha256").update(`${this.topic}/${this.partition}`).digest().readBigUInt64BE()
+      : BigInt(this.partition);
+    return idFromBigInt((this.idPrefix << 64n) | BigInt(offsets[at]!));
   }
 
-  metadata(index: number): Metadata {
-    const { bytes, offsets, headers, nulls } = this.chunk;
-    const at = this.base + index;
-    const { topic, partition, stamps } = this.place;
+  metadata({ bytes, offsets, headers, nulls, keys, keyEnds, timestamps }: RecordChunk, at: number): Metadata {
+    const { topic, partition, options } = this;
     const cursor = new Cursor(bytes, headers[at]!);
     const count = headerCount(cursor);
-    const isNull = nulls?.[at] === 1;
-    if (count === 0 && !stamps && !isNull) return NO_METADATA;
     const start = cursor.at;
     const metadata = new Map<string, string>();
     let isKept = true;
     for (let left = count; left > 0; left--) {
       const name = text(cursor) ?? "";
       const value = text(cursor);
-      // Nobody else says what headers a record of ours has had.
-      if (isReserved(name) || name === EXACT_HEADERS) continue;
+      // A producer must not be able to forge this metadata: a tombstone marker would erase the value in the next topic.
+      if (isReserved(name) || name === EXACT_HEADERS || name === TOMBSTONE) continue;
       if (name !== ID_HEADER) isKept &&= value !== undefined && !value.includes("\ufffd") && !metadata.has(name);
       metadata.set(name, value ?? "");
     }
-    if (!isKept && count <= MOST_HEADERS) keepExact(metadata, new Cursor(bytes, start), count);
-    if (isNull) metadata.set(TOMBSTONE, "true");
-    if (stamps) {
-      metadata.set(SOURCE.topic, topic);
-      metadata.set(SOURCE.partition, `${partition}`);
-      metadata.set(SOURCE.offset, `${offsets[at]}`);
-    }
+    if (!isKept && !keepExact(metadata, new Cursor(bytes, start), count))
+      options.onInexactHeaders(`offset ${offsets[at]} of partition ${partition} of "${topic}"`);
+    if (nulls?.[at] === 1) metadata.set(TOMBSTONE, "true");
+    if (keys[at]! < 0) metadata.set(RECORD.nullKey, "true");
+    else setKey(metadata, bytes.subarray(keys[at], keyEnds[at]));
+    if (timestamps[at]! >= 0) metadata.set(RECORD.timestamp, `${timestamps[at]}`);
+    if (options.stamps) this.setPosition(metadata, SOURCE, offsets[at]!);
+    if (options.showsPositions) this.setPosition(metadata, RECORD, offsets[at]!);
     return metadata;
   }
+
+  private setPosition(metadata: Map<string, string>, names: typeof SOURCE | typeof RECORD, offset: number): void {
+    metadata.set(names.topic, this.topic);
+    metadata.set(names.partition, `${this.partition}`);
+    metadata.set(names.offset, `${offset}`);
+  }
+}
+
+function setKey(metadata: Map<string, string>, key: Buffer): void {
+  const decoded = isUtf8(key) ? key.toString() : undefined;
+  // Metadata becomes headers in HTTP and NATS, which do not allow control characters.
+  if (decoded !== undefined && !CONTROL_CHARACTER.test(decoded)) metadata.set(RECORD.key, decoded);
+  else metadata.set(RECORD.keyBase64, key.toString("base64"));
 }
 
 /** A header has two bytes at least: more than fit are a lie, which must not keep anybody busy. */
@@ -99,8 +108,9 @@ function text(cursor: Cursor): string | undefined {
   return cursor.bytes.toString("utf8", start, cursor.at);
 }
 
-/** `cursor` is at the first of `count` headers. */
-function keepExact(metadata: Map<string, string>, cursor: Cursor, count: number): void {
+/** `cursor` is at the first of `count` headers. Returns false if they exceed the limits. */
+function keepExact(metadata: Map<string, string>, cursor: Cursor, count: number): boolean {
+  if (count > MAX_HEADERS) return false;
   const headers: [name: string, value: Buffer | null][] = [];
   for (let left = count; left > 0; left--) {
     const name = text(cursor) ?? "";
@@ -110,7 +120,10 @@ function keepExact(metadata: Map<string, string>, cursor: Cursor, count: number)
     headers.push([name, size < 0 ? null : cursor.bytes.subarray(start, cursor.at)]);
   }
   const kept = keptHeaders(headers);
-  if (kept !== undefined) metadata.set(EXACT_HEADERS, kept);
+  if (kept === undefined) return true;
+  if (kept.length > MAX_EXACT_LENGTH) return false;
+  metadata.set(EXACT_HEADERS, kept);
+  return true;
 }
 
 function equals(bytes: Buffer, at: number, size: number, name: Buffer): boolean {

@@ -6,14 +6,30 @@ export const FOREIGN_ID_HEADER = "message_id";
 export const TOMBSTONE = "mqb.kafka.tombstone";
 /** Metadata that keep headers which text and unique names cannot hold: see `keptHeaders`. */
 export const EXACT_HEADERS = "mqb.kafka.headers";
+/** Metadata that describes a record. It is never read from headers or written to them. */
+export const RECORD = {
+  /** The key, if it is UTF-8 without control characters. */
+  key: "mqb.kafka.key",
+  /** Any other key. */
+  keyBase64: "mqb.kafka.key_base64",
+  /** `"true"` if the record has no key. */
+  nullKey: "mqb.kafka.null_key",
+  /** Milliseconds since the epoch. */
+  timestamp: "mqb.kafka.timestamp",
+  // Set by `source_metadata`. Unlike `mqb.src.*`, other outputs write them.
+  topic: "mqb.kafka.topic",
+  partition: "mqb.kafka.partition",
+  offset: "mqb.kafka.offset",
+} as const;
+const RECORD_NAMES: ReadonlySet<string> = new Set(Object.values(RECORD));
 export const REPLY_TO = "reply_to";
 export const CORRELATION_ID = "correlation_id";
 
 const RESERVED = "mqb.src.";
 
-/** Positions of sources never leave the process, and none that comes from outside is believed. */
+/** Whether a metadata name is never mapped to or from a header, so that a producer cannot forge it. */
 export function isReserved(name: string): boolean {
-  return name.startsWith(RESERVED);
+  return name.startsWith(RESERVED) || RECORD_NAMES.has(name);
 }
 
 export const SOURCE = {

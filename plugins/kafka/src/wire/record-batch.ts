@@ -20,7 +20,10 @@ export interface ProducerIdentity {
 export interface BatchHead {
   readonly codec: number;
   readonly count: number;
+  /** Timestamp of the first record, in milliseconds since the epoch. */
   readonly timestamp: number;
+  /** Default: `timestamp`. */
+  readonly maxTimestamp?: number | undefined;
   readonly producer: ProducerIdentity;
   /** The number of the first record among those of this producer and partition; -1 = not counted. */
   readonly sequence: number;
@@ -39,7 +42,7 @@ export function batchHead(head: BatchHead, body: Uint8Array): Buffer {
   bytes.writeInt32BE(count - 1, 23);
   const timestamp = BigInt(head.timestamp);
   bytes.writeBigInt64BE(timestamp, 27);
-  bytes.writeBigInt64BE(timestamp, 35);
+  bytes.writeBigInt64BE(BigInt(head.maxTimestamp ?? timestamp), 35);
   bytes.writeBigInt64BE(producer.id, 43);
   bytes.writeInt16BE(producer.epoch, 51);
   bytes.writeInt32BE(head.sequence, 53);

@@ -33,6 +33,9 @@ export class DamagedBatch extends Error {
 interface Section {
   readonly codec: number;
   readonly baseOffset: number;
+  readonly baseTimestamp: number;
+  /** The broker set one timestamp for the whole batch; the deltas in the records do not apply. */
+  readonly isAppendTime: boolean;
   readonly count: number;
   readonly start: number;
   readonly end: number;
@@ -41,6 +44,7 @@ interface Section {
 }
 
 const CODEC_BITS = 7;
+const LOG_APPEND_TIME = 8;
 /** A record of nothing: its length and six fields, a byte each. */
 const LEAST_RECORD = 7;
 /** Bytes that are unpacked at once, if one batch has not more. */
@@ -109,7 +113,18 @@ export class FetchedRecords {
       if (next > from && filter.takes(bytes, at, baseOffset, attributes) && count > 0) {
         const codec = attributes & CODEC_BITS;
         if (codec !== 0 && !codecs.get(codec)) await load(codecs, codec, baseOffset);
-        sections.push({ codec, baseOffset, count, start: at + BATCH_HEADER, end: batchEnd, next });
+        const isAppendTime = (attributes & LOG_APPEND_TIME) !== 0;
+        const baseTimestamp = readOffset(bytes, at + (isAppendTime ? 35 : 27));
+        sections.push({
+          codec,
+          baseOffset,
+          baseTimestamp,
+          isAppendTime,
+          count,
+          start: at + BATCH_HEADER,
+          end: batchEnd,
+          next,
+        });
       }
       at = batchEnd;
     }
@@ -124,9 +139,10 @@ export class FetchedRecords {
   read(): RecordChunk {
     const { sections } = this;
     const isPacked = sections[this.at]!.codec !== 0;
-    const unpacked = isPacked ? new GrowingBuffer(UNPACKED_AT_ONCE) : undefined;
+    const unpacked = isPacked ? new GrowingBuffer(Math.min(UNPACKED_AT_ONCE, 4 * this.size)) : undefined;
     const places: Section[] = [];
     let count = 0;
+    let size = 0;
     for (; this.at < sections.length; this.at++) {
       const section = sections[this.at]!;
       const isFull = unpacked !== undefined && unpacked.length >= UNPACKED_AT_ONCE;
@@ -136,11 +152,12 @@ export class FetchedRecords {
         throw new DamagedBatch(section.baseOffset, `its bytes are too few for ${section.count} records`);
       places.push(place);
       count += section.count;
+      size += place.end - place.start;
     }
     const bytes = unpacked?.written() ?? this.bytes;
     const builder = new ChunkBuilder(count);
     for (const place of places) readSection(bytes, place, this.from, builder);
-    return builder.build(bytes, this.isEmpty ? this.next : places.at(-1)!.next);
+    return builder.build(bytes, this.isEmpty ? this.next : places.at(-1)!.next, size);
   }
 
   private unpack(section: Section, into: GrowingBuffer): Section {
@@ -165,7 +182,7 @@ async function load(codecs: Codecs, codec: number, offset: number): Promise<void
 
 function readSection(
   bytes: Buffer,
-  { baseOffset, count, start, end, next }: Section,
+  { baseOffset, baseTimestamp, isAppendTime, count, start, end, next }: Section,
   from: number,
   into: ChunkBuilder,
 ): void {
@@ -176,7 +193,8 @@ function readSection(
     const recordEnd = cursor.at + size;
     if (size < 0 || recordEnd > end) throw new DamagedBatch(baseOffset, `record ${i} is cut off`);
     cursor.at += 1;
-    cursor.skipVarint();
+    const delta = cursor.varlong();
+    const timestamp = isAppendTime ? baseTimestamp : baseTimestamp + delta;
     const offset = baseOffset + cursor.varint();
     // Positions are made of them: one that jumps ahead would lose what is there.
     if (offset <= before || offset >= next) throw new DamagedBatch(baseOffset, `record ${i} has the offset ${offset}`);
@@ -189,7 +207,7 @@ function readSection(
     const value = cursor.at;
     if (valueSize > 0) cursor.at += valueSize;
     if (cursor.at > recordEnd) throw new DamagedBatch(baseOffset, `record ${i} has parts that are longer than it is`);
-    if (offset >= from) into.add(offset, key, keyEnd, value, valueSize, cursor.at);
+    if (offset >= from) into.add(offset, key, keyEnd, value, valueSize, cursor.at, timestamp);
     cursor.at = recordEnd;
   }
 }
@@ -216,8 +234,15 @@ export class Cursor {
     return (value >>> 1) ^ -(value & 1);
   }
 
-  skipVarint(): void {
-    while (this.bytes[this.at++]! > 127);
+  /** A 64-bit zigzag integer, exact up to 2^52. */
+  varlong(): number {
+    let value = 0;
+    for (let factor = 1; factor <= 2 ** 63; factor *= 128) {
+      const byte = this.bytes[this.at++]!;
+      value += (byte & 127) * factor;
+      if (byte < 128) break;
+    }
+    return value % 2 === 0 ? value / 2 : -(value + 1) / 2;
   }
 }
 

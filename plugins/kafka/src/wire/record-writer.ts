@@ -1,8 +1,9 @@
 import type { Metadata } from "@mqb/core/plugin";
 import { exactHeaders, type Header } from "./exact-headers.ts";
-import { EXACT_HEADERS, HEX_OF_BYTE, ID_HEADER, isReserved, TOMBSTONE } from "./names.ts";
+import { HEX_OF_BYTE, ID_HEADER, isReserved, TOMBSTONE } from "./names.ts";
 
 const ID_NAME = Buffer.from(ID_HEADER);
+const NO_HEADERS: readonly Header[] = [];
 const LEAST = 16 * 1024;
 /** Length prefix, attributes, deltas, lengths and the id header. */
 const AROUND = 128;
@@ -30,34 +31,26 @@ export class RecordWriter {
   }
 
   /**
-   * A message as mqb writes it: the id as first header, then its metadata. `id` are 16 bytes at `idAt`; `key` null = the id is
-   * the key.
+   * Appends a message. Its id, the 16 bytes at `idAt`, is the first header, followed by the metadata.
+   * @param timestampDelta milliseconds since the first record of the batch; may be negative
    */
-  message(id: Uint8Array, idAt: number, key: Uint8Array | null, payload: Uint8Array, metadata: Metadata): void {
-    const start = this.begin(AROUND + (key ? key.length : 16) + payload.length);
+  message(
+    id: Uint8Array,
+    idAt: number,
+    key: Uint8Array | null,
+    payload: Uint8Array,
+    metadata: Metadata,
+    timestampDelta = 0,
+  ): void {
+    const start = this.begin(AROUND + (key?.length ?? 0) + payload.length, timestampDelta);
     if (key) this.lengthAndBytes(key);
-    else {
-      this.varint(16);
-      const { bytes } = this;
-      for (let i = 0, at = this.length; i < 16; i++) bytes[at++] = id[idAt + i]!;
-      this.length += 16;
-    }
-    let own = metadata.size;
-    let isNull = false;
-    let exact: readonly Header[] | undefined;
-    if (own > 0) {
-      if (metadata.has(EXACT_HEADERS)) exact = exactHeaders(metadata);
-      for (const name of metadata.keys()) if (isReserved(name) || name === TOMBSTONE) own -= 1;
-      isNull = metadata.get(TOMBSTONE) === "true";
-    }
-    if (isNull) this.bytes[this.length++] = 1;
+    else this.bytes[this.length++] = 1;
+    if (metadata.get(TOMBSTONE) === "true") this.bytes[this.length++] = 1;
     else this.lengthAndBytes(payload);
-    this.varint((exact?.length ?? own) + 1);
+    const headers = metadata.size === 0 ? NO_HEADERS : (exactHeaders(metadata) ?? [...metadata].filter(isHeader));
+    this.varint(headers.length + 1);
     this.idHeader(id, idAt);
-    if (exact) for (const [name, value] of exact) this.header(name, value);
-    else if (own > 0) {
-      for (const [name, value] of metadata) if (!isReserved(name) && name !== TOMBSTONE) this.header(name, value);
-    }
+    for (const [name, value] of headers) this.header(name, value);
     this.finish(start);
   }
 
@@ -73,14 +66,14 @@ export class RecordWriter {
     this.finish(start);
   }
 
-  private begin(room: number): number {
+  private begin(room: number, timestampDelta = 0): number {
     this.reserve(room);
     const start = this.length;
     // Room for the length, of the size that it most likely has.
     this.guess = varintSize(room - 40);
     this.length += this.guess;
     this.bytes[this.length++] = 0; // attributes
-    this.bytes[this.length++] = 0; // timestamp: that of the batch
+    this.varint(timestampDelta);
     this.varint(this.count++);
     return start;
   }
@@ -143,10 +136,10 @@ export class RecordWriter {
     this.length += part.length;
   }
 
-  /** A number from 0 on, in zigzag. */
+  /** A zigzag integer, exact up to 2^52. */
   private varint(value: number): void {
     const { bytes } = this;
-    let left = value * 2;
+    let left = value < 0 ? -value * 2 - 1 : value * 2;
     let at = this.length;
     for (; left > 127; left = Math.floor(left / 128)) bytes[at++] = (left & 127) | 128;
     bytes[at++] = left;
@@ -163,4 +156,8 @@ export class RecordWriter {
 
 function varintSize(value: number): number {
   return value < 64 ? 1 : value < 8192 ? 2 : value < 1_048_576 ? 3 : value < 134_217_728 ? 4 : 5;
+}
+
+function isHeader([name]: Header): boolean {
+  return !isReserved(name) && name !== TOMBSTONE;
 }

@@ -8,7 +8,7 @@ export type Cause = number | MqbError;
 const MAX_OUT_OF_STEP = 5;
 
 /** How long one write goes on trying. */
-export class Patience {
+export class RetryBudget {
   private readonly options: ProducerOptions;
   private readonly clock: Clock;
   private readonly began: number;

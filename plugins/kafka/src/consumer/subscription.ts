@@ -1,0 +1,70 @@
+import type { OpenContext } from "@mqb/core/plugin";
+import type { KafkaClient } from "../client/client.ts";
+import { findTopic } from "../client/topic.ts";
+import { kafkaErrors } from "../errors.ts";
+import { outputTopics } from "../output-topics.ts";
+import { isPattern } from "../schema.ts";
+import type { Place } from "./offsets.ts";
+
+const INITIAL_PARTITIONS = "kafka initial partitions";
+
+/** The topics that an input reads: those it names, and those that currently match its patterns. */
+export class Subscription {
+  topics: readonly string[] = [];
+  private readonly client: KafkaClient;
+  private readonly context: OpenContext;
+  private readonly names: readonly string[];
+  private readonly patterns: readonly string[];
+
+  constructor(client: KafkaClient, configured: readonly string[], context: OpenContext) {
+    this.client = client;
+    this.context = context;
+    this.names = configured.filter((topic) => !isPattern(topic));
+    this.patterns = configured.filter(isPattern);
+  }
+
+  /** @throws `MQB_KAFKA_NO_TOPIC` if a named topic is missing, or if a drain has no topic to read. */
+  async open(): Promise<void> {
+    const { session, draining, log, route } = this.context;
+    const counts = await this.match();
+    for (const name of this.names) counts.set(name, (await findTopic(this.client, name, "input")).leaders.length);
+    this.topics = [...counts.keys()];
+    if (counts.size === 0) {
+      const topic = this.patterns.join(", ");
+      if (draining) throw kafkaErrors.NO_TOPIC({ topic, side: "input" });
+      log.warn(`no Kafka topic matches ${topic} yet`, { route });
+    }
+    if (!session.has(INITIAL_PARTITIONS)) session.set(INITIAL_PARTITIONS, counts);
+  }
+
+  /** Matches the patterns again. `topics` is replaced only if the set changed. */
+  async refresh(): Promise<void> {
+    const topics = new Set([...this.names, ...(await this.match()).keys()]);
+    const changed = topics.size !== this.topics.length || this.topics.some((topic) => !topics.has(topic));
+    if (changed) this.topics = [...topics];
+  }
+
+  /** Whether a partition was created after the route started, so that all of its records are new. */
+  isAdded({ topic, partition }: Place): boolean {
+    const counts = this.context.session.get(INITIAL_PARTITIONS) as ReadonlyMap<string, number>;
+    return partition >= (counts.get(topic) ?? 0);
+  }
+
+  private async match(): Promise<Map<string, number>> {
+    const matches = await matchTopics(this.client, this.patterns);
+    // Reading the route's own output or dead letters would loop forever.
+    for (const { clusterId, topic } of outputTopics(this.context).values())
+      if (clusterId === this.client.clusterId) matches.delete(topic);
+    return matches;
+  }
+}
+
+/** The partition counts of the topics that match a pattern, excluding Kafka's internal topics. */
+export async function matchTopics(client: KafkaClient, patterns: readonly string[]): Promise<Map<string, number>> {
+  const matches = new Map<string, number>();
+  if (patterns.length === 0) return matches;
+  const expressions = patterns.map((pattern) => new RegExp(pattern));
+  for (const [topic, { leaders, isInternal }] of await client.topics([]))
+    if (!isInternal && expressions.some((expression) => expression.test(topic))) matches.set(topic, leaders.length);
+  return matches;
+}

@@ -1,0 +1,147 @@
+import { ACK, NACK } from "@mqb/core/plugin";
+import { CollectingPublisher, recordingLogger } from "@mqb/testkit";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { committedTotal, produce, withAdmin } from "./admin.ts";
+import { openInput, takeAll } from "./open.ts";
+import { readAll } from "./records.ts";
+import { drain, kafka, startRoute, texts, topicWith } from "./routes.ts";
+import { freshName, KAFKA_URL, withKafka } from "./server.ts";
+
+const DISCOVERY = { consumer_options: [["topic.metadata.refresh.interval.ms", "1000"]] as [string, string][] };
+const signal = (): AbortSignal => AbortSignal.timeout(30_000);
+
+/** An input that has prefetched ten responses for each of three partitions. Values are the partition and the offset. */
+async function afterTrickle() {
+  const topic = await topicWith([], { numPartitions: 3 });
+  const input = await openInput({
+    url: KAFKA_URL,
+    topic,
+    group_id: topic,
+    consumer_options: [["fetch.wait.max.ms", "10000"]],
+  });
+  onTestFinished(() => input.close());
+  for (let n = 0; n < 10; n++) {
+    await produce(
+      topic,
+      [0, 1, 2].map((partition) => ({ partition, key: `${partition}${n}`, value: `${partition}${n}` })),
+    );
+    await expect.poll(() => input.status!().pending).toBe(3 * (n + 1));
+  }
+  return { topic, input };
+}
+
+await withKafka(() => {
+  describe("under live traffic, an input", { timeout: 90_000 }, () => {
+    it("fills a batch from all queued responses, and redelivers only the partition of a nack", async () => {
+      const { topic, input } = await afterTrickle();
+      const delivery = await input.receive(100, signal());
+      const values = texts(delivery.batch);
+      expect(values.map(Number)).toEqual([...Array(30).keys()]);
+      expect(Array.from(delivery.batch, ({ metadata }) => metadata.get("mqb.kafka.key"))).toEqual(values);
+      await delivery.commit(values.map((value) => (value === "18" ? NACK : ACK)));
+      await expect.poll(() => committedTotal(topic)).toBe(28);
+      await produce(topic, [{ partition: 1, value: "new" }]);
+      expect(texts((await input.receive(100, signal())).batch).slice(0, 2)).toEqual(["18", "19"]);
+    });
+
+    it("rotates through its partitions", async () => {
+      const { input } = await afterTrickle();
+      const batches: string[] = [];
+      for (let n = 0; n < 4; n++) batches.push(texts((await input.receive(2, signal())).batch).join());
+      expect(batches).toEqual(["00,01", "10,11", "20,21", "02,03"]);
+    });
+
+    it("ends a drain at the offsets it found at the start", async () => {
+      const topic = await topicWith([{ value: "a" }]);
+      const sink = new CollectingPublisher();
+      sink.stall();
+      const route = await startRoute({ exit_on_empty: true, input: kafka(topic, { group_id: topic }) }, sink);
+      await expect.poll(() => sink.inFlight).toBe(1);
+      await produce(topic, [{ value: "b" }]);
+      await expect.poll(() => route.status().input?.pending).toBe(2);
+      sink.release();
+      await route.done;
+      expect(texts(sink.messages)).toEqual(["a"]);
+    });
+  });
+
+  describe("the start position", { timeout: 90_000 }, () => {
+    const base = Date.now() - 60_000;
+    const records = [..."abc"].map((value, n) => ({ value, timestamp: `${base + n}` }));
+
+    it.each([
+      ["the beginning in a drain without a group", {}, "abc"],
+      ["the end", { start_from: "latest" }, ""],
+      ["an ISO time", { start_from: new Date(base + 1).toISOString() }, "bc"],
+      ["epoch milliseconds", { start_from: base + 2 }, "c"],
+      ["a time after the last record", { start_from: base + 3 }, ""],
+    ])("can be %s", async (_, options, expected) => {
+      expect(texts(await drain(kafka(await topicWith(records), options))).join("")).toBe(expected);
+    });
+
+    it("can be the beginning for a subscriber", async () => {
+      const topic = await topicWith(records);
+      expect(texts(await takeAll({ url: KAFKA_URL, topic, start_from: "earliest" }, 3))).toEqual([..."abc"]);
+    });
+
+    it("yields to committed offsets", async () => {
+      const topic = await topicWith(records);
+      await takeAll({ url: KAFKA_URL, topic, group_id: topic }, 1);
+      await expect.poll(() => committedTotal(topic)).toBe(1);
+      expect(texts(await drain(kafka(topic, { group_id: topic, start_from: "latest" })))).toEqual([..."bc"]);
+    });
+
+    it("is the beginning in a partition added after a subscriber started", async () => {
+      const topic = await topicWith(records);
+      const session = new Map<string, unknown>();
+      await (await openInput({ url: KAFKA_URL, topic }, { session })).close();
+      await withAdmin(async (admin) => {
+        await admin.createPartitions({ topicPartitions: [{ topic, count: 2 }] });
+        await expect
+          .poll(async () => (await admin.fetchTopicMetadata({ topics: [topic] })).topics[0]!.partitions)
+          .toHaveLength(2);
+      });
+      await produce(topic, [{ partition: 1, value: "before discovery" }]);
+      const input = await openInput({ url: KAFKA_URL, topic }, { session });
+      onTestFinished(() => input.close());
+      await produce(topic, [{ partition: 1, value: "after discovery" }]);
+      expect(texts((await input.receive(1, signal())).batch)).toEqual(["before discovery"]);
+    });
+  });
+
+  describe("a topic pattern", { timeout: 90_000 }, () => {
+    it("reads topics created later from their beginning", async () => {
+      const stem = freshName();
+      const sink = new CollectingPublisher();
+      await startRoute({ input: kafka(`^${stem}-[ab]$`, DISCOVERY) }, sink);
+      for (const value of "acb") await topicWith([{ value }], { topic: `${stem}-${value}` });
+      await expect.poll(() => texts(sink.messages).sort()).toEqual(["a", "b"]);
+    });
+
+    it("excludes internal topics and the route's own output", async () => {
+      const from = await topicWith([{ value: "in" }]);
+      const to = await topicWith([{ value: "out" }], { topic: `${from}-out` });
+      await drain(kafka([`^${from}`, "^__"]), { output: kafka(to) });
+      expect((await readAll(to)).map(({ message }) => `${message.value}`)).toEqual(["out", "in"]);
+    });
+
+    it("fails a drain if nothing matches", async () => {
+      const opening = openInput({ url: KAFKA_URL, topic: `^${freshName()}` }, { draining: true });
+      await expect(opening).rejects.toMatchObject({ code: "MQB_KAFKA_NO_TOPIC" });
+    });
+  });
+
+  it("warns once that tombstones become empty payloads", { timeout: 90_000 }, async () => {
+    const topic = await topicWith([
+      { key: "a", value: null },
+      { key: "b", value: null },
+    ]);
+    const log = recordingLogger();
+    const input = await openInput({ url: KAFKA_URL, topic, group_id: topic }, { log });
+    for (let n = 0; n < 2; n++) await input.receive(1, signal());
+    await input.close();
+    expect(log.entries.filter(({ level }) => level === "warn")).toMatchObject([
+      { message: expect.stringContaining("tombstones") },
+    ]);
+  });
+});
