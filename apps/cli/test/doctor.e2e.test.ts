@@ -119,10 +119,9 @@ describe("mqb doctor", () => {
     );
   });
 
-  it("opens a source without a probe where that is harmless, and says so where it is not", async () => {
-    folder.write("config.yml", `routes:\n  r: { input: { harmless: {} } }\n  s: { input: { touchy: {} } }\n`);
+  it("does not open a source that has no probe", async () => {
+    folder.write("config.yml", `routes:\n  s: { input: { touchy: {} } }\n`);
     const { code, stdout } = await folder.mqb(["doctor", "--plugin", PATIENT]);
-    expect(stdout).toMatch(/ok {5}input\.harmless reachable: it could be opened/);
     expect(stdout).toMatch(/\? {5}input\.touchy: not probed/);
     expect(stdout).not.toContain("received");
     expect(code).toBe(0);

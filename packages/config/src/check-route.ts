@@ -26,7 +26,7 @@ export function checkWithDefaults(
   const checked = checkRoute(registry, name, config, references);
   if (!isMap(config) || (config["batch_size"] ?? undefined) !== undefined) return { config, checked };
   // What suits the sink is known only now; it changes nothing of what was checked.
-  const size = checked.plan?.output.output?.defaultBatchSize ?? usual;
+  const size = checked.plan?.output.hints.defaultBatchSize ?? usual;
   const sized = { ...config, batch_size: size };
   if (!checked.plan) return { config: sized, checked };
   const plan = { ...checked.plan, options: { ...checked.plan.options, batchSize: size } };

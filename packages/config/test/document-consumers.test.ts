@@ -120,7 +120,7 @@ describe("publishers", () => {
           description: "",
           schema: { "~standard": { version: 1, vendor: "test", validate: (value) => ({ value }) } },
           output: {
-            capabilities: () => ({ acknowledges: true, replies: false, orderedPublish: false, idempotent: false }),
+            capabilities: () => ({ confirms: true, replies: false, ordered: false, idempotent: false }),
             open: () => Promise.reject(new Error("never opened")),
           },
           children: (name, side, references) => [

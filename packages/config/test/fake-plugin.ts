@@ -41,7 +41,7 @@ export const fakePlugin = definePlugin({
         tls: z.strictObject({ required: z.boolean().optional() }).optional(),
       }),
       input: INPUT,
-      output: { ...OUTPUT, capabilities: () => ({ ...OUTPUT.capabilities(), defaultBatchSize: 50_000 }) },
+      output: { ...OUTPUT, hints: () => ({ defaultBatchSize: 50_000 }) },
     }),
     legs: defineEndpoint<unknown[]>({
       description: "",

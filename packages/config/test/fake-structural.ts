@@ -17,16 +17,16 @@ const never = (): never => {
   throw new Error("a check must not open anything");
 };
 export const OUTPUT = {
-  capabilities: () => ({ acknowledges: true, replies: false, orderedPublish: false, idempotent: false }),
+  capabilities: () => ({ confirms: true, replies: false, ordered: false, idempotent: false }),
   open: (): Publisher => never(),
 };
 export const INPUT = {
   capabilities: () => ({
-    acknowledges: true,
-    commitsInOrder: false,
+    redelivery: "durable" as const,
+    orderedCommit: false,
     replies: false,
     stableIds: true,
-    replayablePosition: false,
+    positions: "none" as const,
     bounded: true,
   }),
   open: (): Consumer => never(),

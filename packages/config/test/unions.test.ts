@@ -23,7 +23,7 @@ const union = defineEndpoint({
   description: "An endpoint with fields of several forms.",
   schema,
   output: {
-    capabilities: () => ({ acknowledges: true, replies: false, orderedPublish: false, idempotent: false }),
+    capabilities: () => ({ confirms: true, replies: false, ordered: false, idempotent: false }),
     open: () => expect.unreachable(),
   },
 });

@@ -1,12 +1,14 @@
 /** For authors of endpoints, middlewares and state stores: `definePlugin` and the contracts. */
 
 export { isMap } from "./config/value-type.ts";
+export * from "./contract/capabilities.ts";
 export type * from "./contract/checkpoint.ts";
 export * from "./contract/clock.ts";
 export * from "./contract/config-types.ts";
 export * from "./contract/context.ts";
 export * from "./contract/definition.ts";
 export * from "./contract/disposition.ts";
+export * from "./contract/end-of-input.ts";
 export * from "./contract/endpoint.ts";
 export * from "./contract/expression.ts";
 export * from "./contract/log.ts";
@@ -21,5 +23,6 @@ export * from "./message/batch.ts";
 export * from "./message/id.ts";
 export * from "./message/message.ts";
 export { defineEndpoint, defineMiddleware, definePlugin } from "./plugin/define.ts";
-export { Accounting, type AccountingSnapshot, type Ending } from "./route/accounting.ts";
+export { Accounting, type AccountingSnapshot, type Settlement } from "./route/accounting.ts";
 export type { Handler } from "./route/handler.ts";
+export { orAborted } from "./route/within.ts";

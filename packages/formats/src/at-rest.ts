@@ -1,4 +1,4 @@
-import type { CheckContext, Finding, OpenContext } from "@mqb/core/plugin";
+import type { CheckContext, Diagnostic, OpenContext } from "@mqb/core/plugin";
 import type * as z from "zod";
 import type { Decompressor } from "./codec/codec.ts";
 import type { encryptionConfig } from "./config.ts";
@@ -10,7 +10,7 @@ export type EncryptionSettings = z.output<typeof encryptionConfig>;
 /** Encryption of what endpoints keep in files and objects; a plugin brings it as the service `atRest`. */
 export interface AtRestEncryption {
   /** What is wrong with a block; paths are relative to it. Reads the environment, and no file. */
-  check(settings: EncryptionSettings): readonly Finding[];
+  check(settings: EncryptionSettings): readonly Diagnostic[];
   /** Reads the keys; a relative path begins at `baseDir`. Throws `config` errors. Once per opening. */
   open(settings: EncryptionSettings, baseDir: string): AtRestCipher;
 }
@@ -33,7 +33,7 @@ declare module "@mqb/core/plugin" {
 export function checkEncryption(
   settings: EncryptionSettings,
   context: Pick<CheckContext, "service">,
-): readonly Finding[] {
+): readonly Diagnostic[] {
   const service = context.service("atRest");
   if (service) return service.check(settings).map((one) => ({ ...one, path: ["encryption", ...one.path] }));
   const { code, message, hint } = formatErrors.NO_ENCRYPTION({});

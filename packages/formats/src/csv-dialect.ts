@@ -1,4 +1,4 @@
-import type { Finding, Side } from "@mqb/core/plugin";
+import type { Diagnostic, Side } from "@mqb/core/plugin";
 import type { CsvDialect } from "@mqb/kernel";
 import { type CsvConfig, MAX_FIELD_BYTES } from "./config.ts";
 import { parseDelimiter } from "./delimiter.ts";
@@ -66,8 +66,8 @@ export function kernelDialect(settings: CsvSettings, delimiter: Uint8Array): Csv
 }
 
 /** What is wrong with a `csv` block on this side. Paths are those of the owner's configuration. */
-export function checkCsv(csv: CsvConfig | undefined, delimiter: string | null | undefined, side: Side): Finding[] {
-  const findings: Finding[] = [];
+export function checkCsv(csv: CsvConfig | undefined, delimiter: string | null | undefined, side: Side): Diagnostic[] {
+  const findings: Diagnostic[] = [];
   const refuse = (field: keyof CsvConfig, message: string, hint?: string): void => {
     findings.push({
       level: "error",

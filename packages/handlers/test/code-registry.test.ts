@@ -167,7 +167,7 @@ describe("an endpoint made of functions", () => {
   it("declares what it can do", () => {
     const { registry, bridge } = open();
     registry.registerEndpoint("plain", () => ({}));
-    registry.registerEndpoint("lossy", () => ({}), { input: { acknowledges: false }, output: { idempotent: true } });
+    registry.registerEndpoint("lossy", () => ({}), { input: { redelivery: "none" }, output: { idempotent: true } });
     const level = (input: object, output: object) => bridge.check("r", { input, output }).plan?.guarantee.level;
     expect(level({ plain: {} }, { plain: {} })).toBe("at_least_once");
     expect(level({ lossy: {} }, { plain: {} })).toBe("at_most_once");
@@ -248,7 +248,7 @@ describe("a middleware made of functions", () => {
 
   describe.each([
     ["ids that repeat", { stableIds: true }],
-    ["positions that repeat", { replayablePosition: true }],
+    ["positions that repeat", { positions: "replayable" } as const],
   ])("before a source with %s", (_, input) => {
     const level = (keepIds: boolean | undefined, side: "input" | "output") => {
       const { registry, bridge } = open();
@@ -271,8 +271,10 @@ describe("a middleware made of functions", () => {
 
   it("is no hindrance for a sink that names by positions", () => {
     const { registry, bridge } = open();
-    registry.registerEndpoint("from", () => ({}), { input: { replayablePosition: true } });
-    registry.registerEndpoint("to", () => ({}), { output: { idempotent: true, needsPositions: "name_by: position" } });
+    registry.registerEndpoint("from", () => ({}), { input: { positions: "replayable" } });
+    registry.registerEndpoint("to", () => ({}), {
+      output: { idempotent: true, requiresPositions: "name_by: position" },
+    });
     registry.registerMiddleware("change", () => ({ onReceive: upper }));
     const input = { from: {}, middlewares: [{ change: {} }] };
     const { plan, problems } = bridge.check("r", { input, output: { to: {} } });

@@ -1,4 +1,4 @@
-import type { Finding } from "@mqb/core/plugin";
+import type { Diagnostic } from "@mqb/core/plugin";
 import type { TlsConfig, TlsRole } from "./config.ts";
 import { errors } from "./errors.ts";
 
@@ -10,7 +10,7 @@ export function checkTls(
   tls: TlsConfig | null | undefined,
   path: readonly (string | number)[],
   role: TlsRole,
-): readonly Finding[] {
+): readonly Diagnostic[] {
   const missing = missingHalf(tls, role);
   if (missing === undefined) return [];
   const { code, message } = errors.IDENTITY({ field: `tls.${missing.of}`, missing: `tls.${missing.needs}` });

@@ -6,11 +6,11 @@ import { errors } from "./errors.ts";
 
 /** Of an input with `publication`, whatever reads it. */
 export const CHANGES: InputCapabilities = {
-  acknowledges: true,
-  commitsInOrder: true,
+  redelivery: "durable",
+  orderedCommit: true,
   replies: false,
   stableIds: true,
-  replayablePosition: true,
+  positions: "replayable",
   bounded: true,
 };
 

@@ -1,4 +1,4 @@
-import type { CheckContext, Finding } from "@mqb/core/plugin";
+import type { CheckContext, Diagnostic } from "@mqb/core/plugin";
 import { isMqbError } from "@mqb/core/plugin";
 import { checkTls } from "@mqb/net";
 import { captureOf, settingsOf } from "./changes.ts";
@@ -16,8 +16,8 @@ import { checkSelect } from "./statement/select.ts";
 import { parseTableName } from "./table-name.ts";
 
 /** What is wrong with a configuration of the right shape, as far as it can be told without the database. */
-export function check(config: SqlxConfig, context: CheckContext): readonly Finding[] {
-  const findings: Finding[] = [...checkTls(config.tls, ["tls"], "client")];
+export function check(config: SqlxConfig, context: CheckContext): readonly Diagnostic[] {
+  const findings: Diagnostic[] = [...checkTls(config.tls, ["tls"], "client")];
   const refuse = (field: string, act: () => void): void => {
     try {
       act();
@@ -51,7 +51,7 @@ export function check(config: SqlxConfig, context: CheckContext): readonly Findi
 
 type Refuse = (field: string, act: () => void) => void;
 
-function checkOutput(config: SqlxConfig, driver: SqlDriver | undefined, refuse: Refuse, findings: Finding[]): void {
+function checkOutput(config: SqlxConfig, driver: SqlDriver | undefined, refuse: Refuse, findings: Diagnostic[]): void {
   const { columns, key, extra_column: extra, insert_query: insert, lookup_query: lookup } = config;
   const together = (first: string, second: string, reason: string) => (): never => {
     throw errors.TOGETHER({ first, second, reason });
@@ -134,7 +134,7 @@ function checkInput(
   config: SqlxConfig,
   driver: SqlDriver | undefined,
   refuse: Refuse,
-  findings: Finding[],
+  findings: Diagnostic[],
   draining: boolean,
 ): void {
   const column = config.cursor_column;
@@ -230,7 +230,7 @@ function checkChanges(
   publication: string,
   driver: SqlDriver | undefined,
   refuse: Refuse,
-  findings: Finding[],
+  findings: Diagnostic[],
 ): void {
   for (const field of OF_TABLE) {
     if (config[field] == null || config[field] === false) continue;
@@ -257,7 +257,7 @@ function checkChanges(
 }
 
 /** What is wrong there is said once. */
-function placeOf({ level, path }: Finding): string {
+function placeOf({ level, path }: Diagnostic): string {
   return JSON.stringify([level, path]);
 }
 
@@ -266,7 +266,7 @@ function checkSafety(
   config: SqlxConfig,
   driver: SqlDriver | undefined,
   refuse: Refuse,
-  findings: Finding[],
+  findings: Diagnostic[],
   readsOnce: boolean,
 ): void {
   const { cursor_safety: safety, cursor_lag_ms: lag } = config;

@@ -2,12 +2,12 @@ import type {
   Checkpoint,
   CheckpointContext,
   Consumer,
-  Finding,
+  Diagnostic,
   Logger,
   MessageBatch,
   OpenContext,
   ProbeContext,
-  ProbeFinding,
+  ProbeResult,
   Slab,
 } from "@mqb/core/plugin";
 import type { FieldKind } from "@mqb/json";
@@ -65,11 +65,11 @@ export interface ChangeSettings {
 /** The parts of an endpoint that reads changes; each as `EndpointDefinition` has it. */
 export interface ChangeCapture {
   /** What is wrong with the settings, by the fields of `sqlx`. Offline. */
-  check(settings: ChangeSettings): readonly Finding[];
+  check(settings: ChangeSettings): readonly Diagnostic[];
   open(settings: ChangeSettings, context: OpenContext): Promise<Consumer>;
   pin(settings: ChangeSettings, context: OpenContext): Promise<void>;
   checkpoint(settings: ChangeSettings, context: CheckpointContext): Checkpoint | undefined;
-  probe(settings: ChangeSettings, context: ProbeContext): Promise<readonly ProbeFinding[]>;
+  probe(settings: ChangeSettings, context: ProbeContext): Promise<readonly ProbeResult[]>;
 }
 
 export interface ConnectSettings {

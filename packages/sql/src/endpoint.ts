@@ -24,7 +24,11 @@ export const sqlx = defineEndpoint<SqlxConfig>({
       return changes ? changes.capture.open(changes.settings, context) : openInput(config, context);
     },
   },
-  output: { capabilities: outputCapabilities, open: openOutput },
+  output: {
+    capabilities: outputCapabilities,
+    hints: (config) => ({ batchedReplies: config.lookup_query != null }),
+    open: openOutput,
+  },
   check,
   checkpoint(config, context) {
     const changes = changesOf(config, context.service);
@@ -54,13 +58,12 @@ function inputCapabilities(config: SqlxConfig): InputCapabilities {
   if (config.publication != null) return CHANGES;
   const isCursor = config.cursor_column != null;
   return {
-    acknowledges: true,
-    commitsInOrder: isCursor,
+    redelivery: "durable",
+    orderedCommit: isCursor,
     replies: false,
     stableIds: false,
-    replayablePosition: isCursor,
+    positions: isCursor ? "replayable" : "none",
     bounded: true,
-    opensHarmlessly: true,
   };
 }
 
@@ -70,13 +73,12 @@ const OVERWRITES = /\b(?:update|delete|merge|replace(?!\s*\())\b/i;
 function outputCapabilities(config: SqlxConfig): OutputCapabilities {
   const answers = config.lookup_query != null;
   return {
-    acknowledges: true,
+    confirms: true,
     replies: answers,
     // Of two batches that are written at once the older one could have the last word.
-    orderedPublish: !answers && (isUpsert(config) || OVERWRITES.test(config.insert_query ?? "")),
+    ordered: !answers && (isUpsert(config) || OVERWRITES.test(config.insert_query ?? "")),
     idempotent: !answers && (isUpsert(config) || doesNothingTwice(config.insert_query)),
     keepsNothing: true,
-    ...(answers ? { answersBatches: true } : {}),
   };
 }
 

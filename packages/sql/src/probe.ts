@@ -1,4 +1,4 @@
-import { describeError, isMqbError, type ProbeContext, type ProbeFinding, type Side } from "@mqb/core/plugin";
+import { describeError, isMqbError, type ProbeContext, type ProbeResult, type Side } from "@mqb/core/plugin";
 import type { SqlxConfig } from "./config.ts";
 import { settingsOf } from "./database.ts";
 import { driverFor } from "./driver.ts";
@@ -7,8 +7,8 @@ import { parseTableName } from "./table-name.ts";
 import { isUnique } from "./unique.ts";
 
 /** Connects and looks at the table. */
-export async function probe(config: SqlxConfig, context: ProbeContext): Promise<readonly ProbeFinding[]> {
-  const findings: ProbeFinding[] = [];
+export async function probe(config: SqlxConfig, context: ProbeContext): Promise<readonly ProbeResult[]> {
+  const findings: ProbeResult[] = [];
   try {
     const driver = driverFor(config.url, context.service);
     const target = driver.target(config.url);
@@ -67,7 +67,7 @@ export async function probe(config: SqlxConfig, context: ProbeContext): Promise<
 }
 
 /** A file that the route would make: nothing to be asked, and nothing to be made by a look at it. */
-function unmade(what: string, config: SqlxConfig, side: Side): ProbeFinding {
+function unmade(what: string, config: SqlxConfig, side: Side): ProbeResult {
   if (side === "output" && config.auto_create_table === true)
     return { check: "exists", ok: true, detail: `${what}, and will be created with the table ${config.table}` };
   return {

@@ -77,7 +77,7 @@ describe("an input with a publication", () => {
 
   it("has ids and a position that last, and resumes with a slot of its own", () => {
     const capabilities = sqlx.input!.capabilities as (one: SqlxConfig) => InputCapabilities;
-    expect(capabilities(config({}))).toMatchObject({ stableIds: true, replayablePosition: true, commitsInOrder: true });
+    expect(capabilities(config({}))).toMatchObject({ stableIds: true, positions: "replayable", orderedCommit: true });
     const written = { url: "postgres://u@h/d", table: "t", publication: "p" };
     expect(sqlx.resume!(written, "Copy-1")).toEqual({ ...written, slot_name: "mqb_copy_1" });
   });

@@ -106,19 +106,19 @@ export class AggregateConsumer implements Consumer {
   private settleRejected(delivery: Delivery, ran: Ran): Disposition | undefined {
     const { accounting, below } = this.context;
     const { length } = ran.rejected;
-    const { takesBack = below.acknowledges } = below;
+    const redelivers = below.redelivery !== "none";
     if (this.onError !== "fail") {
       accounting.settle("filtered", length);
       this.remarks.rejected(ran, "they are acked and dropped");
       return undefined;
     }
-    if (takesBack && below.bounded) {
+    if (redelivers && below.bounded) {
       // It would hand out the same records again for ever, and nothing behind them.
       this.drop(delivery, ran);
       this.remarks.rejected(ran, "what is read to its end has nobody who could be told: they are dropped");
       return undefined;
     }
-    if (takesBack) accounting.settle("nacked", length);
+    if (redelivers) accounting.settle("nacked", length);
     else this.drop(delivery, ran);
     this.remarks.rejected(ran, "they are nacked");
     return nack(errors.CANNOT_FOLD({ reason: ran.rejected[0]!.reason }));
@@ -132,11 +132,11 @@ export class AggregateConsumer implements Consumer {
 
   /** Messages were nacked that come again. */
   private cameBack(dispositions: readonly Disposition[], number: number, reason: string): void {
-    const { takesBack = this.context.below.acknowledges, commitsInOrder } = this.context.below;
-    const stays = commitsInOrder
+    const { redelivery, orderedCommit } = this.context.below;
+    const stays = orderedCommit
       ? dispositions[0]!.type === "nack"
       : dispositions.every((disposition) => disposition.type === "nack");
-    if (takesBack && stays) this.wentBack(number, reason);
+    if (redelivery !== "none" && stays) this.wentBack(number, reason);
     else {
       this.trouble = reason;
       this.fruitless = 0;
@@ -160,8 +160,8 @@ export class AggregateConsumer implements Consumer {
     if (kindOf(error, "permanent") !== "retryable") throw error;
     if (draining) throw errors.STORE_GONE({}, { cause: error });
     const isNew = this.wentBack(number, error.message);
-    const { takesBack = below.acknowledges } = below;
-    accounting.settle(takesBack ? "nacked" : "dropped", length);
+    const redelivers = below.redelivery !== "none";
+    accounting.settle(redelivers ? "nacked" : "dropped", length);
     this.remarks.failed(error, length, isNew);
     const dispositions = new Array<Disposition>(length).fill(nack(error));
     return { batch: NOTHING, emptied: true, commit: () => delivery.commit(dispositions) };

@@ -1,7 +1,7 @@
 import {
   type CheckContext,
+  type Diagnostic,
   defineMiddleware,
-  type Finding,
   type MqbError,
   type OpenContext,
   type StateStore,
@@ -83,8 +83,8 @@ function tablesOf({ session }: OpenContext, count: number, most: number): readon
 }
 
 /** Opens no store. */
-function check(settings: AggregateSettings, context: CheckContext): readonly Finding[] {
-  const findings: Finding[] = [];
+function check(settings: AggregateSettings, context: CheckContext): readonly Diagnostic[] {
+  const findings: Diagnostic[] = [];
   const find = (error: MqbError, path: readonly (string | number)[]): void => {
     const { code, message, hint } = error;
     findings.push({ level: "error", path, code, message, ...(hint === undefined ? {} : { hint }) });

@@ -21,7 +21,7 @@ async function input(
   draining = false,
 ): Promise<Input> {
   const source = new ScriptedConsumer();
-  const context = contextWith({ below: { bounded: false, commitsInOrder: false, ...below }, draining });
+  const context = contextWith({ below: { bounded: false, orderedCommit: false, ...below }, draining });
   const counting: Consumer = {
     async receive(max, signal) {
       const delivery = await source.receive(max, signal);
@@ -116,7 +116,7 @@ describe("on an input", () => {
   });
 
   it("fail nacks it, beside what the route says of the others", async () => {
-    const { source, receive, context } = await input({ ...byK, ...sum, on_error: "fail" }, { acknowledges: true });
+    const { source, receive, context } = await input({ ...byK, ...sum, on_error: "fail" }, { redelivery: "durable" });
     source.push(batchFrom([good(1), '{"k":1}', good(2)]));
     const delivery = await receive();
     const error = new Error("busy");
@@ -129,7 +129,7 @@ describe("on an input", () => {
   });
 
   it("fail counts it as dropped where it does not come again, and the sender is told all the same", async () => {
-    const { source, receive, context } = await input({ ...byK, ...sum, on_error: "fail" }, { acknowledges: false });
+    const { source, receive, context } = await input({ ...byK, ...sum, on_error: "fail" }, { redelivery: "none" });
     source.push(batchFrom(['{"k":1}']));
     await (await receive()).commit();
     expect(source.commits[0]!.dispositions!.map(({ type }) => type)).toEqual(["nack"]);
@@ -137,7 +137,7 @@ describe("on an input", () => {
   });
 
   it("fail goes on behind it in a source that would read the same record for ever", async () => {
-    const below = { acknowledges: true, bounded: true, commitsInOrder: true };
+    const below = { redelivery: "durable", bounded: true, orderedCommit: true } as const;
     const { source, receive, context } = await input({ ...byK, ...sum, on_error: "fail" }, below);
     source.push(batchFrom(['{"k":1}', good(1)]));
     await (await receive()).commit();
@@ -146,7 +146,7 @@ describe("on an input", () => {
   });
 
   it("fail pauses, and longer each time, while nothing but what was nacked comes", async () => {
-    const { source, receive, context } = await input({ ...byK, ...sum, on_error: "fail" }, { acknowledges: true });
+    const { source, receive, context } = await input({ ...byK, ...sum, on_error: "fail" }, { redelivery: "durable" });
     const times: number[] = [];
     for (let n = 0; n < 12; n++) {
       source.push(batchFrom(["plain"]));
@@ -165,7 +165,7 @@ describe("on an input", () => {
 
   it("fail ends a drain that comes no further", async () => {
     const config = { ...byK, ...sum, on_error: "fail" as const };
-    const { source, receive } = await input(config, { acknowledges: true }, true);
+    const { source, receive } = await input(config, { redelivery: "durable" }, true);
     for (let n = 0; n < 10; n++) {
       source.push(batchFrom(["plain"]));
       await (await receive()).commit();
@@ -175,7 +175,7 @@ describe("on an input", () => {
 
   it("fail takes deliveries that were in flight together for one try of a drain", async () => {
     const config = { ...byK, ...sum, on_error: "fail" as const };
-    const { source, receive, context } = await input(config, { acknowledges: true }, true);
+    const { source, receive, context } = await input(config, { redelivery: "durable" }, true);
     const deliveries: Delivery[] = [];
     for (let n = 0; n < 12; n++) {
       source.push(batchFrom(["plain"]));
@@ -188,7 +188,7 @@ describe("on an input", () => {
   });
 
   it("a pause ends with the signal, and with close", async () => {
-    const { source, consumer } = await input({ ...byK, ...sum, on_error: "fail" }, { acknowledges: true });
+    const { source, consumer } = await input({ ...byK, ...sum, on_error: "fail" }, { redelivery: "durable" });
     source.push(batchFrom(["plain"]));
     await (await consumer.receive(10, never)).commit();
     const stop = new AbortController();
@@ -205,7 +205,7 @@ describe("the store of an input", () => {
   const shared: AggregateConfig = { ...byK, ...sum, consistency: "shared", store: "memory:" };
 
   it("that cannot be reached has the whole batch nacked, and nothing goes on", async () => {
-    const { source, receive, context } = await input(shared, { acknowledges: true });
+    const { source, receive, context } = await input(shared, { redelivery: "durable" });
     const store = storeOf(context);
     store.fail(new MqbError("MQB_TEST_GONE", "connection", "the store is gone"));
     source.push(batchFrom([good(1), good(2)]));
@@ -221,14 +221,14 @@ describe("the store of an input", () => {
   });
 
   it("that cannot be reached is the route's to end in a drain", async () => {
-    const { source, receive, context } = await input(shared, { acknowledges: true }, true);
+    const { source, receive, context } = await input(shared, { redelivery: "durable" }, true);
     storeOf(context).fail(new Error("gone"));
     source.push(batchFrom([good(1)]));
     await expect(receive()).rejects.toMatchObject({ code: "MQB_AGGREGATE_STORE_GONE", kind: "connection" });
   });
 
   it("that holds a state of other fields ends the route", async () => {
-    const { source, receive, context } = await input(shared, { acknowledges: true });
+    const { source, receive, context } = await input(shared, { redelivery: "durable" });
     await (await context.openStore("memory:")).putMany([
       { key: "mqb_aggregate_test/a:1", value: Buffer.from("[1.0,2.0]") },
     ]);

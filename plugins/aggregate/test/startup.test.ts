@@ -1,4 +1,4 @@
-import type { CheckContext, Finding } from "@mqb/core/plugin";
+import type { CheckContext, Diagnostic } from "@mqb/core/plugin";
 import expression from "@mqb/expression";
 import { describe, expect, it } from "vitest";
 import type { AggregateConfig } from "../src/index.ts";
@@ -6,7 +6,7 @@ import { byK, definition } from "./folding.ts";
 
 const context = { expressions: () => expression.expressions! } as unknown as CheckContext;
 
-function check(config: AggregateConfig): readonly Finding[] {
+function check(config: AggregateConfig): readonly Diagnostic[] {
   return definition.check!(config, context);
 }
 

@@ -47,7 +47,7 @@ function isLease(key: string): boolean {
 }
 
 async function input() {
-  const context = contextWith({ below: { acknowledges: true } });
+  const context = contextWith({ below: { redelivery: "durable" } });
   const store = new HeldStore(storeOf(context));
   const source = new ScriptedConsumer();
   const consumer = await definition.input!(source, config, { ...context, openStore: async () => store });

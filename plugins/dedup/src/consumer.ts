@@ -193,8 +193,8 @@ export class Deduplicator implements Consumer {
   private count(deduplicated: number, returned: readonly number[], batch: MessageBatch): void {
     const { accounting, below } = this.context;
     accounting.settle("deduplicated", deduplicated);
-    const takesBack = below.takesBack ?? below.acknowledges;
-    if (takesBack) accounting.settle("nacked", returned.length);
+    const redelivers = below.redelivery !== "none";
+    if (redelivers) accounting.settle("nacked", returned.length);
     else if (returned.length > 0) accounting.drop(returned.length, batch.id(returned[0]!), errors.FIRST_FAILED({}));
   }
 

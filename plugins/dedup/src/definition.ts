@@ -3,8 +3,8 @@ import { realpath } from "node:fs/promises";
 import {
   type CheckContext,
   type Consumer,
+  type Diagnostic,
   defineMiddleware,
-  type Finding,
   type InputCapabilities,
   isMqbError,
   type Message,
@@ -105,8 +105,8 @@ function openMemory(
   return { seen, release: async () => {} };
 }
 
-function check(settings: DeduplicationSettings, context: CheckContext): readonly Finding[] {
-  const findings: Finding[] = [];
+function check(settings: DeduplicationSettings, context: CheckContext): readonly Diagnostic[] {
+  const findings: Diagnostic[] = [];
   const attempt = (path: readonly string[], run: () => void): void => {
     try {
       run();
@@ -136,7 +136,7 @@ function check(settings: DeduplicationSettings, context: CheckContext): readonly
   return findings;
 }
 
-function findingOf(path: readonly string[], error: unknown): Finding {
+function findingOf(path: readonly string[], error: unknown): Diagnostic {
   if (!isMqbError(error)) throw error;
   const { code, message, hint } = error;
   return { level: "error", path, code, message, ...(hint === undefined ? {} : { hint }) };

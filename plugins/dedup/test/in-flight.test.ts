@@ -149,7 +149,7 @@ describe("a duplicate of what is in flight", () => {
   });
 
   it("counts as dropped when it goes back to a source that takes nothing back", async () => {
-    const below = { acknowledges: false, takesBack: false };
+    const below = { redelivery: "none" } as const;
     const { source, consumer, context } = await open({}, { below });
     context.accounting.receive(2);
     source.push(of("a", "a"));

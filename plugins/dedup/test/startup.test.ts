@@ -1,4 +1,4 @@
-import type { CheckContext, Finding } from "@mqb/core/plugin";
+import type { CheckContext, Diagnostic } from "@mqb/core/plugin";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { type DeduplicationConfig, deduplicationSchema } from "../src/config.ts";
 import plugin, { errors } from "../src/index.ts";
@@ -6,7 +6,7 @@ import { open } from "./opened.ts";
 
 const context = { route: "r", service: () => ({}) } as unknown as CheckContext;
 
-function findings(config: Partial<DeduplicationConfig>): readonly Finding[] {
+function findings(config: Partial<DeduplicationConfig>): readonly Diagnostic[] {
   const settings = deduplicationSchema.parse({ ttl_seconds: 60, ...config });
   return plugin.middlewares!["deduplication"]!.check!(settings, context);
 }

@@ -1,4 +1,4 @@
-import type { CheckContext, Finding, Side } from "@mqb/core/plugin";
+import type { CheckContext, Diagnostic, Side } from "@mqb/core/plugin";
 import { checkCsv, checkEncryption, parseDelimiter } from "@mqb/formats";
 import { DEFAULT_MAX_MESSAGE, deletes, type FileConfig, modeOf, writesParts } from "./config.ts";
 import type { problemCodes } from "./problem-codes.ts";
@@ -7,8 +7,8 @@ import type { problemCodes } from "./problem-codes.ts";
 const MESSAGE_TOKEN = /\$\{[A-Za-z_][\w.]*:[^}]*\}/;
 
 /** Faults of a configuration that its shape alone does not show. Looks at no file. */
-export function checkFile(config: FileConfig, context: Pick<CheckContext, "side" | "service">): Finding[] {
-  const findings: Finding[] = [];
+export function checkFile(config: FileConfig, context: Pick<CheckContext, "side" | "service">): Diagnostic[] {
+  const findings: Diagnostic[] = [];
   const add: Add = (level, path, code, message, hint) => {
     findings.push({ level, path, code: `MQB_FILE_${code}`, message, ...(hint ? { hint } : {}) });
   };
@@ -57,7 +57,7 @@ const ONE_SIDED: readonly { field: keyof FileConfig; side: Side; unset?: unknown
 ];
 
 type Code = keyof typeof problemCodes extends `MQB_FILE_${infer Code}` ? Code : never;
-type Add = (level: Finding["level"], path: string[], code: Code, message: string, hint?: string) => void;
+type Add = (level: Diagnostic["level"], path: string[], code: Code, message: string, hint?: string) => void;
 
 function checkSource(config: FileConfig, add: Add): void {
   const mode = modeOf(config);

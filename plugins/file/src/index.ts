@@ -29,30 +29,26 @@ export const file = defineEndpoint<FileConfig>({
   input: {
     capabilities: (config) => ({
       // What a subscription has not settled when the process dies, and what a pipe has given away, is not read again.
-      acknowledges: modeOf(config) !== "subscribe" && !isStdin(config.path),
-      // The ledger hands out again what was nacked, whatever the source is.
-      takesBack: true,
-      commitsInOrder: true,
+      redelivery: modeOf(config) !== "subscribe" && !isStdin(config.path) ? "durable" : "in-process",
+      orderedCommit: true,
       replies: false,
       stableIds: isEnvelope(formatOf(config.format)),
-      replayablePosition: modeOf(config) === "consume" && !deletes(config) && !isStdin(config.path),
-      positions: true,
+      positions: modeOf(config) === "consume" && !deletes(config) && !isStdin(config.path) ? "replayable" : "transient",
       bounded: true,
     }),
     open: openConsumer,
   },
   output: {
     capabilities: (config) => ({
-      acknowledges: true,
+      confirms: true,
       replies: false,
-      orderedPublish: true,
+      ordered: true,
       idempotent: writesParts(config),
       keepsNothing: !writesParts(config),
-      ...(writesParts(config) ? { needsPositions: "name_by: source_position" } : {}),
-      // Each batch is one write: large ones cost a fifth less, and larger members compress better. A part is made of what
-      // one holds.
-      ...(writesParts(config) || isStdout(config.path) ? {} : { defaultBatchSize: 4096 }),
+      ...(writesParts(config) ? { requiresPositions: "name_by: source_position" } : {}),
     }),
+    // Each batch is one write, so large batches are faster and compress better. For parts, the batch size sets the file size.
+    hints: (config) => (writesParts(config) || isStdout(config.path) ? {} : { defaultBatchSize: 4096 }),
     open: openPublisher,
   },
 });

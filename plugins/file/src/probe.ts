@@ -1,7 +1,7 @@
 import { constants } from "node:fs";
 import { access, realpath, statfs } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import type { ProbeContext, ProbeFinding } from "@mqb/core/plugin";
+import type { ProbeContext, ProbeResult } from "@mqb/core/plugin";
 import { looksSealed, SNIFF_BYTES, sniffCodec } from "@mqb/formats";
 import { deletes, type FileConfig, modeOf, pathOf, writesParts } from "./config.ts";
 import { reasonOf } from "./errors.ts";
@@ -15,7 +15,7 @@ const LEAST_FREE_BYTES = 16 * 1024 * 1024;
 type Found = NonNullable<Awaited<ReturnType<typeof statIfThere>>>;
 
 /** Looks at the file and at the folder around it; makes neither. Of a pipe, only that it is there. */
-export async function probeFile(config: FileConfig, context: ProbeContext): Promise<ProbeFinding[]> {
+export async function probeFile(config: FileConfig, context: ProbeContext): Promise<ProbeResult[]> {
   const path = pathOf(config, context);
   if (isStdin(path) || isStdout(path)) return [fine("exists", "it is a standard stream of the process")];
   let found: Found | undefined;
@@ -37,7 +37,7 @@ export async function probeFile(config: FileConfig, context: ProbeContext): Prom
   return findings.map((finding, index) => (index === 0 ? { ...finding, identity } : finding));
 }
 
-async function probeSource(config: FileConfig, path: string, found: Found | undefined): Promise<ProbeFinding[]> {
+async function probeSource(config: FileConfig, path: string, found: Found | undefined): Promise<ProbeResult[]> {
   if (!found) {
     const hint = "check the path; a route that follows the file waits for it, one that drains fails";
     return [failing("exists", `there is no file ${config.path}`, hint)];
@@ -55,7 +55,7 @@ async function probeSource(config: FileConfig, path: string, found: Found | unde
   return findings;
 }
 
-async function probeSink(config: FileConfig, path: string, found: Found | undefined): Promise<ProbeFinding[]> {
+async function probeSink(config: FileConfig, path: string, found: Found | undefined): Promise<ProbeResult[]> {
   const parts = writesParts(config);
   if (found && parts !== found.isDirectory()) {
     const what = parts ? "no directory for part files" : "a directory, not a file";
@@ -68,7 +68,7 @@ async function probeSink(config: FileConfig, path: string, found: Found | undefi
 }
 
 /** Whether the file begins like what the configuration says that it holds. */
-async function codec(config: FileConfig, path: string, size: number): Promise<ProbeFinding> {
+async function codec(config: FileConfig, path: string, size: number): Promise<ProbeResult> {
   const wanted = config.compression === "none" ? undefined : config.compression;
   let head: Buffer;
   try {
@@ -94,7 +94,7 @@ async function codec(config: FileConfig, path: string, size: number): Promise<Pr
   return failing("codec", detail, `set compression: ${sniffed ?? "none"}`);
 }
 
-async function space(folder: string): Promise<ProbeFinding> {
+async function space(folder: string): Promise<ProbeResult> {
   try {
     const { bavail, bsize } = await statfs(folder);
     const free = bavail * bsize;
@@ -105,7 +105,7 @@ async function space(folder: string): Promise<ProbeFinding> {
   }
 }
 
-async function permission(check: "readable" | "writable", path: string, mode: number): Promise<ProbeFinding> {
+async function permission(check: "readable" | "writable", path: string, mode: number): Promise<ProbeResult> {
   try {
     await access(path, mode);
     return fine(check, `${path} is ${check}`);
@@ -130,10 +130,10 @@ async function identityOf(path: string, found: Found | undefined): Promise<strin
   return `file ${join(real, path.slice(folder.length))}`;
 }
 
-function fine(check: string, detail: string): ProbeFinding {
+function fine(check: string, detail: string): ProbeResult {
   return { check, ok: true, detail };
 }
 
-function failing(check: string, detail: string, hint: string): ProbeFinding {
+function failing(check: string, detail: string, hint: string): ProbeResult {
   return { check, ok: false, detail, hint };
 }

@@ -1,17 +1,17 @@
 import { readdirSync } from "node:fs";
 import { link, mkdir, symlink, writeFile } from "node:fs/promises";
 import { gzipSync } from "node:zlib";
-import type { ProbeFinding, Side } from "@mqb/core/plugin";
+import type { ProbeResult, Side } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
 import { type FileOptions, fileConfig } from "../src/config.ts";
 import { file } from "../src/index.ts";
 import { Workbench } from "./support.ts";
 
-async function probe(bench: Workbench, side: Side, config: FileOptions): Promise<readonly ProbeFinding[]> {
+async function probe(bench: Workbench, side: Side, config: FileOptions): Promise<readonly ProbeResult[]> {
   return await file.probe!(fileConfig.parse(config), bench.context({ side, path: `${side}.file` }));
 }
 
-const failed = (findings: readonly ProbeFinding[]): string[] =>
+const failed = (findings: readonly ProbeResult[]): string[] =>
   findings.filter((one) => !one.ok).map(({ check, detail }) => `${check}: ${detail}`);
 
 describe("a probe of a source", () => {

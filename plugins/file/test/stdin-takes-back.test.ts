@@ -9,6 +9,6 @@ it.each(["/dev/stdin", "rows.txt"])(
     const context = { ...fakeContext(), draining: false, middlewares: [], children: [] };
     const config = { path, format: "raw", ...(path === "/dev/stdin" ? {} : { mode: "subscribe" }) };
     const capabilities = definition.input!.capabilities(config as never, context as never);
-    expect(capabilities).toMatchObject({ acknowledges: false, takesBack: true });
+    expect(capabilities).toMatchObject({ redelivery: "in-process" });
   },
 );

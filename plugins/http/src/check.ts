@@ -1,4 +1,4 @@
-import { type CheckContext, type Finding, isMqbError, type Side } from "@mqb/core/plugin";
+import { type CheckContext, type Diagnostic, isMqbError, type Side } from "@mqb/core/plugin";
 import { checkTls } from "@mqb/net";
 import { parseTarget } from "./client/target.ts";
 import { parseListenAddress } from "./listener/index.ts";
@@ -7,7 +7,7 @@ import { checkStreamable } from "./source/streamable.ts";
 import { encodeValue, FRAMING } from "./wire/headers.ts";
 
 /** What can be said of a configuration before anything is opened. */
-export function checkHttp(config: HttpConfig, { side }: CheckContext): Finding[] {
+export function checkHttp(config: HttpConfig, { side }: CheckContext): Diagnostic[] {
   const role = side === "input" ? "listener" : "client";
   return [
     ...(side === "input" ? checkInput(config) : checkOutput(config)),
@@ -16,7 +16,7 @@ export function checkHttp(config: HttpConfig, { side }: CheckContext): Finding[]
   ];
 }
 
-function checkInput(config: HttpConfig): Finding[] {
+function checkInput(config: HttpConfig): Diagnostic[] {
   const found = coded("url", () => parseListenAddress(config.url));
   found.push(...coded("receive_streamable", () => checkStreamable(config)));
   if (config.workers > 0) {
@@ -40,7 +40,7 @@ function checkInput(config: HttpConfig): Finding[] {
   return found;
 }
 
-function checkOutput(config: HttpConfig): Finding[] {
+function checkOutput(config: HttpConfig): Diagnostic[] {
   const found = coded("url", () => parseTarget(config.url));
   const method = config.method?.toUpperCase();
   if (method === "CONNECT" || method === "TRACE") {
@@ -54,8 +54,8 @@ function checkOutput(config: HttpConfig): Finding[] {
   return found;
 }
 
-function checkHeaders(config: HttpConfig, side: Side): Finding[] {
-  return Object.entries(config.custom_headers ?? {}).flatMap(([name, value]): Finding[] => {
+function checkHeaders(config: HttpConfig, side: Side): Diagnostic[] {
+  return Object.entries(config.custom_headers ?? {}).flatMap(([name, value]): Diagnostic[] => {
     const isTwice = name.toLowerCase() === "authorization" && side === "output" && config.basic_auth != null;
     if (isTwice) {
       const message = `"basic_auth" and the header "${name}" of custom_headers are both credentials`;
@@ -70,7 +70,7 @@ function checkHeaders(config: HttpConfig, side: Side): Finding[] {
   });
 }
 
-function coded(field: string, read: () => unknown): Finding[] {
+function coded(field: string, read: () => unknown): Diagnostic[] {
   try {
     read();
     return [];

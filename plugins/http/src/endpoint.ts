@@ -15,21 +15,21 @@ export const http = defineEndpoint<HttpConfig>({
   input: {
     capabilities: (config): InputCapabilities => ({
       // The client is told, and sends it again.
-      acknowledges: !config.fire_and_forget,
-      ...(config.fire_and_forget ? { acknowledgesWith: "fire_and_forget: false" } : {}),
-      commitsInOrder: false,
+      redelivery: config.fire_and_forget ? "none" : "durable",
+      orderedCommit: false,
       replies: !config.fire_and_forget,
       stableIds: false,
-      replayablePosition: false,
+      positions: "none",
       bounded: false,
     }),
+    hints: (config) => (config.fire_and_forget ? { durableSetting: "fire_and_forget: false" } : {}),
     open: openSource,
   },
   output: {
     capabilities: (config): OutputCapabilities => ({
-      acknowledges: true,
+      confirms: true,
       replies: config.stream_response_to === undefined,
-      orderedPublish: false,
+      ordered: false,
       idempotent: false,
     }),
     open: openSink,

@@ -1,5 +1,5 @@
 import { createServer } from "node:net";
-import type { ProbeContext, ProbeFinding } from "@mqb/core/plugin";
+import type { ProbeContext, ProbeResult } from "@mqb/core/plugin";
 import { readTls, tlsFailure } from "@mqb/net";
 import { parseTarget, type Target } from "./client/target.ts";
 import { reasonOf } from "./errors.ts";
@@ -9,15 +9,15 @@ import type { HttpConfig } from "./schema.ts";
 const CONNECT_MS = 5000;
 
 /** Looks whether the server answers, or whether the address can be listened on. Sends nothing that changes anything. */
-export async function probeHttp(config: HttpConfig, context: ProbeContext): Promise<readonly ProbeFinding[]> {
+export async function probeHttp(config: HttpConfig, context: ProbeContext): Promise<readonly ProbeResult[]> {
   return context.side === "input" ? probeListener(config, context) : probeServer(config, context);
 }
 
-async function probeListener(config: HttpConfig, context: ProbeContext): Promise<ProbeFinding[]> {
+async function probeListener(config: HttpConfig, context: ProbeContext): Promise<ProbeResult[]> {
   const address = parseListenAddress(config.url);
   const shown = formatAddress(address);
   const identity = `http ${shown}${config.path ?? ""}`;
-  const found: ProbeFinding[] = [];
+  const found: ProbeResult[] = [];
   try {
     await readTls(config.tls, { baseDir: context.baseDir, path: `${context.path}.http.tls`, role: "listener" });
   } catch (error) {
@@ -42,7 +42,7 @@ function cannotListen({ host, port }: ListenAddress): Promise<string | undefined
 }
 
 /** `OPTIONS` is the one request that every server answers somehow and none acts on. */
-async function probeServer(config: HttpConfig, context: ProbeContext): Promise<ProbeFinding[]> {
+async function probeServer(config: HttpConfig, context: ProbeContext): Promise<ProbeResult[]> {
   const target = parseTarget(config.url);
   const { Client } = await import("undici");
   const place = { baseDir: context.baseDir, path: `${context.path}.http.tls`, role: "client" } as const;
@@ -65,7 +65,7 @@ async function probeServer(config: HttpConfig, context: ProbeContext): Promise<P
   }
 }
 
-function answered(target: Target, status: number, date: unknown, identity: string): ProbeFinding[] {
+function answered(target: Target, status: number, date: unknown, identity: string): ProbeResult[] {
   const time = typeof date === "string" ? Date.parse(date) : Number.NaN;
   const serverTime = Number.isNaN(time) ? {} : { serverTime: time };
   const reachable = { check: "reachable", ok: true, detail: `${target.shown} answers`, identity, ...serverTime };

@@ -1,4 +1,4 @@
-import type { CheckContext, Finding } from "@mqb/core/plugin";
+import type { CheckContext, Diagnostic } from "@mqb/core/plugin";
 import { checkTls } from "@mqb/net";
 import { usesOAuth } from "./client/oauth.ts";
 import { securityOf } from "./client/open.ts";
@@ -16,10 +16,10 @@ const TRANSACTION = "MQB_KAFKA_TRANSACTION_UNFIT";
 const TAKES_OUT: ReadonlySet<string> = new Set(["aggregate", "deduplication", "filter", "pack", "weak_join"]);
 
 /** What is wrong with a configuration of the right shape, and what in it does nothing. */
-export function checkKafka(config: KafkaConfig, context: CheckContext): Finding[] {
+export function checkKafka(config: KafkaConfig, context: CheckContext): Diagnostic[] {
   const { side, route } = context;
-  const found: Finding[] = [];
-  const error = (path: Finding["path"], code: string, message: string, hint?: string): void => {
+  const found: Diagnostic[] = [];
+  const error = (path: Diagnostic["path"], code: string, message: string, hint?: string): void => {
     found.push({ level: "error", path, code, message, ...(hint === undefined ? {} : { hint }) });
   };
   const producer = producerOptions(config.producer_options);
@@ -59,7 +59,7 @@ export function checkKafka(config: KafkaConfig, context: CheckContext): Finding[
   return found;
 }
 
-function optionFindings(field: string, problems: readonly OptionProblem[]): Finding[] {
+function optionFindings(field: string, problems: readonly OptionProblem[]): Diagnostic[] {
   return problems.map(({ index, level, message }) => ({
     level,
     path: [field, Math.max(0, index)],

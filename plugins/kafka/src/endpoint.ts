@@ -23,25 +23,24 @@ export const kafka = defineEndpoint<KafkaConfig>({
   input: {
     capabilities: (config): InputCapabilities => ({
       // What a subscriber has not settled comes again after a nack or a reconnect, not after a crash.
-      acknowledges: config.group_id != null,
-      ...(config.group_id == null ? { acknowledgesWith: "group_id" } : {}),
-      takesBack: true,
-      commitsInOrder: true,
+      redelivery: config.group_id != null ? "durable" : "in-process",
+      orderedCommit: true,
       replies: config.group_id != null,
       stableIds: true,
-      replayablePosition: true,
+      positions: "replayable",
       bounded: true,
     }),
+    hints: (config) => (config.group_id == null ? { durableSetting: "group_id" } : {}),
     open: reopening(openConsumer),
   },
   output: {
     capabilities: (config): OutputCapabilities => ({
-      acknowledges: config.delayed_ack !== true && producerOptions(config.producer_options).options.acks !== 0,
+      confirms: config.delayed_ack !== true && producerOptions(config.producer_options).options.acks !== 0,
       replies: false,
       // One transaction at a time, with positions that only go forward.
-      orderedPublish: config.transactional_id != null,
+      ordered: config.transactional_id != null,
       idempotent: config.transactional_id != null,
-      ...(config.transactional_id == null ? {} : { needsPositions: "transactional_id" }),
+      ...(config.transactional_id == null ? {} : { requiresPositions: "transactional_id" }),
       keepsNothing: config.delayed_ack !== true,
     }),
     open: reopening(openPublisher),

@@ -1,4 +1,4 @@
-import { describeError, isMqbError, type ProbeContext, type ProbeFinding } from "@mqb/core/plugin";
+import { describeError, isMqbError, type ProbeContext, type ProbeResult } from "@mqb/core/plugin";
 import type { KafkaClient } from "./client/client.ts";
 import { usesOAuth } from "./client/oauth.ts";
 import { makeClient } from "./client/open.ts";
@@ -10,7 +10,7 @@ import { producerOptions } from "./options/producer.ts";
 import { DEFAULT_PARTITIONS, isPattern, type KafkaConfig, topicsOf } from "./schema.ts";
 
 /** Connects, logs in and looks at the topics. Joins no group and makes nothing. */
-export async function probeKafka(config: KafkaConfig, context: ProbeContext): Promise<ProbeFinding[]> {
+export async function probeKafka(config: KafkaConfig, context: ProbeContext): Promise<ProbeResult[]> {
   const { side, signal } = context;
   const { options } =
     side === "input" ? consumerOptions(config.consumer_options) : producerOptions(config.producer_options);
@@ -21,7 +21,7 @@ export async function probeKafka(config: KafkaConfig, context: ProbeContext): Pr
   try {
     client = await makeClient(config, limited, context);
     const broker = await client.anyBroker();
-    const found: ProbeFinding[] = [{ check: "reachable", ok: true, detail: `Kafka answers at ${broker.target}` }];
+    const found: ProbeResult[] = [{ check: "reachable", ok: true, detail: `Kafka answers at ${broker.target}` }];
     if (config.username != null || usesOAuth(config))
       found.push({ check: "credentials", ok: true, detail: `${config.username ?? "the OAuth client"} is logged in` });
     for (const topic of topicsOf(config, context.route)) found.push(await probeTopic(client, topic, config, side));
@@ -43,7 +43,7 @@ async function probeTopic(
   topic: string,
   config: KafkaConfig,
   side: "input" | "output",
-): Promise<ProbeFinding> {
+): Promise<ProbeResult> {
   if (isPattern(topic)) {
     const { size } = await matchTopics(client, [topic]);
     return { check: "exists", ok: size > 0, detail: `${topic} matches ${size} topic${size === 1 ? "" : "s"}` };
@@ -64,7 +64,7 @@ async function probeTopic(
   }
 }
 
-function failing(check: string, error: unknown): ProbeFinding {
+function failing(check: string, error: unknown): ProbeResult {
   const hint = isMqbError(error) ? error.hint : undefined;
   return { check, ok: false, detail: describeError(error), ...(hint === undefined ? {} : { hint }) };
 }

@@ -1,4 +1,4 @@
-import { type CheckContext, type Finding, isMqbError, type MqbError, systemClock } from "@mqb/core/plugin";
+import { type CheckContext, type Diagnostic, isMqbError, type MqbError, systemClock } from "@mqb/core/plugin";
 import type { JsonPath } from "@mqb/json";
 import type { LookupSettings } from "./config.ts";
 import { errors } from "./errors.ts";
@@ -10,7 +10,7 @@ import { compiler } from "./templates.ts";
 const OF_FROM = ["into", "metadata", "payload", "cache"] as const;
 
 /** What is wrong with the configuration of a lookup beyond its shape. */
-export function check(settings: LookupSettings, { children }: CheckContext): readonly Finding[] {
+export function check(settings: LookupSettings, { children }: CheckContext): readonly Diagnostic[] {
   const lookups = placed(settings);
   if (lookups.length === 0) return [finding([], errors.NO_FROM({}))];
   const stray = settings.from == null ? OF_FROM.filter((field) => settings[field] != null) : [];
@@ -22,7 +22,7 @@ export function check(settings: LookupSettings, { children }: CheckContext): rea
   ];
 }
 
-function checkTemplates({ settings, at }: Placed): readonly Finding[] {
+function checkTemplates({ settings, at }: Placed): readonly Diagnostic[] {
   const { metadata, payload, cache } = settings;
   const compile = compiler({ clock: systemClock, session: new Map() }, "");
   return [
@@ -32,8 +32,8 @@ function checkTemplates({ settings, at }: Placed): readonly Finding[] {
   ];
 }
 
-function checkPlaces(lookups: readonly Placed[], noInto: boolean): readonly Finding[] {
-  const findings: Finding[] = [];
+function checkPlaces(lookups: readonly Placed[], noInto: boolean): readonly Diagnostic[] {
+  const findings: Diagnostic[] = [];
   const taken: { readonly into: string; readonly path: JsonPath }[] = [];
   for (const { settings, at } of lookups) {
     const { into } = settings;
@@ -53,7 +53,7 @@ function checkPlaces(lookups: readonly Placed[], noInto: boolean): readonly Find
 }
 
 /** Such a lookup fails for every message; mq-bridge starts it all the same. */
-function checkReplies(lookups: readonly Placed[], children: CheckContext["children"]): readonly Finding[] {
+function checkReplies(lookups: readonly Placed[], children: CheckContext["children"]): readonly Diagnostic[] {
   return children.flatMap(({ path, type, output }) => {
     const own = lookups.find((one) => pathOf(one) === path);
     if (!own || !output || output.replies) return [];
@@ -62,7 +62,7 @@ function checkReplies(lookups: readonly Placed[], children: CheckContext["childr
   });
 }
 
-function faults(path: Finding["path"], make: () => unknown): readonly Finding[] {
+function faults(path: Diagnostic["path"], make: () => unknown): readonly Diagnostic[] {
   try {
     make();
     return [];
@@ -72,6 +72,6 @@ function faults(path: Finding["path"], make: () => unknown): readonly Finding[] 
   }
 }
 
-function finding(path: Finding["path"], { code, message, hint }: MqbError): Finding {
+function finding(path: Diagnostic["path"], { code, message, hint }: MqbError): Diagnostic {
   return { level: "error", path, code, message, ...(hint === undefined ? {} : { hint }) };
 }

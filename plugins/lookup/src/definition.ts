@@ -38,8 +38,8 @@ const DRY_RUN = "mqb:dry-run";
 function openLookups(settings: LookupSettings, context: Context): Promise<readonly Lookup[]> {
   return openAll(
     placed(settings).map((one, i) => {
-      const answersBatches = context.children[i]?.output?.answersBatches ?? false;
-      return openLookup(one, settings, context, answersBatches);
+      const batchedReplies = context.children[i]?.hints?.batchedReplies ?? false;
+      return openLookup(one, settings, context, batchedReplies);
     }),
   );
 }
@@ -48,7 +48,7 @@ async function openLookup(
   one: Placed,
   { on_error, concurrency, timeout_ms }: LookupSettings,
   context: Context,
-  answersBatches: boolean,
+  batchedReplies: boolean,
 ): Promise<Lookup> {
   const { clock, session, log, route } = context;
   const relative = pathOf(one);
@@ -65,7 +65,7 @@ async function openLookup(
     publisher: on_error === "fail" ? first : new ReconnectingPublisher({ open, path, route, clock, log }, first),
     path,
     requests,
-    answersBatches,
+    batchedReplies,
     concurrency,
     timeoutMs: timeout_ms ?? undefined,
     onTrial: context.local(DRY_RUN, () => false),

@@ -15,7 +15,7 @@ export interface SourceSetup {
   readonly path: string;
   readonly requests: Requests;
   /** It answers a whole batch at once: it is not asked for one message after another. */
-  readonly answersBatches: boolean;
+  readonly batchedReplies: boolean;
   readonly concurrency: number;
   readonly timeoutMs: number | undefined;
   readonly cache: { readonly answers: AnswerCache; readonly keys: Keys } | null | undefined;
@@ -135,7 +135,7 @@ export class Source {
     } catch (error) {
       return new Array<Answered>(positions.length).fill({ error });
     }
-    return this.setup.answersBatches ? this.send(requests, signal) : this.sendEach(requests, signal);
+    return this.setup.batchedReplies ? this.send(requests, signal) : this.sendEach(requests, signal);
   }
 
   /** One by one, so many at the same time as there are places. */

@@ -2,13 +2,6 @@ import { codeOf, kindOf, type Outcome } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
 import { ASKED, Asked, batch, contextWith, never, openOutput } from "./looking.ts";
 
-const ANSWERS_BATCHES = {
-  acknowledges: true,
-  replies: true,
-  orderedPublish: false,
-  idempotent: false,
-  answersBatches: true,
-};
 const many = (count: number) => batch(...Array.from({ length: count }, (_, n) => `{"n":${n}}`));
 
 describe("asking", () => {
@@ -32,7 +25,7 @@ describe("asking", () => {
 
   it("sends a whole batch to an endpoint that answers it at once", async () => {
     const asked = new Asked((request) => request.text());
-    const context = { ...contextWith({ asked }), children: [{ type: "asked", output: ANSWERS_BATCHES }] };
+    const context = { ...contextWith({ asked }), children: [{ type: "asked", hints: { batchedReplies: true } }] };
     const { publisher, sink } = await openOutput({ ...ASKED, concurrency: 1 }, { asked }, context);
     await publisher.send(many(20), never);
     expect(asked.sends.map((batch) => batch.length)).toEqual([20]);

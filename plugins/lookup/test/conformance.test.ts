@@ -10,7 +10,7 @@ const from = { static: { body: '{"name":"${payload:n}"}', raw: true } };
 const common = { plugin, middleware: "lookup", transforms: true, context: () => ({ plugins: [standard] }) };
 // An endpoint in a test's context says nothing of itself, so that it is asked with one message after another.
 const inspectsMessages = true;
-const children = [{ type: "static", output: standard.endpoints!["static"]!.output!.capabilities({}, {} as never) }];
+const children = [{ type: "static", hints: { batchedReplies: true } }];
 
 for (const concurrency of [1, 8]) {
   testMiddleware(

@@ -1,4 +1,4 @@
-import type { CheckContext, Finding, MqbError } from "@mqb/core/plugin";
+import type { CheckContext, Diagnostic, MqbError } from "@mqb/core/plugin";
 import { checkTls } from "@mqb/net";
 import { parseServers } from "./client/servers.ts";
 import { errors } from "./errors.ts";
@@ -14,8 +14,8 @@ const LOGINS: readonly Field[] = ["creds_file", "nkey_seed", "token"];
 const OF_STREAM: readonly Field[] = ["stream_max_messages", "stream_max_bytes"];
 
 /** What is wrong with a configuration of the right shape. Touches no network. */
-export function checkNats(config: NatsConfig, { side }: CheckContext): readonly Finding[] {
-  const found: Finding[] = [...names(config, side), ...logins(config), ...checkTls(config.tls, ["tls"], "client")];
+export function checkNats(config: NatsConfig, { side }: CheckContext): readonly Diagnostic[] {
+  const found: Diagnostic[] = [...names(config, side), ...logins(config), ...checkTls(config.tls, ["tls"], "client")];
   try {
     parseServers(config.url);
   } catch (error) {
@@ -29,8 +29,8 @@ export function checkNats(config: NatsConfig, { side }: CheckContext): readonly 
   return [...found, ...withoutEffect(config, side)];
 }
 
-function names({ subject, stream }: NatsConfig, side: "input" | "output"): Finding[] {
-  const found: Finding[] = [];
+function names({ subject, stream }: NatsConfig, side: "input" | "output"): Diagnostic[] {
+  const found: Diagnostic[] = [];
   const wrongSubject = subject == null ? undefined : subjectFault(subject, side === "input");
   if (wrongSubject !== undefined)
     found.push(finding("subject", errors.NAME({ field: "subject", value: subject!, reason: wrongSubject })));
@@ -41,7 +41,7 @@ function names({ subject, stream }: NatsConfig, side: "input" | "output"): Findi
 }
 
 /** A token beside a user name is taken instead of it; other logins exclude each other. */
-function logins(config: NatsConfig): Finding[] {
+function logins(config: NatsConfig): Diagnostic[] {
   const [first, second] = LOGINS.filter((name) => config[name] != null);
   if (first !== undefined && second !== undefined) return [finding(second, errors.TWO_LOGINS({ first, second }))];
   const strong = config.creds_file == null ? "nkey_seed" : "creds_file";
@@ -54,8 +54,8 @@ function logins(config: NatsConfig): Finding[] {
     : [];
 }
 
-function withoutEffect(config: NatsConfig, side: "input" | "output"): Finding[] {
-  const found: Finding[] = [];
+function withoutEffect(config: NatsConfig, side: "input" | "output"): Diagnostic[] {
+  const found: Diagnostic[] = [];
   const set = (field: Field): boolean => config[field] != null && config[field] !== false;
   if (config.no_jetstream) {
     for (const field of [...WITHOUT_JETSTREAM, ...OF_STREAM].filter(set))
@@ -70,11 +70,11 @@ function withoutEffect(config: NatsConfig, side: "input" | "output"): Finding[] 
   return found;
 }
 
-function finding(field: Field, { code, message, hint }: MqbError): Finding {
+function finding(field: Field, { code, message, hint }: MqbError): Diagnostic {
   return { level: "error", path: [field], code, message, ...(hint === undefined ? {} : { hint }) };
 }
 
-function noEffect(field: Field, why: string): Finding {
+function noEffect(field: Field, why: string): Diagnostic {
   const message = `nats.${field} has no effect here: ${why}`;
   return { level: "warning", path: [field], code: "MQB_NATS_NO_EFFECT", message };
 }

@@ -19,11 +19,11 @@ export const nats = defineEndpoint<NatsConfig>({
   },
   input: {
     capabilities: ({ no_jetstream: core }) => ({
-      acknowledges: !core,
-      commitsInOrder: false,
+      redelivery: core ? "none" : "durable",
+      orderedCommit: false,
       replies: true,
       stableIds: !core,
-      replayablePosition: false,
+      positions: "none",
       // The server says how much of a stream is left.
       bounded: !core,
     }),
@@ -31,9 +31,9 @@ export const nats = defineEndpoint<NatsConfig>({
   },
   output: {
     capabilities: ({ no_jetstream: core, delayed_ack: late, request_reply: asks }) => ({
-      acknowledges: asks === true || (!core && !late),
+      confirms: asks === true || (!core && !late),
       replies: asks === true,
-      orderedPublish: false,
+      ordered: false,
       idempotent: false,
       keepsNothing: true,
     }),

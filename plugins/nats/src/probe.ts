@@ -1,4 +1,4 @@
-import type { ProbeContext, ProbeFinding } from "@mqb/core/plugin";
+import type { ProbeContext, ProbeResult } from "@mqb/core/plugin";
 import { describeError, isMqbError } from "@mqb/core/plugin";
 import { connect } from "./client/connect.ts";
 import type { Connection } from "./client/connection.ts";
@@ -7,7 +7,7 @@ import { covers, durableName, subjectsOf } from "./names.ts";
 import type { NatsConfig } from "./schema.ts";
 
 /** Looks at the server, the stream and the consumer; makes none of them and reads nothing. */
-export async function probeNats(config: NatsConfig, context: ProbeContext): Promise<ProbeFinding[]> {
+export async function probeNats(config: NatsConfig, context: ProbeContext): Promise<ProbeResult[]> {
   const identity = `nats ${config.stream ?? ""} ${config.subject ?? ""}`;
   let connection: Connection;
   try {
@@ -32,7 +32,7 @@ export async function probeNats(config: NatsConfig, context: ProbeContext): Prom
   }
 }
 
-async function streamFindings(config: NatsConfig, api: JetStreamApi, context: ProbeContext): Promise<ProbeFinding[]> {
+async function streamFindings(config: NatsConfig, api: JetStreamApi, context: ProbeContext): Promise<ProbeResult[]> {
   const { stream: name, subject } = config;
   if (subject == null) return [];
   const info = name == null ? undefined : await api.stream(name);
@@ -55,19 +55,14 @@ async function streamFindings(config: NatsConfig, api: JetStreamApi, context: Pr
       ];
 }
 
-function exists(
-  name: string,
-  { config: { subjects }, state }: StreamInfo,
-  subject: string,
-  side: string,
-): ProbeFinding {
+function exists(name: string, { config: { subjects }, state }: StreamInfo, subject: string, side: string): ProbeResult {
   const detail = `the stream ${name} has ${state.messages} messages of ${subjects?.join(", ") ?? "other streams"}`;
   const holds = subjects === undefined || subjects.some((pattern) => covers(pattern, subject));
   if (holds || side === "input") return fine("exists", detail);
   return bad("exists", `${detail}; ${subject} is none of them`, "use a subject of the stream");
 }
 
-async function consumer(config: NatsConfig, api: JetStreamApi, stream: string, subject: string): Promise<ProbeFinding> {
+async function consumer(config: NatsConfig, api: JetStreamApi, stream: string, subject: string): Promise<ProbeResult> {
   if (config.subscriber_mode) return fine("consumer", "the route makes a consumer of its own");
   const name = durableName(stream, subject);
   const info = await api.consumer(stream, name);
@@ -78,15 +73,15 @@ async function consumer(config: NatsConfig, api: JetStreamApi, stream: string, s
   );
 }
 
-function fine(check: string, detail: string): ProbeFinding {
+function fine(check: string, detail: string): ProbeResult {
   return { check, ok: true, detail };
 }
 
-function bad(check: string, detail: string, hint: string): ProbeFinding {
+function bad(check: string, detail: string, hint: string): ProbeResult {
   return { check, ok: false, detail, hint };
 }
 
-function failing(error: unknown): ProbeFinding {
+function failing(error: unknown): ProbeResult {
   const check = isMqbError(error) && error.code === "MQB_NATS_LOGIN" ? "credentials" : "reachable";
   const hint = isMqbError(error) ? error.hint : undefined;
   return { check, ok: false, detail: describeError(error), ...(hint === undefined ? {} : { hint }) };

@@ -57,7 +57,7 @@ describe("a nats configuration", () => {
       input: { memory: { topic: "t" } },
       output: { nats: { url, no_jetstream: true } },
     });
-    expect(plan?.output.output?.acknowledges).toBe(false);
+    expect(plan?.output.output?.confirms).toBe(false);
   });
 
   it("cannot be resumed, and says why", () => {

@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
-import { type CheckContext, defineMiddleware, type Finding, isMqbError, type OpenContext } from "@mqb/core/plugin";
+import { type CheckContext, type Diagnostic, defineMiddleware, isMqbError, type OpenContext } from "@mqb/core/plugin";
 import { type JsonValue, parseJson } from "@mqb/json";
 import { type TransformSettings, transformSchema } from "./config.ts";
 import { transformReceived } from "./consumer.ts";
@@ -72,8 +72,8 @@ async function readSchema(file: string, { baseDir, session }: OpenContext): Prom
 }
 
 /** Looks at no file: that of the schema may be on another machine. */
-function check(settings: TransformSettings, context: CheckContext): readonly Finding[] {
-  const findings: Finding[] = [];
+function check(settings: TransformSettings, context: CheckContext): readonly Diagnostic[] {
+  const findings: Diagnostic[] = [];
   const attempt = (path: readonly string[], compile: () => void): void => {
     try {
       compile();
@@ -95,7 +95,7 @@ function check(settings: TransformSettings, context: CheckContext): readonly Fin
   return findings;
 }
 
-function findingOf(path: readonly string[], error: unknown): Finding {
+function findingOf(path: readonly string[], error: unknown): Diagnostic {
   if (!isMqbError(error)) throw error;
   const { code, message, hint } = error;
   return { level: "error", path, code, message, ...(hint === undefined ? {} : { hint }) };

@@ -1,12 +1,12 @@
 import { createRegistry } from "@mqb/core";
-import type { CheckContext, Finding } from "@mqb/core/plugin";
+import type { CheckContext, Diagnostic } from "@mqb/core/plugin";
 import expression from "@mqb/expression";
 import { describe, expect, it } from "vitest";
 import plugin, { type TransformConfig } from "../src/index.ts";
 
 const context = { expressions: () => expression.expressions! } as unknown as CheckContext;
 
-function check(config: TransformConfig): readonly Finding[] {
+function check(config: TransformConfig): readonly Diagnostic[] {
   return plugin.middlewares!["transform"]!.check!(config, context);
 }
 

@@ -1,4 +1,4 @@
-import { type CheckContext, defineEndpoint, type Finding, isMqbError } from "@mqb/core/plugin";
+import { type CheckContext, type Diagnostic, defineEndpoint, isMqbError } from "@mqb/core/plugin";
 import { checkTls } from "@mqb/net";
 import { listenAddress, targetOf } from "./address.ts";
 import { openConsumer } from "./consumer/consumer.ts";
@@ -12,12 +12,11 @@ export const websocketEndpoint = defineEndpoint({
   input: {
     capabilities: () => ({
       // A client is told of nothing: what was received and not settled is lost with the process, and kept until then.
-      acknowledges: false,
-      takesBack: true,
-      commitsInOrder: false,
+      redelivery: "in-process",
+      orderedCommit: false,
       replies: true,
       stableIds: false,
-      replayablePosition: false,
+      positions: "none",
       bounded: false,
     }),
     open: openConsumer,
@@ -25,9 +24,9 @@ export const websocketEndpoint = defineEndpoint({
   output: {
     capabilities: () => ({
       // The system takes what the server has not read yet, and may never read.
-      acknowledges: false,
+      confirms: false,
       replies: false,
-      orderedPublish: false,
+      ordered: false,
       idempotent: false,
       keepsNothing: true,
     }),
@@ -37,7 +36,7 @@ export const websocketEndpoint = defineEndpoint({
   probe,
 });
 
-function check(settings: WebSocketSettings, { side }: CheckContext): readonly Finding[] {
+function check(settings: WebSocketSettings, { side }: CheckContext): readonly Diagnostic[] {
   try {
     return side === "output" ? checkTarget(settings) : checkAddress(settings);
   } catch (error) {
@@ -47,15 +46,15 @@ function check(settings: WebSocketSettings, { side }: CheckContext): readonly Fi
   }
 }
 
-function checkTarget({ url, tls }: WebSocketSettings): readonly Finding[] {
+function checkTarget({ url, tls }: WebSocketSettings): readonly Diagnostic[] {
   return checkTls(targetOf(url).secure ? { ...tls, required: true } : tls, ["tls"], "client");
 }
 
-function checkAddress({ url, tls, path }: WebSocketSettings): readonly Finding[] {
+function checkAddress({ url, tls, path }: WebSocketSettings): readonly Diagnostic[] {
   const address = listenAddress(url);
   const found = checkTls(address.secure ? { ...tls, required: true } : tls, ["tls"], "listener");
   if (address.path === undefined || path == null || path === "") return found;
-  const twice: Finding = {
+  const twice: Diagnostic = {
     level: "error",
     path: ["path"],
     code: "MQB_WEBSOCKET_PATH_TWICE",

@@ -1,17 +1,17 @@
 import { once } from "node:events";
 import { createServer } from "node:net";
-import { describeError, type ProbeContext, type ProbeFinding } from "@mqb/core/plugin";
+import { describeError, type ProbeContext, type ProbeResult } from "@mqb/core/plugin";
 import { listenAddress, targetOf } from "./address.ts";
 import { siteText } from "./consumer/consumer.ts";
 import { connect } from "./publisher/connect.ts";
 import type { WebSocketSettings } from "./schema.ts";
 
 /** Whether the address is free, or the server takes WebSocket clients. Leaves nothing open. */
-export async function probe(settings: WebSocketSettings, context: ProbeContext): Promise<readonly ProbeFinding[]> {
+export async function probe(settings: WebSocketSettings, context: ProbeContext): Promise<readonly ProbeResult[]> {
   return context.side === "input" ? [await probeAddress(settings)] : [await probeServer(settings, context)];
 }
 
-async function probeAddress(settings: WebSocketSettings): Promise<ProbeFinding> {
+async function probeAddress(settings: WebSocketSettings): Promise<ProbeResult> {
   const { host, port } = listenAddress(settings.url);
   const site = siteText(settings);
   const identity = `websocket ${site}`;
@@ -27,7 +27,7 @@ async function probeAddress(settings: WebSocketSettings): Promise<ProbeFinding> 
   }
 }
 
-async function probeServer(settings: WebSocketSettings, context: ProbeContext): Promise<ProbeFinding> {
+async function probeServer(settings: WebSocketSettings, context: ProbeContext): Promise<ProbeResult> {
   const { text } = targetOf(settings.url);
   const identity = `websocket ${text.replace(/^wss?:\/\//, "")}`;
   try {

@@ -15,17 +15,17 @@ export default definePlugin({
       schema: pigeonholeSchema,
       input: {
         capabilities: () => ({
-          acknowledges: true,
-          commitsInOrder: false,
+          redelivery: "durable",
+          orderedCommit: false,
           replies: false,
           stableIds: true,
-          replayablePosition: false,
+          positions: "none",
           bounded: true,
         }),
         open: openConsumer,
       },
       output: {
-        capabilities: () => ({ acknowledges: true, replies: false, orderedPublish: false, idempotent: false }),
+        capabilities: () => ({ confirms: true, replies: false, ordered: false, idempotent: false }),
         open: openPublisher,
       },
     }),

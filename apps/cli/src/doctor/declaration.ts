@@ -13,7 +13,7 @@ export const DOCTOR: CommandDeclaration = {
   name: "doctor",
   summary: "Connect to everything that the routes name, and say what is missing",
   description:
-    "Checks the configuration, then looks at each endpoint and state store of the routes: whether it can be reached, takes the credentials, has the topic, table or file, and permits what the route does; also whether clocks agree and whether a route reads what it writes. Writes nothing and takes no message. An endpoint that offers no way to be looked at is opened and closed where that is harmless, and is reported as not probed otherwise.",
+    "Checks the configuration, then looks at each endpoint and state store of the routes: whether it can be reached, takes the credentials, has the topic, table or file, and permits what the route does; also whether clocks agree and whether a route reads what it writes. Writes nothing and takes no message. An endpoint without a probe is reported as not probed.",
   positionals: [
     { name: "ROUTE", help: "The routes to look at; all that are enabled when none is named", repeat: true },
   ],

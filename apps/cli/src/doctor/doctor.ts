@@ -1,6 +1,6 @@
 import { type ConfiguredRoute, renderProblem } from "@mqb/config";
 import type { Redactor } from "@mqb/config/uri";
-import type { ProbeFinding } from "@mqb/core/plugin";
+import type { ProbeResult } from "@mqb/core/plugin";
 import type { ParsedArgs } from "../args/parse.ts";
 import { exitCode, hidden } from "../check/check.ts";
 import { loadChecked } from "../check/load.ts";
@@ -53,7 +53,7 @@ function exitOf(examined: readonly Examined[]): number {
   return examined.some(({ sights }) => failing(sights).length > 0) ? EXIT.unreachable : ofConfiguration;
 }
 
-function failing(sights: readonly Sight[]): ProbeFinding[] {
+function failing(sights: readonly Sight[]): ProbeResult[] {
   return sights.flatMap((sight) => sight.findings.filter((finding) => !finding.ok));
 }
 

@@ -1,12 +1,12 @@
 import type { ConfiguredRoute } from "@mqb/config";
-import { createBridge, formatPath, type Registry, type ResolvedEndpoint, type RoutePlan } from "@mqb/core";
+import { formatPath, type Registry, type ResolvedEndpoint, type RoutePlan } from "@mqb/core";
 import {
   type Clock,
   codeOf,
   describeError,
   isMqbError,
   type Logger,
-  type ProbeFinding,
+  type ProbeResult,
   silentLogger,
 } from "@mqb/core/plugin";
 import { endpointsOf, storesOf } from "./places.ts";
@@ -30,9 +30,9 @@ export interface Sight {
   readonly path: string;
   /** The endpoint's key, or the URL's scheme of a store. */
   readonly name: string;
-  /** `probed`: it looked itself; `opened`: it was opened and closed; `not probed`: it cannot be looked at harmlessly. */
-  readonly how: "probed" | "opened" | "not probed";
-  readonly findings: readonly ProbeFinding[];
+  /** `not probed`: the endpoint has no probe. */
+  readonly how: "probed" | "not probed";
+  readonly findings: readonly ProbeResult[];
 }
 
 /** A clock that is further off than this is a finding. */
@@ -40,7 +40,7 @@ const SKEW_MS = 5000;
 
 /** Looks at everything that a route connects to, at the same time. Writes nothing, takes no message; never rejects. */
 export async function look(route: ConfiguredRoute, plan: RoutePlan, options: LookOptions): Promise<Sight[]> {
-  const endpoints = endpointsOf(plan).map((endpoint) => lookAtEndpoint(endpoint, route, plan, options));
+  const endpoints = endpointsOf(plan).map((endpoint) => lookAtEndpoint(endpoint, route, options));
   const stores = storesOf(plan).map(({ path, url }) => lookAtStore(path, url, options));
   const sights = await Promise.all([...endpoints, ...stores]);
   const loop = readsWhatItWrites(sights);
@@ -50,7 +50,6 @@ export async function look(route: ConfiguredRoute, plan: RoutePlan, options: Loo
 async function lookAtEndpoint(
   endpoint: ResolvedEndpoint,
   route: ConfiguredRoute,
-  plan: RoutePlan,
   options: LookOptions,
 ): Promise<Sight> {
   const { definition, type, side, config } = endpoint;
@@ -67,20 +66,7 @@ async function lookAtEndpoint(
     });
     return { ...place, how: "probed", findings };
   }
-  if (endpoint === plan.input && endpoint.input?.opensHarmlessly)
-    return { ...place, how: "opened", findings: await patiently(options, () => openAndClose(route, options)) };
   return { ...place, how: "not probed", findings: [] };
-}
-
-/** Opens the route's source without its middlewares, and closes it before it has received anything. */
-async function openAndClose(
-  route: ConfiguredRoute,
-  { registry, endpoints, baseDir, clock }: LookOptions,
-): Promise<ProbeFinding[]> {
-  const { middlewares: _, ...bare } = (route.config as { input: Record<string, unknown> }).input;
-  const consumer = await createBridge({ registry, endpoints, clock, baseDir }).openConsumer(bare);
-  await consumer.close();
-  return [{ check: "reachable", ok: true, detail: "it could be opened" }];
 }
 
 async function lookAtStore(path: string, url: string, options: LookOptions): Promise<Sight> {
@@ -102,8 +88,8 @@ async function lookAtStore(path: string, url: string, options: LookOptions): Pro
 /** The findings; one that is not ok when it fails or takes too long. */
 async function patiently(
   { clock, timeoutMs, stop }: LookOptions,
-  run: (signal: AbortSignal) => Promise<readonly ProbeFinding[]>,
-): Promise<readonly ProbeFinding[]> {
+  run: (signal: AbortSignal) => Promise<readonly ProbeResult[]>,
+): Promise<readonly ProbeResult[]> {
   const late = new AbortController();
   const signal = AbortSignal.any([late.signal, stop]);
   const given = new Promise<never>((_, reject) => {
@@ -120,7 +106,7 @@ async function patiently(
   }
 }
 
-function failure(error: unknown): ProbeFinding {
+function failure(error: unknown): ProbeResult {
   const code = codeOf(error);
   const detail = code === undefined ? describeError(error) : `${describeError(error)} [${code}]`;
   const hint = isMqbError(error) ? error.hint : undefined;
@@ -128,7 +114,7 @@ function failure(error: unknown): ProbeFinding {
 }
 
 /** The server's clock against the own one, with the time that the question took on the server's side. */
-function clockFinding({ serverTime }: ProbeFinding, before: number, after: number): ProbeFinding[] {
+function clockFinding({ serverTime }: ProbeResult, before: number, after: number): ProbeResult[] {
   if (serverTime === undefined) return [];
   const skew = serverTime < before ? serverTime - before : serverTime > after ? serverTime - after : 0;
   const off = `${(Math.abs(skew) / 1000).toFixed(1)} s`;

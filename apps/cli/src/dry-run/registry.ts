@@ -76,8 +76,8 @@ function onTrial({ name, definition }: Registered<EndpointDefinition>, trial: Tr
 }
 
 /** Whether what is read from a source on trial comes again: it is acknowledged, or has a position that was not moved. */
-export function canBeTried({ acknowledges, stableIds, bounded, replayablePosition }: InputCapabilities): boolean {
-  return acknowledges || replayablePosition || (bounded && stableIds);
+export function canBeTried({ redelivery, stableIds, bounded, positions }: InputCapabilities): boolean {
+  return redelivery === "durable" || positions === "replayable" || (bounded && stableIds);
 }
 
 function unacknowledged(inner: Consumer, trial: Trial | undefined): Consumer {

@@ -25,10 +25,10 @@ function order({ options, input, output }: RoutePlan): string[] {
   const { concurrency, batchSize } = options;
   const batches = concurrency === 1 ? "One batch is" : `Up to ${concurrency} batches are`;
   const sentences = [`${batches} worked on at a time, each of at most ${batchSize} messages.`];
-  if (output.output!.orderedPublish)
+  if (output.output!.ordered)
     sentences.push(`The output "${output.type}" takes one batch after another, in the order of receipt.`);
   else if (concurrency > 1) sentences.push("A batch may overtake an older one on its way to the output.");
-  if (input.input!.commitsInOrder)
+  if (input.input!.orderedCommit)
     sentences.push(
       `The input "${input.type}" takes acknowledgements in the order of receipt only: each waits for the older ones.`,
     );
@@ -38,7 +38,8 @@ function order({ options, input, output }: RoutePlan): string[] {
 function duplicated({ input, output, guarantee }: RoutePlan): string[] {
   const source = input.input!;
   const sink = output.output!;
-  if (!source.acknowledges) return [`Nothing by the route: the input "${input.type}" gives no message a second time.`];
+  if (source.redelivery !== "durable")
+    return [`Nothing by the route: the input "${input.type}" gives no message a second time.`];
   if (guarantee.level === "effectively_once")
     return [`Nothing that stays: what comes again is recognised, since ${guarantee.reason}.`];
   const sentences = [
@@ -51,11 +52,11 @@ function duplicated({ input, output, guarantee }: RoutePlan): string[] {
 
 function lost({ input, output }: RoutePlan): string[] {
   const sentences: string[] = [];
-  if (!input.input!.acknowledges)
+  if (input.input!.redelivery !== "durable")
     sentences.push(
       `What was read from the input "${input.type}" and not yet accepted by the output, when the process dies, a connection breaks or a send fails: the input takes nothing back.`,
     );
-  if (!output.output!.acknowledges)
+  if (!output.output!.confirms)
     sentences.push(
       `What the output "${output.type}" was given and has not written when something breaks: it does not confirm what it takes.`,
     );
@@ -80,7 +81,7 @@ function drain({ options, input }: RoutePlan): string[] {
 }
 
 function stop({ input }: RoutePlan): string[] {
-  const rest = input.input!.acknowledges ? "goes back to the source" : "is lost";
+  const rest = input.input!.redelivery === "durable" ? "goes back to the source" : "is lost";
   return [
     `A signal stops the reading; what is in flight is finished within 5 s, the output is flushed, both ends are closed. What is not finished by then ${rest}.`,
   ];
@@ -88,9 +89,10 @@ function stop({ input }: RoutePlan): string[] {
 
 function reconnect({ options, input }: RoutePlan): string[] {
   const { reconnectIntervalMs } = options;
-  const again = input.input!.acknowledges
-    ? "What was not acknowledged comes again."
-    : "What was in flight does not come again.";
+  const again =
+    input.input!.redelivery === "durable"
+      ? "What was not acknowledged comes again."
+      : "What was in flight does not come again.";
   return [
     `When a connection breaks, both ends are closed and opened again, after ${reconnectIntervalMs} ms at first, then after pauses that double up to 10 s. ${again}`,
   ];

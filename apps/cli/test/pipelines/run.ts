@@ -72,7 +72,7 @@ class World {
     this.other = new Sink(faults, pipeline.faults);
     this.dead = new Sink(faults, { busy: 0, cut: pipeline.faults.cut / 2 }, true);
     const fakes = fakePlugin({
-      source: { consumer: () => this.source.open(), input: { commitsInOrder: pipeline.ordered } },
+      source: { consumer: () => this.source.open(), input: { orderedCommit: pipeline.ordered } },
       sink: { publisher: () => this.sink.open() },
       other: { publisher: () => this.other.open() },
       dead: { publisher: () => this.dead.open() },

@@ -121,7 +121,7 @@ function batchSizeOf(definition: EndpointDefinition, root: JsonSchema): number |
     service: () => undefined,
   };
   try {
-    return definition.output!.capabilities(result.value, context).defaultBatchSize;
+    return definition.output!.hints?.(result.value, context).defaultBatchSize;
   } catch (error) {
     if (isMqbError(error)) return undefined;
     throw error;

@@ -72,19 +72,19 @@ function endpointOf(stub: EndpointStub, opened: Opened): EndpointDefinition {
   const node = nodeOf(stub);
   const { positions = false, replies } = stub;
   const input: InputCapabilities = {
-    acknowledges: true,
-    commitsInOrder: false,
+    redelivery: "durable",
+    orderedCommit: false,
     replies: replies === true,
     stableIds: true,
-    replayablePosition: positions,
+    positions: positions ? "replayable" : "none",
     bounded: false,
   };
   const output = (config: Readonly<Record<string, unknown>>): OutputCapabilities => ({
-    acknowledges: true,
+    confirms: true,
     replies: replies === true || (typeof replies === "string" && config[replies] === true),
-    orderedPublish: false,
+    ordered: false,
     idempotent: false,
-    ...(stub.names && config["name_by"] === "source_position" ? { needsPositions: "name_by: source_position" } : {}),
+    ...(stub.names && config["name_by"] === "source_position" ? { requiresPositions: "name_by: source_position" } : {}),
   });
   return defineEndpoint<Readonly<Record<string, unknown>>>({
     description: "",

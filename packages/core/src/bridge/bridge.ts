@@ -140,7 +140,15 @@ function startOne(route: Route): Promise<StartResult> {
 /** An end that is opened by itself is its own route: what its session holds goes with it. */
 async function openDirect<E extends Closable>(bridge: BridgeScope, opening: (scope: OpenScope) => Promise<E>) {
   const own = { signal: new AbortController().signal, accounting: new Accounting(), sessions: new Map() };
-  const scope = { bridge, route: "direct", ...own, draining: false, allowFaultInjection: false, positions: false };
+  const scope = {
+    bridge,
+    route: "direct",
+    ...own,
+    draining: false,
+    allowFaultInjection: false,
+    willReconnect: () => false,
+    positions: false,
+  };
   try {
     const end = await opening(scope);
     // oxlint-disable-next-line typescript/no-misused-promises -- `finally` waits for what its callback returns

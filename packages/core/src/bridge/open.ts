@@ -2,9 +2,10 @@ import { isAbsolute } from "node:path";
 import { formatPath, type Path, splitPath } from "../config/path.ts";
 import { Problems } from "../config/problem.ts";
 import { expressionsOf, type ResolvedEndpoint, type ResolvedMiddleware, resolveEndpoint } from "../config/resolve.ts";
+import type { InputCapabilities, OutputCapabilities } from "../contract/capabilities.ts";
 import type { MiddlewareContext, OpenContext, Side } from "../contract/context.ts";
 import type { References } from "../contract/definition.ts";
-import type { Consumer, InputCapabilities, OutputCapabilities, Publisher } from "../contract/endpoint.ts";
+import type { Consumer, Publisher } from "../contract/endpoint.ts";
 import type { MaybePromise } from "../contract/maybe-promise.ts";
 import type { StoreContext } from "../contract/plugin.ts";
 import type { StateStore } from "../contract/store.ts";
@@ -29,7 +30,10 @@ export interface BridgeScope extends StoreContext {
 
 /** What the endpoints of one route, or of one directly opened endpoint, share. */
 export interface OpenScope
-  extends Pick<OpenContext, "route" | "signal" | "draining" | "allowFaultInjection" | "positions" | "accounting"> {
+  extends Pick<
+    OpenContext,
+    "route" | "signal" | "draining" | "allowFaultInjection" | "positions" | "accounting" | "willReconnect"
+  > {
   readonly bridge: BridgeScope;
   /** By path; outlives reconnects. */
   readonly sessions: Map<string, Map<string, unknown>>;

@@ -51,19 +51,18 @@ function planOf(
   checkPositions(input, output, problems.at("output"));
   const guarantee = inferGuarantee(input, output);
   if (requiredDelivery && isWeaker(guarantee.level, requiredDelivery)) {
-    const { acknowledgesWith: setting } = input.input!;
+    const setting = input.hints.durableSetting;
     const { code, message, hint } = coreErrors.GUARANTEE({ required: requiredDelivery, setting, ...guarantee });
     problems.add({ level: "error", code, path: ["required_delivery"], message, hint: hint! });
   }
-  const batchSize = (raw["batch_size"] ?? output.output!.defaultBatchSize ?? options.batchSize) as number;
+  const batchSize = (raw["batch_size"] ?? output.hints.defaultBatchSize ?? options.batchSize) as number;
   return { name, options: { ...options, batchSize }, input, output, guarantee };
 }
 
 /** A sink that names what it writes by source positions has no name for what comes without one. */
 function checkPositions(input: ResolvedEndpoint, output: ResolvedEndpoint, problems: Problems): void {
-  const setting = output.output!.needsPositions;
-  const { positions, replayablePosition } = input.input!;
-  if (setting === undefined || (positions ?? replayablePosition)) return;
+  const setting = output.output!.requiresPositions;
+  if (setting === undefined || input.input!.positions !== "none") return;
   const message = `${setting} of "${output.type}" needs an input with a replayable position, which "${input.type}" does not have`;
   problems.error("MQB_CONFIG_NO_POSITION", message, "let the output name what it writes in another way");
 }

@@ -1,4 +1,4 @@
-import type { Finding } from "../contract/definition.ts";
+import type { Diagnostic } from "../contract/definition.ts";
 import type { Path } from "./path.ts";
 import type { problemCodes } from "./problem-codes.ts";
 
@@ -6,7 +6,7 @@ import type { problemCodes } from "./problem-codes.ts";
  * One fault or remark about a configuration, in the place where it was written: its path is from the route, as
  * `["output", "file", "pth"]`. Core's own codes are the keys of `problemCodes`; definitions bring theirs.
  */
-export type Problem = Finding;
+export type Problem = Diagnostic;
 
 /** Collects the problems of one place in a route; `at` is a place below it, of the same collection. */
 export class Problems {

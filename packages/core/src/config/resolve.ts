@@ -1,3 +1,10 @@
+import {
+  type EndpointHints,
+  type InputCapabilities,
+  type OutputCapabilities,
+  resolveInputCapabilities,
+  resolveOutputCapabilities,
+} from "../contract/capabilities.ts";
 import type { Side } from "../contract/context.ts";
 import type {
   CheckContext,
@@ -7,7 +14,6 @@ import type {
   References,
   ResolvedChild,
 } from "../contract/definition.ts";
-import type { InputCapabilities, OutputCapabilities } from "../contract/endpoint.ts";
 import type { ExpressionCompiler } from "../contract/expression.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { describeError, isMqbError } from "../errors/mqb-error.ts";
@@ -43,6 +49,7 @@ export interface ResolvedEndpoint {
   readonly middlewares: readonly ResolvedMiddleware[];
   readonly input?: InputCapabilities;
   readonly output?: OutputCapabilities;
+  readonly hints: EndpointHints;
   /** Those of its middlewares too. */
   readonly children: readonly ResolvedEndpoint[];
 }
@@ -143,9 +150,9 @@ function checkConfig({ name, definition }: Found, raw: unknown, nested: Nested, 
   for (const child of (valid ? guarded(place, nestedIn) : likely(nestedIn)) ?? []) {
     const one = resolveEndpoint(child.endpoint, child.side, scope, place.at(...splitPath(child.path)), around);
     if (!one) continue;
-    const { type, input, output } = one;
+    const { type, input, output, hints } = one;
     children.push(one);
-    resolved.push({ ...child, type, ...(input ? { input } : {}), ...(output ? { output } : {}) });
+    resolved.push({ ...child, type, hints, ...(input ? { input } : {}), ...(output ? { output } : {}) });
   }
   if (!valid) return undefined;
   const { route, draining, allowFaultInjection } = scope;
@@ -193,8 +200,18 @@ function layersOf(
   side: Side,
   { config, context }: Checked,
   middlewares: readonly Unlayered[],
-): Pick<ResolvedEndpoint, "middlewares" | "input" | "output"> {
-  let capabilities: Capabilities = definition[side]!.capabilities(config, context);
+): Pick<ResolvedEndpoint, "middlewares" | "input" | "output" | "hints"> {
+  let capabilities: Capabilities =
+    side === "input"
+      ? resolveInputCapabilities(definition.input!.capabilities(config, context))
+      : resolveOutputCapabilities(definition.output!.capabilities(config, context));
+  const childSizes = definition.structural
+    ? context.children.flatMap((child) => child.hints?.defaultBatchSize ?? [])
+    : [];
+  const hints = {
+    ...(childSizes.length > 0 && { defaultBatchSize: Math.max(...childSizes) }),
+    ...definition[side]!.hints?.(config, context),
+  };
   // Next to the transport stands the last entry of an input's list, the first one of an output's.
   const outwards = side === "input" ? middlewares.toReversed() : middlewares;
   const layers = outwards.map((one) => {
@@ -204,7 +221,7 @@ function layersOf(
       capabilities = { ...capabilities, keepsNothing: false };
     return { ...one, below };
   });
-  return { [side]: capabilities, middlewares: side === "input" ? layers.reverse() : layers };
+  return { [side]: capabilities, hints, middlewares: side === "input" ? layers.reverse() : layers };
 }
 
 function withName(definition: EndpointDefinition, config: unknown, route: string): unknown {

@@ -1,8 +1,9 @@
 import type { Path } from "../config/path.ts";
 import type { Accounting } from "../route/accounting.ts";
+import type { OutputCapabilities } from "./capabilities.ts";
 import type { Clock } from "./clock.ts";
 import type { ResolvedChild } from "./definition.ts";
-import type { Consumer, OutputCapabilities, Publisher } from "./endpoint.ts";
+import type { Consumer, Publisher } from "./endpoint.ts";
 import type { ExpressionCompiler } from "./expression.ts";
 import type { Logger } from "./log.ts";
 import type { FindService } from "./plugin.ts";
@@ -37,6 +38,11 @@ export interface OpenContext {
    * last close, within two seconds each: a stream that must stay open over reconnects, for instance.
    */
   readonly session: Map<string, unknown>;
+  /**
+   * Returns `true` while the route is closing this endpoint in order to reopen it. `close` can then leave a subscription
+   * in `session` instead of requeuing its messages. The route may still be stopped first, which disposes the session.
+   */
+  willReconnect(): boolean;
   /** One value per key and bridge, made by whoever asks first: in-process topics and other shared state. */
   local<T>(key: string, make: () => T): T;
   /**
@@ -67,7 +73,7 @@ export interface MiddlewareContext<Capabilities> extends OpenContext {
   /** What the end that it wraps can do; the middlewares below this one are worked in. */
   readonly below: Capabilities;
   /** The endpoints nested in its configuration, as its definition names them: what they were declared to be able to do. */
-  readonly children: readonly Pick<ResolvedChild, "type" | "input" | "output">[];
+  readonly children: readonly Pick<ResolvedChild, "type" | "input" | "output" | "hints">[];
 }
 
 export type Side = "input" | "output";

@@ -1,6 +1,7 @@
+import type { EndpointHints, InputCapabilities, OutputCapabilities } from "./capabilities.ts";
 import type { Checkpoint, CheckpointContext } from "./checkpoint.ts";
 import type { MiddlewareContext, OpenContext, Side } from "./context.ts";
-import type { Consumer, InputCapabilities, OutputCapabilities, Publisher } from "./endpoint.ts";
+import type { Consumer, Publisher } from "./endpoint.ts";
 import type { MaybePromise } from "./maybe-promise.ts";
 import type { ConfigSchema } from "./schema.ts";
 
@@ -23,10 +24,11 @@ export interface ResolvedChild extends ChildEndpoint {
   readonly type: string;
   readonly input?: InputCapabilities;
   readonly output?: OutputCapabilities;
+  readonly hints?: EndpointHints;
 }
 
 /** A fault or remark that a definition finds in a configuration of the right shape. */
-export interface Finding {
+export interface Diagnostic {
   /** A `note` says what is good to know, such as a setting without effect. */
   readonly level: "error" | "warning" | "note";
   /** Relative to the endpoint's or middleware's configuration; empty = the whole of it. */
@@ -55,7 +57,7 @@ export type ProbeContext = Pick<
 >;
 
 /** One thing that `mqb doctor` has looked at. Holds no secret. */
-export interface ProbeFinding {
+export interface ProbeResult {
   /** What: `reachable`, `credentials`, `exists`, `readable`, `writable`, `space`, `clock`, …; one word. */
   readonly check: string;
   readonly ok: boolean;
@@ -71,7 +73,8 @@ export interface ProbeFinding {
 
 /** One side of a kind of endpoint. */
 export interface EndpointSide<C, Capabilities, End> {
-  capabilities(config: C, context: CheckContext): Capabilities;
+  capabilities(config: C, context: CheckContext): Partial<Capabilities>;
+  hints?(config: C, context: CheckContext): EndpointHints;
   /** Connects; rejects with `connection` or `config` errors. Called at start and at every reconnect. */
   open(config: C, context: OpenContext): MaybePromise<End>;
 }
@@ -112,13 +115,13 @@ export interface EndpointDefinition<C = unknown> {
   /** The nested endpoints of a configuration, so that they are checked with it. */
   children?(config: C, side: Side, references: References): readonly ChildEndpoint[];
   /** Checks beyond the shape. Offline: touches no network; may look at local files only to read. */
-  check?(config: C, context: CheckContext): readonly Finding[];
+  check?(config: C, context: CheckContext): readonly Diagnostic[];
   /**
    * Looks whether this configuration would work, for `mqb doctor`: connects, writes and changes nothing, takes no message,
    * leaves nothing open. What it meets is a finding, not an error: only `signal` makes it reject. Nested endpoints are
    * looked at by themselves. At most once per endpoint and call of the command.
    */
-  probe?(config: C, context: ProbeContext): Promise<readonly ProbeFinding[]>;
+  probe?(config: C, context: ProbeContext): Promise<readonly ProbeResult[]>;
 }
 
 /** A kind of middleware: a decorator around one consumer or one publisher. A side it does not offer is a start error. */
@@ -139,5 +142,5 @@ export interface MiddlewareDefinition<C = unknown> {
   inputCapabilities?(inner: InputCapabilities, config: C): InputCapabilities;
   outputCapabilities?(inner: OutputCapabilities, config: C): OutputCapabilities;
   children?(config: C, side: Side, references: References): readonly ChildEndpoint[];
-  check?(config: C, context: CheckContext): readonly Finding[];
+  check?(config: C, context: CheckContext): readonly Diagnostic[];
 }

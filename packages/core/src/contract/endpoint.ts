@@ -12,7 +12,7 @@ export interface Delivery {
   readonly emptied?: boolean | "held";
   /**
    * Settles the batch: `undefined` = every message acked, else one disposition per message, by position. The route
-   * calls it exactly once, also for an empty batch, in the order of receipt where the consumer `commitsInOrder`. Younger
+   * calls it exactly once, also for an empty batch, in the order of receipt where the consumer `orderedCommit`. Younger
    * deliveries that were in flight are committed behind a nack too: a cumulative position must stay before it. It
    * does not call it for what was cut off by a stop, and where commits are in order not behind one that failed: that is
    * the source's again when the consumer is closed.
@@ -81,57 +81,4 @@ export interface EndpointStatus {
   readonly progress?: { readonly position: number; readonly total: number };
   readonly error?: string;
   readonly details?: Readonly<Record<string, unknown>>;
-}
-
-/** What a source can do, declared by the endpoint; runtime, conformance suite, guarantee and docs read it. */
-export interface InputCapabilities {
-  /** An unacked message comes back after a crash or a nack. */
-  readonly acknowledges: boolean;
-  /** The setting with which it would, as users write it: `enable_nack: true`. */
-  readonly acknowledgesWith?: string;
-  /** A nacked message comes again while the process lives, also where it would not after a crash. Default: as `acknowledges`. */
-  readonly takesBack?: boolean;
-  /** `commit` must be called in the order of receipt (cumulative positions). */
-  readonly commitsInOrder: boolean;
-  /** A `reply` disposition reaches the one who sent the message. */
-  readonly replies: boolean;
-  /** The same message has the same id when it is delivered or read again. */
-  readonly stableIds: boolean;
-  /** Can stamp messages with positions (`mqb.src.*`) that repeat when the source is read again. */
-  readonly replayablePosition: boolean;
-  /** Can stamp positions, if perhaps not such ones [as `replayablePosition`]. */
-  readonly positions?: boolean;
-  /**
-   * Knows its end: when draining, `receive` resolves empty exactly when everything was read. Of other sources the
-   * route takes a second of silence for the end, and aborts their `receive` then; one that has not settled a second later
-   * is not waited for.
-   */
-  readonly bounded: boolean;
-  /** Opening and closing without a `receive` changes nothing at the source: `mqb doctor` may try it. */
-  readonly opensHarmlessly?: boolean;
-  /** The setting with which nothing is kept for it while no route runs, so that it cannot be a later phase of a `sequence`. */
-  readonly forgetsWith?: string;
-}
-
-/** What a sink can do. */
-export interface OutputCapabilities {
-  /** `send` resolves only after the sink has really accepted. */
-  readonly acknowledges: boolean;
-  /** Outcomes can be `replied`. */
-  readonly replies: boolean;
-  /** The route must call `send` one at a time, in the order of receipt. */
-  readonly orderedPublish: boolean;
-  /** Sending a message with the same identity twice has the effect of sending it once. */
-  readonly idempotent: boolean;
-  /**
-   * The setting that makes the sink name what it writes by source positions, for messages. The input of its route is
-   * opened with `OpenContext.positions` then; one that has no positions is refused.
-   */
-  readonly needsPositions?: string;
-  /** The batch size that suits the sink, when the user gives none. */
-  readonly defaultBatchSize?: number;
-  /** Answers a batch with one request, or without any: whoever asks it does not send it one message after another. */
-  readonly answersBatches?: boolean;
-  /** When `send` has resolved, nothing of the sink refers to the batch, a message of it or their bytes. */
-  readonly keepsNothing?: boolean;
 }

@@ -1,5 +1,5 @@
 import type { OpenContext } from "./context.ts";
-import type { EndpointDefinition, MiddlewareDefinition, ProbeFinding } from "./definition.ts";
+import type { EndpointDefinition, MiddlewareDefinition, ProbeResult } from "./definition.ts";
 import type { ExpressionCompiler } from "./expression.ts";
 import type { MaybePromise } from "./maybe-promise.ts";
 import type { StateStore } from "./store.ts";
@@ -18,7 +18,7 @@ export interface StoreDefinition {
   readonly durable: boolean;
   open(url: string, context: StoreContext): MaybePromise<StateStore>;
   /** As `probe` of an endpoint. Fields that hold such a URL are marked `"x-mqb-store": true` in the schema's metadata. */
-  probe?(url: string, context: Pick<StoreContext, "baseDir" | "clock">): Promise<readonly ProbeFinding[]>;
+  probe?(url: string, context: Pick<StoreContext, "baseDir" | "clock">): Promise<readonly ProbeResult[]>;
 }
 
 /** What plugins do for each other, by name. Whoever defines the contract of one augments it. */

@@ -62,6 +62,7 @@ export const coreErrors = defineErrors("MQB_CORE", {
     (p) => `route "${p.route}" did not start in time: ${p.waitingFor} was not connected within ${p.ms} ms`,
     "raise startup_timeout_ms, or check that the system can be reached",
   ),
+  END_OF_INPUT: kind("end")<object>(() => "the input has no more messages"),
   STOPPED: connection<{ route: string }>((p) => `route "${p.route}" is stopping`),
   GRACE_OVER: connection<{ route: string; ms: number }>(
     (p) => `route "${p.route}" was cut off: it had not finished within its grace period of ${p.ms} ms`,

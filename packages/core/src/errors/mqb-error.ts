@@ -57,6 +57,11 @@ export function kindOf(error: unknown, fallback: ErrorKind): ErrorKind {
   return fallback;
 }
 
+/** Returns the first mqb error in the cause chain of `error` that satisfies `predicate`. */
+export function findMqbError(error: unknown, predicate: (error: MqbError) => boolean): MqbError | undefined {
+  return [...chain(error)].filter(isMqbError).find(predicate);
+}
+
 /** The code of the first mqb error in the chain of causes, if any. */
 export function codeOf(error: unknown): string | undefined {
   return [...chain(error)].find(isMqbError)?.code;

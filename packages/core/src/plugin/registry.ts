@@ -7,11 +7,11 @@ import { coreErrors } from "../errors/errors.ts";
 import { checkApiVersion } from "./manifest.ts";
 
 /** What can be missing, for the hint that names a package to install. */
-export type Missing = "endpoint" | "middleware" | "store" | "scheme";
+export type ComponentKind = "endpoint" | "middleware" | "store" | "scheme";
 
 export interface RegistryOptions {
   /** The package that would bring a name, e.g. `@mqb/kafka`; undefined when nobody knows. */
-  readonly packageFor?: (what: Missing, name: string) => string | undefined;
+  readonly packageFor?: (what: ComponentKind, name: string) => string | undefined;
 }
 
 /** One registered thing, with its canonical name and its plugin's. */
@@ -32,8 +32,8 @@ export interface Registry {
   readonly expressions: ExpressionCompiler | undefined;
   readonly service: FindService;
   /** Canonical names in alphabetical order. */
-  names(what: Missing): readonly string[];
-  packageFor(what: Missing, name: string): string | undefined;
+  names(what: ComponentKind): readonly string[];
+  packageFor(what: ComponentKind, name: string): string | undefined;
 }
 
 /** Keys that mean something else where an endpoint or a middleware is written. */
@@ -75,8 +75,8 @@ export function createRegistry(plugins: readonly unknown[], options: RegistryOpt
     scheme: (name: string) => tables.scheme.get(name),
     expressions: registered.find((plugin) => plugin.expressions)?.expressions,
     service,
-    names: (what: Missing) => [...new Set([...tables[what].values()].map((entry) => entry.name))].sort(),
-    packageFor: (what: Missing, name: string) => options.packageFor?.(what, name),
+    names: (what: ComponentKind) => [...new Set([...tables[what].values()].map((entry) => entry.name))].sort(),
+    packageFor: (what: ComponentKind, name: string) => options.packageFor?.(what, name),
   });
 }
 

@@ -3,9 +3,9 @@ import type { Drops } from "./drops.ts";
 const ENDINGS = ["delivered", "replied", "filtered", "deduplicated", "deadLettered", "dropped", "nacked"] as const;
 
 /** How a received message ended. */
-export type Ending = (typeof ENDINGS)[number];
+export type Settlement = (typeof ENDINGS)[number];
 
-type Counts = Record<Ending | "received" | "inFlight", number>;
+type Counts = Record<Settlement | "received" | "inFlight", number>;
 
 export type AccountingSnapshot = Readonly<Counts>;
 
@@ -20,7 +20,7 @@ export class Accounting {
   /** Where the causes are kept; nobody asks for them of an endpoint that is opened by itself. */
   readonly drops: Drops | undefined;
   private closed = false;
-  /** Set by the route when it stops or reconnects; read by `isEnding`. */
+  /** Set by the route when it stops or reconnects; read by `isClosing`. */
   ending = false;
   /** Batches of which something went back to the transport, also those that only a middleware has given back. */
   returns = 0;
@@ -40,7 +40,7 @@ export class Accounting {
   }
 
   /** Messages in flight have ended this way. Called once per message, by whoever decides its end. */
-  settle(ending: Ending, count: number): void {
+  settle(ending: Settlement, count: number): void {
     if (this.closed) return;
     this.counts[ending] += count;
     this.counts.inFlight -= count;
@@ -60,16 +60,16 @@ export class Accounting {
   }
 
   /** What is nacked now may not have been tried, whatever its error says: no source may give a message up for that. */
-  get isEnding(): boolean {
-    return this.ending || this.whole?.isEnding === true;
+  get isClosing(): boolean {
+    return this.ending || this.whole?.isClosing === true;
   }
 
   /**
    * What is in flight is given up: it returns to its source, or is lost where that takes nothing back. Whatever somebody
    * reports after this is ignored.
    */
-  close(takesBack: boolean): void {
-    this.settle(takesBack ? "nacked" : "dropped", this.counts.inFlight);
+  close(redelivers: boolean): void {
+    this.settle(redelivers ? "nacked" : "dropped", this.counts.inFlight);
     this.closed = true;
   }
 
@@ -94,7 +94,7 @@ export class Accounting {
 export class NestedAccounting extends Accounting {
   override receive(): void {}
 
-  override settle(ending: Ending, count: number): void {
+  override settle(ending: Settlement, count: number): void {
     super.receive(count);
     super.settle(ending, count);
   }

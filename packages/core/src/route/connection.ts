@@ -25,6 +25,7 @@ export class Connection {
   /** The life of both ends: aborted when opening is given up, and after they were closed. */
   private readonly life = new AbortController();
   private readonly cutOff = new AbortController();
+  private willReconnect = (): boolean => false;
   private pump: Pump | undefined;
   private consumer: Consumer | undefined;
   private publisher: Publisher | undefined;
@@ -35,9 +36,19 @@ export class Connection {
     const accounting = new Accounting(settings.accounting);
     const { plan, bridge, sessions } = settings;
     const { exitOnEmpty: draining, allowFaultInjection } = plan.options;
-    const positions = plan.output.output!.needsPositions !== undefined;
+    const positions = plan.output.output!.requiresPositions !== undefined;
     const { signal } = this.life;
-    this.scope = { bridge, route: plan.name, signal, draining, allowFaultInjection, positions, accounting, sessions };
+    this.scope = {
+      bridge,
+      route: plan.name,
+      signal,
+      draining,
+      allowFaultInjection,
+      positions,
+      accounting,
+      sessions,
+      willReconnect: () => this.willReconnect(),
+    };
   }
 
   get trouble(): unknown {
@@ -104,15 +115,16 @@ export class Connection {
   }
 
   /** Closes both ends, waits a bounded time for each. What was in flight is the source's again. Never rejects. */
-  async close(): Promise<void> {
+  async close(willReconnect: () => boolean): Promise<void> {
+    this.willReconnect = willReconnect;
     if (this.consumer) await closeEnd(this.consumer, "input", this.scope);
     if (this.publisher) await closeEnd(this.publisher, "output", this.scope);
     const { name: route, input } = this.s.plan;
-    const { acknowledges, takesBack = acknowledges } = input.input!;
+    const redelivers = input.input!.redelivery !== "none";
     const left = this.scope.accounting.get("inFlight");
     const lost = `route ${route}: ${left} messages were read and not delivered; the input "${input.type}" takes nothing back`;
-    if (left > 0 && !takesBack) this.s.bridge.log.error(lost, { route });
-    this.scope.accounting.close(takesBack);
+    if (left > 0 && !redelivers) this.s.bridge.log.error(lost, { route });
+    this.scope.accounting.close(redelivers);
     this.life.abort(coreErrors.STOPPED({ route: this.scope.route }));
   }
 }

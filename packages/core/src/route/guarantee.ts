@@ -12,12 +12,12 @@ const ORDER: readonly Guarantee[] = ["at_most_once", "at_least_once", "effective
 /** The delivery guarantee that follows from the declared capabilities of both sides. */
 export function inferGuarantee(input: ResolvedEndpoint, output: ResolvedEndpoint): InferredGuarantee {
   const [source, sink] = [input.input!, output.output!];
-  if (!source.acknowledges)
+  if (source.redelivery !== "durable")
     return { level: "at_most_once", reason: `the input "${input.type}" cannot give a message back once it was read` };
-  if (!sink.acknowledges)
+  if (!sink.confirms)
     return { level: "at_most_once", reason: `the output "${output.type}" does not confirm what it takes` };
   // A name made of positions knows nothing of ids.
-  const repeats = source.replayablePosition || (source.stableIds && sink.needsPositions === undefined);
+  const repeats = source.positions === "replayable" || (source.stableIds && sink.requiresPositions === undefined);
   if (sink.idempotent && repeats) {
     const reason = `the input "${input.type}" repeats its identities and the output "${output.type}" takes each once`;
     return { level: "effectively_once", reason };

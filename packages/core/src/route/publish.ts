@@ -21,13 +21,13 @@ const END = { accepted: "delivered", replied: "replied", filtered: "filtered", d
 
 /**
  * Turns outcomes by position into dispositions: accepted -> ack, reply -> ack with reply, retryable -> nack, permanent
- * -> logged, counted, acked. Settles every message of the batch with the accounting. A source that does not `takesBack`
+ * -> logged, counted, acked. Settles every message of the batch with the accounting. A source that does not `redelivers`
  * loses what is nacked: it counts as dropped.
  */
 export function judge(
   batch: MessageBatch,
   outcomes: readonly Outcome[],
-  takesBack: boolean,
+  redelivers: boolean,
   accounting: Accounting,
 ): Verdict {
   // Made when the first message is not acked: mostly all are.
@@ -55,7 +55,7 @@ export function judge(
       if (!hopeless) disposition = nack(outcome.error);
       if (kind === "connection" || kind === "config" || kind === "end") fatal ??= { error: outcome.error, kind };
       // What is nacked to a source that takes nothing back is gone; what a sink no longer wants (`end`) is not missed.
-      if (hopeless || (!takesBack && kind !== "end")) {
+      if (hopeless || (!redelivers && kind !== "end")) {
         counts.dropped += 1;
         accounting.drops?.add(batch.id(i), outcome.error);
       } else {

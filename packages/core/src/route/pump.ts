@@ -1,9 +1,11 @@
 import { setMaxListeners } from "node:events";
 import type { RoutePlan } from "../config/check-route.ts";
 import type { RouteOptions } from "../config/route-options.ts";
+import type { InputCapabilities, OutputCapabilities } from "../contract/capabilities.ts";
 import { type Clock, sleep } from "../contract/clock.ts";
 import { failed, type Outcome } from "../contract/disposition.ts";
-import type { Consumer, Delivery, InputCapabilities, OutputCapabilities, Publisher } from "../contract/endpoint.ts";
+import { isEndOfInput } from "../contract/end-of-input.ts";
+import type { Consumer, Delivery, Publisher } from "../contract/endpoint.ts";
 import type { Logger } from "../contract/log.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { asError, kindOf } from "../errors/mqb-error.ts";
@@ -12,7 +14,7 @@ import type { Accounting } from "./accounting.ts";
 import { type Handled, type Handler, handleAll } from "./handler.ts";
 import { judge, publishUpTo, refuse, type Verdict } from "./publish.ts";
 import { Sequencer } from "./sequencer.ts";
-import { RECEIVE_LIMIT_MS } from "./until-idle.ts";
+import { NOTHING, RECEIVE_LIMIT_MS } from "./until-idle.ts";
 import { Yielder } from "./yielder.ts";
 
 /** Why a pump stopped. */
@@ -140,7 +142,10 @@ export class Pump {
         if (max <= 0) return this.finish({ reason: "limit" });
         if (this.fruitless > 0 && !(await this.pauseAfterNack())) continue;
         const number = this.nextNumber++;
-        const delivery = await this.consumer.receive(max, this.reading.signal);
+        const delivery = await this.consumer.receive(max, this.reading.signal).catch((error: unknown) => {
+          if (isEndOfInput(error)) return NOTHING;
+          throw error;
+        });
         if (this.isOver) return;
         this.begin(delivery, number, room);
         if (delivery.batch.length === 0 && !delivery.emptied && !this.end) await this.afterNothing();
@@ -187,13 +192,13 @@ export class Pump {
   /** Publishes and commits one batch. Holds a worker until the sink has answered, a commit slot until the source has. */
   private async work(delivery: Delivery, number: number, room: number): Promise<void> {
     const { batch } = delivery;
-    const { orderedPublish } = this.sink;
+    const { ordered } = this.sink;
     const order = this.nextSend++;
     this.working += 1;
     const fits = batch.length <= room;
     const handling = fits ? this.handle(batch) : undefined;
     const handled = handling && (await handling);
-    const turn = orderedPublish ? this.publishing.enter(order) : undefined;
+    const turn = ordered ? this.publishing.enter(order) : undefined;
     if (turn && fits && !handled && !this.end) this.publisher.willSend?.(batch);
     if (turn) await turn;
     const publish = async (part: MessageBatch) => this.publish(part, await this.handle(part));
@@ -201,7 +206,7 @@ export class Pump {
     const verdict = await (fits ? this.publish(batch, handled) : publishUpTo(room, batch, accounting, publish));
     // Before the next one's turn: after a failure nothing younger may reach the sink ahead of what comes back.
     if (verdict?.fatal) this.refuse(verdict.fatal);
-    if (orderedPublish) this.publishing.leave(order);
+    if (ordered) this.publishing.leave(order);
     this.working -= 1;
     this.wakeReader();
     void this.settle(delivery, number, verdict);
@@ -217,8 +222,8 @@ export class Pump {
     try {
       const sent = await this.send(handled ? handled.publish : batch);
       const outcomes = handled ? handled.outcomes(sent) : sent;
-      const { acknowledges, takesBack = acknowledges } = this.source;
-      if (outcomes) return judge(batch, outcomes, takesBack, accounting);
+      const redelivers = this.source.redelivery !== "none";
+      if (outcomes) return judge(batch, outcomes, redelivers, accounting);
       accounting.settle("delivered", batch.length);
       return undefined;
     } catch (error) {
@@ -256,10 +261,10 @@ export class Pump {
   private comesForward({ batch, emptied }: Delivery, number: number, verdict: Verdict | undefined): boolean {
     if (batch.length === 0 && emptied !== true) return false;
     const { nacked, dispositions, error } = verdict ?? { nacked: 0 };
-    const { commitsInOrder } = this.source;
+    const { orderedCommit } = this.source;
     if (nacked > 0) this.nacksSince += 1;
-    const takes = nacked === 0 || (commitsInOrder ? dispositions?.[0]?.type !== "nack" : nacked < batch.length);
-    const forward = takes && (!commitsInOrder || number >= this.askedAtNack);
+    const takes = nacked === 0 || (orderedCommit ? dispositions?.[0]?.type !== "nack" : nacked < batch.length);
+    const forward = takes && (!orderedCommit || number >= this.askedAtNack);
     if (forward) this.fruitless = Math.min(nacked, 1);
     else if (nacked > 0) this.fruitless += 1;
     if (nacked > 0) this.askedAtNack = this.nextNumber;
@@ -270,7 +275,7 @@ export class Pump {
 
   private async settle(delivery: Delivery, number: number, verdict?: Verdict): Promise<void> {
     const { batch } = delivery;
-    const inOrder = this.source.commitsInOrder;
+    const inOrder = this.source.orderedCommit;
     const turn = inOrder ? this.committing.enter(number) : undefined;
     if (turn) await turn;
     const forward = this.comesForward(delivery, number, verdict);

@@ -203,7 +203,8 @@ export class Route {
     } catch (error) {
       end = this.stopping.signal.aborted ? { reason: "stopped" } : endOf(error);
     }
-    await connection.close();
+    const retries = end.reason === "connection" && !(this.plan.options.exitOnEmpty && this.endOfDrain(end.error));
+    await connection.close(() => retries && !this.stopping.signal.aborted);
     this.connection = undefined;
     return end;
   }

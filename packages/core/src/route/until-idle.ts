@@ -51,4 +51,4 @@ export function untilIdle(consumer: Consumer, { type, input }: ResolvedEndpoint,
   return { receive, close: () => consumer.close(), ...(consumer.status && { status: () => consumer.status!() }) };
 }
 
-const NOTHING: Delivery = { batch: batchOf([]), commit: async () => {} };
+export const NOTHING: Delivery = { batch: batchOf([]), commit: async () => {} };

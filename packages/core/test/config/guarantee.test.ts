@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { InputCapabilities, OutputCapabilities } from "../../src/contract/endpoint.ts";
+import type { InputCapabilities, OutputCapabilities } from "../../src/contract/capabilities.ts";
 import { FakeConsumer } from "../fakes/consumer.ts";
 import { sink, source } from "../fakes/plugin.ts";
 import { FakePublisher } from "../fakes/publisher.ts";
@@ -16,11 +16,11 @@ describe("the guarantee of a route", () => {
   it.each([
     [
       "at_most_once",
-      { acknowledges: false },
+      { redelivery: "none" } as const,
       { idempotent: true },
       'the input "in" cannot give a message back once it was read',
     ],
-    ["at_most_once", {}, { acknowledges: false, idempotent: true }, 'the output "out" does not confirm what it takes'],
+    ["at_most_once", {}, { confirms: false, idempotent: true }, 'the output "out" does not confirm what it takes'],
     ["at_least_once", { stableIds: true }, {}, 'the output "out" may write a repeated message twice'],
     ["at_least_once", {}, { idempotent: true }, 'the input "in" has no identity that repeats'],
     [
@@ -31,7 +31,7 @@ describe("the guarantee of a route", () => {
     ],
     [
       "effectively_once",
-      { replayablePosition: true },
+      { positions: "replayable" } as const,
       { idempotent: true },
       'the input "in" repeats its identities and the output "out" takes each once',
     ],
@@ -43,7 +43,7 @@ describe("the guarantee of a route", () => {
 describe("required_delivery", () => {
   const levels = ["at_most_once", "at_least_once", "effectively_once"];
   const ends = [
-    between({ acknowledges: false }, {}),
+    between({ redelivery: "none" }, {}),
     between({}, {}),
     between({ stableIds: true }, { idempotent: true }),
   ];

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { InputCapabilities } from "../../src/contract/endpoint.ts";
+import type { InputCapabilities } from "../../src/contract/capabilities.ts";
 import { FakeConsumer } from "../fakes/consumer.ts";
 import { sink, source } from "../fakes/plugin.ts";
 import { FakePublisher } from "../fakes/publisher.ts";
@@ -8,7 +8,7 @@ import { check, errorsOf } from "./support.ts";
 const between = (input: Partial<InputCapabilities>) => ({
   endpoints: {
     in: source(() => new FakeConsumer(), input),
-    out: sink(() => new FakePublisher(), { idempotent: true, needsPositions: "name_by: source_position" }),
+    out: sink(() => new FakePublisher(), { idempotent: true, requiresPositions: "name_by: source_position" }),
   },
 });
 const route = { input: { in: {} }, output: { out: {} } };
@@ -21,11 +21,11 @@ describe("an output that names what it writes by source positions", () => {
   });
 
   it("takes one whose positions repeat, for an effect as if once", () => {
-    expect(check(route, between({ replayablePosition: true })).plan?.guarantee.level).toBe("effectively_once");
+    expect(check(route, between({ positions: "replayable" })).plan?.guarantee.level).toBe("effectively_once");
   });
 
   it("takes one whose positions do not repeat, for at least once, whatever its ids", () => {
-    const options = between({ positions: true, stableIds: true });
+    const options = between({ positions: "transient", stableIds: true });
     expect(check(route, options).plan?.guarantee.level).toBe("at_least_once");
   });
 

@@ -72,7 +72,7 @@ describe("the other options", () => {
   });
 
   it("have the batch size that the sink asks for, unless the user gives one", () => {
-    const large = sink(() => new FakePublisher(), { defaultBatchSize: 4096 });
+    const large = sink(() => new FakePublisher(), {}, { defaultBatchSize: 4096 });
     const sizeOf = (route: object) =>
       check({ output: { large: {} }, ...route }, { endpoints: { large } }).plan?.options.batchSize;
     expect(sizeOf({})).toBe(4096);

@@ -1,7 +1,8 @@
 import { type Bridge, createBridge } from "../../src/bridge/bridge.ts";
+import type { EndpointHints, InputCapabilities, OutputCapabilities } from "../../src/contract/capabilities.ts";
 import type { OpenContext } from "../../src/contract/context.ts";
 import type { EndpointDefinition, MiddlewareDefinition } from "../../src/contract/definition.ts";
-import type { Consumer, InputCapabilities, OutputCapabilities, Publisher } from "../../src/contract/endpoint.ts";
+import type { Consumer, Publisher } from "../../src/contract/endpoint.ts";
 import { createRegistry } from "../../src/plugin/registry.ts";
 import type { Route, RouteRunOptions } from "../../src/route/route.ts";
 import { FakeClock } from "./clock.ts";
@@ -16,6 +17,7 @@ export interface HarnessOptions<C extends Consumer, P extends Publisher> {
   readonly publisher?: P | ((context: OpenContext) => P | Promise<P>);
   readonly input?: Partial<InputCapabilities>;
   readonly output?: Partial<OutputCapabilities>;
+  readonly hints?: EndpointHints;
   readonly middlewares?: Readonly<Record<string, MiddlewareDefinition>>;
   readonly endpoints?: Readonly<Record<string, EndpointDefinition>>;
   /** Fields of the route. */
@@ -42,7 +44,11 @@ export function harness<C extends Consumer = FakeConsumer, P extends Publisher =
   const log = new FakeLogger();
   const endpoints = {
     source: source((_, context) => (typeof consumer === "function" ? consumer(context) : consumer), options.input),
-    sink: sink((_, context) => (typeof publisher === "function" ? publisher(context) : publisher), options.output),
+    sink: sink(
+      (_, context) => (typeof publisher === "function" ? publisher(context) : publisher),
+      options.output,
+      options.hints,
+    ),
     ...options.endpoints,
   };
   const registry = createRegistry([plugin({ endpoints, middlewares: options.middlewares ?? {} })]);

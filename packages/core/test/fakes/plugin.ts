@@ -1,24 +1,25 @@
+import type { EndpointHints, InputCapabilities, OutputCapabilities } from "../../src/contract/capabilities.ts";
 import type { OpenContext } from "../../src/contract/context.ts";
 import type { EndpointDefinition, MiddlewareDefinition } from "../../src/contract/definition.ts";
-import type { Consumer, InputCapabilities, OutputCapabilities, Publisher } from "../../src/contract/endpoint.ts";
+import type { Consumer, Publisher } from "../../src/contract/endpoint.ts";
 import type { MaybePromise } from "../../src/contract/maybe-promise.ts";
 import { API_VERSION, type Plugin, type PluginDefinition } from "../../src/contract/plugin.ts";
 import type { ConfigSchema } from "../../src/contract/schema.ts";
 import { definePlugin } from "../../src/plugin/define.ts";
 
 export const INPUT: InputCapabilities = {
-  acknowledges: true,
-  commitsInOrder: false,
+  redelivery: "durable",
+  orderedCommit: false,
   replies: false,
   stableIds: false,
-  replayablePosition: false,
+  positions: "none",
   bounded: true,
 };
 
 export const OUTPUT: OutputCapabilities = {
-  acknowledges: true,
+  confirms: true,
   replies: false,
-  orderedPublish: false,
+  ordered: false,
   idempotent: false,
 };
 
@@ -61,8 +62,13 @@ export function source(
 export function sink(
   open: (config: unknown, context: OpenContext) => MaybePromise<Publisher>,
   capabilities: Partial<OutputCapabilities> = {},
+  hints: EndpointHints = {},
 ): EndpointDefinition {
-  return { description: "", schema: anything, output: { capabilities: () => ({ ...OUTPUT, ...capabilities }), open } };
+  return {
+    description: "",
+    schema: anything,
+    output: { capabilities: () => ({ ...OUTPUT, ...capabilities }), hints: () => hints, open },
+  };
 }
 
 export function middleware(definition: Partial<MiddlewareDefinition>): MiddlewareDefinition {

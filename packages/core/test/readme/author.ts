@@ -25,11 +25,11 @@ const shelf = defineEndpoint<Settings>({
   schema,
   input: {
     capabilities: (): InputCapabilities => ({
-      acknowledges: true,
-      commitsInOrder: false,
+      redelivery: "durable",
+      orderedCommit: false,
       replies: false,
       stableIds: false,
-      replayablePosition: false,
+      positions: "none",
       bounded: true,
     }),
     open({ topic }) {
@@ -51,9 +51,9 @@ const shelf = defineEndpoint<Settings>({
   },
   output: {
     capabilities: (): OutputCapabilities => ({
-      acknowledges: true,
+      confirms: true,
       replies: false,
-      orderedPublish: false,
+      ordered: false,
       idempotent: false,
     }),
     open: ({ topic }) => ({

@@ -8,7 +8,7 @@ import { until } from "../fakes/until.ts";
 describe("a route of which every worker has failed", () => {
   it.each([false, true])(
     "gives all batches back and reconnects instead of hanging (commits in order: %s)",
-    async (commitsInOrder) => {
+    async (orderedCommit) => {
       const steps = [["a"], ["b"], ["c"]];
       const consumers = [new FakeConsumer(steps), new FakeConsumer(steps)];
       const publishers = [
@@ -21,7 +21,7 @@ describe("a route of which every worker has failed", () => {
       const h = harness({
         consumer: () => consumers[opened++]!,
         publisher: () => publishers[opened]!,
-        input: { commitsInOrder },
+        input: { orderedCommit },
         route: { concurrency: 3 },
       });
       await h.route.start();

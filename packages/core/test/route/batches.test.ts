@@ -46,7 +46,7 @@ describe("a route", () => {
       [drain, 33],
     ] as const) {
       const consumer = new FakeConsumer([], { ends: true });
-      await runToEnd(harness({ consumer, output: { defaultBatchSize: 33 }, route }));
+      await runToEnd(harness({ consumer, hints: { defaultBatchSize: 33 }, route }));
       expect(consumer.asked).toEqual([asked]);
     }
   });
@@ -78,7 +78,7 @@ describe("a route", () => {
   it("goes on reading while an empty batch waits for its turn to commit", async () => {
     const consumer = new FakeConsumer([["slow"], [], ["b"]]);
     const publisher = new FakePublisher((_, call) => (call === 1 ? new Promise(() => {}) : undefined));
-    const h = harness({ consumer, publisher, input: { commitsInOrder: true }, route: { concurrency: 2 } });
+    const h = harness({ consumer, publisher, input: { orderedCommit: true }, route: { concurrency: 2 } });
     await h.route.start();
     await h.clock.advance(10);
     expect(publisher.sent).toEqual([["slow"], ["b"]]);

@@ -84,7 +84,7 @@ describe("commit_concurrency_limit", () => {
     const { route, clock } = harness({
       consumer,
       publisher,
-      input: { commitsInOrder: true },
+      input: { orderedCommit: true },
       route: { concurrency: 2, commit_concurrency_limit: 5 },
     });
     await route.start();

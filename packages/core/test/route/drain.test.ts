@@ -160,7 +160,7 @@ describe("a drain of a source that knows its end", () => {
       const h = harness({
         consumer,
         publisher,
-        input: { commitsInOrder: true },
+        input: { orderedCommit: true },
         route: { ...drain, concurrency, batch_size: 2 },
       });
       expect(await runToEnd(h)).toMatchObject({ outcome: "failed", error: { message: "busy" } });
@@ -175,7 +175,7 @@ describe("a drain of a source that knows its end", () => {
       { ends: true },
     );
     const publisher = new FakePublisher((_, call) => (call <= 30 ? [{ type: "accepted" }, busy] : undefined));
-    const h = harness({ consumer, publisher, input: { commitsInOrder: true }, route: drain });
+    const h = harness({ consumer, publisher, input: { orderedCommit: true }, route: drain });
     expect(await runToEnd(h)).toMatchObject({ outcome: "completed", accounting: { delivered: 30, nacked: 30 } });
   });
 
@@ -344,7 +344,7 @@ describe("a batch that a middleware has emptied", () => {
       { ends: true },
     );
     const publisher = new FakePublisher((_, call) => (call === 1 ? gate.promise.then(() => undefined) : undefined));
-    const h = harness({ consumer, publisher, input: { commitsInOrder: true }, route: { ...drain, concurrency: 3 } });
+    const h = harness({ consumer, publisher, input: { orderedCommit: true }, route: { ...drain, concurrency: 3 } });
     await h.route.start();
     await until(() => publisher.sent.length === 2);
     expect(consumer.commits).toEqual([]);

@@ -185,7 +185,7 @@ describe("a handler", () => {
     };
     const { route, clock, publisher } = harness({
       consumer: script,
-      output: { orderedPublish: true },
+      output: { ordered: true },
       run: { handler },
     });
     await route.start();

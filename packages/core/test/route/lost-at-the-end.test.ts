@@ -6,7 +6,7 @@ import { FakePublisher } from "../fakes/publisher.ts";
 import { until } from "../fakes/until.ts";
 
 /** Stops a route whose sink never answers. */
-async function cutOff(input: { readonly acknowledges: boolean; readonly takesBack?: boolean }) {
+async function cutOff(input: { readonly redelivery: "none" | "in-process" | "durable" }) {
   const consumer = new FakeConsumer([["a", "b"]]);
   const publisher = new FakePublisher(() => never());
   const h = harness({ consumer, publisher, input });
@@ -17,7 +17,7 @@ async function cutOff(input: { readonly acknowledges: boolean; readonly takesBac
 }
 
 describe("what is in flight when a route is cut off", () => {
-  it.each([[{ acknowledges: true }], [{ acknowledges: false, takesBack: true }]])(
+  it.each([[{ redelivery: "durable" }], [{ redelivery: "in-process" }]] as const)(
     "returns to a source that takes it back: %j",
     async (input) => {
       const { result, errors } = await cutOff(input);
@@ -26,7 +26,7 @@ describe("what is in flight when a route is cut off", () => {
     },
   );
 
-  it.each([[{ acknowledges: false }], [{ acknowledges: true, takesBack: false }]])(
+  it.each([[{ redelivery: "none" }]] as const)(
     "counts as dropped, with an error in the log, where the source takes nothing back: %j",
     async (input) => {
       const { result, errors } = await cutOff(input);

@@ -27,7 +27,7 @@ function stream(count: number) {
 describe("a long run of small batches", () => {
   it.each([
     ["plain", {}],
-    ["ordered on both sides", { input: { commitsInOrder: true }, output: { orderedPublish: true } }],
+    ["ordered on both sides", { input: { orderedCommit: true }, output: { ordered: true } }],
     ["draining a source without an end", { input: { bounded: false }, route: { exit_on_empty: true } }],
   ])("leaves no listener, timer or queue behind (%s)", async (_, options) => {
     const { consumer, signals } = stream(BATCHES);
@@ -46,7 +46,7 @@ describe("a long run of small batches", () => {
   it("does not grow the heap", async () => {
     const { consumer } = stream(BATCHES * 4);
     const publisher = { send: async () => undefined, close: async () => {} };
-    const h = harness({ consumer, publisher, input: { commitsInOrder: true }, output: { orderedPublish: true } });
+    const h = harness({ consumer, publisher, input: { orderedCommit: true }, output: { ordered: true } });
     await h.route.start();
     const delivered = () => h.route.status().accounting.delivered;
     await until(() => delivered() >= BATCHES);

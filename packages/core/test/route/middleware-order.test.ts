@@ -65,10 +65,10 @@ describe("a `middlewares:` list", () => {
     const note = (name: string): MiddlewareDefinition =>
       middleware({
         input: (inner, _, { below }) => {
-          seen.push(`${name} acknowledges ${below.acknowledges}`);
+          seen.push(`${name} bounded ${below.bounded}`);
           return inner;
         },
-        inputCapabilities: (below) => ({ ...below, acknowledges: !below.acknowledges }),
+        inputCapabilities: (below) => ({ ...below, bounded: !below.bounded }),
         output: (inner, _, { below }) => {
           seen.push(`${name} replies ${below.replies}`);
           return inner;
@@ -86,6 +86,6 @@ describe("a `middlewares:` list", () => {
       },
     });
     await runToEnd(h);
-    expect(seen).toEqual(["a replies false", "b replies true", "b acknowledges true", "a acknowledges false"]);
+    expect(seen).toEqual(["a replies false", "b replies true", "b bounded true", "a bounded false"]);
   });
 });

@@ -60,8 +60,8 @@ async function simulate(seed: number, kind: "queue" | "log") {
   const h = harness({
     consumer: () => source.open(),
     publisher,
-    input: { commitsInOrder: kind === "log" },
-    output: { orderedPublish: random.chance(0.5) },
+    input: { orderedCommit: kind === "log" },
+    output: { ordered: random.chance(0.5) },
     route: {
       concurrency: random.int(1, 5),
       commit_concurrency_limit: random.int(1, 6),

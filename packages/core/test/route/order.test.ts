@@ -25,7 +25,7 @@ describe("commits", () => {
     const { gates, consumer, publisher } = gated(3);
     const committing = deferred();
     consumer.onCommit = ({ texts }) => (texts[0] === "0" ? committing.promise : undefined);
-    const h = harness({ consumer, publisher, input: { commitsInOrder: true }, route });
+    const h = harness({ consumer, publisher, input: { orderedCommit: true }, route });
     await h.route.start();
     await until(() => publisher.running === 3);
     gates[2]!.resolve();
@@ -43,7 +43,7 @@ describe("commits", () => {
 
   it("of other sources are made as soon as the sink has answered", async () => {
     const { gates, consumer, publisher } = gated(3);
-    const h = harness({ consumer, publisher, input: { commitsInOrder: false }, route });
+    const h = harness({ consumer, publisher, input: { orderedCommit: false }, route });
     await h.route.start();
     await until(() => publisher.running === 3);
     gates[2]!.resolve();
@@ -57,7 +57,7 @@ describe("commits", () => {
 
   it("never overtake a nack", async () => {
     const { gates, consumer, publisher } = gated(3, "bad");
-    const h = harness({ consumer, publisher, input: { commitsInOrder: true }, route });
+    const h = harness({ consumer, publisher, input: { orderedCommit: true }, route });
     await h.route.start();
     await until(() => publisher.running === 3);
     gates[1]!.resolve();
@@ -79,7 +79,7 @@ describe("commits", () => {
     consumer.onCommit = ({ texts }) => {
       if (texts[0] === "0") throw new Error("lost the coordinator");
     };
-    const h = harness({ consumer, publisher, input: { commitsInOrder: true }, route });
+    const h = harness({ consumer, publisher, input: { orderedCommit: true }, route });
     await h.route.start();
     await until(() => publisher.running === 3);
     gates[2]!.resolve();
@@ -94,7 +94,7 @@ describe("commits", () => {
     const consumer = new FakeConsumer([["a"], ["b"], ["c"]]);
     const gate = deferred();
     consumer.onCommit = () => gate.promise;
-    const h = harness({ consumer, input: { commitsInOrder: false } });
+    const h = harness({ consumer, input: { orderedCommit: false } });
     await h.route.start();
     await until(() => consumer.commits.length === 3);
     gate.resolve();
@@ -112,7 +112,7 @@ describe("sends", () => {
     const h = harness({
       consumer,
       publisher,
-      output: { orderedPublish: true },
+      output: { ordered: true },
       route: { ...route, exit_on_empty: true },
       run: {
         handler: async (message) => {
@@ -153,7 +153,7 @@ describe("sends", () => {
     const h = harness({
       consumer,
       publisher,
-      output: { orderedPublish: true },
+      output: { ordered: true },
       route: { ...route, exit_on_empty: true },
     });
     await h.route.start();
@@ -180,8 +180,8 @@ describe("sends", () => {
     const h = harness({
       consumer,
       publisher,
-      input: { commitsInOrder: true },
-      output: { orderedPublish: true },
+      input: { orderedCommit: true },
+      output: { ordered: true },
       route: { ...route, empty_batch_delay_ms: 0 },
       run: {
         handler: (message) => {
@@ -215,7 +215,7 @@ describe("sends", () => {
       await gate.promise;
       throw new MqbError("X", "connection", "gone");
     });
-    const h = harness({ consumer, publisher, output: { orderedPublish: true }, route });
+    const h = harness({ consumer, publisher, output: { ordered: true }, route });
     await h.route.start();
     await until(() => consumer.asked.length === 4);
     gate.resolve();
@@ -230,7 +230,7 @@ describe("sends", () => {
       const gate = deferred();
       const consumer = new FakeConsumer([["0"], ["1"], new MqbError("X", kind, "over")]);
       const publisher = new FakePublisher((_, call) => (call === 1 ? gate.promise.then(() => undefined) : undefined));
-      const h = harness({ consumer, publisher, output: { orderedPublish: true }, route });
+      const h = harness({ consumer, publisher, output: { ordered: true }, route });
       await h.route.start();
       await until(() => consumer.asked.length === 3);
       await settled();

@@ -144,7 +144,7 @@ describe("a source that takes nothing back", () => {
     async (kind) => {
       const consumer = new FakeConsumer([["a", "b"]]);
       const publisher = new FakePublisher(() => [ACCEPTED, failed(error(kind))]);
-      const h = harness({ consumer, publisher, input: { acknowledges: false } });
+      const h = harness({ consumer, publisher, input: { redelivery: "none" } });
       await h.route.start();
       await until(() => consumer.commits.length === 1 && h.route.status().inFlight.batches === 0);
       expect(h.route.status().accounting).toMatchObject({ delivered: 1, dropped: 1, nacked: 0 });

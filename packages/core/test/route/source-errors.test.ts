@@ -107,7 +107,7 @@ describe("an error of a commit", () => {
         throw new Error("at once");
       },
     };
-    const { route, clock } = harness({ consumer: new FakeConsumer([() => broken]), input: { commitsInOrder: true } });
+    const { route, clock } = harness({ consumer: new FakeConsumer([() => broken]), input: { orderedCommit: true } });
     await route.start();
     await until(() => route.state === "reconnecting");
     await clock.run(route.stop());

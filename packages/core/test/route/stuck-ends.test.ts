@@ -36,8 +36,8 @@ describe("a stop ends", () => {
     const h = harness({
       consumer,
       publisher: new FakePublisher(() => never()),
-      input: { commitsInOrder: true },
-      output: { orderedPublish: true },
+      input: { orderedCommit: true },
+      output: { ordered: true },
       route: { concurrency: 3 },
     });
     await h.route.start();
@@ -52,7 +52,7 @@ describe("a stop ends", () => {
   it("although a commit never settles", async () => {
     const consumer = new FakeConsumer([["a"], ["b"]]);
     consumer.onCommit = () => never();
-    const h = harness({ consumer, input: { commitsInOrder: true }, route: { concurrency: 2 } });
+    const h = harness({ consumer, input: { orderedCommit: true }, route: { concurrency: 2 } });
     await h.route.start();
     expect(await stopping(h)).toMatchObject({ ms: 5250, result: { outcome: "stopped", accounting: { delivered: 2 } } });
   });
@@ -213,7 +213,7 @@ describe("what settles after the end", () => {
     const consumer = new FakeConsumer([["a"], ["b"], () => receive.promise]);
     consumer.onCommit = () => commit.promise;
     const publisher = new FakePublisher((_, call) => (call === 2 ? send.promise : undefined));
-    const h = harness({ consumer, publisher, input: { commitsInOrder: true }, route: { concurrency: 3 } });
+    const h = harness({ consumer, publisher, input: { orderedCommit: true }, route: { concurrency: 3 } });
     await h.route.start();
     await until(() => consumer.asked.length === 3);
     const { accounting } = await h.clock.run(h.route.stop());

@@ -77,14 +77,14 @@ export class EndOfStream extends MqbError {
 }
 
 const INPUT: InputCapabilities = {
-  acknowledges: true,
-  commitsInOrder: true,
+  redelivery: "durable",
+  orderedCommit: true,
   replies: false,
   stableIds: false,
-  replayablePosition: false,
+  positions: "none",
   bounded: true,
 };
-const OUTPUT: OutputCapabilities = { acknowledges: true, replies: true, orderedPublish: false, idempotent: false };
+const OUTPUT: OutputCapabilities = { confirms: true, replies: true, ordered: false, idempotent: false };
 
 export function endpointOf(name: string, factory: EndpointFactory, options: EndpointOptions = {}): EndpointDefinition {
   const open = async (config: unknown, context: OpenContext, method: "receiveBatch" | "sendBatch") => {

@@ -77,8 +77,8 @@ export function middlewareOf(
 
 /** Positions are there as long as the code keeps the metadata, but with other ids they make nothing repeat. */
 function withoutIdentity(inner: InputCapabilities): InputCapabilities {
-  const positions = inner.positions ?? inner.replayablePosition;
-  return { ...inner, stableIds: false, replayablePosition: false, positions };
+  const positions = inner.positions === "none" ? "none" : "transient";
+  return { ...inner, stableIds: false, positions };
 }
 
 /** What is left of a batch. */

@@ -1,4 +1,4 @@
-import type { Clock, ProbeFinding, StateStore, StoreContext, StoreDefinition } from "@mqb/core/plugin";
+import type { Clock, ProbeResult, StateStore, StoreContext, StoreDefinition } from "@mqb/core/plugin";
 import { describeError } from "@mqb/core/plugin";
 import type { StoreLayout } from "@mqb/standard";
 import { fitted } from "../checkpoint/names.ts";
@@ -63,7 +63,7 @@ export function sqlStateStore(setup: SqlStoreSetup): StoreDefinition {
         throw error;
       }
     },
-    async probe(url, context): Promise<readonly ProbeFinding[]> {
+    async probe(url, context): Promise<readonly ProbeResult[]> {
       const { url: plain, ...named } = splitTable(url);
       try {
         const database = await setup.connect(plain, context);

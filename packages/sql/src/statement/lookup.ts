@@ -1,4 +1,4 @@
-import type { Finding } from "@mqb/core/plugin";
+import type { Diagnostic } from "@mqb/core/plugin";
 import { errors } from "../errors.ts";
 import type { Statement } from "./parse.ts";
 
@@ -6,9 +6,9 @@ const TOKEN = "\u0001";
 const WRITES = /^\s*(?:with\b[\s\S]*\b)?(insert|update|delete|merge|replace|truncate|drop|alter|create)\b/i;
 
 /** What is wrong with a `lookup_query`, and what is good to know about it. */
-export function checkLookup(statement: Statement): Finding[] {
+export function checkLookup(statement: Statement): Diagnostic[] {
   const { outline, tokens } = statement;
-  const findings: Finding[] = [];
+  const findings: Diagnostic[] = [];
   const refuse = (reason: string): void => {
     const { code, message } = errors.STATEMENT({ field: "lookup_query", reason });
     findings.push({ level: "error", path: ["lookup_query"], code, message });

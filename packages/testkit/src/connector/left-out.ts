@@ -19,14 +19,14 @@ export const input: Reason = (s) => (s.input ? undefined : "no input is tested")
 export const output: Reason = (s) => (s.output ? undefined : "no output is tested");
 
 export const acknowledges: Reason = (s) =>
-  input(s) ?? (s.input!.acknowledges ? undefined : "the source does not acknowledge");
+  input(s) ?? (s.input!.redelivery === "durable" ? undefined : "the source does not acknowledge");
 /** What is nacked comes again while the process lives. */
 export const takesBack: Reason = (s) =>
-  input(s) ?? ((s.input!.takesBack ?? s.input!.acknowledges) ? undefined : "the source takes nothing back");
+  input(s) ?? (s.input!.redelivery !== "none" ? undefined : "the source takes nothing back");
 export const commitsInOrder: Reason = (s) =>
-  input(s) ?? (s.input!.commitsInOrder ? undefined : "the source takes commits in any order");
+  input(s) ?? (s.input!.orderedCommit ? undefined : "the source takes commits in any order");
 export const anyCommitOrder: Reason = (s) =>
-  input(s) ?? (s.input!.commitsInOrder ? "the source takes commits in order only" : undefined);
+  input(s) ?? (s.input!.orderedCommit ? "the source takes commits in order only" : undefined);
 export const stableIds: Reason = (s) => input(s) ?? (s.input!.stableIds ? undefined : "the source has no stable ids");
 export const sourceReplies: Reason = (s) => input(s) ?? (s.input!.replies ? undefined : "the source takes no replies");
 export const sourceTakesNoReplies: Reason = (s) =>
@@ -35,9 +35,9 @@ export const sinkTakesNoReplies: Reason = (s) => output(s) ?? (s.output!.replies
 export const bounded: Reason = (s) => input(s) ?? (s.input!.bounded ? undefined : "the source has no end");
 
 export const sinkAcknowledges: Reason = (s) =>
-  output(s) ?? (s.output!.acknowledges ? undefined : "the sink does not acknowledge");
+  output(s) ?? (s.output!.confirms ? undefined : "the sink does not acknowledge");
 export const unordered: Reason = (s) =>
-  output(s) ?? (s.output!.orderedPublish ? "the sink takes one send at a time" : undefined);
+  output(s) ?? (s.output!.ordered ? "the sink takes one send at a time" : undefined);
 export const idempotent: Reason = (s) => output(s) ?? (s.output!.idempotent ? undefined : "the sink is not idempotent");
 
 export const stored: Reason = (s) => (s.fixture.ephemeral ? "the system keeps nothing while nobody reads" : undefined);

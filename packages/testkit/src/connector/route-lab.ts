@@ -66,7 +66,7 @@ export class RouteLab {
   /** A route from a fake source into the tested sink. */
   into(source: Consumer, options: Options & { readonly config?: unknown } = {}): Route {
     const { config = this.place.output, ...rest } = options;
-    const input = { commitsInOrder: true, bounded: true, positions: true };
+    const input = { orderedCommit: true, bounded: true, positions: "transient" } as const;
     return this.bridge(fakePlugin({ testkit_source: { consumer: () => source, input } })).route("test", {
       ...rest,
       input: { testkit_source: {} },

@@ -70,6 +70,7 @@ export function fakeContext<C extends Clock = FakeClock, L extends Logger = Reco
     allowFaultInjection: false,
     positions: false,
     session: new Map(),
+    willReconnect: () => false,
     local: (key, make) => scope.local(key, make),
     share: (key, make, dispose) => scope.share(key, make, dispose),
     openConsumer: (endpoint, path, { draining = false } = {}) => {

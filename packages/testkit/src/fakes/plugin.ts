@@ -5,6 +5,7 @@ import {
   defineEndpoint,
   definePlugin,
   type EndpointDefinition,
+  type EndpointHints,
   type InputCapabilities,
   type MaybePromise,
   type OpenContext,
@@ -22,20 +23,21 @@ export interface FakeEndpoint {
   readonly input?: Partial<InputCapabilities>;
   /** Declared instead of the default: acknowledges and replies. */
   readonly output?: Partial<OutputCapabilities>;
+  readonly hints?: EndpointHints;
 }
 
 export const INPUT: InputCapabilities = {
-  acknowledges: true,
-  commitsInOrder: false,
+  redelivery: "durable",
+  orderedCommit: false,
   replies: true,
   stableIds: true,
-  replayablePosition: false,
+  positions: "none",
   bounded: true,
 };
 export const OUTPUT: OutputCapabilities = {
-  acknowledges: true,
+  confirms: true,
   replies: true,
-  orderedPublish: false,
+  ordered: false,
   idempotent: false,
 };
 
@@ -69,12 +71,14 @@ function definition(fake: FakeEndpoint): EndpointDefinition {
     ...(consumer && {
       input: {
         capabilities: () => ({ ...INPUT, ...fake.input }),
+        hints: () => fake.hints ?? {},
         open: (config, context) => (typeof consumer === "function" ? consumer(config, context) : consumer),
       },
     }),
     ...(publisher && {
       output: {
         capabilities: () => ({ ...OUTPUT, ...fake.output }),
+        hints: () => fake.hints ?? {},
         open: (config, context) => (typeof publisher === "function" ? publisher(config, context) : publisher),
       },
     }),

@@ -74,7 +74,7 @@ export const ackFaults: Faults = {
   "turns the order of nacked messages around": {
     scenario: "come back in that order",
     fault: {
-      input: { commitsInOrder: true },
+      input: { orderedCommit: true },
       consumer(inner) {
         const again: Message[] = [];
         return {

@@ -35,7 +35,7 @@ export const orderFaults: Faults = {
   "commits a position although it claims any order": {
     scenario: "committed in any order, each for itself",
     in: "log",
-    fault: { input: { commitsInOrder: false } },
+    fault: { input: { orderedCommit: false } },
   },
   "mixes commits of the same time up": {
     scenario: "deliveries are committed at the same time",

@@ -15,7 +15,7 @@ export const publishFaults: Faults = {
   "claims to take sends at the same time": {
     scenario: "sent at the same time arrive whole",
     in: "log",
-    fault: { output: { orderedPublish: false } },
+    fault: { output: { ordered: false } },
   },
   "claims to be idempotent": {
     scenario: "sent twice is stored once",

@@ -37,17 +37,17 @@ export function livePlugin(): Plugin {
     schema: QUEUE_SCHEMA,
     input: {
       capabilities: () => ({
-        acknowledges: true,
-        commitsInOrder: false,
+        redelivery: "durable",
+        orderedCommit: false,
         replies: true,
         stableIds: true,
-        replayablePosition: false,
+        positions: "none",
         bounded: false,
       }),
       open: ({ topic }, context) => new LiveConsumer(hubOf(topic, context)),
     },
     output: {
-      capabilities: () => ({ acknowledges: true, replies: true, orderedPublish: false, idempotent: false }),
+      capabilities: () => ({ confirms: true, replies: true, ordered: false, idempotent: false }),
       open: ({ topic }, context) => new LivePublisher(hubOf(topic, context)),
     },
   });

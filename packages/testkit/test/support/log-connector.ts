@@ -28,11 +28,11 @@ export function logPlugin(fault: Fault = {}): Plugin {
     schema: QUEUE_SCHEMA,
     input: {
       capabilities: () => ({
-        acknowledges: true,
-        commitsInOrder: true,
+        redelivery: "durable",
+        orderedCommit: true,
         replies: false,
         stableIds: true,
-        replayablePosition: true,
+        positions: "replayable",
         bounded: true,
         ...fault.input,
       }),
@@ -43,9 +43,9 @@ export function logPlugin(fault: Fault = {}): Plugin {
     },
     output: {
       capabilities: () => ({
-        acknowledges: true,
+        confirms: true,
         replies: false,
-        orderedPublish: true,
+        ordered: true,
         idempotent: true,
         ...fault.output,
       }),

@@ -15,7 +15,7 @@ import {
   type Outcome,
   type OutputCapabilities,
   type Plugin,
-  type ProbeFinding,
+  type ProbeResult,
   type Publisher,
   replied,
 } from "@mqb/core/plugin";
@@ -39,7 +39,7 @@ export interface Fault {
   readonly output?: Partial<OutputCapabilities>;
   readonly schema?: ConfigSchema<QueueConfig>;
   /** Called when it is probed; the context of these tests is that of an opening. */
-  readonly probe?: (topic: Topic, config: QueueConfig) => readonly ProbeFinding[];
+  readonly probe?: (topic: Topic, config: QueueConfig) => readonly ProbeResult[];
 }
 
 const KEYS: Readonly<Record<string, string>> = {
@@ -73,11 +73,11 @@ export function queuePlugin(fault: Fault = {}): Plugin {
     schema: fault.schema ?? QUEUE_SCHEMA,
     input: {
       capabilities: (config) => ({
-        acknowledges: true,
-        commitsInOrder: false,
+        redelivery: "durable",
+        orderedCommit: false,
         replies: config.replies === true,
         stableIds: true,
-        replayablePosition: false,
+        positions: "none",
         bounded: true,
         ...fault.input,
       }),
@@ -89,9 +89,9 @@ export function queuePlugin(fault: Fault = {}): Plugin {
     },
     output: {
       capabilities: (config) => ({
-        acknowledges: true,
+        confirms: true,
         replies: config.replies === true,
-        orderedPublish: false,
+        ordered: false,
         idempotent: false,
         ...fault.output,
       }),

@@ -11,7 +11,7 @@ import {
   MqbError,
   type OpenContext,
   type Plugin,
-  type ProbeFinding,
+  type ProbeResult,
   type Publisher,
   type Shared,
 } from "@mqb/core/plugin";
@@ -34,7 +34,7 @@ export interface WireFault {
   /** Every sink has a connection of its own. */
   readonly sharesNothing?: boolean;
   /** What a probe finds, whatever is there. */
-  readonly probe?: (config: WireConfig) => Promise<readonly ProbeFinding[]>;
+  readonly probe?: (config: WireConfig) => Promise<readonly ProbeResult[]>;
 }
 
 type Body<R = Request> = R extends Request ? Omit<R, "n" | "topic"> : never;
@@ -60,11 +60,11 @@ export function wirePlugin(fault: WireFault = {}): Plugin {
     schema: ANY_CONFIG as never,
     input: {
       capabilities: () => ({
-        acknowledges: true,
-        commitsInOrder: false,
+        redelivery: "durable",
+        orderedCommit: false,
         replies: false,
         stableIds: true,
-        replayablePosition: false,
+        positions: "none",
         bounded: false,
       }),
       async open(config, context) {
@@ -73,7 +73,7 @@ export function wirePlugin(fault: WireFault = {}): Plugin {
       },
     },
     output: {
-      capabilities: () => ({ acknowledges: true, replies: false, orderedPublish: false, idempotent: false }),
+      capabilities: () => ({ confirms: true, replies: false, ordered: false, idempotent: false }),
       async open(config, context) {
         const publisher = new WirePublisher(await sinkConnection(config, context), config);
         return fault.publisher?.(publisher, config, context) ?? publisher;

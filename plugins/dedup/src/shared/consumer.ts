@@ -254,9 +254,9 @@ export class SharedDeduplicator implements Consumer {
       accounting.settle(what, messages);
       return;
     }
-    const takesBack = below.takesBack ?? below.acknowledges;
-    accounting.settle(takesBack ? "nacked" : "dropped", messages);
-    if (!takesBack) log.warn(`${messages} message(s) are lost: the source takes nothing back`, { route });
+    const redelivers = below.redelivery !== "none";
+    accounting.settle(redelivers ? "nacked" : "dropped", messages);
+    if (!redelivers) log.warn(`${messages} message(s) are lost: the source takes nothing back`, { route });
   }
 
   private warnOfTaken(count: number): void {

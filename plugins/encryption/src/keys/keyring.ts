@@ -1,4 +1,4 @@
-import type { Finding } from "@mqb/core/plugin";
+import type { Diagnostic } from "@mqb/core/plugin";
 import { isMqbError } from "@mqb/core/plugin";
 import { type CipherName, Key } from "../cipher/key.ts";
 import { errors } from "../errors.ts";
@@ -32,8 +32,8 @@ export function openKeyring(settings: KeySettings, baseDir: string): Keyring {
 }
 
 /** What is wrong with the keys. Looks at the environment, and at no file: that may be on another machine. */
-export function checkKeys(settings: KeySettings): Finding[] {
-  const findings: Finding[] = [];
+export function checkKeys(settings: KeySettings): Diagnostic[] {
+  const findings: Diagnostic[] = [];
   const attempt = (path: readonly string[], run: () => void): void => {
     try {
       run();

@@ -1,14 +1,14 @@
-import type { CheckContext, Finding } from "@mqb/core/plugin";
+import type { CheckContext, Diagnostic } from "@mqb/core/plugin";
 import { isMqbError } from "@mqb/core/plugin";
-import { sqlErrors } from "@mqb/sql";
 import { checkTls } from "@mqb/net";
+import { sqlErrors } from "@mqb/sql";
 import { readAddress } from "../client/url.ts";
 import { errors } from "../errors.ts";
 import { type CdcConfig, consumeOf } from "./config.ts";
 
 /** What is wrong with a configuration of the right shape, and what in it does nothing. */
-export function checkCdc(config: CdcConfig, _context: Pick<CheckContext, "side">): Finding[] {
-  const found: Finding[] = [];
+export function checkCdc(config: CdcConfig, _context: Pick<CheckContext, "side">): Diagnostic[] {
+  const found: Diagnostic[] = [];
   const refuse = (field: string, error: Error): void => {
     if (!isMqbError(error)) throw error;
     const { code, message, hint } = error;

@@ -12,11 +12,11 @@ export const mysqlCdc = defineEndpoint<CdcConfig>({
   aliases: ["mysql-cdc"],
   input: {
     capabilities: () => ({
-      acknowledges: true,
-      commitsInOrder: true,
+      redelivery: "durable",
+      orderedCommit: true,
       replies: false,
       stableIds: true,
-      replayablePosition: true,
+      positions: "replayable",
       bounded: true,
     }),
     open: openCdc,

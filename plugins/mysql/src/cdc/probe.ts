@@ -1,4 +1,4 @@
-import { describeError, isMqbError, type ProbeContext, type ProbeFinding } from "@mqb/core/plugin";
+import { describeError, isMqbError, type ProbeContext, type ProbeResult } from "@mqb/core/plugin";
 import type { MysqlPool } from "../client/pool.ts";
 import { target as targetOf } from "../client/url.ts";
 import { type CdcConfig, consumeOf } from "./config.ts";
@@ -9,9 +9,9 @@ import { backfillTables } from "./snapshot.ts";
 import { findTables } from "./tables.ts";
 
 /** Connects, and looks at the server's settings, the rights and the tables. */
-export async function probeCdc(config: CdcConfig, context: ProbeContext): Promise<ProbeFinding[]> {
+export async function probeCdc(config: CdcConfig, context: ProbeContext): Promise<ProbeResult[]> {
   const target = targetOf(config.url);
-  const found: ProbeFinding[] = [];
+  const found: ProbeResult[] = [];
   const failing = (check: string, error: unknown): void => {
     context.signal.throwIfAborted();
     const hint = isMqbError(error) ? error.hint : undefined;
@@ -50,7 +50,7 @@ export async function probeCdc(config: CdcConfig, context: ProbeContext): Promis
 async function probeLog(
   pool: MysqlPool,
   target: string,
-  found: ProbeFinding[],
+  found: ProbeResult[],
   failing: (check: string, error: unknown) => void,
 ): Promise<void> {
   await ask(pool, (session) => checkServer(session, target)).then(

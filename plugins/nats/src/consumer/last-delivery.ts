@@ -18,7 +18,7 @@ export class LastDelivery {
   giveUp(received: Received, batch: MessageBatch, dispositions: readonly Disposition[]): ReadonlySet<number> {
     const { accounting, stream } = this;
     const positions = new Set<number>();
-    if (accounting.isEnding) return positions;
+    if (accounting.isClosing) return positions;
     for (const [i, disposition] of dispositions.entries()) {
       if (disposition.type !== "nack" || !isOwnFailure(disposition.error)) continue;
       const origin = received.origin(i);

@@ -12,10 +12,8 @@ export const postgresCdc = defineEndpoint<CdcConfig>({
   schema: cdcSchema,
   aliases: ["postgres-cdc"],
   input: {
-    capabilities: ({ temporary_slot: temporary }) => ({
-      ...CHANGES,
-      ...(temporary ? { forgetsWith: "temporary_slot" } : {}),
-    }),
+    capabilities: () => CHANGES,
+    hints: (config) => (config.temporary_slot ? { ephemeralSetting: "temporary_slot" } : {}),
     open: openCdc,
   },
   check: checkCdc,

@@ -1,4 +1,4 @@
-import type { Finding } from "@mqb/core/plugin";
+import type { Diagnostic } from "@mqb/core/plugin";
 import type { ChangeCapture, ChangeSettings } from "@mqb/sql";
 import { readAddress } from "../client/url.ts";
 import { errors } from "../errors.ts";
@@ -51,7 +51,7 @@ function withLogin({ url, username, password }: ChangeSettings): string {
 }
 
 /** That field has another name there. */
-function ofSqlx(finding: Finding): Finding {
+function ofSqlx(finding: Diagnostic): Diagnostic {
   const [field, ...rest] = finding.path ?? [];
   return field === "publication_tables" ? { ...finding, path: ["table", ...rest] } : finding;
 }

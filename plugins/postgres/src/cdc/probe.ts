@@ -1,4 +1,4 @@
-import { describeError, isMqbError, type ProbeContext, type ProbeFinding } from "@mqb/core/plugin";
+import { describeError, isMqbError, type ProbeContext, type ProbeResult } from "@mqb/core/plugin";
 import { target as targetOf } from "../client/url.ts";
 import { rawRows } from "../raw.ts";
 import { type CdcConfig, consumeOf, slotOf } from "./config.ts";
@@ -9,9 +9,9 @@ import { checkServer } from "./server/server.ts";
 import { checkSlot } from "./server/slot.ts";
 
 /** Connects, and looks at the server's settings, the rights, the publication and the slot. */
-export async function probeCdc(config: CdcConfig, context: ProbeContext): Promise<ProbeFinding[]> {
+export async function probeCdc(config: CdcConfig, context: ProbeContext): Promise<ProbeResult[]> {
   const target = targetOf(config.url);
-  const found: ProbeFinding[] = [];
+  const found: ProbeResult[] = [];
   const failing = (check: string, error: unknown): void => {
     context.signal.throwIfAborted();
     const hint = isMqbError(error) ? error.hint : undefined;
@@ -62,7 +62,7 @@ type Failing = (check: string, error: unknown) => void;
 async function probePublication(
   client: Client,
   config: CdcConfig,
-  found: ProbeFinding[],
+  found: ProbeResult[],
   failing: Failing,
 ): Promise<void> {
   const { publication: name } = config;
@@ -95,7 +95,7 @@ async function probeSlot(
   client: Client,
   config: CdcConfig,
   target: string,
-  found: ProbeFinding[],
+  found: ProbeResult[],
   failing: Failing,
 ): Promise<void> {
   const name = slotOf(config);

@@ -12,10 +12,10 @@ export class Ahead {
   /** A read whose answer nobody has taken yet. */
   private open: { readonly answer: Promise<Delivery>; readonly reading: AbortController } | undefined;
 
-  constructor(inner: Consumer, clock: Clock, below: Pick<InputCapabilities, "acknowledges">) {
+  constructor(inner: Consumer, clock: Clock, below: Pick<InputCapabilities, "redelivery">) {
     this.inner = inner;
     this.clock = clock;
-    this.keepsReads = below.acknowledges;
+    this.keepsReads = below.redelivery === "durable";
   }
 
   /** The answer of the open read, else a read of its own. An open read may bring as much as it was asked for. */

@@ -1,4 +1,4 @@
-import { type CheckContext, defineMiddleware, type Finding, type OpenContext } from "@mqb/core/plugin";
+import { type CheckContext, type Diagnostic, defineMiddleware, type OpenContext } from "@mqb/core/plugin";
 import { Budget, type BudgetLimits } from "./budget.ts";
 import { type DlqSettings, dlqSchema, thresholdOf } from "./config.ts";
 import { type DlqMemory, DlqPublisher } from "./publisher.ts";
@@ -25,7 +25,7 @@ export const dlq = defineMiddleware({
 });
 
 /** The last entry of the list is the outermost: a `retry` behind the `dlq` keeps what it gives up on from it. */
-function checkOrder({ middlewares }: CheckContext): Finding[] {
+function checkOrder({ middlewares }: CheckContext): Diagnostic[] {
   if (middlewares.lastIndexOf("retry") < middlewares.lastIndexOf("dlq")) return [];
   return [
     {

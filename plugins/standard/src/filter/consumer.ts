@@ -71,7 +71,7 @@ export function filterConsumer(inner: Consumer, sieve: Sieve, context: FilterCon
       if (!part.kept) return part.delivery;
       if (part.batch.length === 0) return emptied(part.delivery);
       // What is read ahead at a stop goes back to the source; one that takes nothing back is not read ahead.
-      const refills = below.acknowledges && part.delivery.batch.length === max;
+      const refills = below.redelivery === "durable" && part.delivery.batch.length === max;
       return joined(refills ? await refill(part, max, signal) : [part]);
     },
     close() {

@@ -1,4 +1,4 @@
-import { type CheckContext, type Clock, defineMiddleware, type Finding, systemClock } from "@mqb/core/plugin";
+import { type CheckContext, type Clock, type Diagnostic, defineMiddleware, systemClock } from "@mqb/core/plugin";
 import { Template } from "@mqb/sdk";
 import * as z from "zod";
 import { errors } from "../errors.ts";
@@ -29,7 +29,7 @@ function templateOf(text: string, clock: Clock): Template {
   return template;
 }
 
-function check(text: string, _: CheckContext): Finding[] {
+function check(text: string, _: CheckContext): Diagnostic[] {
   if (templateOf(text, systemClock).repeatable) return [];
   return [
     {

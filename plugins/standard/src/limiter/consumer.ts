@@ -17,7 +17,7 @@ type Context = Pick<MiddlewareContext<InputCapabilities>, "clock" | "draining" |
  */
 export function limitedConsumer(inner: Consumer, pace: Pace, { clock, draining, below }: Context): Consumer {
   const pauses = new Pauses(clock);
-  const { acknowledges, takesBack = acknowledges } = below;
+  const redelivers = below.redelivery !== "none";
   /** What was not waited for to the end. */
   let held: { readonly delivery: Delivery; readonly at: number } | undefined;
 
@@ -39,7 +39,7 @@ export function limitedConsumer(inner: Consumer, pace: Pace, { clock, draining, 
     const { delivery, at } = held;
     const waited = await rest(pauses, at - clock.monotonic(), signal);
     // Kept for the next call, or returned to the source at the close; the pause is not the end of the source.
-    if (!waited && takesBack) return NOT_YET;
+    if (!waited && redelivers) return NOT_YET;
     held = undefined;
     return delivery;
   };

@@ -1,7 +1,7 @@
 import {
   type CheckContext,
+  type Diagnostic,
   defineEndpoint,
-  type Finding,
   type InputCapabilities,
   type OpenContext,
   type OutputCapabilities,
@@ -24,18 +24,18 @@ export const memory = defineEndpoint({
     capabilities: (config): InputCapabilities => ({
       // What a subscriber has not settled is kept for its route's reconnects, not for a new start of the route. A
       // publisher of another process is told of nothing: what a process had read is lost with it.
-      acknowledges: takesBack(config) && !config.subscribe_mode && !config.ipc,
-      ...(config.ipc ? { takesBack: takesBack(config) } : {}),
-      ...(takesBack(config) || config.subscribe_mode || config.ipc ? {} : { acknowledgesWith: "enable_nack: true" }),
-      commitsInOrder: false,
+      redelivery: redeliveryOf(config),
+      orderedCommit: false,
       replies: !config.ipc,
       stableIds: true,
-      replayablePosition: false,
+      positions: "none",
       bounded: false,
     }),
+    hints: (config) =>
+      redelivers(config) || config.subscribe_mode || config.ipc ? {} : { durableSetting: "enable_nack: true" },
     open(config, context) {
       const { ipc, capacity } = config;
-      const enableNack = takesBack(config);
+      const enableNack = redelivers(config);
       if (ipc) return IpcConsumer.open(ipc, { capacity, enableNack }, context);
       const topic = topicOf(config, context);
       const lane = config.subscribe_mode ? subscribe(topic, context) : topic.asQueue();
@@ -46,9 +46,9 @@ export const memory = defineEndpoint({
   output: {
     capabilities: (config): OutputCapabilities => ({
       // A socket takes what the consumer has not read yet, and may never read.
-      acknowledges: !config.ipc,
+      confirms: !config.ipc,
       replies: config.request_reply,
-      orderedPublish: false,
+      ordered: false,
       idempotent: false,
       keepsNothing: config.ipc !== undefined,
     }),
@@ -94,11 +94,11 @@ function subscribe(topic: Topic, context: OpenContext): Subscriber {
 }
 
 /** Whether messages that fail go back: between processes unless somebody says otherwise. */
-function takesBack({ ipc, enable_nack: nack }: MemorySettings): boolean {
+function redelivers({ ipc, enable_nack: nack }: MemorySettings): boolean {
   return nack ?? ipc !== undefined;
 }
 
-function check(config: MemorySettings, { side }: CheckContext): Finding[] {
+function check(config: MemorySettings, { side }: CheckContext): Diagnostic[] {
   const { ipc, topic } = config;
   const impossible = ipc ? (["subscribe_mode", "request_reply"] as const).filter((name) => config[name]) : [];
   if (impossible.length > 0) {
@@ -111,16 +111,22 @@ function check(config: MemorySettings, { side }: CheckContext): Finding[] {
     }));
   }
   const other = side === "input" ? "output" : "input";
-  const idle = (name: string, level: "warning" | "note"): Finding => ({
+  const idle = (name: string, level: "warning" | "note"): Diagnostic => ({
     level,
     path: [name],
     code: "MQB_STANDARD_MEMORY_OTHER_SIDE",
     message: `"${name}" of a memory endpoint does nothing on an ${side}${ipc ? " between processes" : ""}`,
     hint: `it belongs to the ${other} of the topic`,
   });
-  const found: Finding[] = [];
+  const found: Diagnostic[] = [];
   if (side === "input" && config.request_reply) found.push(idle("request_reply", "warning"));
   if (side === "output" && config.enable_nack) found.push(idle("enable_nack", "warning"));
   if (side === "output" && ipc && config.capacity !== undefined) found.push(idle("capacity", "note"));
   return found;
+}
+
+function redeliveryOf(config: MemorySettings): InputCapabilities["redelivery"] {
+  if (!redelivers(config)) return "none";
+  if (config.ipc) return "in-process";
+  return config.subscribe_mode ? "none" : "durable";
 }

@@ -16,9 +16,9 @@ export const nullEndpoint = defineEndpoint({
   structural: true,
   output: {
     capabilities: (): OutputCapabilities => ({
-      acknowledges: true,
+      confirms: true,
       replies: false,
-      orderedPublish: false,
+      ordered: false,
       idempotent: false,
     }),
     open: () => discard,

@@ -1,4 +1,4 @@
-import { type CheckContext, defineMiddleware, type Finding, type OpenContext } from "@mqb/core/plugin";
+import { type CheckContext, type Diagnostic, defineMiddleware, type OpenContext } from "@mqb/core/plugin";
 import { field, integer } from "@mqb/sdk";
 import * as z from "zod";
 import { faultyConsumer } from "./consumer.ts";
@@ -46,10 +46,14 @@ function triggerOf({ trigger_on_message: number }: RandomPanicSettings, { sessio
   return trigger;
 }
 
-function check(settings: RandomPanicSettings, context: CheckContext): Finding[] {
-  const found = (level: Finding["level"], path: string[], code: string, message: string, hint: string): Finding[] => [
-    { level, path, code, message, hint },
-  ];
+function check(settings: RandomPanicSettings, context: CheckContext): Diagnostic[] {
+  const found = (
+    level: Diagnostic["level"],
+    path: string[],
+    code: string,
+    message: string,
+    hint: string,
+  ): Diagnostic[] => [{ level, path, code, message, hint }];
   if (!settings.enabled) return [];
   if (!context.allowFaultInjection) {
     return found(

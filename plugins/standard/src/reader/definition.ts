@@ -20,9 +20,9 @@ export const reader = defineEndpoint({
   structural: true,
   output: {
     capabilities: (): OutputCapabilities => ({
-      acknowledges: true,
+      confirms: true,
       replies: true,
-      orderedPublish: false,
+      ordered: false,
       idempotent: false,
     }),
     async open(endpoint, context) {

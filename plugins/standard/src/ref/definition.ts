@@ -1,10 +1,4 @@
-import {
-  type CheckContext,
-  defineEndpoint,
-  type InputCapabilities,
-  type OpenContext,
-  type OutputCapabilities,
-} from "@mqb/core/plugin";
+import { type CheckContext, defineEndpoint, type OpenContext } from "@mqb/core/plugin";
 import * as z from "zod";
 import { errors } from "../errors.ts";
 import { probeNothing } from "../structural/probe.ts";
@@ -26,11 +20,13 @@ export const ref = defineEndpoint({
   schema: refSchema,
   structural: true,
   input: {
-    capabilities: (_, context): InputCapabilities => only(context)?.input ?? NO_INPUT,
+    capabilities: (_, context) => only(context)?.input ?? {},
+    hints: (_, context) => only(context)?.hints ?? {},
     open: (name, context) => context.openConsumer(lookUp(name, context), name),
   },
   output: {
-    capabilities: (_, context): OutputCapabilities => only(context)?.output ?? NO_OUTPUT,
+    capabilities: (_, context) => only(context)?.output ?? {},
+    hints: (_, context) => only(context)?.hints ?? {},
     open: (name, context) => context.openPublisher(lookUp(name, context), name),
   },
   probe: probeNothing,
@@ -50,14 +46,3 @@ function lookUp(name: string, context: OpenContext): unknown {
   if (endpoint === undefined) throw errors.REF_UNKNOWN({ name, known: [] });
   return endpoint;
 }
-
-// Of an endpoint that could not be checked: promises nothing.
-const NO_INPUT: InputCapabilities = {
-  acknowledges: false,
-  commitsInOrder: true,
-  replies: false,
-  stableIds: false,
-  replayablePosition: false,
-  bounded: false,
-};
-const NO_OUTPUT: OutputCapabilities = { acknowledges: false, replies: false, orderedPublish: true, idempotent: false };

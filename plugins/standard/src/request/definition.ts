@@ -1,7 +1,7 @@
 import {
   type CheckContext,
+  type Diagnostic,
   defineEndpoint,
-  type Finding,
   isMap,
   kindOf,
   type OpenContext,
@@ -30,8 +30,8 @@ export const request = defineEndpoint({
 /** Those of `forward_to`: what becomes of a message is decided there, also when its request has failed. */
 function capabilities(_: RequestSettings, { children }: CheckContext): OutputCapabilities {
   const both = combined(children);
-  const { acknowledges, replies } = combined(children.filter((child) => child.path === "forward_to"));
-  return { ...both, acknowledges, replies };
+  const { confirms, replies } = combined(children.filter((child) => child.path === "forward_to"));
+  return { ...both, confirms, replies };
 }
 
 async function open({ to, forward_to: next }: RequestSettings, context: OpenContext): Promise<Publisher> {
@@ -78,7 +78,7 @@ const ANSWERS: Readonly<Record<string, string>> = {
 };
 
 /** An endpoint that never replies would take every message, and nothing would be passed on. */
-function check(_: RequestSettings, { children }: CheckContext): Finding[] {
+function check(_: RequestSettings, { children }: CheckContext): Diagnostic[] {
   const to = children.find((child) => child.path === "to");
   const next = children.find((child) => child.path === "forward_to");
   if (!to?.output || to.output.replies || !next || isNull(next.endpoint)) return [];

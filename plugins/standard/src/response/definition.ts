@@ -14,9 +14,9 @@ export const response = defineEndpoint({
   structural: true,
   output: {
     capabilities: (): OutputCapabilities => ({
-      acknowledges: true,
+      confirms: true,
       replies: true,
-      orderedPublish: false,
+      ordered: false,
       idempotent: false,
     }),
     open: () => publisher,

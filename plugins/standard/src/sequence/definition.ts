@@ -3,8 +3,8 @@ import {
   type Checkpoint,
   type CheckpointContext,
   type Consumer,
+  type Diagnostic,
   defineEndpoint,
-  type Finding,
   type InputCapabilities,
   type OpenContext,
   type ResolvedChild,
@@ -34,13 +34,13 @@ export const sequence = defineEndpoint({
 function capabilitiesOf(children: readonly ResolvedChild[]): InputCapabilities {
   const all = children.map((child) => child.input).filter((one) => one !== undefined);
   return {
-    acknowledges: all.every((one) => one.acknowledges),
-    takesBack: all.every((one) => one.takesBack ?? one.acknowledges),
-    commitsInOrder: all.some((one) => one.commitsInOrder),
+    redelivery:
+      (["none", "in-process"] as const).find((level) => all.some((one) => one.redelivery === level)) ?? "durable",
+    orderedCommit: all.some((one) => one.orderedCommit),
     replies: all.every((one) => one.replies),
     stableIds: all.every((one) => one.stableIds),
-    replayablePosition: all.every((one) => one.replayablePosition),
-    positions: all.every((one) => one.positions ?? one.replayablePosition),
+    positions:
+      (["none", "transient"] as const).find((level) => all.some((one) => one.positions === level)) ?? "replayable",
     // It tells the end of its phases itself: a silence of the one that is read is not the end of the whole.
     bounded: true,
   };
@@ -112,9 +112,9 @@ function checkpoint(settings: SequenceSettings, context: CheckpointContext): Che
   };
 }
 
-function check({ cursor_id: id, checkpoint_store: url }: SequenceSettings, { children }: CheckContext): Finding[] {
-  const found = children.flatMap(({ input, type }, phase): Finding[] => {
-    const setting = input?.forgetsWith;
+function check({ cursor_id: id, checkpoint_store: url }: SequenceSettings, { children }: CheckContext): Diagnostic[] {
+  const found = children.flatMap(({ hints, type }, phase): Diagnostic[] => {
+    const setting = hints?.ephemeralSetting;
     if (phase === 0 || setting === undefined) return [];
     const message = `\`${setting}\` of ${type} cannot be used behind another phase: a restart would miss what changed while that one was read`;
     const path = ["endpoints", phase, type, setting];

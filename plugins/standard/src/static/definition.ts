@@ -1,7 +1,7 @@
 import {
   type CheckContext,
+  type Diagnostic,
   defineEndpoint,
-  type Finding,
   type InputCapabilities,
   isMqbError,
   type OpenContext,
@@ -19,11 +19,11 @@ export const staticEndpoint = defineEndpoint({
   structural: true,
   input: {
     capabilities: (): InputCapabilities => ({
-      acknowledges: true,
-      commitsInOrder: false,
+      redelivery: "durable",
+      orderedCommit: false,
       replies: false,
       stableIds: false,
-      replayablePosition: false,
+      positions: "none",
       bounded: true,
     }),
     open(config, context) {
@@ -38,12 +38,12 @@ export const staticEndpoint = defineEndpoint({
   },
   output: {
     capabilities: (): OutputCapabilities => ({
-      acknowledges: true,
+      confirms: true,
       replies: true,
-      orderedPublish: false,
+      ordered: false,
       idempotent: false,
-      answersBatches: true,
     }),
+    hints: () => ({ batchedReplies: true }),
     open(config, context) {
       const options = { encode: !config.raw, clock: context.clock, counter: counterOf(context) };
       return staticPublisher(bodyTemplate(config, options), config);
@@ -63,7 +63,7 @@ function counterOf({ session }: OpenContext): { next: number } {
   return counter;
 }
 
-function check(config: StaticSettings, { side }: CheckContext): Finding[] {
+function check(config: StaticSettings, { side }: CheckContext): Diagnostic[] {
   try {
     bodyTemplate(config, { encode: side === "output" && !config.raw, clock: systemClock, counter: { next: 0 } });
     return [];

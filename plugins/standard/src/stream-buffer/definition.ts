@@ -1,8 +1,8 @@
 import {
   type CheckContext,
   type Consumer,
+  type Diagnostic,
   defineEndpoint,
-  type Finding,
   type InputCapabilities,
   type OpenContext,
   type OutputCapabilities,
@@ -19,20 +19,20 @@ export const streamBuffer = defineEndpoint({
   structural: true,
   input: {
     capabilities: (): InputCapabilities => ({
-      acknowledges: true,
-      commitsInOrder: false,
+      redelivery: "durable",
+      orderedCommit: false,
       replies: false,
       stableIds: true,
-      replayablePosition: false,
+      positions: "none",
       bounded: false,
     }),
     open: openConsumer,
   },
   output: {
     capabilities: (): OutputCapabilities => ({
-      acknowledges: true,
+      confirms: true,
       replies: false,
-      orderedPublish: false,
+      ordered: false,
       idempotent: false,
     }),
     open: (settings, context) => new StreamBufferPublisher(streamsOf(settings, context), settings, context),
@@ -66,7 +66,7 @@ function openConsumer(settings: StreamBufferSettings, context: OpenContext): Con
   });
 }
 
-function check({ correlation_id: id }: StreamBufferSettings, { side }: CheckContext): Finding[] {
+function check({ correlation_id: id }: StreamBufferSettings, { side }: CheckContext): Diagnostic[] {
   const path = ["correlation_id"];
   if (side === "input" && id == null) {
     const message = "a stream_buffer input needs the `correlation_id` of the stream that it reads";

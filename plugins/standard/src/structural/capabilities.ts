@@ -3,14 +3,12 @@ import type { OutputCapabilities, ResolvedChild } from "@mqb/core/plugin";
 /** What a sink can do that consists of others: promises what all of them promise, asks for what one of them asks for. */
 export function combined(children: readonly ResolvedChild[]): OutputCapabilities {
   const all = children.map((child) => child.output).filter((one) => one !== undefined);
-  const needsPositions = all.find((one) => one.needsPositions !== undefined)?.needsPositions;
-  const sizes = all.flatMap((one) => one.defaultBatchSize ?? []);
+  const requiresPositions = all.find((one) => one.requiresPositions !== undefined)?.requiresPositions;
   return {
-    acknowledges: all.every((one) => one.acknowledges),
+    confirms: all.every((one) => one.confirms),
     replies: all.some((one) => one.replies),
-    orderedPublish: all.some((one) => one.orderedPublish),
+    ordered: all.some((one) => one.ordered),
     idempotent: all.every((one) => one.idempotent),
-    ...(needsPositions === undefined ? {} : { needsPositions }),
-    ...(sizes.length > 0 ? { defaultBatchSize: Math.max(...sizes) } : {}),
+    ...(requiresPositions === undefined ? {} : { requiresPositions }),
   };
 }

@@ -1,4 +1,4 @@
-import { type CheckContext, defineEndpoint, type Finding, isMqbError, type OpenContext } from "@mqb/core/plugin";
+import { type CheckContext, type Diagnostic, defineEndpoint, isMqbError, type OpenContext } from "@mqb/core/plugin";
 import { combined } from "../structural/capabilities.ts";
 import { openAll } from "../structural/ends.ts";
 import { probeNothing } from "../structural/probe.ts";
@@ -30,8 +30,8 @@ async function open(settings: SwitchSettings, context: OpenContext): Promise<Swi
 }
 
 /** Compiles every expression; what is wrong with one is said where it stands. */
-function check({ when }: SwitchSettings, context: CheckContext): Finding[] {
-  return (when ?? []).flatMap((one, index): Finding[] => {
+function check({ when }: SwitchSettings, context: CheckContext): Diagnostic[] {
+  return (when ?? []).flatMap((one, index): Diagnostic[] => {
     try {
       context.expressions().predicate(one.if);
       return [];

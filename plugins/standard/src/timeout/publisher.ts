@@ -40,7 +40,7 @@ export function timeoutPublisher(
         const sending = inner.send(batch, limit.signal);
         const answer = await limit.within(sending);
         if (!answer) {
-          if (below.orderedPublish) late = settled(sending, () => (late = undefined));
+          if (below.ordered) late = settled(sending, () => (late = undefined));
           throw timedOut();
         }
         return limit.isOver ? answer.value?.map((outcome) => inTime(outcome, timedOut)) : answer.value;

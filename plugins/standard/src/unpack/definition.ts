@@ -11,8 +11,7 @@ export const unpack = defineMiddleware({
     ...inner,
     // One packed message takes one answer, and has one position for all that are in it.
     replies: false,
-    replayablePosition: false,
-    positions: false,
+    positions: "none",
     stableIds: inner.stableIds && format === "mqb",
   }),
 });

@@ -56,7 +56,7 @@ export class JoinConsumer implements Consumer {
     this.context = context;
     this.ahead = new Ahead(inner, context.clock, context.below);
     this.pauses = new Pauses(context.clock);
-    this.held = new HeldBatches(context.below.commitsInOrder);
+    this.held = new HeldBatches(context.below.orderedCommit);
     // They were received by the opening before this one.
     context.accounting.receive(groups.messages + ready.length);
   }

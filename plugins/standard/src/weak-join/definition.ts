@@ -1,4 +1,4 @@
-import { defineMiddleware, type Finding, type InputCapabilities, type MiddlewareContext } from "@mqb/core/plugin";
+import { type Diagnostic, defineMiddleware, type InputCapabilities, type MiddlewareContext } from "@mqb/core/plugin";
 import { type WeakJoinSettings, weakJoinSchema } from "./config.ts";
 import { JoinConsumer } from "./consumer.ts";
 import { forgetBatches, Groups, type JoinMemory } from "./groups.ts";
@@ -10,11 +10,10 @@ export const weakJoin = defineMiddleware({
   inputCapabilities: (below, { ack }) => ({
     ...below,
     // Batches of the source are committed in their order here, whatever the order of the joined messages is.
-    commitsInOrder: false,
+    orderedCommit: false,
     stableIds: false,
-    replayablePosition: false,
-    positions: false,
-    ...(ack === "on_receive" ? { acknowledges: false, takesBack: false, replies: false } : {}),
+    positions: "none",
+    ...(ack === "on_receive" ? { redelivery: "none", replies: false } : {}),
   }),
   check,
 });
@@ -28,17 +27,17 @@ function memoryOf(settings: WeakJoinSettings, { session, below }: MiddlewareCont
     for (const { group } of before.ready) forgetBatches(group);
     return before;
   }
-  const { takesBack = below.acknowledges } = below;
+  const redelivers = below.redelivery !== "none";
   const memory: JoinMemory = {
     groups: new Groups(settings),
     ready: [],
-    outlives: settings.ack === "on_receive" || !takesBack,
+    outlives: settings.ack === "on_receive" || !redelivers,
   };
   if (memory.outlives) session.set("weak_join", memory);
   return memory;
 }
 
-function check({ required, branch_by }: WeakJoinSettings): Finding[] {
+function check({ required, branch_by }: WeakJoinSettings): Diagnostic[] {
   if (required.length === 0 || branch_by != null) return [];
   return [
     {

@@ -5,9 +5,13 @@ import { Ahead } from "../../src/batch/ahead.ts";
 import { cut } from "../failures.ts";
 import { NEVER } from "../opened.ts";
 
-function setUp(acknowledges: boolean, source: Consumer = new ScriptedConsumer()) {
+function setUp(durable: boolean, source: Consumer = new ScriptedConsumer()) {
   const clock = new FakeClock();
-  return { clock, source: source as ScriptedConsumer, ahead: new Ahead(source, clock, { acknowledges }) };
+  return {
+    clock,
+    source: source as ScriptedConsumer,
+    ahead: new Ahead(source, clock, { redelivery: durable ? "durable" : "none" }),
+  };
 }
 
 /** A source whose read brings a message at the moment at which it is ended. */

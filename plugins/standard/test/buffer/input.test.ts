@@ -104,7 +104,7 @@ it("an abort ends the gathering, and gives what has come", async () => {
 });
 
 it("leaves no read open at a source that takes nothing back", async () => {
-  const { clock, source, consumer } = await setUp({}, false, { acknowledges: false });
+  const { clock, source, consumer } = await setUp({}, false, { redelivery: "none" });
   source.push(messageBatch(2));
   const received = consumer.receive(512, NEVER);
   await source.received(2);

@@ -43,7 +43,7 @@ it("a filter hands back what it has emptied, and each part of what it has filled
       }),
     };
     const expressions = () => ({ predicate: () => predicate }) as never;
-    const context = { ...fakeContext({ below: { acknowledges: true } }), expressions };
+    const context = { ...fakeContext({ below: { redelivery: "durable" } }), expressions };
     const settings = { expression: "x", on_error: "fail" };
     const consumer = await standard.middlewares!["filter"]!.input!(source, settings, context);
     const delivery = await consumer.receive(4, NEVER);

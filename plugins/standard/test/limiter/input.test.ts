@@ -64,7 +64,7 @@ it("in a drain, its pause is not taken for the end of the source, and nothing is
 });
 
 it("in a drain, gives at once what a source would not take back", async () => {
-  const { clock, source, consumer } = await setUp(0.5, true, { acknowledges: false });
+  const { clock, source, consumer } = await setUp(0.5, true, { redelivery: "none" });
   source.push(messageBatch(2));
   await consumer.receive(512, NEVER);
   const stop = new AbortController();

@@ -98,9 +98,9 @@ it("tells what does nothing between processes", () => {
 it("takes messages back between processes unless it is told not to, but not after a crash", () => {
   const input = (settings: object) =>
     bridge.check("r", { input: { memory: { url: "ipc:///run/q.sock", ...settings } } }).plan?.input.input;
-  expect(input({})).toMatchObject({ acknowledges: false, takesBack: true, replies: false });
-  expect(input({ enable_nack: null })).toMatchObject({ acknowledges: false, takesBack: true });
-  expect(input({ enable_nack: false })).toMatchObject({ acknowledges: false, takesBack: false });
+  expect(input({})).toMatchObject({ redelivery: "in-process", replies: false });
+  expect(input({ enable_nack: null })).toMatchObject({ redelivery: "in-process" });
+  expect(input({ enable_nack: false })).toMatchObject({ redelivery: "none" });
 });
 
 it("declares that it gives messages back only with enable_nack", () => {

@@ -17,9 +17,9 @@ export async function setUp({ discards = false, answers = false }: RequestOption
   const down: { error?: unknown } = {};
   const clock = new FakeClock();
   const declared: OutputCapabilities = {
-    acknowledges: true,
+    confirms: true,
     replies: answers,
-    orderedPublish: false,
+    ordered: false,
     idempotent: false,
   };
   const context = fakeContext({

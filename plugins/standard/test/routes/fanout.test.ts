@@ -13,7 +13,7 @@ async function setUp(batches: number, ordered = false) {
   const sinks = { a: new CollectingPublisher(), b: new CollectingPublisher(), dead: new CollectingPublisher() };
   // A route that reconnects closes its sinks; these go on.
   for (const sink of Object.values(sinks)) sink.close = async () => {};
-  const output = { orderedPublish: ordered };
+  const output = { ordered: ordered };
   const fakes = fakePlugin({
     a: { publisher: sinks.a, output },
     b: { publisher: sinks.b, output },

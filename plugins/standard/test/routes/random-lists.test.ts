@@ -115,8 +115,8 @@ async function run(seed: number) {
   const dead = new CollectingPublisher();
   const refused = new Set<number>();
   // A source that takes nothing back loses what fails, so with it nothing does.
-  const takesBack = dice.roll(5) > 0;
-  const [forGood, forNow, broken] = takesBack ? [dice.roll(12), dice.roll(6), dice.roll(40)] : [0, 0, 0];
+  const redelivers = dice.roll(5) > 0;
+  const [forGood, forNow, broken] = redelivers ? [dice.roll(12), dice.roll(6), dice.roll(40)] : [0, 0, 0];
   sink.failWhen((one) => {
     if (dice.roll(100) < forGood) {
       for (const n of members(one)) refused.add(n);
@@ -148,9 +148,9 @@ async function run(seed: number) {
     at += size;
   }
   const harmless = (list: readonly object[]) =>
-    takesBack ? list : list.filter((entry) => !("random_panic" in entry || "timeout" in entry));
+    redelivers ? list : list.filter((entry) => !("random_panic" in entry || "timeout" in entry));
   const config = {
-    input: { memory: { topic: "t", enable_nack: takesBack }, middlewares: harmless(listOf(INPUT, dice)) },
+    input: { memory: { topic: "t", enable_nack: redelivers }, middlewares: harmless(listOf(INPUT, dice)) },
     output: { sink: {}, middlewares: harmless(listOf(OUTPUT, dice)) },
     concurrency: dice.pick([1, 2, 8]),
     batch_size: dice.between(1, 16),
@@ -160,7 +160,7 @@ async function run(seed: number) {
   };
   const route = bridge.route("r", config);
   await route.start();
-  if (takesBack && dice.roll(2) === 0) {
+  if (redelivers && dice.roll(2) === 0) {
     await clock.advance(dice.roll(200));
     void route.stop({ graceMs: dice.roll(50) });
   }

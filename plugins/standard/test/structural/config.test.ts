@@ -9,9 +9,9 @@ const fakes = fakePlugin({
   source: { consumer: new ScriptedConsumer() },
   sink,
   mute: { ...sink, output: { replies: false } },
-  careless: { ...sink, output: { acknowledges: false, replies: false } },
-  ordered: { ...sink, output: { orderedPublish: true, replies: false, defaultBatchSize: 7 } },
-  once: { ...sink, output: { idempotent: true, replies: false, needsPositions: "name_by" } },
+  careless: { ...sink, output: { confirms: false, replies: false } },
+  ordered: { ...sink, output: { ordered: true, replies: false }, hints: { defaultBatchSize: 7 } },
+  once: { ...sink, output: { idempotent: true, replies: false, requiresPositions: "name_by" } },
 });
 const bridge = createBridge({ registry: createRegistry([standard, fakes, fakeExpressions]) });
 const checked = (output: object) => bridge.check("r", { input: { source: {} }, output: output as never });
@@ -22,13 +22,13 @@ const abilities = (output: object) => checked(output).plan?.output.output;
 it("promises what all legs and cases promise, and asks for what one asks for", () => {
   const legs = [{ ordered: {} }, { once: {} }];
   const expected = {
-    acknowledges: true,
+    confirms: true,
     replies: false,
-    orderedPublish: true,
+    ordered: true,
     idempotent: false,
-    needsPositions: "name_by",
-    defaultBatchSize: 7,
+    requiresPositions: "name_by",
   };
+  expect(checked({ fanout: [{ ordered: {} }, { mute: {} }] }).plan?.options.batchSize).toBe(7);
   const resolved = (output: object) => {
     const { problems } = checked(output);
     // The fake source has no positions.
@@ -43,23 +43,23 @@ it("promises what all legs and cases promise, and asks for what one asks for", (
   }
   expect(abilities({ fanout: [{ ordered: {} }, { mute: {} }] })).toEqual({
     ...expected,
-    needsPositions: undefined,
+    requiresPositions: undefined,
     idempotent: false,
   });
-  expect(abilities({ fanout: [{ mute: {} }, { careless: {} }] })).toMatchObject({ acknowledges: false });
+  expect(abilities({ fanout: [{ mute: {} }, { careless: {} }] })).toMatchObject({ confirms: false });
   expect(abilities({ fanout: [{ mute: {} }, { response: {} }] })).toMatchObject({ replies: true });
   expect(abilities({ switch: { metadata_key: "k", cases: { a: { careless: {} } } } })).toMatchObject({
-    acknowledges: false,
+    confirms: false,
   });
 });
 
 it("takes from `request` what `forward_to` promises, and order when one of both asks for it", () => {
   const ask = (to: object, next: unknown) => abilities({ request: { to, forward_to: next } });
-  expect(ask({ sink: {} }, { mute: {} })).toMatchObject({ acknowledges: true, replies: false, orderedPublish: false });
-  expect(ask({ sink: {} }, { careless: {} })).toMatchObject({ acknowledges: false });
-  expect(ask({ careless: {} }, null)).toMatchObject({ acknowledges: true, replies: false });
+  expect(ask({ sink: {} }, { mute: {} })).toMatchObject({ confirms: true, replies: false, ordered: false });
+  expect(ask({ sink: {} }, { careless: {} })).toMatchObject({ confirms: false });
+  expect(ask({ careless: {} }, null)).toMatchObject({ confirms: true, replies: false });
   expect(ask({ sink: {} }, { response: {} })).toMatchObject({ replies: true });
-  expect(ask({ ordered: {} }, {})).toMatchObject({ orderedPublish: true });
+  expect(ask({ ordered: {} }, {})).toMatchObject({ ordered: true });
 });
 
 it.each([

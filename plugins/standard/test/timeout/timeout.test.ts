@@ -108,7 +108,7 @@ it("bounds each attempt of a retry that stands behind it", async () => {
 
 it("does not give a sink that takes one batch after another a second one while it works on the first", async () => {
   const sink = new DeafSink();
-  const { clock, publisher } = setUp(sink, 1_000, { orderedPublish: true });
+  const { clock, publisher } = setUp(sink, 1_000, { ordered: true });
   const first = expect(publisher.send(messageBatch(1), NEVER)).rejects.toEqual(timedOut);
   await clock.advance(1_100);
   await first;

@@ -42,7 +42,7 @@ it("a nack of the joined message nacks its members, a reply answers them", async
 });
 
 it("commits batches in the order in which they came where the source needs that, also when groups end in another", async () => {
-  const { source, receive } = await setUp({}, { below: { commitsInOrder: true } });
+  const { source, receive } = await setUp({}, { below: { orderedCommit: true } });
   source
     .push([message("x", "1")])
     .push([message("y", "2"), message("y", "3")])
@@ -58,7 +58,7 @@ it("commits batches in the order in which they came where the source needs that,
 });
 
 it("commits nothing behind a commit that failed, where the source needs an order", async () => {
-  const { source, receive } = await setUp({}, { below: { commitsInOrder: true } });
+  const { source, receive } = await setUp({}, { below: { orderedCommit: true } });
   source.push([message("x", "1"), message("x", "2")]).push([message("y", "3"), message("y", "4")]);
   const first = await receive();
   const second = await receive();
@@ -115,7 +115,7 @@ it("with on_receive, keeps what is joined and not handed on yet over a reconnect
 
 it("with on_join, keeps what is open over a reconnect of a source that gives nothing again", async () => {
   const session = new Map<string, unknown>();
-  const below = { acknowledges: false };
+  const below = { redelivery: "none" } as const;
   const first = await setUp({}, { session, below });
   first.source.push([message("x", "1"), message("y", "2")]);
   await (await first.receive()).commit();
@@ -134,7 +134,7 @@ it("with on_join, keeps what is open over a reconnect of a source that gives not
 
 it("with on_join, keeps nothing of a source that gives its messages again while the process lives", async () => {
   const session = new Map<string, unknown>();
-  const below = { acknowledges: false, takesBack: true };
+  const below = { redelivery: "in-process" } as const;
   const first = await setUp({}, { session, below });
   first.source.push([message("x", "1")]);
   await (await first.receive()).commit();

@@ -28,8 +28,8 @@ it("warns of required branches that no key tells apart", () => {
 
 it("with on_receive, declares that nothing comes back", () => {
   expect(check({ ...good, ack: "on_receive" }).plan!.input.input).toMatchObject({
-    acknowledges: false,
+    redelivery: "none",
     replies: false,
   });
-  expect(check(good).plan!.input.input).toMatchObject({ stableIds: false, commitsInOrder: false });
+  expect(check(good).plan!.input.input).toMatchObject({ stableIds: false, orderedCommit: false });
 });

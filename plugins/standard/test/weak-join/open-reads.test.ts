@@ -7,7 +7,7 @@ import { message, payloads, setUp } from "./setup.ts";
 it.each(["the time of a group is over", "its signal aborts"])(
   "over a source that takes nothing back, leaves no read open when %s, and loses nothing of it",
   async (when) => {
-    const { clock, source, consumer, receive } = await setUp({}, { below: { acknowledges: false } });
+    const { clock, source, consumer, receive } = await setUp({}, { below: { redelivery: "none" } });
     source.push([message("x", "1")]);
     await receive();
     const read = source.receive.bind(source);

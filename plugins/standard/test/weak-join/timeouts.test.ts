@@ -78,8 +78,8 @@ it("reads no more while open groups hold too much, until the time of the oldest 
 it.each([
   [true, "until the oldest group is over"],
   [false, "until one of them is committed"],
-])("with commits in order: %s, reads no more while batches wait for open groups, %s", async (commitsInOrder) => {
-  const { clock, source, consumer, receive } = await setUp({ max_open_bytes: 2_000 }, { below: { commitsInOrder } });
+])("with commits in order: %s, reads no more while batches wait for open groups, %s", async (orderedCommit) => {
+  const { clock, source, consumer, receive } = await setUp({ max_open_bytes: 2_000 }, { below: { orderedCommit } });
   const large = (group: string) => message(group, "1".repeat(900));
   source
     .push([message("x", "1")])
@@ -92,7 +92,7 @@ it.each([
   const blocked = consumer.receive(100, NEVER);
   expect([await isPending(blocked), source.asked.length]).toEqual([true, 3]);
   await joined.commit();
-  if (commitsInOrder) {
+  if (orderedCommit) {
     // The second batch is settled, but the first one is not.
     expect([await isPending(blocked), source.commits.length]).toEqual([true, 0]);
     await clock.advance(300);

@@ -1,5 +1,5 @@
 import { deepEqual, ok } from "node:assert/strict";
-import type { ProbeFinding, Side } from "@mqb/core/plugin";
+import type { ProbeResult, Side } from "@mqb/core/plugin";
 import { checkConfig } from "../../fakes/check-config.ts";
 import { FaultProxy } from "../../proxy/fault-proxy.ts";
 import type { ConnectorLab } from "../lab.ts";
@@ -58,7 +58,7 @@ async function saysUnreachable(lab: ConnectorLab, side: Side): Promise<void> {
   );
 }
 
-async function probe(lab: ConnectorLab, side: Side, written: unknown): Promise<readonly ProbeFinding[]> {
+async function probe(lab: ConnectorLab, side: Side, written: unknown): Promise<readonly ProbeResult[]> {
   const { definition } = lab.subject;
   using opened = newResources();
   const config = checkConfig(definition.schema, written, side);

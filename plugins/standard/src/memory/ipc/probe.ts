@@ -1,7 +1,7 @@
 import { constants } from "node:fs";
 import { access, lstat } from "node:fs/promises";
 import { dirname } from "node:path";
-import { describeError, type ProbeContext, type ProbeFinding } from "@mqb/core/plugin";
+import { describeError, type ProbeContext, type ProbeResult } from "@mqb/core/plugin";
 import type { IpcAddress } from "./address.ts";
 import { isListening } from "./claim.ts";
 import { placeToConnect, type Surroundings, surroundings } from "./place.ts";
@@ -11,7 +11,7 @@ export async function probeIpc(
   address: IpcAddress,
   { side }: Pick<ProbeContext, "side">,
   around: Surroundings = surroundings(),
-): Promise<readonly ProbeFinding[]> {
+): Promise<readonly ProbeResult[]> {
   const path = await placeToConnect(address, around).catch(() => undefined);
   const identity = `memory ${path ?? address.url}`;
   let live: boolean;
@@ -35,7 +35,7 @@ export async function probeIpc(
   return [{ ...(await writable(path)), identity }];
 }
 
-async function writable(path: string): Promise<ProbeFinding> {
+async function writable(path: string): Promise<ProbeResult> {
   const found = await lstat(path).catch(() => undefined);
   if (found && !found.isSocket()) return { check: "free", ok: false, detail: `${path} is a file and no socket` };
   let folder = dirname(path);

@@ -1,17 +1,17 @@
 import { constants } from "node:fs";
 import { access, readFile, stat } from "node:fs/promises";
 import { dirname } from "node:path";
-import { describeError, type ProbeFinding } from "@mqb/core/plugin";
+import { describeError, type ProbeResult } from "@mqb/core/plugin";
 import { parseDocument } from "./document.ts";
 
 /** Looks at the store's file and its folder; makes nothing. A file that is missing is made by the first write. */
-export async function probeStore(path: string): Promise<ProbeFinding[]> {
+export async function probeStore(path: string): Promise<ProbeResult[]> {
   const folder = await nearestFolder(dirname(path));
   // Every write replaces the file, so it is the folder that has to be writable.
   return [await contents(path), await writable(folder)];
 }
 
-async function contents(path: string): Promise<ProbeFinding> {
+async function contents(path: string): Promise<ProbeResult> {
   try {
     const entries = parseDocument(await readFile(path, "utf8"), path);
     return { check: "exists", ok: true, detail: `${path} holds ${entries.size} entries` };
@@ -27,7 +27,7 @@ async function contents(path: string): Promise<ProbeFinding> {
   }
 }
 
-async function writable(folder: string): Promise<ProbeFinding> {
+async function writable(folder: string): Promise<ProbeResult> {
   try {
     await access(folder, constants.W_OK);
     return { check: "writable", ok: true, detail: `${folder} is writable` };

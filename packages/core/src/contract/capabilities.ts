@@ -1,0 +1,92 @@
+/**
+ * What a source supports. The runtime, the delivery guarantee, the conformance suite and the docs are derived from it.
+ * An endpoint declares only what differs from the defaults, which promise nothing.
+ */
+export interface InputCapabilities {
+  /**
+   * What happens to a message that is not acked.
+   * - `none` (default): it is lost. The route counts a nacked message as dropped.
+   * - `in-process`: it is redelivered while the process runs, but not after a crash.
+   * - `durable`: it is redelivered after a nack, a reconnect or a crash.
+   */
+  readonly redelivery: "none" | "in-process" | "durable";
+  /**
+   * Deliveries must be committed in the order they were received, as cumulative offsets require. Default: `true`.
+   * A source that acks individual messages declares `false`.
+   */
+  readonly orderedCommit: boolean;
+  /**
+   * Whether the source can add its position (`mqb.src.*` metadata) to each message.
+   * - `none` (default): it cannot.
+   * - `transient`: it can, but a message may have a different position when it is read again.
+   * - `replayable`: a message has the same position every time it is read.
+   */
+  readonly positions: "none" | "transient" | "replayable";
+  /** A message has the same id when it is redelivered or read again. Default: `false`. */
+  readonly stableIds: boolean;
+  /** A `reply` disposition reaches the sender of the message. Default: `false`. */
+  readonly replies: boolean;
+  /**
+   * The source detects its own end: in a drain, `receive` rejects with `endOfInput()` once everything has been read.
+   * Default: `false`, in which case the runtime treats an idle timeout as the end.
+   */
+  readonly bounded: boolean;
+}
+
+/** What a sink supports. An endpoint declares only what differs from the defaults, which promise nothing. */
+export interface OutputCapabilities {
+  /** `send` resolves only after the target system has confirmed the write. Default: `false`. */
+  readonly confirms: boolean;
+  /**
+   * The route calls `send` for one batch at a time, in the order received. Default: `true`. A sink that supports
+   * concurrent sends declares `false`.
+   */
+  readonly ordered: boolean;
+  /** Writing the same message twice has the same effect as writing it once. Default: `false`. */
+  readonly idempotent: boolean;
+  /** `send` can return `replied` outcomes. Default: `false`. */
+  readonly replies: boolean;
+  /**
+   * Set if the sink needs source positions. The value is the responsible setting, such as `name_by: source_position`,
+   * and appears in the error for an input without positions. The input is opened with `OpenContext.positions`.
+   */
+  readonly requiresPositions?: string;
+  /** When `send` has resolved, nothing of the sink refers to the batch, a message of it or their bytes. */
+  readonly keepsNothing?: boolean;
+}
+
+/** Optional tuning and diagnostic information about one side of an endpoint. */
+export interface EndpointHints {
+  /** Output: the route's `batch_size` if the user sets none. Structural endpoints inherit the largest of their children. */
+  readonly defaultBatchSize?: number | undefined;
+  /** Output: one request produces the replies for a whole batch, so callers need not send messages individually. */
+  readonly batchedReplies?: boolean | undefined;
+  /** Input: the setting that would make redelivery durable, such as `enable_nack: true`. Used in error hints. */
+  readonly durableSetting?: string | undefined;
+  /** Input: the active setting that makes the source retain nothing between runs, which defeats `pin`. */
+  readonly ephemeralSetting?: string | undefined;
+}
+
+/** Applies the defaults to the capabilities that a source declares. */
+export function resolveInputCapabilities(declared: Partial<InputCapabilities>): InputCapabilities {
+  return {
+    ...declared,
+    redelivery: declared.redelivery ?? "none",
+    orderedCommit: declared.orderedCommit ?? true,
+    positions: declared.positions ?? "none",
+    stableIds: declared.stableIds ?? false,
+    replies: declared.replies ?? false,
+    bounded: declared.bounded ?? false,
+  };
+}
+
+/** Applies the defaults to the capabilities that a sink declares. */
+export function resolveOutputCapabilities(declared: Partial<OutputCapabilities>): OutputCapabilities {
+  return {
+    ...declared,
+    confirms: declared.confirms ?? false,
+    ordered: declared.ordered ?? true,
+    idempotent: declared.idempotent ?? false,
+    replies: declared.replies ?? false,
+  };
+}
