@@ -2,7 +2,7 @@ import { batchOf, type Message, type OpenContext } from "@mqb/core/plugin";
 import type { ConnectorFixture, ConnectorUnderTest } from "@mqb/testkit";
 import plugin, { type KafkaOptions } from "../src/index.ts";
 import { kafkaSchema } from "../src/schema.ts";
-import { createTopic } from "./admin.ts";
+import { createTopic, deny } from "./admin.ts";
 import { freshName } from "./server.ts";
 
 const QUICK: KafkaOptions["consumer_options"] = [
@@ -23,7 +23,17 @@ export function connectorOn(
     endpoint: "kafka",
     config: { input: { url, topic: "t", group_id: "g" }, output: { url, topic: "t" } },
     fixture: {
-      environmentFaults: { none: "pending" },
+      environmentFaults: [
+        {
+          name: "write permission revoked",
+          inject: ({ output }) => deny("WRITE", (output as { topic: string }).topic, url),
+        },
+        {
+          name: "read permission revoked",
+          side: "input",
+          inject: ({ input }) => deny("READ", (input as { topic: string }).topic, url),
+        },
+      ],
       waitTimeoutMs: 20_000,
       timeoutMs: 90_000,
       sharesConnection: ["output"],

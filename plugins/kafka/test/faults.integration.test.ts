@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { batchOf, Message, NACK } from "@mqb/core/plugin";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { committedTotal, deny } from "./admin.ts";
+import { committedTotal, deny, produce, withAdmin } from "./admin.ts";
 import { AdvertisingProxy, API } from "./advertising-proxy.ts";
 import { contextFor, openInput, openOutput, sendAll } from "./open.ts";
 import { readAll } from "./records.ts";
@@ -38,6 +38,25 @@ await withKafka(() => {
       await output.flush!();
       expect(await send()).toMatchObject([{ type: "failed", error: { kind: "connection" } }]);
       expect(output.status!()).toMatchObject({ healthy: false, details: { lost: 1 } });
+    });
+
+    it("keeps messages at the source while its topic is missing", async () => {
+      const [from, to] = [await topicWith([]), await topicWith([])];
+      const route = await startRoute({
+        input: kafka(from, { group_id: from }),
+        output: kafka(to, { create_topic: false }),
+      });
+      await withAdmin(async (admin) => {
+        await admin.deleteTopics({ topics: [to] });
+        await expect.poll(() => admin.listTopics()).not.toContain(to);
+        // The broker announces a deletion before it applies it, but applies changes in order.
+        await topicWith([{ value: "barrier" }]);
+      });
+      await produce(from, [{ value: "a" }]);
+      await expect.poll(() => route.status().reconnects).toBeGreaterThan(0);
+      await topicWith([], { topic: to });
+      await expect.poll(() => committedTotal(from)).toBe(1);
+      expect(await readAll(to)).toHaveLength(1);
     });
 
     it("with transactions delivers once after a revoked permission is restored", async () => {

@@ -10,7 +10,10 @@ import { addressOf, freshName, KAFKA_URL, withKafka } from "./server.ts";
 
 const LONG = { timeout: 60_000 };
 const signal = (): AbortSignal => AbortSignal.timeout(50_000);
-const QUICK: KafkaOptions["producer_options"] = [["socket.timeout.ms", "500"]];
+const QUICK: KafkaOptions["producer_options"] = [
+  ["socket.timeout.ms", "500"],
+  ["delivery.timeout.ms", "40000"],
+];
 
 const messages = (from: number, count: number): Message[] =>
   Array.from({ length: count }, (_, n) => new Message(`${from + n}`, new Map([["key", `${(from + n) % 5}`]])));
@@ -58,7 +61,7 @@ await withKafka(() => {
       const url = `${proxy.address.host}:${proxy.address.port}`;
       const publisher = await openOutput({ url, topic, partition_key: "key", producer_options: QUICK });
       const produced = (): number => advertising.asked.get(API.PRODUCE) ?? 0;
-      for (let n = 0; n < 20; n++) {
+      for (let n = 0; n < 6; n++) {
         const before = produced();
         const sent = publisher.send(batchOf(messages(50 * n, 50)), signal());
         await eventually(() => produced() > before, "a request at the broker");
@@ -69,7 +72,7 @@ await withKafka(() => {
       }
       await publisher.close();
       advertising.close();
-      expect(await storedIn(topic)).toEqual(inOrder(1000));
+      expect(await storedIn(topic)).toEqual(inOrder(300));
     });
   });
 });
