@@ -68,6 +68,7 @@ function checkOutput(config: SqlxConfig, driver: SqlDriver | undefined, refuse: 
     for (const [field, value] of [
       ["key", key],
       ["extra_column", extra],
+      ["json_strings", config.json_strings],
     ] as const) {
       if (value != null)
         refuse(field, () => {
@@ -75,6 +76,10 @@ function checkOutput(config: SqlxConfig, driver: SqlDriver | undefined, refuse: 
         });
     }
   }
+  if (config.apply_changes && key == null)
+    refuse("apply_changes", () => {
+      throw errors.NEEDS({ field: "apply_changes", needs: "key" });
+    });
   if (key != null && keyNames(key).length === 0)
     refuse("key", () => {
       throw errors.NEEDS({ field: "key", needs: "the name of a column" });

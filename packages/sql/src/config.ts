@@ -45,6 +45,20 @@ export const sqlxSchema = z
       description: "With `columns: auto`: the key columns, separated by commas. Makes the insert an upsert.",
       examples: ["id"],
     }),
+    apply_changes: flag.meta({
+      ...output,
+      default: true,
+      description:
+        "With `key`: apply the deletes, key changes and truncates of a CDC input. `false` upserts every message.",
+    }),
+    json_strings: z
+      .enum(["parse", "keep"])
+      .nullish()
+      .meta({
+        ...output,
+        description:
+          "With `columns: auto`: whether a string for a JSON column is JSON text (`parse`, as MySQL and SQLite inputs emit it) or a JSON string (`keep`, as PostgreSQL inputs do). Detected for CDC inputs; otherwise the target's own convention applies.",
+      }),
     extra_column: text.meta({
       ...output,
       description: "With `columns: auto`: the column that takes the fields without a column, as one JSON object.",

@@ -97,17 +97,19 @@ export interface ConnectContext {
 
 /**
  * One database, with its pool. May be shared; every method may be called concurrently. Errors are mqb errors: `connection`
- * for a lost server, `retryable` for locks, deadlocks and full pools, `permanent` for what the database refuses for good,
+ * for a lost server or an environment fault, `retryable` for locks, deadlocks and full pools, `permanent` for an invalid row,
  * `config` for wrong credentials and databases that are not there. Where a call takes a signal, one that the server does not
  * answer is given up soon after it aborts.
  */
 export interface SqlDatabase {
   /** Undefined when there is no such table or view. */
-  describe(table: TableName): Promise<TableInfo | undefined>;
+  describe(table: TableName, signal?: AbortSignal): Promise<TableInfo | undefined>;
   /** The queue table that `auto_create_table` makes, unless it is there. */
   createQueueTable(table: TableName): Promise<void>;
-  prepareInsert(insert: InsertPlan): Promise<PreparedInsert>;
-  prepareLookup(query: StatementPieces): Promise<PreparedLookup>;
+  prepareInsert(insert: InsertPlan, signal?: AbortSignal): Promise<PreparedInsert>;
+  prepareLookup(query: StatementPieces, signal?: AbortSignal): Promise<PreparedLookup>;
+  /** `key` names the columns of a unique index. */
+  keyedTable(table: TableInfo, key: readonly string[]): KeyedTable;
   /** Rows behind a position, in the order of the cursor column, NULLs left out. */
   preparePages(source: PageSource): Promise<PreparedPages>;
   /** `select`, for PostgreSQL only: a statement of the user's own that claims, whose one parameter is the limit. */
@@ -142,6 +144,40 @@ export interface ColumnInfo {
   readonly base?: string;
   /** Cannot be written. */
   readonly generated: boolean;
+  /** PostgreSQL's GENERATED ALWAYS AS IDENTITY: a value can be inserted but not updated. */
+  readonly identity?: boolean;
+  readonly coercion?: Coercion | undefined;
+}
+
+/** How a column changes values without raising an error. `scale` is the number of fractional digits that it stores. */
+export type Coercion =
+  | { readonly type: "decimal"; readonly scale: number }
+  | { readonly type: "time"; readonly scale: number; readonly dropsZone: boolean }
+  | { readonly type: "date" | "float32" }
+  /** `strings`: whether the driver's encoder treats a string as JSON text or as a JSON string. */
+  | { readonly type: "json"; readonly strings: "parse" | "keep" };
+
+/** A statement as SQL fragments and parameters: encoded column values, or strings whose type the server infers. */
+export type Sql = readonly (
+  | string
+  | { readonly column: ColumnInfo; readonly value: Bound }
+  | { readonly text: string }
+)[];
+
+/** The dialect-specific operations needed to apply change events to a table. */
+export interface KeyedTable {
+  readonly quote: (identifier: string) => string;
+  encoder(column: ColumnInfo): Encoder;
+  /** Inspects an error thrown by `transaction`. */
+  isUniqueViolation(error: unknown): boolean;
+  /** Commits if `work` resolves, and rolls back otherwise. */
+  transaction<T>(work: (transaction: TableTransaction) => Promise<T>, signal: AbortSignal): Promise<T>;
+}
+
+export interface TableTransaction {
+  readonly query: (sql: Sql) => Promise<readonly (readonly unknown[])[]>;
+  /** Inserts or updates rows with distinct keys, in order. */
+  upsert(columns: readonly ColumnInfo[], rows: readonly (readonly Bound[])[]): Promise<void>;
 }
 
 /** A statement in pieces: texts, and the numbers of the values between them. */
@@ -182,6 +218,8 @@ export type Encoder = (kind: Kind, bytes: Buffer, start: number, end: number) =>
 export type Kind = (typeof FieldKind)[keyof typeof FieldKind];
 
 export interface PreparedInsert {
+  /** Changes when a migration changes the types that the statement was prepared with. */
+  readonly signature?: string;
   /** By the number of the value. */
   readonly encoders: readonly Encoder[];
   /** For a text that is no JSON, such as metadata. Throws as an encoder does. */
@@ -217,6 +255,8 @@ export interface RowWriter {
 }
 
 export interface PreparedLookup {
+  /** Changes when a migration changes the types that the statement was prepared with. */
+  readonly signature?: string;
   readonly encoders: readonly Encoder[];
   text(value: number, text: string): Bound;
   /** The first row for each of these, as a JSON object; undefined where there is none. In order, each on its own. */

@@ -113,6 +113,40 @@ export const errors = defineErrors("MQB_SQL", {
     kind: "permanent",
     message: (p) => `a value is out of range for column ${p.column}`,
   }),
+  INEXACT: errorRow<{ column: string; reason: string }>({
+    kind: "permanent",
+    message: (p) => `column ${p.column} cannot store the value exactly: ${p.reason}`,
+    hint: "widen the column, or round the value with a transform",
+  }),
+  SURROGATE: errorRow<Record<string, never>>({
+    kind: "permanent",
+    message: () => "a string contains an unpaired UTF-16 surrogate, which cannot be stored as UTF-8",
+    hint: "check whether the producer truncates strings in the middle of a character",
+  }),
+  EXTRA_COLUMN: errorRow<{ column: string }>({
+    kind: "permanent",
+    message: (p) =>
+      `fields cannot be collected in extra_column ${p.column}: the payload's own value for it is not an object`,
+    hint: "rename that field, or choose another extra_column",
+  }),
+  VECTOR: errorRow<{ column: string }>({
+    kind: "permanent",
+    message: (p) => `the value for the vector column ${p.column} is not an array of 32-bit floating-point numbers`,
+  }),
+  CHANGE: errorRow<{ operation: string; reason: string; hint: string }>({
+    kind: "permanent",
+    message: (p) => `cannot apply the ${p.operation} event: ${p.reason}`,
+    hint: (p) => p.hint,
+  }),
+  SCHEMA_CHANGED: errorRow<{ target: string }>({
+    kind: "retryable",
+    message: (p) => `the definition of ${p.target} changed during a write`,
+  }),
+  ENVIRONMENT: errorRow<OfDatabase>({
+    kind: "connection",
+    message: (p) => `cannot use ${p.target}: ${p.reason}`,
+    hint: "check the privileges, the table definition and that the database is writable; the route retries",
+  }),
   REFUSED: errorRow<OfDatabase>({
     kind: "permanent",
     message: (p) => `${p.target} refused it: ${p.reason}`,

@@ -23,3 +23,4 @@ export { sqlScheme } from "./uri.ts";
 export { afterGrace } from "./grace.ts";
 export { isInteger, RowText } from "./sink/row-text.ts";
 export { SparePages } from "./source/spare-pages.ts";
+export { readText, wellFormed } from "./sink/values.ts";

@@ -1,22 +1,32 @@
-import type { OpenContext, Publisher } from "@mqb/core/plugin";
+import { codeOf, describeError, kindOf, type MessageBatch, type OpenContext, type Publisher } from "@mqb/sdk";
 import type { SqlxConfig } from "./config.ts";
 import type { ColumnInfo, PreparedInsert, SqlDatabase, TableInfo } from "./contract.ts";
 import { openDatabase } from "./database.ts";
 import { driverFor } from "./driver.ts";
 import { errors } from "./errors.ts";
 import { keyNames } from "./key.ts";
+import { type BatchWriter, rowWriter } from "./sink/attempt.ts";
 import { ColumnMap } from "./sink/column-map.ts";
 import { ColumnRows } from "./sink/column-rows.ts";
-import { LookupPublisher } from "./sink/lookup.ts";
+import { lookupWriter } from "./sink/lookup.ts";
+import { ChangeWriter, hasChangeEvents } from "./sink/mirror/writer.ts";
 import { PayloadRows } from "./sink/payload-rows.ts";
 import { SqlPublisher } from "./sink/publisher.ts";
-import type { RowMaker } from "./sink/rows.ts";
+import { type Loaded, SchemaCache } from "./sink/schema-cache.ts";
 import { TemplateRows } from "./sink/template-rows.ts";
+import { TokenValues } from "./sink/token-values.ts";
+import { Warnings } from "./sink/warnings.ts";
 import { plainColumns, planInsert } from "./statement/insert.ts";
 import { parseStatement } from "./statement/parse.ts";
 import { parseTableName, type TableName } from "./table-name.ts";
 
-interface Opening {
+/** State that survives reconnects. */
+interface SinkState {
+  readonly warnings: Warnings;
+  readonly sourceTables: Set<string>;
+}
+
+interface Sink extends SinkState {
   readonly config: SqlxConfig;
   readonly context: OpenContext;
   readonly database: SqlDatabase;
@@ -25,74 +35,134 @@ interface Opening {
   readonly target: string;
 }
 
+const STATE = "sqlx.sink";
+/** A NOT NULL violation in PostgreSQL, MySQL and SQLite. */
+const REQUIRED_COLUMN =
+  /(?:null value in column "|Field '(?=\w+' doesn't have a default)|NOT NULL constraint failed: \w+\.)(\w+)/;
+
 export async function openOutput(config: SqlxConfig, context: OpenContext): Promise<Publisher> {
   const driver = driverFor(config.url, context.service);
   const table = parseTableName(config.table, "table");
   const target = `${driver.target(config.url)} ${table.written}`;
+  const state = (context.session.get(STATE) as SinkState | undefined) ?? {
+    warnings: new Warnings(context.log, target),
+    sourceTables: new Set<string>(),
+  };
   const shared = await openDatabase(driver, config, context);
   try {
-    const opening = { config, context, database: shared.value, table, target };
-    const end = { target, details: { driver: driver.dialect }, release: () => shared.release() };
-    if (config.lookup_query != null) {
-      const { pieces, sources } = parseStatement(config.lookup_query, "lookup_query");
-      return new LookupPublisher(await shared.value.prepareLookup(pieces), sources, end);
-    }
-    return new SqlPublisher({ ...end, rows: await rowMaker(opening) });
+    const sink = { ...state, config, context, database: shared.value, table, target };
+    if (config.auto_create_table) await sink.database.createQueueTable(table);
+    const writers = new SchemaCache((signal) => loadWriter(sink, signal), context.clock, target);
+    await writers.get(context.signal);
+    context.session.set(STATE, state);
+    return new SqlPublisher({
+      writers,
+      target,
+      details: () => ({ driver: driver.dialect, ...state.warnings.counts }),
+      reclassify: (error, batch) =>
+        isEnvironmentFault(config, error, batch)
+          ? errors.ENVIRONMENT({ target, reason: describeError(error) }, { cause: error })
+          : error,
+      release: () => shared.release(),
+    });
   } catch (error) {
     await shared.release();
     throw error;
   }
 }
 
-async function rowMaker(opening: Opening): Promise<RowMaker> {
-  const { config, database, table } = opening;
-  if (config.auto_create_table) await database.createQueueTable(table);
-  if (config.columns === "auto") return columnRows(opening);
-  if (config.insert_query != null) return templateRows(opening, config.insert_query);
-  const { sql } = await existing(opening);
-  const head = `INSERT INTO ${sql} (payload) VALUES `;
-  const repeated = { head, row: ["(", 0, ")"], tail: "" };
-  return new PayloadRows(
-    await database.prepareInsert({
-      kind: "template",
-      values: 1,
-      whole: [`${head}(`, 0, ")"],
-      repeated,
-      payloadsInto: sql,
-    }),
-  );
+function isEnvironmentFault(config: SqlxConfig, error: unknown, batch: MessageBatch): boolean {
+  switch (kindOf(error, "retryable")) {
+    case "config":
+      // The configuration worked when the sink opened. A deleted SQLite file stays fatal: reopening would hide the loss.
+      return codeOf(error) !== "MQB_SQLITE_GONE";
+    case "retryable":
+      // Only a reconnect keeps later batches from overtaking nacked change events.
+      return appliesChanges(config) && hasChangeEvents(batch);
+    case "permanent":
+      return config.columns == null && omitsRequiredColumn(config.insert_query ?? config.lookup_query, error);
+    default:
+      return false;
+  }
 }
 
-async function templateRows({ config, database }: Opening, query: string): Promise<RowMaker> {
+/** No message can supply a value for a column that the statement does not list. */
+function omitsRequiredColumn(statement: string | null | undefined, error: unknown): boolean {
+  const column = REQUIRED_COLUMN.exec(describeError(error))?.[1]?.toLowerCase();
+  if (column === undefined) return false;
+  if (statement == null) return column !== "payload";
+  return /\binto\s+[^\s(]+\s*\(/i.test(statement) && !statement.toLowerCase().split(/\W+/).includes(column);
+}
+
+function appliesChanges(config: SqlxConfig): boolean {
+  return config.key != null && config.apply_changes !== false;
+}
+
+async function loadWriter(sink: Sink, signal: AbortSignal): Promise<Loaded<BatchWriter>> {
+  const { config, database, table, target } = sink;
+  if (config.lookup_query != null) return loadLookup(sink, config.lookup_query, signal);
+  if (config.insert_query != null) return loadTemplate(sink, config.insert_query, signal);
+  const info = await database.describe(table, signal);
+  if (!info) throw errors.NO_TABLE({ target });
+  const value = config.columns === "auto" ? columnWriter(sink, info) : await payloadWriter(sink, info, signal);
+  return { value, signature: JSON.stringify(info) };
+}
+
+async function loadLookup(
+  { database, warnings }: Sink,
+  query: string,
+  signal: AbortSignal,
+): Promise<Loaded<BatchWriter>> {
+  const statement = parseStatement(query, "lookup_query");
+  const lookup = await database.prepareLookup(statement.pieces, signal);
+  const writes = /\b(?:insert|update|merge|replace\s+into)\b/i.test(statement.outline);
+  const values = new TokenValues(statement, lookup, writes ? warnings : undefined);
+  return { value: lookupWriter(lookup, values), signature: lookup.signature ?? "" };
+}
+
+async function loadTemplate(
+  { config, database, warnings }: Sink,
+  query: string,
+  signal: AbortSignal,
+): Promise<Loaded<BatchWriter>> {
   const statement = parseStatement(query, "insert_query");
   const plan = planInsert(statement);
   const plain = config.bulk_copy ? plainColumns(statement) : undefined;
   const copy = plain && { table: parseTableName(plain.table, "insert_query"), columns: plain.columns };
-  return new TemplateRows(await database.prepareInsert(copy ? { ...plan, copy } : plan), statement.sources);
+  const insert = await database.prepareInsert(copy ? { ...plan, copy } : plan, signal);
+  const rows = new TemplateRows(insert, new TokenValues(statement, insert, warnings));
+  return { value: rowWriter(rows), signature: insert.signature ?? "" };
 }
 
-async function columnRows(opening: Opening): Promise<RowMaker> {
-  const { config, context, database, target } = opening;
-  const { sql, columns, uniqueKeys } = await existing(opening);
+async function payloadWriter({ database }: Sink, { sql }: TableInfo, signal: AbortSignal): Promise<BatchWriter> {
+  const head = `INSERT INTO ${sql} (payload) VALUES `;
+  const repeated = { head, row: ["(", 0, ")"], tail: "" };
+  const plan = { kind: "template", values: 1, whole: [head, ...repeated.row], repeated, payloadsInto: sql } as const;
+  return rowWriter(new PayloadRows(await database.prepareInsert(plan, signal)));
+}
+
+function columnWriter(sink: Sink, info: TableInfo): BatchWriter {
+  const { config, context, database, target, warnings, sourceTables } = sink;
+  const { sql, columns, uniqueKeys } = info;
   const map = new ColumnMap(columns, undefined);
-  const named = (field: string, name: string): string => {
+  const resolve = (field: string, name: string): string => {
     const column = map.find(name);
     if (!column) throw errors.NO_COLUMN({ field, column: name, target, columns: columns.map((one) => one.name) });
     return column.name;
   };
-  const key = keyNames(config.key).map((name) => named("key", name));
+  const key = keyNames(config.key).map((name) => resolve("key", name));
   if (key.length > 0 && !uniqueKeys.some((unique) => sameNames(unique, key)))
     throw errors.NO_UNIQUE_KEY({ key, target });
-  const extra = config.extra_column == null ? undefined : named("extra_column", config.extra_column);
+  const extra = config.extra_column == null ? undefined : resolve("extra_column", config.extra_column);
   const prepare = (used: readonly ColumnInfo[]): Promise<PreparedInsert> =>
     database.prepareInsert({ kind: "columns", table: sql, columns: used, key, copy: config.bulk_copy ?? false });
-  return new ColumnRows({ columns, key, extra, prepare, target, log: context.log });
-}
-
-async function existing({ database, table, target }: Opening): Promise<TableInfo> {
-  const info = await database.describe(table);
-  if (!info) throw errors.NO_TABLE({ target });
-  return info;
+  const setup = { columns, key, extra, warnings, jsonStrings: config.json_strings ?? undefined };
+  const writeRows = rowWriter(new ColumnRows({ ...setup, prepare, target }));
+  if (!appliesChanges(config)) return writeRows;
+  const { route, log } = context;
+  const table = database.keyedTable(info, key);
+  const changes = new ChangeWriter({ ...setup, database, name: sink.table, info, table, sourceTables, route, log });
+  return (batch, attempt) => (hasChangeEvents(batch) ? changes.write(batch, attempt) : writeRows(batch, attempt));
 }
 
 function sameNames(a: readonly string[], b: readonly string[]): boolean {

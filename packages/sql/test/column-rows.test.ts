@@ -3,7 +3,9 @@ import { recordingLogger } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import type { ColumnInfo, PreparedInsert } from "../src/contract.ts";
 import { ColumnRows } from "../src/sink/column-rows.ts";
+import { Warnings } from "../src/sink/warnings.ts";
 
+const verifySchema = async () => {};
 const columns: ColumnInfo[] = ["id", "a", "b"].map((name) => ({ name, type: "text", generated: false }));
 
 /** Rows of fields as they are written, and how often a statement was prepared. */
@@ -18,7 +20,14 @@ function rowsOf(key: readonly string[] = []): { rows: ColumnRows; prepared: stri
       execute: async () => {},
     };
   };
-  const rows = new ColumnRows({ columns, key, extra: undefined, prepare, target: "t", log: recordingLogger() });
+  const rows = new ColumnRows({
+    columns,
+    key,
+    extra: undefined,
+    prepare,
+    target: "t",
+    warnings: new Warnings(recordingLogger(), "t"),
+  });
   return { rows, prepared };
 }
 
@@ -48,7 +57,7 @@ describe("rows of JSON objects", () => {
     "of messages": batchOf([GOOD, BAD, ALSO_GOOD].map((payload) => new Message(payload))),
   };
   it.each(Object.entries(batches))("%s are refused one by one when they are not UTF-8", async (_, batch) => {
-    const { groups, failed } = await rowsOf().rows.make(batch);
+    const { groups, failed } = await rowsOf().rows.make(batch, verifySchema);
     expect(groups.map(({ positions }) => positions)).toEqual([[0, 2]]);
     expect([...failed].map(([position, error]) => [position, String(error)])).toEqual([
       [1, expect.stringContaining("UTF-8")],
@@ -56,7 +65,7 @@ describe("rows of JSON objects", () => {
   });
 
   it("in a slab with other bytes between them are taken", async () => {
-    const { groups, failed } = await rowsOf().rows.make(slab([GOOD, ALSO_GOOD], Buffer.from([0xff])));
+    const { groups, failed } = await rowsOf().rows.make(slab([GOOD, ALSO_GOOD], Buffer.from([0xff])), verifySchema);
     expect(groups.map(({ positions }) => positions)).toEqual([[0, 1]]);
     expect(failed.size).toBe(0);
   });
@@ -65,7 +74,7 @@ describe("rows of JSON objects", () => {
     const { rows, prepared } = rowsOf();
     const texts = ['{"id":1,"a":2}', '{"id":3,"b":4}', '{"id":5,"a":6}'];
     for (let round = 0; round < 2; round++) {
-      const { groups } = await rows.make(batchOf(texts.map((text) => new Message(text))));
+      const { groups } = await rows.make(batchOf(texts.map((text) => new Message(text))), verifySchema);
       const [both, other] = groups.map((group) => "rows" in group && group.rows);
       expect(both).toEqual([
         ["1", "2"],
@@ -79,7 +88,7 @@ describe("rows of JSON objects", () => {
   it("with the key of an earlier one come in a group behind it", async () => {
     const { rows } = rowsOf(["id"]);
     const texts = ['{"id":1,"a":1}', '{"id":2,"a":2}', '{"id":1,"a":3}'];
-    const { groups } = await rows.make(batchOf(texts.map((text) => new Message(text))));
+    const { groups } = await rows.make(batchOf(texts.map((text) => new Message(text))), verifySchema);
     expect(groups.map(({ positions }) => positions)).toEqual([[0, 1], [2]]);
   });
 });

@@ -1,9 +1,12 @@
-import { batchOf, Message, MqbError } from "@mqb/core/plugin";
-import { recordingLogger, turns } from "@mqb/testkit";
+import { batchOf, Message, MqbError, systemClock } from "@mqb/core/plugin";
+import { FakeClock, recordingLogger, turns } from "@mqb/testkit";
 import { expect, it, vi } from "vitest";
 import type { PreparedInsert } from "../src/contract.ts";
+import { rowWriter } from "../src/sink/attempt.ts";
 import { ColumnRows } from "../src/sink/column-rows.ts";
 import { SqlPublisher } from "../src/sink/publisher.ts";
+import { SchemaCache } from "../src/sink/schema-cache.ts";
+import { Warnings } from "../src/sink/warnings.ts";
 
 const BUSY = new MqbError("MQB_TEST", "retryable", "a deadlock");
 const REFUSED = new MqbError("MQB_TEST", "permanent", "a constraint");
@@ -24,8 +27,23 @@ function sink(...answers: (Error | undefined)[]) {
     },
   };
   const table = { columns: [{ name: "id", type: "text", generated: false }], key: ["id"], extra: undefined };
-  const rows = new ColumnRows({ ...table, prepare: async () => insert, target: "t", log: recordingLogger() });
-  return { written, rows, publisher: new SqlPublisher({ rows, target: "t", details: {}, release: async () => {} }) };
+  const rows = new ColumnRows({
+    ...table,
+    prepare: async () => insert,
+    target: "t",
+    warnings: new Warnings(recordingLogger(), "t"),
+  });
+  const writers = new SchemaCache(async () => ({ value: rowWriter(rows), signature: "" }), systemClock, "t");
+  return {
+    written,
+    publisher: new SqlPublisher({
+      writers,
+      target: "t",
+      details: () => ({}),
+      reclassify: (error) => error,
+      release: async () => {},
+    }),
+  };
 }
 
 it.each([
@@ -41,15 +59,15 @@ it.each([
   expect(written).toEqual(["1"]);
 });
 
-it("rows of a batch that waits are made before its turn, written in it, and made anew for a second try", async () => {
-  const { publisher, written, rows } = sink();
-  const make = vi.spyOn(rows, "make");
-  const batch = withIds(1, 2);
-  publisher.willSend(batch);
+it("delays schema reloads to bound their rate", async () => {
+  const clock = new FakeClock();
+  const load = vi.fn(async () => ({ value: {}, signature: "" }));
+  const cache = new SchemaCache(load, clock, "t");
+  const verified = cache.verify(await cache.get(signal), signal);
+  await cache.get(signal);
   await turns(2);
-  expect([make.mock.calls.length, written]).toEqual([1, []]);
-  await publisher.send(batch, signal);
-  expect([make.mock.calls.length, written]).toEqual([1, ["1", "2"]]);
-  await publisher.send(batch, signal);
-  expect(make).toHaveBeenCalledTimes(2);
+  expect(load).toHaveBeenCalledTimes(1);
+  await clock.advance(20);
+  await verified;
+  expect(load).toHaveBeenCalledTimes(2);
 });

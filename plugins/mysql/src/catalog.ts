@@ -1,4 +1,4 @@
-import type { ColumnInfo, TableInfo, TableName } from "@mqb/sql";
+import type { Coercion, ColumnInfo, TableInfo, TableName } from "@mqb/sql";
 import type { Session } from "./client/session.ts";
 import { quoteName, textLiteral } from "./literal.ts";
 
@@ -26,9 +26,24 @@ export async function describe(session: Session, name: TableName): Promise<Mysql
   const columns = described.rows.map((row): MysqlColumn => {
     const [column, type, , , , extra] = row.map(String) as [string, string, string, string, string, string];
     const base = jsons.has(column) ? "json" : /^[a-z0-9_]+/i.exec(type)![0].toLowerCase();
-    return { name: column, type, base, generated: /\bgenerated\b/i.test(extra) && !/default_generated/i.test(extra) };
+    return {
+      name: column,
+      type,
+      base,
+      coercion: coercionOf(base, type),
+      generated: /\bgenerated\b/i.test(extra) && !/default_generated/i.test(extra),
+    };
   });
   return { sql, columns, uniqueKeys: await uniqueKeys(session, sql) };
+}
+
+function coercionOf(base: string, declared: string): Coercion | undefined {
+  const scale = Number(/(\d+)\)/.exec(declared)?.[1] ?? 0);
+  if (base === "decimal") return { type: "decimal", scale };
+  if (/^(?:datetime|timestamp|time)$/.test(base)) return { type: "time", scale, dropsZone: true };
+  if (base === "json") return { type: "json", strings: "parse" };
+  if (base === "float") return { type: "float32" };
+  return base === "date" ? { type: "date" } : undefined;
 }
 
 /** How statements name a table. */

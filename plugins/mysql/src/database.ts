@@ -4,6 +4,7 @@ import type { MysqlPool } from "./client/pool.ts";
 import type { Session } from "./client/session.ts";
 import { bytesLiteral, quoteName, textLiteral } from "./literal.ts";
 import { prepareColumns, prepareTemplate } from "./sink/insert.ts";
+import { keyedTable } from "./sink/keyed-table.ts";
 import { prepareLookup } from "./sink/lookup.ts";
 import { fits } from "./sink/statement.ts";
 import { preparePages } from "./source/pages.ts";
@@ -14,8 +15,8 @@ import { RowStore } from "./state/row-store.ts";
 
 /** A database over a pool of connections. */
 export function mysqlDatabase(pool: MysqlPool): SqlDatabase {
-  const describe = (table: TableName): Promise<MysqlTable | undefined> =>
-    pool.use((session) => describeTable(session, table));
+  const describe = (table: TableName, signal?: AbortSignal): Promise<MysqlTable | undefined> =>
+    pool.use((session) => describeTable(session, table), signal);
   const existing = async (table: TableName): Promise<MysqlTable> => {
     const info = await describe(table);
     if (!info) throw sqlErrors.NO_TABLE({ target: `${pool.target} ${table.written}` });
@@ -28,12 +29,13 @@ export function mysqlDatabase(pool: MysqlPool): SqlDatabase {
       const columns = `id BIGINT NOT NULL AUTO_INCREMENT PRIMARY KEY, payload LONGBLOB NOT NULL, locked_until DATETIME(6), created_at DATETIME(6) DEFAULT CURRENT_TIMESTAMP(6), KEY ${index} (locked_until)`;
       await pool.use((session) => session.query(`CREATE TABLE IF NOT EXISTS ${nameOf(table)} (${columns})`));
     },
-    async prepareInsert(plan) {
-      if (plan.kind === "template") return prepareTemplate(pool, plan);
+    async prepareInsert(plan, signal) {
+      if (plan.kind === "template") return prepareTemplate(pool, plan, signal);
       const keys = plan.key.length === 0 ? [] : await pool.use((session) => uniqueKeys(session, plan.table));
       return prepareColumns(pool, plan, keys);
     },
-    prepareLookup: (query) => prepareLookup(pool, query),
+    prepareLookup: (query, signal) => prepareLookup(pool, query, signal),
+    keyedTable: (table, key) => keyedTable(pool, table, key),
     preparePages: async (source) => preparePages(pool, source, await existing(source.table)),
     queue: async (table) => openQueue(pool, await existing(table)),
     execute: (sql, values) => pool.use((session) => run(session, sql, values, pool.target)),

@@ -1,5 +1,5 @@
-import { FieldKind, JsonNumber, numberText, readString } from "@mqb/json";
-import { type Bound, type ColumnInfo, type Encoder, sqlErrors } from "@mqb/sql";
+import { FieldKind, JsonNumber, numberText } from "@mqb/json";
+import { type Bound, type ColumnInfo, type Encoder, readText, sqlErrors } from "@mqb/sql";
 import { hexLiteral, textLiteral } from "./literal.ts";
 
 const WHOLE = /^(?:tinyint|smallint|mediumint|int|bigint)$/;
@@ -38,10 +38,11 @@ const MOST_DIGITS = 65;
 export function columnEncoder(column: ColumnInfo): Encoder {
   const kind = kindOf(column);
   const { name } = column;
+  if (column.base === "vector") return vectorEncoder(name);
   return (field, bytes, start, end) => {
     switch (field) {
       case FieldKind.string:
-        return stringLiteral(readString(bytes, start, end), kind, name);
+        return stringLiteral(readText(bytes, start, end), kind, name);
       case FieldKind.number:
         return numberLiteral(numberText(bytes, start, end), kind, name);
       case FieldKind.true:
@@ -54,11 +55,27 @@ export function columnEncoder(column: ColumnInfo): Encoder {
   };
 }
 
-/** A token of a statement. An object or array has no value there: that is NULL, as for the original. */
+/** Accepts an array of numbers, its JSON text (as pgvector emits it), or the hex that MySQL sources emit. */
+function vectorEncoder(column: string): Encoder {
+  return (field, bytes, start, end) => {
+    const text = field === FieldKind.string ? readText(bytes, start, end) : bytes.toString("utf8", start, end);
+    if (field === FieldKind.string && /^(?:[0-9a-f]{8})+$/.test(text)) return hexLiteral(text);
+    const numbers = /^\[(.*)\]$/s
+      .exec(text)?.[1]
+      ?.split(",")
+      .map((item) => Math.fround(Number(numberIn(item))));
+    if (!numbers?.every(Number.isFinite)) throw sqlErrors.VECTOR({ column });
+    const vector = Buffer.alloc(4 * numbers.length);
+    for (const [i, number] of numbers.entries()) vector.writeFloatLE(number, 4 * i);
+    return hexLiteral(vector.toString("hex"));
+  };
+}
+
+/** A token of a statement. An object or array is bound as JSON text. */
 export const tokenEncoder: Encoder = (field, bytes, start, end) => {
   switch (field) {
     case FieldKind.string:
-      return textLiteral(readString(bytes, start, end));
+      return textLiteral(readText(bytes, start, end));
     case FieldKind.number: {
       const text = numberText(bytes, start, end);
       // Digits are exact; an exponent makes a double of it. What is longer than either stays a text.
@@ -69,7 +86,7 @@ export const tokenEncoder: Encoder = (field, bytes, start, end) => {
     case FieldKind.false:
       return "FALSE";
     default:
-      return null;
+      return textLiteral(bytes.toString("utf8", start, end));
   }
 };
 

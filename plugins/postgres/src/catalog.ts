@@ -1,4 +1,4 @@
-import type { ColumnInfo, TableInfo, TableName } from "@mqb/sql";
+import type { Coercion, ColumnInfo, TableInfo, TableName } from "@mqb/sql";
 import { quoteIdentifier } from "@mqb/sql";
 import type pg from "pg";
 import { rawRows } from "./raw.ts";
@@ -20,7 +20,7 @@ const BASE = `(
 
 const COLUMNS = `
 SELECT a.attname, ${TYPE("t", "tn")}, ${PLAIN("b", "bn")},
-  CASE WHEN a.attgenerated <> '' OR a.attidentity = 'a' THEN 'yes' ELSE '' END
+  a.attgenerated <> '', a.attidentity = 'a', format_type(b.oid, greatest(a.atttypmod, t.typtypmod))
 FROM pg_attribute a
 JOIN pg_type t ON t.oid = a.atttypid
 JOIN pg_namespace tn ON tn.oid = t.typnamespace
@@ -45,11 +45,13 @@ export async function describe(client: pg.ClientBase, name: TableName): Promise<
   const sql = await resolve(client, name);
   if (sql === undefined) return undefined;
   const columns = (await rawRows(client, COLUMNS, [sql])).map(
-    ([column, type, base, generated]): ColumnInfo => ({
+    ([column, type, base, generated, identity, declared]): ColumnInfo => ({
       name: column!,
       type: type!,
       base: base!,
-      generated: generated === "yes",
+      generated: generated === "t",
+      identity: identity === "t",
+      coercion: coercionOf(declared!),
     }),
   );
   const keys = new Map<string, string[]>();
@@ -57,6 +59,16 @@ export async function describe(client: pg.ClientBase, name: TableName): Promise<
     keys.set(index!, [...(keys.get(index!) ?? []), column ?? ""]);
   }
   return { sql, columns, uniqueKeys: [...keys.values()] };
+}
+
+function coercionOf(declared: string): Coercion | undefined {
+  const scale = /(-?\d+)\)/.exec(declared)?.[1];
+  if (/^numeric\(.*\)$/.test(declared)) return { type: "decimal", scale: Number(scale) };
+  if (declared.endsWith(" time zone"))
+    return { type: "time", scale: Number(scale ?? 6), dropsZone: declared.includes("without") };
+  if (/^jsonb?$/.test(declared)) return { type: "json", strings: "keep" };
+  if (declared === "real") return { type: "float32" };
+  return declared === "date" ? { type: "date" } : undefined;
 }
 
 async function resolve(client: pg.ClientBase, { schema, table }: TableName): Promise<string | undefined> {

@@ -4,6 +4,7 @@ import { describe as describeTable } from "./catalog.ts";
 import type { PostgresPool } from "./client/pool.ts";
 import { raw } from "./raw.ts";
 import { prepareColumns, prepareTemplate } from "./sink/insert.ts";
+import { keyedTable } from "./sink/keyed-table.ts";
 import { prepareLookup } from "./sink/lookup.ts";
 import { preparePages } from "./source/pages.ts";
 import { openQueue } from "./source/queue.ts";
@@ -13,10 +14,10 @@ const BYTEA = 17;
 
 /** A database over a pool of connections. */
 export function postgresDatabase(pool: PostgresPool): SqlDatabase {
-  const describe = (table: TableName): Promise<TableInfo | undefined> =>
-    pool.use((client) => describeTable(client, table));
-  const existing = async (table: TableName): Promise<TableInfo> => {
-    const info = await describe(table);
+  const describe = (table: TableName, signal?: AbortSignal): Promise<TableInfo | undefined> =>
+    pool.use((client) => describeTable(client, table), signal);
+  const existing = async (table: TableName, signal?: AbortSignal): Promise<TableInfo> => {
+    const info = await describe(table, signal);
     if (!info) throw sqlErrors.NO_TABLE({ target: `${pool.target} ${table.written}` });
     return info;
   };
@@ -37,11 +38,12 @@ export function postgresDatabase(pool: PostgresPool): SqlDatabase {
         await client.query(`CREATE INDEX IF NOT EXISTS ${index} ON ${name} (locked_until)`);
       });
     },
-    async prepareInsert(plan) {
+    async prepareInsert(plan, signal) {
       if (plan.kind === "columns") return prepareColumns(pool, plan);
-      return prepareTemplate(pool, plan, plan.copy && (await existing(plan.copy.table)));
+      return prepareTemplate(pool, plan, plan.copy && (await existing(plan.copy.table, signal)), signal);
     },
-    prepareLookup: (query) => prepareLookup(pool, query),
+    prepareLookup: (query, signal) => prepareLookup(pool, query, signal),
+    keyedTable: (table, key) => keyedTable(pool, table, key),
     preparePages: async (source) => preparePages(pool, source, await existing(source.table)),
     async queue(table, select) {
       const info = await existing(table);

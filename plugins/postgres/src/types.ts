@@ -9,7 +9,7 @@ import {
   readString,
   writeJson,
 } from "@mqb/json";
-import { type Encoder, sqlErrors } from "@mqb/sql";
+import { type Encoder, sqlErrors, wellFormed } from "@mqb/sql";
 
 /** A type as a statement names it, and as its values are read. */
 export interface PgType {
@@ -48,18 +48,18 @@ export function columnEncoder(type: PgType, name: string): Encoder {
   const { base } = type;
   if (/\.jsonb?$/.test(base)) return (_kind, bytes, start, end) => bytes.toString("utf8", start, end);
   if (base.endsWith(".bytea")) return (kind, bytes, start, end) => bytesText(textOf(kind, bytes, start, end), true);
-  return valueEncoder(type, plain, false);
+  return valueEncoder(type, plain);
 }
 
-/** A token of a statement. Only a JSON or array type takes an object or array; elsewhere that is NULL, as for the original. */
+/** A token of a statement. An object or array is bound as JSON text, unless the parameter is an array. */
 export function tokenEncoder(type: PgType): Encoder {
   const { base } = type;
   if (/\.jsonb?$/.test(base)) return (kind, bytes, start, end) => checked(textOf(kind, bytes, start, end), "a value");
   if (base.endsWith(".bytea")) return (kind, bytes, start, end) => bytesText(textOf(kind, bytes, start, end), false);
-  return valueEncoder(type, "a value", true);
+  return valueEncoder(type, "a value");
 }
 
-function valueEncoder(type: PgType, what: string, dropsNested: boolean): Encoder {
+function valueEncoder(type: PgType, what: string): Encoder {
   const isInteger = readingOf(type) === "integer";
   const takesArray = isArray(type);
   return (kind, bytes, start, end) => {
@@ -70,9 +70,9 @@ function valueEncoder(type: PgType, what: string, dropsNested: boolean): Encoder
         return isInteger ? wholeText(numberText(bytes, start, end)) : numberText(bytes, start, end);
       case FieldKind.array:
         if (takesArray) return checked(arrayText(parseJson(bytes.subarray(start, end))), what);
-        return dropsNested ? null : bytes.toString("utf8", start, end);
+        return bytes.toString("utf8", start, end);
       case FieldKind.object:
-        return dropsNested ? null : bytes.toString("utf8", start, end);
+        return bytes.toString("utf8", start, end);
       default:
         return kind === FieldKind.true ? "true" : "false";
     }
@@ -81,7 +81,7 @@ function valueEncoder(type: PgType, what: string, dropsNested: boolean): Encoder
 
 export function checked(text: string, what: string): string {
   if (text.includes("\u0000")) throw sqlErrors.NUL({ what });
-  return text;
+  return wellFormed(text);
 }
 
 /** Bytes as the server reads them. */
@@ -93,7 +93,7 @@ export function hexText(bytes: Uint8Array): string {
 function bytesText(text: string, readsHex: boolean): string {
   if (/^\\x(?:[0-9a-f]{2})*$/i.test(text)) return text;
   if (readsHex && /^(?:[0-9a-f]{2})*$/.test(text)) return `\\x${text}`;
-  return hexText(Buffer.from(text));
+  return hexText(Buffer.from(wellFormed(text)));
 }
 
 function textOf(kind: number, bytes: Buffer, start: number, end: number): string {

@@ -7,8 +7,10 @@ import {
   type TableInfo,
   type TableName,
 } from "@mqb/sql";
+import { passes } from "./client/classify.ts";
 import type { Session } from "./client/session.ts";
 import { prepareInsert } from "./insert.ts";
+import { keyedTable } from "./keyed-table.ts";
 import { prepareLookup } from "./lookup.ts";
 import { preparePages } from "./pages.ts";
 import { openQueue } from "./queue.ts";
@@ -43,10 +45,14 @@ export function sqliteDatabase(session: Session): SqlDatabase {
     },
     async prepareInsert(plan) {
       const insert = prepareInsert(session, plan);
-      if (plan.kind === "template") await prepared(session, plan.whole);
+      if (plan.kind === "template") await prepared(session, plan.whole, "insert_query");
       return insert;
     },
-    prepareLookup: (query) => prepareLookup(session, query),
+    async prepareLookup(query) {
+      await prepared(session, query, "lookup_query");
+      return prepareLookup(session, query);
+    },
+    keyedTable: (table, key) => keyedTable(session, table, key),
     preparePages: async (source) => preparePages(session, source, await existing(source.table)),
     queue: async (table) => openQueue(session, await existing(table)),
     execute: (sql, values) => session.write(() => run(sql, values)),
@@ -56,12 +62,13 @@ export function sqliteDatabase(session: Session): SqlDatabase {
 }
 
 /** A statement that SQLite does not understand is found at the start. */
-async function prepared(session: Session, whole: readonly (string | number)[]): Promise<void> {
+async function prepared(session: Session, whole: readonly (string | number)[], field: string): Promise<void> {
   const sql = whole.map((piece) => (typeof piece === "number" ? "?" : piece)).join("");
   try {
     await session.use(() => session.prepare(sql));
   } catch (cause) {
-    throw sqlErrors.STATEMENT({ field: "insert_query", reason: (cause as Error).message }, { cause });
+    if (passes(cause)) throw cause;
+    throw sqlErrors.STATEMENT({ field, reason: (cause as Error).message }, { cause });
   }
 }
 
@@ -73,7 +80,14 @@ function describeTable(session: Session, table: TableName): TableInfo | undefine
   if (rows.length === 0) return undefined;
   const columns = rows
     .filter(([, , hidden]) => hidden !== 1n)
-    .map(([name, type, hidden]): ColumnInfo => ({ name, type, generated: hidden === 2n || hidden === 3n }));
+    .map(
+      ([name, type, hidden]): ColumnInfo => ({
+        name,
+        type,
+        generated: hidden === 2n || hidden === 3n,
+        coercion: /^json/i.test(type) ? { type: "json", strings: "parse" } : undefined,
+      }),
+    );
   const primary = rows.filter(([, , , pk]) => pk > 0n).map(([name]) => name);
   const indexes = session
     .prepare(`SELECT name FROM pragma_index_list(?, ?) WHERE "unique" = 1 AND partial = 0`)

@@ -80,7 +80,7 @@ function templateStatement(plan: Extract<InsertPlan, { readonly kind: "template"
   return { encoders, keepsTexts: encoders.map(() => true), whole: plan.whole, repeated: plan.repeated };
 }
 
-function columnStatement(plan: Extract<InsertPlan, { readonly kind: "columns" }>): InsertStatement {
+export function columnStatement(plan: Extract<InsertPlan, { readonly kind: "columns" }>): InsertStatement {
   const { table, columns, key } = plan;
   const names = columns.map(({ name }) => quoteIdentifier(name));
   const head = `INSERT INTO ${table} (${names.join(", ")}) VALUES `;

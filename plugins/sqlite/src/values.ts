@@ -1,6 +1,6 @@
-import { FieldKind, JsonNumber, numberText, plainNumber, readString } from "@mqb/json";
+import { FieldKind, JsonNumber, numberText, plainNumber } from "@mqb/json";
 import type { Bound, ColumnInfo, Encoder } from "@mqb/sql";
-import { sqlErrors } from "@mqb/sql";
+import { readText, sqlErrors } from "@mqb/sql";
 import { realValue, textValue } from "./cast.ts";
 
 const BYTES = /blob|binary/i;
@@ -28,11 +28,14 @@ export function keepsText({ type }: ColumnInfo): boolean {
 export function columnEncoder({ name, type }: ColumnInfo): Encoder {
   const affinity = affinityOf(type);
   const isBytes = BYTES.test(type);
+  const isTime = /time/i.test(type);
   return (kind, bytes, start, end) => {
     switch (kind) {
       case FieldKind.string: {
-        const text = readString(bytes, start, end);
+        const text = readText(bytes, start, end);
         if (isBytes) return asBytes(text);
+        // SQLite's date functions cannot read PostgreSQL's offsets without minutes.
+        if (isTime && /\d:\d\d(?:\.\d+)?[+-]\d\d$/.test(text)) return textValue(`${text}:00`);
         // SQLite makes a number of it there.
         const number = makesNumbers(affinity) && NUMBER.test(text) ? numberValue(text, affinity, name) : undefined;
         return typeof number === "bigint" && /[.eE]/.test(text) ? number : textValue(text);
@@ -49,11 +52,11 @@ export function columnEncoder({ name, type }: ColumnInfo): Encoder {
   };
 }
 
-/** A token of a statement. An object or array has no value there: that is NULL, as for the original. */
+/** A token of a statement. An object or array is bound as JSON text. */
 export const tokenEncoder: Encoder = (kind, bytes, start, end) => {
   switch (kind) {
     case FieldKind.string:
-      return textValue(readString(bytes, start, end));
+      return textValue(readText(bytes, start, end));
     case FieldKind.number:
       return numberOf(bytes, start, end, "blob", "");
     case FieldKind.true:
@@ -61,7 +64,7 @@ export const tokenEncoder: Encoder = (kind, bytes, start, end) => {
     case FieldKind.false:
       return 0n;
     default:
-      return null;
+      return bytes.toString("utf8", start, end);
   }
 };
 

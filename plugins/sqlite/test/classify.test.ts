@@ -18,9 +18,9 @@ it.each([
   expect(codeOf(classify(error, "db"))).toBe("MQB_SQL_BUSY");
 });
 
-it.each(["disk I/O error", "database or disk is full", "out of memory"])("%s may be over later", (message) => {
+it.each(["disk I/O error", "database or disk is full", "out of memory"])("%s is an environment fault", (message) => {
   expect(isBusy(thrown(message))).toBe(false);
-  expect(codeOf(classify(thrown(message), "db"))).toBe("MQB_SQL_BUSY");
+  expect(codeOf(classify(thrown(message), "db"))).toBe("MQB_SQL_ENVIRONMENT");
 });
 
 it("what a row says of locks is no lock", () => {

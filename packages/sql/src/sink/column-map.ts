@@ -8,6 +8,8 @@ export interface Mapping {
   readonly members: readonly number[];
   /** Positions of the members without a column. */
   readonly unmapped: readonly number[];
+  /** Indices of the columns whose values must be checked, because the server would coerce them. */
+  readonly coerced: readonly number[];
   /** Every column has a member of exactly its name. */
   readonly isExact: boolean;
 }
@@ -17,11 +19,14 @@ export class ColumnMap {
   private readonly exact = new Map<string, ColumnInfo>();
   /** Undefined: several columns differ only by case. */
   private readonly loose = new Map<string, ColumnInfo | undefined>();
+  /** Lower-case names of computed columns. The server derives their values, so omitting them loses nothing. */
+  private readonly computed: ReadonlySet<string>;
   private readonly extra: string | undefined;
   private readonly mappings = new WeakMap<Shape, Mapping>();
 
   constructor(columns: readonly ColumnInfo[], extra: string | undefined) {
     this.extra = extra;
+    this.computed = new Set(columns.filter(({ generated }) => generated).map(({ name }) => name.toLowerCase()));
     for (const column of columns) {
       if (column.generated) continue;
       this.exact.set(column.name, column);
@@ -54,11 +59,12 @@ export class ColumnMap {
       if (this.exact.has(name)) continue;
       const column = this.loose.get(name.toLowerCase());
       if (column && !found.has(column)) found.set(column, position);
-      else unmapped.push(position);
+      else if (this.extra !== undefined || !this.computed.has(name.toLowerCase())) unmapped.push(position);
     }
     const extra = this.extra === undefined ? undefined : this.exact.get(this.extra);
     if (extra && unmapped.length > 0 && !found.has(extra)) found.set(extra, -1);
     const isExact = [...found].every(([column, member]) => names[member] === column.name);
-    return { columns: [...found.keys()], members: [...found.values()], unmapped, isExact };
+    const coerced = [...found].flatMap(([column, member], i) => (column.coercion && member >= 0 ? i : []));
+    return { columns: [...found.keys()], members: [...found.values()], unmapped, coerced, isExact };
   }
 }

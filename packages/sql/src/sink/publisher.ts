@@ -1,29 +1,33 @@
-import { setImmediate } from "node:timers/promises";
 import {
   ACCEPTED,
+  codeOf,
+  describeError,
   type EndpointStatus,
   failed,
+  kindOf,
   type MessageBatch,
   type Outcome,
   type Publisher,
-} from "@mqb/core/plugin";
+  replied,
+} from "@mqb/sdk";
 import { errors } from "../errors.ts";
-import type { RowMaker, Rows } from "./rows.ts";
-import { Writing } from "./writing.ts";
+import { Attempt, type BatchWriter } from "./attempt.ts";
+import type { SchemaCache } from "./schema-cache.ts";
 
 export interface PublisherSetup {
-  readonly rows: RowMaker;
+  readonly writers: SchemaCache<BatchWriter>;
   readonly target: string;
-  readonly details: Readonly<Record<string, unknown>>;
+  readonly details: () => Readonly<Record<string, unknown>>;
+  /** Corrects the kind of an error using context that the driver lacks. */
+  readonly reclassify: (error: unknown, batch: MessageBatch) => unknown;
   readonly release: () => Promise<void>;
 }
 
-/** Writes each batch by as few statements as it can. */
+/** The `sqlx` output. Retries the unwritten part of a batch when the schema changes. */
 export class SqlPublisher implements Publisher {
   private readonly setup: PublisherSetup;
-  private readonly ahead = new WeakMap<MessageBatch, Promise<Rows>>();
   private closing: Promise<void> | undefined;
-  private problem: string | undefined;
+  private lastError: string | undefined;
 
   constructor(setup: PublisherSetup) {
     this.setup = setup;
@@ -32,26 +36,12 @@ export class SqlPublisher implements Publisher {
   async send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
     if (this.closing) throw errors.CLOSED({ target: this.setup.target });
     if (batch.length === 0) return undefined;
-    const rows = this.ahead.get(batch) ?? this.setup.rows.make(batch);
-    this.ahead.delete(batch);
-    const writing = new Writing(signal);
-    await writing.write(await rows);
-    const { faults, stopped } = writing;
-    if (stopped) this.problem = (stopped.error as Error).message;
-    if (faults.size === 0) {
-      this.problem = undefined;
-      return undefined;
-    }
-    return Array.from({ length: batch.length }, (_, i) => (faults.has(i) ? failed(faults.get(i)) : ACCEPTED));
-  }
-
-  /** Rows of the next batch are made while the server writes this one. */
-  willSend(batch: MessageBatch): void {
-    if (this.closing || batch.length === 0) return;
-    // In the next turn: the statement of the batch before has to leave first.
-    const rows = setImmediate().then(() => this.setup.rows.make(batch));
-    rows.catch(() => {});
-    this.ahead.set(batch, rows);
+    const outcomes = await this.write(batch, signal).catch((error: unknown) =>
+      new Array<Outcome>(batch.length).fill(failed(this.setup.reclassify(error, batch))),
+    );
+    const fault = outcomes?.find((one) => one.type === "failed" && kindOf(one.error, "retryable") !== "permanent");
+    this.lastError = fault?.type === "failed" ? describeError(fault.error) : undefined;
+    return outcomes;
   }
 
   close(): Promise<void> {
@@ -59,8 +49,32 @@ export class SqlPublisher implements Publisher {
   }
 
   status(): EndpointStatus {
-    const { target, details } = this.setup;
-    const healthy = this.problem === undefined;
-    return { healthy, target, details, ...(this.problem === undefined ? {} : { error: this.problem }) };
+    const { lastError: error, setup } = this;
+    return {
+      healthy: error === undefined,
+      target: setup.target,
+      details: setup.details(),
+      ...(error !== undefined && { error }),
+    };
+  }
+
+  private async write(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
+    const { writers, reclassify } = this.setup;
+    const writer = await writers.get(signal);
+    const attempt = new Attempt(signal, () => writers.verify(writer, signal));
+    await writer(batch, attempt);
+    const { failures, replies, stopped } = attempt;
+    if (failures.size === 0 && replies.size === 0) return undefined;
+    const outcomes = new Array<Outcome>(batch.length).fill(ACCEPTED);
+    for (const [position, message] of replies) outcomes[position] = replied(message);
+    if (codeOf(stopped?.error) === "MQB_SQL_SCHEMA_CHANGED") {
+      const positions = Uint32Array.from(failures.keys()).sort();
+      const retried = await this.send(batch.select(positions), signal);
+      for (const [i, position] of positions.entries()) outcomes[position] = retried?.[i] ?? ACCEPTED;
+      return outcomes;
+    }
+    const byError = new Map([...new Set(failures.values())].map((error) => [error, failed(reclassify(error, batch))]));
+    for (const [position, error] of failures) outcomes[position] = byError.get(error)!;
+    return outcomes;
   }
 }

@@ -27,7 +27,7 @@ export interface Rows {
 
 /** Makes rows of messages. */
 export interface RowMaker {
-  make(batch: MessageBatch): Rows | Promise<Rows>;
+  make(batch: MessageBatch, verifySchema: () => Promise<void>): Rows | Promise<Rows>;
 }
 
 /** All messages of a batch as one group of bytes. */

@@ -1,18 +1,17 @@
 import type { MessageBatch } from "@mqb/core/plugin";
-import type { Bound, PreparedInsert } from "../contract.ts";
-import type { ValueSource } from "../statement/parse.ts";
+import type { PreparedInsert } from "../contract.ts";
 import type { ValueTaker } from "./encoded-row.ts";
 import { isTextThroughout, type RowMaker, type Rows, wholeBatch } from "./rows.ts";
-import { TokenValues } from "./token-values.ts";
+import type { TokenValues } from "./token-values.ts";
 
 /** The values of an `insert_query`. */
 export class TemplateRows implements RowMaker {
   private readonly insert: PreparedInsert;
   private readonly values: TokenValues;
 
-  constructor(insert: PreparedInsert, sources: readonly ValueSource[]) {
+  constructor(insert: PreparedInsert, values: TokenValues) {
     this.insert = insert;
-    this.values = new TokenValues(sources, insert);
+    this.values = values;
   }
 
   make(batch: MessageBatch): Rows {
@@ -49,18 +48,7 @@ export class TemplateRows implements RowMaker {
   }
 
   private asRows(batch: MessageBatch): Rows {
-    const positions: number[] = [];
-    const rows: Bound[][] = [];
-    const failed = new Map<number, unknown>();
-    const isText = isTextThroughout(batch);
-    for (let i = 0; i < batch.length; i++) {
-      try {
-        rows.push(this.values.of(batch, i, isText));
-        positions.push(i);
-      } catch (error) {
-        failed.set(i, error);
-      }
-    }
+    const { positions, rows, failed } = this.values.encode(batch);
     return { groups: rows.length > 0 ? [{ insert: this.insert, positions, rows }] : [], failed };
   }
 }

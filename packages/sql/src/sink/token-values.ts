@@ -4,8 +4,11 @@ import { FieldKind } from "@mqb/json";
 import { PayloadFields } from "@mqb/sdk";
 import type { Bound, Encoder, Kind } from "../contract.ts";
 import { errors } from "../errors.ts";
-import type { ValueSource } from "../statement/parse.ts";
+import type { Statement } from "../statement/parse.ts";
 import { EncodedRow, type ValueTaker } from "./encoded-row.ts";
+import { isTextThroughout } from "./rows.ts";
+import { wellFormed } from "./values.ts";
+import type { Warnings } from "./warnings.ts";
 
 interface Binding {
   readonly encoders: readonly Encoder[];
@@ -14,47 +17,72 @@ interface Binding {
 
 /** The values of the tokens of one statement, found in the bytes of a payload in one pass. */
 export class TokenValues {
-  private readonly sources: readonly ValueSource[];
+  private readonly statement: Statement;
+  private readonly warnings: Warnings | undefined;
   private readonly binding: Binding;
   private readonly fields: PayloadFields;
   /** For each token the number of its field; -1 where it is none of the payload. */
   private readonly numbers: readonly number[];
   private readonly encoded = new EncodedRow();
 
-  constructor(sources: readonly ValueSource[], binding: Binding) {
-    this.sources = sources;
+  /** Pass `warnings` if the statement stores its values. In a read-only lookup, NULL simply matches no row. */
+  constructor(statement: Statement, binding: Binding, warnings: Warnings | undefined) {
+    this.statement = statement;
+    this.warnings = warnings;
     this.binding = binding;
     const paths: (readonly string[])[] = [];
-    this.numbers = sources.map((source) => (source.from === "payload" ? paths.push(source.path) - 1 : -1));
+    this.numbers = statement.sources.map((source) => (source.from === "payload" ? paths.push(source.path) - 1 : -1));
     this.fields = new PayloadFields(paths);
   }
 
-  /** One value for each token; what is not there is null. `isText`: of the whole batch. Throws a `permanent` error. */
-  of(batch: MessageBatch, index: number, isText: boolean): Bound[] {
-    const row = this.encoded.begin(this.binding.encoders);
-    this.write(batch, index, isText, this.encoded);
-    return row;
+  /** Encodes one row per valid message. */
+  encode(batch: MessageBatch): { positions: number[]; rows: Bound[][]; failed: Map<number, unknown> } {
+    const positions: number[] = [];
+    const rows: Bound[][] = [];
+    const failed = new Map<number, unknown>();
+    const isText = isTextThroughout(batch);
+    for (let i = 0; i < batch.length; i++) {
+      try {
+        const row = this.encoded.begin(this.binding.encoders);
+        this.write(batch, i, isText, this.encoded);
+        rows.push(row);
+        positions.push(i);
+      } catch (error) {
+        failed.set(i, error);
+      }
+    }
+    return { positions, rows, failed };
   }
 
-  /** The same, handed over one by one. */
+  /** Passes one value per token to `taker`; a missing value is NULL. Throws a permanent error for an invalid payload. */
   write(batch: MessageBatch, index: number, isText: boolean, taker: ValueTaker): void {
-    const { fields, sources } = this;
-    fields.select(batch, index);
-    if (fields.json && !isText && !isUtf8(batch.payload(index))) throw errors.NOT_AN_OBJECT({ what: "not UTF-8" });
+    const { sources, tokens } = this.statement;
+    this.fields.select(batch, index);
+    if (this.fields.json && !isText && !isUtf8(batch.payload(index))) throw errors.NOT_AN_OBJECT({ what: "not UTF-8" });
     for (let i = 0; i < sources.length; i++) {
       const source = sources[i]!;
-      if (source.from === "metadata") {
-        const text = batch.metadata(index).get(source.key);
-        taker.bound(i, text === undefined ? null : this.binding.text(i, text));
-      } else this.field(i, taker);
+      const text = source.from === "metadata" ? batch.metadata(index).get(source.key) : undefined;
+      if (text !== undefined) taker.bound(i, this.binding.text(i, wellFormed(text)));
+      else if (source.from === "metadata" || !this.writeField(i, taker)) {
+        this.warnings?.warn(`a message has no value for ${tokens[i]}; NULL is bound instead`);
+        this.warnings?.count("missing_values", batch, index);
+        taker.bound(i, null);
+      }
     }
   }
 
-  private field(token: number, taker: ValueTaker): void {
+  /** Returns false if the payload lacks the field. */
+  private writeField(token: number, taker: ValueTaker): boolean {
     const { json, spans } = this.fields;
+    if (!json && this.warnings) {
+      this.warnings.warn("messages whose payload is not JSON are rejected, because the statement binds payload fields");
+      throw errors.NOT_AN_OBJECT({ what: "not JSON" });
+    }
     const at = json ? this.fields.spanIndex(this.numbers[token]!) : -1;
-    const kind = at < 0 ? FieldKind.null : (spans!.kinds[at] as Kind);
+    if (at < 0) return false;
+    const kind = spans!.kinds[at] as Kind;
     if (kind === FieldKind.null) taker.bound(token, null);
     else taker.field(token, kind, json!, spans!.starts[at]!, spans!.ends[at]!);
+    return true;
   }
 }

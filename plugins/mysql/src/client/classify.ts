@@ -4,17 +4,26 @@ import { sqlErrors } from "@mqb/sql";
 /** The server goes away, has no room, or was never there: https://mariadb.com/docs/server/reference/error-codes */
 const LOST = new Set([1040, 1053, 1079, 1080, 1152, 1158, 1159, 1160, 1161, 1184, 1927, 2006, 2013, 4031]);
 /** Nobody is let in. */
-const ACCESS = new Set([1044, 1045, 1046, 1049, 1130, 1251, 1275, 1524, 1698, 1820, 1862, 3118, 3159]);
-/** Of this statement with these values, for good; those whose class does not say so. */
-const REFUSED = new Set([
-  1101, 1117, 1118, 1153, 1170, 1171, 1242, 1265, 1288, 1292, 1294, 1348, 1364, 1366, 1369, 1393, 1394, 1395, 1411,
-  1415, 1416, 1426, 1441, 1442, 1467, 1468, 1471, 1525, 1526, 1665, 1690, 1748, 1906, 3105, 3140, 3141, 3156, 3819,
-  4025, 4078, 4161,
+const ACCESS = new Set([1044, 1045, 1046, 1049, 1130, 1251, 1275, 1524, 1698, 1820, 1862, 3118, 3159, 4151]);
+/**
+ * Errors caused by a row although their SQLSTATE does not show it. A syntax error (1064) is one: statements are
+ * validated when the endpoint opens, so only an interpolated literal can cause it later.
+ */
+const INVALID_ROW = new Set([
+  1064, 1118, 1139, 1153, 1242, 1265, 1267, 1270, 1292, 1300, 1301, 1364, 1366, 1369, 1411, 1416, 1441, 1525, 1690,
+  1748, 1977, 3140, 3141, 3143, 3156, 3643, 3751, 3752, 3819, 3854, 3988, 4025, 4078, 6136, 6138,
 ]);
-/** Of the statement with these values: a syntax error, a constraint, a value of the wrong kind, a signal of a trigger. */
-const REFUSED_STATE = /^(?:0A|21|22|23|42|44|45)/;
+/** Cardinality, data, constraint and check option violations, and signals raised by triggers. */
+const INVALID_ROW_STATE = /^(?:21000|22|23|44|45)/;
+/** A valid row would fail too: a read-only node, a full disk, exhausted ids, a missing partition, an invalid view. */
+const ENVIRONMENT = new Set([
+  167, 1021, 1030, 1036, 1047, 1052, 1114, 1194, 1195, 1288, 1290, 1348, 1356, 1393, 1394, 1395, 1442, 1449, 1467, 1471,
+  1526, 1665, 1836, 1874, 1906, 3105,
+]);
+/** Unsupported features, a changed column count, read-only transactions, privileges and missing objects. */
+const ENVIRONMENT_STATE = /^(?:0A|21S01|25|42)/;
 /** A lock, a deadlock, a limit of the user or of the server, a statement that must be prepared again; whatever their class says. */
-const BUSY = new Set([1020, 1203, 1205, 1213, 1226, 1290, 1317, 1461, 1615, 1836, 1969, 3024]);
+const BUSY = new Set([1020, 1203, 1205, 1213, 1226, 1317, 1461, 1615, 1969, 3024]);
 
 interface DriverError {
   readonly errno?: unknown;
@@ -33,7 +42,9 @@ export function classify(error: unknown, target: string): MqbError {
   if (typeof sqlState !== "string" || typeof errno !== "number" || LOST.has(errno)) return sqlErrors.LOST(of, options);
   if (ACCESS.has(errno)) return sqlErrors.ACCESS(of, options);
   if (BUSY.has(errno) || sqlState.startsWith("40")) return sqlErrors.BUSY(of, options);
-  if (REFUSED.has(errno) || REFUSED_STATE.test(sqlState)) return sqlErrors.REFUSED(of, options);
+  if (INVALID_ROW.has(errno)) return sqlErrors.REFUSED(of, options);
+  if (ENVIRONMENT.has(errno) || ENVIRONMENT_STATE.test(sqlState)) return sqlErrors.ENVIRONMENT(of, options);
+  if (INVALID_ROW_STATE.test(sqlState)) return sqlErrors.REFUSED(of, options);
   return sqlErrors.BUSY(of, options);
 }
 
@@ -50,5 +61,6 @@ function withoutValues(message: string): string {
     .replace(/\b(value:) '.*'((?: for (?:column|function) .*)?)$/s, "$1 '…'$2")
     .replace(/\b(out of range in) '.*'/s, "$1 '…'")
     .replace(/\b(no partition for value) .*/s, "$1 …")
+    .replace(/\b(valid vector:|character string:|convert string) '.*'/s, "$1 '…'")
     .replace(/\b(near) '.*'/s, "$1 '…'");
 }

@@ -15,8 +15,12 @@ const binding: Pick<PreparedInsert, "text" | "bytes"> = {
   bytes: (_value, bytes) => bytesLiteral(bytes),
 };
 
-export async function prepareTemplate(pool: MysqlPool, plan: TemplatePlan): Promise<PreparedInsert> {
-  await understood(pool, withMarks(plan.whole), plan.values, "insert_query");
+export async function prepareTemplate(
+  pool: MysqlPool,
+  plan: TemplatePlan,
+  signal?: AbortSignal,
+): Promise<PreparedInsert> {
+  await understood(pool, withMarks(plan.whole), plan.values, "insert_query", signal);
   const encoders = new Array<typeof tokenEncoder>(plan.values).fill(tokenEncoder);
   const { whole, repeated } = plan;
   if (repeated)
@@ -40,18 +44,20 @@ export async function prepareTemplate(pool: MysqlPool, plan: TemplatePlan): Prom
 }
 
 /** `keys`: the unique keys of the table. */
-export function prepareColumns(
-  pool: MysqlPool,
-  { table, columns, key }: ColumnsPlan,
+export function prepareColumns(pool: MysqlPool, plan: ColumnsPlan, keys: TableInfo["uniqueKeys"]): PreparedInsert {
+  return ofGroups(pool, columnStatement(plan, keys), plan.columns.map(columnEncoder), plan.columns.map(kindOf));
+}
+
+export function columnStatement(
+  { table, columns, key }: Pick<ColumnsPlan, "table" | "columns" | "key">,
   keys: TableInfo["uniqueKeys"],
-): PreparedInsert {
+): Repeated {
   const names = columns.map(({ name }) => quoteName(name));
-  const repeated: Repeated = {
+  return {
     head: `INSERT INTO ${table} (${names.join(", ")}) VALUES `,
     row: columns.flatMap((_, i): (string | number)[] => [i === 0 ? "(" : ",", i]).concat(")"),
     tail: key.length === 0 ? "" : ` ON DUPLICATE KEY UPDATE ${updates(columns, key, keys.length > 1)}`,
   };
-  return ofGroups(pool, repeated, columns.map(columnEncoder), columns.map(kindOf));
 }
 
 /**
@@ -72,7 +78,7 @@ function updates(columns: ColumnsPlan["columns"], key: readonly string[], isGuar
 
 /** Evaluated only where it stands for a row: then the statement fails. */
 const ANOTHER_KEY = "(SELECT 1 UNION ALL SELECT 2)";
-const SEVERAL_ROWS = 1242;
+export const SEVERAL_ROWS = 1242;
 
 function ofGroups(
   pool: MysqlPool,
@@ -145,6 +151,7 @@ export async function understood(
   sql: string,
   values: number,
   field: string,
+  signal?: AbortSignal,
 ): ReturnType<Session["prepare"]> {
   return pool.use(async (session) => {
     let prepared: Awaited<ReturnType<Session["prepare"]>>;
@@ -156,5 +163,5 @@ export async function understood(
     }
     if (prepared.parameters === values) return prepared;
     throw sqlErrors.STATEMENT({ field, reason: "it holds a question mark, where only tokens are values" });
-  });
+  }, signal);
 }

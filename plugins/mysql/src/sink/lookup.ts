@@ -14,16 +14,21 @@ type Rows = Parameters<PreparedLookup["ask"]>[0];
 const AT_ONCE = 100;
 
 /** A query that only reads answers many at once; one that writes does it row by row, in one transaction. */
-export async function prepareLookup(pool: MysqlPool, written: StatementPieces): Promise<PreparedLookup> {
+export async function prepareLookup(
+  pool: MysqlPool,
+  written: StatementPieces,
+  signal?: AbortSignal,
+): Promise<PreparedLookup> {
   const query = withoutEnd(written);
   const values = query.filter((piece) => typeof piece === "number").length;
   const sql = withMarks(query);
-  const { fields } = await understood(pool, sql, values, "lookup_query");
+  const { fields } = await understood(pool, sql, values, "lookup_query", signal);
   if (fields.length === 0)
     throw sqlErrors.STATEMENT({ field: "lookup_query", reason: "it gives no row; a writing one needs RETURNING" });
   const encoders = new Array<typeof tokenEncoder>(values).fill(tokenEncoder);
   const pattern = await together(pool, query, fields);
   return {
+    signature: JSON.stringify(pattern ?? query),
     encoders,
     text: (_value, text) => textLiteral(text),
     ask: (rows, signal) =>

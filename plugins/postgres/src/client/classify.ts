@@ -12,8 +12,10 @@ const NO_PASSWORD = /^SASL: .*client password must be/;
 /** A prepared statement is there twice, or not at all: no fault of a row. */
 const OTHER_SESSION = /^(?:42P05|26000)$/;
 const NO_OPTIONS = /^unsupported (?:options )?startup parameter/;
-/** Of this statement with these values, for good. */
-const REFUSED = /^(?:0A|21|22|23|42|44)/;
+/** Cardinality, data, constraint and check option violations. */
+const INVALID_ROW = /^(?:21|22|23|27|44|54001)/;
+/** A valid row would fail too: privileges, missing objects, a read-only node, exhausted resources, corruption. */
+const ENVIRONMENT = /^(?:0[ALP]|2200H|25|3F|42|53|54|55(?!P03|006)|58|F0|HV|XX00[12])/;
 
 /** The mqb error for what the driver throws. */
 export function classify(error: unknown, target: string): MqbError {
@@ -26,8 +28,26 @@ export function classify(error: unknown, target: string): MqbError {
   if (OTHER_SESSION.test(String(code)) || NO_OPTIONS.test(reason)) return errors.POOLER(of, options);
   if (!isSqlState(code) || LOST.test(code)) return sqlErrors.LOST(of, options);
   if (ACCESS.test(code)) return sqlErrors.ACCESS(of, options);
-  if (REFUSED.test(code)) return sqlErrors.REFUSED(of, options);
+  const fault = error as ServerFault;
+  // A missing partition is reported as a check violation.
+  if (fault.routine === "ExecFindPartition") return sqlErrors.ENVIRONMENT(of, options);
+  if (isInvalidValue(fault)) return sqlErrors.REFUSED(of, options);
+  if (ENVIRONMENT.test(code)) return sqlErrors.ENVIRONMENT(of, options);
+  if (INVALID_ROW.test(code)) return sqlErrors.REFUSED(of, options);
   return sqlErrors.BUSY(of, options);
+}
+
+/** Detects errors that one value caused although their SQLSTATE class usually describes the environment. */
+function isInvalidValue({ code, position, internalQuery, routine, where }: ServerFault): boolean {
+  // A size limit, unless the server stopped assigning transaction ids to prevent wraparound.
+  if (code === "54000") return !/^GetNew/.test(String(routine));
+  if (!/^(?:0A|3F|42(?!501))/.test(code) || position !== undefined || internalQuery !== undefined) return false;
+  // Raised by the input function of tsquery, jsonpath, regclass and similar types.
+  return (
+    /^4260[12]$/.test(code) ||
+    /^reg\w+in$/.test(String(routine)) ||
+    /^(?:unnamed portal parameter \$|COPY .*, column )/.test(String(where))
+  );
 }
 
 /**

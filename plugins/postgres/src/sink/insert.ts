@@ -23,6 +23,8 @@ import { statementName, unnested } from "./unnest.ts";
 
 type TemplatePlan = Extract<InsertPlan, { readonly kind: "template" }>;
 type ColumnsPlan = Extract<InsertPlan, { readonly kind: "columns" }>;
+/** The pool, or the one connection of a transaction. */
+type Connections = Pick<PostgresPool, "use">;
 type Values = Pick<TextStatement, "encoders" | "readings">;
 
 const TEXT: PgType = { sql: "pg_catalog.text", base: "pg_catalog.text" };
@@ -36,6 +38,7 @@ export async function prepareTemplate(
   pool: PostgresPool,
   plan: TemplatePlan,
   copied: TableInfo | undefined,
+  signal?: AbortSignal,
 ): Promise<PreparedInsert> {
   const whole = numbered(plan.whole);
   const types = await pool.use(async (client) => {
@@ -46,15 +49,19 @@ export async function prepareTemplate(
       if (!/^(?:0A|22|42(?!P05))/.test(String(code))) throw cause;
       throw sqlErrors.STATEMENT({ field: "insert_query", reason: message }, { cause });
     }
-  });
+  }, signal);
+  const signature = JSON.stringify(types);
   const encoders = types.map(tokenEncoder);
   const values = { encoders, readings: types.map(readingOf) };
-  if (plan.copy && copied) return byCopy(pool, copyInto(copied.sql, plan.copy.columns), values);
+  if (plan.copy && copied) return { ...byCopy(pool, copyInto(copied.sql, plan.copy.columns), values), signature };
   const many = plan.repeated && repeatedStatement(plan.repeated, types);
-  if (many !== undefined) return { ...byArrays(pool, many, values), ...(await ofPayloads(pool, plan, types)) };
-  const name = statementName(whole);
+  if (many !== undefined)
+    return { ...byArrays(pool, many, values), ...(await ofPayloads(pool, plan, types, signal)), signature };
+  // A prepared statement keeps its parameter types, so new types need a new name.
+  const name = statementName(whole + signature);
   return {
     ...binding,
+    signature,
     encoders,
     execute: (rows, signal) =>
       rows.length === 1
@@ -65,7 +72,7 @@ export async function prepareTemplate(
   };
 }
 
-export function prepareColumns(pool: PostgresPool, { table, columns, key, copy }: ColumnsPlan): PreparedInsert {
+export function prepareColumns(pool: Connections, { table, columns, key, copy }: ColumnsPlan): PreparedInsert {
   const types = columns.map(typeOf);
   const encoders = columns.map((column, i) => columnEncoder(types[i]!, column.name));
   const names = columns.map((column) => column.name);
@@ -73,14 +80,14 @@ export function prepareColumns(pool: PostgresPool, { table, columns, key, copy }
   if (copy) return byCopy(pool, copyInto(table, names), values);
   const { from, names: given } = unnested(types.map((type) => (isInterval(type) ? TEXT : type)));
   const elements = given.map((value, i) => (isInterval(types[i]!) ? intervalOf(value, table, names[i]!) : value));
-  const tail = key.length > 0 ? ` ON CONFLICT (${list(key)}) ${updateOf(names, key)}` : "";
-  const into = `INSERT INTO ${table} (${list(names)}) SELECT`;
+  const tail = key.length > 0 ? ` ON CONFLICT (${list(key)}) ${updateOf(table, columns, key)}` : "";
+  const into = `INSERT INTO ${table} (${list(names)}) OVERRIDING SYSTEM VALUE SELECT`;
   const sql = `${into} ${elements.join(", ")} FROM ${from}${tail}`;
-  const insert = byArrays(pool, sql, values);
+  const insert = explainIdentityConflict(byArrays(pool, sql, values), columns, key);
   // The server takes arrays of plain values apart sooner than records.
   if (types.every(isElement) && !values.readings.includes("encoded")) return insert;
-  // There a text would be its own characters, and never hex.
-  if (types.some(({ base }) => base.endsWith(".bytea"))) return insert;
+  // json_populate_recordset does not decode hex, and reports an invalid regclass value like a missing table.
+  if (types.some(({ base }) => /\.(?:bytea$|reg)/.test(base))) return insert;
   const whole = `${into} ${list(names)} FROM json_populate_recordset(NULL::${table}, $1)${tail}`;
   const name = statementName(whole);
   return {
@@ -89,14 +96,31 @@ export function prepareColumns(pool: PostgresPool, { table, columns, key, copy }
   };
 }
 
-function byCopy(pool: PostgresPool, sql: string, values: Values): PreparedInsert {
+/** Replaces the error raised by the guard in `updateOf`. */
+function explainIdentityConflict(
+  insert: PreparedInsert,
+  columns: readonly ColumnInfo[],
+  key: readonly string[],
+): PreparedInsert {
+  const column = columns.find(({ identity, name }) => identity && !key.includes(name));
+  if (!column || key.length === 0) return insert;
+  return {
+    ...insert,
+    execute: (rows, signal) =>
+      insert.execute(rows, signal).catch((error: Error) => {
+        throw error.message.includes("more than one row returned") ? errors.IDENTITY({ column: column.name }) : error;
+      }),
+  };
+}
+
+function byCopy(pool: Connections, sql: string, values: Values): PreparedInsert {
   const copy = (parts: Iterable<Buffer>, signal: AbortSignal) =>
     pool.use((client) => copyIn(client, sql, parts), signal);
   const statement: TextStatement = { ...values, form: "lines", run: copy };
   return { ...ofText(statement), executeWhile: (next, signal) => copy(new TextRows(statement).parts(next), signal) };
 }
 
-function byArrays(pool: PostgresPool, sql: string, values: Values): PreparedInsert {
+function byArrays(pool: Connections, sql: string, values: Values): PreparedInsert {
   const name = statementName(sql);
   return ofText({
     ...values,
@@ -125,10 +149,11 @@ async function ofPayloads(
   pool: PostgresPool,
   { payloadsInto: table }: TemplatePlan,
   [type]: readonly PgType[],
+  signal: AbortSignal | undefined,
 ): Promise<Partial<Pick<PreparedInsert, "executePayloads" | "bytes">>> {
   if (table === undefined || !type) return {};
   if (type.base !== "pg_catalog.bytea") return { bytes: (_value, bytes) => payloadText(bytes, type) };
-  if (!(await pool.use((client) => copiesAsInserts(client, table)))) return {};
+  if (!(await pool.use((client) => copiesAsInserts(client, table), signal))) return {};
   const sql = `${copyInto(table, ["payload"])} (FORMAT binary)`;
   return {
     executePayloads(batch, signal) {
@@ -173,15 +198,20 @@ function copyInto(table: string, columns: readonly string[]): string {
   return `COPY ${table} (${list(columns)}) FROM STDIN`;
 }
 
-/** What the record has; other columns keep what they have. */
-function updateOf(names: readonly string[], key: readonly string[]): string {
-  const others = names.filter((name) => !key.includes(name)).map(quoteIdentifier);
-  return others.length === 0
-    ? "DO NOTHING"
-    : `DO UPDATE SET ${others.map((name) => `${name} = EXCLUDED.${name}`).join(", ")}`;
+/** Updates the supplied columns. An identity column cannot be updated, so a different value fails the row. */
+function updateOf(table: string, columns: readonly ColumnInfo[], key: readonly string[]): string {
+  const assign = ({ name }: ColumnInfo): string => `${quoteIdentifier(name)} = EXCLUDED.${quoteIdentifier(name)}`;
+  const others = columns.filter(({ name }) => !key.includes(name));
+  const updatable = columns.filter(({ identity }) => !identity);
+  if (others.length === 0 || updatable.length === 0) return "DO NOTHING";
+  const identities = others.filter(({ identity }) => identity);
+  if (identities.length === 0) return `DO UPDATE SET ${others.map(assign).join(", ")}`;
+  const same = identities.map((column) => `${table}.${assign(column)}`).join(" AND ");
+  // SQL has no RAISE; a scalar subquery with two rows fails only when it is evaluated.
+  return `DO UPDATE SET ${updatable.map(assign).join(", ")} WHERE CASE WHEN ${same} THEN true ELSE (VALUES (true), (true)) END`;
 }
 
-function typeOf({ type, base }: ColumnInfo): PgType {
+export function typeOf({ type, base }: ColumnInfo): PgType {
   return { sql: type, base: base ?? withoutQuotes(type) };
 }
 

@@ -11,7 +11,11 @@ import { arraysOf, statementName, unnested } from "./unnest.ts";
 type Rows = Parameters<PreparedLookup["ask"]>[0];
 
 /** A query that only reads answers a batch at once; one that writes does it row by row, in one transaction. */
-export async function prepareLookup(pool: PostgresPool, query: StatementPieces): Promise<PreparedLookup> {
+export async function prepareLookup(
+  pool: PostgresPool,
+  query: StatementPieces,
+  signal?: AbortSignal,
+): Promise<PreparedLookup> {
   const whole = numbered(query).replace(/;\s*$/, "");
   const { types, together } = await pool.use(async (client) => {
     const found = await understood(parameterTypes(client, whole), "lookup_query");
@@ -25,13 +29,17 @@ export async function prepareLookup(pool: PostgresPool, query: StatementPieces):
     // A query of the user's that cannot stand inside another one is asked for each message.
     const fits = found.length > 0 && (await isUnderstood(client, sql));
     return { types: found, together: fits ? sql : undefined };
-  });
+  }, signal);
+  const signature = JSON.stringify(types);
+  // A prepared statement keeps its parameter types, so new types need a new name.
+  const name = statementName(whole + signature);
   return {
+    signature,
     encoders: types.map(tokenEncoder),
     text: (_value, text) => checked(text, "a value"),
     ask: (rows, signal) =>
       together === undefined
-        ? pool.transaction((client) => askEach(client, whole, rows), signal)
+        ? pool.transaction((client) => askEach(client, whole, name, rows), signal)
         : pool.use((client) => askTogether(client, together, rows, types.length), signal),
   };
 }
@@ -49,9 +57,8 @@ async function askTogether(
   return answers;
 }
 
-async function askEach(client: pg.PoolClient, sql: string, rows: Rows): Promise<(Buffer | undefined)[]> {
+async function askEach(client: pg.PoolClient, sql: string, name: string, rows: Rows): Promise<(Buffer | undefined)[]> {
   const answers: (Buffer | undefined)[] = [];
-  const name = statementName(sql);
   for (const row of rows) {
     const { rows: found, fields } = await raw(client, sql, row, name);
     const [first] = found;

@@ -65,7 +65,7 @@ function valueText(value: string | null, type: number): string {
 
 function floatText(value: string, isSingle: boolean): string {
   const number = isSingle ? Math.fround(Number(value)) : Number(value);
-  if (!Number.isFinite(number)) return "null";
+  if (!Number.isFinite(number)) return JSON.stringify(value);
   if (isSingle) return doubleText(number);
   return /^-?\d+$/.test(value) ? `${value}.0` : value;
 }

@@ -6,7 +6,10 @@ const LOCKED = 6;
 /** Out of memory, a disk that is full or fails: it may go on later. */
 const LATER = [7, 10, 13];
 /** The file may not be written, cannot be opened or is damaged: no fault of a row. */
-const UNUSABLE = [3, 8, 11, 14, 15, 26];
+const UNUSABLE = [3, 8, 11, 14, 15, 17, 22, 23, 26];
+/** SQLite reports schema mismatches with the same generic code as errors in a value, such as malformed JSON. */
+const SCHEMA_MISMATCH =
+  /^(?:no such |table .* has (?:no column|\d+ (?:columns|values))|ON CONFLICT clause does not match|cannot (?:modify|INSERT|UPDATE|UPSERT)|foreign key mismatch|ambiguous column|malformed database schema|database schema has changed|unknown (?:function|database))/;
 const MISUSE = 21;
 /** What SQLite says where the provider leaves the number out, as `@photostructure/sqlite` does of `all`. */
 const BY_TEXT: readonly (readonly [RegExp, number])[] = [
@@ -26,9 +29,9 @@ export function classify(error: unknown, target: string): MqbError {
   if (isMqbError(error)) return error;
   const reason = (error as Error).message;
   const code = primaryCode(error);
-  if (passes(error) || UNUSABLE.includes(code ?? 0)) {
-    return sqlErrors.BUSY({ target, reason }, { cause: error });
-  }
+  if (isBusy(error)) return sqlErrors.BUSY({ target, reason }, { cause: error });
+  if (passes(error) || UNUSABLE.includes(code ?? 0) || SCHEMA_MISMATCH.test(reason))
+    return sqlErrors.ENVIRONMENT({ target, reason }, { cause: error });
   if (code === MISUSE || /database is not open|statement has been finalized/i.test(reason)) {
     return sqlErrors.LOST({ target, reason }, { cause: error });
   }

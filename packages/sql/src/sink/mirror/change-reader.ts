@@ -1,0 +1,180 @@
+import { hash } from "node:crypto";
+import { type ChangeEvent, type MessageBatch, readChangeEvent } from "@mqb/sdk";
+import type { Bound, ColumnInfo, Encoder, KeyedTable, TableInfo } from "../../contract.ts";
+import { errors } from "../../errors.ts";
+import type { Mapping } from "../column-map.ts";
+import { EncodedRow } from "../encoded-row.ts";
+import { RecordReader, type RecordSetup } from "../record-reader.ts";
+
+/** Encoded values by column. */
+export type Row = ReadonlyMap<ColumnInfo, Bound>;
+
+export interface Write {
+  readonly type: "write";
+  readonly row: Row;
+  readonly key: Row;
+  /** The key as JSON values, to detect two writes to one row. */
+  readonly keyText: string;
+  /** Identifies the stored row if its key may have changed. */
+  readonly previous: Row | undefined;
+  /** Unchanged columns are omitted, so the row must already exist. */
+  readonly isPartial: boolean;
+  /** False for an ordinary message in a batch of change events. */
+  readonly isEvent: boolean;
+}
+
+/** A message translated to an operation on the target table. */
+export type Change = (Write | { readonly type: "delete"; readonly key: Row } | { readonly type: "truncate" }) & {
+  /** Identifies the event in the journal; absent if it has no log position. */
+  readonly digest?: string;
+};
+
+export interface ChangeSetup extends RecordSetup {
+  readonly info: TableInfo;
+  readonly key: readonly string[];
+  readonly table: KeyedTable;
+  /** The first two source tables seen by this sink. */
+  readonly sourceTables: Set<string>;
+}
+
+/** Translates change events to operations on one table. */
+export class ChangeReader {
+  private readonly setup: ChangeSetup;
+  private readonly payloads: RecordReader;
+  private readonly keys: RecordReader;
+  private readonly keyColumns: readonly ColumnInfo[];
+  private readonly encoders: ReadonlyMap<ColumnInfo, Encoder>;
+  private readonly encoded = new EncodedRow();
+
+  constructor(setup: ChangeSetup) {
+    this.setup = setup;
+    this.payloads = new RecordReader(setup);
+    this.keys = new RecordReader({ ...setup, extra: undefined });
+    this.keyColumns = setup.columns.filter(({ name }) => setup.key.includes(name));
+    this.encoders = new Map(setup.columns.map((column) => [column, setup.table.encoder(column)]));
+  }
+
+  /** Throws a permanent error for an event that cannot be applied. */
+  async read(batch: MessageBatch, index: number, verifySchema: () => Promise<void>): Promise<Change> {
+    const event = readChangeEvent(batch.metadata(index));
+    if (event) this.checkSourceTable(event);
+    let change: Change;
+    if (event?.operation === "truncate") change = { type: "truncate" };
+    else if (event?.operation === "delete") change = { type: "delete", key: this.deletedKey(batch, index, event) };
+    else change = await this.readWrite(batch, index, event, verifySchema);
+    if (event?.position === undefined) return change;
+    // An event counts as new if it is replayed through another transform or into a table with more columns.
+    const identity = `${event.table}\0${event.position}\0${change.type === "write" ? change.row.size : 0}\0`;
+    const digest = hash("sha256", Buffer.concat([Buffer.from(identity), batch.payload(index)]), "buffer");
+    return { ...change, digest: digest.toString("base64", 0, 12) };
+  }
+
+  private checkSourceTable({ table, operation }: ChangeEvent): void {
+    const { sourceTables, warnings } = this.setup;
+    if (table !== undefined && sourceTables.size < 2) sourceTables.add(table);
+    if (sourceTables.size < 2) return;
+    const reason = `changes of several source tables (${[...sourceTables].join(", ")}) are written to this table`;
+    const hint = "route each table to its own sink with a switch on mqb.change.table";
+    warnings.warn(`${reason}; unless their keys are disjoint, ${hint}`);
+    if (operation === "truncate") throw errors.CHANGE({ operation, reason, hint });
+  }
+
+  private async readWrite(
+    batch: MessageBatch,
+    index: number,
+    event: ChangeEvent | undefined,
+    verifySchema: () => Promise<void>,
+  ): Promise<Write> {
+    const { payloads } = this;
+    let mapping = payloads.read(batch, index, false);
+    if (!payloads.isVerified(mapping)) {
+      await payloads.verify(mapping, verifySchema);
+      mapping = payloads.read(batch, index, false);
+    }
+    const row = this.encode(payloads, mapping);
+    const isPartial = this.omitUnchanged(row, event?.unchanged ?? []);
+    const key = this.keyOf(row);
+    const keyText = this.setup.key.map((name) => payloads.jsonOf(mapping, name)).join();
+    const previous = event && this.previousKey(batch, index, event, mapping, key);
+    return { type: "write", row, key, keyText, previous, isPartial, isEvent: event !== undefined };
+  }
+
+  /** Returns whether the stored row has values that the event lacks. */
+  private omitUnchanged(row: Map<ColumnInfo, Bound>, names: readonly string[]): boolean {
+    const columns = names.map((name) => this.payloads.map.find(name));
+    if (this.setup.extra !== undefined && columns.includes(undefined)) {
+      const reason = "it omits an unchanged field that is stored in extra_column";
+      throw errors.CHANGE({ operation: "update", reason, hint: "set REPLICA IDENTITY FULL on the source table" });
+    }
+    // A transform may have turned the absent field into null.
+    for (const column of columns) if (column && row.get(column) === null) row.delete(column);
+    return columns.some((column) => column && !row.has(column));
+  }
+
+  private previousKey(
+    batch: MessageBatch,
+    index: number,
+    event: ChangeEvent,
+    payload: Mapping,
+    key: Row,
+  ): Row | undefined {
+    if (event.key === undefined) return undefined;
+    const { keys, payloads } = this;
+    const source = keys.read(batch, index, true, Buffer.from(event.key));
+    const shared = source.columns.filter((column) => key.has(column));
+    const coversKey = shared.length === key.size;
+    if (coversKey && event.previousKey === undefined) return undefined;
+    // Transforms rewrite the payload but not the metadata. A cast between string and number is harmless.
+    const isIntact = ({ name }: ColumnInfo): boolean =>
+      unquoted(keys.jsonOf(source, name)) === unquoted(payloads.jsonOf(payload, name));
+    if (!coversKey && this.isUniqueKey(source) && source.columns.every(isIntact))
+      return this.readKey(batch, index, event.previousKey ?? event.key);
+    if (!coversKey)
+      this.setup.warnings.warn(
+        "key differs from the key of the source table; an update of these columns leaves the old row in place",
+      );
+    if (event.previousKey === undefined) return undefined;
+    if (!shared.every(isIntact) || (!coversKey && source.unmapped.length > 0)) {
+      const reason = "it changes a key that the route renames or rewrites (split_key_change is required)";
+      throw errors.CHANGE({ operation: "update", reason, hint: "set split_key_change: true on the CDC input" });
+    }
+    return this.keyOf(new Map([...key, ...this.readKey(batch, index, event.previousKey)]));
+  }
+
+  /** Prefers the payload, which has passed through the same transforms as the stored row. */
+  private deletedKey(batch: MessageBatch, index: number, event: ChangeEvent): Row {
+    const { keys } = this;
+    const fields = batch.payload(index).length > 0 ? keys.select(batch, index, this.setup.key) : "{}";
+    const key = this.readKey(batch, index, fields);
+    if (key.size === this.keyColumns.length || event.key === undefined) return this.keyOf(key);
+    const source = keys.read(batch, index, true, Buffer.from(event.key));
+    const sourceKey = this.encode(keys, source);
+    return this.isUniqueKey(source) ? sourceKey : this.keyOf(new Map([...sourceKey, ...key]));
+  }
+
+  private isUniqueKey({ columns, unmapped }: Mapping): boolean {
+    const matches = (unique: readonly string[]): boolean =>
+      unique.length === columns.length && columns.every(({ name }) => unique.includes(name));
+    return unmapped.length === 0 && this.setup.info.uniqueKeys.some(matches);
+  }
+
+  private keyOf(row: Row): Row {
+    const missing = this.keyColumns.find((column) => row.get(column) == null);
+    if (missing) throw errors.KEY_MISSING({ column: missing.name });
+    return new Map(this.keyColumns.map((column) => [column, row.get(column)]));
+  }
+
+  private readKey(batch: MessageBatch, index: number, json: string): Row {
+    return this.encode(this.keys, this.keys.read(batch, index, true, Buffer.from(json)));
+  }
+
+  private encode(reader: RecordReader, mapping: Mapping): Map<ColumnInfo, Bound> {
+    const values = this.encoded.begin(mapping.columns.map((column) => this.encoders.get(column)!));
+    reader.write(this.encoded, mapping);
+    return new Map(mapping.columns.map((column, i) => [column, values[i]]));
+  }
+}
+
+function unquoted(json: string | undefined): unknown {
+  return json?.startsWith('"') ? JSON.parse(json) : json;
+}

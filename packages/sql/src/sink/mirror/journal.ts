@@ -1,0 +1,117 @@
+import { hash, randomUUID } from "node:crypto";
+import { codeOf, describeError, type Logger } from "@mqb/sdk";
+import type { KeyedTable, SqlDatabase, TableInfo, TableTransaction } from "../../contract.ts";
+import { chunks } from "../../state/batches.ts";
+import type { TableName } from "../../table-name.ts";
+import type { Change } from "./change-reader.ts";
+
+const TABLE = "mqb_applied_changes";
+const COLUMNS =
+  "sink CHAR(32) NOT NULL, seq BIGINT NOT NULL, writer CHAR(36) NOT NULL, last_change VARCHAR(8) NOT NULL, digests TEXT NOT NULL, PRIMARY KEY (sink, seq, writer)";
+const RETAINED_EVENTS = 100_000;
+const PRUNE_EVERY_EVENTS = 1000;
+/** Fits a MySQL TEXT column. */
+const DIGESTS_PER_ROW = 2000;
+
+export interface JournalSetup {
+  readonly database: SqlDatabase;
+  readonly name: TableName;
+  readonly info: TableInfo;
+  readonly table: KeyedTable;
+  readonly route: string;
+  readonly log: Logger;
+}
+
+/**
+ * Records the most recent change events in the transaction that applies them, so that a replay can skip them.
+ *
+ * Upserts and deletes alone converge when replayed, but an event that omits unchanged columns depends on the stored
+ * row: replaying a swap of two keys would swap those values back. The journal stores digests instead of the highest
+ * position because events can arrive out of order, and a watermark would then skip events that were never applied.
+ */
+export class Journal {
+  private readonly setup: JournalSetup;
+  private readonly sink: string;
+  /** Keeps rows distinct when several processes run the same route. */
+  private readonly writer = randomUUID();
+  /** The journal's table; `undefined` if it is unavailable. */
+  private sql: string | undefined;
+  private readonly applied = new Set<string>();
+  private sequence = 0;
+  private prunedAt = RETAINED_EVENTS;
+  private hasSkipped = false;
+
+  private constructor(setup: JournalSetup) {
+    this.setup = setup;
+    this.sink = hash("sha256", `${setup.route}\0${setup.name.table}`).slice(0, 32);
+  }
+
+  /** Creates the table if necessary. Without the privileges for it, warns and returns a journal that records nothing. */
+  static async open(setup: JournalSetup, signal: AbortSignal): Promise<Journal> {
+    const journal = new Journal(setup);
+    try {
+      await journal.load(signal);
+    } catch (error) {
+      if (codeOf(error) !== "MQB_SQL_ENVIRONMENT") throw error;
+      setup.log.warn(
+        `cannot use the table ${TABLE}, so change events are applied again after a crash, which can corrupt columns that they omit as unchanged; grant access to it or set REPLICA IDENTITY FULL on a PostgreSQL source: ${describeError(error)}`,
+      );
+    }
+    return journal;
+  }
+
+  /** Removes the leading changes that were applied before the journal was opened. */
+  skipApplied(changes: readonly Change[]): readonly Change[] {
+    const first = changes.findIndex(({ digest }) => digest === undefined || !this.applied.has(digest));
+    if (first === 0) return changes;
+    if (!this.hasSkipped) this.setup.log.info(`skipping redelivered change events that ${TABLE} lists as applied`);
+    this.hasSkipped = true;
+    return first < 0 ? [] : changes.slice(first);
+  }
+
+  async record(transaction: TableTransaction, changes: readonly Change[]): Promise<void> {
+    const { sql, sink } = this;
+    if (sql === undefined) return;
+    for (const digests of chunks(
+      changes.flatMap(({ digest }) => digest ?? []),
+      DIGESTS_PER_ROW,
+    )) {
+      this.sequence += digests.length;
+      const values = [sink, `${this.sequence}`, this.writer, changes.at(-1)!.type, digests.join(" ")];
+      await transaction.query([
+        `INSERT INTO ${sql} VALUES `,
+        ...values.flatMap((text, i) => [i === 0 ? "(" : ", ", { text }]),
+        ")",
+      ]);
+    }
+    if (this.sequence - this.prunedAt < PRUNE_EVERY_EVENTS) return;
+    await transaction.query([
+      `DELETE FROM ${sql} WHERE sink = '${sink}' AND seq <= `,
+      { text: `${this.sequence - RETAINED_EVENTS}` },
+    ]);
+    this.prunedAt = this.sequence;
+  }
+
+  /** Call after a commit. Once a new event is applied, every later one must be applied too, to preserve their order. */
+  endReplay(): void {
+    this.applied.clear();
+  }
+
+  private async load(signal: AbortSignal): Promise<void> {
+    const { database, name, info, table } = this.setup;
+    const sql = name.schema === undefined ? TABLE : `${info.sql.split(".")[0]}.${TABLE}`;
+    if (!(await database.describe({ ...name, table: TABLE }, signal)))
+      await database.execute(`CREATE TABLE IF NOT EXISTS ${sql} (${COLUMNS})`, []);
+    const from = `FROM ${sql} WHERE sink = '${this.sink}'`;
+    const rows = await table.transaction(async ({ query }) => {
+      const entries = await query([`SELECT seq, last_change, digests ${from} ORDER BY seq`]);
+      if (entries.at(-1)?.[1] !== "write" || (await query([`SELECT 1 FROM ${info.sql} LIMIT 1`])).length > 0)
+        return entries;
+      // The table was emptied by another client, so the events must be applied again.
+      return query([`DELETE ${from}`]);
+    }, signal);
+    for (const [, , digests] of rows) for (const digest of String(digests).split(" ")) this.applied.add(digest);
+    this.sequence = Number(rows.at(-1)?.[0] ?? 0);
+    this.sql = sql;
+  }
+}

@@ -1,0 +1,137 @@
+import type { Bound, ColumnInfo, KeyedTable, Sql, TableInfo, TableTransaction } from "../../contract.ts";
+import { errors } from "../../errors.ts";
+import type { Change, Row, Write } from "./change-reader.ts";
+
+/** Keeps a DELETE well below SQLite's limit on expression depth. */
+const MAX_DELETES = 200;
+
+/** Applies changes to a table within one transaction. */
+export class ChangeStatements {
+  private readonly transaction: TableTransaction;
+  private readonly info: TableInfo;
+  private readonly quote: KeyedTable["quote"];
+
+  constructor(transaction: TableTransaction, info: TableInfo, quote: KeyedTable["quote"]) {
+    this.transaction = transaction;
+    this.info = info;
+    this.quote = quote;
+  }
+
+  /** Applies the changes in order. Consecutive upserts or deletes share a statement. */
+  async apply(changes: readonly Change[]): Promise<void> {
+    for (let next = 0; next < changes.length; ) {
+      const change = changes[next]!;
+      if (isUpsert(change)) next += await this.upsertRun(changes, next, [...change.row.keys()]);
+      else if (change.type === "delete") next += await this.deleteRun(changes, next);
+      else {
+        // TRUNCATE would commit the transaction in MySQL, and needs another privilege in PostgreSQL.
+        await (change.type === "truncate" ? this.delete(["1 = 1"]) : this.update(change));
+        next++;
+      }
+    }
+  }
+
+  /** Deletes other rows that hold one of the written row's unique values. */
+  async deleteConflicts({ row, key, previous = key }: Write): Promise<void> {
+    const conflicts = this.info.uniqueKeys.flatMap((names) => {
+      const values = [...row].filter(([{ name }, value]) => names.includes(name) && value !== null);
+      return values.length === names.length ? [this.matches(values)] : [];
+    });
+    const where = [
+      "(",
+      ...join(conflicts, " OR "),
+      ") AND NOT ",
+      ...this.matches(key),
+      " AND NOT ",
+      ...this.matches(previous),
+    ];
+    await this.delete(where);
+  }
+
+  private async upsertRun(changes: readonly Change[], start: number, columns: readonly ColumnInfo[]): Promise<number> {
+    const rows = new Map<string, Bound[]>();
+    for (let i = start; i < changes.length; i++) {
+      const change = changes[i]!;
+      if (!isUpsert(change) || rows.has(change.keyText)) break;
+      const { row } = change;
+      if (row.size !== columns.length || !columns.every((column) => row.has(column))) break;
+      rows.set(
+        change.keyText,
+        columns.map((column) => row.get(column)),
+      );
+    }
+    await this.transaction.upsert(columns, [...rows.values()]);
+    return rows.size;
+  }
+
+  private async deleteRun(changes: readonly Change[], start: number): Promise<number> {
+    const conditions: Sql[] = [];
+    for (const change of changes.slice(start, start + MAX_DELETES)) {
+      if (change.type !== "delete") break;
+      conditions.push(this.matches(change.key));
+    }
+    await this.delete(join(conditions, " OR "));
+    return conditions.length;
+  }
+
+  /** Updates in place, which preserves unchanged and target-only columns and lets foreign keys cascade. */
+  private async update({ row, key, previous, isPartial }: Write): Promise<void> {
+    let where = this.matches(previous ?? key);
+    // The new key is already taken if this event is a replay. NOT covers keys that the collation treats as equal.
+    if (previous && (await this.exists([...this.matches(key), " AND NOT ", ...where]))) {
+      await this.delete(where);
+      where = this.matches(key);
+    } else if (!(await this.exists(where))) {
+      if (!isPartial) return this.transaction.upsert([...row.keys()], [[...row.values()]]);
+      throw errors.CHANGE({
+        operation: "update",
+        reason: "it omits unchanged columns, and the target has no such row",
+        hint: "copy the existing rows with consume: capture_all, or set REPLICA IDENTITY FULL on the source table",
+      });
+    }
+    const identities = [...row].filter(([column]) => column.identity);
+    if (identities.length > 0 && !(await this.exists([...where, " AND ", ...this.matches(identities)])))
+      return this.reinsert(row, where);
+    const assignments = this.equalities([...row].filter(([column]) => !column.identity));
+    if (assignments.length > 0)
+      await this.transaction.query([`UPDATE ${this.info.sql} SET `, ...join(assignments, ", "), " WHERE ", ...where]);
+  }
+
+  /** PostgreSQL cannot update a GENERATED ALWAYS identity column. */
+  private async reinsert(row: Row, where: Sql): Promise<void> {
+    const { info, quote } = this;
+    const columns = info.columns.filter(({ generated }) => !generated);
+    const values = columns.map((column) => [row.has(column) ? { column, value: row.get(column) } : quote(column.name)]);
+    await this.transaction.query([
+      `WITH mqb_old AS (DELETE FROM ${info.sql} WHERE `,
+      ...where,
+      ` RETURNING *) INSERT INTO ${info.sql} (${columns.map(({ name }) => quote(name)).join(", ")}) OVERRIDING SYSTEM VALUE SELECT `,
+      ...join(values, ", "),
+      " FROM mqb_old",
+    ]);
+  }
+
+  private async exists(where: Sql): Promise<boolean> {
+    return (await this.transaction.query([`SELECT 1 FROM ${this.info.sql} WHERE `, ...where, " LIMIT 1"])).length > 0;
+  }
+
+  private async delete(where: Sql): Promise<void> {
+    await this.transaction.query([`DELETE FROM ${this.info.sql} WHERE `, ...where]);
+  }
+
+  private matches(values: Iterable<readonly [ColumnInfo, Bound]>): Sql {
+    return ["(", ...join(this.equalities(values), " AND "), ")"];
+  }
+
+  private equalities(values: Iterable<readonly [ColumnInfo, Bound]>): Sql[] {
+    return Array.from(values, ([column, value]) => [`${this.quote(column.name)} = `, { column, value }]);
+  }
+}
+
+function isUpsert(change: Change): change is Write & { readonly isPartial: false } {
+  return change.type === "write" && !change.isPartial && change.previous === undefined;
+}
+
+function join(parts: readonly Sql[], separator: string): Sql {
+  return parts.flatMap((part, i) => (i === 0 ? part : [separator, ...part]));
+}

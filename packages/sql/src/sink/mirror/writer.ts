@@ -1,0 +1,71 @@
+import { CHANGE_METADATA, type MessageBatch } from "@mqb/sdk";
+import type { Attempt } from "../attempt.ts";
+import { type Change, ChangeReader, type ChangeSetup, type Write } from "./change-reader.ts";
+import { Journal, type JournalSetup } from "./journal.ts";
+import { ChangeStatements } from "./statements.ts";
+
+export function hasChangeEvents(batch: MessageBatch): boolean {
+  for (let i = 0; i < batch.length; i++) if (batch.metadata(i).has(CHANGE_METADATA.operation)) return true;
+  return false;
+}
+
+/** Applies each batch of change events to a keyed table, in order and in one transaction. */
+export class ChangeWriter {
+  private readonly setup: ChangeSetup & JournalSetup;
+  private readonly reader: ChangeReader;
+  private journal: Journal | undefined;
+
+  constructor(setup: ChangeSetup & JournalSetup) {
+    this.setup = setup;
+    this.reader = new ChangeReader(setup);
+  }
+
+  async write(batch: MessageBatch, attempt: Attempt): Promise<void> {
+    const { signal } = attempt;
+    const { table, warnings } = this.setup;
+    const journal = (this.journal ??= await Journal.open(this.setup, signal));
+    const valid = new Map<number, Change>();
+    for (let i = 0; i < batch.length; i++) {
+      try {
+        valid.set(i, await this.reader.read(batch, i, attempt.verifySchema));
+      } catch (error) {
+        await attempt.fail([i], error);
+      }
+    }
+    await attempt.bisect([...valid.keys()], [...valid.values()], async (changes, positions) => {
+      try {
+        await this.commit(journal, journal.skipApplied(changes), signal);
+      } catch (error) {
+        const change = changes[0]!;
+        if (changes.length > 1 || change.type !== "write" || !change.isEvent || !table.isUniqueViolation(error))
+          throw error;
+        // The source had no such conflict, so the other row is from another point in time. A later event restores it.
+        await attempt.verifySchema();
+        await this.commit(journal, changes, signal, change);
+        warnings.count("replaced_rows", batch, positions[0]!);
+        warnings.warn(
+          "a change event replaced another row with the same value in a unique index; this is expected during a replay, but loses rows if the source lacks that index",
+        );
+      }
+    });
+    // A failed commit may have succeeded on the server. Only the stored journal shows whether it did.
+    if (attempt.stopped) this.journal = undefined;
+  }
+
+  private async commit(
+    journal: Journal,
+    changes: readonly Change[],
+    signal: AbortSignal,
+    conflicting?: Write,
+  ): Promise<void> {
+    if (changes.length === 0) return;
+    const { table, info } = this.setup;
+    await table.transaction(async (transaction) => {
+      const statements = new ChangeStatements(transaction, info, table.quote);
+      if (conflicting) await statements.deleteConflicts(conflicting);
+      await statements.apply(changes);
+      await journal.record(transaction, changes);
+    }, signal);
+    journal.endReplay();
+  }
+}

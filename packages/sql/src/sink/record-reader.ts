@@ -1,0 +1,196 @@
+import { isUtf8 } from "node:buffer";
+import { FieldKind, readString } from "@mqb/json";
+import type { MessageBatch } from "@mqb/sdk";
+import type { ColumnInfo, Kind } from "../contract.ts";
+import { errors } from "../errors.ts";
+import { ColumnMap, type Mapping } from "./column-map.ts";
+import type { ValueTaker } from "./encoded-row.ts";
+import { Members } from "./members.ts";
+import { payloadAt } from "./rows.ts";
+import { adaptValue, type Field, type ValueContext } from "./values.ts";
+import type { Warnings } from "./warnings.ts";
+
+const MAX_UNKNOWN_FIELDS = 10_000;
+/** No database allows a longer column name in practice; this bounds the memory used for hostile field names. */
+const MAX_NAME_LENGTH = 256;
+
+export interface RecordSetup {
+  readonly columns: readonly ColumnInfo[];
+  /** The column that collects fields without a column of their own. */
+  readonly extra: string | undefined;
+  readonly jsonStrings?: "parse" | "keep" | undefined;
+  readonly warnings: Warnings;
+}
+
+/** Maps the fields of a JSON object to columns. Holds one record at a time: call `read` again after an `await`. */
+export class RecordReader {
+  readonly map: ColumnMap;
+  private readonly setup: RecordSetup;
+  private readonly members = new Members();
+  /** Fields that had no column even after a schema reload. */
+  private readonly unknownFields = new Set<string>();
+  private readonly verified = new WeakSet<Mapping>();
+  private bytes: Buffer = Buffer.alloc(0);
+  /** Converted values of the current record, by index in `Mapping.columns`. */
+  private replacements: Map<number, Field> | undefined;
+
+  constructor(setup: RecordSetup) {
+    this.setup = setup;
+    this.map = new ColumnMap(setup.columns, setup.extra);
+  }
+
+  /** Whether the current record needs no conversion. */
+  get isVerbatim(): boolean {
+    return this.replacements === undefined;
+  }
+
+  /**
+   * Reads the payload of a message, or `json` in its place. Throws a permanent error for an invalid record.
+   *
+   * @param isText The caller has already checked that the bytes are UTF-8.
+   */
+  read(batch: MessageBatch, index: number, isText: boolean, json?: Buffer): Mapping {
+    const mapping = this.parse(batch, index, isText, json);
+    this.replacements = undefined;
+    if (mapping.coerced.length > 0) this.adapt(mapping, this.contextOf(batch, index));
+    if (mapping.unmapped.length === 0) return mapping;
+    if (this.setup.extra !== undefined) this.collectExtra(mapping);
+    else if (this.verified.has(mapping)) this.setup.warnings.count("omitted_fields", batch, index);
+    return mapping;
+  }
+
+  /** Returns a JSON object with the payload's non-null values for these columns, without checking its other values. */
+  select(batch: MessageBatch, index: number, columns: readonly string[]): string {
+    const mapping = this.parse(batch, index, false);
+    const fields = columns.flatMap((name) => {
+      const json = this.jsonOf(mapping, name);
+      return json === undefined ? [] : `${JSON.stringify(name)}:${json}`;
+    });
+    return `{${fields.join(",")}}`;
+  }
+
+  /** False if a migration may have added a column for one of the fields. */
+  isVerified(mapping: Mapping): boolean {
+    return mapping.unmapped.length === 0 || this.verified.has(mapping);
+  }
+
+  /** Confirms that the unmapped fields of the current record have no column. Throws if the schema has changed. */
+  async verify(mapping: Mapping, verifySchema: () => Promise<void>): Promise<void> {
+    const names = mapping.unmapped
+      .map((member) => this.members.shape.names[member]!.slice(0, MAX_NAME_LENGTH))
+      .filter((name) => !this.unknownFields.has(name));
+    if (names.length > 0) await verifySchema();
+    if (this.unknownFields.size > MAX_UNKNOWN_FIELDS) this.unknownFields.clear();
+    for (const name of names) this.unknownFields.add(name);
+    this.verified.add(mapping);
+    if (names.length > 0 && this.setup.extra === undefined)
+      this.setup.warnings.warn(
+        `the table has no column for ${names.slice(0, 20).join(", ")}: such fields are omitted; add the column or set extra_column`,
+      );
+  }
+
+  /** Passes the values of the current record to `writer`, in the order of `mapping.columns`. */
+  write(writer: ValueTaker, { members }: Mapping): void {
+    const { bytes, replacements } = this;
+    const { starts, ends } = this.members;
+    for (let i = 0; i < members.length; i++) {
+      const replacement = replacements?.get(i);
+      if (replacement) {
+        writer.field(i, replacement.kind, replacement.bytes, 0, replacement.bytes.length);
+        continue;
+      }
+      const member = members[i]!;
+      const kind = kindAt(bytes, starts[member]!);
+      if (kind === FieldKind.null) writer.bound(i, null);
+      else writer.field(i, kind, bytes, starts[member]!, ends[member]!);
+    }
+  }
+
+  /** The JSON text of the current record's value for a column; `undefined` if it is absent or null. */
+  jsonOf({ columns, members }: Mapping, column: string): string | undefined {
+    const member = members[columns.findIndex(({ name }) => name === column)] ?? -1;
+    const json =
+      member < 0 ? "null" : this.bytes.toString("utf8", this.members.starts[member], this.members.ends[member]);
+    return json === "null" ? undefined : json;
+  }
+
+  private parse(batch: MessageBatch, index: number, isText: boolean, json?: Buffer): Mapping {
+    const { bytes, start, end } = json ? { bytes: json, start: 0, end: json.length } : payloadAt(batch, index);
+    if (!this.members.read(bytes, start, end)) throw errors.NOT_AN_OBJECT({ what: "no JSON object" });
+    if (!isText && !isUtf8(bytes.subarray(start, end))) throw errors.NOT_AN_OBJECT({ what: "not UTF-8" });
+    this.bytes = bytes;
+    return this.map.of(this.members.shape);
+  }
+
+  private adapt({ columns, members, coerced }: Mapping, context: ValueContext): void {
+    const { bytes } = this;
+    for (const i of coerced) {
+      const start = this.members.starts[members[i]!]!;
+      const end = this.members.ends[members[i]!]!;
+      const kind = kindAt(bytes, start);
+      if (kind !== FieldKind.string && kind !== FieldKind.number) continue;
+      const text = kind === FieldKind.string ? readString(bytes, start, end) : bytes.toString("latin1", start, end);
+      const replacement = adaptValue(columns[i]!, kind, text, context);
+      if (replacement) (this.replacements ??= new Map()).set(i, replacement);
+    }
+  }
+
+  private contextOf(batch: MessageBatch, index: number): ValueContext {
+    const { warnings, jsonStrings } = this.setup;
+    return {
+      jsonStrings() {
+        if (jsonStrings) return jsonStrings;
+        const metadata = batch.metadata(index);
+        if (metadata.has("mysql.operation")) return "parse";
+        return metadata.has("postgres.operation") ? "keep" : undefined;
+      },
+      warn: (message) => warnings.warn(message),
+      rounded({ name }) {
+        warnings.warn(`column ${name} stores fewer digits than a message supplied; widen the column to keep them`);
+        warnings.count("rounded_values", batch, index);
+      },
+    };
+  }
+
+  /** Merges the unmapped fields with the record's own object for the extra column, whose keys take precedence. */
+  private collectExtra({ columns, members, unmapped }: Mapping): void {
+    const { bytes } = this;
+    const { starts, ends, shape } = this.members;
+    const index = columns.findIndex(({ name }) => name === this.setup.extra);
+    const own = members[index]!;
+    const fields = new Map<string, string>();
+    if (own >= 0 && kindAt(bytes, starts[own]!) !== FieldKind.null) {
+      const inner = new Members();
+      if (!inner.read(bytes, starts[own]!, ends[own]!)) throw errors.EXTRA_COLUMN({ column: columns[index]!.name });
+      for (const [i, name] of inner.shape.names.entries())
+        fields.set(name, bytes.toString("utf8", inner.starts[i], inner.ends[i]));
+    }
+    for (const member of unmapped) {
+      const name = shape.names[member]!;
+      if (!fields.has(name)) fields.set(name, bytes.toString("utf8", starts[member], ends[member]));
+      else
+        this.setup.warnings.warn("a field is omitted because the record's own value for extra_column has the same key");
+    }
+    const json = `{${[...fields].map(([name, value]) => `${JSON.stringify(name)}:${value}`).join(",")}}`;
+    (this.replacements ??= new Map()).set(index, { kind: FieldKind.object, bytes: Buffer.from(json) });
+  }
+}
+
+function kindAt(bytes: Buffer, at: number): Kind {
+  switch (bytes[at]) {
+    case 0x22:
+      return FieldKind.string;
+    case 0x7b:
+      return FieldKind.object;
+    case 0x5b:
+      return FieldKind.array;
+    case 0x74:
+      return FieldKind.true;
+    case 0x66:
+      return FieldKind.false;
+    case 0x6e:
+      return FieldKind.null;
+    default:
+      return FieldKind.number;
+  }
+}

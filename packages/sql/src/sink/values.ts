@@ -1,0 +1,111 @@
+import { FieldKind, readString } from "@mqb/json";
+import type { ColumnInfo, Kind } from "../contract.ts";
+import { errors } from "../errors.ts";
+
+/** One JSON value. */
+export interface Field {
+  readonly kind: Kind;
+  readonly bytes: Buffer;
+}
+
+/** Describes the message that a value belongs to, and receives its warnings. */
+export interface ValueContext {
+  /** How to treat a string for a JSON column, if the configuration or the message's source determines it. */
+  jsonStrings(): "parse" | "keep" | undefined;
+  warn(message: string): void;
+  rounded(column: ColumnInfo): void;
+}
+
+const DECIMAL = /^[+-]?(\d*)(?:\.(\d*))?(?:e([+-]?\d+))?$/i;
+const ZONED_TIME = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d)(:\d\d(?:\.\d+)?)? ?(?:Z|UTC|([+-])(\d\d)(?::?(\d\d))?)$/i;
+
+/** Rejects a string that UTF-8 cannot represent. Node would replace the surrogate with U+FFFD. */
+export function wellFormed(text: string): string {
+  if (/\p{Surrogate}/u.test(text)) throw errors.SURROGATE({});
+  return text;
+}
+
+/** Decodes the JSON string in `bytes[start .. end)`. Throws a permanent error for an unpaired surrogate. */
+export function readText(bytes: Buffer, start: number, end: number): string {
+  return wellFormed(readString(bytes, start, end));
+}
+
+/**
+ * Checks a string or number against a column that the server would coerce it to without an error.
+ * Returns a replacement, or `undefined` to write the value as it is. Throws a permanent error if it does not fit.
+ */
+export function adaptValue(column: ColumnInfo, kind: Kind, text: string, context: ValueContext): Field | undefined {
+  const { coercion, name } = column;
+  switch (coercion?.type) {
+    case "decimal":
+      if (digitsOf(text).scale <= coercion.scale) return undefined;
+      throw errors.INEXACT({ column: name, reason: `it has more than ${coercion.scale} decimal places` });
+    case "float32":
+      if (!fitsFloat32(text)) context.rounded(column);
+      return undefined;
+    case "date": {
+      const [, date, time] = /^(\d{4}-\d\d-\d\d)[T ](\d\d:[\d:.]+)/i.exec(text) ?? [];
+      if (time && /[1-9]/.test(time)) throw errors.INEXACT({ column: name, reason: "it has a time of day" });
+      return date === undefined ? undefined : stringField(date);
+    }
+    case "time": {
+      const fraction = /:\d\d\.(\d+)/.exec(text)?.[1];
+      if (fraction && /[1-9]/.test(fraction.slice(coercion.scale))) context.rounded(column);
+      return coercion.dropsZone ? toUtc(text) : undefined;
+    }
+    case "json":
+      return kind === FieldKind.string ? adaptJsonString(name, coercion.strings, text, context) : undefined;
+    default:
+      return undefined;
+  }
+}
+
+/** Significant digits and decimal places, without trailing zeros. Zero and non-numbers have neither. */
+function digitsOf(text: string): { precision: number; scale: number } {
+  const [, whole = "", fraction = "", exponent = "0"] = DECIMAL.exec(text.trim()) ?? [];
+  const digits = whole + fraction;
+  let end = digits.length;
+  while (digits[end - 1] === "0") end--;
+  if (end === 0) return { precision: 0, scale: Number.NEGATIVE_INFINITY };
+  return { precision: end - digits.search(/[1-9]/), scale: end - whole.length - Number(exponent) };
+}
+
+function fitsFloat32(text: string): boolean {
+  const { precision } = digitsOf(text);
+  const value = Number(text);
+  return precision === 0 || Number(Math.fround(value).toPrecision(Math.min(precision, 17))) === value;
+}
+
+/** Converts a time with a zone to UTC without one. Seconds bypass `Date`, which would truncate them to milliseconds. */
+function toUtc(text: string): Field | undefined {
+  const match = ZONED_TIME.exec(text);
+  if (!match) return undefined;
+  const [, date, time, seconds = ":00", sign, hours = "0", minutes = "0"] = match;
+  const local = new Date(`${date}T${time}Z`);
+  // `Date` turns February 30 into March 2. Let the server reject it.
+  if (Number.isNaN(local.getTime()) || !local.toISOString().startsWith(date!)) return undefined;
+  const offsetMs = (sign === "-" ? -60_000 : 60_000) * (Number(hours) * 60 + Number(minutes));
+  const utc = new Date(local.getTime() - offsetMs).toISOString();
+  return stringField(utc.slice(0, -":00.000Z".length).replace("T", " ") + seconds);
+}
+
+/** PostgreSQL sources emit a JSON column as a nested value; MySQL and SQLite sources emit its text as a string. */
+function adaptJsonString(
+  column: string,
+  native: "parse" | "keep",
+  text: string,
+  context: ValueContext,
+): Field | undefined {
+  const mode = context.jsonStrings();
+  if (mode === undefined && native === "keep" && /^[[{]/.test(text))
+    context.warn(
+      `column ${column} stores a string that looks like JSON as a JSON string; set json_strings to parse or keep`,
+    );
+  if (mode === undefined || mode === native) return undefined;
+  // Encoders pass the bytes of an object through as JSON text.
+  return { kind: FieldKind.object, bytes: Buffer.from(mode === "parse" ? wellFormed(text) : JSON.stringify(text)) };
+}
+
+function stringField(text: string): Field {
+  return { kind: FieldKind.string, bytes: Buffer.from(JSON.stringify(text)) };
+}

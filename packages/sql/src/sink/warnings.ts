@@ -1,0 +1,36 @@
+import type { Logger, MessageBatch } from "@mqb/sdk";
+
+/** Warnings can contain field names from payloads, so their number is bounded. */
+const MAX_WARNINGS = 100;
+
+/** Reasons why a successful write lost information. Each is a counter in the endpoint's status details. */
+export type Loss = "omitted_fields" | "missing_values" | "rounded_values" | "replaced_rows";
+
+/** Logs each distinct warning once and counts the affected messages. */
+export class Warnings {
+  readonly counts: Partial<Record<Loss, number>> = {};
+  private readonly log: Logger;
+  private readonly target: string;
+  private readonly logged = new Set<string>();
+  /** A message is read again when its statement is retried, but must count once. */
+  private readonly counted = new WeakMap<MessageBatch, Partial<Record<Loss, Set<number>>>>();
+
+  constructor(log: Logger, target: string) {
+    this.log = log;
+    this.target = target;
+  }
+
+  warn(message: string): void {
+    if (this.logged.has(message) || this.logged.size >= MAX_WARNINGS) return;
+    this.logged.add(message);
+    this.log.warn(`${this.target}: ${message}`);
+  }
+
+  count(loss: Loss, batch: MessageBatch, index: number): void {
+    let losses = this.counted.get(batch);
+    if (!losses) this.counted.set(batch, (losses = {}));
+    const indices = (losses[loss] ??= new Set());
+    if (!indices.has(index)) this.counts[loss] = (this.counts[loss] ?? 0) + 1;
+    indices.add(index);
+  }
+}

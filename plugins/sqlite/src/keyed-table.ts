@@ -1,0 +1,37 @@
+import {
+  type Bound,
+  type KeyedTable,
+  quoteIdentifier,
+  type StatementPieces,
+  type TableInfo,
+  type TableTransaction,
+} from "@mqb/sql";
+import type { Session } from "./client/session.ts";
+import { columnStatement, sqlOf, valuesOf } from "./insert.ts";
+import { columnEncoder } from "./values.ts";
+
+export function keyedTable(session: Session, { sql: table }: TableInfo, key: readonly string[]): KeyedTable {
+  const run = (pieces: StatementPieces, values: readonly Bound[]): unknown[][] => {
+    const { sql, order } = sqlOf(pieces, values);
+    return session.prepare(sql).all(...valuesOf(order, values)) as unknown[][];
+  };
+  const transaction: TableTransaction = {
+    async query(sql) {
+      const values: Bound[] = [];
+      const pieces = sql.map((part) =>
+        typeof part === "string" ? part : values.push("text" in part ? part.text : part.value) - 1,
+      );
+      return run(pieces, values);
+    },
+    async upsert(columns, rows) {
+      const { whole } = columnStatement({ kind: "columns", table, columns, key, copy: false });
+      for (const row of rows) run(whole, row);
+    },
+  };
+  return {
+    quote: quoteIdentifier,
+    encoder: columnEncoder,
+    isUniqueViolation: (error) => (error as Error).message.includes("UNIQUE constraint failed"),
+    transaction: (work) => session.transaction(() => work(transaction)),
+  };
+}

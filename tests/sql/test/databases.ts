@@ -1,0 +1,147 @@
+import { randomUUID } from "node:crypto";
+import { createBridge, createRegistry } from "@mqb/core";
+import mysqlPlugin from "@mqb/mysql";
+import postgresPlugin from "@mqb/postgres";
+import { batchOf, describeError, kindOf, Message } from "@mqb/sdk";
+import sqlitePlugin from "@mqb/sqlite";
+import standard from "@mqb/standard";
+import { recordingLogger, TempDir } from "@mqb/testkit";
+import { DatabaseSync } from "@photostructure/sqlite";
+import { createConnection } from "mysql2/promise";
+import pg from "pg";
+import { expect, onTestFinished } from "vitest";
+
+export const registry = createRegistry([standard, postgresPlugin, mysqlPlugin, sqlitePlugin]);
+
+export type Server = "postgres" | "mariadb" | "mysql8" | "mysql9" | "sqlite";
+
+/** An empty database, accessed with the vendor's client. */
+export interface Database {
+  readonly server: Server;
+  readonly name: string;
+  readonly url: string;
+  /** Runs one statement. Returns each row as its values joined by `|`. */
+  query(sql: string): Promise<string[]>;
+}
+
+const format = (rows: unknown[][]): string[] => rows.map((row) => row.map((value) => value ?? "NULL").join("|"));
+
+/** Creates a database that is dropped when the test ends, and runs `statements` in it. */
+export async function createDatabase(server: Server, ...statements: string[]): Promise<Database> {
+  const name = `mqb_test_${randomUUID().slice(-12)}`;
+  const create = server === "sqlite" ? createSqlite : server === "postgres" ? createPostgres : createMysql;
+  const database = { server, name, ...(await create(name, server)) };
+  for (const sql of statements) await database.query(sql);
+  return database;
+}
+
+function serverUrl(server: Server, database?: string): string {
+  const url = process.env[`MQB_TEST_${server.toUpperCase()}_URL`];
+  if (!url) throw new Error(`${server} is not running: scripts/services up ${server}`);
+  return database ? new URL(`/${database}`, url).href : url;
+}
+
+async function createSqlite(name: string) {
+  const dir = await TempDir.make();
+  const client = new DatabaseSync(dir.file(name), { timeout: 30_000 });
+  client.exec("PRAGMA journal_mode = WAL");
+  onTestFinished(async () => {
+    client.close();
+    await dir[Symbol.asyncDispose]();
+  });
+  return {
+    url: `sqlite://${dir.file(name)}`,
+    query: async (sql: string) => format(client.prepare(sql).all().map(Object.values)),
+  };
+}
+
+async function createPostgres(name: string, server: Server) {
+  const admin = new pg.Client(serverUrl(server));
+  await admin.connect();
+  await admin.query(`CREATE DATABASE ${name}`);
+  const url = serverUrl(server, name);
+  const types = { getTypeParser: () => String } as pg.CustomTypesConfig;
+  const client = new pg.Client({ connectionString: url, options: "-c timezone=UTC", types });
+  await client.connect();
+  const query = async (text: string) => format((await client.query({ text, rowMode: "array" })).rows);
+  onTestFinished(async () => {
+    await expect
+      .poll(() => query(`SELECT 1 FROM pg_replication_slots WHERE active AND database = '${name}'`))
+      .toEqual([]);
+    await client.end();
+    await admin.query(`DROP DATABASE ${name} WITH (FORCE)`);
+    await admin.end();
+  });
+  return { url, query };
+}
+
+async function createMysql(name: string, server: Server) {
+  const client = await createConnection({
+    uri: serverUrl(server),
+    rowsAsArray: true,
+    typeCast: (field) => field.string("utf8"),
+  });
+  for (const sql of [`CREATE DATABASE ${name} CHARACTER SET utf8mb4`, `USE ${name}`, "SET time_zone = '+00:00'"])
+    await client.query(sql);
+  onTestFinished(async () => {
+    await client.query(`DROP DATABASE ${name}`);
+    await client.end();
+  });
+  return {
+    url: serverUrl(server, name),
+    async query(sql: string) {
+      const [rows] = await client.query(sql);
+      return Array.isArray(rows) ? format(rows as unknown[][]) : [];
+    },
+  };
+}
+
+/** Opens a sink on table `t`. `send` returns "ok" or "KIND: error" for each message. */
+export async function openSink({ url }: Pick<Database, "url">, options: object = { columns: "auto", key: "id" }) {
+  const log = recordingLogger();
+  const publisher = await createBridge({ registry, log }).openPublisher({ sqlx: { url, table: "t", ...options } });
+  onTestFinished(() => publisher.close());
+  const describe = (error: unknown) => `${kindOf(error, "retryable")}: ${describeError(error)}`;
+  return {
+    details: () => publisher.status?.().details,
+    warnings: () => log.entries.filter(({ level }) => level === "warn").map(({ message }) => message),
+    send(...messages: (string | Message)[]): Promise<string[]> {
+      const batch = batchOf(messages.map((one) => (typeof one === "string" ? new Message(one) : one)));
+      return publisher.send(batch, new AbortController().signal).then(
+        (outcomes) =>
+          outcomes?.map((one) => (one.type === "failed" ? describe(one.error) : "ok")) ?? messages.map(() => "ok"),
+        (error) => messages.map(() => describe(error)),
+      );
+    },
+  };
+}
+
+/** Drains a route and expects that it drops nothing. */
+export async function drain(config: object): Promise<void> {
+  const log = recordingLogger();
+  const bridge = createBridge({ registry, log });
+  try {
+    const route = bridge.route("copy", { ...config, exit_on_empty: true, startup_timeout_ms: 60_000 });
+    await route.start();
+    expect(await route.done, JSON.stringify(log.entries)).toMatchObject({
+      outcome: "completed",
+      accounting: { dropped: 0 },
+    });
+  } finally {
+    await bridge.stop();
+  }
+}
+
+/** A CDC input for table `t`, starting with a snapshot. */
+export function cdcInput({ server, url, name }: Database, dir: TempDir, id = "c", options: object = {}): object {
+  const common = {
+    url,
+    consume: "capture_all",
+    cursor_id: id,
+    checkpoint_store: `file://${dir.file(`${id}.json`)}`,
+    ...options,
+  };
+  return server === "postgres"
+    ? { postgres_cdc: { ...common, publication: "p", slot_name: `${name}_${id}` } }
+    : { mysql_cdc: { ...common, tables: ["t"] } };
+}

@@ -1,0 +1,3 @@
+import { testSink } from "./sink-suite.ts";
+
+testSink("mariadb");

@@ -1,0 +1,290 @@
+import { type ChangeOperation, Message, writeChangeEvent } from "@mqb/sdk";
+import { describe, expect, it } from "vitest";
+import { createDatabase, openSink, type Server } from "./databases.ts";
+
+export const rejected = (reason = "") => expect.stringMatching(new RegExp(`^permanent: .*${reason}`));
+export const ENVIRONMENT_FAULT = expect.stringMatching(/^connection: /);
+export const ALL = "SELECT * FROM t ORDER BY id";
+export const TABLE = "CREATE TABLE t (id int PRIMARY KEY, v varchar(20))";
+export const INSERT = { insert_query: "INSERT INTO t (id, v) VALUES (${payload:id}, ${payload:v})" };
+
+let position = 0;
+
+export function change(operation: ChangeOperation, row: Record<string, unknown>, more: object = {}): Message {
+  const metadata = new Map<string, string>();
+  const key = "id" in row ? JSON.stringify({ id: row["id"] }) : undefined;
+  writeChangeEvent(metadata, { operation, table: "s.t", key, position: `${position++}`, ...more });
+  return new Message(JSON.stringify(row), metadata);
+}
+
+/** A key change whose payload omits the column `v`. */
+export const move = (from: number, id: number) =>
+  change("update", { id }, { previousKey: `{"id":${from}}`, unchanged: ["v"] });
+
+/** The behavior that all SQL sinks share. */
+export function testSink(server: Server): void {
+  describe("environment faults", () => testEnvironmentFaults(server));
+  describe("values", () => testValues(server));
+  if (server !== "sqlite") describe("typed columns", () => testTypedColumns(server));
+  describe("change events", () => testChangeEvents(server));
+  describe("replayed change events", () => testReplay(server));
+}
+
+function testEnvironmentFaults(server: Server): void {
+  it.each([
+    ["a dropped table", undefined, ["DROP TABLE t"]],
+    ["a dropped column", INSERT, ["ALTER TABLE t DROP COLUMN v"]],
+    [
+      "a required column that insert_query lacks",
+      INSERT,
+      ["DROP TABLE t", "CREATE TABLE t (id int, v text, n int NOT NULL)"],
+    ],
+    ["a dropped lookup table", { lookup_query: "SELECT v FROM t WHERE id = ${payload:id}" }, ["DROP TABLE t"]],
+  ])("does not blame the message for %s", async (_, options, statements) => {
+    const db = await createDatabase(server, TABLE);
+    const sink = await openSink(db, options);
+    expect(await sink.send('{"id":1,"v":"a"}')).toEqual(["ok"]);
+    for (const sql of statements) await db.query(sql);
+    expect(await sink.send('{"id":2,"v":"a"}')).toEqual([ENVIRONMENT_FAULT]);
+  });
+
+  it("stops upserting after the primary key was dropped", async () => {
+    const db = await createDatabase(server, TABLE);
+    const sink = await openSink(db);
+    await db.query("DROP TABLE t");
+    await db.query("CREATE TABLE t (id int, v text)");
+    await expect.poll(() => sink.send('{"id":1,"v":"a"}'), { timeout: 10_000 }).toEqual([ENVIRONMENT_FAULT]);
+  });
+}
+
+function testValues(server: Server): void {
+  it.each([{ key: "id" }, {}, ...(server === "postgres" ? [{ bulk_copy: true }] : [])])(
+    "writes to a column added while running: %j",
+    async (options) => {
+      const db = await createDatabase(server, "CREATE TABLE t (id int PRIMARY KEY)");
+      const sink = await openSink(db, { columns: "auto", ...options });
+      await sink.send('{"id":0}');
+      await db.query("ALTER TABLE t ADD email text");
+      expect(await sink.send('{"id":1}', '{"id":2,"email":"x"}', '{"id":3}')).toEqual(["ok", "ok", "ok"]);
+      expect(await db.query(ALL)).toEqual(["0|NULL", "1|NULL", "2|x", "3|NULL"]);
+      expect(sink.warnings()).toEqual([]);
+    },
+  );
+
+  it("warns about each omitted field and counts the messages", async () => {
+    const sink = await openSink(await createDatabase(server, TABLE));
+    await sink.send('{"id":1,"a":1}', '{"id":2,"a":1}', '{"id":3,"b":1}', '{"id":4}');
+    expect(sink.warnings()).toEqual([
+      expect.stringContaining("no column for a"),
+      expect.stringContaining("no column for b"),
+    ]);
+    expect(sink.details()).toMatchObject({ omitted_fields: 3 });
+  });
+
+  it("never binds NULL for a nested value or an invalid payload", async () => {
+    const db = await createDatabase(server, TABLE);
+    const sink = await openSink(db, INSERT);
+    expect(await sink.send('{"id":1,"v":{"a":1}}', "not json", '{"id":2}', '{"id":3,"v":null}')).toEqual([
+      "ok",
+      rejected("not JSON"),
+      "ok",
+      "ok",
+    ]);
+    expect(await db.query(ALL)).toEqual(['1|{"a":1}', "2|NULL", "3|NULL"]);
+    expect(sink.warnings()).toContainEqual(expect.stringContaining("${payload:v}"));
+    expect(sink.details()).toMatchObject({ missing_values: 1 });
+  });
+
+  it.each([undefined, INSERT])("rejects an unpaired surrogate: %j", async (options) => {
+    const db = await createDatabase(server, TABLE);
+    const sink = await openSink(db, options);
+    expect(await sink.send('{"id":1,"v":"\\ud83d"}', '{"id":2,"v":"\\ud83d\\ude80"}')).toEqual([
+      rejected("surrogate"),
+      "ok",
+    ]);
+    expect(await db.query(ALL)).toEqual(["2|🚀"]);
+  });
+
+  it("rejects a record whose own value for extra_column would displace other fields", async () => {
+    const sink = await openSink(await createDatabase(server, TABLE), { columns: "auto", extra_column: "v" });
+    expect(await sink.send('{"id":1,"v":"own","other":1}')).toEqual([rejected("extra_column")]);
+  });
+}
+
+function testTypedColumns(server: Server): void {
+  const timestamp = server === "postgres" ? "timestamp(3)" : "datetime(3)";
+  const withColumn = (type: string) => createDatabase(server, `CREATE TABLE t (id int UNIQUE, v ${type})`);
+
+  it("rejects an object for an integer and a payload that is not JSON", async () => {
+    const db = await withColumn("int");
+    const sink = await openSink(db, INSERT);
+    expect(await sink.send('{"id":1,"v":{"a":1}}', "not json")).toEqual([rejected(), rejected()]);
+    expect(await db.query(ALL)).toEqual([]);
+    expect(sink.warnings()).toHaveLength(1);
+  });
+
+  it.each([undefined, INSERT])("follows a widened column before it rejects a row: %j", async (options) => {
+    const db = await withColumn("int");
+    const sink = await openSink(db, options);
+    await sink.send('{"id":1,"v":1}');
+    await db.query(`ALTER TABLE t ${server === "postgres" ? "ALTER v TYPE" : "MODIFY v"} decimal(20,1)`);
+    expect(await sink.send('{"id":2,"v":5000000000.5}', '{"id":3,"v":"x"}')).toEqual(["ok", rejected()]);
+    expect(await db.query(ALL)).toEqual(["1|1.0", "2|5000000000.5"]);
+  });
+
+  it("stores times with a zone as UTC, and reports lost fractions of a second", async () => {
+    const db = await withColumn(timestamp);
+    const sink = await openSink(db);
+    const times = [
+      "2031-04-05T06:07:08Z",
+      "2031-04-05 06:07:08+00",
+      "2031-04-04T23:37:08-06:30",
+      "2031-04-05T08:07:08.0001+0200",
+      "2031-02-30T00:00:00+01:00",
+    ];
+    expect(await sink.send(...times.map((v, id) => JSON.stringify({ id, v })))).toEqual([
+      "ok",
+      "ok",
+      "ok",
+      "ok",
+      rejected(),
+    ]);
+    expect(await db.query("SELECT count(*) FROM t WHERE v = '2031-04-05 06:07:08'")).toEqual(["4"]);
+    expect(sink.details()).toMatchObject({ rounded_values: 1 });
+  });
+
+  it.each([
+    ["decimal(10,2)", ["1.230", '"1.2"', "123e-2", "1200e-4", "0.000"], ["1.234", '"0.001"', "1e-3"]],
+    ["date", ['"2031-04-05"', '"2031-04-05T00:00:00Z"'], ['"2031-04-05 06:07:08"']],
+  ])("rejects values that %s would round or truncate", async (type, exact, inexact) => {
+    const sink = await openSink(await withColumn(type));
+    const results = await sink.send(...[...exact, ...inexact].map((v, id) => `{"id":${id},"v":${v}}`));
+    expect(results).toEqual([...exact.map(() => "ok"), ...inexact.map(() => rejected("column v"))]);
+  });
+
+  it("reports numbers that a single-precision column rounds", async () => {
+    const sink = await openSink(await withColumn("float(24)"));
+    await sink.send('{"id":1,"v":0.1}', '{"id":2,"v":0.10000000149011612}', '{"id":3,"v":16777217}');
+    expect(sink.details()).toMatchObject({ rounded_values: 1 });
+  });
+}
+
+function testChangeEvents(server: Server): void {
+  it("applies every operation in order and rejects only invalid events", async () => {
+    const db = await createDatabase(server, "CREATE TABLE t (id int PRIMARY KEY, v varchar(20) NOT NULL)");
+    const sink = await openSink(db);
+    const results = await sink.send(
+      change("insert", { id: 9, v: "truncated" }),
+      change("truncate", {}),
+      change("insert", { id: 1, v: "a" }),
+      change("insert", { id: 2, v: "b" }),
+      change("insert", { id: 5, v: null }),
+      change("delete", { id: 2, v: null }),
+      move(1, 2),
+      move(7, 8),
+      change("delete", { v: "a" }),
+      '{"id":1,"v":"plain"}',
+    );
+    expect(results).toEqual([
+      "ok",
+      "ok",
+      "ok",
+      "ok",
+      rejected(),
+      "ok",
+      "ok",
+      rejected("no such row"),
+      rejected("key"),
+      "ok",
+    ]);
+    expect(await db.query(ALL)).toEqual(["1|plain", "2|a"]);
+  });
+
+  it("deletes no other row for a key that is not a number", async () => {
+    const db = await createDatabase(server, TABLE, "INSERT INTO t VALUES (0, 'a')");
+    await (await openSink(db)).send(change("delete", { id: "x' OR 1=1 --" }));
+    expect(await db.query(ALL)).toEqual(["0|a"]);
+  });
+
+  it("keeps a row whose key changes only in case", async () => {
+    const db = await createDatabase(
+      server,
+      "CREATE TABLE t (id varchar(9) PRIMARY KEY, v text)",
+      "INSERT INTO t VALUES ('a', 'kept')",
+    );
+    await (await openSink(db)).send(change("update", { id: "A" }, { previousKey: '{"id":"a"}' }));
+    expect(await db.query(ALL)).toEqual(["A|kept"]);
+  });
+
+  it("rejects a key change after a transform rewrote the key, and a truncate of another table", async () => {
+    const db = await createDatabase(server, TABLE, "INSERT INTO t VALUES (1, 'a')");
+    const sink = await openSink(db);
+    const rewritten = change("update", { id: 102 }, { key: '{"id":2}', previousKey: '{"id":1}' });
+    expect(await sink.send(rewritten, change("truncate", {}, { table: "s.other" }))).toEqual([
+      rejected("split_key_change"),
+      rejected("several"),
+    ]);
+    expect(await db.query(ALL)).toEqual(["1|a"]);
+  });
+
+  it("follows an added column", async () => {
+    const db = await createDatabase(server, TABLE);
+    const sink = await openSink(db);
+    await db.query("ALTER TABLE t ADD n int");
+    await sink.send(change("insert", { id: 1, v: "a", n: 2 }));
+    expect(await db.query(ALL)).toEqual(["1|a|2"]);
+  });
+
+  it("upserts deletes with apply_changes: false", async () => {
+    const db = await createDatabase(server, TABLE);
+    const sink = await openSink(db, { columns: "auto", key: "id", apply_changes: false });
+    await sink.send(change("delete", { id: 1, v: "deleted" }));
+    expect(await db.query(ALL)).toEqual(["1|deleted"]);
+  });
+}
+
+function testReplay(server: Server): void {
+  it("swaps the keys of rows with unchanged columns only once", async () => {
+    const db = await createDatabase(server, TABLE, "INSERT INTO t VALUES (1, 'a'), (2, 'b')");
+    const swap = [move(1, 3), move(2, 1), move(3, 2)];
+    await (await openSink(db)).send(...swap);
+    await (await openSink(db)).send(...swap, move(2, 4));
+    expect(await db.query(ALL)).toEqual(["1|b", "4|a"]);
+  });
+
+  it("refills a table that was emptied for the replay", async () => {
+    const db = await createDatabase(server, TABLE);
+    const event = change("insert", { id: 1, v: "a" });
+    await (await openSink(db)).send(event);
+    await db.query("DELETE FROM t");
+    await (await openSink(db)).send(event);
+    expect(await db.query(ALL)).toEqual(["1|a"]);
+  });
+
+  it("reapplies an event that had overtaken an earlier one", async () => {
+    const db = await createDatabase(server, TABLE);
+    const [first, second] = [change("insert", { id: 1, v: "a" }), change("update", { id: 1, v: "b" })];
+    await (await openSink(db)).send(second);
+    const sink = await openSink(db);
+    await sink.send(first);
+    await sink.send(second);
+    expect(await db.query(ALL)).toEqual(["1|b"]);
+  });
+
+  it("converges despite a secondary unique constraint when events have no position", async () => {
+    const db = await createDatabase(server, "CREATE TABLE t (id int PRIMARY KEY, v int UNIQUE)");
+    const events = [
+      [1, 1],
+      [2, 2],
+      [1, 3],
+      [2, 1],
+      [1, 2],
+    ].map(([id, v]) => change("update", { id, v }, { position: undefined }));
+    const sink = await openSink(db);
+    await sink.send(...events);
+    expect(await sink.send(...events)).toEqual(events.map(() => "ok"));
+    expect(await sink.send('{"id":3,"v":1}')).toEqual([rejected()]);
+    expect(await db.query(ALL)).toEqual(["1|2", "2|1"]);
+    expect(sink.details()).toMatchObject({ replaced_rows: 1 });
+  });
+}
