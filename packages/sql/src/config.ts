@@ -180,6 +180,7 @@ export const sqlxSchema = z
     }),
   })
   .meta({
+    "x-mqb-target": ["url", "table"],
     "x-mqb-source": {
       named: ["url", "table"],
       instead: {

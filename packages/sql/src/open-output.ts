@@ -1,4 +1,4 @@
-import { codeOf, describeError, kindOf, type MessageBatch, type OpenContext, type Publisher } from "@mqb/sdk";
+import { CHANGE_METADATA, codeOf, describeError, kindOf, type MessageBatch, type OpenContext, type Publisher } from "@mqb/sdk";
 import type { SqlxConfig } from "./config.ts";
 import type { ColumnInfo, PreparedInsert, SqlDatabase, TableInfo } from "./contract.ts";
 import { openDatabase } from "./database.ts";
@@ -16,7 +16,7 @@ import { type Loaded, SchemaCache } from "./sink/schema-cache.ts";
 import { TemplateRows } from "./sink/template-rows.ts";
 import { TokenValues } from "./sink/token-values.ts";
 import { Warnings } from "./sink/warnings.ts";
-import { plainColumns, planInsert } from "./statement/insert.ts";
+import { insertedColumns, plainColumns, planInsert } from "./statement/insert.ts";
 import { parseStatement } from "./statement/parse.ts";
 import { parseTableName, type TableName } from "./table-name.ts";
 
@@ -130,8 +130,12 @@ async function loadTemplate(
   const plain = config.bulk_copy ? plainColumns(statement) : undefined;
   const copy = plain && { table: parseTableName(plain.table, "insert_query"), columns: plain.columns };
   const insert = await database.prepareInsert(copy ? { ...plan, copy } : plan, signal);
-  const rows = new TemplateRows(insert, new TokenValues(statement, insert, warnings));
-  return { value: rowWriter(rows), signature: insert.signature ?? "" };
+  const inserted = insertedColumns(statement);
+  const info = inserted && (await database.describe(parseTableName(inserted.table, "insert_query"), signal));
+  const map = new ColumnMap(info?.columns ?? [], undefined);
+  const columns = inserted?.columns.map((name) => map.find(name));
+  const rows = new TemplateRows(insert, new TokenValues(statement, insert, warnings, columns));
+  return { value: rowWriter(rows), signature: JSON.stringify([insert.signature, columns]) };
 }
 
 async function payloadWriter({ database }: Sink, { sql }: TableInfo, signal: AbortSignal): Promise<BatchWriter> {
@@ -158,7 +162,13 @@ function columnWriter(sink: Sink, info: TableInfo): BatchWriter {
     database.prepareInsert({ kind: "columns", table: sql, columns: used, key, copy: config.bulk_copy ?? false });
   const setup = { columns, key, extra, warnings, jsonStrings: config.json_strings ?? undefined };
   const writeRows = rowWriter(new ColumnRows({ ...setup, prepare, target }));
-  if (!appliesChanges(config)) return writeRows;
+  if (config.apply_changes === false) return writeRows;
+  if (key.length === 0)
+    return (batch, attempt) => {
+      if (batch.metadata(0).has(CHANGE_METADATA.position))
+        warnings.warn("every change event, even a delete, is inserted as a new row; set key to mirror the source table, or apply_changes: false to keep a change log");
+      return writeRows(batch, attempt);
+    };
   const { route, log } = context;
   const table = database.keyedTable(info, key);
   const changes = new ChangeWriter({ ...setup, database, name: sink.table, info, table, sourceTables, route, log });

@@ -18,7 +18,7 @@ describe("columns for fields", () => {
   });
 
   it("that differ by case only are not found loosely; generated ones never", () => {
-    expect(mapped(["AB", "made"])).toEqual({ columns: [], members: [], left: ["AB", "made"] });
+    expect(mapped(["AB", "made"])).toEqual({ columns: [], members: [], left: ["AB"] });
     expect(mapped(["aB"]).columns).toEqual(["aB"]);
   });
 

@@ -39,6 +39,7 @@ export async function describe(session: Session, name: TableName): Promise<Mysql
 
 function coercionOf(base: string, declared: string): Coercion | undefined {
   const scale = Number(/(\d+)\)/.exec(declared)?.[1] ?? 0);
+  if (/^(?:tiny|small|medium|big)?int$/.test(base)) return { type: "decimal", scale: 0 };
   if (base === "decimal") return { type: "decimal", scale };
   if (/^(?:datetime|timestamp|time)$/.test(base)) return { type: "time", scale, dropsZone: true };
   if (base === "json") return { type: "json", strings: "parse" };

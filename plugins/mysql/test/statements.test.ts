@@ -112,18 +112,18 @@ describe("an error of the server", () => {
     ["a text that is no JSON", error(3140, "22032"), "permanent"],
     ["a signal of a trigger", error(1644, "45000"), "permanent"],
     ["a signal that asks for another try", error(1644, "40001"), "retryable"],
-    ["a missing table", error(1146, "42S02"), "permanent"],
+    ["a missing table", error(1146, "42S02"), "connection"],
     ["a deadlock", error(1213, "40001"), "retryable"],
     ["a lock that was waited for", error(1205, "HY000"), "retryable"],
     ["too many connections of the user", error(1203, "42000"), "retryable"],
     ["a limit of the user", error(1226, "42000"), "retryable"],
     ["too many prepared statements", error(1461, "42000"), "retryable"],
-    ["a view that takes no rows", error(1471, "HY000"), "permanent"],
-    ["a view that is not updatable", error(1288, "HY000"), "permanent"],
-    ["a column that is not updatable", error(1348, "HY000"), "permanent"],
-    ["a view over several tables", error(1394, "HY000"), "permanent"],
-    ["a full table", error(1114, "HY000"), "retryable"],
-    ["a server that reads only", error(1290, "HY000"), "retryable"],
+    ["a view that takes no rows", error(1471, "HY000"), "connection"],
+    ["a view that is not updatable", error(1288, "HY000"), "connection"],
+    ["a column that is not updatable", error(1348, "HY000"), "connection"],
+    ["a view over several tables", error(1394, "HY000"), "connection"],
+    ["a full table", error(1114, "HY000"), "connection"],
+    ["a server that reads only", error(1290, "HY000"), "connection"],
     ["too many connections", error(1040, "08004"), "connection"],
     ["a shutdown", error(1053, "08S01"), "connection"],
     ["a killed connection", error(1927, "70100"), "connection"],
@@ -173,7 +173,7 @@ describe("an error of the server", () => {
   ])("shows no value of a row, in its causes neither: %s", (message, errno, sqlState, shown) => {
     const thrown = Object.assign(new Error(message), { errno, sqlState, sql: message });
     const told = classify(thrown, "db");
-    expect(describeError(told)).toBe(`db refused it: ${shown}`);
+    expect(describeError(told)).toBe(`${errno === 1526 ? "cannot use db" : "db refused it"}: ${shown}`);
     expect(told.cause).toMatchObject({ errno, sqlState });
   });
 

@@ -110,7 +110,7 @@ describe("columns", () => {
   });
 });
 
-it("a statement whose column is gone fails for good, and is not tried again", async () => {
+it("a statement whose column was dropped reports an environment fault", async () => {
   await rows("CREATE TABLE gone (id int, v int)");
   const insert_query = "INSERT INTO gone (id, v) VALUES (${payload:id}, ${payload:v})";
   const publisher = await bridge().openPublisher({ sqlx: { url: database.url, table: "gone", insert_query } });
@@ -118,7 +118,7 @@ it("a statement whose column is gone fails for good, and is not tried again", as
   const [outcome] = (await publisher.send(batchOf([new Message('{"id":1,"v":2}')]), never)) ?? [];
   expect(outcome).toMatchObject({
     type: "failed",
-    error: { code: "MQB_SQL_REFUSED", kind: "permanent", message: expect.stringContaining('"v"') },
+    error: { code: "MQB_SQL_ENVIRONMENT", kind: "connection", message: expect.stringContaining('"v"') },
   });
   // Said once, not again with each cause.
   expect((outcome as { error: Error }).error.message.match(/does not exist/g)).toHaveLength(1);

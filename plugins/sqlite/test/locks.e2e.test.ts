@@ -94,5 +94,5 @@ it("a database that may not be written gives rows back, and refuses none of them
   await using dir = await TempDir.make();
   await sql(dir.file("it.db"), "CREATE TABLE t (a INTEGER)");
   const failed = await send({ url: `sqlite://${dir.file("it.db")}?mode=ro`, table: "t", columns: "auto" }, ['{"a":1}']);
-  expect([...failed.values()]).toEqual([expect.stringMatching(/^MQB_SQL_BUSY.*readonly/)]);
+  expect([...failed.values()]).toEqual([expect.stringMatching(/^MQB_SQL_ENVIRONMENT.*readonly/)]);
 });

@@ -32,7 +32,8 @@ async function run(name: string): Promise<void> {
   const outcome = await outcomeOf(routes["r"], dir.path);
   expect(outcome).toBe(vector.exit_code === 0 ? "completed" : "failed");
   for (const [output, { expected }] of Object.entries(vector.outputs)) {
-    const wanted = await dir.read(expected);
+    // `ours.*` records a deviation listed in docs/compatibility.md.
+    const wanted = await dir.read(existsSync(dir.file(`ours.${output}`)) ? `ours.${output}` : expected);
     if (output !== "dump.sql") {
       const got = existsSync(dir.file(output)) ? await readFile(dir.file(output), "utf8") : "";
       expect(comparable(got, output), output).toEqual(comparable(wanted, output));

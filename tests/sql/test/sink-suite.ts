@@ -53,7 +53,7 @@ function testEnvironmentFaults(server: Server): void {
     const sink = await openSink(db);
     await db.query("DROP TABLE t");
     await db.query("CREATE TABLE t (id int, v text)");
-    await expect.poll(() => sink.send('{"id":1,"v":"a"}'), { timeout: 10_000 }).toEqual([ENVIRONMENT_FAULT]);
+    await expect.poll(() => sink.send('{"id":1,"v":"a"}')).toEqual([ENVIRONMENT_FAULT]);
   });
 }
 
@@ -162,6 +162,11 @@ function testTypedColumns(server: Server): void {
     expect(results).toEqual([...exact.map(() => "ok"), ...inexact.map(() => rejected("column v"))]);
   });
 
+  it.each(["int", "decimal(10,2)"])("does not round a value of insert_query to %s", async (type) => {
+    const sink = await openSink(await withColumn(type), INSERT);
+    expect(await sink.send('{"id":1,"v":1.0}', '{"id":2,"v":1.234}')).toEqual(["ok", rejected()]);
+  });
+
   it("reports numbers that a single-precision column rounds", async () => {
     const sink = await openSink(await withColumn("float(24)"));
     await sink.send('{"id":1,"v":0.1}', '{"id":2,"v":0.10000000149011612}', '{"id":3,"v":16777217}');
@@ -233,6 +238,12 @@ function testChangeEvents(server: Server): void {
     await db.query("ALTER TABLE t ADD n int");
     await sink.send(change("insert", { id: 1, v: "a", n: 2 }));
     expect(await db.query(ALL)).toEqual(["1|a|2"]);
+  });
+
+  it("warns if it has no key", async () => {
+    const sink = await openSink(await createDatabase(server, TABLE), { columns: "auto" });
+    await sink.send(change("delete", { id: 1 }));
+    expect(sink.warnings()).toEqual([expect.stringContaining("set key")]);
   });
 
   it("upserts deletes with apply_changes: false", async () => {

@@ -13,6 +13,7 @@ export const lintCodes = {
   MQB_LINT_UNSET: "a middleware reads metadata before another one has set it (a warning)",
   MQB_LINT_CONCURRENCY:
     "a middleware or endpoint that needs the order of messages, in a route that does not keep it (a warning)",
+  MQB_LINT_SPLIT_WRITES: "several branches of a switch write to one table, which reorders its changes (a warning)",
   MQB_LINT_OTHER_SIDE: "a setting that works on the other side only (a note)",
   MQB_LINT_DEFEATED: "a setting loses its effect through a middleware (a warning)",
   MQB_LINT_TEMPLATE: "a text that looks like a template stands where none is filled in (a warning)",

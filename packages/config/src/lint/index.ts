@@ -20,6 +20,7 @@ import { plainTransport } from "./plain-transport.ts";
 import { sameFile } from "./same-file.ts";
 import { sharedSource } from "./shared-source.ts";
 import { shortTimeout } from "./short-timeout.ts";
+import { splitWrites } from "./split-writes.ts";
 import { type Subject, subjectOf } from "./subject.ts";
 import { template } from "./template.ts";
 import { tls } from "./tls.ts";
@@ -38,6 +39,7 @@ const ROUTE: readonly RouteLint[] = [
   inside,
   metadataOrder,
   oneWorker,
+  splitWrites,
   otherSide,
   defeatedSetting,
   template,

@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import { FieldKind, readString } from "@mqb/json";
+import { FieldKind } from "@mqb/json";
 import type { MessageBatch } from "@mqb/sdk";
 import type { ColumnInfo, Kind } from "../contract.ts";
 import { errors } from "../errors.ts";
@@ -128,9 +128,7 @@ export class RecordReader {
       const start = this.members.starts[members[i]!]!;
       const end = this.members.ends[members[i]!]!;
       const kind = kindAt(bytes, start);
-      if (kind !== FieldKind.string && kind !== FieldKind.number) continue;
-      const text = kind === FieldKind.string ? readString(bytes, start, end) : bytes.toString("latin1", start, end);
-      const replacement = adaptValue(columns[i]!, kind, text, context);
+      const replacement = adaptValue(columns[i]!, kind, bytes, start, end, context);
       if (replacement) (this.replacements ??= new Map()).set(i, replacement);
     }
   }
@@ -145,10 +143,7 @@ export class RecordReader {
         return metadata.has("postgres.operation") ? "keep" : undefined;
       },
       warn: (message) => warnings.warn(message),
-      rounded({ name }) {
-        warnings.warn(`column ${name} stores fewer digits than a message supplied; widen the column to keep them`);
-        warnings.count("rounded_values", batch, index);
-      },
+      rounded: ({ name }) => warnings.rounded(name, batch, index),
     };
   }
 

@@ -2,12 +2,12 @@ import { isUtf8 } from "node:buffer";
 import type { MessageBatch } from "@mqb/core/plugin";
 import { FieldKind } from "@mqb/json";
 import { PayloadFields } from "@mqb/sdk";
-import type { Bound, Encoder, Kind } from "../contract.ts";
+import type { Bound, ColumnInfo, Encoder, Kind } from "../contract.ts";
 import { errors } from "../errors.ts";
 import type { Statement } from "../statement/parse.ts";
 import { EncodedRow, type ValueTaker } from "./encoded-row.ts";
 import { isTextThroughout } from "./rows.ts";
-import { wellFormed } from "./values.ts";
+import { adaptValue, wellFormed } from "./values.ts";
 import type { Warnings } from "./warnings.ts";
 
 interface Binding {
@@ -19,6 +19,8 @@ interface Binding {
 export class TokenValues {
   private readonly statement: Statement;
   private readonly warnings: Warnings | undefined;
+  /** For each token, the column that would coerce its value, if known. */
+  private readonly coerced: readonly (ColumnInfo | undefined)[];
   private readonly binding: Binding;
   private readonly fields: PayloadFields;
   /** For each token the number of its field; -1 where it is none of the payload. */
@@ -26,7 +28,9 @@ export class TokenValues {
   private readonly encoded = new EncodedRow();
 
   /** Pass `warnings` if the statement stores its values. In a read-only lookup, NULL simply matches no row. */
-  constructor(statement: Statement, binding: Binding, warnings: Warnings | undefined) {
+  constructor(statement: Statement, binding: Binding, warnings: Warnings | undefined, columns: readonly (ColumnInfo | undefined)[] = []) {
+    // A string token for a JSON column is JSON text on every database.
+    this.coerced = columns.map((column) => (column?.coercion && column.coercion.type !== "json" ? column : undefined));
     this.statement = statement;
     this.warnings = warnings;
     this.binding = binding;
@@ -63,7 +67,7 @@ export class TokenValues {
       const source = sources[i]!;
       const text = source.from === "metadata" ? batch.metadata(index).get(source.key) : undefined;
       if (text !== undefined) taker.bound(i, this.binding.text(i, wellFormed(text)));
-      else if (source.from === "metadata" || !this.writeField(i, taker)) {
+      else if (source.from === "metadata" || !this.writeField(batch, index, i, taker)) {
         this.warnings?.warn(`a message has no value for ${tokens[i]}; NULL is bound instead`);
         this.warnings?.count("missing_values", batch, index);
         taker.bound(i, null);
@@ -72,7 +76,7 @@ export class TokenValues {
   }
 
   /** Returns false if the payload lacks the field. */
-  private writeField(token: number, taker: ValueTaker): boolean {
+  private writeField(batch: MessageBatch, index: number, token: number, taker: ValueTaker): boolean {
     const { json, spans } = this.fields;
     if (!json && this.warnings) {
       this.warnings.warn("messages whose payload is not JSON are rejected, because the statement binds payload fields");
@@ -81,7 +85,14 @@ export class TokenValues {
     const at = json ? this.fields.spanIndex(this.numbers[token]!) : -1;
     if (at < 0) return false;
     const kind = spans!.kinds[at] as Kind;
-    if (kind === FieldKind.null) taker.bound(token, null);
+    const column = this.coerced[token];
+    const adapted = column && adaptValue(column, kind, json!, spans!.starts[at]!, spans!.ends[at]!, {
+      jsonStrings: () => undefined,
+      warn: (message) => this.warnings?.warn(message),
+      rounded: ({ name }) => this.warnings?.rounded(name, batch, index),
+    });
+    if (adapted) taker.field(token, adapted.kind, adapted.bytes, 0, adapted.bytes.length);
+    else if (kind === FieldKind.null) taker.bound(token, null);
     else taker.field(token, kind, json!, spans!.starts[at]!, spans!.ends[at]!);
     return true;
   }

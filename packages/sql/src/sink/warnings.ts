@@ -26,6 +26,11 @@ export class Warnings {
     this.log.warn(`${this.target}: ${message}`);
   }
 
+  rounded(column: string, batch: MessageBatch, index: number): void {
+    this.warn(`column ${column} stores fewer digits than a message supplied; widen the column to keep them`);
+    this.count("rounded_values", batch, index);
+  }
+
   count(loss: Loss, batch: MessageBatch, index: number): void {
     let losses = this.counted.get(batch);
     if (!losses) this.counted.set(batch, (losses = {}));

@@ -32,6 +32,13 @@ export function plainColumns(statement: Statement): { readonly table: string; re
   return fits ? { table: parseTableName(table, "insert_query").written, columns: columns.map(folded) } : undefined;
 }
 
+/** Like `plainColumns`, but allows a conflict or RETURNING clause. */
+export function insertedColumns(statement: Statement): ReturnType<typeof plainColumns> {
+  const outline = statement.outline.slice(0, groupOfValues(statement.outline)?.end);
+  const sources = statement.sources.slice(0, outline.split(TOKEN).length - 1);
+  return /\.\w+\./.test(outline) ? undefined : plainColumns({ ...statement, outline, sources });
+}
+
 /** Behind the rows: `ON CONFLICT …`, `RETURNING …`; in the outline. */
 export function tailOf({ outline }: Statement): string {
   const group = groupOfValues(outline);

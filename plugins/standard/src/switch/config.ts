@@ -44,7 +44,8 @@ export const switchSchema = z
     if (!byValue) return;
     if (key == null) refuse(["metadata_key"], "`cases` needs `metadata_key` beside it");
     if (Object.keys(cases ?? {}).length === 0) refuse(["cases"], "`metadata_key` needs at least one case");
-  });
+  })
+  .meta({ "x-mqb-splits": true });
 
 /** A switch as written: `metadata_key` with `cases`, or `when`. */
 export interface SwitchConfig {
