@@ -1037,7 +1037,7 @@ importers:
         version: 8.23.1
 
   tests/sql:
-    devDependencies:
+    dependencies:
       '@mqb/config':
         specifier: workspace:*
         version: link:../../packages/config

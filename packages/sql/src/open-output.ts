@@ -1,4 +1,12 @@
-import { CHANGE_METADATA, codeOf, describeError, kindOf, type MessageBatch, type OpenContext, type Publisher } from "@mqb/sdk";
+import {
+  CHANGE_METADATA,
+  codeOf,
+  describeError,
+  kindOf,
+  type MessageBatch,
+  type OpenContext,
+  type Publisher,
+} from "@mqb/sdk";
 import type { SqlxConfig } from "./config.ts";
 import type { ColumnInfo, PreparedInsert, SqlDatabase, TableInfo } from "./contract.ts";
 import { openDatabase } from "./database.ts";
@@ -166,7 +174,9 @@ function columnWriter(sink: Sink, info: TableInfo): BatchWriter {
   if (key.length === 0)
     return (batch, attempt) => {
       if (batch.metadata(0).has(CHANGE_METADATA.position))
-        warnings.warn("every change event, even a delete, is inserted as a new row; set key to mirror the source table, or apply_changes: false to keep a change log");
+        warnings.warn(
+          "every change event, even a delete, is inserted as a new row; set key to mirror the source table, or apply_changes: false to keep a change log",
+        );
       return writeRows(batch, attempt);
     };
   const { route, log } = context;

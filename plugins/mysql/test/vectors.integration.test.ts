@@ -22,9 +22,11 @@ import { freshDatabase, freshName } from "./server.ts";
 const DIFFERENT: Readonly<Record<string, string>> = {
   "686-mariadb-out-envelope-auto-create":
     "a payload may be longer than 64 KiB, and leases are told apart by microseconds",
-  "687-mariadb-out-insert-query-text": "numbers keep the digits they are written with; a text may hold a NUL character; an object or array is never NULL",
+  "687-mariadb-out-insert-query-text":
+    "numbers keep the digits they are written with; a text may hold a NUL character; an object or array is never NULL",
   "689-mariadb-out-insert-query-double": "an object or array is rejected instead of stored as NULL",
-  "690-mariadb-out-insert-query-decimal": "numbers keep the digits they are written with; an object or array is never NULL",
+  "690-mariadb-out-insert-query-decimal":
+    "numbers keep the digits they are written with; an object or array is never NULL",
   "691-mariadb-out-columns-auto-types": "a time with a zone is stored as UTC",
   "697-mariadb-cursor-every-type": "unsigned integers do not wrap",
   "699-mariadb-cursor-unsigned-text-names": "rows without a value in the cursor column are left out, as on PostgreSQL",

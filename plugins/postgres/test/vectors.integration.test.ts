@@ -21,10 +21,13 @@ import { freshDatabase } from "./server.ts";
  * stands here and in docs/compatibility.md.
  */
 const DIFFERENT: Readonly<Record<string, string>> = {
-  "603-pg-out-insert-query-typed-text-column": "numbers keep the digits they are written with; an object or array is never NULL",
-  "605-pg-out-insert-query-bigint": "a value takes the column's type; a fraction is refused, not rounded; NULL is NULL; an object or array is never NULL",
+  "603-pg-out-insert-query-typed-text-column":
+    "numbers keep the digits they are written with; an object or array is never NULL",
+  "605-pg-out-insert-query-bigint":
+    "a value takes the column's type; a fraction is refused, not rounded; NULL is NULL; an object or array is never NULL",
   "606-pg-out-insert-query-float8": "a value takes the column's type; NULL is NULL; an object or array is never NULL",
-  "607-pg-out-insert-query-numeric": "numbers keep the digits they are written with; NULL is NULL; an object or array is never NULL",
+  "607-pg-out-insert-query-numeric":
+    "numbers keep the digits they are written with; NULL is NULL; an object or array is never NULL",
   "609-pg-out-insert-query-jsonb": "a value takes the column's type",
   "611-pg-out-on-conflict-update-same-key-in-batch": "a key that comes twice in a batch is updated twice",
   "614-pg-out-columns-auto-types": "numbers keep their digits; a JSON string in a json column is one",

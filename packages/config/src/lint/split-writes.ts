@@ -7,8 +7,11 @@ export function splitWrites({ endpoints, plan }: Subject): Problem[] {
   if (plan.options.batchSize === 1 && plan.options.concurrency === 1) return [];
   return endpoints.flatMap((splitter) => {
     if (!factOf<boolean>(splitter, "splits")) return [];
-    const branches = endpoints.filter((part) => !part.servedBy && targetOf(part) && contains(splitter.endpoint, part.endpoint));
-    const conflicts = (a: EndpointPart): boolean => a.endpoint.output?.ordered === true && branches.some((b) => a !== b && targetOf(a) === targetOf(b));
+    const branches = endpoints.filter(
+      (part) => !part.servedBy && targetOf(part) && contains(splitter.endpoint, part.endpoint),
+    );
+    const conflicts = (a: EndpointPart): boolean =>
+      a.endpoint.output?.ordered === true && branches.some((b) => a !== b && targetOf(a) === targetOf(b));
     if (!branches.some(conflicts)) return [];
     const message = `several branches of "${splitter.name}" write to the same table: each batch is split by branch, so a delete or update can overtake an earlier change to the same row`;
     const hint = "use one sink with a key, which applies CDC deletes in order, or set batch_size: 1 and concurrency: 1";

@@ -28,7 +28,12 @@ export class TokenValues {
   private readonly encoded = new EncodedRow();
 
   /** Pass `warnings` if the statement stores its values. In a read-only lookup, NULL simply matches no row. */
-  constructor(statement: Statement, binding: Binding, warnings: Warnings | undefined, columns: readonly (ColumnInfo | undefined)[] = []) {
+  constructor(
+    statement: Statement,
+    binding: Binding,
+    warnings: Warnings | undefined,
+    columns: readonly (ColumnInfo | undefined)[] = [],
+  ) {
     // A string token for a JSON column is JSON text on every database.
     this.coerced = columns.map((column) => (column?.coercion && column.coercion.type !== "json" ? column : undefined));
     this.statement = statement;
@@ -86,11 +91,13 @@ export class TokenValues {
     if (at < 0) return false;
     const kind = spans!.kinds[at] as Kind;
     const column = this.coerced[token];
-    const adapted = column && adaptValue(column, kind, json!, spans!.starts[at]!, spans!.ends[at]!, {
-      jsonStrings: () => undefined,
-      warn: (message) => this.warnings?.warn(message),
-      rounded: ({ name }) => this.warnings?.rounded(name, batch, index),
-    });
+    const adapted =
+      column &&
+      adaptValue(column, kind, json!, spans!.starts[at]!, spans!.ends[at]!, {
+        jsonStrings: () => undefined,
+        warn: (message) => this.warnings?.warn(message),
+        rounded: ({ name }) => this.warnings?.rounded(name, batch, index),
+      });
     if (adapted) taker.field(token, adapted.kind, adapted.bytes, 0, adapted.bytes.length);
     else if (kind === FieldKind.null) taker.bound(token, null);
     else taker.field(token, kind, json!, spans!.starts[at]!, spans!.ends[at]!);

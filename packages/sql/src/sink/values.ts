@@ -35,7 +35,14 @@ export function readText(bytes: Buffer, start: number, end: number): string {
  * Checks a string or number against a column that the server would coerce it to without an error.
  * Returns a replacement, or `undefined` to write the value as it is. Throws a permanent error if it does not fit.
  */
-export function adaptValue(column: ColumnInfo, kind: Kind, bytes: Buffer, start: number, end: number, context: ValueContext): Field | undefined {
+export function adaptValue(
+  column: ColumnInfo,
+  kind: Kind,
+  bytes: Buffer,
+  start: number,
+  end: number,
+  context: ValueContext,
+): Field | undefined {
   const { coercion, name } = column;
   if (kind !== FieldKind.string && kind !== FieldKind.number) return undefined;
   if (coercion?.type === "decimal" && coercion.scale >= 0 && isInteger(bytes, start, end)) return undefined;
