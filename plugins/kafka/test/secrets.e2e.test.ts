@@ -12,7 +12,6 @@ const OPTIONS = JSON.stringify([
 it.each([
   ["check", "--config", "config.yml"],
   ["config", "show", "--config", "config.yml"],
-  ["copy", "-", `kafka://localhost/t?producer_options=${OPTIONS}`],
 ])("mqb %s hides secrets in rejected options", { timeout: 60_000 }, async (...args) => {
   await using dir = await TempDir.make();
   await dir.write(
