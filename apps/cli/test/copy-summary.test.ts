@@ -42,6 +42,7 @@ describe("what is counted", () => {
       received: 13,
       delivered: 8,
       replied: 1,
+      rejected: 0,
       filtered: 1,
       deduplicated: 0,
       deadLettered: 0,

@@ -55,7 +55,7 @@ it("received is what has a fate and what is in flight, at every scrape, and no v
       ),
     );
   }
-  source.pushEmpty();
+  source.pushEnd();
   await clock.runUntil(route.start());
   await clock.runUntil(route.done);
   scraping.push(scrape());

@@ -24,7 +24,7 @@ function orders() {
 function plain() {
   const sink = new CollectingPublisher();
   sink.failAt([0], refused);
-  return { source: new ScriptedConsumer().push(messageBatch(2)).pushEmpty(), sink };
+  return { source: new ScriptedConsumer().push(messageBatch(2)).pushEnd(), sink };
 }
 
 it("the exported metrics of a run are these, to the letter", async () => {
@@ -51,7 +51,7 @@ it("the exported metrics of a run are these, to the letter", async () => {
   source
     .push(messageBatch(5))
     .push(messageBatch(3, { from: 5 }))
-    .pushEmpty();
+    .pushEnd();
   await clock.runUntil(bridge.start());
   await clock.runUntil(Promise.all([route.done, quoted.done]));
 

@@ -11,7 +11,7 @@ const route = (name: string, received: number): RouteStatus => ({
   guarantee: "at_least_once",
   guaranteeReason: "",
   accounting: {
-    ...{ received, inFlight: 1, delivered: received - 4, replied: 0, filtered: 1, deduplicated: 0 },
+    ...{ received, inFlight: 1, delivered: received - 4, replied: 0, rejected: 0, filtered: 1, deduplicated: 0 },
     ...{ deadLettered: 2, dropped: 0, nacked: 0 },
   },
   drops: [],

@@ -35,7 +35,7 @@ const status = (over: Partial<RouteStatus> = {}, received = 0): RouteStatus => (
   guarantee: "",
   guaranteeReason: "",
   accounting: {
-    ...{ received, inFlight: 0, delivered: received, replied: 0, filtered: 0 },
+    ...{ received, inFlight: 0, delivered: received, replied: 0, rejected: 0, filtered: 0 },
     ...{ deduplicated: 0, deadLettered: 0, dropped: 0, nacked: 0 },
   },
   drops: [],

@@ -68,7 +68,7 @@ it("a route whose sink is not there yet says so, keeps nobody else from starting
   await running(async (run, health, metrics) => {
     expect(run.text()).toMatch(/Started 1 of 2 enabled routes connecting=early/);
     await wellGoesOn("one");
-    expect(await health()).toBe("early: connecting\n");
+    expect(await health()).toMatch(/^early: connecting: .+\n$/);
     expect(await metrics()).toContain('mqb_route_up{route="early"} 0\n');
     await run.stderr(/early.*ECONNREFUSED/);
     folder.write("ready", "");
@@ -92,7 +92,7 @@ it("a reload to a sink that is not there replaces the route, which goes on tryin
     run.child.kill("SIGHUP");
     await run.stderr(/route orders is not connected yet, and goes on trying/);
     await run.stderr(/configuration reloaded added=0 changed=1/);
-    expect(await health()).toBe("orders: connecting\n");
+    expect(await health()).toMatch(/^orders: connecting: .+\n$/);
     await wellGoesOn("one");
     folder.write("config.yml", configuration(route("file: { path: b.txt, format: raw }")));
     run.child.kill("SIGHUP");

@@ -24,5 +24,5 @@ export * from "./message/id.ts";
 export * from "./message/message.ts";
 export { defineEndpoint, defineMiddleware, definePlugin } from "./plugin/define.ts";
 export { Accounting, type AccountingSnapshot, type Settlement } from "./route/accounting.ts";
-export type { Handler } from "./route/handler.ts";
+export type { Handler, HandlerErrorPolicy } from "./route/handler.ts";
 export { orAborted } from "./route/within.ts";

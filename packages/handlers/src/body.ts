@@ -1,4 +1,4 @@
-import { idFromBigInt, idFromText, Message, type MessageId, type Metadata } from "@mqb/core/plugin";
+import { Message, type MessageId, type Metadata } from "@mqb/core/plugin";
 import { errors } from "./errors.ts";
 
 /** What code gives in the place of a message: the message, its payload as text or bytes, or a value to write as JSON. */
@@ -8,13 +8,13 @@ export interface JsonMessageOptions {
   /** Sets the metadata `kind`, by which `handlerByKind` picks. */
   readonly kind?: string;
   readonly metadata?: Metadata | Readonly<Record<string, string>>;
-  /** [that of the value: its member `message_id`, else `id`, else `_id`; a fresh one where there is none] */
+  /** Default: a fresh id. It is never taken from the value, because events about one entity share its `id`. */
   readonly id?: MessageId;
 }
 
 /** A message with a value as JSON. The value is written as `JSON.stringify` writes it. */
 export function jsonMessage(value: unknown, options: JsonMessageOptions = {}): Message {
-  const { kind, metadata = [], id = idOf(value) } = options;
+  const { kind, metadata = [], id } = options;
   const pairs = new Map(Symbol.iterator in metadata ? metadata : Object.entries(metadata));
   if (kind !== undefined) pairs.set("kind", kind);
   return new Message(jsonOf(value, "jsonMessage"), pairs, id);
@@ -53,18 +53,4 @@ export function describe(value: unknown): string {
   if (value === null) return "null";
   if (Array.isArray(value)) return `a list of ${value.length}`;
   return value === undefined ? "nothing" : `a value of type ${typeof value}`;
-}
-
-function idOf(value: unknown): MessageId | undefined {
-  if (typeof value !== "object" || value === null || Array.isArray(value)) return undefined;
-  for (const name of ["message_id", "id", "_id"]) {
-    if (!Object.hasOwn(value, name)) continue;
-    const given = (value as Readonly<Record<string, unknown>>)[name];
-    if (typeof given === "string") return idFromText(given);
-    if (typeof given === "number" && Number.isSafeInteger(given) && given >= 0) return idFromBigInt(BigInt(given));
-    const oid = (given as { $oid?: unknown } | null | undefined)?.$oid;
-    if (typeof oid === "string" && /^[0-9a-f]{24}$/i.test(oid)) return idFromBigInt(BigInt(`0x${oid}`));
-    return undefined;
-  }
-  return undefined;
 }

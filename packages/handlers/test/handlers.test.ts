@@ -144,13 +144,8 @@ describe("a handler with a schema", () => {
 });
 
 describe("a message made of a value", () => {
-  it.each([
-    [{ message_id: "00000000-0000-4000-8000-000000000009", id: 3 }, "00000000-0000-4000-8000-000000000009"],
-    [{ id: 15 }, "00000000-0000-0000-0000-00000000000f"],
-    [{ _id: { $oid: "00000000000000000000000f" } }, "00000000-0000-0000-0000-00000000000f"],
-    [{ id: "0x1f" }, "00000000-0000-0000-0000-00000000001f"],
-  ])("has the id of %j", (value, id) => {
-    expect(jsonMessage(value).id).toBe(id);
+  it.each(["id", "_id", "message_id"])("does not take its id from the member %s", (name) => {
+    expect(jsonMessage({ [name]: 7, s: "created" }).id).not.toBe(jsonMessage({ [name]: 7, s: "paid" }).id);
   });
 
   it.each([[{ id: -1 }], [{ id: 1.5 }], [{ id: null }], [[1]], [null], ["text"], [Object.create({ id: 1 })]])(

@@ -1,4 +1,4 @@
-import { FakeClock, isPending, recordingLogger, texts } from "@mqb/testkit";
+import { emptyAtEnd, FakeClock, isPending, recordingLogger, texts } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import type { Claim, SqlQueue } from "../src/contract.ts";
 import { Pauses } from "../src/source/pause.ts";
@@ -39,20 +39,20 @@ describe("a drain of a queue", () => {
   it("goes on while rows are free that nobody can claim now", async () => {
     let free = 1;
     const { consumer, clock } = opened([NOTHING, ROW], () => free, true);
-    const receiving = consumer.receive(10, never);
+    const receiving = consumer.receive(10, never).catch(emptyAtEnd);
     expect(await isPending(receiving)).toBe(true);
     await clock.advance(100);
     const delivery = await receiving;
     expect(texts(delivery.batch)).toEqual(["a"]);
     free = 0;
     await delivery.commit(undefined);
-    expect((await consumer.receive(10, never)).batch.length).toBe(0);
+    expect((await consumer.receive(10, never).catch(emptyAtEnd)).batch.length).toBe(0);
     await consumer.close();
   });
 
   it("is over when no row is free", async () => {
     const { consumer } = opened([], () => 0, true);
-    expect((await consumer.receive(10, never)).batch.length).toBe(0);
+    expect((await consumer.receive(10, never).catch(emptyAtEnd)).batch.length).toBe(0);
     await consumer.close();
   });
 });
@@ -62,7 +62,7 @@ it("a queue that is not drained is not counted", async () => {
     throw new Error("counted");
   };
   const { consumer, clock } = opened([NOTHING, ROW], count, false);
-  const receiving = consumer.receive(10, never);
+  const receiving = consumer.receive(10, never).catch(emptyAtEnd);
   expect(await isPending(receiving)).toBe(true);
   await clock.advance(100);
   expect(texts((await receiving).batch)).toEqual(["a"]);

@@ -52,12 +52,6 @@ describe("ScriptedConsumer", () => {
     await expect(delivery.commit()).rejects.toBe(gone);
   });
 
-  it("marks emptied batches", async () => {
-    const source = new ScriptedConsumer().pushEmpty(true).pushEmpty();
-    expect((await source.receive(1, signal)).emptied).toBe(true);
-    expect((await source.receive(1, signal)).emptied).toBeUndefined();
-  });
-
   it("holds commits back", async () => {
     const source = new ScriptedConsumer().push(messages(1));
     const delivery = await source.receive(1, signal);

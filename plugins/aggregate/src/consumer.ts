@@ -99,7 +99,7 @@ export class AggregateConsumer implements Consumer {
       else if (number >= this.askedAtReturn) this.fruitless = 0;
       return delivery.commit(dispositions);
     };
-    return batch.length === 0 ? { batch, emptied: true, commit } : { batch, commit };
+    return { batch, commit };
   }
 
   /** Counts what cannot be folded. Returns what the source is told of it; undefined = it is acked. */
@@ -108,7 +108,8 @@ export class AggregateConsumer implements Consumer {
     const { length } = ran.rejected;
     const redelivers = below.redelivery !== "none";
     if (this.onError !== "fail") {
-      accounting.settle("filtered", length);
+      const { index, reason } = ran.rejected[0]!;
+      accounting.reject(length, delivery.batch.id(index), errors.CANNOT_FOLD({ reason }), { log: false });
       this.remarks.rejected(ran, "they are acked and dropped");
       return undefined;
     }
@@ -164,7 +165,7 @@ export class AggregateConsumer implements Consumer {
     accounting.settle(redelivers ? "nacked" : "dropped", length);
     this.remarks.failed(error, length, isNew);
     const dispositions = new Array<Disposition>(length).fill(nack(error));
-    return { batch: NOTHING, emptied: true, commit: () => delivery.commit(dispositions) };
+    return { batch: NOTHING, commit: () => delivery.commit(dispositions) };
   }
 
   /** Resolves false when it was broken off. */

@@ -101,7 +101,7 @@ describe("on_error: skip", () => {
 });
 
 describe("on an input", () => {
-  it("drop acks and counts it as filtered", async () => {
+  it("drop acks and counts it as rejected", async () => {
     const { source, receive, context } = await input({ ...byK, ...sum });
     source.push(batchFrom([good(1), '{"k":1}', good(2)])).push(batchFrom(["plain"]));
     const delivery = await receive();
@@ -109,9 +109,9 @@ describe("on an input", () => {
     await delivery.commit();
     expect(source.commits[0]!.dispositions).toBeUndefined();
     const emptied = await receive();
-    expect(emptied).toMatchObject({ emptied: true, batch: { length: 0 } });
+    expect(emptied).toMatchObject({ batch: { length: 0 } });
     await emptied.commit();
-    expect(context.accounting.snapshot()).toMatchObject({ received: 4, filtered: 2, inFlight: 2 });
+    expect(context.accounting.snapshot()).toMatchObject({ received: 4, rejected: 2, inFlight: 2 });
     expect(context.log.entries.map(({ level }) => level)).toEqual(["warn", "warn"]);
   });
 
@@ -210,7 +210,7 @@ describe("the store of an input", () => {
     store.fail(new MqbError("MQB_TEST_GONE", "connection", "the store is gone"));
     source.push(batchFrom([good(1), good(2)]));
     const delivery = await receive();
-    expect(delivery).toMatchObject({ emptied: true, batch: { length: 0 } });
+    expect(delivery).toMatchObject({ batch: { length: 0 } });
     await delivery.commit();
     expect(source.commits[0]!.dispositions!.map(({ type }) => type)).toEqual(["nack", "nack"]);
     expect(context.accounting.snapshot()).toMatchObject({ received: 2, nacked: 2, inFlight: 0 });

@@ -45,7 +45,7 @@ describe.each(Object.entries(MODES))("aggregate in a route, %s", (_, mode) => {
       },
     });
     await route.start();
-    expect(await route.done).toMatchObject({ outcome: "completed", drops: [] });
+    expect(await route.done).toMatchObject({ outcome: "completed", drops: [{ count: ROWS / 10 }] });
 
     const received = rows.filter(({ v }) => v !== "x");
     const sent = received.filter(({ w }) => w !== "x");
@@ -67,7 +67,7 @@ describe.each(Object.entries(MODES))("aggregate in a route, %s", (_, mode) => {
     expect(await dir.read("dlq.jsonl")).toBe(lines("dead"));
     expect(route.status().accounting).toMatchObject({
       received: ROWS,
-      filtered: ROWS / 10,
+      rejected: ROWS / 10,
       delivered: sent.length,
       deadLettered: received.length - sent.length,
       inFlight: 0,

@@ -62,7 +62,6 @@ export class Portions {
     this.fates ??= new Array<Disposition>(batch.length).fill(NACK);
     return {
       batch: decompressed,
-      ...(kept.length === 0 ? { emptied: true } : {}),
       commit: (own) => this.settle(from, to, kept, own),
     };
   }
@@ -79,7 +78,6 @@ export class Portions {
       batch,
       // Ids and metadata are read out of the batch that was received until nobody looks at this one any more.
       ...(delivery.release ? { release: () => delivery.release!() } : {}),
-      ...(batch.length === 0 ? { emptied: true } : {}),
       commit: (own) => delivery.commit(own && kept ? scatter<Disposition>(length, kept, own, ACK, ACK) : own),
     };
   }
@@ -114,6 +112,7 @@ export class Portions {
     const ends = new Uint32Array(limit - from);
     let count = 0;
     let first: unknown;
+    let firstId = "";
     let index = from;
     for (; index < limit && out.length < PORTION_BYTES; index++) {
       const mark = out.length;
@@ -125,6 +124,7 @@ export class Portions {
         if (!drops && index > from) break;
         if (!drops) throw error;
         first ??= error;
+        firstId ||= this.delivery.batch.id(index);
         out.length = mark;
         continue;
       }
@@ -132,7 +132,7 @@ export class Portions {
       starts[count] = mark;
       ends[count++] = out.length;
     }
-    if (first !== undefined) this.dropped(index - from - count, first);
+    if (first !== undefined) this.dropped(index - from - count, firstId, first);
     const part = count < limit - from;
     return {
       bytes: out.written(),
@@ -143,9 +143,9 @@ export class Portions {
     };
   }
 
-  private dropped(count: number, first: unknown): void {
+  private dropped(count: number, firstId: string, first: unknown): void {
     const { accounting, log, route } = this.context;
-    accounting.settle("filtered", count);
+    accounting.reject(count, firstId, first, { log: false });
     log.warn(`${count} message(s) were dropped; the first one: ${describeError(first)}`, { route });
   }
 }

@@ -57,7 +57,7 @@ describe.each(CODECS)("with %s", (algorithm) => {
     expect(texts(batch)).toEqual(["message 0", "message 1"]);
     await commit([NACK, NACK]);
     expect(source.commits[0]!.dispositions?.map(({ type }) => type)).toEqual(["ack", "nack", "ack", "nack", "ack"]);
-    expect(context.accounting.snapshot()).toMatchObject({ received: 5, filtered: 3, inFlight: 2 });
+    expect(context.accounting.snapshot()).toMatchObject({ received: 5, rejected: 3, inFlight: 2 });
     expect(context.log.at("warn")).toEqual([expect.stringMatching(/^3 message\(s\) were dropped; the first one: /)]);
   });
 });

@@ -103,11 +103,11 @@ it(
     context.accounting.receive(3);
     source.push([...compressed.slice(0, 2), new Message("no frame")]);
     const [a, b] = await receiveAll(consumer, 2);
-    expect(b).toMatchObject({ emptied: true, batch: { length: 0 } });
+    expect(b).toMatchObject({ batch: { length: 0 } });
     await b!.commit();
     await a!.commit();
     expect(source.commits[0]!.dispositions).toBeUndefined();
-    expect(context.accounting.snapshot()).toMatchObject({ filtered: 1, inFlight: 2 });
+    expect(context.accounting.snapshot()).toMatchObject({ rejected: 1, inFlight: 2 });
   },
   PATIENCE_MS,
 );

@@ -18,7 +18,7 @@ function setUp() {
     return within(route.done, `the route ${name} ends`);
   };
   for (let at = 0; at < names.length; at += 100) source.push(lineBatch(100, { from: at, metadata: true }));
-  source.pushEmpty();
+  source.pushEnd();
   return { source, sink, run };
 }
 

@@ -91,7 +91,7 @@ export class Deduplicator implements Consumer {
     const release = (): void => delivery.release?.();
     if (!kept) return { batch, commit, release };
     const rest = batch.select(kept);
-    return kept.length > 0 ? { batch: rest, commit, release } : { batch: rest, commit, release, emptied: true };
+    return { batch: rest, commit, release };
   }
 
   close(): Promise<void> {

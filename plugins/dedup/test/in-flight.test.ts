@@ -43,7 +43,7 @@ describe("a message whose key is new", () => {
     source.push(of("a")).push(of("a")).push(of("a"));
     await (await consumer.receive(10, NEVER)).commit();
     await context.clock.advance(1_999);
-    expect((await consumer.receive(10, NEVER)).emptied).toBe(true);
+    expect((await consumer.receive(10, NEVER)).batch.length).toBe(0);
     await context.clock.advance(1);
     expect(texts((await consumer.receive(10, NEVER)).batch)).toEqual(["a"]);
   });
@@ -54,7 +54,7 @@ describe("a message whose key is new", () => {
     const { commit } = await consumer.receive(10, NEVER);
     await context.clock.advance(60_000);
     await commit();
-    expect((await consumer.receive(10, NEVER)).emptied).toBe(true);
+    expect((await consumer.receive(10, NEVER)).batch.length).toBe(0);
   });
 });
 
@@ -85,7 +85,7 @@ describe("a duplicate of what is in flight", () => {
     source.push(of("a")).push(of("a"));
     const first = await consumer.receive(10, NEVER);
     const second = await consumer.receive(10, NEVER);
-    expect([second.batch.length, second.emptied]).toEqual([0, true]);
+    expect(second.batch.length).toBe(0);
     const committing = second.commit();
     expect(await isPending(committing)).toBe(true);
     expect(source.commits).toHaveLength(0);

@@ -87,7 +87,7 @@ describe("keys on disk", () => {
     const two = await onDisk({}, { scope, route: "two" });
     for (const { source } of [one, two]) source.push([new Message("a")]);
     await (await one.consumer.receive(10, NEVER)).commit();
-    expect((await two.consumer.receive(10, NEVER)).emptied).toBe(true);
+    expect((await two.consumer.receive(10, NEVER)).batch.length).toBe(0);
     await one.consumer.close();
     two.source.push([new Message("b")]);
     expect(texts((await two.consumer.receive(10, NEVER)).batch)).toEqual(["b"]);

@@ -43,7 +43,7 @@ describe.each([1, 8])("a route with concurrency %i", (concurrency) => {
     const store = kind === "memory:" ? kind : `file://${dir.file("k")}?durable=${kind === "durable"}`;
     const { source, sink, start } = prepare(store, { concurrency });
     for (let round = 0; round < 3; round++) source.push(batchOf(numbered(100)));
-    source.pushEmpty();
+    source.pushEnd();
     const { outcome, accounting } = await start();
     expect([outcome, accounting.received, accounting.delivered, accounting.deduplicated]).toEqual([
       "completed",
@@ -67,9 +67,9 @@ describe.each([1, 8])("a route with concurrency %i", (concurrency) => {
         : undefined,
     );
     source.push(batchOf(["message 3", "message 4", "message 3"].map((text) => new Message(text))));
-    source.push(batchOf([new Message("message 3")])).pushEmpty();
+    source.push(batchOf([new Message("message 3")])).pushEnd();
     // As a queue would, after the nack.
-    source.push(batchOf([new Message("message 3")])).pushEmpty();
+    source.push(batchOf([new Message("message 3")])).pushEnd();
     const { accounting } = await start();
     expect(texts(sink.messages).sort()).toEqual(["message 3", "message 4"]);
     const { received, delivered, deduplicated, nacked, inFlight } = accounting;

@@ -85,7 +85,7 @@ describe("keys in a store that others use as well", () => {
     second.source.push(of("a", "b"));
     const held = await first.consumer.receive(10, NEVER);
     const waiting = await second.consumer.receive(10, NEVER);
-    expect(waiting.emptied).toBe(true);
+    expect(waiting.batch.length).toBe(0);
     const committing = waiting.commit();
     await turns(5);
     expect(await isPending(committing)).toBe(true);
@@ -105,7 +105,7 @@ describe("keys in a store that others use as well", () => {
       await turns(5);
     }
     second.source.push(of("a"));
-    expect((await second.consumer.receive(10, NEVER)).emptied).toBe(true);
+    expect((await second.consumer.receive(10, NEVER)).batch.length).toBe(0);
     await held.commit();
   });
 
@@ -149,8 +149,8 @@ describe("keys in a store that others use as well", () => {
     const { source, consumer } = await one();
     source.push(of("a", "b"));
     store.fail(new Error("gone"));
-    const { batch, emptied, commit } = await consumer.receive(10, NEVER);
-    expect([batch.length, emptied]).toEqual([0, true]);
+    const { batch, commit } = await consumer.receive(10, NEVER);
+    expect(batch.length).toBe(0);
     await commit();
     await expect(consumer.receive(10, NEVER)).rejects.toMatchObject({ code: "MQB_DEDUP_STORE_GONE" });
     const untried = { type: "nack", error: { kind: "connection" } };

@@ -45,8 +45,6 @@ export function decryptReceived(
       return {
         ...released(delivery),
         batch,
-        // Not "the source is empty".
-        ...(batch.length === 0 ? { emptied: true } : {}),
         commit: (own) => delivery.commit(own && scatter<Disposition>(length, kept, own, ACK, ACK)),
       };
     },

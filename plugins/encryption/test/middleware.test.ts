@@ -35,8 +35,8 @@ describe("on an input", () => {
 
   it("a batch of which nothing is left says so, and is acked", async () => {
     const { source, delivery } = await received(messages(), { key: OTHER_KEY });
-    const { batch, emptied, commit } = await delivery;
-    expect([batch.length, emptied]).toEqual([0, true]);
+    const { batch, commit } = await delivery;
+    expect(batch.length).toBe(0);
     await commit();
     expect(source.commits.map((one) => one.dispositions)).toEqual([undefined]);
   });

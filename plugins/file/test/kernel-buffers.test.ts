@@ -1,5 +1,5 @@
 import { isKernelBuffer } from "@mqb/formats";
-import { fakeContext } from "@mqb/testkit";
+import { emptyAtEnd, fakeContext } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { fileConfig, recordSettings } from "../src/config.ts";
 import { FileConsumer } from "../src/source/consumer.ts";
@@ -46,10 +46,10 @@ it.each([0, 1, 2, 3])("a chunk that comes %i turns before the close goes back on
   const consumer = new FileConsumer(options(input), { input, regular: undefined, offset: 0, header: undefined });
   const [first, second] = [Buffer.from("a\n"), Buffer.from("b\n")];
   chunks[0]!({ bytes: first, start: 0, end: 2 });
-  const delivery = await consumer.receive(10, NEVER);
+  const delivery = await consumer.receive(10, NEVER).catch(emptyAtEnd);
   await delivery.commit();
   delivery.release!();
-  const receiving = consumer.receive(10, NEVER);
+  const receiving = consumer.receive(10, NEVER).catch(emptyAtEnd);
   await turn();
   chunks[1]!({ bytes: second, start: 0, end: 2 });
   for (let n = 0; n < turns; n++) await Promise.resolve();

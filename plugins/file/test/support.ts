@@ -4,6 +4,7 @@ import type { Consumer, Delivery, Message, MessageBatch, OpenContext, Outcome, P
 import { batchOf } from "@mqb/core/plugin";
 import { CHUNK_HEADROOM, giveBackKernelBuffer, takeKernelBuffer } from "@mqb/formats";
 import {
+  emptyAtEnd,
   type FakeClock,
   type FakeContext,
   type FakeContextOverrides,
@@ -71,7 +72,8 @@ export class Source {
   receive(max = 100, signal: AbortSignal = NEVER): Promise<Delivery> {
     const receiving = this.consumer.receive(max, signal);
     const clock = this.context.clock as Partial<FakeClock>;
-    return clock.runUntil ? clock.runUntil(receiving) : receiving;
+    const delivery = clock.runUntil ? clock.runUntil(receiving) : receiving;
+    return this.context.draining ? delivery.catch(emptyAtEnd) : delivery;
   }
 
   /** Payloads of the next delivery, which is acked. */

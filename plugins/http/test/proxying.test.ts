@@ -82,7 +82,7 @@ describe("a sink that throttles or refuses", () => {
     });
     const source = new ScriptedConsumer();
     source.push(messages(count));
-    source.pushEmpty();
+    source.pushEnd();
     const dead = new CollectingPublisher();
     const fakes = fakePlugin({ source: { consumer: source }, dead: { publisher: dead } });
     const bridge = createBridge({ registry: createRegistry([plugin, standard, fakes]) });

@@ -1,5 +1,5 @@
 import { ACK, NACK } from "@mqb/core/plugin";
-import { CollectingPublisher, recordingLogger } from "@mqb/testkit";
+import { CollectingPublisher, emptyAtEnd, recordingLogger } from "@mqb/testkit";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { committedTotal, produce, withAdmin } from "./admin.ts";
 import { openInput, takeAll } from "./open.ts";
@@ -34,20 +34,21 @@ await withKafka(() => {
   describe("under live traffic, an input", { timeout: 90_000 }, () => {
     it("fills a batch from all queued responses, and redelivers only the partition of a nack", async () => {
       const { topic, input } = await afterTrickle();
-      const delivery = await input.receive(100, signal());
+      const delivery = await input.receive(100, signal()).catch(emptyAtEnd);
       const values = texts(delivery.batch);
       expect(values.map(Number)).toEqual([...Array(30).keys()]);
       expect(Array.from(delivery.batch, ({ metadata }) => metadata.get("mqb.kafka.key"))).toEqual(values);
       await delivery.commit(values.map((value) => (value === "18" ? NACK : ACK)));
       await expect.poll(() => committedTotal(topic)).toBe(28);
       await produce(topic, [{ partition: 1, value: "new" }]);
-      expect(texts((await input.receive(100, signal())).batch).slice(0, 2)).toEqual(["18", "19"]);
+      expect(texts((await input.receive(100, signal()).catch(emptyAtEnd)).batch).slice(0, 2)).toEqual(["18", "19"]);
     });
 
     it("rotates through its partitions", async () => {
       const { input } = await afterTrickle();
       const batches: string[] = [];
-      for (let n = 0; n < 4; n++) batches.push(texts((await input.receive(2, signal())).batch).join());
+      for (let n = 0; n < 4; n++)
+        batches.push(texts((await input.receive(2, signal()).catch(emptyAtEnd)).batch).join());
       expect(batches).toEqual(["00,01", "10,11", "20,21", "02,03"]);
     });
 
@@ -105,7 +106,7 @@ await withKafka(() => {
       const input = await openInput({ url: KAFKA_URL, topic }, { session });
       onTestFinished(() => input.close());
       await produce(topic, [{ partition: 1, value: "after discovery" }]);
-      expect(texts((await input.receive(1, signal())).batch)).toEqual(["before discovery"]);
+      expect(texts((await input.receive(1, signal()).catch(emptyAtEnd)).batch)).toEqual(["before discovery"]);
     });
   });
 
@@ -138,7 +139,7 @@ await withKafka(() => {
     ]);
     const log = recordingLogger();
     const input = await openInput({ url: KAFKA_URL, topic, group_id: topic }, { log });
-    for (let n = 0; n < 2; n++) await input.receive(1, signal());
+    for (let n = 0; n < 2; n++) await input.receive(1, signal()).catch(emptyAtEnd);
     await input.close();
     expect(log.entries.filter(({ level }) => level === "warn")).toMatchObject([
       { message: expect.stringContaining("tombstones") },

@@ -26,7 +26,7 @@ interface LookedUp {
 /** How long lookups are waited for behind the signal to stop; shorter than a route waits. */
 const STOP_MS = 500;
 /** Something was received, but it is not ready. */
-const NOT_YET: Delivery = { batch: batchOf([]), emptied: "held", commit: async () => {} };
+const NOT_YET: Delivery = { batch: batchOf([]), commit: async () => {} };
 
 /**
  * Around a consumer: what fails for good is acked and dropped. When a lookup failed for now, the route connects anew,
@@ -83,8 +83,6 @@ function settled({ delivery, enriched }: LookedUp, { accounting }: LookupContext
   accounting.settle("filtered", dropped);
   return {
     batch,
-    // Not "the source is empty".
-    ...(batch.length === 0 ? { emptied: true } : {}),
     commit: (own) => delivery.commit(own && scatter<Disposition>(length, kept, own, ACK, ACK)),
   };
 }

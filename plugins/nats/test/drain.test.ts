@@ -1,4 +1,4 @@
-import { FakeClock, fakeContext, isPending } from "@mqb/testkit";
+import { emptyAtEnd, FakeClock, fakeContext, isPending } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import type { JetStreamApi } from "../src/client/jetstream-api.ts";
 import { PullConsumer } from "../src/consumer/pull-consumer.ts";
@@ -41,21 +41,21 @@ describe("a drain of a stream", () => {
   it("does not ask what is left while the last message says that more is to come", async () => {
     const { server, reader, give } = draining(3);
     for (const left of [2, 1, 0]) {
-      const receiving = reader.receive(10, never);
+      const receiving = reader.receive(10, never).catch(emptyAtEnd);
       give(3 - left, left);
       const { batch } = await receiving;
       expect(batch.length).toBe(1);
     }
     expect(server.looks).toBe(0);
     server.pending = 0;
-    expect((await reader.receive(10, never)).batch.length).toBe(0);
+    expect((await reader.receive(10, never).catch(emptyAtEnd)).batch.length).toBe(0);
     expect(server.looks).toBe(1);
     await reader.close();
   });
 
   it("asks when what was to come does not: somebody else has it", async () => {
     const { clock, server, reader } = draining(3);
-    const receiving = reader.receive(10, never);
+    const receiving = reader.receive(10, never).catch(emptyAtEnd);
     expect(await isPending(receiving)).toBe(true);
     expect(server.looks).toBe(0);
     server.pending = 0;
@@ -67,7 +67,7 @@ describe("a drain of a stream", () => {
 
   it("asks at once where nothing was there to begin with", async () => {
     const { server, reader } = draining(0);
-    expect((await reader.receive(10, never)).batch.length).toBe(0);
+    expect((await reader.receive(10, never).catch(emptyAtEnd)).batch.length).toBe(0);
     expect(server.looks).toBe(1);
     await reader.close();
   });
@@ -76,7 +76,7 @@ describe("a drain of a stream", () => {
 describe("of a backlog", () => {
   it("the rest of a batch is waited for", async () => {
     const { reader, give } = draining(50);
-    const receiving = reader.receive(3, never);
+    const receiving = reader.receive(3, never).catch(emptyAtEnd);
     for (const place of [1, 2, 3]) {
       expect(await isPending(receiving)).toBe(true);
       give(place, 50 - place);
@@ -88,7 +88,7 @@ describe("of a backlog", () => {
   it("what is there is given when the rest does not come in 20 ms", async () => {
     const { clock, reader, give } = draining(50);
     give(1, 49);
-    const receiving = reader.receive(3, never);
+    const receiving = reader.receive(3, never).catch(emptyAtEnd);
     expect(await isPending(receiving)).toBe(true);
     await clock.advance(20);
     expect((await receiving).batch.length).toBe(1);

@@ -40,7 +40,7 @@ describe("with a tracer provider", () => {
   it("that was set before the route starts, a message's trace goes through the route", async () => {
     await using recorded = new Recorded();
     api.trace.setGlobalTracerProvider(recorded.provider);
-    const [source, sink] = [new ScriptedConsumer().push(lineBatch(3)).pushEmpty(), new CollectingPublisher()];
+    const [source, sink] = [new ScriptedConsumer().push(lineBatch(3)).pushEnd(), new CollectingPublisher()];
     const fakes = fakePlugin({ source: { consumer: source }, sink: { publisher: sink } });
     const bridge = createBridge({ registry: createRegistry([plugin, fakes]) });
     const middlewares = [{ otel: {} }];

@@ -141,9 +141,9 @@ describe("a span for each received batch", () => {
 
 it("an empty batch makes no span", async () => {
   await using recorded = new Recorded();
-  const source = new ScriptedConsumer().pushEmpty(true);
+  const source = new ScriptedConsumer().pushEmpty();
   const delivery = await tracedConsumer(source, recorded.tracing, "message").receive(1, never);
-  expect(delivery.emptied).toBe(true);
+  expect(delivery.batch.length).toBe(0);
   await delivery.commit();
   expect(recorded.spans).toEqual([]);
 });

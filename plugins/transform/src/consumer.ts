@@ -1,9 +1,10 @@
 import { ACK, type Consumer, type Disposition, type MiddlewareContext, scatter } from "@mqb/core/plugin";
+import { errors } from "./errors.ts";
 import { failureText, type Transformer } from "./transformer.ts";
 
 export type TransformContext = Pick<MiddlewareContext<unknown>, "accounting" | "log" | "route">;
 
-/** Around a consumer: what is rejected is taken out of the batch and acked at the source, like what a filter drops. */
+/** Around a consumer: what is rejected is taken out of the batch and acked at the source. */
 export function transformReceived(inner: Consumer, transformer: Transformer, context: TransformContext): Consumer {
   return {
     close: () => inner.close(),
@@ -18,16 +19,15 @@ export function transformReceived(inner: Consumer, transformer: Transformer, con
         delivery.release?.();
       };
       if (!kept) return { batch, commit: (dispositions) => delivery.commit(dispositions), release };
-      context.accounting.settle("filtered", rejected.length);
-      const first = failureText(rejected[0]!.failure);
+      const { index, failure } = rejected[0]!;
+      context.accounting.reject(rejected.length, delivery.batch.id(index), errors.FAILED(failure), { log: false });
+      const first = failureText(failure);
       context.log.warn(`${rejected.length} message(s) were rejected and dropped; the first one: ${first}`, {
         route: context.route,
       });
       return {
         batch,
         release,
-        // Not "the source is empty".
-        ...(batch.length === 0 ? { emptied: true } : {}),
         commit: (own) => delivery.commit(own && scatter<Disposition>(length, kept, own, ACK, ACK)),
       };
     },

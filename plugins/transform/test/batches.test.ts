@@ -26,7 +26,7 @@ async function sendThrough(config: TransformConfig, batch: MessageBatch) {
 const marked = (text: string, mark: string) => new Message(text, new Map([["mark", mark]]));
 
 describe("transform on an input", () => {
-  it("drops what it rejects, acks it, counts it as filtered and says so once", async () => {
+  it("drops what it rejects, acks it, counts it as rejected and says so once", async () => {
     const { source, context, delivery } = await receiveThrough({ schema }, [
       new Message(BAD),
       new Message(GOOD),
@@ -34,7 +34,7 @@ describe("transform on an input", () => {
       new Message(GOOD),
     ]);
     expect(texts(delivery.batch)).toEqual(['{"n":1}', '{"n":1}']);
-    expect(context.accounting.snapshot()).toMatchObject({ filtered: 2, inFlight: 2 });
+    expect(context.accounting.snapshot()).toMatchObject({ rejected: 2, inFlight: 2 });
     await delivery.commit([NACK, ACK]);
     expect(source.commits[0]?.dispositions?.map(({ type }) => type)).toEqual(["ack", "nack", "ack", "ack"]);
     expect(context.log.entries.map(({ level, message }) => `${level} ${message}`)).toEqual([
@@ -44,7 +44,7 @@ describe("transform on an input", () => {
 
   it("does not take a batch that it has emptied for the end of the source", async () => {
     const { delivery } = await receiveThrough({ schema }, [new Message(BAD)]);
-    expect(delivery).toMatchObject({ emptied: true, batch: { length: 0 } });
+    expect(delivery).toMatchObject({ batch: { length: 0 } });
   });
 
   it("hands on what does not fit as it came, with the reason, for pass_through", async () => {
@@ -57,7 +57,7 @@ describe("transform on an input", () => {
       { mark: "a", "mqb.transform_error": REASON },
       { mark: "b" },
     ]);
-    expect(context.accounting.get("filtered")).toBe(0);
+    expect(context.accounting.get("rejected")).toBe(0);
   });
 });
 

@@ -38,7 +38,7 @@ describe.each([1, 8])("transform in a route with concurrency %i", (concurrency) 
       },
     });
     await route.start();
-    expect(await route.done).toMatchObject({ outcome: "completed", drops: [] });
+    expect(await route.done).toMatchObject({ outcome: "completed", drops: [{ count: ROWS / 10 }] });
 
     const passed = rows.filter((row) => row.k);
     const [good, bad] = [passed.filter(({ n }) => !n.startsWith("no")), passed.filter(({ n }) => n.startsWith("no"))];
@@ -46,7 +46,7 @@ describe.each([1, 8])("transform in a route with concurrency %i", (concurrency) 
     expect(await dir.read("dlq.jsonl")).toBe(bad.map((row) => `${JSON.stringify(row)}\n`).join(""));
     expect(route.status().accounting).toMatchObject({
       received: ROWS,
-      filtered: ROWS / 10,
+      rejected: ROWS / 10,
       delivered: good.length,
       deadLettered: bad.length,
     });

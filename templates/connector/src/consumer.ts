@@ -4,6 +4,7 @@ import {
   type Delivery,
   type Disposition,
   type EndpointStatus,
+  endOfInput,
   type Message,
   type OpenContext,
   sleep,
@@ -37,7 +38,8 @@ class PigeonholeConsumer implements Consumer {
     while (!stop.aborted) {
       if (this.waiting.length === 0) this.waiting = await this.listFree();
       const delivery = await this.take(max);
-      if (delivery.batch.length > 0 || this.context.draining) return delivery;
+      if (delivery.batch.length > 0) return delivery;
+      if (this.context.draining) throw endOfInput();
       await sleep(this.context.clock, this.config.poll_ms, stop);
     }
     return { batch: batchOf([]), commit: async () => {} };

@@ -67,8 +67,7 @@ function mark(batch: MessageBatch, { mark, key }: PostmarkConfig): MessageBatch 
 
 /** A delivery may be of a class: its `commit` is called on it, and nothing is copied off it. */
 function withBatch(delivery: Delivery, batch: MessageBatch): Delivery {
-  const { emptied } = delivery;
-  return { batch, ...(emptied ? { emptied } : {}), commit: (dispositions) => delivery.commit(dispositions) };
+  return { batch, commit: (dispositions) => delivery.commit(dispositions) };
 }
 
 function without(delivery: Delivery, kept: Uint32Array, config: PostmarkConfig): Delivery {
@@ -76,7 +75,6 @@ function without(delivery: Delivery, kept: Uint32Array, config: PostmarkConfig):
   return {
     batch: mark(batch.select(kept), config),
     // Not "the source is empty": the route commits this one too and reads on.
-    ...(kept.length === 0 ? { emptied: true } : {}),
     commit: (dispositions) =>
       delivery.commit(dispositions && scatter<Disposition>(batch.length, kept, dispositions, ACK, ACK)),
   };

@@ -6,6 +6,7 @@ export interface CopyCounts {
   readonly read: number;
   readonly delivered: number;
   readonly deadLettered: number;
+  /** Dropped by the output or rejected by an input middleware. */
   readonly dropped: number;
 }
 
@@ -15,7 +16,7 @@ export function countsOf(accounting: AccountingSnapshot): CopyCounts {
     read: accounting.received - accounting.nacked,
     delivered: accounting.delivered + accounting.replied,
     deadLettered: accounting.deadLettered,
-    dropped: accounting.dropped,
+    dropped: accounting.dropped + accounting.rejected,
   };
 }
 

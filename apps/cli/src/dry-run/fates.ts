@@ -31,6 +31,7 @@ const FATES = [
   ["filtered", "filtered"],
   ["deduplicated", "deduplicated"],
   ["deadLettered", "dead-lettered"],
+  ["rejected", "rejected"],
   ["dropped", "dropped"],
   ["nacked", "given back to the source"],
   ["replied", "replied"],

@@ -22,6 +22,7 @@ const FATES = [
   ["filtered", "filtered"],
   ["deduplicated", "deduplicated"],
   ["dead_lettered", "deadLettered"],
+  ["rejected", "rejected"],
   ["dropped", "dropped"],
   ["nacked", "nacked"],
 ] as const;

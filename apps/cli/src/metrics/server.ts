@@ -1,5 +1,6 @@
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { type Address, isLoopback } from "@mqb/config/uri";
+import type { RouteStatus } from "@mqb/core";
 import type { Measured } from "./exposition.ts";
 
 export interface MetricsServer {
@@ -59,8 +60,14 @@ async function answer(
   } else if (path === "/health") {
     const sick = measure().routes.filter((route) => !route.healthy);
     if (sick.length === 0) say(200, "OK\n");
-    else say(503, sick.map((route) => `${route.name}: ${route.state}\n`).join(""));
+    else say(503, sick.map((route) => `${route.name}: ${reasonOf(route)}\n`).join(""));
   } else say(404, "there is /metrics and /health\n");
+}
+
+function reasonOf({ state, error }: RouteStatus): string {
+  if (error === undefined) return state;
+  const cause = error.replace(/\s+/g, " ");
+  return state === "running" ? cause : `${state}: ${cause}`;
 }
 
 function isOwnName(host: string | undefined): boolean {

@@ -19,6 +19,7 @@ export async function startMetrics(
   configured: string | undefined,
   bridge: Bridge,
   log: Logger,
+  redact: (text: string) => string,
 ): Promise<MetricsServer | undefined> {
   if (args.has("no-metrics")) return undefined;
   const asked = args.text("metrics-addr") ?? configured;
@@ -27,7 +28,7 @@ export async function startMetrics(
   try {
     const server = await serveMetrics(address, () => ({
       version: version(),
-      routes: bridge.status(),
+      routes: bridge.status().map((route) => (route.error ? { ...route, error: redact(route.error) } : route)),
       sides: registry.list(),
       retries: (route) => registry.retries(route),
       now: systemClock.monotonic(),

@@ -66,7 +66,8 @@ export class Supervisor {
   /** Resolves with the exit code. Rejects when no route could be started, and when one has not ended well. */
   async run(): Promise<number> {
     const { settings } = this.prepared.read.configuration;
-    const metrics = await startMetrics(this.args, settings.services["metrics_addr"], this.bridge, this.log);
+    const redact = (text: string): string => this.context.output.redactor.text(text);
+    const metrics = await startMetrics(this.args, settings.services["metrics_addr"], this.bridge, this.log, redact);
     const lease = announce(this.prepared.read, this.bridge, this.context, this.log);
     const reloads = oneAtATime(() => this.reload());
     const endings = [this.context.onHangup(() => reloads.request())];

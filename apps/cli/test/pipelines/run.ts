@@ -126,7 +126,7 @@ function routesOf(pipeline: Pipeline): Readonly<Record<"main" | "reader", unknow
 
 function imbalances(name: string, { accounting }: RouteResult): string[] {
   const { received, inFlight, delivered, replied, filtered, deduplicated, deadLettered, dropped, nacked } = accounting;
-  const ended = delivered + replied + filtered + deduplicated + deadLettered + dropped + nacked;
+  const ended = delivered + replied + filtered + deduplicated + deadLettered + accounting.rejected + dropped + nacked;
   if (received === ended && inFlight === 0) return [];
   return [`route ${name}: received ${received}, ended ${ended}, in flight ${inFlight}: ${JSON.stringify(accounting)}`];
 }

@@ -2,7 +2,7 @@ import { type CheckedRoute, checkRoute } from "../config/check-route.ts";
 import { type Clock, systemClock } from "../contract/clock.ts";
 import type { References } from "../contract/definition.ts";
 import type { Consumer, Publisher } from "../contract/endpoint.ts";
-import { type Logger, silentLogger } from "../contract/log.ts";
+import { type Logger, stderrLogger } from "../contract/log.ts";
 import type { StateStore } from "../contract/store.ts";
 import { coreErrors } from "../errors/errors.ts";
 import type { Registry } from "../plugin/registry.ts";
@@ -25,6 +25,11 @@ export interface BridgeOptions {
   readonly endpoints?: Readonly<Record<string, unknown>>;
   /** How long a source without an end of its own may be silent in a drain before it counts as empty. Default 1000. */
   readonly drainIdleMs?: number;
+  /**
+   * Lets sources recycle the buffers of acked batches in routes whose components all opt in. Disable it to rule out a
+   * faulty plugin as the cause of corrupt payloads. Default: `true`, unless the environment sets `MQB_BUFFER_REUSE=off`.
+   */
+  readonly reuseBuffers?: boolean;
 }
 
 /** Runs routes in this process. Routes, clients and in-process topics belong to it; nothing is global. */
@@ -67,10 +72,11 @@ export function createBridge(options: BridgeOptions): Bridge {
   const scope: BridgeScope = {
     registry: options.registry,
     references,
-    log: options.log ?? silentLogger,
+    log: options.log ?? stderrLogger,
     clock,
     baseDir: options.baseDir ?? process.cwd(),
     shared: new SharedResources(clock),
+    reuseBuffers: options.reuseBuffers ?? process.env["MQB_BUFFER_REUSE"] !== "off",
     drainIdleMs: options.drainIdleMs ?? DRAIN_IDLE_MS,
     local: <T>(key: string, make: () => T): T => getOrMake(locals, key, make) as T,
   };
@@ -88,6 +94,8 @@ export function createBridge(options: BridgeOptions): Bridge {
       if (!plan) throw coreErrors.INVALID_ROUTE({ route: name, problems: errors });
       if (run.limit !== undefined && !(Number.isInteger(run.limit) && run.limit >= 1))
         throw new RangeError(`the limit of route "${name}" is a whole number from 1, not ${run.limit}`);
+      if (run.onHandlerError && !run.onHandlerError.deadLetter)
+        throw new TypeError(`onHandlerError of route "${name}" requires a deadLetter endpoint`);
       const route = new Route(plan, run, scope);
       routes.set(name, route);
       return route;

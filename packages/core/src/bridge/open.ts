@@ -11,7 +11,7 @@ import type { StoreContext } from "../contract/plugin.ts";
 import type { StateStore } from "../contract/store.ts";
 import { coreErrors } from "../errors/errors.ts";
 import type { Registry } from "../plugin/registry.ts";
-import { Accounting, NestedAccounting } from "../route/accounting.ts";
+import { type Accounting, NestedAccounting, sideInputAccounting } from "../route/accounting.ts";
 import { countingConsumer } from "../route/counting-consumer.ts";
 import { untilIdle } from "../route/until-idle.ts";
 import { orAborted } from "../route/within.ts";
@@ -26,6 +26,7 @@ export interface BridgeScope extends StoreContext {
   readonly shared: SharedResources;
   /** This long a silence of a source that does not know its end is taken for it, in a drain. */
   readonly drainIdleMs: number;
+  readonly reuseBuffers: boolean;
 }
 
 /** What the endpoints of one route, or of one directly opened endpoint, share. */
@@ -45,8 +46,11 @@ export interface OpenScope
  */
 export async function openConsumer(resolved: ResolvedEndpoint, scope: OpenScope): Promise<Consumer> {
   const { definition, config, middlewares } = resolved;
-  const opened = await unlessGivenUp(scope, () => definition.input!.open(config, contextFor(resolved, "input", scope)));
-  const transport = middlewares.length > 0 ? countingConsumer(opened, scope.accounting) : opened;
+  const opened = await openUnlessAborted(scope, () =>
+    definition.input!.open(config, contextFor(resolved, "input", scope)),
+  );
+  const source = scope.draining && needsIdleTimeout(resolved) ? untilIdle(opened, resolved.type, scope) : opened;
+  const transport = middlewares.length > 0 ? countingConsumer(source, scope.accounting) : source;
   const wrap: Wrap<Consumer, InputCapabilities> = (one, inner, around) =>
     one.definition.input!(inner, one.config, around);
   return await wrapped(transport, middlewares.toReversed(), "input", scope, wrap);
@@ -56,10 +60,16 @@ export async function openConsumer(resolved: ResolvedEndpoint, scope: OpenScope)
 export async function openPublisher(resolved: ResolvedEndpoint, scope: OpenScope): Promise<Publisher> {
   const { definition, config, middlewares } = resolved;
   const context = { ...contextFor(resolved, "output", scope), declared: resolved.output! };
-  const transport = await unlessGivenUp(scope, () => definition.output!.open(config, context));
+  const transport = await openUnlessAborted(scope, () => definition.output!.open(config, context));
   const wrap: Wrap<Publisher, OutputCapabilities> = (one, inner, around) =>
     one.definition.output!(inner, one.config, around);
   return await wrapped(transport, middlewares, "output", scope, wrap);
+}
+
+/** A structural endpoint needs none: the sources nested in it have their own. */
+function needsIdleTimeout({ definition, middlewares, input, children }: ResolvedEndpoint): boolean {
+  const transport = (middlewares.at(-1)?.below ?? input) as InputCapabilities;
+  return !transport.bounded && !(definition.structural && children.some(({ side }) => side === "input"));
 }
 
 type Wrap<T, C> = (one: ResolvedMiddleware, inner: T, context: MiddlewareContext<C>) => MaybePromise<T>;
@@ -77,7 +87,7 @@ async function wrapped<T extends Closable, C>(
     for (const one of middlewares) {
       const inner = end;
       const context = { ...contextFor(one, side, scope), below: one.below as C, children: one.children };
-      end = await unlessGivenUp(scope, () => wrap(one, inner, context));
+      end = await openUnlessAborted(scope, () => wrap(one, inner, context));
     }
     return end;
   } catch (error) {
@@ -87,7 +97,7 @@ async function wrapped<T extends Closable, C>(
 }
 
 /** The opened end. One that opens only after the signal has aborted is closed again. */
-async function unlessGivenUp<T extends Closable>({ signal }: OpenScope, open: () => MaybePromise<T>): Promise<T> {
+async function openUnlessAborted<T extends Closable>({ signal }: OpenScope, open: () => MaybePromise<T>): Promise<T> {
   const opening = (async () => await open())();
   try {
     return await orAborted(opening, signal);
@@ -126,7 +136,8 @@ function contextFor(of: ResolvedEndpoint | ResolvedMiddleware, side: Side, scope
   const child = (endpoint: unknown, childSide: Side, relative: string | Path): ResolvedEndpoint =>
     resolveToOpen(endpoint, childSide, [...configPath, ...splitPath(relative)], scope);
   // What an output reads on the side was never received by the route.
-  const aside = (): Accounting => (side === "input" ? new NestedAccounting(scope.accounting) : new Accounting());
+  const nestedAccounting = (): Accounting =>
+    side === "input" ? new NestedAccounting(scope.accounting) : sideInputAccounting(scope.accounting);
   return {
     ...own,
     path: at,
@@ -139,9 +150,8 @@ function contextFor(of: ResolvedEndpoint | ResolvedMiddleware, side: Side, scope
     share: (key, make, dispose) => bridge.shared.acquire(key, make, dispose),
     async openConsumer(endpoint, relative, { draining = false } = {}) {
       const one = child(endpoint, "input", relative);
-      const around = { ...scope, accounting: aside(), draining: draining || scope.draining };
-      const consumer = await openConsumer(one, around);
-      return draining ? untilIdle(consumer, one, around) : consumer;
+      const around = { ...scope, accounting: nestedAccounting(), draining: draining || scope.draining };
+      return await openConsumer(one, around);
     },
     async pin(endpoint, relative) {
       const one = child(endpoint, "input", relative);

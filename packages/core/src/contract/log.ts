@@ -11,3 +11,10 @@ export interface Logger {
 export type LogFields = Readonly<Record<string, unknown>>;
 
 export const silentLogger: Logger = { debug() {}, info() {}, warn() {}, error() {} };
+
+/** The default logger: writes warnings and errors to stderr, so that dropped messages are visible without any setup. */
+export const stderrLogger: Logger = {
+  ...silentLogger,
+  warn: (message) => void process.stderr.write(`mqb: warning: ${message}\n`),
+  error: (message) => void process.stderr.write(`mqb: error: ${message}\n`),
+};

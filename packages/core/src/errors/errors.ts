@@ -73,6 +73,10 @@ export const coreErrors = defineErrors("MQB_CORE", {
   HANDLER_FAILED: retryable<{ route: string; id: string }>(
     (p) => `the handler of route "${p.route}" failed for message ${p.id}`,
   ),
+  DEAD_LETTER_FAILED: connection<{ route: string }>(
+    (p) => `route "${p.route}" failed to write to its handler's dead-letter endpoint`,
+    "check onHandlerError.deadLetter",
+  ),
   HANDLER_RESULT: permanent<{ route: string; what: string }>(
     (p) => `the handler of route "${p.route}" returned ${p.what}`,
     "a handler returns nothing (acknowledge), a Message (publish it), or a promise of one of these",
@@ -82,7 +86,7 @@ export const coreErrors = defineErrors("MQB_CORE", {
     (p) => `${p.endpoint} returned ${p.got} outcomes for ${p.sent} messages`,
     "this is a fault of the connector; the messages are sent again",
   ),
-  NO_ANSWER: connection<{ input: string; ms: number }>(
+  INPUT_UNRESPONSIVE: connection<{ input: string; ms: number }>(
     (p) => `the input "${p.input}" did not answer within ${p.ms} ms after it was told to stop waiting`,
   ),
   DRAIN_GAVE_UP: connection<{ route: string; reconnects: number }>(

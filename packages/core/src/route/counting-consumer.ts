@@ -1,20 +1,19 @@
 import type { Consumer, Delivery } from "../contract/endpoint.ts";
 import type { Accounting } from "./accounting.ts";
 
-/**
- * Counts what comes from a transport, so that middlewares above it may take messages out and settle them, and the batches of
- * which they give something back: a drain that has seen the end of its source reads these again.
- */
+/** Wraps a transport to count its messages and record its activity before middlewares can remove or buffer anything. */
 export function countingConsumer(inner: Consumer, accounting: Accounting): Consumer {
+  const { source } = accounting;
   const count = (delivery: Delivery): Delivery => {
-    const { batch, release, emptied } = delivery;
+    const { batch } = delivery;
+    if (batch.length > 0) source.reads += 1;
     accounting.receive(batch.length);
     return {
       batch,
-      ...(emptied === undefined ? {} : { emptied }),
-      ...(release && { release: () => release.call(delivery) }),
+      release: () => delivery.release?.(),
       commit(dispositions) {
-        if (dispositions?.some(({ type }) => type === "nack")) accounting.returned();
+        if (dispositions?.some(({ type }) => type === "nack")) source.rereads += 1;
+        else if (batch.length > 0) source.acks += 1;
         return delivery.commit(dispositions);
       },
     };

@@ -18,8 +18,9 @@ const LOGGED_PER_CODE = 10;
  * so that a flood does not hide the rest.
  */
 export class Drops {
+  lastCause: string | undefined;
   private readonly byCode = new Map<string, { count: number; times: number; cause: string }>();
-  private readonly returns = new Map<string, { times: number }>();
+  private readonly nacks = new Map<string, { times: number }>();
   private readonly route: string;
   private readonly log: Logger;
 
@@ -29,28 +30,30 @@ export class Drops {
   }
 
   /** Messages failed for good, the first of them `id`. */
-  add(id: string, error: unknown, count = 1): void {
+  add(id: string, error: unknown, count = 1, log = true): void {
     const cause = describeError(error);
     const entry = getOrMake(this.byCode, codeOf(error) ?? UNKNOWN, () => ({ count: 0, times: 0, cause }));
     entry.count += count;
+    this.lastCause = cause;
+    if (!log) return;
     entry.times += 1;
     const which = count === 1 ? `message ${id}` : `${count} messages, the first of them ${id},`;
-    this.say("error", `Dropping ${which} due to non-retryable error: ${cause}`, error, entry.times);
+    this.write("error", `Dropping ${which} due to non-retryable error: ${cause}`, error, entry.times);
   }
 
   /** Messages of one batch failed for now and go back to their source. */
-  returned(count: number, id: string, error: unknown): void {
-    const entry = getOrMake(this.returns, codeOf(error) ?? UNKNOWN, () => ({ times: 0 }));
+  logNack(count: number, id: string, error: unknown): void {
+    const entry = getOrMake(this.nacks, codeOf(error) ?? UNKNOWN, () => ({ times: 0 }));
     entry.times += 1;
     const which = count === 1 ? `Message ${id} goes` : `${count} messages, the first of them ${id}, go`;
-    this.say("warn", `${which} back to the source: ${describeError(error)}`, error, entry.times);
+    this.write("warn", `${which} back to the source: ${describeError(error)}`, error, entry.times);
   }
 
   list(): DropCount[] {
     return [...this.byCode].map(([code, { count, cause }]) => ({ code, count, cause }));
   }
 
-  private say(level: "warn" | "error", text: string, error: unknown, times: number): void {
+  private write(level: "warn" | "error", text: string, error: unknown, times: number): void {
     if (times > LOGGED_PER_CODE) return;
     const last = times === LOGGED_PER_CODE ? " (further ones of this cause are not logged)" : "";
     this.log[level](text + last, { route: this.route, code: codeOf(error) ?? UNKNOWN, error });

@@ -1,7 +1,6 @@
 import { setMaxListeners } from "node:events";
 import type { RoutePlan } from "../config/check-route.ts";
 import type { RouteOptions } from "../config/route-options.ts";
-import type { InputCapabilities, OutputCapabilities } from "../contract/capabilities.ts";
 import { type Clock, sleep } from "../contract/clock.ts";
 import { failed, type Outcome } from "../contract/disposition.ts";
 import { isEndOfInput } from "../contract/end-of-input.ts";
@@ -11,224 +10,242 @@ import { coreErrors } from "../errors/errors.ts";
 import { asError, kindOf } from "../errors/mqb-error.ts";
 import type { MessageBatch } from "../message/batch.ts";
 import type { Accounting } from "./accounting.ts";
-import { type Handled, type Handler, handleAll } from "./handler.ts";
-import { judge, publishUpTo, refuse, type Verdict } from "./publish.ts";
+import type { Handled, HandlerRunner } from "./handler.ts";
+import type { HealthMonitor } from "./health.ts";
+import { ProgressTracker } from "./progress.ts";
+import { type BatchResult, classifyOutcomes, nackAll, publishUpTo } from "./publish.ts";
 import { Sequencer } from "./sequencer.ts";
-import { NOTHING, RECEIVE_LIMIT_MS } from "./until-idle.ts";
+import { RECEIVE_GRACE_MS } from "./until-idle.ts";
 import { Yielder } from "./yielder.ts";
 
 /** Why a pump stopped. */
 export type PumpEnd =
   | { readonly reason: "drained" | "limit" | "stopped" }
-  /** The source is finished, or the sink does not want more (a closed pipe): a clean end with an explanation. */
+  /** The source finished or the sink accepts no more (a closed pipe). Not a failure. */
   | { readonly reason: "end"; readonly error: unknown }
   | { readonly reason: "connection" | "failed"; readonly error: unknown };
+
+/**
+ * running ⇄ flushing → stopping → settling → done
+ * - `flushing`: nothing can be read until the batches in flight settle, so the sink must not wait for more.
+ * - `stopping`: the end is decided; waiting for the pending `receive`.
+ * - `settling`: waiting for the batches in flight.
+ * - `done`: late results are ignored. `abort` skips to this state.
+ */
+type PumpState =
+  | { readonly phase: "running" | "flushing"; readonly end?: undefined }
+  | { readonly phase: "stopping" | "settling" | "done"; readonly end: PumpEnd };
 
 export interface PumpSettings {
   readonly plan: RoutePlan;
   readonly bridge: { readonly clock: Clock; readonly log: Logger };
-  readonly handler: Handler | undefined;
-  /** Whoever sees the batches keeps nothing of them. */
-  readonly givesBack: boolean;
-  /** How many more messages may be delivered before the pump ends; asked before every read. */
+  readonly handler: HandlerRunner | undefined;
+  /** Whether the buffers of a fully acked batch may be recycled. */
+  readonly recycleBuffers: boolean;
+  /** Returns how many more messages the route's `limit` allows. */
   readonly remaining: () => number;
-  /** Called when the source has taken something for good. */
-  readonly cameForward: () => void;
+  /** Called after a commit advances the source. */
+  readonly onProgress: () => void;
   readonly accounting: Accounting;
+  readonly health: HealthMonitor;
 }
 
-const MAX_NACK_PAUSE_MS = 1000;
-const MAX_FRUITLESS_IN_DRAIN = 10;
-/** How long sends and commits may go on after one end of the route has failed. */
-const LINGER_MS = 5000;
-/** How long a sink that was told that nobody waits has to heed it. */
-const SEND_LIMIT_MS = 250;
+/** Attempts without progress after which a route is unhealthy, and after which a drain fails. */
+const UNHEALTHY_ATTEMPTS = 3;
+const MAX_DRAIN_ATTEMPTS = 10;
+/** Grace period for sends and commits in flight after an endpoint fails. */
+const FAILURE_GRACE_MS = 5000;
+/** Grace period for `send` to settle after its signal aborts. */
+const SEND_GRACE_MS = 250;
+const OVERDUE_MS = 60_000;
+const OVERDUE = `send pending for more than ${OVERDUE_MS / 1000} s`;
 
 /**
- * Moves batches from one opened consumer to one opened publisher until something ends it: reads while there is room,
- * works on up to `concurrency` batches, commits in order where the source asks for it. Closes nothing itself.
+ * Moves batches from an open consumer to an open publisher: reads while there is capacity, publishes up to `concurrency`
+ * batches at a time, and commits each after the sink has responded. The caller closes the endpoints.
  */
 export class Pump {
-  private readonly s: PumpSettings;
+  readonly progress: ProgressTracker;
+  private readonly settings: PumpSettings;
   private readonly clock: Clock;
   private readonly options: RouteOptions;
-  private readonly source: InputCapabilities;
-  private readonly sink: OutputCapabilities;
   private readonly consumer: Consumer;
   private readonly publisher: Publisher;
-  private readonly publishing = new Sequencer();
-  private readonly committing = new Sequencer();
+  private readonly sendOrder = new Sequencer();
+  private readonly commitOrder = new Sequencer();
   private readonly reading = new AbortController();
   private readonly sending = new AbortController();
-  private readonly yielder = new Yielder();
-  private resolveOver: (end: PumpEnd) => void = () => {};
-  private readonly timers: (() => void)[] = [];
-  private end: PumpEnd | undefined;
-  /** The reader still runs, or is waited for. */
-  private reads = true;
-  /** Nothing is awaited any more: the route closes both ends, and what is not committed is the source's again. */
-  private isOver = false;
-  /** No send needs to wait for company: nothing more is read. */
-  private hurried = false;
+  private readonly timers = new Set<() => void>();
+  /** `publishing` counts the batches in the handler or the sink; the others are waiting for their commit. */
+  private readonly inFlight = { batches: 0, messages: 0, bytes: 0, publishing: 0, overdue: 0 };
+  private readonly nextSequence = { commit: 0, send: 0 };
+  private state: PumpState = { phase: "running" };
+  private sinkFailure: { readonly error: unknown } | undefined;
   private commitFailed = false;
-  /** The sink takes nothing more, and why. */
-  private sinkEnd: { readonly error: unknown } | undefined;
-  private nextNumber = 0;
-  private nextSend = 0;
-  private working = 0;
-  private unsettled = 0;
-  private bytes = 0;
-  private messages = 0;
-  /** Batches that went back to the source since it last seemed empty, as the route and as the middlewares have it. */
-  private nacksSince = 0;
-  private returnsBefore = 0;
-  /** Tries in a row that did not bring the source forward. */
-  private fruitless = 0;
-  /** Why the last messages went back to their source; undefined when it has come forward since. */
-  trouble: unknown;
-  /** Batches below this number were in flight, or asked for, when the last one came back. */
-  private askedAtNack = 0;
-  private wake: (() => void) | undefined;
+  private wakeReader: (() => void) | undefined;
+  private onDone: ((end: PumpEnd) => void) | undefined;
 
   constructor(consumer: Consumer, publisher: Publisher, settings: PumpSettings) {
     this.consumer = consumer;
     this.publisher = publisher;
-    this.s = settings;
-    const { options, input, output } = settings.plan;
+    this.settings = settings;
     this.clock = settings.bridge.clock;
-    this.options = options;
-    this.source = input.input!;
-    this.sink = output.output!;
-    // Each of the sends that are under way listens to it, and Node warns of more than ten.
+    this.options = settings.plan.options;
+    this.progress = new ProgressTracker(settings.plan.input.input!.orderedCommit);
+    // Every concurrent send adds a listener, and Node warns above ten.
     setMaxListeners(0, this.sending.signal);
   }
 
-  /** Batches that are not settled yet, and their payload bytes. */
+  /** The unsettled batches and their payload bytes. */
   get load(): { readonly batches: number; readonly bytes: number } {
-    return { batches: this.unsettled, bytes: this.bytes };
+    return { batches: this.inFlight.batches, bytes: this.inFlight.bytes };
   }
 
-  /** Reads until the pump has an end, then waits for everything in flight, or until it is cut off. Never rejects. */
+  /** Set while a batch has been in the handler or the sink for too long. */
+  get problem(): string | undefined {
+    return this.inFlight.overdue > 0 ? OVERDUE : undefined;
+  }
+
+  /** Runs until the pump is done. Never rejects. */
   run(): Promise<PumpEnd> {
     return new Promise((resolve) => {
-      this.resolveOver = resolve;
-      void this.read();
+      this.onDone = resolve;
+      void this.readLoop();
     });
   }
 
-  /** Stops reading; what is in flight is finished. */
-  stop(): void {
-    this.finish({ reason: "stopped" });
+  /** Stops reading and lets the batches in flight finish. The first `end` wins. */
+  stop(end: PumpEnd = { reason: "stopped" }): void {
+    if (this.state.end) return;
+    this.state = { phase: "stopping", end };
+    this.settings.accounting.beginClosing();
+    this.reading.abort();
+    this.wakeReader?.();
+    this.startTimer(RECEIVE_GRACE_MS, () => this.readerFinished());
+    if (!isFailure(end)) return this.flushPendingSends();
+    this.settings.health.connectionFailed(end.error);
+    this.startTimer(FAILURE_GRACE_MS, () => this.abort(end.error));
   }
 
-  /** Tells the sink that nobody waits any more, and a moment later does not wait for anything any more. */
-  cut(reason: unknown): void {
-    if (this.isOver) return;
-    this.finish({ reason: "stopped" });
+  /** Aborts pending sends and, after a short grace period, abandons the batches in flight. */
+  abort(reason: unknown): void {
+    if (this.state.phase === "done") return;
+    this.stop();
     this.sending.abort(reason);
-    this.timers.push(this.clock.timer(SEND_LIMIT_MS, () => this.giveUp()));
+    this.startTimer(SEND_GRACE_MS, () => this.finish());
   }
 
-  private async read(): Promise<void> {
-    try {
-      while (!this.end) {
-        const room = this.s.remaining() - this.messages;
-        const max = Math.min(this.options.batchSize, room);
-        if (!this.hasRoom() || (max <= 0 && this.unsettled > 0)) {
-          if (max <= 0 && !this.hurried) this.hurry();
-          await this.somethingSettled();
-          continue;
-        }
-        if (max <= 0) return this.finish({ reason: "limit" });
-        if (this.fruitless > 0 && !(await this.pauseAfterNack())) continue;
-        const number = this.nextNumber++;
-        const delivery = await this.consumer.receive(max, this.reading.signal).catch((error: unknown) => {
-          if (isEndOfInput(error)) return NOTHING;
-          throw error;
-        });
-        if (this.isOver) return;
-        this.begin(delivery, number, room);
-        if (delivery.batch.length === 0 && !delivery.emptied && !this.end) await this.afterNothing();
-        const pause = this.yielder.turn();
-        if (pause) await pause;
+  private readerFinished(): void {
+    if (this.state.phase === "stopping") this.state = { phase: "settling", end: this.state.end };
+    this.finishIfSettled();
+  }
+
+  private finishIfSettled(): void {
+    if (this.state.phase === "settling" && this.inFlight.batches === 0) this.finish();
+  }
+
+  private finish(): void {
+    const end = this.state.end!;
+    this.state = { phase: "done", end };
+    for (const cancel of this.timers) cancel();
+    this.onDone?.(end);
+  }
+
+  private async readLoop(): Promise<void> {
+    const yielder = new Yielder();
+    while (!this.state.end) {
+      const allowed = this.settings.remaining() - this.inFlight.messages;
+      if (allowed <= 0 && this.inFlight.batches === 0) this.stop({ reason: "limit" });
+      else if (allowed > 0 && this.hasCapacity()) await this.read(allowed);
+      else {
+        if (allowed <= 0) this.beginFlushing();
+        await this.nextSettlement();
       }
+      const pause = yielder.yieldIfDue();
+      if (pause) await pause;
+    }
+    this.readerFinished();
+  }
+
+  private async read(allowed: number): Promise<void> {
+    const { signal } = this.reading;
+    const { backoffMs } = this.progress;
+    if (backoffMs > 0 && !(await sleep(this.clock, backoffMs, signal))) return;
+    const { source } = this.settings.accounting;
+    const { reads } = source;
+    const sequence = this.nextSequence.commit++;
+    try {
+      const delivery = await this.consumer.receive(Math.min(this.options.batchSize, allowed), signal);
+      if (this.state.phase === "done") return;
+      this.dispatch(delivery, sequence, allowed);
+      // No delay if the transport had messages and a middleware removed or buffered them.
+      if (delivery.batch.length === 0 && source.reads === reads)
+        await sleep(this.clock, this.options.emptyBatchDelayMs, signal);
     } catch (error) {
-      this.finish(endOf(error));
-    } finally {
-      this.reads = false;
-      this.checkOver();
+      if (!isEndOfInput(error)) return this.stop(toPumpEnd(error));
+      this.nextSequence.commit = sequence;
+      await this.handleEndOfInput();
     }
   }
 
-  /** The source said "nothing". In a drain that is the end, unless something in flight comes back to it. */
-  private async afterNothing(): Promise<void> {
-    // A delay of 0 still lets timers and other routes run.
-    if (!this.options.exitOnEmpty)
-      return void (await sleep(this.clock, this.options.emptyBatchDelayMs, this.reading.signal));
-    this.hurry();
-    while (this.unsettled > 0 && !this.end) await this.somethingSettled();
-    const { returns } = this.s.accounting;
-    if (this.nacksSince === 0 && returns === this.returnsBefore) this.finish({ reason: "drained" });
-    // A middleware may give the same messages back each time.
-    else if (returns !== this.returnsBefore) this.fruitless = Math.max(1, this.fruitless);
-    this.nacksSince = 0;
-    this.returnsBefore = returns;
-    this.hurried = false;
+  private async handleEndOfInput(): Promise<void> {
+    this.beginFlushing();
+    while (this.inFlight.batches > 0 && !this.state.end) await this.nextSettlement();
+    if (this.state.end) return;
+    if (this.progress.confirmEnd(this.settings.accounting.source.rereads)) this.stop({ reason: "drained" });
+    else this.state = { phase: "running" };
   }
 
-  private begin(delivery: Delivery, number: number, room: number): void {
+  private dispatch(delivery: Delivery, sequence: number, allowed: number): void {
     const { batch } = delivery;
-    this.unsettled += 1;
-    this.bytes += batch.byteLength;
-    this.messages += batch.length;
-    if (batch.length > 0) {
-      if (this.s.plan.input.middlewares.length === 0) this.s.accounting.receive(batch.length);
-      this.work(delivery, number, room).catch((error: unknown) => this.finish(endOf(error)));
-    } else {
-      void this.settle(delivery, number);
-    }
+    const { plan, accounting } = this.settings;
+    this.inFlight.bytes += batch.byteLength;
+    this.inFlight.messages += batch.length;
+    this.inFlight.batches += 1;
+    // With middlewares, `countingConsumer` has already counted them.
+    if (plan.input.middlewares.length === 0) accounting.receive(batch.length);
+    if (batch.length === 0) void this.commit(delivery, sequence, undefined);
+    else this.process(delivery, sequence, allowed).catch((error: unknown) => this.stop(toPumpEnd(error)));
   }
 
-  /** Publishes and commits one batch. Holds a worker until the sink has answered, a commit slot until the source has. */
-  private async work(delivery: Delivery, number: number, room: number): Promise<void> {
+  private async process(delivery: Delivery, sequence: number, allowed: number): Promise<void> {
     const { batch } = delivery;
-    const { ordered } = this.sink;
-    const order = this.nextSend++;
-    this.working += 1;
-    const fits = batch.length <= room;
-    const handling = fits ? this.handle(batch) : undefined;
-    const handled = handling && (await handling);
-    const turn = ordered ? this.publishing.enter(order) : undefined;
-    if (turn && fits && !handled && !this.end) this.publisher.willSend?.(batch);
-    if (turn) await turn;
-    const publish = async (part: MessageBatch) => this.publish(part, await this.handle(part));
-    const { accounting } = this.s;
-    const verdict = await (fits ? this.publish(batch, handled) : publishUpTo(room, batch, accounting, publish));
-    // Before the next one's turn: after a failure nothing younger may reach the sink ahead of what comes back.
-    if (verdict?.fatal) this.refuse(verdict.fatal);
-    if (ordered) this.publishing.leave(order);
-    this.working -= 1;
-    this.wakeReader();
-    void this.settle(delivery, number, verdict);
+    const { plan, accounting, handler } = this.settings;
+    const { ordered } = plan.output.output!;
+    const { signal } = this.sending;
+    const sendSequence = this.nextSequence.send++;
+    this.inFlight.publishing += 1;
+    const stopWatchdog = this.startWatchdog();
+    const withinLimit = batch.length <= allowed;
+    const handled = handler && withinLimit ? await handler.run(batch, signal) : undefined;
+    const queued = ordered ? this.sendOrder.enter(sendSequence) : undefined;
+    if (queued && withinLimit && !handled && !this.state.end) this.publisher.willSend?.(batch);
+    if (queued) await queued;
+    const publishPart = async (part: MessageBatch) => this.publish(part, await handler?.run(part, signal));
+    const result = await (withinLimit
+      ? this.publish(batch, handled)
+      : publishUpTo(allowed, batch, accounting, publishPart));
+    stopWatchdog();
+    // Fail before the next batch may send, so that it cannot overtake the nacked messages.
+    if (result?.fatal) this.failSink(result.fatal);
+    if (ordered) this.sendOrder.leave(sendSequence);
+    this.inFlight.publishing -= 1;
+    this.wakeReader?.();
+    void this.commit(delivery, sequence, result);
   }
 
-  private handle(batch: MessageBatch): Promise<Handled> | undefined {
-    return this.s.handler && handleAll(this.s.handler, batch, this.s.plan.name, this.yielder);
-  }
-
-  /** Undefined = everything is delivered. */
-  private async publish(batch: MessageBatch, handled: Handled | undefined): Promise<Verdict | undefined> {
-    const { accounting } = this.s;
+  /** Resolves with `undefined` if every message was delivered. */
+  private async publish(batch: MessageBatch, handled: Handled | undefined): Promise<BatchResult | undefined> {
+    const { accounting, plan } = this.settings;
     try {
       const sent = await this.send(handled ? handled.publish : batch);
       const outcomes = handled ? handled.outcomes(sent) : sent;
-      const redelivers = this.source.redelivery !== "none";
-      if (outcomes) return judge(batch, outcomes, redelivers, accounting);
+      if (outcomes) return classifyOutcomes(batch, outcomes, plan.input.input!.redelivery !== "none", accounting);
       accounting.settle("delivered", batch.length);
       return undefined;
     } catch (error) {
-      // A fault of a connector: its outcomes cannot be read.
-      return refuse(batch, error, accounting);
+      // The connector returned malformed outcomes.
+      return nackAll(batch, error, accounting);
     }
   }
 
@@ -236,132 +253,130 @@ export class Pump {
     const { signal } = this.sending;
     try {
       if (batch.length === 0) return undefined;
-      if (signal.aborted) throw signal.reason;
-      if (this.sinkEnd) throw this.sinkEnd.error;
-      const answer = this.publisher.send(batch, signal);
-      if (this.hurried) this.flushEarly();
-      const outcomes = await answer;
-      if (outcomes && outcomes.length !== batch.length)
-        throw coreErrors.OUTCOME_COUNT({ endpoint: this.s.plan.output.type, sent: batch.length, got: outcomes.length });
-      return outcomes;
+      signal.throwIfAborted();
+      if (this.sinkFailure) throw this.sinkFailure.error;
+      const pending = this.publisher.send(batch, signal);
+      const { phase, end } = this.state;
+      if (phase === "flushing" || (end && !isFailure(end))) this.flushPendingSends();
+      const outcomes = await pending;
+      if (!outcomes || outcomes.length === batch.length) return outcomes;
+      const endpoint = this.settings.plan.output.type;
+      throw coreErrors.OUTCOME_COUNT({ endpoint, sent: batch.length, got: outcomes.length });
     } catch (error) {
       return new Array<Outcome>(batch.length).fill(failed(error));
     }
   }
 
-  private refuse({ error, kind }: NonNullable<Verdict["fatal"]>): void {
-    this.sinkEnd ??= { error };
-    this.finish({ reason: kind === "config" ? "failed" : kind, error: this.sinkEnd.error });
+  private failSink({ error, kind }: NonNullable<BatchResult["fatal"]>): void {
+    if (this.sinkFailure || this.state.phase === "done") return;
+    this.sinkFailure = { error };
+    if (kind !== "end") this.settings.health.deliveryFailed(error);
+    this.stop({ reason: kind === "config" ? "failed" : kind, error });
   }
 
-  /**
-   * Whether the source comes forward with this batch; counts the tries in a row that do not bring it forward. What was
-   * delivered does not tell: a position stays before the first nack, and what was in flight behind that may come again.
-   */
-  private comesForward({ batch, emptied }: Delivery, number: number, verdict: Verdict | undefined): boolean {
-    if (batch.length === 0 && emptied !== true) return false;
-    const { nacked, dispositions, error } = verdict ?? { nacked: 0 };
-    const { orderedCommit } = this.source;
-    if (nacked > 0) this.nacksSince += 1;
-    const takes = nacked === 0 || (orderedCommit ? dispositions?.[0]?.type !== "nack" : nacked < batch.length);
-    const forward = takes && (!orderedCommit || number >= this.askedAtNack);
-    if (forward) this.fruitless = Math.min(nacked, 1);
-    else if (nacked > 0) this.fruitless += 1;
-    if (nacked > 0) this.askedAtNack = this.nextNumber;
-    if (forward || nacked > 0) this.trouble = error;
-    if (this.options.exitOnEmpty && this.fruitless >= MAX_FRUITLESS_IN_DRAIN) this.refuse({ error, kind: "config" });
-    return forward;
-  }
-
-  private async settle(delivery: Delivery, number: number, verdict?: Verdict): Promise<void> {
+  private async commit(delivery: Delivery, sequence: number, result: BatchResult | undefined): Promise<void> {
     const { batch } = delivery;
-    const inOrder = this.source.orderedCommit;
-    const turn = inOrder ? this.committing.enter(number) : undefined;
-    if (turn) await turn;
-    const forward = this.comesForward(delivery, number, verdict);
+    const { plan, health } = this.settings;
+    const { orderedCommit } = plan.input.input!;
+    const queued = orderedCommit ? this.commitOrder.enter(sequence) : undefined;
+    if (queued) await queued;
     try {
-      // A position behind a failed commit would cover that one too: these messages come again.
-      if (!this.isOver && !(inOrder && this.commitFailed)) {
-        await delivery.commit(verdict?.dispositions);
-        if (this.s.givesBack && !verdict?.dispositions) delivery.release?.();
-        if (forward) this.s.cameForward();
-      }
+      // After a failed commit, a later cumulative position would cover the failed batch too.
+      const skip = this.state.phase === "done" || (orderedCommit && this.commitFailed);
+      if (!skip) await this.commitAndTrack(delivery, sequence, result);
     } catch (error) {
       this.commitFailed = true;
-      const end = endOf(error);
-      this.finish(end.reason === "end" ? { ...end, reason: "connection" } : end);
+      const end = toPumpEnd(error);
+      this.stop(end.reason === "end" ? { ...end, reason: "connection" } : end);
     }
-    if (inOrder) this.committing.leave(number);
-    this.unsettled -= 1;
-    this.bytes -= batch.byteLength;
-    this.messages -= batch.length;
-    this.wakeReader();
-    this.checkOver();
+    if (orderedCommit) this.commitOrder.leave(sequence);
+    this.inFlight.batches -= 1;
+    this.inFlight.bytes -= batch.byteLength;
+    this.inFlight.messages -= batch.length;
+    health.batchSettled();
+    this.wakeReader?.();
+    this.finishIfSettled();
   }
 
-  private hasRoom(): boolean {
-    return (
-      this.working < this.options.concurrency &&
-      this.unsettled - this.working < this.options.commitConcurrencyLimit &&
-      this.bytes < this.options.maxInFlightBytes
-    );
+  private async commitAndTrack(delivery: Delivery, sequence: number, result: BatchResult | undefined): Promise<void> {
+    const { accounting, health, recycleBuffers, onProgress } = this.settings;
+    const published = delivery.batch.length > 0;
+    const { acks } = accounting.source;
+    // Recorded before the commit, so that the reader already backs off while the nack is in flight.
+    let advances = published && this.recordResult(sequence, result);
+    await delivery.commit(result?.dispositions);
+    if (recycleBuffers && !result?.dispositions) delivery.release?.();
+    // An empty batch is progress only if its commit acked messages that a middleware removed.
+    if (!published && accounting.source.acks > acks) advances = this.recordResult(sequence, undefined);
+    if (!advances || (result?.fatal && result.delivered === 0)) return;
+    onProgress();
+    // A batch that was in flight when the connection failed is no evidence of recovery.
+    if (!this.state.end) health.progressed(published);
   }
 
-  private somethingSettled(): Promise<void> {
-    return new Promise((resolve) => void (this.wake = resolve));
+  private recordResult(sequence: number, result: BatchResult | undefined): boolean {
+    const advances = this.progress.record(sequence, this.nextSequence.commit, result);
+    const { attemptsWithoutProgress: attempts, lastError: error } = this.progress;
+    if (attempts >= UNHEALTHY_ATTEMPTS) this.settings.health.deliveryFailed(error);
+    if (attempts >= MAX_DRAIN_ATTEMPTS && this.options.exitOnEmpty) this.failSink({ error, kind: "config" });
+    return advances;
   }
 
-  private wakeReader(): void {
-    const wake = this.wake;
-    this.wake = undefined;
-    wake?.();
+  private hasCapacity(): boolean {
+    const { batches, publishing, bytes } = this.inFlight;
+    const { concurrency, commitConcurrencyLimit, maxInFlightBytes } = this.options;
+    return publishing < concurrency && batches - publishing < commitConcurrencyLimit && bytes < maxInFlightBytes;
   }
 
-  private pauseAfterNack(): Promise<boolean> {
-    const ms = Math.min(MAX_NACK_PAUSE_MS, 10 * 2 ** Math.min(this.fruitless - 1, 10));
-    return sleep(this.clock, ms, this.reading.signal);
+  private nextSettlement(): Promise<void> {
+    return new Promise((resolve) => {
+      this.wakeReader = () => {
+        this.wakeReader = undefined;
+        resolve();
+      };
+    });
   }
 
-  /** Sends that wait for more messages need not: none come. */
-  private hurry(): void {
-    this.hurried = true;
-    if (this.working > 0) this.flushEarly();
+  private beginFlushing(): void {
+    if (this.state.phase !== "running") return;
+    this.state = { phase: "flushing" };
+    this.flushPendingSends();
   }
 
-  private flushEarly(): void {
-    // What cannot be written fails the sends that wait for it.
-    (async () => await this.publisher.flush?.())().catch(() => {});
+  private flushPendingSends(): void {
+    // A failure is reported by the sends that were waiting for the flush.
+    if (this.inFlight.publishing > 0) (async () => await this.publisher.flush?.())().catch(() => {});
   }
 
-  private finish(end: PumpEnd): void {
-    if (this.end) return;
-    this.end = end;
-    this.s.accounting.ending = true;
-    this.reading.abort();
-    this.wakeReader();
-    const giveUpReading = (): void => {
-      this.reads = false;
-      this.checkOver();
+  /** Reports a batch as overdue unless the returned function is called in time. */
+  private startWatchdog(): () => void {
+    const { plan, bridge } = this.settings;
+    let overdue = false;
+    const cancel = this.startTimer(OVERDUE_MS, () => {
+      overdue = true;
+      if (this.inFlight.overdue++ === 0) bridge.log.warn(`route ${plan.name}: ${OVERDUE}`, { route: plan.name });
+    });
+    return () => {
+      cancel();
+      this.timers.delete(cancel);
+      if (overdue) this.inFlight.overdue -= 1;
     };
-    this.timers.push(this.clock.timer(RECEIVE_LIMIT_MS, giveUpReading));
-    if (end.reason === "connection" || end.reason === "failed")
-      this.timers.push(this.clock.timer(LINGER_MS, () => this.cut(end.error)));
-    else this.hurry();
   }
 
-  private checkOver(): void {
-    if (this.end && !this.reads && this.unsettled === 0) this.giveUp();
-  }
-
-  private giveUp(): void {
-    this.isOver = true;
-    for (const cancel of this.timers.splice(0)) cancel();
-    this.resolveOver(this.end ?? { reason: "stopped" });
+  /** Starts a timer that is canceled when the pump is done. */
+  private startTimer(ms: number, callback: () => void): () => void {
+    const cancel = this.clock.timer(ms, callback);
+    this.timers.add(cancel);
+    return cancel;
   }
 }
 
-/** What an error of a source, or of opening either end, makes of a connection. */
-export function endOf(thrown: unknown): PumpEnd {
+export function isFailure(end: PumpEnd): end is Extract<PumpEnd, { reason: "connection" | "failed" }> {
+  return end.reason === "connection" || end.reason === "failed";
+}
+
+/** Classifies an error from a source or from opening an endpoint. */
+export function toPumpEnd(thrown: unknown): PumpEnd {
   const kind = kindOf(thrown, "connection");
   const error = asError(thrown);
   if (kind === "end") return { reason: "end", error };

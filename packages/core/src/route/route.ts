@@ -6,14 +6,17 @@ import { coreErrors } from "../errors/errors.ts";
 import { describeError } from "../errors/mqb-error.ts";
 import { Accounting } from "./accounting.ts";
 import { createBackoff } from "./backoff.ts";
-import { Connection, type ConnectionSettings, NOTHING } from "./connection.ts";
+import { Connection, type ConnectionSettings, NO_LOAD } from "./connection.ts";
 import { Drops } from "./drops.ts";
-import type { Handler } from "./handler.ts";
-import { endOf, type PumpEnd } from "./pump.ts";
-import { type RouteResult, type RouteState, type RouteStatus, WELL } from "./status.ts";
+import type { Handler, HandlerErrorPolicy } from "./handler.ts";
+import { HealthMonitor } from "./health.ts";
+import { type PumpEnd, toPumpEnd } from "./pump.ts";
+import { HEALTHY_STATES, type RouteResult, type RouteState, type RouteStatus } from "./status.ts";
 
 export interface RouteRunOptions {
   readonly handler?: Handler;
+  /** Without a policy, a permanent handler error drops the message and any other error nacks it. */
+  readonly onHandlerError?: HandlerErrorPolicy;
   /** Ends the route after this many delivered messages, exactly. From 1. */
   readonly limit?: number;
   /**
@@ -35,7 +38,7 @@ const DEFAULT_GRACE_MS = 5000;
 /** How long opening again may take when `startup_timeout_ms` is 0, which is about the start alone. */
 const REOPEN_MS = 5000;
 
-type StartAnswer = "running" | "connecting" | { readonly error: unknown };
+type StartOutcome = "running" | "connecting" | { readonly error: unknown };
 
 /** A route that can be run once: start, then it ends by itself or by `stop`. Made by `Bridge.route`. */
 export class Route {
@@ -69,12 +72,23 @@ export class Route {
     this.drops = new Drops(plan.name, bridge.log);
     this.accounting = new Accounting(undefined, this.drops);
     this.backoff = createBackoff(plan.options.reconnectIntervalMs);
-    const { handler, limit = Number.POSITIVE_INFINITY } = run;
+    const { handler, onHandlerError, limit = Number.POSITIVE_INFINITY } = run;
     const remaining = (): number => limit - this.delivered();
     const { accounting, backoff } = this;
     // A connection that brings the source forward is a good one: the next failure starts with the short pause again.
-    const cameForward = (): void => backoff.reset();
-    this.settings = { plan, bridge, accounting, sessions: new Map(), handler, remaining, cameForward };
+    const onProgress = (): void => backoff.reset();
+    const health = new HealthMonitor(bridge.clock, accounting);
+    this.settings = {
+      plan,
+      bridge,
+      accounting,
+      sessions: new Map(),
+      handler,
+      onHandlerError,
+      health,
+      remaining,
+      onProgress,
+    };
     this.done = new Promise((resolve) => void (this.resolveDone = resolve));
   }
 
@@ -95,12 +109,12 @@ export class Route {
     if (this.current !== "idle") throw coreErrors.ALREADY_STARTED({ route: this.name });
     this.current = "connecting";
     this.startedAt = this.bridge.clock.now();
-    const answer = await new Promise<StartAnswer>((resolve) => {
-      this.live(resolve).catch((error: unknown) => this.conclude({ reason: "failed", error }, resolve));
+    const outcome = await new Promise<StartOutcome>((resolve) => {
+      this.runLoop(resolve).catch((error: unknown) => this.finish({ reason: "failed", error }, resolve));
     });
-    if (typeof answer === "string") return answer;
+    if (typeof outcome === "string") return outcome;
     await this.done;
-    throw answer.error;
+    throw outcome.error;
   }
 
   /**
@@ -108,13 +122,13 @@ export class Route {
    * again, with another grace period from then on.
    */
   async stop(options: StopOptions = {}): Promise<RouteResult> {
-    if (this.current === "idle") this.conclude({ reason: "stopped" }, () => {});
+    if (this.current === "idle") this.finish({ reason: "stopped" }, () => {});
     if (!this.hasEnded) {
       const first = !this.stopping.signal.aborted;
       if (first || options.graceMs !== undefined) {
         const graceMs = options.graceMs ?? DEFAULT_GRACE_MS;
         this.cancelGrace?.();
-        this.cancelGrace = this.bridge.clock.timer(graceMs, () => this.cut(graceMs));
+        this.cancelGrace = this.bridge.clock.timer(graceMs, () => this.abort(graceMs));
       }
       if (first) {
         this.current = "stopping";
@@ -127,12 +141,15 @@ export class Route {
 
   status(): RouteStatus {
     const drops = this.drops.list();
-    const error = this.lastError ?? this.connection?.trouble ?? drops.at(-1)?.cause;
-    const ends = this.connection?.status() ?? { inFlight: NOTHING };
+    const ends = this.connection?.status() ?? { inFlight: NO_LOAD };
+    const unhealthyEnd = [ends.input, ends.output].find((end) => end?.healthy === false);
+    const problem = this.hasEnded ? undefined : (this.connection?.problem ?? this.settings.health.problem);
+    const error =
+      this.lastError ?? problem ?? unhealthyEnd?.error ?? this.connection?.lastError ?? this.drops.lastCause;
     return {
       name: this.name,
       state: this.current,
-      healthy: WELL.includes(this.current) && [ends.input, ends.output].every((end) => end?.healthy ?? true),
+      healthy: HEALTHY_STATES.includes(this.current) && problem === undefined && !unhealthyEnd,
       ...(error === undefined ? {} : { error: describeError(error) }),
       guarantee: this.plan.guarantee.level,
       guaranteeReason: this.plan.guarantee.reason,
@@ -145,7 +162,7 @@ export class Route {
   }
 
   /** The whole life: connect, pump, close, again after connection errors, until something final. */
-  private async live(answer: (answer: StartAnswer) => void): Promise<void> {
+  private async runLoop(reportStart: (outcome: StartOutcome) => void): Promise<void> {
     const { clock, log } = this.bridge;
     const { options, guarantee } = this.plan;
     const { startupTimeoutMs, reconnectIntervalMs } = options;
@@ -153,9 +170,9 @@ export class Route {
     log.info(`route ${this.name}: ${guarantee.level} (${guarantee.reason})`);
     const deadline = clock.monotonic() + startupTimeoutMs;
     let starting = true;
-    const answerOnce = (given: StartAnswer): void => {
+    const reportOnce = (given: StartOutcome): void => {
       starting = false;
-      answer(given);
+      reportStart(given);
     };
     let end: PumpEnd = { reason: "stopped" };
     while (!this.stopping.signal.aborted) {
@@ -163,14 +180,14 @@ export class Route {
       if (starting && left <= 0 && this.lastError !== undefined) {
         end = { reason: "failed", error: this.lastError };
         if (this.unreachable !== "keep") break;
-        answerOnce("connecting");
+        reportOnce("connecting");
       }
-      end = await this.connectOnce(starting ? left : startupTimeoutMs || REOPEN_MS, () => answerOnce("running"));
+      end = await this.connectOnce(starting ? left : startupTimeoutMs || REOPEN_MS, () => reportOnce("running"));
       if (end.reason !== "connection") break;
       const { error } = end;
       end = { reason: "stopped" };
       if (this.stopping.signal.aborted) break;
-      const final = options.exitOnEmpty ? this.endOfDrain(error) : undefined;
+      const final = options.exitOnEmpty ? this.drainFailure(error) : undefined;
       if (final !== undefined) {
         end = { reason: "failed", error: final };
         break;
@@ -183,7 +200,7 @@ export class Route {
       await sleep(clock, pause, this.stopping.signal);
     }
     await endSessions({ route: this.name, bridge: this.bridge, sessions: this.settings.sessions });
-    this.conclude(end, answer);
+    this.finish(end, reportStart);
     // A failed start is reported to whoever asked for it.
     if (end.reason === "failed" && !starting) log.error(`route ${this.name} failed: ${describeError(end.error)}`);
   }
@@ -196,28 +213,32 @@ export class Route {
     try {
       await connection.open(openMs, this.lastError);
       this.wasConnected = true;
+      this.settings.health.connected();
       this.lastError = undefined;
       if (!this.stopping.signal.aborted) this.current = "running";
       opened();
       end = await connection.run();
     } catch (error) {
-      end = this.stopping.signal.aborted ? { reason: "stopped" } : endOf(error);
+      end = this.stopping.signal.aborted ? { reason: "stopped" } : toPumpEnd(error);
+      // This configuration has worked before, so the environment changed (a dropped table, a rotated password).
+      if (end.reason === "failed" && this.wasConnected && !this.plan.options.exitOnEmpty)
+        end = { ...end, reason: "connection" };
     }
-    const retries = end.reason === "connection" && !(this.plan.options.exitOnEmpty && this.endOfDrain(end.error));
+    const retries = end.reason === "connection" && !(this.plan.options.exitOnEmpty && this.drainFailure(end.error));
     await connection.close(() => retries && !this.stopping.signal.aborted);
     this.connection = undefined;
     return end;
   }
 
   /** The error that a drain ends with after a connection error, or undefined to try again. */
-  private endOfDrain(error: unknown): unknown {
+  private drainFailure(error: unknown): unknown {
     if (this.delivered() === 0 && this.accounting.get("deadLettered") === 0) return error;
     if (this.reconnects < MAX_DRAIN_RECONNECTS) return undefined;
     return coreErrors.DRAIN_GAVE_UP({ route: this.name, reconnects: this.reconnects }, { cause: error });
   }
 
   /** Ends the route, and answers a `start` that still waits. */
-  private conclude(end: PumpEnd, answer: (answer: StartAnswer) => void): void {
+  private finish(end: PumpEnd, reportStart: (outcome: StartOutcome) => void): void {
     if (this.hasEnded) return;
     const error = "error" in end ? end.error : undefined;
     const outcome = end.reason === "failed" || end.reason === "stopped" ? end.reason : "completed";
@@ -226,8 +247,8 @@ export class Route {
     this.cancelGrace?.();
     const { accounting, drops } = this.status();
     this.resolveDone({ outcome, ...(error === undefined ? {} : { error }), accounting, drops });
-    if (outcome === "failed") answer({ error });
-    else answer(outcome === "completed" ? "running" : { error: coreErrors.STOPPED({ route: this.name }) });
+    if (outcome === "failed") reportStart({ error });
+    else reportStart(outcome === "completed" ? "running" : { error: coreErrors.STOPPED({ route: this.name }) });
   }
 
   private delivered(): number {
@@ -235,9 +256,9 @@ export class Route {
   }
 
   /** The grace period is over: give up what is in flight. */
-  private cut(graceMs: number): void {
+  private abort(graceMs: number): void {
     const error = coreErrors.GRACE_OVER({ route: this.name, ms: graceMs });
-    this.connection?.cut(error);
+    this.connection?.abort(error);
     this.bridge.log.warn(error.message);
   }
 }

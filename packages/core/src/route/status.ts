@@ -35,4 +35,4 @@ export interface RouteStatus {
 }
 
 /** States in which nothing is wrong with the route itself. */
-export const WELL: readonly RouteState[] = ["running", "stopping", "completed", "stopped"];
+export const HEALTHY_STATES: readonly RouteState[] = ["running", "stopping", "completed", "stopped"];

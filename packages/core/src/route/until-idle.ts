@@ -1,54 +1,90 @@
 import type { OpenScope } from "../bridge/open.ts";
-import type { ResolvedEndpoint } from "../config/resolve.ts";
+import { endOfInput } from "../contract/end-of-input.ts";
 import type { Consumer, Delivery } from "../contract/endpoint.ts";
 import { coreErrors } from "../errors/errors.ts";
 import type { MqbError } from "../errors/mqb-error.ts";
-import { batchOf } from "../message/batch.ts";
 import { orAborted } from "./within.ts";
 
-/** How long a source that was told to stop waiting has to heed it. */
-export const RECEIVE_LIMIT_MS = 1000;
+/** Grace period for `receive` to settle after its signal aborts. */
+export const RECEIVE_GRACE_MS = 1000;
 
 /**
- * A source as a drain reads it: empty at its end, or after a silence where it does not know its end. One that does not stop
- * waiting when it is told to is not waited for; whoever asks it again gets a `connection` error, and opens it anew.
+ * Makes an unbounded source drainable: `receive` rejects with `endOfInput()` after `drainIdleMs` without a message or a
+ * commit. It wraps the transport directly, so time spent in middlewares is not idle time.
+ *
+ * A source with a prefetch window is also idle while it waits for acks. The end is still reported, so that middlewares
+ * flush what they buffer, but any later commit makes the route read again.
  */
-export function untilIdle(consumer: Consumer, { type, input }: ResolvedEndpoint, scope: OpenScope): Consumer {
-  if (input!.bounded) return consumer;
+export function untilIdle(consumer: Consumer, type: string, scope: OpenScope): Consumer {
   const { clock, log, drainIdleMs } = scope.bridge;
-  let noAnswer: MqbError | undefined;
+  /** Set once the source has ignored an abort. Its `receive` is still pending, so it can only be reopened. */
+  let unresponsive: MqbError | undefined;
+  let idleSince: number | undefined;
+  let timedOut = false;
+  let uncommitted = 0;
+  let restartTimer: (() => void) | undefined;
 
-  const receive = async (max: number, signal: AbortSignal): Promise<Delivery> => {
-    if (noAnswer) throw noAnswer;
-    const idle = new AbortController();
-    const deaf = new AbortController();
-    let cancel = clock.timer(drainIdleMs, () => {
-      idle.abort();
-      cancel = clock.timer(RECEIVE_LIMIT_MS, () => deaf.abort());
-    });
-    const stop = (): void => {
-      cancel();
-      idle.abort(signal.reason);
+  function track(delivery: Delivery): Delivery {
+    idleSince = undefined;
+    timedOut = false;
+    uncommitted += 1;
+    return {
+      batch: delivery.batch,
+      release: () => delivery.release?.(),
+      async commit(dispositions) {
+        await delivery.commit(dispositions);
+        uncommitted -= 1;
+        idleSince = undefined;
+        restartTimer?.();
+        if (timedOut) scope.accounting.source.rereads += 1;
+      },
     };
-    signal.addEventListener("abort", stop, { once: true });
-    if (signal.aborted) stop();
+  }
+
+  async function receive(max: number, signal: AbortSignal): Promise<Delivery> {
+    if (unresponsive) throw unresponsive;
+    const interrupt = new AbortController();
+    const abandon = new AbortController();
+    const onIdle = (): void => {
+      timedOut = true;
+      interrupt.abort();
+      cancelTimer = clock.timer(RECEIVE_GRACE_MS, () => abandon.abort());
+    };
+    const onAbort = (): void => {
+      cancelTimer();
+      interrupt.abort(signal.reason);
+    };
+    let cancelTimer = clock.timer(drainIdleMs, onIdle);
+    restartTimer = () => {
+      if (interrupt.signal.aborted) return;
+      cancelTimer();
+      cancelTimer = clock.timer(drainIdleMs, onIdle);
+    };
+    idleSince ??= clock.monotonic();
+    signal.addEventListener("abort", onAbort, { once: true });
+    if (signal.aborted) onAbort();
     try {
-      return await orAborted(consumer.receive(max, idle.signal), deaf.signal);
+      const delivery = await orAborted(consumer.receive(max, interrupt.signal), abandon.signal);
+      if (delivery.batch.length > 0) return track(delivery);
+      // A polling source returns empty batches instead of blocking until the timer fires.
+      const idleMs = idleSince === undefined ? 0 : clock.monotonic() - idleSince;
+      if (signal.aborted || (!interrupt.signal.aborted && idleMs < drainIdleMs)) return delivery;
+      timedOut = true;
+      if (uncommitted === 0) await delivery.commit();
     } catch (error) {
-      if (deaf.signal.aborted) {
-        noAnswer = coreErrors.NO_ANSWER({ input: type, ms: RECEIVE_LIMIT_MS });
-        log.warn(`route ${scope.route}: ${noAnswer.message}`, { route: scope.route });
-        return NOTHING;
+      if (abandon.signal.aborted) {
+        unresponsive = coreErrors.INPUT_UNRESPONSIVE({ input: type, ms: RECEIVE_GRACE_MS });
+        log.warn(`route ${scope.route}: ${unresponsive.message}`, { route: scope.route });
+      } else if (signal.aborted || !interrupt.signal.aborted || (error as Error | undefined)?.name !== "AbortError") {
+        throw error;
       }
-      const aborted = (error as { name?: unknown } | null | undefined)?.name === "AbortError";
-      if (idle.signal.aborted && (aborted || signal.aborted)) return NOTHING;
-      throw error;
     } finally {
-      cancel();
-      signal.removeEventListener("abort", stop);
+      restartTimer = undefined;
+      cancelTimer();
+      signal.removeEventListener("abort", onAbort);
     }
-  };
+    throw endOfInput();
+  }
+
   return { receive, close: () => consumer.close(), ...(consumer.status && { status: () => consumer.status!() }) };
 }
-
-export const NOTHING: Delivery = { batch: batchOf([]), commit: async () => {} };

@@ -11,23 +11,23 @@ const FAST_MS = 1;
  */
 export class Yielder {
   private calls = 0;
-  private nextLook = 1;
+  private checkInterval = 1;
   private sliceStart = performance.now();
-  private lastLook = this.sliceStart;
+  private lastCheck = this.sliceStart;
 
   /** A promise to await when the slice is used up, else `undefined`. Called once per batch. */
-  turn(): Promise<void> | undefined {
-    if (++this.calls < this.nextLook) return undefined;
+  yieldIfDue(): Promise<void> | undefined {
+    if (++this.calls < this.checkInterval) return undefined;
     const now = performance.now();
     this.calls = 0;
-    this.nextLook = now - this.lastLook < FAST_MS ? FAST_CALLS : 1;
-    this.lastLook = now;
-    return now - this.sliceStart < SLICE_MS ? undefined : this.rest();
+    this.checkInterval = now - this.lastCheck < FAST_MS ? FAST_CALLS : 1;
+    this.lastCheck = now;
+    return now - this.sliceStart < SLICE_MS ? undefined : this.yieldNow();
   }
 
-  private async rest(): Promise<void> {
+  private async yieldNow(): Promise<void> {
     await nextTurn();
     this.sliceStart = performance.now();
-    this.lastLook = this.sliceStart;
+    this.lastCheck = this.sliceStart;
   }
 }

@@ -56,7 +56,9 @@ describe("what a definition finds", () => {
     expect(seen).toEqual([
       {
         ...around,
-        children: [{ path: "to", side: "output", endpoint: { file: { path: "f" } }, type: "file", output: OUTPUT }],
+        children: [
+          { path: "to", side: "output", endpoint: { file: { path: "f" } }, type: "file", output: OUTPUT, hints: {} },
+        ],
       },
       { ...around, children: [] },
     ]);

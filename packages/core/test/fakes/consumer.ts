@@ -1,4 +1,5 @@
 import type { Disposition } from "../../src/contract/disposition.ts";
+import { endOfInput } from "../../src/contract/end-of-input.ts";
 import type { Consumer, Delivery } from "../../src/contract/endpoint.ts";
 import { batchOf, type MessageBatch } from "../../src/message/batch.ts";
 import { Message } from "../../src/message/message.ts";
@@ -14,7 +15,7 @@ export interface Commit {
 
 /**
  * A source that does one step of its script at each `receive`. After the last one it waits until it is told to stop, or,
- * with `ends`, says "nothing" each time. Takes no part in redelivery: a test scripts it.
+ * with `ends`, reports the end of input each time. Takes no part in redelivery: a test scripts it.
  */
 export class FakeConsumer implements Consumer {
   readonly commits: Commit[] = [];
@@ -35,7 +36,8 @@ export class FakeConsumer implements Consumer {
   async receive(max: number, signal: AbortSignal): Promise<Delivery> {
     this.asked.push(max);
     const step = this.steps.shift();
-    if (step === undefined) return this.ends ? this.deliver([]) : await untilAborted(signal);
+    if (step === undefined && this.ends) throw endOfInput();
+    if (step === undefined) return await untilAborted(signal);
     if (step instanceof Error) throw step;
     return typeof step === "function" ? await step(max, signal) : this.deliver(step);
   }

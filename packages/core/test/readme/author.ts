@@ -3,6 +3,7 @@ import {
   type ConfigSchema,
   defineEndpoint,
   definePlugin,
+  endOfInput,
   type InputCapabilities,
   Message,
   MqbError,
@@ -37,6 +38,7 @@ const shelf = defineEndpoint<Settings>({
       if (!texts) throw new MqbError("SHELF_NO_TOPIC", "config", `there is no topic "${topic}"`);
       return {
         async receive(max) {
+          if (texts.length === 0) throw endOfInput();
           const taken = texts.splice(0, max);
           return {
             batch: batchOf(taken.map((text) => new Message(text))),

@@ -14,8 +14,8 @@ describe("a route", () => {
     const h = harness({ consumer, publisher, route: drain });
     const result = await runToEnd(h);
     expect(publisher.sent).toEqual([["a", "b"], ["c"]]);
-    expect(events).toEqual(["send 2", "commit a,b", "send 1", "commit c", "commit "]);
-    expect(consumer.commits.map(({ dispositions }) => dispositions)).toEqual([undefined, undefined, undefined]);
+    expect(events).toEqual(["send 2", "commit a,b", "send 1", "commit c"]);
+    expect(consumer.commits.map(({ dispositions }) => dispositions)).toEqual([undefined, undefined]);
     expect(result).toMatchObject({ outcome: "completed", accounting: { received: 3, delivered: 3, inFlight: 0 } });
     expect([consumer.closed, publisher.closed]).toEqual([1, 1]);
   });

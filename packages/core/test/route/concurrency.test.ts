@@ -79,7 +79,7 @@ describe("commit_concurrency_limit", () => {
   });
 
   it("counts empty batches that wait for their turn, so that an idle source does not pile them up", async () => {
-    const consumer = new FakeConsumer([["slow"]], { ends: true });
+    const consumer = new FakeConsumer([["slow"], ...Array.from({ length: 100 }, () => [])]);
     const publisher = new FakePublisher(() => new Promise(() => {}));
     const { route, clock } = harness({
       consumer,

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { ACK, failed, nack } from "../../src/contract/disposition.ts";
+import { endOfInput } from "../../src/contract/end-of-input.ts";
 import type { Delivery } from "../../src/contract/endpoint.ts";
 import { MqbError } from "../../src/errors/mqb-error.ts";
 import { FakeConsumer, type Step, untilAborted } from "../fakes/consumer.ts";
@@ -16,6 +17,7 @@ const busy = failed(new MqbError("X", "retryable", "busy"));
 function positioned(texts: readonly string[]): FakeConsumer {
   let [next, epoch] = [0, 0];
   const receive: Step = (max) => {
+    if (next >= texts.length) throw endOfInput();
     const from = next;
     const mine = epoch;
     const delivery = consumer.deliver(texts.slice(from, from + max));
@@ -36,7 +38,7 @@ function positioned(texts: readonly string[]): FakeConsumer {
 }
 
 describe("a drain of a source that knows its end", () => {
-  it("ends at the first empty batch, without any pause", async () => {
+  it("ends at the end of input, without any pause", async () => {
     const consumer = new FakeConsumer([["a"], ["b"]], { ends: true });
     const h = harness({ consumer, route: drain });
     expect(await h.route.start()).toBe("running");
@@ -66,7 +68,7 @@ describe("a drain of a source that knows its end", () => {
 
   it("reads on when something in flight came back after the source had seemed empty", async () => {
     const gate = deferred();
-    const consumer = new FakeConsumer([["a"], [], ["a again"]], { ends: true });
+    const consumer = new FakeConsumer([["a"], endOfInput(), ["a again"]], { ends: true });
     const publisher = new FakePublisher((_, call) => (call === 1 ? gate.promise.then(() => [busy]) : undefined));
     const h = harness({ consumer, publisher, route: { ...drain, concurrency: 2 } });
     await h.route.start();
@@ -80,7 +82,7 @@ describe("a drain of a source that knows its end", () => {
   });
 
   it("reads on when only a middleware has given something back after the source had seemed empty", async () => {
-    const consumer = new FakeConsumer([["a", "b"], [], ["a again"], []], { ends: true });
+    const consumer = new FakeConsumer([["a", "b"], endOfInput(), ["a again"]], { ends: true });
     let first = true;
     // Gives back at the commit what the sink has taken, as one does that could not store its state.
     const forgetful = middleware({
@@ -333,33 +335,5 @@ describe("a drain whose connection fails", () => {
     const result = await runToEnd(h);
     expect(opened).toBe(11);
     expect(result.error).toMatchObject({ code: "MQB_CORE_DRAIN_GAVE_UP", cause: away });
-  });
-});
-
-describe("a batch that a middleware has emptied", () => {
-  it("is not the end of a drain, and is committed in its turn", async () => {
-    const gate = deferred();
-    const consumer: FakeConsumer = new FakeConsumer(
-      [["slow"], () => ({ ...consumer.deliver([]), emptied: true }), ["last"]],
-      { ends: true },
-    );
-    const publisher = new FakePublisher((_, call) => (call === 1 ? gate.promise.then(() => undefined) : undefined));
-    const h = harness({ consumer, publisher, input: { orderedCommit: true }, route: { ...drain, concurrency: 3 } });
-    await h.route.start();
-    await until(() => publisher.sent.length === 2);
-    expect(consumer.commits).toEqual([]);
-    gate.resolve();
-    expect(await h.route.done).toMatchObject({ outcome: "completed", accounting: { delivered: 2 } });
-    expect(consumer.commits.map(({ texts }) => texts.join())).toEqual(["slow", "", "last", ""]);
-  });
-
-  it("is committed at once when nothing older is in flight, and costs no pause", async () => {
-    const emptied = Array.from({ length: 100 }, () => () => ({ ...consumer.deliver([]), emptied: true }));
-    const consumer: FakeConsumer = new FakeConsumer(emptied);
-    const h = harness({ consumer });
-    await h.route.start();
-    await until(() => consumer.commits.length === 100);
-    expect(h.clock.time).toBe(0);
-    await h.clock.run(h.route.stop());
   });
 });

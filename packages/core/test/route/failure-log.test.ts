@@ -36,8 +36,8 @@ describe("messages that go back", () => {
   it("are logged once per batch, ten times of each cause", () => {
     const log = new FakeLogger();
     const drops = new Drops("r", log);
-    for (let i = 0; i < 50; i++) drops.returned(3, `id${i}`, of("MQB_A"));
-    drops.returned(1, "x", of("MQB_B"));
+    for (let i = 0; i < 50; i++) drops.logNack(3, `id${i}`, of("MQB_A"));
+    drops.logNack(1, "x", of("MQB_B"));
     expect(log.at("warn")).toHaveLength(11);
     expect(log.at("warn")[0]).toBe("3 messages, the first of them id0, go back to the source: because of MQB_A");
     expect(log.at("warn")[10]).toBe("Message x goes back to the source: because of MQB_B");

@@ -45,9 +45,9 @@ describe("a route whose ends are always ready", () => {
 describe("giving the event loop a turn", () => {
   it("happens when a slice of time is used up, and not before", () => {
     const yielder = new Yielder();
-    expect(yielder.turn()).toBeUndefined();
+    expect(yielder.yieldIfDue()).toBeUndefined();
     busyFor(20);
-    const turns = Array.from({ length: 20 }, () => yielder.turn());
+    const turns = Array.from({ length: 20 }, () => yielder.yieldIfDue());
     expect(turns.some((turn) => turn !== undefined)).toBe(true);
   });
 
@@ -56,7 +56,7 @@ describe("giving the event loop a turn", () => {
     const rests: number[] = [];
     for (let i = 0; i < 40; i++) {
       busyFor(3);
-      const turn = yielder.turn();
+      const turn = yielder.yieldIfDue();
       if (!turn) continue;
       rests.push(i);
       await turn;

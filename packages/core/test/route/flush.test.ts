@@ -14,7 +14,7 @@ describe("a flush", () => {
     const h = harness({ consumer, route: { exit_on_empty: true } });
     h.publisher.onFlush = () => void events.push("flush");
     await runToEnd(h);
-    expect(events).toEqual(["commit a", "commit ", "flush"]);
+    expect(events).toEqual(["commit a", "flush"]);
   });
 
   it("that fails, fails the route: what was acked may be lost", async () => {

@@ -80,7 +80,7 @@ describe("a limit", () => {
           const delivery = await inner.receive(max, signal);
           const kept = Uint32Array.from([...delivery.batch].flatMap((m, i) => (Number(m.text()) % 2 === 1 ? [i] : [])));
           accounting.settle("filtered", delivery.batch.length - kept.length);
-          return { batch: delivery.batch.select(kept), emptied: kept.length === 0, commit: () => delivery.commit() };
+          return { batch: delivery.batch.select(kept), commit: () => delivery.commit() };
         },
       }),
     });

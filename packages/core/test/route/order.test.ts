@@ -168,7 +168,7 @@ describe("sends", () => {
     const consumer = new FakeConsumer([
       ["fails"],
       () => consumer.deliver([]),
-      () => ({ ...consumer.deliver([]), emptied: true }),
+      () => ({ ...consumer.deliver([]) }),
       ["skip"],
       ["throws"],
       ["last"],

@@ -37,6 +37,7 @@ describe("outcomes", () => {
     expect(consumer.commits[0]!.dispositions![1]).toEqual({ type: "reply", message: answer });
     expect(status.accounting).toEqual({
       received: 6,
+      rejected: 0,
       delivered: 1,
       replied: 1,
       filtered: 1,

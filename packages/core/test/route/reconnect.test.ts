@@ -86,19 +86,21 @@ describe("a route that lost its connection", () => {
     await clock.run(route.stop());
   });
 
-  it("ends when opening again finds the configuration wrong", async () => {
+  it("keeps retrying when a reopen fails with a config error", async () => {
     let calls = 0;
     const { route, clock } = harness({
       consumer: () => {
         calls += 1;
-        if (calls > 1) throw new MqbError("MQB_TOPIC", "config", "topic was deleted");
-        return new FakeConsumer([away]);
+        if (calls === 2 || calls === 3) throw new MqbError("MQB_TOPIC", "config", "topic was deleted");
+        return new FakeConsumer(calls === 1 ? [away] : [["a"]]);
       },
     });
     await route.start();
-    const result = await clock.run(route.done);
-    expect(result).toMatchObject({ outcome: "failed", error: { code: "MQB_TOPIC" } });
-    expect(calls).toBe(2);
+    await clock.advance(6000);
+    expect(route.status()).toMatchObject({ state: "reconnecting", healthy: false, error: "topic was deleted" });
+    await clock.advance(30_000);
+    expect(route.status()).toMatchObject({ healthy: true, accounting: { delivered: 1 } });
+    await clock.run(route.stop());
   });
 
   it("waits no longer than the start timeout for an end that does not open again", async () => {

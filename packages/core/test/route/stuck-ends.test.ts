@@ -54,6 +54,7 @@ describe("a stop ends", () => {
     consumer.onCommit = () => never();
     const h = harness({ consumer, input: { orderedCommit: true }, route: { concurrency: 2 } });
     await h.route.start();
+    await settled();
     expect(await stopping(h)).toMatchObject({ ms: 5250, result: { outcome: "stopped", accounting: { delivered: 2 } } });
   });
 

@@ -7,6 +7,7 @@ import {
   defineEndpoint,
   type EndpointDefinition,
   type EndpointStatus,
+  endOfInput,
   failed,
   type InputCapabilities,
   type MaybePromise,
@@ -101,7 +102,12 @@ export function endpointOf(name: string, factory: EndpointFactory, options: Endp
     schema: ANY_CONFIG,
     input: {
       capabilities: () => ({ ...INPUT, ...options.input }),
-      open: async (config, context) => new CodeConsumer(name, await open(config, context, "receiveBatch")),
+      open: async (config, context) =>
+        new CodeConsumer(
+          name,
+          await open(config, context, "receiveBatch"),
+          context.draining && options.input?.bounded !== false,
+        ),
     },
     output: {
       capabilities: () => ({ ...OUTPUT, ...options.output }),
@@ -135,9 +141,16 @@ class CodeEnd {
 
 class CodeConsumer extends CodeEnd implements Consumer {
   private waiting: AbortController | undefined;
+  private readonly endsWhenEmpty: boolean;
+
+  constructor(name: string, code: CodeEndpoint, endsWhenEmpty: boolean) {
+    super(name, code);
+    this.endsWhenEmpty = endsWhenEmpty;
+  }
 
   async receive(max: number, signal: AbortSignal): Promise<Delivery> {
     const messages = await this.next(max, signal);
+    if (messages.length === 0 && this.endsWhenEmpty && !signal.aborted) throw endOfInput();
     if (messages.length > max) throw errors.TOO_MANY({ endpoint: this.name, asked: max, got: messages.length });
     return {
       batch: batchOf(messages),

@@ -143,7 +143,7 @@ function changedConsumer(
       const { messages, positions } = await sift([...delivery.batch]);
       if (messages.length < length) dropped(length - messages.length);
       const batch = batchOf(messages);
-      if (messages.length === 0) return { batch, emptied: true, commit: () => delivery.commit() };
+      if (messages.length === 0) return { batch, commit: () => delivery.commit() };
       if (messages.length === length) return { batch, commit: (own) => delivery.commit(own) };
       return { batch, commit: (own) => delivery.commit(own && scatter(length, positions, own, ACK, ACK)) };
     },

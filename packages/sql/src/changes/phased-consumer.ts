@@ -1,4 +1,4 @@
-import { batchOf, type Consumer, type Delivery, type EndpointStatus } from "@mqb/core/plugin";
+import { batchOf, type Consumer, type Delivery, type EndpointStatus, endOfInput } from "@mqb/core/plugin";
 
 /** Reads rows of tables. An empty batch stands for the end, or for a stop. */
 export interface TablesConsumer extends Consumer {
@@ -43,9 +43,7 @@ export class PhasedConsumer implements Consumer {
       if (this.tables.isDone) await this.goOn();
     }
     if (this.current !== this.tables) return this.current.receive(max, signal);
-    const end = this.phases.end?.();
-    if (end) throw end;
-    return NOTHING;
+    throw this.phases.end?.() ?? endOfInput();
   }
 
   async close(): Promise<void> {

@@ -1,4 +1,4 @@
-import { batchOf, type Delivery } from "@mqb/core/plugin";
+import { batchOf, type Delivery, endOfInput } from "@mqb/core/plugin";
 import type { Pauses } from "./pause.ts";
 
 const NOTHING: Delivery = { batch: batchOf([]), commit: async () => {} };
@@ -30,6 +30,7 @@ export async function untilThere({ pauses, stop, isDone, next }: Asking): Promis
       pauses.reset();
       return delivery;
     }
-    if (isOver || !(await pauses.wait(stop))) return NOTHING;
+    if (isOver) throw endOfInput();
+    if (!(await pauses.wait(stop))) return NOTHING;
   }
 }

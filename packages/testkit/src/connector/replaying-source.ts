@@ -1,4 +1,4 @@
-import { batchOf, type Consumer, type Delivery, type EndpointStatus, type Message } from "@mqb/core/plugin";
+import { batchOf, type Consumer, type Delivery, type EndpointStatus, endOfInput, type Message } from "@mqb/core/plugin";
 
 /** A source in memory that gives its messages in order until they are acked, also after it was closed and opened again. */
 export class ReplayingSource implements Consumer {
@@ -9,7 +9,10 @@ export class ReplayingSource implements Consumer {
   private opening = 0;
   private allowed = Number.POSITIVE_INFINITY;
 
-  constructor(messages: readonly Message[]) {
+  private readonly draining: boolean;
+
+  constructor(messages: readonly Message[], { draining = false } = {}) {
+    this.draining = draining;
     this.waiting = [...messages];
   }
 
@@ -19,6 +22,7 @@ export class ReplayingSource implements Consumer {
   }
 
   async receive(max: number): Promise<Delivery> {
+    if (this.draining && this.waiting.length === 0) throw endOfInput();
     const room = Math.max(0, this.allowed - this.acked - this.taken.size);
     const messages = this.waiting.splice(0, Math.min(max, room));
     const { opening } = this;

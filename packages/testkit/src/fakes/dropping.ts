@@ -24,7 +24,6 @@ export function dropping(drops: (message: Message) => boolean): MiddlewareDefini
         accounting.settle("filtered", batch.length - kept.length);
         return {
           batch: batch.select(kept),
-          ...(kept.length === 0 && { emptied: true }),
           commit: (given) => delivery.commit(given && scatter(batch.length, kept, given, ACK, ACK)),
         };
       },

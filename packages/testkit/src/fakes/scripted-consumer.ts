@@ -5,6 +5,7 @@ import {
   type Delivery,
   type Disposition,
   type EndpointStatus,
+  endOfInput,
   type MessageBatch,
 } from "@mqb/core/plugin";
 
@@ -18,7 +19,7 @@ export interface ScriptedDelivery {
   readonly committed: Promise<readonly Disposition[]>;
 }
 
-type Step = { readonly batch: MessageBatch; readonly emptied: boolean } | { readonly error: unknown };
+type Step = { readonly batch: MessageBatch } | { readonly error: unknown };
 
 interface Waiting {
   readonly max: number;
@@ -63,12 +64,17 @@ export class ScriptedConsumer implements Consumer {
 
   /** Gives these messages (or this batch) at the next `receive`. */
   push(batch: MessageBatch | Parameters<typeof batchOf>[0]): this {
-    return this.add({ batch: isBatch(batch) ? batch : batchOf(batch), emptied: false });
+    return this.add({ batch: isBatch(batch) ? batch : batchOf(batch) });
   }
 
-  /** Gives an empty batch: nothing for now; the end of a drain. With `emptied`: a middleware took everything out. */
-  pushEmpty(emptied = false): this {
-    return this.add({ batch: batchOf([]), emptied });
+  /** Makes one `receive` reject with `endOfInput()`, which ends a drain. */
+  pushEnd(): this {
+    return this.pushError(endOfInput());
+  }
+
+  /** Delivers an empty batch, which does not end a drain. */
+  pushEmpty(): this {
+    return this.add({ batch: batchOf([]) });
   }
 
   /** A `receive` rejects with this error, after what was pushed before. */
@@ -118,7 +124,7 @@ export class ScriptedConsumer implements Consumer {
       const stop = (): void => {
         if (!this.waiting) return;
         this.waiting = undefined;
-        resolve(this.deliver(batchOf([]), false));
+        resolve(this.deliver(batchOf([])));
       };
       signal.addEventListener("abort", stop, { once: true });
       this.waiting = {
@@ -144,7 +150,7 @@ export class ScriptedConsumer implements Consumer {
 
   async close(): Promise<void> {
     this.closes++;
-    this.waiting?.resolve(this.deliver(batchOf([]), false));
+    this.waiting?.resolve(this.deliver(batchOf([])));
     this.waiting = undefined;
   }
 
@@ -168,14 +174,14 @@ export class ScriptedConsumer implements Consumer {
       waiting.reject(step.error);
       return;
     }
-    const { batch, emptied } = step;
+    const { batch } = step;
     if (batch.length > waiting.max) {
-      this.steps.unshift({ batch: batch.select(range(waiting.max, batch.length)), emptied });
-      waiting.resolve(this.deliver(batch.select(range(0, waiting.max)), emptied));
-    } else waiting.resolve(this.deliver(batch, emptied));
+      this.steps.unshift({ batch: batch.select(range(waiting.max, batch.length)) });
+      waiting.resolve(this.deliver(batch.select(range(0, waiting.max))));
+    } else waiting.resolve(this.deliver(batch));
   }
 
-  private deliver(batch: MessageBatch, emptied: boolean): Delivery {
+  private deliver(batch: MessageBatch): Delivery {
     const given = new Given(batch);
     this.given.push(given);
     const commit = async (dispositions?: readonly Disposition[]): Promise<void> => {
@@ -189,8 +195,7 @@ export class ScriptedConsumer implements Consumer {
       }
       await this.commitGate;
     };
-    const delivery = this.ofClass ? new Handle(batch, commit) : { batch, commit };
-    return emptied ? Object.assign(delivery, { emptied }) : delivery;
+    return this.ofClass ? new Handle(batch, commit) : { batch, commit };
   }
 }
 

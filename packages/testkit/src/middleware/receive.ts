@@ -18,7 +18,7 @@ export async function receiveAll(
   const messages: Message[] = [];
   while (messages.length < count) {
     const delivery = await receive(lab);
-    if (delivery.batch.length === 0 && !delivery.emptied && deliveries.length > count) {
+    if (delivery.batch.length === 0 && deliveries.length > count + 100) {
       fail(`only ${messages.length} of ${count} messages came`);
     }
     deliveries.push(delivery);

@@ -1,4 +1,4 @@
-import { batchOf, type Consumer, type Delivery, type EndpointStatus, type Message } from "@mqb/core/plugin";
+import { batchOf, type Consumer, type Delivery, type EndpointStatus, endOfInput, type Message } from "@mqb/core/plugin";
 
 /** A source of given messages that takes back what is nacked, and ends when nothing is left for now. */
 export class ReturningSource implements Consumer {
@@ -16,6 +16,7 @@ export class ReturningSource implements Consumer {
 
   async receive(max: number): Promise<Delivery> {
     if (this.closed) this.violations.push("receive was called after close");
+    if (this.queue.length === 0) throw endOfInput();
     const given = this.queue.splice(0, max);
     let committed = false;
     return {

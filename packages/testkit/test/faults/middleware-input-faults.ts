@@ -49,14 +49,11 @@ export const inputFaults: MiddlewareFaults = {
       },
     }),
   },
-  "forgets that a batch was emptied below it": {
-    scenario: "stays marked as emptied",
+  "swallows the end of input": {
+    scenario: "passes on the end of input",
     input: (inner) => ({
       ...passConsumer(inner, none),
-      async receive(max, signal) {
-        const { batch, commit } = bound(await inner.receive(max, signal));
-        return { batch, commit };
-      },
+      receive: (max, signal) => inner.receive(max, signal).catch(() => inner.receive(max, signal)),
     }),
   },
   "copies payloads on an input": {

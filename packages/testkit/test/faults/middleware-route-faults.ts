@@ -47,7 +47,7 @@ const FAULTS: readonly [name: string, scenario: string, input: InputWrap, output
   [
     "loses messages without a word",
     "every message arrives once and is acked",
-    receiving((delivery) => ({ ...delivery, batch: delivery.batch.select(new Uint32Array(0)), emptied: true })),
+    receiving((delivery) => ({ ...delivery, batch: delivery.batch.select(new Uint32Array(0)) })),
     losesFirst,
   ],
   [

@@ -5,6 +5,7 @@ import {
   type Delivery,
   defineEndpoint,
   definePlugin,
+  endOfInput,
   type Message,
   MqbError,
   type OpenContext,
@@ -93,6 +94,7 @@ class LogConsumer implements Consumer {
     }
     // As with a broker that only knows one position: what was nacked comes again after a new opening.
     if (this.nacked) throw new MqbError("MQB_LOG_NACKED", "connection", "a message was nacked: read again from there");
+    if (this.draining && this.position >= this.log.messages.length) throw endOfInput();
     const from = this.position;
     const messages = signal.aborted || this.closed ? [] : this.log.messages.slice(from, from + max);
     this.position += messages.length;

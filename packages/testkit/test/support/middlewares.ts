@@ -77,7 +77,7 @@ export const filterConsumer: InputWrap = (inner, { accounting }) => ({
     const batch = delivery.batch.select(kept);
     const commit = (dispositions?: readonly Disposition[]): Promise<void> =>
       delivery.commit(dispositions && scatter(delivery.batch.length, kept, dispositions, ACK, ACK));
-    return batch.length === 0 ? { batch, emptied: true, commit } : { batch, commit };
+    return { batch, commit };
   },
 });
 

@@ -7,6 +7,7 @@ import {
   type Delivery,
   defineEndpoint,
   definePlugin,
+  endOfInput,
   failed,
   type InputCapabilities,
   type Message,
@@ -128,6 +129,7 @@ class QueueConsumer implements Consumer {
   async receive(max: number, signal: AbortSignal): Promise<Delivery> {
     const stop = AbortSignal.any([signal, this.closing.signal]);
     while (this.topic.waiting.length === 0 && !stop.aborted && !this.draining) await this.topic.changed(stop);
+    if (this.draining && this.topic.waiting.length === 0) throw endOfInput();
     const entries = stop.aborted ? [] : this.topic.take(max);
     for (const entry of entries) this.taken.add(entry);
     return {

@@ -113,7 +113,6 @@ export class SharedDeduplicator implements Consumer {
     const dispositions = new Array<Disposition>(length).fill(nack(errors.STORE_GONE({}, { cause: error })));
     return {
       batch: delivery.batch.select(new Uint32Array(0)),
-      emptied: true,
       commit: () => delivery.commit(dispositions),
     };
   }
@@ -148,7 +147,7 @@ export class SharedDeduplicator implements Consumer {
     const release = (): void => delivery.release?.();
     if (kept.length === batch.length) return { batch, commit, release };
     const rest = batch.select(Uint32Array.from(kept));
-    return kept.length > 0 ? { batch: rest, commit, release } : { batch: rest, commit, release, emptied: true };
+    return { batch: rest, commit, release };
   }
 
   private async commit(

@@ -1,4 +1,4 @@
-import { batchOf, type Consumer, type Delivery, type EndpointStatus, type Logger } from "@mqb/core/plugin";
+import { batchOf, type Consumer, type Delivery, type EndpointStatus, endOfInput, type Logger } from "@mqb/core/plugin";
 import {
   type CsvStreamHeader,
   createDecoder,
@@ -295,7 +295,8 @@ export class FileConsumer implements Consumer {
   /** What was read of a stream may come back still; only when it is settled the source is finished. */
   private async afterEnd(signal: AbortSignal): Promise<boolean> {
     if (!this.sawHeader) this.lookForLoneCr();
-    if (this.options.draining || this.opened!.regular) return false;
+    if (this.options.draining) throw endOfInput();
+    if (this.opened!.regular) return false;
     if (this.ledger.empty) throw fileErrors.STREAM_ENDED({ path: this.options.path });
     // Any commit ends the wait.
     await this.wait(new Promise<never>(() => {}), signal);

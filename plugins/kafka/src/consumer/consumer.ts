@@ -1,4 +1,11 @@
-import { batchOf, type Consumer, type Delivery, type EndpointStatus, type OpenContext } from "@mqb/core/plugin";
+import {
+  batchOf,
+  type Consumer,
+  type Delivery,
+  type EndpointStatus,
+  endOfInput,
+  type OpenContext,
+} from "@mqb/core/plugin";
 import { asEnvironmentFault } from "../classify.ts";
 import type { KafkaClient } from "../client/client.ts";
 import { kafkaErrors } from "../errors.ts";
@@ -156,7 +163,8 @@ export class KafkaConsumer implements Consumer, FetchHost {
       if (this.closed) throw kafkaErrors.CLOSED({ what: "input" });
       const delivery = this.paused ? undefined : this.take(max);
       if (delivery) return delivery;
-      if (signal.aborted || this.isDrained()) return NOTHING;
+      if (signal.aborted) return NOTHING;
+      if (this.isDrained()) throw endOfInput();
       await this.somethingNew(signal);
     }
   }

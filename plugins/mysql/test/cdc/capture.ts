@@ -1,7 +1,7 @@
 import type { Consumer, Delivery, Message } from "@mqb/core/plugin";
 import { systemClock } from "@mqb/core/plugin";
 import standard from "@mqb/standard";
-import { type FakeContext, fakeContext, type RecordingLogger, recordingLogger, within } from "@mqb/testkit";
+import { emptyAtEnd, type FakeContext, fakeContext, type RecordingLogger, recordingLogger, within } from "@mqb/testkit";
 import { cdcSchema } from "../../src/cdc/config.ts";
 import plugin from "../../src/index.ts";
 
@@ -40,7 +40,7 @@ export class Capture {
   }
 
   receive(max = 1000, ms = 10_000): Promise<Delivery> {
-    return within(this.consumer.receive(max, new AbortController().signal), "a batch", ms);
+    return within(this.consumer.receive(max, new AbortController().signal).catch(emptyAtEnd), "a batch", ms);
   }
 
   /** At least so many messages, acked batch by batch. */

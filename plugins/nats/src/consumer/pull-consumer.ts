@@ -4,6 +4,7 @@ import {
   type Delivery,
   type Disposition,
   type EndpointStatus,
+  endOfInput,
   type MessageBatch,
   type MqbError,
   type OpenContext,
@@ -109,7 +110,10 @@ export class PullConsumer implements Consumer, Watcher {
         continue;
       }
       if (this.queue.length > 0) return this.deliver(max);
-      if (draining && !isExpected && (await this.isDrained(signal))) break;
+      if (draining && !isExpected && (await this.isDrained(signal))) {
+        if (this.failure || signal.aborted || stop.aborted) break;
+        throw endOfInput();
+      }
       isExpected = false;
       await this.queue.arrival(signal, clock, draining ? DRAIN_POLL_MS : undefined);
     }

@@ -37,10 +37,7 @@ export class Ahead {
   async within(ms: number, max: number, signal: AbortSignal): Promise<Delivery | undefined> {
     const delivery = await this.inTime(ms, max, signal);
     if (delivery || this.keepsReads) return delivery;
-    const last = await this.endRead();
-    if (!last || last.batch.length > 0 || signal.aborted) return last;
-    // It says nothing about the source that a read was empty which was ended before its time.
-    return { batch: last.batch, emptied: last.emptied || "held", commit: (dispositions) => last.commit(dispositions) };
+    return await this.endRead();
   }
 
   /** The next `receive` rejects with this error. */

@@ -5,14 +5,14 @@ import { joinDeliveries } from "../batch/join-deliveries.ts";
 import { Pauses } from "../pause.ts";
 import type { BufferSettings } from "./definition.ts";
 
-type Context = Pick<MiddlewareContext<InputCapabilities>, "clock" | "draining" | "below">;
+type Context = Pick<MiddlewareContext<InputCapabilities>, "accounting" | "clock" | "below">;
 
 /** How long a source that has nothing for now is left alone. */
 const AGAIN_MS = 10;
 
 /** Behind the first messages, waits for more. What a read gives that ends with the time still belongs to the batch. */
 export function bufferedConsumer(inner: Consumer, settings: BufferSettings, context: Context): Consumer {
-  const { clock, draining, below } = context;
+  const { accounting, clock, below } = context;
   const ahead = new Ahead(inner, clock, below);
   const pauses = new Pauses(clock);
 
@@ -23,13 +23,14 @@ export function bufferedConsumer(inner: Consumer, settings: BufferSettings, cont
     while (room > 0) {
       const left = until - clock.monotonic();
       if (left <= 0) break;
+      const { reads } = accounting.source;
       const next = await ahead.within(left, room, signal);
       if (!next) break;
       parts.push(next);
       room -= next.batch.length;
-      if (next.batch.length > 0 || next.emptied) continue;
-      // In a drain that is the end; else the source is asked again.
-      if (draining || !(await pauses.wait(Math.min(AGAIN_MS, until - clock.monotonic()), signal))) break;
+      // The source is not idle if an inner middleware removed its messages.
+      if (next.batch.length > 0 || accounting.source.reads !== reads) continue;
+      if (!(await pauses.wait(Math.min(AGAIN_MS, until - clock.monotonic()), signal))) break;
     }
   };
 

@@ -23,9 +23,8 @@ export const delay = defineMiddleware({
       async receive(max, signal) {
         if (delay_ms > 0 && !draining) await pauses.wait(delay_ms, signal);
         const delivery = await inner.receive(max, signal);
-        // In a drain, silence is the end, and a pause before the source is asked would be taken for it.
-        const something = delivery.batch.length > 0 || delivery.emptied;
-        if (delay_ms > 0 && draining && something) await pauses.wait(delay_ms, signal);
+        // A drain pauses after the read, so that reporting the end of input is not delayed.
+        if (delay_ms > 0 && draining && delivery.batch.length > 0) await pauses.wait(delay_ms, signal);
         return delivery;
       },
       close() {

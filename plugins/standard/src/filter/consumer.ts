@@ -93,7 +93,7 @@ interface Part {
 const NOTHING = batchOf([]);
 
 function emptied(delivery: Delivery): Delivery {
-  return { batch: NOTHING, emptied: true, commit: () => delivery.commit(), release: () => delivery.release?.() };
+  return { batch: NOTHING, commit: () => delivery.commit(), release: () => delivery.release?.() };
 }
 
 function joined(parts: readonly Part[]): Delivery {

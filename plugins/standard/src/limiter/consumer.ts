@@ -12,8 +12,8 @@ import { type Pace, rest } from "./pace.ts";
 type Context = Pick<MiddlewareContext<InputCapabilities>, "clock" | "draining" | "below">;
 
 /**
- * Receives in small groups, each when those before it have had their time. In a drain, silence is the end: there the
- * source is asked first, and what it gave waits.
+ * Receives in small groups, each when those before it have had their time. A drain reads first and
+ * waits afterwards, so that reporting the end of input is not delayed.
  */
 export function limitedConsumer(inner: Consumer, pace: Pace, { clock, draining, below }: Context): Consumer {
   const pauses = new Pauses(clock);
@@ -39,7 +39,7 @@ export function limitedConsumer(inner: Consumer, pace: Pace, { clock, draining, 
     const { delivery, at } = held;
     const waited = await rest(pauses, at - clock.monotonic(), signal);
     // Kept for the next call, or returned to the source at the close; the pause is not the end of the source.
-    if (!waited && redelivers) return NOT_YET;
+    if (!waited && redelivers) return NOTHING;
     held = undefined;
     return delivery;
   };
@@ -54,4 +54,3 @@ export function limitedConsumer(inner: Consumer, pace: Pace, { clock, draining, 
 }
 
 const NOTHING: Delivery = { batch: batchOf([]), commit: async () => {} };
-const NOT_YET: Delivery = { ...NOTHING, emptied: "held" };

@@ -1,4 +1,4 @@
-import { type Clock, type Consumer, type Delivery, kindOf } from "@mqb/core/plugin";
+import { type Clock, type Consumer, type Delivery, isEndOfInput, kindOf } from "@mqb/core/plugin";
 import { wrapConsumer } from "@mqb/sdk";
 import type { SideMetrics } from "./registry.ts";
 
@@ -12,7 +12,7 @@ export function measuredConsumer(inner: Consumer, side: SideMetrics, clock: Cloc
         delivery = await inner.receive(max, signal);
       } catch (error) {
         // A wait that was told to end is no failure.
-        if (!signal.aborted) side.failed(kindOf(error, "connection"), 1);
+        if (!signal.aborted && !isEndOfInput(error)) side.failed(kindOf(error, "connection"), 1);
         throw error;
       }
       const { batch } = delivery;

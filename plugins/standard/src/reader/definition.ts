@@ -28,8 +28,13 @@ export const reader = defineEndpoint({
     async open(endpoint, context) {
       // In a drain, a source that does not know its end must have one too.
       const source = await context.openConsumer(endpoint, "", { draining: context.draining });
-      const { draining, clock, path } = context;
-      return new ReaderPublisher({ source, draining, clock, path: `${path}.reader` });
+      const { clock, path } = context;
+      return new ReaderPublisher({
+        source,
+        reads: () => context.accounting.source.reads,
+        clock,
+        path: `${path}.reader`,
+      });
     },
   },
   probe: probeNothing,

@@ -4,6 +4,7 @@ import {
   type Delivery,
   type EndpointStatus,
   failed,
+  isEndOfInput,
   isMqbError,
   kindOf,
   Message,
@@ -22,9 +23,9 @@ const PAUSE_MS = { first: 10, longest: 500 };
 
 export interface ReaderSetup {
   readonly source: Consumer;
-  /** The source is asked once: what is not there does not come. */
-  readonly draining: boolean;
   readonly path: string;
+  /** Increases when the source delivers messages, even if its middlewares remove them. */
+  readonly reads: () => number;
   readonly clock: Clock;
 }
 
@@ -80,16 +81,19 @@ export class ReaderPublisher implements Publisher {
 
   /** What the source gives with one read; undefined = nothing, until nobody waits any longer. */
   private async read(max: number, signal: AbortSignal): Promise<{ delivery: Delivery; next: number } | undefined> {
-    const { source, draining, path } = this.setup;
+    const { source, path } = this.setup;
     let pause = PAUSE_MS.first;
     while (!signal.aborted && !this.closed) {
+      const reads = this.setup.reads();
       const delivery = await source.receive(max, signal).catch((error: unknown) => {
+        if (isEndOfInput(error)) return undefined;
         throw asErrorOfSink(error, path);
       });
+      if (!delivery) return undefined;
       if (delivery.batch.length > 0) return { delivery, next: 0 };
       await delivery.commit();
-      if (delivery.emptied) continue;
-      if (draining || !(await this.pauses.wait(pause, signal))) return undefined;
+      if (this.setup.reads() !== reads) continue;
+      if (!(await this.pauses.wait(pause, signal))) return undefined;
       pause = Math.min(pause * 2, PAUSE_MS.longest);
     }
     return undefined;

@@ -59,11 +59,8 @@ export class SequenceConsumer implements Consumer {
   async receive(max: number, signal: AbortSignal): Promise<Delivery> {
     for (;;) {
       const delivery = await this.read(max, signal);
-      if (delivery && (delivery.batch.length > 0 || delivery.emptied)) return this.tracked(delivery);
-      if (delivery && (this.isLast || signal.aborted)) return delivery;
-      // Its commit is the youngest of the phase, so that it waits for the others.
-      if (!(await this.allSettled(signal))) return delivery ?? NOTHING;
-      await delivery?.commit();
+      if (delivery) return this.tracked(delivery);
+      if (signal.aborted || !(await this.allSettled(signal))) return NOTHING;
       if (!this.takeIncomplete()) await this.advance();
       if (signal.aborted) return NOTHING;
     }
@@ -135,7 +132,6 @@ export class SequenceConsumer implements Consumer {
     const { release } = delivery;
     return {
       batch: delivery.batch,
-      ...(delivery.emptied ? { emptied: delivery.emptied } : {}),
       commit: async (dispositions) => {
         try {
           if (dispositions?.some(isNack)) this.isIncomplete = true;

@@ -66,7 +66,7 @@ async function open(settings: SequenceSettings, context: OpenContext): Promise<C
   for (let later = phase + 1; later < endpoints.length; later++) {
     await context.pin(endpoints[later], `endpoints[${later}]`);
   }
-  const returns = (): number => accounting.returns;
+  const returns = (): number => accounting.source.rereads;
   const phases = endpoints.length;
   const setup = { phases, open: openPhase, reached, returns, route, path: `${path}.sequence`, clock, log };
   return new SequenceConsumer(setup, phase, await openPhase(phase));

@@ -3,6 +3,7 @@ import {
   type Consumer,
   type Delivery,
   type Disposition,
+  endOfInput,
   type MessageBatch,
   type Metadata,
   type Slab,
@@ -50,7 +51,8 @@ export class StaticConsumer implements Consumer {
     const batch = this.given ? this.returned : this.batch(Math.min(max, MAX_BATCH));
     this.given = true;
     this.returned = undefined;
-    return Promise.resolve(batch ? { batch, commit: (dispositions) => this.settle(batch, dispositions) } : NOTHING);
+    if (!batch) return Promise.reject(endOfInput());
+    return Promise.resolve({ batch, commit: (dispositions) => this.settle(batch, dispositions) });
   }
 
   async close(): Promise<void> {}

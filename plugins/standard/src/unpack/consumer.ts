@@ -53,7 +53,7 @@ export class UnpackingConsumer implements Consumer {
     }
     const { held } = this;
     if (held.left <= max) this.held = undefined;
-    if (held.left === 0) return { ...held.take(0), emptied: true };
+    if (held.left === 0) return held.take(0);
     return held.take(max);
   }
 
@@ -77,6 +77,7 @@ export class UnpackingConsumer implements Consumer {
     let filled = 0;
     let refused = 0;
     let first: unknown;
+    let firstId = "";
     for (let index = 0; index < batch.length; index++) {
       try {
         const count = this.look(frames, index);
@@ -87,12 +88,16 @@ export class UnpackingConsumer implements Consumer {
         const error = errors.UNPACK_FAILED({ id: batch.id(index) }, { cause });
         if (this.settings.on_error === "fail") throw error;
         first ??= error;
+        firstId ||= batch.id(index);
         refused += 1;
       }
     }
     const { accounting } = this.context;
-    if (refused > 0) this.dropped.add(refused, first);
-    accounting.settle("filtered", batch.length - filled);
+    if (refused > 0) {
+      this.dropped.add(refused, first);
+      accounting.reject(refused, firstId, first, { log: false });
+    }
+    accounting.settle("filtered", batch.length - filled - refused);
     accounting.receive(total - filled);
     this.perFrame = Math.max(1, total / batch.length);
     return new HeldDelivery(delivery, frames, this.reader);

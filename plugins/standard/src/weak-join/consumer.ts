@@ -6,6 +6,7 @@ import {
   type Disposition,
   type EndpointStatus,
   type InputCapabilities,
+  isEndOfInput,
   type MiddlewareContext,
 } from "@mqb/core/plugin";
 import { Ahead } from "../batch/ahead.ts";
@@ -67,9 +68,14 @@ export class JoinConsumer implements Consumer {
       this.ended = false;
       const discarded = this.expire(isOver ? Number.POSITIVE_INFINITY : this.context.clock.monotonic());
       if (this.ready.length > 0) return this.handOn(max);
-      if (discarded || signal.aborted || this.closed) return this.nothing(discarded || "held");
-      const delivery = await this.read(max, signal);
-      const given = delivery && (await this.absorb(delivery, max, signal));
+      if (discarded || signal.aborted || this.closed) return this.nothing();
+      const delivery = await this.read(max, signal).catch((error: unknown) => {
+        if (!isEndOfInput(error) || this.groups.size === 0) throw error;
+        // Emit the incomplete groups first. The source reports its end again at the next read.
+        this.ended = true;
+        return undefined;
+      });
+      const given = delivery && (await this.absorb(delivery, max));
       if (given) return given;
     }
   }
@@ -131,15 +137,9 @@ export class JoinConsumer implements Consumer {
   }
 
   /** Undefined = there is nothing to hand on, and more is to be read. */
-  private async absorb(delivery: Delivery, max: number, signal: AbortSignal): Promise<Delivery | undefined> {
+  private async absorb(delivery: Delivery, max: number): Promise<Delivery | undefined> {
     const { groups, context } = this;
-    const { batch, emptied = false } = delivery;
-    if (batch.length === 0 && !emptied && groups.size > 0 && context.draining) {
-      this.held.add(delivery);
-      // A stop ends a read in the same way; only a route that goes on reading has come to the end.
-      this.ended = true;
-      return signal.aborted ? this.nothing("held") : undefined;
-    }
+    const { batch } = delivery;
     if (this.settings.ack === "on_receive") await delivery.commit();
     const held = this.settings.ack === "on_join" ? this.held.add(delivery) : undefined;
     const now = context.clock.monotonic();
@@ -149,8 +149,8 @@ export class JoinConsumer implements Consumer {
     }
     if (groups.withoutKey > 0 && !this.told) this.tell();
     if (this.ready.length > 0) return this.handOn(max);
-    if (batch.length === 0) return this.nothing(emptied);
-    return held && context.draining && context.below.bounded ? undefined : this.nothing(held ? "held" : true);
+    if (batch.length === 0) return this.nothing();
+    return held && context.draining && context.below.bounded ? undefined : this.nothing();
   }
 
   /** Ends the groups whose time is over; true when there was one that is discarded. */
@@ -192,9 +192,9 @@ export class JoinConsumer implements Consumer {
     };
   }
 
-  private nothing(emptied: Delivery["emptied"]): Delivery {
+  private nothing(): Delivery {
     const commit = (): Promise<void> => this.held.commitSettled();
-    return emptied ? { batch: batchOf([]), emptied, commit } : { batch: batchOf([]), commit };
+    return { batch: batchOf([]), commit };
   }
 
   /** Every member ends as the joined message did. */

@@ -1,4 +1,4 @@
-import { ACK, type Delivery, type InputCapabilities, nack } from "@mqb/core/plugin";
+import { ACK, type Delivery, type InputCapabilities, isEndOfInput, nack } from "@mqb/core/plugin";
 import { fakeContext, isPending, messageBatch, ScriptedConsumer, texts, within } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import standard from "../../src/index.ts";
@@ -47,12 +47,12 @@ it("waits for more no longer than its delay; what comes then is in the next batc
 });
 
 it("commits what it has joined one after another, each with its own dispositions", async () => {
-  const { source, consumer } = await setUp({ max_messages: 4 });
+  const { clock, source, consumer } = await setUp({ max_messages: 4 });
   source
     .push(messageBatch(1))
-    .pushEmpty(true)
+    .pushEmpty()
     .push(messageBatch(3, { from: 1 }));
-  const delivery = await came(consumer.receive(512, NEVER));
+  const delivery = await clock.runUntil(consumer.receive(512, NEVER));
   await delivery.commit([ACK, ACK, nack(cut), ACK]);
   expect(source.commits.map((one) => one.dispositions?.map(({ type }) => type))).toEqual([
     ["ack"],
@@ -78,10 +78,9 @@ it("asks a source again that has nothing for now", async () => {
 
 it("in a drain, what has come goes on at once at the end of the source", async () => {
   const { clock, source, consumer } = await setUp({ max_delay_ms: 60_000 }, true);
-  source.push(messageBatch(2)).pushEmpty().pushEmpty();
+  source.push(messageBatch(2)).pushEnd().pushEnd();
   expect((await came(consumer.receive(512, NEVER))).batch.length).toBe(2);
-  const end = await came(consumer.receive(512, NEVER));
-  expect([end.batch.length, end.emptied]).toEqual([0, undefined]);
+  await expect(came(consumer.receive(512, NEVER))).rejects.toSatisfy(isEndOfInput);
   expect(clock.pending).toBe(0);
 });
 

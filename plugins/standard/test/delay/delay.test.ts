@@ -1,4 +1,12 @@
-import { CollectingPublisher, fakeContext, isPending, messageBatch, ScriptedConsumer, within } from "@mqb/testkit";
+import {
+  CollectingPublisher,
+  emptyAtEnd,
+  fakeContext,
+  isPending,
+  messageBatch,
+  ScriptedConsumer,
+  within,
+} from "@mqb/testkit";
 import { expect, it } from "vitest";
 import standard from "../../src/index.ts";
 import { NEVER } from "../opened.ts";
@@ -10,7 +18,7 @@ it("pauses before each receive", async () => {
   const source = new ScriptedConsumer().push(messageBatch(1)).push(messageBatch(1));
   const consumer = await delay.input!(source, { delay_ms: 100 }, context);
   for (let i = 1; i <= 2; i++) {
-    const received = consumer.receive(1, NEVER);
+    const received = consumer.receive(1, NEVER).catch(emptyAtEnd);
     await context.clock.advance(99);
     expect(source.asked).toHaveLength(i - 1);
     await context.clock.advance(1);
@@ -20,19 +28,19 @@ it("pauses before each receive", async () => {
 
 it("pauses behind each batch in a drain, where silence is the end, and gives the batch when it is told to stop", async () => {
   const context = fakeContext({ draining: true });
-  const source = new ScriptedConsumer().push(messageBatch(1)).push(messageBatch(1)).pushEmpty();
+  const source = new ScriptedConsumer().push(messageBatch(1)).push(messageBatch(1)).pushEnd();
   const consumer = await delay.input!(source, { delay_ms: 2000 }, context);
   const silence = new AbortController();
-  const first = consumer.receive(1, silence.signal);
+  const first = consumer.receive(1, silence.signal).catch(emptyAtEnd);
   await context.clock.advance(1000);
   expect([source.asked.length, await isPending(first)]).toEqual([1, true]);
   silence.abort();
   expect((await within(first, "the batch comes")).batch.length).toBe(1);
 
-  const second = consumer.receive(1, NEVER);
+  const second = consumer.receive(1, NEVER).catch(emptyAtEnd);
   await context.clock.advance(2000);
   expect((await within(second, "the batch comes")).batch.length).toBe(1);
-  expect((await within(consumer.receive(1, NEVER), "the end comes at once")).batch.length).toBe(0);
+  expect((await within(consumer.receive(1, NEVER).catch(emptyAtEnd), "the end comes at once")).batch.length).toBe(0);
 });
 
 it("pauses before each send", async () => {
@@ -59,7 +67,7 @@ it.each(["its signal aborts", "it closes"])("ends a pause when %s", async (how) 
   const source = new ScriptedConsumer();
   const consumer = await delay.input!(source, { delay_ms: 100 }, context);
   const stop = new AbortController();
-  const received = consumer.receive(1, stop.signal);
+  const received = consumer.receive(1, stop.signal).catch(emptyAtEnd);
   if (how === "its signal aborts") stop.abort();
   else await consumer.close();
   await source.received(1);

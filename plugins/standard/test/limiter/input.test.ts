@@ -1,4 +1,5 @@
 import type { InputCapabilities } from "@mqb/core/plugin";
+import { isEndOfInput } from "@mqb/core/plugin";
 import { fakeContext, isPending, messageBatch, ScriptedConsumer, within } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import standard from "../../src/index.ts";
@@ -41,7 +42,7 @@ it.each(["its signal aborts", "it closes"])("ends a pause with nothing when %s",
 
 it("in a drain, its pause is not taken for the end of the source, and nothing is lost by it", async () => {
   const { clock, source, consumer } = await setUp(0.5, true);
-  source.push(messageBatch(2)).pushEmpty();
+  source.push(messageBatch(2)).pushEnd();
   expect((await consumer.receive(512, NEVER)).batch.length).toBe(1);
   const silence = new AbortController();
   const second = consumer.receive(512, silence.signal);
@@ -50,7 +51,7 @@ it("in a drain, its pause is not taken for the end of the source, and nothing is
   // What the route does when it hears nothing for a second.
   silence.abort();
   const pause = await within(second, "it answers");
-  expect([pause.batch.length, pause.emptied]).toEqual([0, "held"]);
+  expect(pause.batch.length).toBe(0);
   await pause.commit();
   const again = consumer.receive(512, NEVER);
   await clock.advance(999);
@@ -59,8 +60,7 @@ it("in a drain, its pause is not taken for the end of the source, and nothing is
   const delivery = await within(again, "the message comes in its time");
   expect(delivery.batch.at(0).text()).toBe("message 1");
   await delivery.commit();
-  const end = await within(consumer.receive(512, NEVER), "the end comes at once");
-  expect([end.batch.length, end.emptied]).toEqual([0, undefined]);
+  await expect(within(consumer.receive(512, NEVER), "the end comes at once")).rejects.toSatisfy(isEndOfInput);
 });
 
 it("in a drain, gives at once what a source would not take back", async () => {

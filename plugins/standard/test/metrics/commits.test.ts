@@ -46,8 +46,8 @@ it("passes dispositions and a batch that was emptied on", async () => {
   const { source, consumer, take } = await opened();
   await (await take(1)).commit([NACK]);
   expect(source.commits[0]!.dispositions).toEqual([NACK]);
-  source.pushEmpty(true);
-  expect((await consumer.receive(1, NEVER)).emptied).toBe(true);
+  source.pushEmpty();
+  expect((await consumer.receive(1, NEVER)).batch.length).toBe(0);
 });
 
 it("tells how many messages a sink has not answered for", async () => {

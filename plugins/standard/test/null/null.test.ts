@@ -10,7 +10,7 @@ it.each([
   ["an empty map", {}],
   ["its name", { null: null }],
 ])("discards everything and runs its middlewares, written as %s", async (_, output) => {
-  const source = new ScriptedConsumer().push(messageBatch(10)).pushEmpty();
+  const source = new ScriptedConsumer().push(messageBatch(10)).pushEnd();
   const bridge = createBridge({
     registry: createRegistry([standard, fakePlugin({ source: { consumer: source } }), fakeExpressions]),
   });

@@ -91,7 +91,7 @@ describe("the lists of the documentation, with what comes of them", () => {
       if (message.text() === "bad") throw Object.assign(new Error("no"), { retryable: false });
       return message;
     };
-    source.push(json("good", "bad")).pushEmpty();
+    source.push(json("good", "bad")).pushEnd();
     const config = { input: { source: {} }, output: { sink: {}, middlewares: [RETRY, DLQ] }, exit_on_empty: true };
     const route = bridge.route("r", config, { handler });
     await route.start();
@@ -130,7 +130,7 @@ describe("the lists of the documentation, with what comes of them", () => {
       const deduplication = { deduplication: { store: "memory://", ttl_seconds: 60, key: "${payload:id}" } };
       const counts = async (list: readonly unknown[]) => {
         const { source, sink, bridge } = setUp();
-        source.push(json('{"of":"a","id":1}', '{"of":"a","id":1}', '{"of":"a","id":2}')).pushEmpty();
+        source.push(json('{"of":"a","id":1}', '{"of":"a","id":1}', '{"of":"a","id":2}')).pushEnd();
         const config = { input: { source: {}, middlewares: list }, output: { sink: {} }, exit_on_empty: true };
         const route = bridge.route("r", config);
         await route.start();
@@ -149,7 +149,7 @@ describe("the lists of the documentation, with what comes of them", () => {
       const id = { id: "${payload:id}" };
       const kept = async (list: readonly unknown[]) => {
         const { source, sink, bridge } = setUp();
-        source.push(json('{"id":1}', '{"id":1}')).pushEmpty();
+        source.push(json('{"id":1}', '{"id":1}')).pushEnd();
         const route = bridge.route("r", {
           input: { source: {}, middlewares: list },
           output: { sink: {} },

@@ -48,14 +48,14 @@ it("asks the source for as many as there are questions, and fails those that are
 
 it("waits for a message, also of a source that says that there is nothing for now", async () => {
   const { source, clock, ask } = await setUp();
-  source.pushEmpty().pushEmpty(true).pushEmpty().push(messageBatch(1));
+  source.pushEmpty().pushEmpty().pushEmpty().push(messageBatch(1));
   expect(await clock.runUntil(ask(1))).toEqual(["message 0"]);
   expect(source.deliveries.map(({ commits }) => commits)).toEqual([1, 1, 1, 1]);
 });
 
 it("does not wait in a drain", async () => {
   const { source, ask } = await setUp(true);
-  source.pushEmpty();
+  source.pushEnd();
   expect(await ask(1)).toEqual([EMPTY]);
 });
 
@@ -124,7 +124,7 @@ it("fails when the source does not take the acknowledgement", async () => {
 it("closes the source, shows its state, and lets nobody wait any longer", async () => {
   const { source, publisher, ask } = await setUp();
   expect(publisher.status!()).toBe(source.health);
-  source.pushEmpty();
+  source.pushEnd();
   const asking = ask(1);
   await source.received(1);
   await publisher.close();

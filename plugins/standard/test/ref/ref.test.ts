@@ -20,7 +20,7 @@ it("stands for the endpoint on both sides, with its middlewares inside of its ow
     in: { source: {}, middlewares: [{ filter: "message 1" }] },
     out: { sink: {}, middlewares: [{ filter: "message 2" }] },
   });
-  source.push(messageBatch(5)).pushEmpty();
+  source.push(messageBatch(5)).pushEnd();
   const route = bridge.route("r", {
     input: { ref: "in", middlewares: [{ filter: "message 3" }] },
     output: { ref: "out", middlewares: [{ filter: "message 4" }] },
@@ -62,7 +62,7 @@ it("checks the endpoint for the side on which it is used", () => {
 
 it("may refer to the endpoint that discards", async () => {
   const { source, bridge } = setUp({ nothing: null });
-  source.push(messageBatch(2)).pushEmpty();
+  source.push(messageBatch(2)).pushEnd();
   const route = bridge.route("r", { input: { source: {} }, output: { ref: "nothing" }, exit_on_empty: true });
   await route.start();
   expect((await within(route.done, "the route ends")).accounting.delivered).toBe(2);

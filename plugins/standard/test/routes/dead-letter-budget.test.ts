@@ -8,7 +8,7 @@ it("loses nothing of the batch in which the budget is used up: each message is s
   source
     .push(messageBatch(100))
     .push(messageBatch(100, { from: 100 }))
-    .pushEmpty();
+    .pushEnd();
   const isBad = (text: string): boolean => Number(text.split(" ")[1]) % 10 < 3;
   sink.failWhen((message) => (isBad(message.text()) ? rejected : undefined));
   const dlq = { dlq: { endpoint: { dead: {} }, stop_window: 100, stop_threshold: 10 } };

@@ -6,7 +6,7 @@ import { run, setUp } from "./setup.ts";
 
 it("the dead-letter endpoint has a list of its own, apart from the one that the dlq stands in", async () => {
   const { source, sink, dead, bridge } = setUp();
-  source.push(messageBatch(3)).pushEmpty();
+  source.push(messageBatch(3)).pushEnd();
   sink.failWhen((message: Message) => (message.text() === "message 1" ? rejected : undefined));
   let refused = 0;
   dead.failWhen(() => (++refused <= 2 ? busy : undefined));

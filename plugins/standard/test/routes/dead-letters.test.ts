@@ -20,7 +20,7 @@ function failFirst(times: number, error: unknown) {
 
 it("retries first and dead-letters last when the dlq stands last", async () => {
   const { source, sink, dead, bridge } = setUp();
-  source.push(messageBatch(3)).pushEmpty();
+  source.push(messageBatch(3)).pushEnd();
   sink.failWhen(failFirst(2, busy));
   const result = await run(bridge, "r", {
     input: { source: {} },
@@ -33,7 +33,7 @@ it("retries first and dead-letters last when the dlq stands last", async () => {
 
 it("dead-letters what still fails after the last attempt", async () => {
   const { source, sink, dead, bridge } = setUp();
-  source.push(messageBatch(3)).pushEmpty();
+  source.push(messageBatch(3)).pushEnd();
   sink.failWhen((message) => (message.text() === "message 1" ? busy : undefined));
   const result = await run(bridge, "r", {
     input: { source: {} },

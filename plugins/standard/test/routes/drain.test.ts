@@ -14,7 +14,7 @@ it("ends when everything is filtered out, and not before the last message was lo
   const { source, sink, bridge } = setUp();
   const drops = (count: number) => batchOf(Array.from({ length: count }, (_, i) => new Message(`drop ${i}`)));
   for (let i = 0; i < 20; i++) source.push(drops(10));
-  source.push(batchOf([new Message("last")])).pushEmpty();
+  source.push(batchOf([new Message("last")])).pushEnd();
   const input = { source: {}, middlewares: [{ filter: "drop" }] };
   const result = await run(bridge, "r", { input, output: { sink: {} }, batch_size: 10, exit_on_empty: true });
   expect(result).toMatchObject({
@@ -28,7 +28,7 @@ it("ends when everything is filtered out, and not before the last message was lo
 it("ends a route as failed at a message that the filter cannot read", async () => {
   for (const side of ["input", "output"] as const) {
     const { source, sink, bridge } = setUp();
-    source.push(batchOf([new Message("a"), new Message("broken")])).pushEmpty();
+    source.push(batchOf([new Message("a"), new Message("broken")])).pushEnd();
     const filter = [{ filter: "drop" }];
     const config =
       side === "input"

@@ -12,7 +12,7 @@ it.each(["panic", "disconnect", "timeout", "nack"])(
     source
       .push(messageBatch(2))
       .push(messageBatch(2, { from: 2 }))
-      .pushEmpty();
+      .pushEnd();
     const input = { source: {}, middlewares: [fault({ mode, trigger_on_message: 2 })] };
     const result = await run(bridge, "r", { ...ROUTE, input, output: { sink: {} } });
     expect(result).toMatchObject({ outcome: "completed", accounting: { delivered: 4 } });
@@ -26,7 +26,7 @@ it.each([
   ["json_format_error", { delivered: 0, deadLettered: 2 }],
 ])("a sink that fails once with %s: what retry and dlq make of it", async (mode, accounting) => {
   const { source, dead, bridge } = setUp();
-  source.push(messageBatch(2)).pushEmpty();
+  source.push(messageBatch(2)).pushEnd();
   const middlewares = [
     fault({ mode, trigger_on_message: 1 }),
     { retry: { initial_interval_ms: 0 } },
@@ -39,7 +39,7 @@ it.each([
 
 it("without the route's permission nothing fails", async () => {
   const { source, bridge } = setUp();
-  source.push(messageBatch(2)).pushEmpty();
+  source.push(messageBatch(2)).pushEnd();
   const output = { sink: {}, middlewares: [fault({})] };
   const result = await run(bridge, "r", { input: { source: {} }, output, exit_on_empty: true });
   expect(result).toMatchObject({ outcome: "completed", accounting: { delivered: 2 } });

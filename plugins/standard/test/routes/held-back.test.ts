@@ -26,7 +26,7 @@ it("a drain does not wait for company that cannot come", async () => {
   source
     .push(messageBatch(3))
     .push(messageBatch(2, { from: 3 }))
-    .pushEmpty();
+    .pushEnd();
   const config = { input: { source: {} }, output: { sink: {}, middlewares: [PATIENT] }, exit_on_empty: true };
   const route = bridge.route("r", { ...config, concurrency: 4 });
   await route.start();

@@ -67,7 +67,7 @@ it("many groups in many small batches all arrive, each once, with many workers",
     const members = Array.from({ length: Math.min(7, 3 * groups - from) }, (_, i) => from + i);
     source.push(members.map((n) => message(String((n * 17) % groups), String(n))));
   }
-  source.pushEmpty().pushEmpty();
+  source.pushEnd().pushEnd();
   const join = { weak_join: { group_by: "g", expected_count: 3, timeout_ms: 60_000 } };
   const input = { source: {}, middlewares: [join] };
   const result = await run(bridge, "r", { input, output: { sink: {} }, concurrency: 8, exit_on_empty: true });

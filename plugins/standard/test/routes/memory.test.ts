@@ -8,7 +8,7 @@ import { run, setUp } from "./setup.ts";
 it("carries everything from route to route, in order, through small topics", async () => {
   const { source, sink, bridge } = setUp();
   for (let i = 0; i < 50; i++) source.push(messageBatch(20, { from: i * 20 }));
-  source.pushEmpty();
+  source.pushEnd();
   const second = run(bridge, "second", {
     input: { memory: { topic: "t", capacity: 1 } },
     output: { sink: {} },
@@ -87,7 +87,7 @@ it("answers requests of one route by another one", async () => {
 
 it("gives every subscribing route everything", async () => {
   const { source, sink, dead, bridge } = setUp();
-  source.push(messageBatch(30)).pushEmpty();
+  source.push(messageBatch(30)).pushEnd();
   const input = { memory: { topic: "news", subscribe_mode: true } };
   const readers = [
     run(bridge, "a", { input, output: { sink: {} }, exit_on_empty: true }),

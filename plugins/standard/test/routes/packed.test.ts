@@ -7,7 +7,7 @@ describe.each([1, 8])("with a concurrency of %i", (concurrency) => {
     const { source, sink, bridge } = setUp();
     const names = Array.from({ length: 5000 }, (_, n) => `message ${n}`);
     for (let at = 0; at < 5000; at += 500) source.push(lineBatch(500, { from: at, metadata: true }));
-    source.pushEmpty();
+    source.pushEnd();
     const common = { concurrency, batch_size: 500, exit_on_empty: true };
     const topic = { topic: "packed", capacity: 1000 };
     const packing = await run(bridge, "pack", {
@@ -33,7 +33,7 @@ describe.each([1, 8])("with a concurrency of %i", (concurrency) => {
 
 it("a message that is nacked brings its whole packed message back", async () => {
   const { source, sink, bridge } = setUp();
-  source.push(lineBatch(4)).pushEmpty();
+  source.push(lineBatch(4)).pushEnd();
   const topic = { topic: "again", enable_nack: true };
   await run(bridge, "pack", {
     input: { source: {} },

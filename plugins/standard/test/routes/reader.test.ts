@@ -11,8 +11,8 @@ async function drain(asked: number, held: number) {
   if (held > 0) await publisher.send(messageBatch(held), NEVER);
   source
     .push(messageBatch(asked, { from: 100 }))
-    .pushEmpty()
-    .pushEmpty();
+    .pushEnd()
+    .pushEnd();
   const output = { reader: { memory: { topic: "t" } } };
   const route = bridge.route("r", { input: { source: {} }, output, exit_on_empty: true });
   await route.start();

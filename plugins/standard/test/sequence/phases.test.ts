@@ -1,4 +1,4 @@
-import { NACK } from "@mqb/core/plugin";
+import { isEndOfInput, NACK } from "@mqb/core/plugin";
 import { FakeClock, FakeScope, fakeContext, messageBatch, recordingLogger, ScriptedConsumer } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import standard from "../../src/index.ts";
@@ -47,11 +47,11 @@ async function setUp({ phases = 2, draining = false, session, scope, marker = fa
 it("asks later phases to keep their position before the first one is opened, and opens one at a time", async () => {
   const { opened, sources, read } = await setUp({ phases: 3 });
   expect(opened).toEqual(["pin endpoints[1]", "pin endpoints[2]", "open endpoints[0] to its end"]);
-  sources[0]!.push(messageBatch(1)).pushEmpty();
+  sources[0]!.push(messageBatch(1)).pushEnd();
   const { delivery } = await read();
   await delivery.commit();
   const next = read();
-  sources[1]!.pushEmpty();
+  sources[1]!.pushEnd();
   sources[2]!.push(messageBatch(1, { from: 7 }));
   expect((await next).texts).toEqual(["message 7"]);
   expect(opened.slice(3)).toEqual(["open endpoints[1] to its end", "open endpoints[2]"]);
@@ -61,9 +61,9 @@ it("asks later phases to keep their position before the first one is opened, and
 it("reads the last phase to its end in a drain, and streams it otherwise", async () => {
   for (const draining of [true, false]) {
     const { opened, sources, read } = await setUp({ draining });
-    sources[0]!.pushEmpty();
-    sources[1]!.pushEmpty();
-    expect((await read()).texts).toEqual([]);
+    sources[0]!.pushEnd();
+    sources[1]!.pushEnd();
+    await expect(read()).rejects.toSatisfy(isEndOfInput);
     expect(opened.at(-1)).toBe(`open endpoints[1]${draining ? " to its end" : ""}`);
   }
 });
@@ -73,7 +73,7 @@ it("begins the next phase when every batch of the one before is acknowledged", a
   sources[0]!
     .push(messageBatch(1))
     .push(messageBatch(1, { from: 1 }))
-    .pushEmpty();
+    .pushEnd();
   sources[1]!.push(messageBatch(1, { from: 2 }));
   const [first, second] = [await read(), await read()];
   const third = read();
@@ -88,7 +88,7 @@ it("begins the next phase when every batch of the one before is acknowledged", a
 
 it("reads the same phase again when something of it was not acknowledged", async () => {
   const { sources, read } = await setUp();
-  sources[0]!.push(messageBatch(1)).pushEmpty().push(messageBatch(1)).pushEmpty();
+  sources[0]!.push(messageBatch(1)).pushEnd().push(messageBatch(1)).pushEnd();
   sources[1]!.push(messageBatch(1, { from: 2 }));
   const first = await read();
   const again = read();
@@ -101,11 +101,11 @@ it("reads the same phase again when something of it was not acknowledged", async
 
 it("reads the same phase again when only a middleware of it has given something back", async () => {
   const { sources, read, context } = await setUp();
-  sources[0]!.push(messageBatch(1)).pushEmpty().push(messageBatch(1)).pushEmpty();
+  sources[0]!.push(messageBatch(1)).pushEnd().push(messageBatch(1)).pushEnd();
   sources[1]!.push(messageBatch(1, { from: 2 }));
   const first = await read();
   const again = read();
-  context.accounting.returned();
+  context.accounting.source.rereads++;
   await first.delivery.commit();
   const second = await again;
   expect(second.texts).toEqual(["message 0"]);
@@ -115,16 +115,16 @@ it("reads the same phase again when only a middleware of it has given something 
 
 it("takes an emptied batch not for the end of a phase", async () => {
   const { sources, read } = await setUp();
-  sources[0]!.pushEmpty(true).push(messageBatch(1));
+  sources[0]!.pushEmpty().push(messageBatch(1));
   const emptied = await read();
-  expect(emptied.delivery.emptied).toBe(true);
+  expect(emptied.delivery.batch.length).toBe(0);
   await emptied.delivery.commit();
   expect((await read()).texts).toEqual(["message 0"]);
 });
 
 it("says so when the next phase waits long", async () => {
   const { sources, read, clock, log } = await setUp();
-  sources[0]!.push(messageBatch(1)).pushEmpty();
+  sources[0]!.push(messageBatch(1)).pushEnd();
   sources[1]!.push(messageBatch(1, { from: 2 }));
   const first = await read();
   const next = read();
@@ -137,7 +137,7 @@ it("says so when the next phase waits long", async () => {
 
 it("stops waiting for the next phase when it is told to", async () => {
   const { sources, consumer, read } = await setUp();
-  sources[0]!.push(messageBatch(1)).pushEmpty();
+  sources[0]!.push(messageBatch(1)).pushEnd();
   await read();
   const stop = new AbortController();
   const next = consumer.receive(10, stop.signal);
@@ -149,7 +149,7 @@ it("stops waiting for the next phase when it is told to", async () => {
 
 it("does not wait for ever for a phase that does not close", async () => {
   const { sources, read, clock } = await setUp();
-  sources[0]!.pushEmpty();
+  sources[0]!.pushEnd();
   sources[0]!.close = () => new Promise(() => {});
   sources[1]!.push(messageBatch(1));
   expect((await clock.runUntil(read())).texts).toEqual(["message 0"]);
@@ -158,7 +158,7 @@ it("does not wait for ever for a phase that does not close", async () => {
 it("reads nothing of the next phase when it was told to stop meanwhile", async () => {
   const { sources, consumer } = await setUp();
   const stop = new AbortController();
-  sources[0]!.pushEmpty();
+  sources[0]!.pushEnd();
   const { close } = sources[0]!;
   sources[0]!.close = async () => {
     stop.abort();
@@ -171,7 +171,7 @@ it("reads nothing of the next phase when it was told to stop meanwhile", async (
 it("goes on in the phase that was reached when the route reconnects", async () => {
   const session = new Map<string, unknown>();
   const first = await setUp({ session });
-  first.sources[0]!.pushEmpty();
+  first.sources[0]!.pushEnd();
   first.sources[1]!.pushError(cut);
   await expect(first.read()).rejects.toThrow();
   const second = await setUp({ session });
@@ -184,7 +184,7 @@ it.each([
 ])("goes on in the next phase, without the one before, when that cannot %s", async (_, refusal, kind) => {
   const session = new Map<string, unknown>();
   const first = await setUp({ session, refusal });
-  first.sources[0]!.push(messageBatch(1)).pushEmpty();
+  first.sources[0]!.push(messageBatch(1)).pushEnd();
   const { delivery } = await first.read();
   await delivery.commit();
   await expect(first.read()).rejects.toMatchObject({ code: (refusal as { code: string }).code, kind });
@@ -195,7 +195,7 @@ it.each([
 it("goes on in the phase that was reached when the process starts again, with a marker", async () => {
   const scope = new FakeScope();
   const first = await setUp({ scope, marker: true });
-  first.sources[0]!.pushEmpty();
+  first.sources[0]!.pushEnd();
   first.sources[1]!.push(messageBatch(1));
   await first.read();
   const store = await first.context.openStore("memory:");
@@ -207,7 +207,7 @@ it("goes on in the phase that was reached when the process starts again, with a 
 it("does not move the marker while something is not acknowledged", async () => {
   const scope = new FakeScope();
   const { sources, read, context } = await setUp({ scope, marker: true });
-  sources[0]!.push(messageBatch(1)).pushEmpty().push(messageBatch(1));
+  sources[0]!.push(messageBatch(1)).pushEnd().push(messageBatch(1));
   const first = await read();
   const again = read();
   await first.delivery.commit([NACK]);

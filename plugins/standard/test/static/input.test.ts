@@ -1,4 +1,4 @@
-import { ACK, NACK } from "@mqb/core/plugin";
+import { ACK, isEndOfInput, NACK } from "@mqb/core/plugin";
 import { texts } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { NEVER, TestBridge } from "../opened.ts";
@@ -37,10 +37,10 @@ it("gives one batch in a drain, and then the end", async () => {
   const first = await consumer.receive(5, NEVER);
   expect(first.batch.length).toBe(5);
   await first.commit();
-  expect((await consumer.receive(5, NEVER)).batch.length).toBe(0);
+  await expect(consumer.receive(5, NEVER)).rejects.toSatisfy(isEndOfInput);
 
   const again = await bridge.consumer({ static: "hi" }, context);
-  expect((await again.receive(5, NEVER)).batch.length).toBe(0);
+  await expect(again.receive(5, NEVER)).rejects.toSatisfy(isEndOfInput);
 });
 
 it("gives what was nacked of the batch of a drain again, and then the end", async () => {
@@ -50,7 +50,7 @@ it("gives what was nacked of the batch of a drain again, and then the end", asyn
   const second = await consumer.receive(3, NEVER);
   expect(texts(second.batch)).toEqual(["n0", "n2"]);
   await second.commit();
-  expect((await consumer.receive(3, NEVER)).batch.length).toBe(0);
+  await expect(consumer.receive(3, NEVER)).rejects.toSatisfy(isEndOfInput);
 });
 
 it("gives the batch of a drain again after a reconnect when it was not settled", async () => {

@@ -81,7 +81,7 @@ it("acks a packed message with nothing in it at once, and it is not the end of t
   context.accounting.receive(1);
   source.push(batchOf([new Message(Buffer.alloc(4))]));
   const empty = await consumer.receive(2, NEVER);
-  expect(empty).toMatchObject({ emptied: true, batch: { length: 0 } });
+  expect(empty).toMatchObject({ batch: { length: 0 } });
   await empty.commit();
   expect(source.commits).toHaveLength(1);
   expect(context.accounting.snapshot()).toMatchObject({ received: 1, filtered: 1, inFlight: 0 });

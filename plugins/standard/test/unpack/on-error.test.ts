@@ -29,7 +29,7 @@ it("drops it with on_error: drop, acks it, and goes on with the others", async (
   expect(texts(batch)).toEqual(["message 0", "message 1"]);
   await commit();
   expect(source.commits[1]!.dispositions).toBeUndefined();
-  expect(context.accounting.snapshot()).toMatchObject({ received: 5, filtered: 2, inFlight: 3 });
+  expect(context.accounting.snapshot()).toMatchObject({ received: 5, rejected: 2, inFlight: 3 });
   expect(context.log.at("warn")).toEqual([
     expect.stringMatching(/^2 message\(s\) were dropped; the first one: .*MQB1/),
   ]);
@@ -39,7 +39,7 @@ it("marks a batch of which everything was dropped, so that it is committed and i
   const { source, consumer } = unpackedSource({ on_error: "drop" });
   source.push(batchOf([new Message("bad")]));
   const emptied = await consumer.receive(10, NEVER);
-  expect(emptied).toMatchObject({ emptied: true, batch: { length: 0 } });
+  expect(emptied).toMatchObject({ batch: { length: 0 } });
   await emptied.commit();
   expect(source.commits).toHaveLength(1);
 });

@@ -1,4 +1,4 @@
-import { ACK, Message, nack, reply } from "@mqb/core/plugin";
+import { ACK, isEndOfInput, Message, nack, reply } from "@mqb/core/plugin";
 import { within } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { cut } from "../failures.ts";
@@ -164,7 +164,7 @@ it("a stop ends a read and fires nothing", async () => {
   stop.abort();
   const nothing = await within(waiting, "it ends");
   expect([nothing.batch.length, source.lastSignal!.aborted, clock.pending]).toEqual([0, true, 0]);
-  // A route that goes on reading has only heard nothing for a while: that is the end of its drain.
+  source.pushEnd();
   expect(payloads((await within(consumer.receive(100, NEVER), "it fires")).batch)).toEqual(["[1]"]);
 });
 
@@ -172,15 +172,13 @@ it("in a drain, groups that are not whole at the end of the source do not wait f
   const { clock, source, receive } = await setUp({ timeout_ms: 3_600_000 }, { draining: true });
   source
     .push([message("x", "1")])
-    .pushEmpty()
-    .pushEmpty();
+    .pushEnd()
+    .pushEnd();
   const fired = await receive();
   expect(payloads(fired.batch)).toEqual(["[1]"]);
   await fired.commit();
-  const end = await receive();
-  expect([end.batch.length, end.emptied]).toEqual([0, undefined]);
-  await end.commit();
-  expect([source.commits.length, clock.pending]).toEqual([3, 0]);
+  await expect(receive()).rejects.toSatisfy(isEndOfInput);
+  expect([source.commits.length, clock.pending]).toEqual([1, 0]);
 });
 
 it.each([true, false])("in a drain of a source that knows its end: %s, reads on by itself", async (bounded) => {
@@ -189,7 +187,7 @@ it.each([true, false])("in a drain of a source that knows its end: %s, reads on 
     .push([message("x", "1")])
     .push([message("x", "2")])
     .push([message("x", "3")]);
-  if (!bounded) for (let i = 0; i < 2; i++) expect((await receive()).emptied).toBe("held");
+  if (!bounded) for (let i = 0; i < 2; i++) expect((await receive()).batch.length).toBe(0);
   expect(payloads((await receive()).batch)).toEqual(["[1,2,3]"]);
   expect(source.asked.length).toBe(3);
 });
@@ -198,10 +196,10 @@ it("in a drain, discarded groups are not the end of the source", async () => {
   const { source, receive } = await setUp({ on_timeout: "discard" }, { draining: true });
   source
     .push([message("x", "1")])
-    .pushEmpty()
-    .pushEmpty();
+    .pushEnd()
+    .pushEnd();
   const discarded = await receive();
-  expect([discarded.batch.length, discarded.emptied]).toEqual([0, true]);
+  expect(discarded.batch.length).toBe(0);
   await discarded.commit();
-  expect((await receive()).emptied).toBeUndefined();
+  await expect(receive()).rejects.toSatisfy(isEndOfInput);
 });

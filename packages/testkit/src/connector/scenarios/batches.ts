@@ -1,4 +1,5 @@
-import { deepEqual, equal, ok } from "node:assert/strict";
+import { deepEqual, equal, ok, rejects } from "node:assert/strict";
+import { isEndOfInput } from "@mqb/core/plugin";
 import { bounded, input, output, stored, unless } from "../left-out.ts";
 import type { ConnectorScenario } from "../types.ts";
 
@@ -40,16 +41,17 @@ export const batches: readonly ConnectorScenario[] = [
     },
   },
   {
-    name: "an empty delivery is committed like any other",
+    name: "a drained source reports the end of input, repeatedly",
     leftOut: unless(input, bounded, stored),
     async run(lab) {
       await lab.seed(lab.messages(2));
       const reader = lab.reader({ draining: true });
       await reader.commit(await reader.take(2));
       const consumer = await reader.open();
-      const { batch, commit } = await lab.soon(consumer.receive(10, new AbortController().signal), "the end");
-      equal(batch.length, 0, "the end of a drain");
-      await lab.soon(commit(), "a commit of nothing");
+      for (let i = 0; i < 2; i++) {
+        const end = lab.soon(consumer.receive(10, new AbortController().signal), "the end of input");
+        await rejects(end, isEndOfInput, "a bounded source must throw endOfInput() at the end of a drain");
+      }
     },
   },
   {

@@ -88,7 +88,7 @@ export const disturbed: readonly ConnectorScenario[] = [
     leftOut: unless(sinkAcknowledges, server, stored),
     async run(lab) {
       await using proxy = await proxyOf(lab);
-      const source = new ReplayingSource(lab.messages(300));
+      const source = new ReplayingSource(lab.messages(300), { draining: true });
       const options = { ...SOON, config: via(lab, proxy).output, batch_size: 10, exit_on_empty: true };
       const route = lab.routes.into(source, options);
       await lab.soon(route.start(), "the start of the route");

@@ -96,7 +96,7 @@ export const publishing: readonly ConnectorScenario[] = [
     async run(lab) {
       const source = new ScriptedConsumer();
       for (let from = 0; from < 100; from += 10) source.push(lab.messages(10, from));
-      source.pushEmpty();
+      source.pushEnd();
       const route = lab.routes.into(source, { exit_on_empty: true, concurrency: 4, batch_size: 7 });
       await lab.soon(route.start(), "the start of the route");
       equal((await lab.soon(route.done, "the end of the route")).outcome, "completed");

@@ -1,4 +1,5 @@
-import { equal, ok } from "node:assert/strict";
+import { equal, ok, rejects } from "node:assert/strict";
+import { isEndOfInput } from "@mqb/core/plugin";
 import { slabOf } from "../../fakes/messages.ts";
 import { sameMessages } from "../compare.ts";
 import { receive, receiveAll } from "../receive.ts";
@@ -39,21 +40,17 @@ export const inputBatches: readonly InputScenario[] = [
       lab.source.pushEmpty();
       const delivery = await receive(lab);
       equal(delivery.batch.length, 0);
-      ok(!delivery.emptied, "nothing was there to be taken out");
       await lab.settled(delivery.commit());
       equal(lab.source.commits.length, 1, "the source's own empty delivery is committed too");
     },
   },
   {
-    name: "an emptied batch of a middleware below it stays marked as emptied",
+    name: "passes on the end of input, and can be read again after it",
     async run(lab) {
-      lab.source.pushEmpty(true).push(lab.messages(1));
+      lab.source.pushEnd().push(lab.messages(1));
+      await rejects(receive(lab), isEndOfInput);
       const { deliveries } = await receiveAll(lab, 1);
-      for (const delivery of deliveries) {
-        ok(delivery.batch.length > 0 || delivery.emptied, "an emptied batch looks like the end of the source");
-        await lab.settled(delivery.commit());
-      }
-      equal(lab.source.commits.length, 2);
+      for (const delivery of deliveries) await lab.settled(delivery.commit());
     },
   },
   {

@@ -1,4 +1,4 @@
-import { deepEqual, equal, ok } from "node:assert/strict";
+import { deepEqual, equal } from "node:assert/strict";
 import { ACK, nack } from "@mqb/core/plugin";
 import { receiveAll } from "../receive.ts";
 import type { InputLab, InputScenario, MiddlewareSubject } from "../types.ts";
@@ -15,7 +15,6 @@ export const inputEmptied: readonly InputScenario[] = [
       const { deliveries, messages } = await receiveAll(lab, 1);
       equal(messages.length, 1);
       for (const delivery of deliveries) {
-        ok(delivery.batch.length > 0 || delivery.emptied, "an emptied batch must be marked `emptied`");
         await lab.settled(delivery.commit());
       }
       deepEqual(

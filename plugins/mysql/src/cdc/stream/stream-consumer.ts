@@ -4,6 +4,7 @@ import {
   type Consumer,
   type Delivery,
   type EndpointStatus,
+  endOfInput,
   isMqbError,
   type Logger,
 } from "@mqb/core/plugin";
@@ -125,7 +126,8 @@ export class StreamConsumer implements Consumer, BinlogHost, DecoderHost {
         this.flow();
         return delivery;
       }
-      if (signal.aborted || this.isDrained) return NOTHING;
+      if (signal.aborted) return NOTHING;
+      if (this.isDrained) throw endOfInput();
       await this.turns.rows(signal);
     }
   }

@@ -1,4 +1,4 @@
-import { batchOf, type Consumer, type Delivery, type EndpointStatus, isMqbError } from "@mqb/core/plugin";
+import { batchOf, type Consumer, type Delivery, type EndpointStatus, endOfInput, isMqbError } from "@mqb/core/plugin";
 import { ChangeIds, ChangeLog, Handout, type Part, quoteIdentifier, type Settled, Turns } from "@mqb/sql";
 import { errors } from "../../errors.ts";
 import { Decoder } from "../decode/decoder.ts";
@@ -72,7 +72,8 @@ export class StreamConsumer implements Consumer, StreamHost, KeepAliveHost {
         this.madeRoom();
         return delivery;
       }
-      if (signal.aborted || this.isDrained) return NOTHING;
+      if (signal.aborted) return NOTHING;
+      if (this.isDrained) throw endOfInput();
       await this.somethingNew(signal);
     }
   }

@@ -1,0 +1,80 @@
+import type { Clock } from "../contract/clock.ts";
+import { describeError } from "../errors/mqb-error.ts";
+import type { Accounting } from "./accounting.ts";
+
+/** How long a reopened connection must last to count as recovered; multiplied by the number of consecutive failures. */
+const PROBATION_MS = 1000;
+const MAX_PROBATION_MS = 5000;
+/**
+ * A delivery failure that does not recur for this long is cleared. Otherwise a listener that a load balancer removed for
+ * being unhealthy would never receive the message that proves its recovery.
+ */
+const EXPIRY_MS = 300_000;
+const MAX_CONSECUTIVE_DROPS = 10;
+
+interface Failure {
+  readonly error: unknown;
+  /** Monotonic time of the failure or of the latest reopen. */
+  since: number;
+}
+
+/** Decides whether a connected route is healthy. It outlives connections, because a successful reopen proves little. */
+export class HealthMonitor {
+  private readonly clock: Clock;
+  private readonly accounting: Accounting;
+  private connectionFailure: (Failure & { readonly count: number }) | undefined;
+  private deliveryFailure: Failure | undefined;
+  private totals = { written: 0, lost: 0 };
+  private consecutiveDrops = 0;
+  private lastDropAt = 0;
+
+  constructor(clock: Clock, accounting: Accounting) {
+    this.clock = clock;
+    this.accounting = accounting;
+  }
+
+  /** Why the route is unhealthy, or `undefined` if it is healthy. */
+  get problem(): string | undefined {
+    const now = this.clock.monotonic();
+    const { deliveryFailure: delivery, connectionFailure: connection } = this;
+    if (delivery && now - delivery.since < EXPIRY_MS) return describeError(delivery.error);
+    if (connection && now - connection.since < Math.min(MAX_PROBATION_MS, PROBATION_MS * connection.count))
+      return describeError(connection.error);
+    if (this.consecutiveDrops >= MAX_CONSECUTIVE_DROPS && now - this.lastDropAt < EXPIRY_MS)
+      return `the last ${this.consecutiveDrops} messages were dropped: ${this.accounting.drops?.lastCause ?? "see the log"}`;
+    return undefined;
+  }
+
+  /** Both endpoints were opened. */
+  connected(): void {
+    for (const failure of [this.connectionFailure, this.deliveryFailure])
+      if (failure) failure.since = this.clock.monotonic();
+  }
+
+  /** An open connection failed. Cleared by progress, or when the next connection outlasts its probation. */
+  connectionFailed(error: unknown): void {
+    const count = (this.connectionFailure?.count ?? 0) + 1;
+    this.connectionFailure = { error, count, since: this.clock.monotonic() };
+  }
+
+  /** Messages could not be sent or committed. Cleared when a batch passes through the whole route. */
+  deliveryFailed(error: unknown): void {
+    this.deliveryFailure = { error, since: this.clock.monotonic() };
+  }
+
+  /** A commit advanced the source. `published` is false if input middlewares removed the whole batch. */
+  progressed(published: boolean): void {
+    this.connectionFailure = undefined;
+    if (published) this.deliveryFailure = undefined;
+  }
+
+  /** Updates the count of consecutive drops. Called after every batch. */
+  batchSettled(): void {
+    const { accounting, totals } = this;
+    const written = accounting.get("delivered") + accounting.get("replied") + accounting.get("deadLettered");
+    const lost = accounting.get("dropped") + accounting.get("rejected");
+    this.consecutiveDrops = written > totals.written ? 0 : this.consecutiveDrops + lost - totals.lost;
+    if (lost > totals.lost) this.lastDropAt = this.clock.monotonic();
+    this.totals = { written, lost };
+  }
+}

@@ -1,0 +1,91 @@
+import { describe, expect, it } from "vitest";
+import { MqbError } from "../../src/plugin.ts";
+import { FakeConsumer } from "../fakes/consumer.ts";
+import { deferred } from "../fakes/deferred.ts";
+import { harness } from "../fakes/harness.ts";
+import { FakePublisher } from "../fakes/publisher.ts";
+
+const denied = new MqbError("X", "connection", "permission denied");
+const route = { reconnect_interval_ms: 100 };
+
+/** A source that delivers `first`, and one more message when `resume` is called. */
+function paused(first: readonly string[][]) {
+  const gate = deferred();
+  const consumer: FakeConsumer = new FakeConsumer([
+    ...first,
+    () => gate.promise.then(() => consumer.deliver(["good"])),
+  ]);
+  return { consumer, resume: () => gate.resolve() };
+}
+
+const failingWith = (error: Error) =>
+  new FakePublisher((batch) => (batch.at(0).text() === "good" ? undefined : Promise.reject(error)));
+
+describe("route health", () => {
+  it.each([
+    ["an environment fault, although the reopen succeeds", denied, 1],
+    ["repeated nacks", new Error("busy"), 3],
+    ["dropping every message", new MqbError("X", "permanent", "invalid"), 10],
+  ])("is bad after %s, until a message is delivered", async (_, error, count) => {
+    const { consumer, resume } = paused(Array.from({ length: count }, () => ["bad"]));
+    const h = harness({ consumer, publisher: failingWith(error), route });
+    await h.route.start();
+    await h.clock.advance(30_000);
+    expect(h.route.status()).toMatchObject({ state: "running", healthy: false });
+    expect(h.route.status().error).toContain(error.message);
+    resume();
+    await h.clock.advance(1);
+    expect(h.route.status().healthy).toBe(true);
+    await h.clock.run(h.route.stop());
+  });
+
+  it("recovers without traffic when a failure does not recur for five minutes", async () => {
+    const h = harness({ consumer: new FakeConsumer([["bad"]]), publisher: failingWith(denied), route });
+    await h.route.start();
+    await h.clock.advance(301_000);
+    expect(h.route.status().healthy).toBe(true);
+    await h.clock.run(h.route.stop());
+  });
+
+  it("recovers on an idle route once the new connection has lasted", async () => {
+    const h = harness({ consumer: new FakeConsumer([new Error("connection reset")]), route });
+    await h.route.start();
+    await h.clock.advance(200);
+    expect(h.route.status()).toMatchObject({ state: "running", healthy: false, error: "connection reset" });
+    await h.clock.advance(1000);
+    expect(h.route.status().healthy).toBe(true);
+    await h.clock.run(h.route.stop());
+  });
+
+  it("is bad while a send has been pending for a minute", async () => {
+    const gate = deferred();
+    const publisher = new FakePublisher(() => gate.promise.then(() => undefined));
+    const h = harness({ consumer: new FakeConsumer([["a"]]), publisher });
+    await h.route.start();
+    await h.clock.advance(59_999);
+    expect(h.route.status().healthy).toBe(true);
+    await h.clock.advance(1);
+    expect(h.route.status()).toMatchObject({ healthy: false, error: "send pending for more than 60 s" });
+    expect(h.log.at("warn")).toEqual(["route r: send pending for more than 60 s"]);
+    gate.resolve();
+    await h.clock.advance(1);
+    expect(h.route.status().healthy).toBe(true);
+    await h.clock.run(h.route.stop());
+  });
+});
+
+it("willReconnect is true only when the route closes an endpoint to reopen it", async () => {
+  const seen: boolean[] = [];
+  const h = harness({
+    route,
+    consumer: (context) => {
+      const consumer = new FakeConsumer(seen.length === 0 ? [denied] : []);
+      consumer.onClose = () => void seen.push(context.willReconnect());
+      return consumer;
+    },
+  });
+  await h.route.start();
+  await h.clock.advance(200);
+  await h.clock.run(h.route.stop());
+  expect(seen).toEqual([true, false]);
+});
