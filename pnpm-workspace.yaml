@@ -4,10 +4,16 @@ packages:
   - apps/*
   - templates/*
   - examples
+  - scripts
   - tests/*
 catalogMode: strict
 managePackageManagerVersions: false
 strictDepBuilds: true
+packageExtensions:
+  # It parses with the JavaScript compiler API, which TypeScript 7 no longer has.
+  dependency-cruiser:
+    dependencies:
+      typescript: 5.9.3
 allowBuilds:
   esbuild: true
   msgpackr-extract: false
@@ -27,6 +33,7 @@ catalog:
   "@types/ws": 8.18.2
   assemblyscript: 0.28.20
   autocannon: 9.0.0
+  dependency-cruiser: 17.3.9
   fzstd: 0.1.1
   esbuild: 0.28.2
   jiti: 2.7.0

@@ -11,7 +11,8 @@ function files(suffix: string): string[] {
 
 /** A project for the files named `*.NAME.test.ts`. CONTRIBUTING.md describes the tiers. */
 function tier(name: string, options: TestProjectInlineConfiguration["test"] = {}): TestProjectInlineConfiguration {
-  return { extends: true, test: { name, include: files(`.${name}.test.ts`), pool: "forks", ...options } };
+  const globalSetup = name === "unit" ? [] : ["./scripts/testing/bundle-cli.ts"];
+  return { extends: true, test: { name, include: files(`.${name}.test.ts`), pool: "forks", globalSetup, ...options } };
 }
 
 export default defineConfig({
@@ -20,7 +21,7 @@ export default defineConfig({
   test: {
     // Vitest's default leaves one core idle, which is half of a two-core machine.
     maxWorkers: Math.max(2, availableParallelism() - 1),
-    reporters: ["default", "./scripts/vitest-summary.ts"],
+    reporters: ["default", "./scripts/testing/summary-reporter.ts"],
     restoreMocks: true,
     unstubEnvs: true,
     unstubGlobals: true,

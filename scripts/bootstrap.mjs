@@ -19,7 +19,7 @@ export function bootstrap({ build = true } = {}) {
   if (!isInstalled()) {
     run("pnpm", ["install", "--frozen-lockfile", "--prefer-offline", "--config.confirmModulesPurge=false"], env);
   }
-  if (build) buildPackages(env);
+  if (build && !env["MQB_NO_BUILD"]) buildPackages(env);
   return env;
 }
 
@@ -81,7 +81,10 @@ function bringPnpm() {
   return bin;
 }
 
-/** @param {string} pnpmBin */
+/**
+ * @param {string} pnpmBin
+ * @returns {NodeJS.ProcessEnv}
+ */
 function toolEnvironment(pnpmBin) {
   const path = [pnpmBin, join(root, "node_modules", ".bin"), process.env["PATH"]].join(delimiter);
   return { ...process.env, PATH: path, TURBO_TELEMETRY_DISABLED: "1" };

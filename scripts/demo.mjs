@@ -28,7 +28,7 @@ async function main() {
     throw new Error(`--rows ${values.rows}: a whole number above 0 is needed`);
   const env = bootstrap({ build: false });
   step("Building mqb and its plugin for SQLite, if they are not built yet");
-  run("tsc", ["-b", "plugins/sqlite"], env);
+  if (!env["MQB_NO_BUILD"]) run("tsc", ["-b", "plugins/sqlite"], env);
   run(process.execPath, ["./mqb", "--version"], env);
   env["MQB_NO_BUILD"] = "1";
 

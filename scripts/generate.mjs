@@ -11,6 +11,7 @@ import { errorTables, problemCodes } from "./generate/error-tables.mjs";
 import { expressionSections } from "./generate/expression-page.mjs";
 import { pluginManifest } from "./generate/manifest.mjs";
 import { Outputs } from "./generate/outputs.mjs";
+import { generateScripts } from "./generate/package-scripts.mjs";
 import { pageName, pluginReadme, referenceIndex, referencePage } from "./generate/reference-pages.mjs";
 import { generateReferences } from "./generate/references.mjs";
 import { schemaFile } from "./generate/schema-file.mjs";
@@ -42,6 +43,7 @@ async function main() {
 function references() {
   const outputs = new Outputs();
   generateReferences(outputs, packages);
+  generateScripts(outputs, packages);
   return outputs;
 }
 

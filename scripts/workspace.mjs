@@ -9,7 +9,7 @@ export const root = fileURLToPath(new URL("..", import.meta.url)).replace(/[/\\]
 const groups = ["packages", "plugins", "apps", "templates", "tests"];
 
 /** Folders that are packages themselves. */
-const singles = ["examples"];
+const singles = ["examples", "scripts"];
 
 /**
  * @typedef {object} WorkspacePackage
@@ -41,4 +41,16 @@ export function workspacePackages() {
  */
 export function pluginPackages(packages) {
   return packages.filter(({ folder, manifest }) => folder.startsWith("plugins/") || manifest.mqb !== undefined);
+}
+
+/**
+ * The test files of a package, in every tier, relative to the root.
+ * @param {string} folder
+ */
+export function testFiles(folder) {
+  const directory = join(root, folder, "test");
+  if (!existsSync(directory)) return [];
+  return readdirSync(directory, { recursive: true, encoding: "utf8" })
+    .filter((file) => file.endsWith(".test.ts") && !file.includes("node_modules"))
+    .map((file) => `${folder}/test/${file.replaceAll("\\", "/")}`);
 }

@@ -26,7 +26,7 @@ export function ran(command: string, args: readonly string[], cwd: string, env =
 /** A copy of this checkout, also of what is not committed yet, to change and throw away. */
 export class WorkspaceCopy implements Disposable {
   readonly folder = mkdtempSync(join(tmpdir(), "mqb-workspace-"));
-  private readonly env = bootstrap({ build: false });
+  private readonly env = { ...bootstrap({ build: false }), MQB_NO_BUILD: "" };
 
   constructor() {
     const list = spawnSync("git", ["ls-files", "-z", "--cached", "--others", "--exclude-standard"], { cwd: root });

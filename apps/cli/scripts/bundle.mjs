@@ -12,6 +12,9 @@ import { build } from "esbuild";
 import { root, workspacePackages } from "../../../scripts/workspace.mjs";
 import { bundleConnector } from "./bundle-connector.mjs";
 
+// Set while tests run: they execute the bundle in parallel, so packing or launching the CLI must not rewrite it.
+if (process.env["MQB_NO_BUILD"]) process.exit(0);
+
 const folder = fileURLToPath(new URL("..", import.meta.url));
 const dist = join(folder, "dist");
 

@@ -1,11 +1,9 @@
 import { execFile, execFileSync } from "node:child_process";
 import { join } from "node:path";
-import { beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it } from "vitest";
 import { COMMANDS } from "../src/commands.ts";
-import { buildCli } from "./support/cli.ts";
 import { folderPerTest } from "./support/folder.ts";
 
-beforeAll(buildCli);
 const folder = folderPerTest();
 
 function isInstalled(shell: string): boolean {

@@ -1,14 +1,13 @@
 import { existsSync, mkdirSync, readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { beforeAll, describe, expect, it } from "vitest";
-import { buildCli, startCli } from "./support/cli.ts";
+import { describe, expect, it } from "vitest";
+import { startCli } from "./support/cli.ts";
 import { fileHolds } from "./support/files.ts";
 import { folderPerTest } from "./support/folder.ts";
 
 const CORE = fileURLToPath(new URL("../../../packages/core", import.meta.url));
 
-beforeAll(buildCli);
 const folder = folderPerTest();
 
 const typed = (target: string, more = ""): string => `import { defineConfig } from "@mqb/core";

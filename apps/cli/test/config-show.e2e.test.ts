@@ -1,12 +1,11 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { buildCli, runCli, scratchFolder } from "./support/cli.ts";
+import { runCli, scratchFolder } from "./support/cli.ts";
 
 let folder: ReturnType<typeof scratchFolder>;
 
 beforeAll(() => {
-  buildCli();
   folder = scratchFolder();
   const text = `env_vars: {TOPIC: orders}
 routes:

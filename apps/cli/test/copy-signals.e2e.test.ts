@@ -1,12 +1,11 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { beforeAll, describe, expect, it } from "vitest";
-import { buildCli, startCli } from "./support/cli.ts";
+import { describe, expect, it } from "vitest";
+import { startCli } from "./support/cli.ts";
 import { fileGrows } from "./support/files.ts";
 import { folderPerTest } from "./support/folder.ts";
 
-beforeAll(buildCli);
 const scratch = folderPerTest();
 
 const STUCK = fileURLToPath(new URL("fixtures/stuck.mjs", import.meta.url));

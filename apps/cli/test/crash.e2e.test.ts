@@ -1,9 +1,7 @@
 import { fileURLToPath } from "node:url";
-import { beforeAll, describe, expect, it } from "vitest";
-import { buildCli } from "./support/cli.ts";
+import { describe, expect, it } from "vitest";
 import { folderPerTest } from "./support/folder.ts";
 
-beforeAll(buildCli);
 const folder = folderPerTest();
 const CRASHING = fileURLToPath(new URL("fixtures/crashing.mjs", import.meta.url));
 

@@ -1,10 +1,9 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { beforeAll, expect, it } from "vitest";
-import { buildCli, runCli } from "./support/cli.ts";
+import { expect, it } from "vitest";
+import { runCli } from "./support/cli.ts";
 import { folderPerTest } from "./support/folder.ts";
 
-beforeAll(buildCli);
 const scratch = folderPerTest();
 
 const lines = (name: string): string[] => readFileSync(join(scratch.path, name), "utf8").split("\n").slice(0, -1);

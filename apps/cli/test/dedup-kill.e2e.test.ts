@@ -1,10 +1,9 @@
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { beforeAll, expect, it } from "vitest";
-import { buildCli, startCli } from "./support/cli.ts";
+import { expect, it } from "vitest";
+import { startCli } from "./support/cli.ts";
 import { folderPerTest } from "./support/folder.ts";
 
-beforeAll(buildCli);
 const folder = folderPerTest();
 
 /** MQB_KILLS=50 is the long form. */

@@ -1,9 +1,7 @@
 import { readdirSync } from "node:fs";
-import { beforeAll, describe, expect, it } from "vitest";
-import { buildCli } from "./support/cli.ts";
+import { describe, expect, it } from "vitest";
 import { folderPerTest, ROUTE } from "./support/folder.ts";
 
-beforeAll(buildCli);
 const folder = folderPerTest();
 
 const ORDERS = `routes:

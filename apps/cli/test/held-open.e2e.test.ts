@@ -1,12 +1,11 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { beforeAll, describe, expect, it } from "vitest";
-import { buildCli, type Running, startCli } from "./support/cli.ts";
+import { describe, expect, it } from "vitest";
+import { type Running, startCli } from "./support/cli.ts";
 import { fileGrows } from "./support/files.ts";
 import { folderPerTest } from "./support/folder.ts";
 
-beforeAll(buildCli);
 const scratch = folderPerTest();
 
 const file = (name: string): string => join(scratch.path, name);

@@ -1,10 +1,8 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { beforeAll, describe, expect, it } from "vitest";
-import { buildCli } from "./support/cli.ts";
+import { describe, expect, it } from "vitest";
 import { folderPerTest } from "./support/folder.ts";
 
-beforeAll(buildCli);
 const folder = folderPerTest();
 const read = (name: string): string => readFileSync(join(folder.path, name), "utf8");
 

@@ -1,10 +1,9 @@
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { beforeAll, describe, expect, it } from "vitest";
-import { buildCli, runCli, startCli } from "./support/cli.ts";
+import { describe, expect, it } from "vitest";
+import { runCli, startCli } from "./support/cli.ts";
 import { folderPerTest } from "./support/folder.ts";
 
-beforeAll(buildCli);
 const scratch = folderPerTest();
 
 const COUNT = 3000;

@@ -3,14 +3,12 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { beforeAll, describe, expect, it } from "vitest";
-import { buildCli } from "./support/cli.ts";
+import { describe, expect, it } from "vitest";
 import { folderPerTest } from "./support/folder.ts";
 
 const LAUNCHER = fileURLToPath(new URL("../../../mqb", import.meta.url));
 const run = promisify(execFile);
 
-beforeAll(buildCli);
 const scratch = folderPerTest();
 
 describe("the launcher at the root of a clone", () => {

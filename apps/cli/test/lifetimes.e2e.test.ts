@@ -1,11 +1,10 @@
 import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { beforeAll, describe, expect, it } from "vitest";
-import { buildCli, startCli } from "./support/cli.ts";
+import { describe, expect, it } from "vitest";
+import { startCli } from "./support/cli.ts";
 import { fileGrows } from "./support/files.ts";
 import { folderPerTest } from "./support/folder.ts";
 
-beforeAll(buildCli);
 const scratch = folderPerTest();
 
 const file = (name: string): string => join(scratch.path, name);

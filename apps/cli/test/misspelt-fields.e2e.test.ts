@@ -1,8 +1,6 @@
-import { beforeAll, expect, it } from "vitest";
-import { buildCli } from "./support/cli.ts";
+import { expect, it } from "vitest";
 import { folderPerTest } from "./support/folder.ts";
 
-beforeAll(buildCli);
 const folder = folderPerTest();
 
 it("a copy whose filter reads a field that no message has says so at its end", async () => {

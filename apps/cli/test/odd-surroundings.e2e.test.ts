@@ -2,13 +2,12 @@ import { execFile } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { beforeAll, describe, expect, it } from "vitest";
-import { buildCli, startCli } from "./support/cli.ts";
+import { describe, expect, it } from "vitest";
+import { startCli } from "./support/cli.ts";
 import { folderPerTest } from "./support/folder.ts";
 
 const BIN = fileURLToPath(new URL("../dist/mqb.cjs", import.meta.url));
 
-beforeAll(buildCli);
 const scratch = folderPerTest();
 
 /** Runs a shell script, in which `$MQB` is the command. */

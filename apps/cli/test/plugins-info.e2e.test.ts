@@ -1,9 +1,7 @@
 import { fileURLToPath } from "node:url";
-import { beforeAll, describe, expect, it } from "vitest";
-import { buildCli } from "./support/cli.ts";
+import { describe, expect, it } from "vitest";
 import { folderPerTest } from "./support/folder.ts";
 
-beforeAll(buildCli);
 const folder = folderPerTest();
 
 const PATIENT = fileURLToPath(new URL("fixtures/patient.mjs", import.meta.url));

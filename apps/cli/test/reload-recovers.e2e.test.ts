@@ -1,11 +1,10 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { beforeAll, expect, it } from "vitest";
-import { buildCli, startCli } from "./support/cli.ts";
+import { expect, it } from "vitest";
+import { startCli } from "./support/cli.ts";
 import { fileHolds } from "./support/files.ts";
 import { folderPerTest } from "./support/folder.ts";
 
-beforeAll(buildCli);
 const folder = folderPerTest();
 const route = (target: string, more = ""): string =>
   `routes:\n  r:\n    input: { file: { path: in.txt, format: raw } }\n    output: { file: { path: ${target}, format: raw } }\n${more}`;

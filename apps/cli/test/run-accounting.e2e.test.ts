@@ -1,11 +1,10 @@
 import { appendFileSync } from "node:fs";
 import { join } from "node:path";
-import { beforeAll, expect, it } from "vitest";
-import { buildCli, startCli } from "./support/cli.ts";
+import { expect, it } from "vitest";
+import { startCli } from "./support/cli.ts";
 import { fileGrows, fileHolds } from "./support/files.ts";
 import { folderPerTest } from "./support/folder.ts";
 
-beforeAll(buildCli);
 const folder = folderPerTest();
 
 const CONFIGURATION = `routes:

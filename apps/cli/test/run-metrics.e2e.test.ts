@@ -1,12 +1,11 @@
 import { request } from "node:http";
 import { connect, createServer } from "node:net";
 import { join } from "node:path";
-import { beforeAll, describe, expect, it } from "vitest";
-import { buildCli, type Running, startCli } from "./support/cli.ts";
+import { describe, expect, it } from "vitest";
+import { type Running, startCli } from "./support/cli.ts";
 import { fileHolds } from "./support/files.ts";
 import { folderPerTest } from "./support/folder.ts";
 
-beforeAll(buildCli);
 const folder = folderPerTest();
 
 const FOLLOW = `routes:

@@ -1,11 +1,10 @@
 import { appendFileSync, existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { beforeAll, describe, expect, it } from "vitest";
-import { buildCli, type Running, startCli } from "./support/cli.ts";
+import { describe, expect, it } from "vitest";
+import { type Running, startCli } from "./support/cli.ts";
 import { fileHolds } from "./support/files.ts";
 import { folderPerTest } from "./support/folder.ts";
 
-beforeAll(buildCli);
 const folder = folderPerTest();
 
 const follow = (name: string, target = name): string =>

@@ -1,14 +1,13 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
-import { buildCli, runCli, scratchFolder, startCli } from "./support/cli.ts";
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { runCli, scratchFolder, startCli } from "./support/cli.ts";
 import { fileGrows } from "./support/files.ts";
 
 const LATE = fileURLToPath(new URL("fixtures/late.mjs", import.meta.url));
 
 let scratch: ReturnType<typeof scratchFolder>;
-beforeAll(buildCli);
 beforeEach(() => {
   scratch = scratchFolder();
   write("in.txt", "a\nb\n");

@@ -1,9 +1,7 @@
 import { createServer } from "node:net";
-import { beforeAll, expect, it } from "vitest";
-import { buildCli } from "./support/cli.ts";
+import { expect, it } from "vitest";
 import { folderPerTest, ROUTE } from "./support/folder.ts";
 
-beforeAll(buildCli);
 const folder = folderPerTest();
 
 /** What a message about a failed call of the system may say once: its code, its words, the path. */

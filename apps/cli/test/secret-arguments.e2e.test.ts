@@ -1,8 +1,7 @@
-import { beforeAll, describe, expect, it } from "vitest";
-import { buildCli, runCli } from "./support/cli.ts";
+import { describe, expect, it } from "vitest";
+import { runCli } from "./support/cli.ts";
 import { folderPerTest } from "./support/folder.ts";
 
-beforeAll(buildCli);
 const scratch = folderPerTest();
 
 describe("a secret in an argument", () => {

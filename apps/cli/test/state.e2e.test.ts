@@ -1,10 +1,9 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { beforeAll, describe, expect, it } from "vitest";
-import { buildCli, startCli } from "./support/cli.ts";
+import { describe, expect, it } from "vitest";
+import { startCli } from "./support/cli.ts";
 import { folderPerTest } from "./support/folder.ts";
 
-beforeAll(buildCli);
 const folder = folderPerTest();
 const KEYS = "state/keys-0000000001.log";
 const at = (name: string): string => join(folder.path, name);

@@ -1,11 +1,10 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { beforeAll, describe, expect, it } from "vitest";
-import { buildCli, runCli } from "./support/cli.ts";
+import { describe, expect, it } from "vitest";
+import { runCli } from "./support/cli.ts";
 import { folderPerTest } from "./support/folder.ts";
 
-beforeAll(buildCli);
 const scratch = folderPerTest();
 
 const file = (name: string): string => join(scratch.path, name);

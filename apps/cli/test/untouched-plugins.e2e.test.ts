@@ -1,8 +1,6 @@
-import { beforeAll, beforeEach, describe, expect, it } from "vitest";
-import { buildCli } from "./support/cli.ts";
+import { beforeEach, describe, expect, it } from "vitest";
 import { folderPerTest, ROUTE } from "./support/folder.ts";
 
-beforeAll(buildCli);
 const folder = folderPerTest();
 
 /** A project with forty plugins, each of which breaks the command when it is imported. */

@@ -2,12 +2,11 @@ import { appendFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { beforeAll, expect, it } from "vitest";
-import { buildCli, type Running, startCli } from "./support/cli.ts";
+import { expect, it } from "vitest";
+import { type Running, startCli } from "./support/cli.ts";
 import { fileHolds } from "./support/files.ts";
 import { folderPerTest } from "./support/folder.ts";
 
-beforeAll(buildCli);
 const folder = folderPerTest();
 
 const fixture = (name: string): string => fileURLToPath(new URL(`fixtures/${name}.mjs`, import.meta.url));

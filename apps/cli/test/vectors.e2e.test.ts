@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, watch } from "node:fs";
 import { join } from "node:path";
-import { beforeAll, describe, expect, it } from "vitest";
-import { buildCli, type Running, runCli, scratchFolder, startCli } from "./support/cli.ts";
+import { describe, expect, it } from "vitest";
+import { type Running, runCli, scratchFolder, startCli } from "./support/cli.ts";
 import {
   compareOutputs,
   compareStdout,
@@ -14,8 +14,6 @@ import {
 const { skipped, different } = readExceptions();
 const vectors = readVectors();
 const number = (vector: Vector): string => vector.name.slice(0, 3);
-
-beforeAll(buildCli);
 
 describe("recorded cases of the original", () => {
   for (const vector of vectors) {

@@ -1,8 +1,6 @@
-import { beforeAll, expect, it } from "vitest";
-import { buildCli } from "./support/cli.ts";
+import { expect, it } from "vitest";
 import { folderPerTest } from "./support/folder.ts";
 
-beforeAll(buildCli);
 const folder = folderPerTest();
 const key = (fill: number): string => Buffer.alloc(32, fill).toString("base64");
 

@@ -1,7 +1,6 @@
-import { execFileSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { randomFrom, runInterrupted, TempDir } from "@mqb/testkit";
-import { afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { freshDatabase, numbers, sql } from "./server.ts";
 
 const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
@@ -17,7 +16,6 @@ const TOGETHER = 500;
 
 let dir: TempDir;
 let database: Awaited<ReturnType<typeof freshDatabase>>;
-beforeAll(() => void execFileSync(process.execPath, [`${ROOT}/apps/cli/scripts/bundle.mjs`]));
 beforeEach(async () => {
   dir = await TempDir.make();
   database = await freshDatabase();

@@ -1,4 +1,3 @@
-import { execFileSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { createBridge, createRegistry } from "@mqb/core";
 import { CollectingPublisher, fakePlugin, runProcess, TempDir } from "@mqb/testkit";
@@ -11,7 +10,6 @@ const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
 let dir: TempDir;
 let lab: Lab;
 beforeAll(async () => {
-  execFileSync(process.execPath, [`${ROOT}/apps/cli/scripts/bundle.mjs`]);
   [dir, lab] = await Promise.all([TempDir.make(), freshLab()]);
 });
 afterAll(() => Promise.all([dir.remove(), lab.drop()]));

@@ -1,7 +1,7 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { randomFrom, runInterrupted, TempDir } from "@mqb/testkit";
-import { afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { dropSlots } from "./cdc/slots.ts";
 import { freshDatabase, freshName, sql } from "./server.ts";
 
@@ -21,7 +21,6 @@ const HAS_SQLITE = spawnSync("sqlite3", ["-version"]).status === 0;
 
 let dir: TempDir;
 let database: Awaited<ReturnType<typeof freshDatabase>>;
-beforeAll(() => void execFileSync(process.execPath, [`${ROOT}/apps/cli/scripts/bundle.mjs`]));
 beforeEach(async () => {
   dir = await TempDir.make();
   database = await freshDatabase();

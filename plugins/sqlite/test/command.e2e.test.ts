@@ -1,9 +1,8 @@
-import { execFileSync } from "node:child_process";
 import { existsSync, readdirSync } from "node:fs";
 import { cp } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
 import { runProcess, TempDir } from "@mqb/testkit";
-import { beforeAll, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { contents, masked } from "./contents.ts";
 
 const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
@@ -21,8 +20,6 @@ interface Vector {
   readonly stdout: "empty" | "exact" | "normalised";
   readonly exit_code: number;
 }
-
-beforeAll(() => void execFileSync(process.execPath, [`${ROOT}/apps/cli/scripts/bundle.mjs`]));
 
 async function run(name: string): Promise<void> {
   await using dir = await TempDir.make();

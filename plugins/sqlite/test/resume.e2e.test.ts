@@ -1,7 +1,6 @@
-import { execFileSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { randomFrom, runInterrupted, TempDir } from "@mqb/testkit";
-import { afterEach, beforeAll, beforeEach, expect, it } from "vitest";
+import { afterEach, beforeEach, expect, it } from "vitest";
 import { sql } from "./ends.ts";
 
 const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
@@ -11,7 +10,6 @@ const ROWS = 20_000;
 const SEED = 20_252;
 
 let dir: TempDir;
-beforeAll(() => void execFileSync(process.execPath, [`${ROOT}/apps/cli/scripts/bundle.mjs`]));
 beforeEach(async () => {
   dir = await TempDir.make();
 });

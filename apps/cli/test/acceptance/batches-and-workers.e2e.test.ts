@@ -1,9 +1,7 @@
-import { beforeAll, expect, it } from "vitest";
-import { buildCli } from "../support/cli.ts";
+import { expect, it } from "vitest";
 import { folderPerTest } from "../support/folder.ts";
 import { asText, jsonRows, linesOf } from "./rows.ts";
 
-beforeAll(buildCli);
 const folder = folderPerTest();
 
 it.each([

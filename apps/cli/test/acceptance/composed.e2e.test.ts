@@ -1,9 +1,7 @@
-import { beforeAll, describe, expect, it } from "vitest";
-import { buildCli } from "../support/cli.ts";
+import { describe, expect, it } from "vitest";
 import { folderPerTest } from "../support/folder.ts";
 import { asText, jsonRows, linesOf } from "./rows.ts";
 
-beforeAll(buildCli);
 const folder = folderPerTest();
 const rows = jsonRows(30);
 const pro = rows.filter((_, i) => i % 3 === 0);

@@ -1,11 +1,9 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { beforeAll, describe, expect, it } from "vitest";
-import { buildCli } from "../support/cli.ts";
+import { describe, expect, it } from "vitest";
 import { folderPerTest } from "../support/folder.ts";
 import { asText, jsonRows, linesOf } from "./rows.ts";
 
-beforeAll(buildCli);
 const folder = folderPerTest();
 
 const MAGIC: Readonly<Record<string, string>> = { none: "", gzip: "1f8b", zstd: "28b52ffd", lz4: "04224d18" };

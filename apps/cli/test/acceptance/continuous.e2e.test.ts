@@ -1,12 +1,11 @@
 import { appendFileSync } from "node:fs";
 import { join } from "node:path";
-import { beforeAll, describe, expect, it } from "vitest";
-import { buildCli, startCli } from "../support/cli.ts";
+import { describe, expect, it } from "vitest";
+import { startCli } from "../support/cli.ts";
 import { fileHolds } from "../support/files.ts";
 import { folderPerTest } from "../support/folder.ts";
 import { linesOf } from "./rows.ts";
 
-beforeAll(buildCli);
 const folder = folderPerTest();
 const at = (file: string): string => join(folder.path, file);
 

@@ -1,10 +1,8 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { beforeAll, expect, it } from "vitest";
-import { buildCli } from "../support/cli.ts";
+import { expect, it } from "vitest";
 import { folderPerTest } from "../support/folder.ts";
 
-beforeAll(buildCli);
 const folder = folderPerTest();
 
 it.each([

@@ -1,11 +1,9 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { beforeAll, describe, expect, it } from "vitest";
-import { buildCli } from "../support/cli.ts";
+import { describe, expect, it } from "vitest";
 import { folderPerTest } from "../support/folder.ts";
 import { asText, jsonRows, linesOf } from "./rows.ts";
 
-beforeAll(buildCli);
 const folder = folderPerTest();
 
 describe("--filter", () => {

@@ -1,8 +1,7 @@
 import { copyFileSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { beforeAll, expect, it } from "vitest";
-import { buildCli } from "../support/cli.ts";
+import { expect, it } from "vitest";
 import { folderPerTest } from "../support/folder.ts";
 
 /** Packed, compressed and encrypted messages: the configuration and input, and what mq-bridge has made of them. */
@@ -21,7 +20,6 @@ routes:
     output: { file: { path: back.jsonl } }
 `;
 
-beforeAll(buildCli);
 const folder = folderPerTest();
 
 const messages = (file: string): unknown[] =>

@@ -1,9 +1,7 @@
-import { beforeAll, describe, expect, it } from "vitest";
-import { buildCli } from "../support/cli.ts";
+import { describe, expect, it } from "vitest";
 import { folderPerTest } from "../support/folder.ts";
 import { linesOf } from "./rows.ts";
 
-beforeAll(buildCli);
 const folder = folderPerTest();
 const ROW = '{"a": 1,"b":"x"}';
 const ID = "01890b7e-0000-7000-8000-000000000001";

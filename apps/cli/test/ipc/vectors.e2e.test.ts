@@ -4,8 +4,8 @@ import { connect, createServer } from "node:net";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { eventually } from "@mqb/testkit";
-import { beforeAll, describe, expect, it } from "vitest";
-import { buildCli, runCli, scratchFolder, startCli } from "../support/cli.ts";
+import { describe, expect, it } from "vitest";
+import { runCli, scratchFolder, startCli } from "../support/cli.ts";
 
 const FOLDER = fileURLToPath(new URL("vectors", import.meta.url));
 const ARGS = ["--config", "config.yaml", "--no-ui", "--no-metrics"];
@@ -20,8 +20,6 @@ function prepared(vector: string) {
   writeFileSync(join(scratch.path, "config.yaml"), config);
   return { ...scratch, socket: join(scratch.path, "q.sock"), [Symbol.dispose]: scratch.remove };
 }
-
-beforeAll(buildCli);
 
 describe("messages between this program and mq-bridge", () => {
   it.each(["345-ipc-out-ipc", "346-ipc-out-unix"])(

@@ -4,13 +4,12 @@ import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { registryWithStubs } from "../../../../packages/config/test/stubs/registry.ts";
-import { buildCli, runCli, scratchFolder } from "../support/cli.ts";
+import { runCli, scratchFolder } from "../support/cli.ts";
 import { leaks, type SecretDocument, secretDocuments } from "./documents.ts";
 
 const scratch = scratchFolder();
 const stubs = join(scratch.path, "stubs.mjs");
 beforeAll(async () => {
-  buildCli();
   await build({
     entryPoints: [fileURLToPath(new URL("failing-stubs.ts", import.meta.url))],
     outfile: stubs,

@@ -1,4 +1,4 @@
-import { type ChildProcess, execFileSync, spawn } from "node:child_process";
+import { type ChildProcess, spawn } from "node:child_process";
 import { mkdtempSync, realpathSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -6,11 +6,6 @@ import { fileURLToPath } from "node:url";
 
 const ROOT = fileURLToPath(new URL("../../../..", import.meta.url));
 const BIN = join(ROOT, "apps/cli/dist/mqb.cjs");
-
-/** Bundles the command that the tests spawn, from the sources; takes a quarter of a second. */
-export function buildCli(): void {
-  execFileSync(process.execPath, [join(ROOT, "apps/cli/scripts/bundle.mjs")], { stdio: "inherit" });
-}
 
 export function scratchFolder(): { readonly path: string; remove(): void } {
   const path = realpathSync(mkdtempSync(join(tmpdir(), "mqb-cli-")));

@@ -3,11 +3,10 @@ import { createRequire } from "node:module";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { gzipSync } from "node:zlib";
-import { beforeAll, describe, expect, it } from "vitest";
-import { buildCli, type Finished, runCli, startCli } from "./support/cli.ts";
+import { describe, expect, it } from "vitest";
+import { type Finished, runCli, startCli } from "./support/cli.ts";
 import { folderPerTest } from "./support/folder.ts";
 
-beforeAll(buildCli);
 const scratch = folderPerTest();
 
 const MIB = 1024 * 1024;

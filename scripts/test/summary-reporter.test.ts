@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import type { TestModule } from "vitest/node";
-import SummaryReporter from "../vitest-summary.ts";
+import SummaryReporter from "../testing/summary-reporter.ts";
 
 const FAULT = { message: "a hook failed" };
 

@@ -1,0 +1,44 @@
+// The layering rules of ARCHITECTURE.md, checked by `npm run check:layers`. Tests may import anything.
+
+/** @type {import("dependency-cruiser").IConfiguration} */
+export default {
+  forbidden: [
+    {
+      name: "library-imports-plugin-or-app",
+      comment: "Libraries import only other libraries.",
+      severity: "error",
+      from: { path: "^packages/" },
+      to: { path: "^(plugins|templates|apps)/" },
+    },
+    {
+      name: "plugin-imports-plugin-or-app",
+      comment: "Plugins import only libraries. Move shared code to packages/.",
+      severity: "error",
+      from: { path: "^((?:plugins|templates)/[^/]+)/" },
+      to: { path: "^(plugins|templates|apps)/", pathNot: "^$1/" },
+    },
+    {
+      name: "unresolved-workspace-import",
+      comment: "An import that cannot be resolved would bypass the other rules. Declare it in package.json.",
+      severity: "error",
+      from: {},
+      to: { path: "^(@mqb/|\\.)", couldNotResolve: true },
+    },
+    {
+      name: "import-cycle",
+      comment: "Modules must not import each other at load time. Type-only and dynamic imports are allowed.",
+      severity: "error",
+      from: {},
+      to: { circular: true, viaOnly: { dependencyTypesNot: ["type-only", "type-import", "dynamic-import"] } },
+    },
+  ],
+  options: {
+    doNotFollow: { path: "node_modules" },
+    tsPreCompilationDeps: true,
+    skipAnalysisNotInRules: true,
+    enhancedResolveOptions: {
+      exportsFields: ["exports"],
+      conditionNames: ["@mqb/source", "import", "node", "default"],
+    },
+  },
+};

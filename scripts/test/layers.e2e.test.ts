@@ -1,0 +1,67 @@
+import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { expect, it, onTestFinished } from "vitest";
+import { bootstrap } from "../bootstrap.mjs";
+import { root } from "../workspace.mjs";
+import { ran } from "./workspace-copy.ts";
+
+const read = (file: string) => readFileSync(join(root, file), "utf8");
+
+/** Runs the real `check:layers` script on a small workspace that also contains `files`. */
+function checkLayers(files: Record<string, string>) {
+  const workspace = realpathSync(mkdtempSync(join(tmpdir(), "mqb-layers-")));
+  onTestFinished(() => rmSync(workspace, { recursive: true }));
+  const write = (path: string, content: string) => {
+    mkdirSync(dirname(join(workspace, path)), { recursive: true });
+    writeFileSync(join(workspace, path), content);
+  };
+  mkdirSync(join(workspace, "node_modules/@mqb"), { recursive: true });
+  for (const folder of ["packages/lib", "plugins/a", "plugins/ab", "apps/app", "templates/template"]) {
+    const name = `@mqb/${folder.split("/")[1]}`;
+    write(`${folder}/package.json`, JSON.stringify({ name, exports: { "@mqb/source": "./src/index.ts" } }));
+    write(`${folder}/src/index.ts`, "export class Value {}");
+    symlinkSync(join(workspace, folder), join(workspace, "node_modules", name));
+  }
+  write(".dependency-cruiser.mjs", read(".dependency-cruiser.mjs"));
+  for (const [path, content] of Object.entries(files)) write(path, content);
+  const script = JSON.parse(read("package.json")).scripts["check:layers"];
+  return ran("sh", ["-c", script], workspace, { ...bootstrap({ build: false }), NO_COLOR: "1" });
+}
+
+it("accepts imports of lower layers, imports in tests and type-only cycles", async () => {
+  const result = await checkLayers({
+    "apps/app/src/x.ts": 'import "@mqb/a";',
+    "plugins/a/src/x.ts": 'import "@mqb/lib"; import "./y.ts"; export type X = 1;',
+    "plugins/a/src/y.ts": 'import type { X } from "./x.ts";',
+    "plugins/a/test/x.ts": 'import "@mqb/ab";',
+  });
+  expect(result).toEqual({ code: 0, output: expect.stringContaining("no dependency violations") });
+});
+
+it("fails when a plugin imports another plugin, in any form", async () => {
+  const files = {
+    "plugins/a/src/static.ts": 'import { Value } from "@mqb/ab";',
+    "plugins/a/src/type.ts": 'import type { Value } from "@mqb/ab";',
+    "plugins/a/src/dynamic.ts": 'await import("@mqb/ab");',
+    "plugins/a/src/relative.ts": 'export * from "../../ab/src/index.ts";',
+  };
+  const { code, output } = await checkLayers(files);
+  expect(code).not.toBe(0);
+  for (const file of Object.keys(files)) expect(output).toContain(`plugin-imports-plugin-or-app: ${file}`);
+});
+
+it("fails on a library that imports a plugin or an app, an undeclared package, and a cycle", async () => {
+  const { code, output } = await checkLayers({
+    "packages/lib/src/plugin.ts": 'import "@mqb/a";',
+    "packages/lib/src/app.ts": 'import "@mqb/app";',
+    "plugins/a/src/undeclared.ts": 'import "@mqb/other";',
+    "plugins/a/src/x.ts": 'import "./y.ts";',
+    "plugins/a/src/y.ts": 'import "./x.ts";',
+  });
+  expect(code).not.toBe(0);
+  expect(output).toContain("library-imports-plugin-or-app: packages/lib/src/plugin.ts");
+  expect(output).toContain("library-imports-plugin-or-app: packages/lib/src/app.ts");
+  expect(output).toContain("unresolved-workspace-import: plugins/a/src/undeclared.ts");
+  expect(output).toContain("import-cycle: plugins/a/src/x.ts");
+});
