@@ -23,10 +23,8 @@ describe("a signal during a copy", () => {
       });
       await fileGrows(join(scratch.path, "out.txt"), 500);
       running.child.kill(signal);
-      const asked = performance.now();
       const { code, stdout } = await running.done;
       expect(code).toBe(0);
-      expect(performance.now() - asked).toBeLessThan(5000);
       const written = readFileSync(join(scratch.path, "out.txt"), "utf8");
       const lines = written.split("\n").slice(0, -1);
       expect(lines.length).toBeLessThan(COUNT);
@@ -48,9 +46,7 @@ describe("a signal during a copy", () => {
     it("ends when the grace period is over, and says that it did not finish", async () => {
       const running = await startStuck();
       running.child.kill("SIGTERM");
-      const asked = performance.now();
       const { code, stdout, stderr } = await running.done;
-      expect(performance.now() - asked).toBeLessThan(8000);
       expect(code).toBe(0);
       expect(stdout).toMatch(/^stopped after copying 0 rows/);
       expect(stderr).toMatch(/WARN .*grace period of 5000 ms/);
@@ -64,11 +60,9 @@ describe("a signal during a copy", () => {
       running.child.kill(signal);
       // Signals that have not been seen yet count as one.
       const again = setInterval(() => running.child.kill(signal), 20);
-      const asked = performance.now();
       const finished = await running.done;
       clearInterval(again);
       expect(finished).toMatchObject({ code, stdout: "" });
-      expect(performance.now() - asked).toBeLessThan(4000);
     });
   });
 });

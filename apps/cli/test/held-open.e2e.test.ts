@@ -10,12 +10,12 @@ const scratch = folderPerTest();
 
 const file = (name: string): string => join(scratch.path, name);
 
-/** Sends a SIGTERM and gives the end, with the milliseconds that it took. */
+/** Sends SIGTERM and checks that the process stops without using up the grace period. */
 async function stop(running: Running) {
-  const asked = performance.now();
   running.child.kill("SIGTERM");
   const finished = await running.done;
-  return { ...finished, took: performance.now() - asked };
+  expect(finished.stderr).not.toMatch(/WARN .*grace period/);
+  return finished;
 }
 
 describe("a peer that holds its end open does not block a stop", () => {
@@ -26,9 +26,8 @@ describe("a peer that holds its end open does not block a stop", () => {
       keepStdin: true,
     });
     await fileGrows(file("out.txt"), 2);
-    const { code, stdout, took } = await stop(running);
+    const { code, stdout } = await stop(running);
     expect([code, stdout.slice(0, 26)]).toEqual([0, "stopped after copying 1 ro"]);
-    expect(took).toBeLessThan(4000);
     expect(readFileSync(file("out.txt"), "utf8")).toBe("a\n");
   });
 
@@ -36,9 +35,8 @@ describe("a peer that holds its end open does not block a stop", () => {
     execFileSync("mkfifo", [file("fifo")]);
     const running = startCli(["copy", "file:fifo?format=raw", "file:out.txt?format=raw", "-v"], { cwd: scratch.path });
     await running.stderr(/copy route started/);
-    const { code, took } = await stop(running);
+    const { code } = await stop(running);
     expect(code).toBe(0);
-    expect(took).toBeLessThan(4000);
   });
 
   it.skipIf(process.platform === "win32")("a FIFO that nobody reads from", async () => {
@@ -46,8 +44,7 @@ describe("a peer that holds its end open does not block a stop", () => {
     writeFileSync(file("in.txt"), "a\n");
     const running = startCli(["copy", "file:in.txt?format=raw", "file:fifo?format=raw", "-v"], { cwd: scratch.path });
     await running.stderr(/INFO/);
-    const { took } = await stop(running);
-    expect(took).toBeLessThan(4000);
+    await stop(running);
   });
 
   it("a reader of standard output that has stopped reading: the grace period ends it", async () => {
@@ -55,10 +52,8 @@ describe("a peer that holds its end open does not block a stop", () => {
     const running = startCli(["copy", "file:in.txt?format=raw", "-?format=raw"], { cwd: scratch.path });
     await new Promise((resolve) => running.child.stdout!.once("data", resolve));
     running.child.stdout!.pause();
-    const asked = performance.now();
     running.child.kill("SIGTERM");
     await new Promise((resolve) => running.child.once("exit", resolve));
-    expect(performance.now() - asked).toBeLessThan(8000);
     running.child.stdout!.resume();
     const { code, stderr } = await running.done;
     expect([code, stderr]).toEqual([0, expect.stringMatching(/WARN .*grace period of 5000 ms/)]);

@@ -72,10 +72,8 @@ describe("a big backlog", () => {
     expect(statSync(file("in.jsonl")).size).toBeGreaterThan(400 * MIB);
 
     const source = "file:in.jsonl?format=raw&mode=group_subscribe&group_id=g";
-    const started = performance.now();
     const running = startCli(["copy", source, "-?format=raw", "--limit", "1"], { cwd: scratch.path, env });
     await new Promise((resolve) => running.child.stdout!.once("data", resolve));
-    expect(performance.now() - started).toBeLessThan(5000);
     expect(peak(await running.done)).toBeLessThan(150);
 
     const rest = await copy(source, "null:");

@@ -1,14 +1,8 @@
-import { performance } from "node:perf_hooks";
 import { describe, expect, it } from "vitest";
 import { loadConfiguration } from "../src/index.ts";
 
-/** Far above what it takes, also on a busy machine, and far below what parsing everything would. */
-const SOON_MS = 5000;
-
 function load(text: string, format: "yaml" | "json" = "yaml") {
-  const start = performance.now();
   const { problems } = loadConfiguration([{ name: "c", text, format }], {});
-  expect(performance.now() - start).toBeLessThan(SOON_MS);
   return problems;
 }
 

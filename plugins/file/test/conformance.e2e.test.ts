@@ -44,6 +44,7 @@ for (const { name, input, both, fixture } of kinds) {
     { describe: (title, body) => describe(`${title}, ${name}`, body), it },
     {
       plugin,
+      ...(["json", "raw", "zstd"].includes(name) && !process.env["MQB_TEST_NIGHTLY"] && { subset: "smoke" as const }),
       endpoint: "file",
       config: { input: { path: "x", ...both, ...input }, output: { path: "x", ...both } },
       fixture: {

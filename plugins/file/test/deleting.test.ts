@@ -37,6 +37,8 @@ describe("a source that deletes what is acked", () => {
     expect([...(await source.take(2)), ...(await source.take(9))]).toEqual(lines(8, 12).trimEnd().split("\n"));
     await bench.append("q.txt", "more\n");
     expect(await source.take()).toEqual(["more"]);
+    // A commit may defer the truncation; closing completes it.
+    await source.close();
     expect(await bench.dir.read("q.txt")).toBe("");
   });
 

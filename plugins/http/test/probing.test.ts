@@ -14,11 +14,11 @@ describe("a probe", () => {
     const methods: string[] = [];
     await using server = await answering((request, _, response) => {
       methods.push(request.method!);
-      response.writeHead(404).end();
+      response.writeHead(404, { date: "Wed, 01 Jan 2025 00:00:00 GMT" }).end();
     });
     const [finding] = await probe("output", { url: `${server.url}/x` });
     expect(finding).toMatchObject({ check: "reachable", ok: true, identity: `http ${server.url}/x` });
-    expect(Math.abs(finding!.serverTime! - Date.now())).toBeLessThan(5000);
+    expect(finding!.serverTime).toBe(Date.UTC(2025, 0, 1));
     expect(methods).toEqual(["OPTIONS"]);
   });
 

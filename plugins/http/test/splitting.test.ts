@@ -74,7 +74,8 @@ describe("a body in pieces", () => {
     for (let i = 0; i < 300; i++) splitter.push(chunk);
     expect(splitter.end().length).toBe(format === "sse" ? 0 : 1);
     // To look at all that has come again with each chunk takes thirty times as long.
-    expect(process.cpuUsage(started).user / 1e6).toBeLessThan(4);
+    // CPU time includes the other test threads, so only the nightly run checks it.
+    if (process.env["MQB_TEST_NIGHTLY"]) expect(process.cpuUsage(started).user / 1e6).toBeLessThan(4);
   });
 
   it("is cut as its type says", () => {

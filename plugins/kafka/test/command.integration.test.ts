@@ -1,14 +1,11 @@
-import { execFileSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { runProcess, TempDir } from "@mqb/testkit";
-import { beforeAll, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { createTopic, produce, withAdmin } from "./admin.ts";
 import { freshName, KAFKA_URL, withKafka } from "./server.ts";
 
 const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
 const COUNT = 30;
-
-beforeAll(() => void execFileSync(process.execPath, [`${ROOT}/apps/cli/scripts/bundle.mjs`]));
 
 async function mqb(dir: TempDir, ...args: readonly string[]): Promise<string> {
   const command = [`${ROOT}/apps/cli/dist/mqb.cjs`, ...args, "--plugin", `${ROOT}/plugins/kafka`];

@@ -108,6 +108,7 @@ await withServer("nats-spare", SPARE_URL, () => {
   testConnector({ describe, it }, { ...tested, fixture });
 });
 await withServer("nats", NATS_URL, () => describe("core NATS", () => testConnector({ describe, it }, core)));
-await withServer("nats-old", OLD_URL, () =>
-  describe("nats-server 2.9", () => testConnector({ describe, it }, streamed(OLD_URL))),
-);
+if (process.env["MQB_TEST_NIGHTLY"])
+  await withServer("nats-old", OLD_URL, () =>
+    describe("nats-server 2.9", () => testConnector({ describe, it }, streamed(OLD_URL))),
+  );

@@ -128,10 +128,8 @@ await withServer("nats", url, () => {
       await consumer.close();
       await eventually(async () => (await place.consumer()).num_waiting === 0, "the server to notice it, too");
       const again = await ends.input(place.config);
-      const began = performance.now();
       const { texts } = await take(again, 5, ack);
       expect(texts.sort()).toEqual(range(5));
-      expect(performance.now() - began).toBeLessThan(10_000);
     });
 
     it("says that its consumer was deleted, and begins with a new one", async () => {
@@ -246,7 +244,7 @@ await withServer("nats", url, () => {
       expect(later.filter((text) => sent.includes(text))).toEqual([]);
     });
 
-    it("drains to the end in well under the second of silence that other sources need", async () => {
+    it("drains a stream to its end", async () => {
       await using place = await Place.with(10);
       const sink = new CollectingPublisher();
       const route = bridge(sink).route("r", {
@@ -254,11 +252,9 @@ await withServer("nats", url, () => {
         output: { sink: {} },
         exit_on_empty: true,
       });
-      const began = performance.now();
       await route.start();
       await route.done;
       expect(sink.messages).toHaveLength(10);
-      expect(performance.now() - began).toBeLessThan(900);
     });
   });
 

@@ -244,18 +244,19 @@ describe.skipIf(!hasBinary)("a server that confirms many messages at once", () =
   });
 });
 
-await withServer("nats-old", OLD_URL, () => {
-  describe("a server that knows nothing of it", () => {
-    it("stores each message by itself", async () => {
-      await using ends = new Ends();
-      await using client = await RawClient.to(OLD_URL);
-      const stream = freshName();
-      const config = { url: OLD_URL, stream, subject: `${stream}.a` };
-      const publisher = await ends.output(config);
-      expect((await infoOf(client, stream)).config.allow_batched).toBeUndefined();
-      expect(await publisher.send(batch(numbers(100)), forever)).toBeUndefined();
-      expect(await read(ends, config, 100)).toEqual(numbers(100));
-      await client.api(`STREAM.DELETE.${stream}`);
+if (process.env["MQB_TEST_NIGHTLY"])
+  await withServer("nats-old", OLD_URL, () => {
+    describe("a server that knows nothing of it", () => {
+      it("stores each message by itself", async () => {
+        await using ends = new Ends();
+        await using client = await RawClient.to(OLD_URL);
+        const stream = freshName();
+        const config = { url: OLD_URL, stream, subject: `${stream}.a` };
+        const publisher = await ends.output(config);
+        expect((await infoOf(client, stream)).config.allow_batched).toBeUndefined();
+        expect(await publisher.send(batch(numbers(100)), forever)).toBeUndefined();
+        expect(await read(ends, config, 100)).toEqual(numbers(100));
+        await client.api(`STREAM.DELETE.${stream}`);
+      });
     });
   });
-});

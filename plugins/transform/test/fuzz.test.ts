@@ -24,7 +24,7 @@ describe("20,000 random documents", () => {
         if (!isDeepStrictEqual(JSON.parse(results[n]!), mapByReference(mapping, document))) wrong.push(texts[n]!);
     }
     expect(wrong).toEqual([]);
-  }, 60_000);
+  });
 
   it("are made to fit a schema as parsed values are", async () => {
     const random = new Random(2);
@@ -46,7 +46,7 @@ describe("20,000 random documents", () => {
     expect(wrong).toEqual([]);
     expect(fits).toBeGreaterThan(2000);
     expect(fits).toBeLessThan(9000);
-  }, 60_000);
+  });
 
   it("come out of a slab, where most of them need only a look, as they do one by one", async () => {
     const random = new Random(3);
@@ -62,7 +62,7 @@ describe("20,000 random documents", () => {
     }
     expect(kept).toBeGreaterThan(3000);
     expect(kept).toBeLessThan(18_000);
-  }, 60_000);
+  });
 });
 
 function parsed(result: string): unknown {

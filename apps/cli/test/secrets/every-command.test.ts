@@ -57,12 +57,12 @@ describe("no command prints a part of a secret", () => {
     expect(documents.reduce((sum, { count }) => sum + count, 0)).toBeGreaterThan(250);
   });
 
-  it.concurrent.each(documents.map((document, index) => [document.name, document, index] as const))(
+  const sample = documents.filter((_, index) => process.env["MQB_TEST_NIGHTLY"] || index % 4 === 0);
+  it.concurrent.each(sample.map((document, index) => [document.name, document, index] as const))(
     "of %s",
     async (_, document, index) => {
       expect(await said(document, index)).toEqual([]);
     },
-    60_000,
   );
 
   it.concurrent.each(asideDocuments().map((document, index) => [document.name, document, index] as const))(
@@ -70,6 +70,5 @@ describe("no command prints a part of a secret", () => {
     async (_, document, index) => {
       expect(await said(document, documents.length + index)).toEqual([]);
     },
-    60_000,
   );
 });

@@ -1,6 +1,6 @@
 import { setImmediate as turn } from "node:timers/promises";
 
-const DEADLINE_MS = 5000;
+const DEADLINE_MS = 30_000;
 
 /** Lets everything run that waits for nothing from outside. */
 export async function settled(): Promise<void> {

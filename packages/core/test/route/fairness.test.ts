@@ -1,31 +1,38 @@
-import { describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { Yielder } from "../../src/route/yielder.ts";
 import { FakeConsumer, untilAborted } from "../fakes/consumer.ts";
 import { harness } from "../fakes/harness.ts";
 
-/** Always ready, like an in-process topic with a fast producer; but not for ever, so that a starved test ends. */
+let now = 0;
+beforeEach(() => void vi.spyOn(performance, "now").mockImplementation(() => now));
+afterEach(() => vi.restoreAllMocks());
+
+/** Simulates synchronous work. */
+function busyFor(ms: number): void {
+  now += ms;
+}
+
+/** The simulated time that passes until the event loop's next iteration. */
+function eventLoopDelay(): Promise<number> {
+  const begin = now;
+  return new Promise((resolve) => setImmediate(() => resolve(now - begin)));
+}
+
+/** Always ready for two simulated seconds, so that a starved test still ends. */
 function ready(): FakeConsumer {
   const consumer = new FakeConsumer();
-  const end = performance.now() + 2000;
-  consumer.receive = async (_, signal) => (performance.now() < end ? consumer.deliver(["x"]) : untilAborted(signal));
+  const end = now + 2000;
+  consumer.receive = async (_, signal) => {
+    busyFor(1);
+    return now < end ? consumer.deliver(["x"]) : untilAborted(signal);
+  };
   return consumer;
-}
-
-/** How long a timer of a millisecond takes that is armed now. */
-function delayOfTimer(): Promise<number> {
-  const begin = performance.now();
-  return new Promise((resolve) => setTimeout(() => resolve(performance.now() - begin), 1));
-}
-
-function busyFor(ms: number): void {
-  const end = performance.now() + ms;
-  while (performance.now() < end);
 }
 
 describe("a route whose ends are always ready", () => {
   it("does not starve timers and signals", async () => {
     const { route, clock } = harness({ consumer: ready() });
-    const delay = delayOfTimer();
+    const delay = eventLoopDelay();
     await route.start();
     expect(await delay).toBeLessThan(500);
     await clock.run(route.stop());
@@ -35,7 +42,7 @@ describe("a route whose ends are always ready", () => {
     const consumer = new FakeConsumer([Array.from({ length: 400 }, () => "x")]);
     const handler = (): void => busyFor(5);
     const { route, clock } = harness({ consumer, run: { handler } });
-    const delay = delayOfTimer();
+    const delay = eventLoopDelay();
     await route.start();
     expect(await delay).toBeLessThan(500);
     await clock.run(route.stop({ graceMs: 0 }));

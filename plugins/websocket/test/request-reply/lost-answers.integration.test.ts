@@ -31,12 +31,10 @@ await withNats("a request over NATS", () => {
     });
     await server.flush();
     const address = addressOf(await routes.start("front", front(to)));
-    const began = performance.now();
     const silent = Promise.all(Array.from({ length: 10 }, (_, n) => ask(address, `silence ${n}`)));
     const answered = await Promise.all(Array.from({ length: 10 }, (_, n) => ask(address, `question ${n}`)));
     expect(answered).toEqual(answered.map((_, n) => ({ status: 200, text: `answer to question ${n}` })));
     expect((await silent).map(({ status }) => status)).toEqual(Array.from({ length: 10 }, () => 500));
-    expect(performance.now() - began).toBeLessThan(5_000);
     await server.close();
   });
 

@@ -1,5 +1,4 @@
 import type { UserType } from "../../user-types.ts";
-import { writeArray } from "./array.ts";
 import { StreamFault } from "./fault.ts";
 
 /** How the text of a value becomes JSON. */
@@ -69,15 +68,6 @@ function formOf(type: number, user: UserType | undefined): Pick<Column, "kind" |
     element: element ?? KIND.text,
     delimiter: type === BOX_ARRAY ? SEMICOLON : COMMA,
   };
-}
-
-/**
- * Writes the text of a value as JSON: integers, reals, truth values and JSON itself as such, arrays as arrays, bytes as
- * hex, everything else as a string. No digit changes. Gives where it ends; `out` has room for six times the text.
- */
-export function writeValue(column: Column, bytes: Buffer, from: number, to: number, out: Buffer, at: number): number {
-  if (column.kind === KIND.array) return writeArray(column, bytes, from, to, out, at);
-  return writeScalar(column.kind, bytes, from, to, out, at);
 }
 
 export function writeScalar(kind: ValueKind, bytes: Buffer, from: number, to: number, out: Buffer, at: number): number {

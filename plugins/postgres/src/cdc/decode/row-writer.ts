@@ -1,7 +1,8 @@
 import { type ChangeChunk, type ChangeLog, DELETE, INSERT, RowEnds, rareOf, TRUNCATE, UPDATE } from "@mqb/sql";
-import { countEscapes, writeNull, writeValue } from "./column.ts";
+import { countEscapes, writeNull } from "./column.ts";
 import { StreamFault } from "./fault.ts";
 import type { Relation } from "./relation.ts";
+import { writeValue } from "./value.ts";
 
 /** How a tuple says what a value is. */
 export const NULL_VALUE = 110;
