@@ -1000,7 +1000,7 @@ importers:
         version: 2.9.1
 
   scripts:
-    devDependencies:
+    dependencies:
       '@mqb/core':
         specifier: workspace:*
         version: link:../packages/core

@@ -6,7 +6,12 @@ import { registryWithStubs } from "./stubs/registry.ts";
 it("no mutated document crashes, shows a stack, changes a prototype or loses its place", async () => {
   const registry = await registryWithStubs();
   const documents = readExamples().flatMap(documentsOf);
-  const { failures, refused, count } = fuzzDocuments({ registry, documents, count: process.env["MQB_TEST_NIGHTLY"] ? 1500 : 300, seed: 20_000 });
+  const { failures, refused, count } = fuzzDocuments({
+    registry,
+    documents,
+    count: process.env["MQB_TEST_NIGHTLY"] ? 1500 : 300,
+    seed: 20_000,
+  });
   expect(failures).toEqual([]);
   // Mutations that leave everything valid, or nothing, would show nothing.
   expect(refused).toBeGreaterThan(count / 5);
