@@ -8,6 +8,7 @@ import { drainFaults, orderFaults } from "./faults/order-faults.ts";
 import { batchFaults, payloadFaults } from "./faults/payload-faults.ts";
 import { publishFaults, replyFaults } from "./faults/publish-faults.ts";
 import { pressureFaults, stateFaults, suiteFaults } from "./faults/state-faults.ts";
+import { trafficFaults } from "./faults/traffic-faults.ts";
 import { wholeFaults } from "./faults/whole-faults.ts";
 import { CapturedRunner } from "./support/captured-runner.ts";
 import { logPlugin } from "./support/log-connector.ts";
@@ -28,6 +29,7 @@ const FAULTS: Faults = {
   ...pressureFaults,
   ...suiteFaults,
   ...wholeFaults,
+  ...trafficFaults,
 };
 
 describe("the suite of connectors finds", () => {
@@ -40,6 +42,7 @@ describe("the suite of connectors finds", () => {
       const failure = await runner.failure(names[0]!);
       for (const timer of leaks.splice(0)) clearInterval(timer);
       expect(failure).toBeInstanceOf(Error);
+      expect(String(failure)).toMatch(broken.error ?? /./);
     });
   }
 });
@@ -55,7 +58,8 @@ function register(runner: CapturedRunner, broken: Broken): void {
     endpoint,
     config: { input: config, output: config },
     fixture: {
-      waitTimeoutMs: 250,
+      environmentFaults: { none: "covered by environment-fault.test.ts" },
+      waitTimeoutMs: broken.error ? 2000 : 250,
       rejectedMessage: () => new Message("refuse me"),
       withKey: (message, key) => message.with({ metadata: [["key", key]] }),
       reportsBacklog: true,

@@ -18,6 +18,7 @@ describe("with a system that keeps nothing while nobody reads,", () => {
       config: { input: config, output: config },
       fixture: {
         ephemeral: true,
+        environmentFaults: { none: "covered by environment-fault.test.ts" },
         async fresh() {
           const place = { topic: `live ${n++}` };
           return { input: place, output: place };
@@ -37,7 +38,12 @@ describe("with a source only, which the fixture fills,", () => {
 describe("with a sink only, which the fixture reads,", () => {
   testConnector(
     { describe, it },
-    { plugin: queuePlugin(), endpoint: "queue", config: { output: config }, fixture: { fresh: oneSided("output") } },
+    {
+      plugin: queuePlugin(),
+      endpoint: "queue",
+      config: { output: config },
+      fixture: { environmentFaults: { none: "covered by environment-fault.test.ts" }, fresh: oneSided("output") },
+    },
   );
 });
 

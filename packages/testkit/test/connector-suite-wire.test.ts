@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { bufferReuse } from "../src/connector/scenarios/buffer-reuse.ts";
 import { closingBlocked } from "../src/connector/scenarios/closing-blocked.ts";
 import { disturbed } from "../src/connector/scenarios/disturbed.ts";
 import { handles } from "../src/connector/scenarios/handles.ts";
@@ -36,6 +37,7 @@ function fixture(more: Partial<ConnectorFixture> = {}): ConnectorFixture {
     restart: () => server.restart(),
     kill: () => server.restart(),
     sharesConnection: ["output"],
+    environmentFaults: { none: "covered by environment-fault.test.ts" },
     ...more,
   };
 }
@@ -46,7 +48,7 @@ const sides = { input: config, output: config };
 // The whole suite is run with the connectors in memory; over TCP, what needs a connection.
 const overTcp = [
   ...[...disturbed, ...reconnecting, ...serverGone, ...sharing, ...closingBlocked, lostHandles, ...handles],
-  ...[manyMessages, ...probing, ...statusNumbers],
+  ...[manyMessages, bufferReuse, ...probing, ...statusNumbers],
 ];
 const names = new Set(overTcp.map((scenario) => scenario.name));
 const runner: Runner = {

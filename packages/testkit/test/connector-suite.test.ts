@@ -15,6 +15,7 @@ const fixture = (more: object = {}): ConnectorFixture => {
     },
     rejectedMessage: () => new Message("refuse me"),
     withKey: keyed,
+    environmentFaults: { none: "covered by environment-fault.test.ts" },
     reportsBacklog: true,
     invalidConfigs: [
       { name: "no topic", side: "input", config: { topic: "" } },
@@ -43,6 +44,11 @@ testConnector(
     plugin: logPlugin(),
     endpoint: "log",
     config: { input: config, output: config },
-    fixture: { fresh: fixture().fresh, withKey: keyed, reportsBacklog: true },
+    fixture: {
+      fresh: fixture().fresh,
+      withKey: keyed,
+      environmentFaults: { none: "covered by environment-fault.test.ts" },
+      reportsBacklog: true,
+    },
   },
 );

@@ -13,6 +13,7 @@ import { batchFaults, payloadFaults } from "./faults/payload-faults.ts";
 import { publishFaults, replyFaults } from "./faults/publish-faults.ts";
 import { pressureFaults, stateFaults } from "./faults/state-faults.ts";
 import { storeFaults } from "./faults/store-faults.ts";
+import { trafficFaults } from "./faults/traffic-faults.ts";
 import { wholeFaults } from "./faults/whole-faults.ts";
 import { wireFaults } from "./faults/wire-faults.ts";
 
@@ -32,6 +33,7 @@ describe("every scenario is known to find a fault", () => {
     ...wireFaults,
     ...networkFaults,
     ...wholeFaults,
+    ...trafficFaults,
   };
 
   it.each([

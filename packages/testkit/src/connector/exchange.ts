@@ -44,3 +44,39 @@ async function sendAndFlush(lab: ConnectorLab, sent: readonly Message[]): Promis
 function count(outcomes: readonly Outcome[]): number {
   return outcomes.filter((outcome) => outcome.type === "accepted" || outcome.type === "replied").length;
 }
+
+/** Runs `write` and asserts that all of `expected` reached the target. Returns what arrived, including duplicates. */
+export async function receiveDuring(
+  lab: ConnectorLab,
+  expected: readonly Message[],
+  write: () => Promise<void>,
+): Promise<readonly Message[]> {
+  let received: Message[] = [];
+  const complete = (): boolean => lab.missing(expected, received).length === 0;
+  const what = "the intact arrival of every accepted message";
+  if (lab.place.read) {
+    await write();
+    const read = async (): Promise<boolean> => {
+      received = [...(await lab.arrived(expected.length))];
+      return complete();
+    };
+    await eventually(read, what, lab.waitTimeoutMs);
+    return received;
+  }
+  const { ephemeral } = lab.tested.fixture;
+  if (!ephemeral) await write();
+  const reader = lab.reader();
+  await reader.open();
+  const stop = new AbortController();
+  const reading = reader.readInto(received, stop.signal);
+  // A failure is rethrown below.
+  reading.catch(() => {});
+  try {
+    if (ephemeral) await write();
+    await eventually(complete, what, lab.waitTimeoutMs);
+    return received;
+  } finally {
+    stop.abort();
+    await lab.soon(reading, "the end of an aborted receive");
+  }
+}

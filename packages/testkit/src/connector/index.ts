@@ -7,6 +7,7 @@ import { acks } from "./scenarios/acks.ts";
 import { backPressure } from "./scenarios/back-pressure.ts";
 import { badConfig } from "./scenarios/bad-config.ts";
 import { batches } from "./scenarios/batches.ts";
+import { bufferReuse } from "./scenarios/buffer-reuse.ts";
 import { closing } from "./scenarios/closing.ts";
 import { closingBlocked } from "./scenarios/closing-blocked.ts";
 import { commitOrder } from "./scenarios/commit-order.ts";
@@ -15,6 +16,7 @@ import { disturbed } from "./scenarios/disturbed.ts";
 import { draining } from "./scenarios/draining.ts";
 import { duplicates } from "./scenarios/duplicates.ts";
 import { earlyCommit } from "./scenarios/early-commit.ts";
+import { environmentFaults } from "./scenarios/environment-fault.ts";
 import { handlers } from "./scenarios/handlers.ts";
 import { handles } from "./scenarios/handles.ts";
 import { headerKinds } from "./scenarios/header-kinds.ts";
@@ -23,6 +25,7 @@ import { ids } from "./scenarios/ids.ts";
 import { keyOrder } from "./scenarios/key-order.ts";
 import { limited } from "./scenarios/limits.ts";
 import { liveDrain } from "./scenarios/live-drain.ts";
+import { liveTraffic } from "./scenarios/live-traffic.ts";
 import { lostHandles } from "./scenarios/lost-handles.ts";
 import { metadata } from "./scenarios/metadata.ts";
 import { nacks } from "./scenarios/nacks.ts";
@@ -58,9 +61,11 @@ export const connectorScenarios: readonly ConnectorScenario[] = [
   earlyCommit,
   ...draining,
   liveDrain,
+  liveTraffic,
   limited,
   ...handlers,
   ...publishing,
+  bufferReuse,
   duplicates,
   ...replies,
   ...closing,
@@ -91,6 +96,7 @@ const smokeScenarios: readonly ConnectorScenario[] = [
   nacks[0]!,
   draining[0]!,
   ...publishing,
+  bufferReuse,
   ...replies,
 ];
 
@@ -138,5 +144,5 @@ function selectScenarios(
     const { restart: _restart, kill: _kill, ...fixture } = subject.fixture;
     return connectorScenarios.filter((scenario) => !applies(scenario, { ...subject, fixture }));
   }
-  return [sampleConfigMatches, ...connectorScenarios];
+  return [sampleConfigMatches, ...connectorScenarios, ...environmentFaults(subject)];
 }

@@ -79,6 +79,12 @@ export class ConnectorLab implements AsyncDisposable {
     return identify ? identify(message) : Number(/^message (\d+)/.exec(message.text())?.[1] ?? Number.NaN);
   }
 
+  /** The numbers of the expected messages that were not received. */
+  missing(expected: readonly Message[], received: readonly Message[]): number[] {
+    const found = new Set(received.map((message) => this.number(message)));
+    return expected.map((message) => this.number(message)).filter((n) => !found.has(n));
+  }
+
   async consumer(options: OpenOptions = {}): Promise<Consumer> {
     const { definition } = this.subject;
     const config = checkConfig(definition.schema, options.config ?? this.place.input, "input");

@@ -18,6 +18,8 @@ export interface Broken {
   readonly scenario: string;
   /** What the fault is in [queue]. */
   readonly in?: "queue" | "log";
+  /** The expected assertion message. Default: any. */
+  readonly error?: RegExp;
   readonly fault: Fault;
   readonly config?: Partial<QueueConfig>;
   readonly fixture?: Partial<ConnectorFixture>;

@@ -5,14 +5,9 @@ import { type Faults, sink, source } from "./broken.ts";
 
 /** `leaks` gets the timers that faults leave running. */
 export const stateFaults = (leaks: NodeJS.Timeout[]): Faults => ({
-  "has no status of its source": {
+  "reports an empty target for its source": {
     scenario: "an open source says",
-    fault: {
-      consumer(inner) {
-        const { status: _, ...rest } = source(inner);
-        return rest;
-      },
-    },
+    fault: { consumer: (inner) => ({ ...source(inner), status: () => ({ healthy: true, target: "" }) }) },
   },
   "says for ever that it is not healthy": {
     scenario: "an open sink says",

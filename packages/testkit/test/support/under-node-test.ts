@@ -25,6 +25,7 @@ testConnector(some, {
   endpoint: "queue",
   config: { input: config, output: config },
   fixture: {
+    environmentFaults: { none: "covered by environment-fault.test.ts" },
     waitTimeoutMs: process.env["BROKEN"] ? 1000 : 10_000,
     async fresh() {
       const place = { topic: `topic ${n++}` };

@@ -14,7 +14,7 @@ for (const enable_nack of [true, false]) {
         endpoint: "memory",
         config: { input: { url, enable_nack }, output: { url } },
         fixture: {
-          environmentFaults: { none: "pending" },
+          environmentFaults: { none: "an open socket has no permissions, and the protocol cannot reject a frame" },
           // A socket keeps nothing while nobody listens; the relay does.
           async fresh() {
             const dir = await TempDir.make();

@@ -29,7 +29,7 @@ for (const input of WAYS) {
         endpoint: "memory",
         config: place(input),
         fixture: {
-          environmentFaults: { none: "pending" },
+          environmentFaults: { none: "an in-process topic has no permissions and cannot be removed" },
           fresh: async () => place(input),
           limitedCapacity: { capacity: 1, fresh: async () => place(input, { capacity: 1 }) },
           invalidConfigs: [

@@ -1,5 +1,5 @@
-import type { Message, OpenContext } from "@mqb/core/plugin";
-import { testConnector } from "@mqb/testkit";
+import { type Message, MqbError, type OpenContext } from "@mqb/core/plugin";
+import { fakePlugin, testConnector } from "@mqb/testkit";
 import { describe, it } from "vitest";
 import standard from "../../src/index.ts";
 
@@ -19,15 +19,41 @@ async function read(context: OpenContext): Promise<Message[]> {
   return found;
 }
 
+let revoked = false;
+
+/** Forwards to the topic unless its permission is revoked. */
+const guarded = fakePlugin({
+  guarded: {
+    async publisher(_, context) {
+      const topic = await context.openPublisher(TOPIC, "topic");
+      return {
+        async send(batch, signal) {
+          if (revoked) throw new MqbError("MQB_TEST", "connection", "permission denied");
+          return topic.send(batch, signal);
+        },
+        close: () => topic.close(),
+      };
+    },
+  },
+});
+
+const environmentFaults = [
+  {
+    name: "permission of one branch revoked",
+    inject() {
+      revoked = true;
+      return () => (revoked = false);
+    },
+  },
+];
+
 const OUTPUTS = {
-  fanout: [{ null: {} }, TOPIC],
-  switch: { metadata_key: "no such key", cases: { a: { null: {} } }, default: TOPIC },
+  fanout: [{ null: {} }, { guarded: {} }],
+  switch: { metadata_key: "no such key", cases: { a: { null: {} } }, default: { guarded: {} } },
 };
 
 for (const endpoint of ["fanout", "switch"] as const) {
   const output = OUTPUTS[endpoint];
-  testConnector(
-    { describe, it },
-    { plugin: standard, endpoint, config: { output }, fixture: { fresh: async () => ({ output, read }) } },
-  );
+  const fixture = { environmentFaults, fresh: async () => ({ output, read }) };
+  testConnector({ describe, it }, { plugin: standard, plugins: [guarded], endpoint, config: { output }, fixture });
 }

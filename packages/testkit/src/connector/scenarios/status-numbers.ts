@@ -30,7 +30,7 @@ export const statusNumbers: readonly ConnectorScenario[] = [
       proxy.cut();
       // Who has no connection between two requests learns it from the next one.
       await lab.soon(Promise.allSettled([lab.send(publisher, lab.messages(1, 1))]), "the end of a send");
-      await eventually(() => publisher.status?.().healthy === false, "the status to be bad", lab.waitTimeoutMs);
+      await eventually(() => publisher.status?.().healthy !== true, "the status to be bad", lab.waitTimeoutMs);
     },
   },
 ];
