@@ -47,6 +47,8 @@ export function runTask(task, packages, { force }, env, results) {
     results.fail(`the "${task}" script of ${found.name} is missing or outdated: run \`npm run generate\``);
   }
   const args = ["run", task, "--continue=dependencies-successful", ...packages.map(({ name }) => `--filter=${name}`)];
+  // Packages share servers, and a serial test needs its server to itself. Files within a package still run in parallel.
+  if (task === "test:integration") args.push("--concurrency=1");
   // Turborepo's own --force would also rebuild packages while the tests of others are running.
   const cacheKey = force ? { MQB_TEST_RUN: crypto.randomUUID() } : {};
   const files = packages.map(({ folder }) => resultsFile(folder, task));
