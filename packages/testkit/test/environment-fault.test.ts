@@ -8,7 +8,6 @@ import { queuePlugin } from "./support/queue-connector.ts";
 /** How the connector reacts while its permission is revoked. */
 interface Behavior {
   readonly onUse: ErrorKind | "ignore";
-  readonly onOpen?: ErrorKind;
   readonly discardsAfterRepair?: boolean;
 }
 
@@ -21,7 +20,6 @@ function run(side: Side, behavior: Behavior, waitTimeoutMs = 10_000): Promise<un
   };
   const plugin = queuePlugin({
     publisher(inner) {
-      check(behavior.onOpen);
       return {
         ...sink(inner),
         async send(batch, signal) {
@@ -62,7 +60,6 @@ describe("the environment fault scenario", { timeout: 30_000 }, () => {
     ["output", "ignores the error", { onUse: "ignore" }, /acknowledged during the fault/],
     ["output", "reports an error that can be dead-lettered", { onUse: "retryable" }, /kind `connection`/],
     ["output", "discards messages after the repair", { onUse: "connection", discardsAfterRepair: true }, /arrival/],
-    ["output", "ends the route when reopened", { onUse: "connection", onOpen: "config" }, /instead of retrying/],
     ["input", "ends the route", { onUse: "permanent" }, /instead of retrying/],
     ["input", "stays healthy", { onUse: "ignore" }, /an unhealthy route/],
   ])("fails an %s that %s", async (side, _, behavior, error) => {

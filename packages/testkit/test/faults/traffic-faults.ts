@@ -3,6 +3,16 @@ import { topicOf } from "../support/queue-connector.ts";
 import { type Faults, sink, source } from "./broken.ts";
 
 export const trafficFaults: Faults = {
+  "returns empty batches instead of the end of input": {
+    scenario: "a drained source reports the end of input",
+    error: /must throw endOfInput/,
+    fault: {
+      consumer: (inner) => ({
+        ...source(inner),
+        receive: (max, signal) => inner.receive(max, signal).catch(() => ({ batch: batchOf([]), async commit() {} })),
+      }),
+    },
+  },
   "returns one fetch per batch although more are queued": {
     scenario: "live traffic",
     error: /fell behind.*batch sizes: 1, 1, 1/,
