@@ -22,6 +22,8 @@ export default defineConfig({
     // Vitest's default leaves one core idle, which is half of a two-core machine.
     maxWorkers: Math.max(2, availableParallelism() - 1),
     reporters: ["default", "./scripts/testing/summary-reporter.ts"],
+    // Overwrite recycled buffers, so that code that still references one fails.
+    env: { MQB_BUFFER_REUSE: "poison" },
     restoreMocks: true,
     unstubEnvs: true,
     unstubGlobals: true,

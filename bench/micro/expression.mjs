@@ -2,7 +2,7 @@
 // line of about 190 bytes to its answer, and the same through @gorules/zen-engine: once from the bytes too, once from
 // objects that are there already. Build first: pnpm tsc -b plugins/expression
 import { createRequire } from "node:module";
-import { slabBatch } from "../../packages/core/dist/plugin.js";
+import { slabBatch } from "../../packages/core/dist/unstable.js";
 import { Pieces } from "../../packages/kernel/dist/index.js";
 import expression from "../../plugins/expression/dist/index.js";
 

@@ -1,9 +1,9 @@
 // node lookup.mjs [BATCHES]: nanoseconds of CPU for each message that a lookup enriches, in batches of 1,024 lines of about 190
 // bytes, against the floor: parse the line, get the record from a Map, write the line again. Build first: pnpm tsc -b plugins/lookup
 import { createBridge, createRegistry } from "../../packages/core/dist/index.js";
-import { slabBatch } from "../../packages/core/dist/plugin.js";
-import standard from "../../plugins/standard/dist/index.js";
+import { slabBatch } from "../../packages/core/dist/unstable.js";
 import lookup from "../../plugins/lookup/dist/index.js";
+import standard from "../../plugins/standard/dist/index.js";
 
 const [batches = "500"] = process.argv.slice(2);
 const BATCH = 1024;

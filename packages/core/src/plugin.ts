@@ -19,7 +19,7 @@ export * from "./contract/store.ts";
 export * from "./contract/uri.ts";
 export * from "./errors/mqb-error.ts";
 export * from "./errors/table.ts";
-export * from "./message/batch.ts";
+export { batchOf, type MessageBatch } from "./message/batch.ts";
 export * from "./message/id.ts";
 export * from "./message/message.ts";
 export { defineEndpoint, defineMiddleware, definePlugin } from "./plugin/define.ts";

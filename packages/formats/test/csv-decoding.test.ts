@@ -1,3 +1,4 @@
+import type {} from "@mqb/core/unstable";
 import { describe, expect, it } from "vitest";
 import { readStreamHeader } from "../src/decode/csv.ts";
 import { csvSettings } from "../src/index.ts";
@@ -80,7 +81,7 @@ describe("CSV rows", () => {
 
   it("lie behind each other as a sink of lines writes them", () => {
     const [decoded] = decodeAll("a\n1\n2\n", { format: "csv" });
-    const { bytes, starts, ends, terminator } = decoded!.batch.slab!;
+    const { bytes, starts, ends, terminator } = decoded!.batch.unsafeSlab!;
     expect(bytes.subarray(starts[0], ends[1]! + terminator!.length).toString()).toBe('{"a":"1"}\n{"a":"2"}\n');
   });
 });

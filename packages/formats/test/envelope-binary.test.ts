@@ -1,4 +1,5 @@
-import { batchOf, Message, type MessageBatch, slabBatch } from "@mqb/core/plugin";
+import { batchOf, Message, type MessageBatch } from "@mqb/core/plugin";
+import { slabBatch } from "@mqb/core/unstable";
 import { describe, expect, it } from "vitest";
 import { createEncoder } from "../src/index.ts";
 import { decodeAll } from "./support.ts";
@@ -56,7 +57,7 @@ describe("a batch of which no payload is text", () => {
 
   it("has ids that come as bytes", () => {
     const batch = slabOf(payloads.map((payload) => new Message(payload)));
-    const fresh = slabBatch(batch.slab!);
+    const fresh = slabBatch(batch.unsafeSlab!);
     const ids = lines(fresh).map((line) => (JSON.parse(line) as { message_id: string }).message_id);
     expect(ids).toEqual(payloads.map((_, n) => fresh.id(n)));
   });

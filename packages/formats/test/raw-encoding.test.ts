@@ -1,4 +1,5 @@
-import { batchOf, codeOf, Message, slabBatch } from "@mqb/core/plugin";
+import { batchOf, codeOf, Message } from "@mqb/core/plugin";
+import { slabBatch } from "@mqb/core/unstable";
 import { describe, expect, it } from "vitest";
 import { createEncoder } from "../src/index.ts";
 import { decodeAll, payloads as payloadsOf, written } from "./support.ts";
@@ -31,7 +32,7 @@ describe("raw records", () => {
     const [decoded] = decodeAll("a\nb\nc\n", { format: "raw" });
     const { chunks } = createEncoder("raw", LF).encode(decoded!.batch);
     expect(chunks).toHaveLength(1);
-    expect(chunks[0]!.buffer).toBe(decoded!.batch.slab!.bytes.buffer);
+    expect(chunks[0]!.buffer).toBe(decoded!.batch.unsafeSlab!.bytes.buffer);
     expect(chunks[0]!.toString()).toBe("a\nb\nc\n");
   });
 

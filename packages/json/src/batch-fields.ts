@@ -1,4 +1,5 @@
 import type { MessageBatch } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { type Engine, FIELD_FLAGS, FieldTable, ODD_DOCUMENT } from "@mqb/kernel";
 import { compileFields, type FieldFinder, FieldKind } from "./fields.ts";
 import type { JsonPath } from "./path.ts";
@@ -70,7 +71,7 @@ export class BatchFields {
     this.batch = undefined;
     this.areObjects = false;
     this.reserve(batch.length);
-    const { slab, length } = batch;
+    const { unsafeSlab: slab, length } = batch;
     if (!slab) {
       this.bytes = NO_BYTES;
       for (let index = 0; index < length; index++) {
@@ -99,7 +100,7 @@ export class BatchFields {
   /** Turns to one message of the batch. */
   at(index: number): void {
     this.base = index * this.width;
-    if (!this.batch!.slab) this.bytes = this.batch!.payload(index);
+    if (!this.batch!.unsafeSlab) this.bytes = this.batch!.payload(index);
   }
 
   /** The kind of a message's document; `absent` where it is none. */

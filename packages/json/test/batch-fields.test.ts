@@ -1,4 +1,5 @@
-import { batchOf, Message, slabBatch } from "@mqb/core/plugin";
+import { batchOf, Message } from "@mqb/core/plugin";
+import { slabBatch } from "@mqb/core/unstable";
 import { type BatchFields, compileBatchFields, FieldKind } from "@mqb/json";
 import { describe, expect, it } from "vitest";
 

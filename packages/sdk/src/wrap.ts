@@ -1,4 +1,5 @@
 import type { Consumer, MessageBatch, Publisher } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 
 /** Decorates a consumer. Methods missing from `overrides` delegate to `inner`. */
 export function wrapConsumer(inner: Consumer, overrides: Pick<Consumer, "receive"> & Partial<Consumer>): Consumer {
@@ -16,7 +17,7 @@ export function wrapConsumer(inner: Consumer, overrides: Pick<Consumer, "receive
 export function wrapPublisher(inner: Publisher, overrides: Pick<Publisher, "send"> & Partial<Publisher>): Publisher {
   return {
     close: () => inner.close(),
-    ...(inner.willSend ? { willSend: (batch: MessageBatch) => inner.willSend!(batch) } : {}),
+    ...(inner.unsafePrepareSend ? { unsafePrepareSend: (batch: MessageBatch) => inner.unsafePrepareSend!(batch) } : {}),
     ...(inner.flush ? { flush: () => inner.flush!() } : {}),
     ...(inner.status ? { status: () => inner.status!() } : {}),
     ...overrides,

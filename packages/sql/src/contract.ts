@@ -8,8 +8,8 @@ import type {
   OpenContext,
   ProbeContext,
   ProbeResult,
-  Slab,
 } from "@mqb/core/plugin";
+import type { Slab } from "@mqb/core/unstable";
 import type { FieldKind } from "@mqb/json";
 import type { TlsConfig } from "@mqb/net";
 import type { OwnTables } from "./own-tables.ts";

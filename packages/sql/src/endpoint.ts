@@ -1,4 +1,5 @@
 import { defineEndpoint, type InputCapabilities, type OutputCapabilities } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { CHANGES, changesOf, slotFor } from "./changes.ts";
 import { check } from "./check.ts";
 import { checkpoint } from "./checkpoint/checkpoint.ts";
@@ -78,7 +79,7 @@ function outputCapabilities(config: SqlxConfig): OutputCapabilities {
     // Of two batches that are written at once the older one could have the last word.
     ordered: !answers && (isUpsert(config) || OVERWRITES.test(config.insert_query ?? "")),
     idempotent: !answers && (isUpsert(config) || doesNothingTwice(config.insert_query)),
-    keepsNothing: true,
+    unsafeBufferReuse: true,
   };
 }
 

@@ -1,4 +1,5 @@
 import { batchOf, type Delivery, type MessageBatch } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { expect, it, vi } from "vitest";
 import { ChangeIds } from "../src/changes/change-id.ts";
 import { INSERT } from "../src/changes/chunk.ts";
@@ -50,9 +51,9 @@ class Lab {
       this.write(MANY);
       while (this.log.hasReady) {
         const delivery = this.next(40);
-        seen.add(delivery.batch.slab!.bytes);
+        seen.add(delivery.batch.unsafeSlab!.bytes);
         await delivery.commit();
-        delivery.release!();
+        delivery.unsafeRecycle!();
       }
     }
     return seen;
@@ -80,11 +81,11 @@ it("memory of a delivery that is never released is left alone, beside others of 
   lab.write(MANY);
   // The first chunk is a small one.
   const [small, held, other] = [lab.next(MANY), lab.next(40), lab.next(MANY)];
-  expect(held.batch.slab!.bytes === other.batch.slab!.bytes).toBe(true);
+  expect(held.batch.unsafeSlab!.bytes === other.batch.unsafeSlab!.bytes).toBe(true);
   for (const delivery of [small, held, other]) await delivery.commit();
-  other.release!();
-  other.release!();
-  expect((await lab.pass()).has(held.batch.slab!.bytes)).toBe(false);
+  other.unsafeRecycle!();
+  other.unsafeRecycle!();
+  expect((await lab.pass()).has(held.batch.unsafeSlab!.bytes)).toBe(false);
   const from = small.batch.length;
   expect(numbers(held.batch)).toEqual(range(from, from + 40));
 });
@@ -97,11 +98,11 @@ it("what was handed out twice is left alone until both are released", async () =
   await small.commit();
   await first.commit([NACK, ...Array.from({ length: 39 }, () => ACK)]);
   await second.commit();
-  second.release!();
+  second.unsafeRecycle!();
   const [again, rest] = [lab.next(40), lab.next(MANY)];
   for (const delivery of [again, rest]) await delivery.commit();
-  again.release!();
-  expect((await lab.pass()).has(rest.batch.slab!.bytes)).toBe(false);
+  again.unsafeRecycle!();
+  expect((await lab.pass()).has(rest.batch.unsafeSlab!.bytes)).toBe(false);
   expect(numbers(rest.batch)).toEqual(range(from + 40, from + 40 + rest.batch.length));
 });
 
@@ -111,12 +112,12 @@ it("rows that are not acked yet are left alone, whoever has released them", asyn
   const [small, first] = [lab.next(MANY), lab.next(40)];
   for (const delivery of [small, first]) {
     await delivery.commit();
-    delivery.release!();
+    delivery.unsafeRecycle!();
   }
   lab.write(10 * MANY);
   const from = small.batch.length + first.batch.length;
   const next = lab.next(MANY);
-  expect(next.batch.slab!.bytes === first.batch.slab!.bytes).toBe(true);
+  expect(next.batch.unsafeSlab!.bytes === first.batch.unsafeSlab!.bytes).toBe(true);
   expect(numbers(next.batch)).toEqual(range(from, from + next.batch.length));
 });
 
@@ -128,6 +129,6 @@ it("rows of tables are given back by what reads them before changes", async () =
   const received = await consumer.receive(1, new AbortController().signal);
   await received.commit();
   expect(release).not.toHaveBeenCalled();
-  received.release!();
+  received.unsafeRecycle!();
   expect(release).toHaveBeenCalledOnce();
 });

@@ -1,4 +1,5 @@
-import { batchOf, Message, type MessageBatch, slabBatch } from "@mqb/core/plugin";
+import { batchOf, Message, type MessageBatch } from "@mqb/core/plugin";
+import { slabBatch } from "@mqb/core/unstable";
 import { recordingLogger } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import type { ColumnInfo, PreparedInsert } from "../src/contract.ts";

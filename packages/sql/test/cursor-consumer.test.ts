@@ -1,4 +1,5 @@
-import { type Delivery, nack, type Slab } from "@mqb/core/plugin";
+import { type Delivery, nack } from "@mqb/core/plugin";
+import type { Slab } from "@mqb/core/unstable";
 import { FakeClock, isPending, recordingLogger, texts } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import type { PreparedPages } from "../src/contract.ts";
@@ -112,13 +113,13 @@ describe("the memory of a page", () => {
     const second = await consumer.receive(2, never);
     const third = await consumer.receive(4, never);
     await pageOfFive.commit(undefined);
-    pageOfFive.release?.();
+    pageOfFive.unsafeRecycle?.();
     expect(pages.back).toEqual(['{"id":1}{"id":2}{"id":3}{"id":4}{"id":5}']);
     await third.commit(undefined);
-    third.release?.();
+    third.unsafeRecycle?.();
     expect(pages.back).toHaveLength(1);
     await second.commit(undefined);
-    second.release?.();
+    second.unsafeRecycle?.();
     expect(pages.back).toEqual([expect.any(String), '{"id":5}{"id":6}{"id":7}{"id":8}']);
     await consumer.close();
   });
@@ -129,10 +130,10 @@ describe("the memory of a page", () => {
     const consumer = opened(pages, true);
     const whole = await consumer.receive(4, never);
     await whole.commit(undefined);
-    whole.release?.();
+    whole.unsafeRecycle?.();
     const first = await consumer.receive(1, never);
     await first.commit(undefined);
-    first.release?.();
+    first.unsafeRecycle?.();
     expect(pages.back).toHaveLength(1);
     expect(texts((await consumer.receive(4, never)).batch)).toEqual(['{"id":6}', '{"id":7}', '{"id":8}']);
     await consumer.close();
@@ -162,7 +163,7 @@ describe("the ids of a batch", () => {
     const second = await consumer.receive(2, never);
     expect(idsOf(second).buffer).not.toBe(idsOf(first).buffer);
     await first.commit(undefined);
-    first.release?.();
+    first.unsafeRecycle?.();
     const third = await consumer.receive(2, never);
     expect(idsOf(third).buffer).toBe(idsOf(first).buffer);
     await second.commit(undefined);

@@ -1,4 +1,5 @@
 import { Message } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { FakeClock, FakeStateStore, fakeContext, slabOf } from "@mqb/testkit";
 import { expect, it, vi } from "vitest";
 import type { SqlxConfig } from "../src/config.ts";
@@ -23,7 +24,8 @@ it("a store of positions is closed when the input cannot be opened after all", a
 });
 
 it("a position that was acked and not stored is stored by the next connection, though no further row comes", async () => {
-  const read = async (after: string | undefined) => slabOf(after === undefined ? [new Message('{"id":7}')] : []).slab;
+  const read = async (after: string | undefined) =>
+    slabOf(after === undefined ? [new Message('{"id":7}')] : []).unsafeSlab;
   const database = {
     preparePages: async () => ({ kind: "int", read }),
     describe: async () => {},

@@ -1,4 +1,5 @@
 import { Message } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { describe, expect, it } from "vitest";
 import { lineBatch, messageBatch, messages, slabOf, texts } from "../src/index.ts";
 
@@ -13,7 +14,7 @@ describe("messages", () => {
 
 describe("lineBatch", () => {
   it("lays payloads into one buffer, ready to be written as lines", () => {
-    const { slab } = lineBatch(2);
+    const { unsafeSlab: slab } = lineBatch(2);
     expect(slab!.bytes.toString()).toBe("message 0\nmessage 1\n");
     expect([[...slab!.starts], [...slab!.ends]]).toEqual([
       [0, 10],
@@ -31,6 +32,6 @@ describe("slabOf", () => {
   });
 
   it("claims no terminator that occurs in a payload", () => {
-    expect(slabOf([new Message("two\nlines")]).slab!.terminator).toBeUndefined();
+    expect(slabOf([new Message("two\nlines")]).unsafeSlab!.terminator).toBeUndefined();
   });
 });

@@ -1,5 +1,6 @@
 import { isUtf8 } from "node:buffer";
-import type { MessageBatch, Slab } from "@mqb/core/plugin";
+import type { MessageBatch } from "@mqb/core/plugin";
+import type { Slab } from "@mqb/core/unstable";
 import {
   type BatchFields,
   compileBatchFields,
@@ -50,12 +51,12 @@ export class Reading {
   /** Before the first `turnTo` of a batch. */
   begin(batch: MessageBatch): void {
     this.batch = batch;
-    this.#readable = batch.slab !== undefined && isReadable(batch.slab);
+    this.#readable = batch.unsafeSlab !== undefined && isReadable(batch.unsafeSlab);
     this.#found.begin(batch);
   }
 
   turnTo(index: number): void {
-    const { slab } = this.batch;
+    const { unsafeSlab: slab } = this.batch;
     this.#turn = (this.#turn + 1) >>> 0 || 1;
     this.index = index;
     this.bytes = slab ? slab.bytes : this.batch.payload(index);

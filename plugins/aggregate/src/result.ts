@@ -1,4 +1,5 @@
-import { fieldsFrom, type MessageBatch, type Metadata, type Slab, type SlabFields, slabBatch } from "@mqb/core/plugin";
+import type { MessageBatch, Metadata } from "@mqb/core/plugin";
+import { fieldsFrom, type Slab, type SlabFields, slabBatch } from "@mqb/core/unstable";
 import { compileFields, type FieldFinder, FieldKind, type JsonPath, spliceFields } from "@mqb/json";
 import type { Entry, Folded } from "./folder.ts";
 import { Output } from "./output.ts";
@@ -55,7 +56,7 @@ export class Writer {
     const { batch, reasons } = folded;
     const { length } = batch;
     const out = new Output(Math.ceil(batch.byteLength * this.growth * 1.05) + 64 * length);
-    const terminated = endsInLineBreaks(batch.slab);
+    const terminated = endsInLineBreaks(batch.unsafeSlab);
     const starts = new Uint32Array(length);
     const ends = new Uint32Array(length);
     const places = new Uint32Array(length);
@@ -94,14 +95,14 @@ export class Writer {
       bytes: out.bytes.subarray(0, out.length),
       starts: some ? starts.slice(0, kept) : starts,
       ends: some ? ends.slice(0, kept) : ends,
-      ...(terminated ? { terminator: batch.slab!.terminator! } : {}),
+      ...(terminated ? { terminator: batch.unsafeSlab!.terminator! } : {}),
     };
     const written = slabBatch(slab, fieldsOf(batch, some, marks), batch.shared);
     return { batch: written, kept: some, rejected, late, skipped, reasons: left };
   }
 
   private write({ batch, shown, from, to, kinds, reasons }: Folded, index: number, out: Output): void {
-    const { slab } = batch;
+    const { unsafeSlab: slab } = batch;
     const count = this.entries.length;
     const bytes = slab ? slab.bytes : batch.payload(index);
     const start = slab ? slab.starts[index]! : 0;

@@ -1,4 +1,5 @@
 import { Message } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { slabOf, texts } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { batchFrom, byK, folded, never, opened, results } from "./folding.ts";
@@ -86,7 +87,7 @@ describe("what a message carries", () => {
     const given = [1, 2, 1].map((k) => new Message(`{"k":${k}}`, new Map([["m", String(k)]])));
     await publisher.send(slabOf(given), never);
     const [sent] = sink.sends;
-    expect(sent!.slab!.bytes.toString()).toBe('{"k":1,"a":{"n":1}}\n{"k":2,"a":{"n":1}}\n{"k":1,"a":{"n":2}}\n');
+    expect(sent!.unsafeSlab!.bytes.toString()).toBe('{"k":1,"a":{"n":1}}\n{"k":2,"a":{"n":1}}\n{"k":1,"a":{"n":2}}\n');
     expect(sink.messages.map(({ id }) => id)).toEqual(given.map(({ id }) => id));
     expect(sink.messages.map(({ metadata }) => metadata.get("m"))).toEqual(["1", "2", "1"]);
   });

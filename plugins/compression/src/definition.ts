@@ -1,4 +1,5 @@
 import { defineMiddleware } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { openPayloadCodec } from "@mqb/formats";
 import { compressionSchema, MAX_DECOMPRESSED_BYTES, MAX_RATIO } from "./config.ts";
 import { DecompressingConsumer } from "./consumer.ts";
@@ -7,7 +8,7 @@ import { compressSent } from "./publisher.ts";
 export const compression = defineMiddleware({
   description: "Compresses each payload on an output and decompresses it on an input",
   schema: compressionSchema,
-  keepsNothing: true,
+  unsafeBufferReuse: true,
   async input(inner, settings, context) {
     const algorithm = settings.algorithm ?? "zstd";
     if (algorithm === "none") return inner;

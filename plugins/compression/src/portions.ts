@@ -1,14 +1,5 @@
-import {
-  ACK,
-  type Delivery,
-  type Disposition,
-  describeError,
-  fieldsFrom,
-  NACK,
-  type OpenContext,
-  scatter,
-  slabBatch,
-} from "@mqb/core/plugin";
+import { ACK, type Delivery, type Disposition, describeError, NACK, type OpenContext, scatter } from "@mqb/core/plugin";
+import { fieldsFrom, slabBatch } from "@mqb/core/unstable";
 import { GrowingBuffer, type PayloadCodec, type Payloads, payloadsOf, type UnfoldLimits } from "@mqb/formats";
 import { errors } from "./errors.ts";
 
@@ -77,7 +68,7 @@ export class Portions {
     return {
       batch,
       // Ids and metadata are read out of the batch that was received until nobody looks at this one any more.
-      ...(delivery.release ? { release: () => delivery.release!() } : {}),
+      ...(delivery.unsafeRecycle ? { unsafeRecycle: () => delivery.unsafeRecycle!() } : {}),
       commit: (own) => delivery.commit(own && kept ? scatter<Disposition>(length, kept, own, ACK, ACK) : own),
     };
   }

@@ -1,4 +1,5 @@
-import { fieldsFrom, type Publisher, slabBatch } from "@mqb/core/plugin";
+import type { Publisher } from "@mqb/core/plugin";
+import { fieldsFrom, slabBatch } from "@mqb/core/unstable";
 import { type PayloadCodec, payloadsOf } from "@mqb/formats";
 
 /** Around a publisher: sends the same messages with compressed payloads. */

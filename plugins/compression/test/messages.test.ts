@@ -1,4 +1,5 @@
 import { batchOf, codeOf, describeError, kindOf, Message, NACK } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { messages, slabOf, texts } from "@mqb/testkit";
 import { describe, expect, it, vi } from "vitest";
 import { CODECS, compressedMessages, compressedSink, decompressedSource, NEVER } from "./compressing.ts";
@@ -72,7 +73,7 @@ it("the memory of what was received is given back when nobody looks at what came
   const delivery = await consumer.receive(10, NEVER);
   expect(texts(delivery.batch)).toEqual(["message 0", "message 1"]);
   expect(release).not.toHaveBeenCalled();
-  delivery.release!();
+  delivery.unsafeRecycle!();
   expect(release).toHaveBeenCalledOnce();
 });
 

@@ -12,6 +12,7 @@ import {
   nack,
   reply,
 } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { errors } from "./errors.ts";
 import type { Holder } from "./holder.ts";
 import type { KeyHash } from "./key/hash.ts";
@@ -88,10 +89,10 @@ export class Deduplicator implements Consumer {
     const { batch } = delivery;
     const { kept } = sifted;
     const commit = (own?: readonly Disposition[]): Promise<void> => this.commit(sifted, own);
-    const release = (): void => delivery.release?.();
-    if (!kept) return { batch, commit, release };
+    const unsafeRecycle = (): void => delivery.unsafeRecycle?.();
+    if (!kept) return { batch, commit, unsafeRecycle };
     const rest = batch.select(kept);
-    return { batch: rest, commit, release };
+    return { batch: rest, commit, unsafeRecycle };
   }
 
   close(): Promise<void> {

@@ -10,6 +10,7 @@ import {
   type Message,
   type MiddlewareContext,
 } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { isDatabase } from "@mqb/standard";
 import { type DeduplicationSettings, deduplicationSchema } from "./config.ts";
 import { Deduplicator } from "./consumer.ts";
@@ -36,7 +37,7 @@ const LONGEST_TTL_MS = 2 ** 52;
 export const deduplication = defineMiddleware({
   description: "Drops messages whose key was seen before, within a time",
   schema: deduplicationSchema,
-  keepsNothing: true,
+  unsafeBufferReuse: true,
   input: open,
   check,
 });

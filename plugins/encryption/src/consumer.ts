@@ -7,6 +7,7 @@ import {
   NACK,
   scatter,
 } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import type { Opener } from "./opener.ts";
 
 export type DecryptionContext = Pick<MiddlewareContext<unknown>, "accounting">;
@@ -52,8 +53,8 @@ export function decryptReceived(
 }
 
 /** Ids and metadata are read out of the batch that was received until nobody looks at this one any more. */
-function released(delivery: Delivery): Pick<Delivery, "release"> {
-  return delivery.release ? { release: () => delivery.release!() } : {};
+function released(delivery: Delivery): Pick<Delivery, "unsafeRecycle"> {
+  return delivery.unsafeRecycle ? { unsafeRecycle: () => delivery.unsafeRecycle!() } : {};
 }
 
 /** The positions before the first one that is missing. */

@@ -1,4 +1,5 @@
 import { defineMiddleware, type OpenContext } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { Bulk } from "./cipher/bulk.ts";
 import { encryptionSchema } from "./config.ts";
 import { decryptReceived } from "./consumer.ts";
@@ -10,7 +11,7 @@ import { Sealer } from "./sealer.ts";
 export const encryption = defineMiddleware({
   description: "Encrypts each payload on an output, and decrypts it on an input; metadata stays readable",
   schema: encryptionSchema,
-  keepsNothing: true,
+  unsafeBufferReuse: true,
   input(inner, settings, context) {
     const keyring = openKeyring(settings, context.baseDir);
     const opener = new Opener(keyring, settings.authenticate_metadata ?? [], bulkOf(context));

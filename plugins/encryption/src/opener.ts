@@ -1,4 +1,5 @@
-import { fieldsFrom, type MessageBatch, slabBatch } from "@mqb/core/plugin";
+import type { MessageBatch } from "@mqb/core/plugin";
+import { fieldsFrom, slabBatch } from "@mqb/core/unstable";
 import { BoundMetadata } from "./bound-metadata.ts";
 import { type Bulk, SMALL } from "./cipher/bulk.ts";
 import type { Key } from "./cipher/key.ts";
@@ -50,7 +51,7 @@ export class Opener {
 
   /** Makes `last` that of this message. Returns why it cannot be decrypted, where that can be told without trying. */
   private look(batch: MessageBatch, index: number): (() => Error) | undefined {
-    const { slab } = batch;
+    const { unsafeSlab: slab } = batch;
     const bytes = slab ? slab.bytes : batch.payload(index);
     const start = slab ? slab.starts[index]! : 0;
     const end = slab ? slab.ends[index]! : bytes.length;
@@ -91,7 +92,7 @@ export class Opener {
 
   private openLoaded(bulk: Bulk, batch: MessageBatch, first: number, run: Run): number {
     const { header, key } = this.last!;
-    const { slab } = batch;
+    const { unsafeSlab: slab } = batch;
     const behind = loadMessages(bulk, batch, first, {
       max: SMALL[header.cipher] + header.least,
       grows: 0,

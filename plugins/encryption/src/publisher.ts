@@ -1,4 +1,5 @@
 import type { OutputCapabilities, Publisher } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import type { Sealer } from "./sealer.ts";
 
 /** Around a publisher: encrypts what is sent. Outcomes stay where they are. */
@@ -11,7 +12,7 @@ export function encryptSent(inner: Publisher, sealer: Sealer, below: OutputCapab
       const { batch, release } = sealer.seal(given);
       const outcomes = await inner.send(batch, signal);
       // After a failure the sink may be at it still.
-      if (below.keepsNothing) release();
+      if (below.unsafeBufferReuse) release();
       return outcomes;
     },
   };

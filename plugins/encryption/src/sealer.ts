@@ -1,4 +1,5 @@
-import { fieldsFrom, type MessageBatch, slabBatch } from "@mqb/core/plugin";
+import type { MessageBatch } from "@mqb/core/plugin";
+import { fieldsFrom, poisonRecycled, slabBatch } from "@mqb/core/unstable";
 import { BoundMetadata } from "./bound-metadata.ts";
 import { type Bulk, SMALL } from "./cipher/bulk.ts";
 import type { CipherName, Key } from "./cipher/key.ts";
@@ -75,6 +76,7 @@ export class Sealer {
     return {
       batch: slabBatch(slab, fieldsFrom(batch), batch.shared),
       release: () => {
+        poisonRecycled(out);
         if (this.spare.length < MOST_SPARE && out.length <= LARGEST_SPARE) this.spare.push(out);
       },
     };
@@ -115,6 +117,6 @@ export function additionalData(clear: Uint8Array, bound: BoundMetadata, batch: M
 }
 
 function sizeOf(batch: MessageBatch, index: number): number {
-  const { slab } = batch;
+  const { unsafeSlab: slab } = batch;
   return slab ? slab.ends[index]! - slab.starts[index]! : batch.payload(index).length;
 }

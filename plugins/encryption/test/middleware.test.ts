@@ -1,4 +1,5 @@
 import { ACCEPTED, ACK, batchOf, type Consumer, failed, Message, NACK, type Publisher } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { CollectingPublisher, fakeContext, ScriptedConsumer } from "@mqb/testkit";
 import { describe, expect, it, vi } from "vitest";
 import { type EncryptionConfig, encryptionSchema } from "../src/config.ts";
@@ -69,7 +70,7 @@ it("the memory of what was received is given back when nobody looks at what came
       close: () => source.close(),
     };
     const consumer = await encryption.input!(inner, settings(), fakeContext());
-    const { batch, release: give } = await consumer.receive(100, never);
+    const { batch, unsafeRecycle: give } = await consumer.receive(100, never);
     expect(texts(batch)).toEqual(["a"]);
     expect(release).not.toHaveBeenCalled();
     give!();
@@ -96,21 +97,21 @@ describe("on an output", () => {
   it.each([
     ["is written over by the next one where the sink keeps nothing", true],
     ["is left alone where the sink may keep it", false],
-  ])("the memory of a batch %s", async (_, keepsNothing) => {
+  ])("the memory of a batch %s", async (_, unsafeBufferReuse) => {
     const seen: ArrayBufferLike[] = [];
     let failing = false;
     const sink: Publisher = {
       async send(batch) {
-        seen.push(batch.slab!.bytes.buffer);
+        seen.push(batch.unsafeSlab!.bytes.buffer);
         if (failing) throw new Error("no");
         return undefined;
       },
       close: async () => {},
     };
-    const publisher = await encryption.output!(sink, settings(), fakeContext({ below: { keepsNothing } }));
+    const publisher = await encryption.output!(sink, settings(), fakeContext({ below: { unsafeBufferReuse } }));
     await publisher.send(listOf(["one"]), never);
     await publisher.send(listOf(["two"]), never);
-    expect(seen[1] === seen[0]).toBe(keepsNothing);
+    expect(seen[1] === seen[0]).toBe(unsafeBufferReuse);
     failing = true;
     await publisher.send(listOf(["three"]), never).catch(() => {});
     await publisher.send(listOf(["four"]), never).catch(() => {});

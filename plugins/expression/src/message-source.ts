@@ -1,5 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import type { MessageBatch } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import {
   type BatchFields,
   compileBatchFields,
@@ -161,7 +162,7 @@ function parseObject(payload: Uint8Array): JsonObject {
 }
 
 /** In one piece: what lies between the payloads of a batch is little, and is text where they are. */
-function isReadable({ slab }: MessageBatch): boolean {
+function isReadable({ unsafeSlab: slab }: MessageBatch): boolean {
   if (!slab || slab.starts.length === 0) return false;
   let first = slab.starts[0]!;
   let last = 0;

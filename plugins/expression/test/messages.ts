@@ -1,4 +1,5 @@
-import { batchOf, Message, type MessageBatch, slabBatch } from "@mqb/core/plugin";
+import { batchOf, Message, type MessageBatch } from "@mqb/core/plugin";
+import { slabBatch } from "@mqb/core/unstable";
 
 /** The same payloads as a batch of messages and as one over a slab: whatever reads them has to give the same. */
 export function bothForms(payloads: readonly string[]): readonly MessageBatch[] {

@@ -1,4 +1,4 @@
-import { slabBatch } from "@mqb/core/plugin";
+import { slabBatch } from "@mqb/core/unstable";
 import expression from "@mqb/expression";
 import { expect, test } from "vitest";
 import { numberScratch, writeNumber } from "../src/compile/write-number.ts";

@@ -1,4 +1,5 @@
 import { defineEndpoint, definePlugin } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { formatOf, isEnvelope } from "@mqb/formats";
 import { checkFile } from "./check.ts";
 import { deletes, type FileConfig, type FileOptions, fileConfig, modeOf, writesParts } from "./config.ts";
@@ -44,7 +45,7 @@ export const file = defineEndpoint<FileConfig>({
       replies: false,
       ordered: true,
       idempotent: writesParts(config),
-      keepsNothing: !writesParts(config),
+      unsafeBufferReuse: !writesParts(config),
       ...(writesParts(config) ? { requiresPositions: "name_by: source_position" } : {}),
     }),
     // Each batch is one write, so large batches are faster and compress better. For parts, the batch size sets the file size.

@@ -1,3 +1,4 @@
+import type {} from "@mqb/core/unstable";
 import { isKernelBuffer } from "@mqb/formats";
 import { emptyAtEnd, fakeContext } from "@mqb/testkit";
 import { expect, it } from "vitest";
@@ -17,9 +18,9 @@ async function readIntoKernel(source: Source, max = 4000, after = 0): Promise<vo
   for (let inKernel = false, left = after; !inKernel || left-- > 0; ) {
     const delivery = await source.receive(max);
     expect(delivery.batch.length).toBeGreaterThan(0);
-    inKernel ||= isKernelBuffer(delivery.batch.slab!.bytes);
+    inKernel ||= isKernelBuffer(delivery.batch.unsafeSlab!.bytes);
     await delivery.commit();
-    delivery.release!();
+    delivery.unsafeRecycle!();
   }
 }
 
@@ -29,7 +30,7 @@ async function readOn(source: Source): Promise<void> {
     const delivery = await source.receive(4000);
     if (delivery.batch.length === 0) return;
     await delivery.commit();
-    delivery.release!();
+    delivery.unsafeRecycle!();
   }
 }
 
@@ -48,15 +49,15 @@ it.each([0, 1, 2, 3])("a chunk that comes %i turns before the close goes back on
   chunks[0]!({ bytes: first, start: 0, end: 2 });
   const delivery = await consumer.receive(10, NEVER).catch(emptyAtEnd);
   await delivery.commit();
-  delivery.release!();
+  delivery.unsafeRecycle!();
   const receiving = consumer.receive(10, NEVER).catch(emptyAtEnd);
   await turn();
   chunks[1]!({ bytes: second, start: 0, end: 2 });
   for (let n = 0; n < turns; n++) await Promise.resolve();
   await consumer.close();
   const last = await receiving;
-  if (last.batch.length > 0) last.release!();
-  delivery.release!();
+  if (last.batch.length > 0) last.unsafeRecycle!();
+  delivery.unsafeRecycle!();
   expect(recycled.filter((bytes) => bytes === first)).toHaveLength(1);
   expect(recycled.filter((bytes) => bytes === second)).toHaveLength(1);
 });
@@ -87,7 +88,7 @@ it("a file that grows by more than was read of it at once costs none", async () 
         const delivery = await source.receive(left);
         left -= delivery.batch.length;
         await delivery.commit();
-        delivery.release!();
+        delivery.unsafeRecycle!();
       }
     }
     await source.close();
@@ -119,9 +120,9 @@ it("batches that are cut into smaller ones are free when all of them are", async
   await turn();
   for (let pieces = 0; pieces < 2; pieces++) {
     const delivery = await source.receive(700);
-    expect(isKernelBuffer(delivery.batch.slab!.bytes)).toBe(true);
+    expect(isKernelBuffer(delivery.batch.unsafeSlab!.bytes)).toBe(true);
     await delivery.commit();
-    delivery.release!();
+    delivery.unsafeRecycle!();
   }
   await readOn(source);
   await source.close();

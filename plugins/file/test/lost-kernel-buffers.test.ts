@@ -1,4 +1,5 @@
 import { NACK } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { isKernelBuffer } from "@mqb/formats";
 import { expect, it } from "vitest";
 import { freeKernelBuffers, texts, Workbench } from "./support.ts";
@@ -20,14 +21,14 @@ it("a route whose batches come back again and again leaves buffers of the kernel
       const delivery = await source.receive(300);
       const { batch } = delivery;
       isOver = batch.length === 0;
-      isBack = !isOver && isKernelBuffer(batch.slab!.bytes);
+      isBack = !isOver && isKernelBuffer(batch.unsafeSlab!.bytes);
       if (isBack) {
         nacked += 1;
         await delivery.commit(Array.from(batch, () => NACK));
       } else {
         for (const text of texts(batch)) read.push(Number.parseInt(text, 10));
         await delivery.commit();
-        delivery.release?.();
+        delivery.unsafeRecycle?.();
       }
     }
     await source.close();

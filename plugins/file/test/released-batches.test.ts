@@ -1,4 +1,5 @@
 import { NACK } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { isKernelBuffer } from "@mqb/formats";
 import { describe, expect, it } from "vitest";
 import { freeKernelBuffers, lines, type Source, texts, Workbench } from "./support.ts";
@@ -19,12 +20,12 @@ async function readAll(source: Source, isReleased: (batch: number) => boolean) {
     if (!done) held.push(delivery);
     while (held.length > (done ? 0 : 2)) {
       const oldest = held.shift()!;
-      const { bytes } = oldest.batch.slab!;
+      const { bytes } = oldest.batch.unsafeSlab!;
       buffers.add(bytes.buffer);
       if (isKernelBuffer(bytes)) inKernel += 1;
       kept.push(...texts(oldest.batch));
       await oldest.commit();
-      if (isReleased(batches++)) oldest.release!();
+      if (isReleased(batches++)) oldest.unsafeRecycle!();
     }
   }
   return { kept, buffers: buffers.size, batches, inKernel };
@@ -59,7 +60,7 @@ describe.each([
       if (delivery.batch.length === 0) break;
       await delivery.commit();
       // Every third one is released, and looked at no more.
-      if (all.length % 3 === 2) delivery.release!();
+      if (all.length % 3 === 2) delivery.unsafeRecycle!();
       all.push(delivery);
     }
     const seen = all.flatMap(({ batch }, at): (string | undefined)[] =>
@@ -77,9 +78,9 @@ describe.each([
     await first.commit(before.map(() => NACK));
     const again = await source.receive(4000);
     await again.commit();
-    again.release!();
+    again.unsafeRecycle!();
     await readAll(source, () => true);
-    const { bytes, starts, ends } = first.batch.slab!;
+    const { bytes, starts, ends } = first.batch.unsafeSlab!;
     const now = Array.from(starts, (start, n) => bytes.toString("utf8", start, ends[n]));
     expect(now.join() === before.join()).toBe(true);
   });

@@ -1,4 +1,5 @@
 import { defineEndpoint, type InputCapabilities, type OpenContext, type OutputCapabilities } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { checkKafka } from "./check.ts";
 import { asEnvironmentFault } from "./classify.ts";
 import { openConsumer } from "./consumer/open.ts";
@@ -41,7 +42,7 @@ export const kafka = defineEndpoint<KafkaConfig>({
       ordered: config.transactional_id != null,
       idempotent: config.transactional_id != null,
       ...(config.transactional_id == null ? {} : { requiresPositions: "transactional_id" }),
-      keepsNothing: config.delayed_ack !== true,
+      unsafeBufferReuse: config.delayed_ack !== true,
     }),
     open: reopening(openPublisher),
   },

@@ -1,4 +1,5 @@
-import { fieldsFrom, type MessageBatch, type Metadata, type Slab, type SlabFields, slabBatch } from "@mqb/core/plugin";
+import type { MessageBatch, Metadata } from "@mqb/core/plugin";
+import { fieldsFrom, type Slab, type SlabFields, slabBatch } from "@mqb/core/unstable";
 import { Output } from "./output.ts";
 
 /** What became of a batch. */
@@ -38,7 +39,7 @@ export class EnrichedBatch {
 
   /** `names`: of the fields that get an answer; none where the answer is the payload. `growth`: of payloads, expected. */
   constructor(whole: MessageBatch, names: readonly string[], growth: number) {
-    const { length, slab } = whole;
+    const { length, unsafeSlab: slab } = whole;
     this.whole = whole;
     this.names = names.map((name) => `lookup.${name}.found`);
     this.width = Math.max(1, names.length);

@@ -1,4 +1,5 @@
 import type { MessageBatch } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { compileFields, type FieldFinder, type JsonPath } from "@mqb/json";
 
 /** Fields that are looked for in the payloads of batches: all of them in one pass over each payload. */
@@ -46,14 +47,14 @@ export class FoundFields {
 
   /** The bytes that the payload lies in. */
   bytesOf(index: number): Uint8Array {
-    return this.batch.slab?.bytes ?? this.batch.payload(index);
+    return this.batch.unsafeSlab?.bytes ?? this.batch.payload(index);
   }
 
   startOf(index: number): number {
-    return this.batch.slab?.starts[index] ?? 0;
+    return this.batch.unsafeSlab?.starts[index] ?? 0;
   }
 
   endOf(index: number, bytes: Uint8Array): number {
-    return this.batch.slab?.ends[index] ?? bytes.length;
+    return this.batch.unsafeSlab?.ends[index] ?? bytes.length;
   }
 }

@@ -1,12 +1,5 @@
-import {
-  asBuffer,
-  batchOf,
-  Message,
-  type MessageBatch,
-  type Metadata,
-  type SlabFields,
-  slabBatch,
-} from "@mqb/core/plugin";
+import { asBuffer, batchOf, Message, type MessageBatch, type Metadata } from "@mqb/core/plugin";
+import { type SlabFields, slabBatch } from "@mqb/core/unstable";
 import type { Template } from "@mqb/sdk";
 import { HTTP_STATUS } from "./answer.ts";
 import type { EntrySettings } from "./config.ts";
@@ -32,14 +25,14 @@ export class Requests {
 
   /** One request for each of these positions, in their order. No payload is copied, unless there is a template for it. */
   make(batch: MessageBatch, positions: Uint32Array): MessageBatch {
-    if (this.payload || !batch.slab) {
+    if (this.payload || !batch.unsafeSlab) {
       return batchOf(Array.from(positions, (at) => this.request(batch, at)));
     }
     const fields: SlabFields = {
       id: (index) => batch.id(positions[index]!),
       metadata: (index) => this.metadataOf(batch, positions[index]!),
     };
-    const { bytes, starts, ends } = batch.slab;
+    const { bytes, starts, ends } = batch.unsafeSlab;
     return slabBatch({ bytes, starts: pick(starts, positions), ends: pick(ends, positions) }, fields);
   }
 

@@ -1,4 +1,5 @@
 import { type Consumer, codeOf, failed, kindOf, MqbError, NACK } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { isPending, ScriptedConsumer, texts, turns } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { lookupSchema } from "../src/config.ts";
@@ -33,7 +34,7 @@ describe("a lookup on an input", () => {
     source.push(lines('{"n":0}', '{"n":1}'));
     const delivery = await consumer.receive(10, never);
     expect(texts(delivery.batch)).toEqual(['{"n":0,"user":{"n":0}}', '{"n":1,"user":{"n":1}}']);
-    expect(delivery.batch.slab?.terminator?.toString()).toBe("\n");
+    expect(delivery.batch.unsafeSlab?.terminator?.toString()).toBe("\n");
     await delivery.commit([NACK, { type: "ack" }]);
     expect(source.commits[0]!.dispositions!.map(({ type }) => type)).toEqual(["nack", "ack"]);
   });

@@ -1,4 +1,5 @@
 import { defineEndpoint } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { checkNats } from "./check.ts";
 import { openConsumer } from "./consumer/open.ts";
 import { errors } from "./errors.ts";
@@ -35,7 +36,7 @@ export const nats = defineEndpoint<NatsConfig>({
       replies: asks === true,
       ordered: false,
       idempotent: false,
-      keepsNothing: true,
+      unsafeBufferReuse: true,
     }),
     open: openPublisher,
   },

@@ -1,4 +1,5 @@
-import { batchOf, Message, slabBatch } from "@mqb/core/plugin";
+import { batchOf, Message } from "@mqb/core/plugin";
+import { slabBatch } from "@mqb/core/unstable";
 import { describe, expect, it } from "vitest";
 import { FrameWriter } from "../src/wire/frames.ts";
 

@@ -1,4 +1,5 @@
-import { batchOf, slabBatch } from "@mqb/core/plugin";
+import { batchOf } from "@mqb/core/plugin";
+import { slabBatch } from "@mqb/core/unstable";
 import { expect, it } from "vitest";
 import { payloadRows } from "../src/sink/copy.ts";
 

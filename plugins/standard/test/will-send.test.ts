@@ -1,4 +1,5 @@
 import type { MessageBatch } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { CollectingPublisher, fakeContext, messageBatch } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import standard from "../src/index.ts";
@@ -8,7 +9,9 @@ import { NEVER } from "./opened.ts";
 /** What a sink behind the middleware is told and sent of one batch. */
 async function toldAndSent(name: string, config: unknown) {
   const told: MessageBatch[] = [];
-  const sink = Object.assign(new CollectingPublisher(), { willSend: (batch: MessageBatch) => void told.push(batch) });
+  const sink = Object.assign(new CollectingPublisher(), {
+    unsafePrepareSend: (batch: MessageBatch) => void told.push(batch),
+  });
   const middleware = standard.middlewares![name]!;
   const parsed = middleware.schema["~standard"].validate(config);
   if (parsed instanceof Promise || parsed.issues) throw new Error("the configuration is refused");
@@ -20,7 +23,7 @@ async function toldAndSent(name: string, config: unknown) {
   });
   const publisher = await middleware.output!(sink, parsed.value, context);
   const batch = messageBatch(3);
-  publisher.willSend?.(batch);
+  publisher.unsafePrepareSend?.(batch);
   await publisher.send(batch, NEVER);
   await publisher.close();
   return { told: told.map((one) => one === batch), sent: sink.sends.map((one) => one === batch) };

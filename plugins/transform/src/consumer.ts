@@ -1,4 +1,5 @@
 import { ACK, type Consumer, type Disposition, type MiddlewareContext, scatter } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { errors } from "./errors.ts";
 import { failureText, type Transformer } from "./transformer.ts";
 
@@ -14,11 +15,11 @@ export function transformReceived(inner: Consumer, transformer: Transformer, con
       const { length } = delivery.batch;
       if (length === 0) return delivery;
       const { batch, kept, rejected, release: free } = transformer.run(delivery.batch);
-      const release = (): void => {
+      const unsafeRecycle = (): void => {
         free();
-        delivery.release?.();
+        delivery.unsafeRecycle?.();
       };
-      if (!kept) return { batch, commit: (dispositions) => delivery.commit(dispositions), release };
+      if (!kept) return { batch, commit: (dispositions) => delivery.commit(dispositions), unsafeRecycle };
       const { index, failure } = rejected[0]!;
       context.accounting.reject(rejected.length, delivery.batch.id(index), errors.FAILED(failure), { log: false });
       const first = failureText(failure);
@@ -27,7 +28,7 @@ export function transformReceived(inner: Consumer, transformer: Transformer, con
       });
       return {
         batch,
-        release,
+        unsafeRecycle,
         commit: (own) => delivery.commit(own && scatter<Disposition>(length, kept, own, ACK, ACK)),
       };
     },

@@ -1,6 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
 import { type CheckContext, type Diagnostic, defineMiddleware, isMqbError, type OpenContext } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { type JsonValue, parseJson } from "@mqb/json";
 import { type TransformSettings, transformSchema } from "./config.ts";
 import { transformReceived } from "./consumer.ts";
@@ -16,7 +17,7 @@ import { Transformer } from "./transformer.ts";
 export const transform = defineMiddleware({
   description: "Reshapes JSON: a mapping, an expression and a schema that converts and checks, in this order",
   schema: transformSchema,
-  keepsNothing: true,
+  unsafeBufferReuse: true,
   async input(inner, settings, context) {
     const transformer = await open(settings, context);
     return transformer ? transformReceived(inner, transformer, context) : inner;

@@ -7,6 +7,7 @@ import {
   type Publisher,
   scatter,
 } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { errors } from "./errors.ts";
 import type { Transformed, Transformer } from "./transformer.ts";
 
@@ -21,10 +22,10 @@ export function transformSent(inner: Publisher, transformer: Transformer, below:
   /** Batches that wait for their turn. */
   const ahead = new WeakMap<MessageBatch, Prepared>();
   return {
-    willSend(batch) {
+    unsafePrepareSend(batch) {
       const made = prepared(transformer, batch);
       ahead.set(batch, made);
-      if (made.transformed && made.transformed.batch.length > 0) inner.willSend?.(made.transformed.batch);
+      if (made.transformed && made.transformed.batch.length > 0) inner.unsafePrepareSend?.(made.transformed.batch);
     },
     close: () => inner.close(),
     ...(inner.flush ? { flush: () => inner.flush!() } : {}),
@@ -36,7 +37,7 @@ export function transformSent(inner: Publisher, transformer: Transformer, below:
       if (!transformed) throw error;
       const { batch, kept, rejected, release } = transformed;
       const sent = batch.length > 0 ? await inner.send(batch, signal) : undefined;
-      if (below.keepsNothing) release();
+      if (below.unsafeBufferReuse) release();
       if (!kept) return sent;
       const outcomes = scatter<Outcome>(given.length, kept, sent, ACCEPTED, ACCEPTED);
       for (const { index, failure } of rejected) outcomes[index] = failed(errors.FAILED(failure));

@@ -1,14 +1,6 @@
 import { isUtf8 } from "node:buffer";
-import {
-  type ByteSink,
-  fieldsFrom,
-  Message,
-  type MessageBatch,
-  type Metadata,
-  type Slab,
-  type SlabFields,
-  slabBatch,
-} from "@mqb/core/plugin";
+import { type ByteSink, Message, type MessageBatch, type Metadata } from "@mqb/core/plugin";
+import { fieldsFrom, poisonRecycled, type Slab, type SlabFields, slabBatch } from "@mqb/core/unstable";
 import { Pieces } from "@mqb/kernel";
 import type { ExpressionStage } from "./expression.ts";
 import { type Failure, parseFailure } from "./failure.ts";
@@ -63,7 +55,7 @@ export class Transformer {
   }
 
   run(batch: MessageBatch): Transformed {
-    const { length, slab } = batch;
+    const { length, unsafeSlab: slab } = batch;
     const out = this.pieces;
     out.begin(slab ? slab.bytes : NONE);
     const terminated = endsInLineBreaks(slab);
@@ -105,6 +97,7 @@ export class Transformer {
     };
     const memory = written.bytes.buffer;
     const release = (): void => {
+      poisonRecycled(new Uint8Array(memory));
       if (this.spare.length < MOST_SPARE && memory.byteLength <= LARGEST_SPARE) this.spare.push(memory);
     };
     return { batch: slabBatch(written, fieldsOf(batch, kept, reasons), batch.shared), kept, rejected, release };

@@ -1,4 +1,5 @@
-import { ACK, batchOf, Message, type MessageBatch, NACK, slabBatch } from "@mqb/core/plugin";
+import { ACK, batchOf, Message, type MessageBatch, NACK } from "@mqb/core/plugin";
+import { slabBatch } from "@mqb/core/unstable";
 import { CollectingPublisher, fakeContext, ScriptedConsumer, slabOf, texts } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import plugin, { type TransformConfig } from "../src/index.ts";
@@ -94,7 +95,7 @@ describe("transform on an output", () => {
 
   it("gives lines to a sink of lines: one slab, each payload followed by its line break", async () => {
     const batch = slabOf([GOOD, BAD, '{"n":2,"a":"x"}'].map((text) => new Message(text)));
-    const { slab } = (await sendThrough({ schema }, batch)).sink.sends[0]!;
+    const { unsafeSlab: slab } = (await sendThrough({ schema }, batch)).sink.sends[0]!;
     expect(slab!.bytes.toString()).toBe('{"n":1}\n{"n":2,"a":"x"}\n');
     expect(slab!.terminator).toEqual(Buffer.from("\n"));
     expect([...slab!.starts].slice(1)).toEqual([...slab!.ends].slice(0, -1).map((end) => end + 1));
@@ -102,7 +103,7 @@ describe("transform on an output", () => {
 
   it("promises no line breaks where the payloads may hold some", async () => {
     const batch = batchOf([new Message('{"n":1,"list":[1,\n2]}')]);
-    const { slab } = (await sendThrough({ schema }, batch)).sink.sends[0]!;
+    const { unsafeSlab: slab } = (await sendThrough({ schema }, batch)).sink.sends[0]!;
     expect(slab!.terminator).toBeUndefined();
     expect(slab!.bytes.toString()).toBe('{"n":1,"list":[1,\n2]}');
   });

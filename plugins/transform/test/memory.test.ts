@@ -1,4 +1,5 @@
 import { Message, type MessageBatch, type Publisher } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { fakeContext, ScriptedConsumer, slabOf } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import plugin from "../src/index.ts";
@@ -15,7 +16,7 @@ class Sink implements Publisher {
   settle: (error?: Error) => void = () => {};
 
   send(batch: MessageBatch): Promise<undefined> {
-    this.memory.push(batch.slab!.bytes.buffer);
+    this.memory.push(batch.unsafeSlab!.bytes.buffer);
     return new Promise((resolve, reject) => {
       this.settle = (error) => (error ? reject(error) : resolve(undefined));
     });
@@ -24,9 +25,9 @@ class Sink implements Publisher {
   async close(): Promise<void> {}
 }
 
-async function sentTwice(keepsNothing: boolean, error?: Error): Promise<boolean> {
+async function sentTwice(unsafeBufferReuse: boolean, error?: Error): Promise<boolean> {
   const sink = new Sink();
-  const context = fakeContext({ side: "output", below: { keepsNothing } });
+  const context = fakeContext({ side: "output", below: { unsafeBufferReuse } });
   const publisher = await transform.output!(sink, mapping, context);
   for (let i = 0; i < 2; i++) {
     const sending = publisher.send(documents(), never).catch((thrown: unknown) => expect(thrown).toBe(error));
@@ -47,7 +48,7 @@ it("writes over no batch that is on its way", async () => {
   const publisher = await transform.output!(
     sink,
     mapping,
-    fakeContext({ side: "output", below: { keepsNothing: true } }),
+    fakeContext({ side: "output", below: { unsafeBufferReuse: true } }),
   );
   const first = publisher.send(documents(), never);
   const settleFirst = sink.settle;
@@ -62,15 +63,15 @@ it("of an input writes over what the route has released, and hands that on", asy
   const source = new ScriptedConsumer();
   let released = 0;
   const receive = source.receive.bind(source);
-  source.receive = async (max, signal) => ({ ...(await receive(max, signal)), release: () => void released++ });
+  source.receive = async (max, signal) => ({ ...(await receive(max, signal)), unsafeRecycle: () => void released++ });
   const consumer = await transform.input!(source, mapping, fakeContext());
   const memory: ArrayBufferLike[] = [];
   for (let i = 0; i < 3; i++) {
     source.push(documents());
     const delivery = await consumer.receive(10, never);
-    memory.push(delivery.batch.slab!.bytes.buffer);
+    memory.push(delivery.batch.unsafeSlab!.bytes.buffer);
     await delivery.commit();
-    if (i > 0) delivery.release!();
+    if (i > 0) delivery.unsafeRecycle!();
   }
   expect(released).toBe(2);
   expect([memory[1] === memory[0], memory[2] === memory[1]]).toEqual([false, true]);

@@ -1,4 +1,5 @@
 import { batchOf, Message, type MessageBatch } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { CollectingPublisher } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { never, publisherFor } from "./transforming.ts";
@@ -9,8 +10,8 @@ it("sends of each prepared batch what was made of it, in whatever order they wer
   const sink = new CollectingPublisher();
   const publisher = await publisherFor({ mapping: { k: "$.a" } }, sink);
   const [first, second] = [documents('{"a":1}', "broken"), documents('{"a":2}')];
-  publisher.willSend!(second);
-  publisher.willSend!(first);
+  publisher.unsafePrepareSend!(second);
+  publisher.unsafePrepareSend!(first);
   expect(sink.sends).toEqual([]);
   const outcomes = await publisher.send(first, never);
   expect(outcomes!.map(({ type }) => type)).toEqual(["accepted", "failed"]);
@@ -22,7 +23,7 @@ it("transforms a prepared batch anew when it is sent once more", async () => {
   const sink = new CollectingPublisher();
   const publisher = await publisherFor({ mapping: { k: "$.a" } }, sink);
   const batch = documents('{"a":1}');
-  publisher.willSend!(batch);
+  publisher.unsafePrepareSend!(batch);
   await publisher.send(batch, never);
   await publisher.send(batch, never);
   expect(sink.sends[1]).not.toBe(sink.sends[0]);
@@ -31,11 +32,13 @@ it("transforms a prepared batch anew when it is sent once more", async () => {
 
 it("tells what is behind it of the batch that it will send, and of none where nothing is left", async () => {
   const told: MessageBatch[] = [];
-  const sink = Object.assign(new CollectingPublisher(), { willSend: (batch: MessageBatch) => void told.push(batch) });
+  const sink = Object.assign(new CollectingPublisher(), {
+    unsafePrepareSend: (batch: MessageBatch) => void told.push(batch),
+  });
   const publisher = await publisherFor({ mapping: { k: "$.a" } }, sink);
   const [first, second] = [documents('{"a":1}', "broken"), documents("broken")];
-  publisher.willSend!(first);
-  publisher.willSend!(second);
+  publisher.unsafePrepareSend!(first);
+  publisher.unsafePrepareSend!(second);
   await publisher.send(first, never);
   await publisher.send(second, never);
   expect(told).toEqual(sink.sends);

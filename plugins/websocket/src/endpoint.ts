@@ -1,4 +1,5 @@
 import { type CheckContext, type Diagnostic, defineEndpoint, isMqbError } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { checkTls } from "@mqb/net";
 import { listenAddress, targetOf } from "./address.ts";
 import { openConsumer } from "./consumer/consumer.ts";
@@ -28,7 +29,7 @@ export const websocketEndpoint = defineEndpoint({
       replies: false,
       ordered: false,
       idempotent: false,
-      keepsNothing: true,
+      unsafeBufferReuse: true,
     }),
     open: openPublisher,
   },

@@ -12,8 +12,8 @@ import {
   type Outcome,
   type Publisher,
   scatter,
-  slabBatch,
 } from "@mqb/core/plugin";
+import { slabBatch } from "@mqb/core/unstable";
 import type { PostmarkConfig } from "./config.ts";
 
 /** Around a consumer: what is dropped counts as acked at the source. */
@@ -55,14 +55,14 @@ function passing(batch: MessageBatch, { mark, key, once }: PostmarkConfig): Uint
 /** Makes no message and copies no payload: what is only passed on stays bytes. */
 function mark(batch: MessageBatch, { mark, key }: PostmarkConfig): MessageBatch {
   const marked = (metadata: Metadata | undefined) => new Map(metadata).set(key, mark);
-  if (!batch.slab) {
+  if (!batch.unsafeSlab) {
     return batchOf(
       Array.from(batch, (message) => message.with({ metadata: [[key, mark]] })),
       marked(batch.shared),
     );
   }
   const fields = { id: (i: number) => batch.id(i), metadata: (i: number) => marked(batch.metadata(i)) };
-  return slabBatch(batch.slab, fields, marked(batch.shared));
+  return slabBatch(batch.unsafeSlab, fields, marked(batch.shared));
 }
 
 /** A delivery may be of a class: its `commit` is called on it, and nothing is copied off it. */

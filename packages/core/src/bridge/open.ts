@@ -86,7 +86,9 @@ async function wrapped<T extends Closable, C>(
   try {
     for (const one of middlewares) {
       const inner = end;
-      const context = { ...contextFor(one, side, scope), below: one.below as C, children: one.children };
+      // Output middlewares recycle their own buffers if the sink allows it.
+      const below = scope.bridge.reuseBuffers ? one.below : { ...one.below, unsafeBufferReuse: false };
+      const context = { ...contextFor(one, side, scope), below: below as C, children: one.children };
       end = await openUnlessAborted(scope, () => wrap(one, inner, context));
     }
     return end;

@@ -217,8 +217,8 @@ function layersOf(
   const layers = outwards.map((one) => {
     const below = capabilities;
     capabilities = (one.definition[`${side}Capabilities`] as Change | undefined)?.(below, one.config) ?? below;
-    if ("keepsNothing" in capabilities && !one.definition.keepsNothing)
-      capabilities = { ...capabilities, keepsNothing: false };
+    if ("unsafeBufferReuse" in capabilities && !one.definition.unsafeBufferReuse)
+      capabilities = { ...capabilities, unsafeBufferReuse: false };
     return { ...one, below };
   });
   return { [side]: capabilities, hints, middlewares: side === "input" ? layers.reverse() : layers };

@@ -51,8 +51,6 @@ export interface OutputCapabilities {
    * and appears in the error for an input without positions. The input is opened with `OpenContext.positions`.
    */
   readonly requiresPositions?: string;
-  /** When `send` has resolved, nothing of the sink refers to the batch, a message of it or their bytes. */
-  readonly keepsNothing?: boolean;
 }
 
 /** Optional tuning and diagnostic information about one side of an endpoint. */

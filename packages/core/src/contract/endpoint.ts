@@ -14,12 +14,6 @@ export interface Delivery {
    * delivers again.
    */
   commit(dispositions?: readonly Disposition[]): Promise<void>;
-  /**
-   * Says that nobody looks at the batch any more, so that the memory of its payloads may be used again. The route calls it
-   * behind a `commit` of acks only, and only where no handler or nested endpoint has seen the batch, and the
-   * sink and every middleware `keepsNothing`. Elsewhere the memory is garbage once nobody refers to it.
-   */
-  release?(): void;
 }
 
 /** The opened source side of an endpoint. */
@@ -47,11 +41,6 @@ export interface Publisher {
    * waiting (grace period over): stop soon, report what is not accepted as failed.
    */
   send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined>;
-  /**
-   * Called where a batch waits for its turn, with ordered publishing: a middleware computes now what it makes of it, while the
-   * sink writes an older one. A `send` of the same batch follows, unless the route ends before. What fails is thrown there.
-   */
-  willSend?(batch: MessageBatch): void;
   /**
    * Writes what is held back; then everything accepted so far is as durable as the configuration asks for. Called before
    * close at every orderly end, where a failure fails the route; and, while sends are pending, when nothing more comes

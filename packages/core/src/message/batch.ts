@@ -44,8 +44,6 @@ export interface MessageBatch extends Iterable<Message> {
   idBytes?(): Uint8Array | undefined;
   /** The metadata at a position, `shared` included. */
   metadata(index: number): Metadata;
-  /** The payloads as one buffer, when they lie in one. */
-  readonly slab?: Slab;
   /** Metadata that every message of the batch has, held once. */
   readonly shared?: Metadata;
   /** Sum of the payload lengths, for limits. */
@@ -134,7 +132,7 @@ interface SelectedFields extends SlabFields {
 }
 
 class SlabBatch implements MessageBatch, MessageSource {
-  readonly slab: Slab;
+  readonly unsafeSlab: Slab;
   readonly shared?: Metadata;
   readonly length: number;
   private readonly fields: SelectedFields | undefined;
@@ -146,14 +144,14 @@ class SlabBatch implements MessageBatch, MessageSource {
 
   constructor(slab: Slab, fields: SelectedFields | undefined, shared: Metadata | undefined) {
     if (slab.starts.length !== slab.ends.length) throw new TypeError("a slab has as many starts as ends");
-    this.slab = slab;
+    this.unsafeSlab = slab;
     this.length = slab.starts.length;
     this.fields = fields;
     if (shared) this.shared = shared;
   }
 
   get byteLength(): number {
-    if (this.bytes < 0) this.bytes = sumLengths(this.slab);
+    if (this.bytes < 0) this.bytes = sumLengths(this.unsafeSlab);
     return this.bytes;
   }
 
@@ -167,7 +165,7 @@ class SlabBatch implements MessageBatch, MessageSource {
 
   payload(index: number): Uint8Array {
     if (!(index >= 0 && index < this.length)) throw outside(index, this.length);
-    return this.slab.bytes.subarray(this.slab.starts[index]!, this.slab.ends[index]!);
+    return this.unsafeSlab.bytes.subarray(this.unsafeSlab.starts[index]!, this.unsafeSlab.ends[index]!);
   }
 
   id(index: number): MessageId {
@@ -201,7 +199,7 @@ class SlabBatch implements MessageBatch, MessageSource {
       writeId: (index, into, at) => this.writeId(indices[index]!, into, at),
       metadata: (index) => this.fields?.metadata?.(indices[index]!),
     };
-    return new SlabBatch(slabOf(this.slab, indices), fields, this.shared);
+    return new SlabBatch(slabOf(this.unsafeSlab, indices), fields, this.shared);
   }
 
   *[Symbol.iterator](): Iterator<Message> {
@@ -209,7 +207,7 @@ class SlabBatch implements MessageBatch, MessageSource {
   }
 
   private freshIds(): FreshIds {
-    return (this.fresh ??= new FreshIds(this.length, this.slab.idMemory));
+    return (this.fresh ??= new FreshIds(this.length, this.unsafeSlab.idMemory));
   }
 }
 

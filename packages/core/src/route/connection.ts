@@ -98,9 +98,9 @@ export class Connection {
     const { plan, handler, bridge, onHandlerError } = this.settings;
     const ends = [plan.input, plan.output];
     const retainsBatches = (end: (typeof ends)[number]): boolean =>
-      end.children.length > 0 || end.middlewares.some(({ definition }) => !definition.keepsNothing);
+      end.children.length > 0 || end.middlewares.some(({ definition }) => !definition.unsafeBufferReuse);
     const recycleBuffers =
-      bridge.reuseBuffers && plan.output.output!.keepsNothing === true && !ends.some(retainsBatches) && !handler;
+      bridge.reuseBuffers && plan.output.output!.unsafeBufferReuse === true && !ends.some(retainsBatches) && !handler;
     const policy = this.deadLetter && { ...onHandlerError, publisher: this.deadLetter };
     const runner = handler && new HandlerRunner(handler, plan.name, bridge.clock, policy);
     const settings = { ...this.settings, accounting: this.scope.accounting, recycleBuffers, handler: runner };

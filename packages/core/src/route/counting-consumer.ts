@@ -10,7 +10,7 @@ export function countingConsumer(inner: Consumer, accounting: Accounting): Consu
     accounting.receive(batch.length);
     return {
       batch,
-      release: () => delivery.release?.(),
+      unsafeRecycle: () => delivery.unsafeRecycle?.(),
       commit(dispositions) {
         if (dispositions?.some(({ type }) => type === "nack")) source.rereads += 1;
         else if (batch.length > 0) source.acks += 1;

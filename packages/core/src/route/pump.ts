@@ -219,7 +219,7 @@ export class Pump {
     const withinLimit = batch.length <= allowed;
     const handled = handler && withinLimit ? await handler.run(batch, signal) : undefined;
     const queued = ordered ? this.sendOrder.enter(sendSequence) : undefined;
-    if (queued && withinLimit && !handled && !this.state.end) this.publisher.willSend?.(batch);
+    if (queued && withinLimit && !handled && !this.state.end) this.publisher.unsafePrepareSend?.(batch);
     if (queued) await queued;
     const publishPart = async (part: MessageBatch) => this.publish(part, await handler?.run(part, signal));
     const result = await (withinLimit
@@ -305,7 +305,7 @@ export class Pump {
     // Recorded before the commit, so that the reader already backs off while the nack is in flight.
     let advances = published && this.recordResult(sequence, result);
     await delivery.commit(result?.dispositions);
-    if (recycleBuffers && !result?.dispositions) delivery.release?.();
+    if (recycleBuffers && !result?.dispositions) delivery.unsafeRecycle?.();
     // An empty batch is progress only if its commit acked messages that a middleware removed.
     if (!published && accounting.source.acks > acks) advances = this.recordResult(sequence, undefined);
     if (!advances || (result?.fatal && result.delivered === 0)) return;

@@ -30,7 +30,7 @@ export function untilIdle(consumer: Consumer, type: string, scope: OpenScope): C
     uncommitted += 1;
     return {
       batch: delivery.batch,
-      release: () => delivery.release?.(),
+      unsafeRecycle: () => delivery.unsafeRecycle?.(),
       async commit(dispositions) {
         await delivery.commit(dispositions);
         uncommitted -= 1;

@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { batchOf, type MessageBatch, type Slab, slabBatch } from "../../src/message/batch.ts";
 import { Message } from "../../src/message/message.ts";
+import type {} from "../../src/unstable.ts";
 
 function slabOf(...texts: string[]): Slab {
   const starts = new Uint32Array(texts.length);
@@ -130,11 +131,11 @@ describe("a batch over a slab", () => {
   it("shares its bytes with what is selected from it, and keeps the terminator", () => {
     const slab = slabOf("a", "b", "c");
     const some = slabBatch(slab).select(Uint32Array.of(1, 2));
-    expect(some.slab?.bytes).toBe(slab.bytes);
-    expect([...some.slab!.starts]).toEqual([2, 4]);
-    expect([...some.slab!.ends]).toEqual([3, 5]);
-    expect(some.slab!.terminator).toBe(slab.terminator);
-    expect(some.slab).toBe(some.slab);
+    expect(some.unsafeSlab?.bytes).toBe(slab.bytes);
+    expect([...some.unsafeSlab!.starts]).toEqual([2, 4]);
+    expect([...some.unsafeSlab!.ends]).toEqual([3, 5]);
+    expect(some.unsafeSlab!.terminator).toBe(slab.terminator);
+    expect(some.unsafeSlab).toBe(some.unsafeSlab);
   });
 });
 

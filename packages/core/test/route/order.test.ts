@@ -2,6 +2,7 @@ import { describe, expect, it } from "vitest";
 import { failed } from "../../src/contract/disposition.ts";
 import { MqbError } from "../../src/errors/mqb-error.ts";
 import type { MessageBatch } from "../../src/message/batch.ts";
+import type {} from "../../src/unstable.ts";
 import { FakeConsumer } from "../fakes/consumer.ts";
 import { type Deferred, deferred } from "../fakes/deferred.ts";
 import { harness } from "../fakes/harness.ts";
@@ -140,8 +141,8 @@ describe("sends", () => {
     const gate = deferred();
     const seen: string[] = [];
     class Preparing extends FakePublisher {
-      willSend(batch: MessageBatch): void {
-        seen.push(`willSend ${batch.at(0).text()}`);
+      unsafePrepareSend(batch: MessageBatch): void {
+        seen.push(`unsafePrepareSend ${batch.at(0).text()}`);
       }
     }
     const publisher = new Preparing(async (batch, call) => {
@@ -158,7 +159,7 @@ describe("sends", () => {
     });
     await h.route.start();
     await until(() => seen.length === 3);
-    expect(seen).toEqual(["send 0", "willSend 1", "willSend 2"]);
+    expect(seen).toEqual(["send 0", "unsafePrepareSend 1", "unsafePrepareSend 2"]);
     gate.resolve();
     await h.clock.run(h.route.done);
     expect(seen.slice(3)).toEqual(["send 1", "send 2"]);

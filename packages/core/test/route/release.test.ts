@@ -1,8 +1,9 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { failed } from "../../src/contract/disposition.ts";
 import { MqbError } from "../../src/errors/mqb-error.ts";
 import { batchOf } from "../../src/message/batch.ts";
 import { Message } from "../../src/message/message.ts";
+import { poisonRecycled } from "../../src/unstable.ts";
 import { FakeConsumer } from "../fakes/consumer.ts";
 import { type HarnessOptions, harness, runToEnd } from "../fakes/harness.ts";
 import { middleware } from "../fakes/plugin.ts";
@@ -15,12 +16,12 @@ const refuses: Send = (_, call) =>
 async function eventsOf(options: HarnessOptions<FakeConsumer, FakePublisher> & { readonly send?: Send }) {
   const events: string[] = [];
   const consumer: FakeConsumer = new FakeConsumer(
-    [() => consumer.deliverBatch(batchOf([new Message("a")]), { release: () => void events.push("release") })],
+    [() => consumer.deliverBatch(batchOf([new Message("a")]), { unsafeRecycle: () => void events.push("release") })],
     { ends: true },
   );
   consumer.onCommit = ({ texts }) => void (texts.length > 0 && events.push("commit"));
   const publisher = new FakePublisher(options.send);
-  const output = { keepsNothing: true, ...options.output };
+  const output = { unsafeBufferReuse: true, ...options.output };
   const route = { exit_on_empty: true, ...options.route };
   await runToEnd(harness({ ...options, consumer, publisher, output, route }));
   return events;
@@ -32,7 +33,18 @@ describe("the memory of a batch", () => {
   });
 
   it("is not given back where the sink may keep something", async () => {
-    expect(await eventsOf({ output: { keepsNothing: false } })).toEqual(["commit"]);
+    expect(await eventsOf({ output: { unsafeBufferReuse: false } })).toEqual(["commit"]);
+  });
+
+  it("is not recycled with MQB_BUFFER_REUSE=off", async () => {
+    vi.stubEnv("MQB_BUFFER_REUSE", "off");
+    expect(await eventsOf({})).toEqual(["commit"]);
+  });
+
+  it("is overwritten when it is recycled in tests", () => {
+    const bytes = Buffer.from("ab");
+    poisonRecycled(bytes);
+    expect([...bytes]).toEqual([0xdb, 0xdb]);
   });
 
   it("is not given back of what returns to the source", async () => {
@@ -49,9 +61,9 @@ describe("the memory of a batch", () => {
   it("is known to a middleware to be kept below it where one in between may keep it", async () => {
     const seen: unknown[] = [];
     const looking = middleware({
-      keepsNothing: true,
+      unsafeBufferReuse: true,
       output(inner, _, { below }) {
-        seen.push(below.keepsNothing);
+        seen.push(below.unsafeBufferReuse);
         return inner;
       },
     });

@@ -1,4 +1,5 @@
-import { batchOf, slabBatch } from "@mqb/core/plugin";
+import { batchOf } from "@mqb/core/plugin";
+import { slabBatch } from "@mqb/core/unstable";
 import { type CsvSlab, CsvToJson, parseCsvHeader } from "@mqb/kernel";
 import { type CsvSettings, kernelDialect } from "../csv-dialect.ts";
 import { OutputPool } from "../encode/output-pool.ts";

@@ -1,5 +1,6 @@
 import { isUtf8 } from "node:buffer";
-import { idFromText, type MessageId, type Metadata, NO_METADATA, type SlabFields, slabBatch } from "@mqb/core/plugin";
+import { idFromText, type MessageId, type Metadata, NO_METADATA } from "@mqb/core/plugin";
+import { type SlabFields, slabBatch } from "@mqb/core/unstable";
 import { decodeBase64, type SplitSlab, unescapeJsonStrings } from "@mqb/kernel";
 import { BASE64_AT, CanonicalReader, canonicalId, copyId, isUuid, VALUE_AT } from "../envelope/canonical.ts";
 import { type EnvelopeFormat, type Foreign, type ParsedEnvelope, parseEnvelope } from "../envelope/parse.ts";

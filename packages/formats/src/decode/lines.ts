@@ -1,4 +1,5 @@
-import { batchOf, type Metadata, type Slab, type SlabFields, slabBatch } from "@mqb/core/plugin";
+import { batchOf, type Metadata } from "@mqb/core/plugin";
+import { type Slab, type SlabFields, slabBatch } from "@mqb/core/unstable";
 import { detectBom, RecordSplitter, type SplitSlab } from "@mqb/kernel";
 import { formatErrors } from "../errors.ts";
 import { ORIGINAL_FORMAT } from "../format.ts";

@@ -1,4 +1,5 @@
 import type { MessageBatch, Metadata } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { encodeBase64, escapeJsonStrings, joinRanges } from "@mqb/kernel";
 import type { EnvelopeFormat } from "../envelope/parse.ts";
 import { PAYLOAD_BYTES } from "../format.ts";
@@ -47,7 +48,7 @@ export class EnvelopeEncoder implements RecordEncoder {
     const payloads = payloadsOf(batch);
     const binary = this.encodeBinary(batch, payloads);
     if (binary) return { chunks: [binary], refused };
-    const json = this.format === "json" ? jsonValues(payloads, batch.slab?.terminator) : undefined;
+    const json = this.format === "json" ? jsonValues(payloads, batch.unsafeSlab?.terminator) : undefined;
     const uniform = this.encodeUniform(batch, json ?? payloads, json);
     if (uniform) return { chunks: [uniform], refused };
     const values = json ?? this.stringValues(payloads);

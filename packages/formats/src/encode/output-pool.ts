@@ -1,3 +1,5 @@
+import { poisonRecycled } from "@mqb/core/unstable";
+
 const KEPT_BYTES = 16 * 1024 * 1024;
 
 /**
@@ -28,7 +30,9 @@ export class OutputPool {
     for (const { buffer } of chunks) {
       if (!this.given.delete(buffer) || buffer.byteLength > KEPT_BYTES) continue;
       if (this.free.length >= this.kept) this.free.shift();
-      this.free.push(Buffer.from(buffer));
+      const bytes = Buffer.from(buffer);
+      poisonRecycled(bytes);
+      this.free.push(bytes);
     }
   }
 }

@@ -1,4 +1,5 @@
 import type { MessageBatch } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 
 /** The payloads of a batch as ranges of one buffer, as the kernel takes them. */
 export interface Payloads {
@@ -13,7 +14,7 @@ export interface Payloads {
 /** A slab as it is; payloads of message objects are copied together. */
 export function payloadsOf(batch: MessageBatch): Payloads {
   const count = batch.length;
-  const { slab } = batch;
+  const { unsafeSlab: slab } = batch;
   if (slab) return { ...slab, count };
   const bytes = Buffer.allocUnsafe(batch.byteLength);
   const starts = new Uint32Array(count);

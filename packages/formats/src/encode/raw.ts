@@ -1,4 +1,5 @@
-import type { MessageBatch, Slab } from "@mqb/core/plugin";
+import type { MessageBatch } from "@mqb/core/plugin";
+import type { Slab } from "@mqb/core/unstable";
 import { joinRanges } from "@mqb/kernel";
 import { cutsElsewhere, describeDelimiter } from "../delimiter.ts";
 import { formatErrors } from "../errors.ts";
@@ -20,7 +21,7 @@ export class RawEncoder implements RecordEncoder {
 
   encode(batch: MessageBatch): EncodedBatch {
     if (batch.length === 0) return { chunks: [], refused: NONE_REFUSED };
-    const { slab } = batch;
+    const { unsafeSlab: slab } = batch;
     const runs =
       slab?.terminator && this.delimiter.equals(slab.terminator) ? runsOf(slab, this.delimiter.length) : undefined;
     if (runs) return { chunks: runs, refused: NONE_REFUSED };
@@ -54,7 +55,7 @@ export class RawEncoder implements RecordEncoder {
 
   private copy(batch: MessageBatch): Buffer {
     const { delimiter, pool } = this;
-    const { slab, length: count } = batch;
+    const { unsafeSlab: slab, length: count } = batch;
     if (slab) return joinRanges({ ...slab, count }, { after: delimiter, allocate: pool.take, positions: false }).bytes;
     const out = pool.take(batch.byteLength + count * delimiter.length);
     let to = 0;

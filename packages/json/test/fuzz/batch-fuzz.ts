@@ -1,4 +1,4 @@
-import { slabBatch } from "@mqb/core/plugin";
+import { slabBatch } from "@mqb/core/unstable";
 import { compileBatchFields, compileFields, FieldKind, type JsonPath, plainNumber } from "@mqb/json";
 import { document, keyPath, type Random, randomOf } from "./documents.ts";
 

@@ -1,5 +1,6 @@
-import type { MessageId, Metadata, SlabFields } from "@mqb/core/plugin";
+import type { MessageId, Metadata } from "@mqb/core/plugin";
 import { idFromBytes } from "@mqb/core/plugin";
+import type { SlabFields } from "@mqb/core/unstable";
 import { MAX_JSON_DEPTH, scanJsonValue, skipJsonBlank } from "@mqb/kernel";
 import { formatChangeKey, writeChangeEvent } from "@mqb/sdk";
 import type { ChangeIds } from "./change-id.ts";

@@ -1,4 +1,5 @@
-import { type Delivery, type Disposition, slabBatch } from "@mqb/core/plugin";
+import type { Delivery, Disposition } from "@mqb/core/plugin";
+import { slabBatch } from "@mqb/core/unstable";
 import { ChangeFields, type FieldOptions } from "./fields.ts";
 import type { ChangeLog, Taken } from "./log.ts";
 
@@ -45,7 +46,7 @@ export class Handout {
     return {
       batch: slabBatch(slab, new ChangeFields(chunk, from, this.options)),
       commit: (dispositions) => this.settle(taken, epoch, dispositions),
-      release: () => {
+      unsafeRecycle: () => {
         if (isBack) return;
         isBack = true;
         log.giveBack(taken);

@@ -1,4 +1,5 @@
 import { batchOf, type Consumer, type Delivery, type EndpointStatus, endOfInput } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 
 /** Reads rows of tables. An empty batch stands for the end, or for a stop. */
 export interface TablesConsumer extends Consumer {
@@ -71,7 +72,7 @@ export class PhasedConsumer implements Consumer {
   private tracked(delivery: Delivery): Delivery {
     return {
       batch: delivery.batch,
-      release: () => delivery.release?.(),
+      unsafeRecycle: () => delivery.unsafeRecycle?.(),
       commit: async (dispositions) => {
         try {
           await delivery.commit(dispositions);

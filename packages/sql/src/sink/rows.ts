@@ -1,5 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import type { MessageBatch } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import type { Bound, PreparedInsert } from "../contract.ts";
 
 /** Rows that one prepared statement writes. */
@@ -42,7 +43,7 @@ export function payloadAt(
   batch: MessageBatch,
   index: number,
 ): { readonly bytes: Buffer; readonly start: number; readonly end: number } {
-  const { slab } = batch;
+  const { unsafeSlab: slab } = batch;
   if (slab) return { bytes: slab.bytes, start: slab.starts[index]!, end: slab.ends[index]! };
   const payload = batch.payload(index);
   const bytes = Buffer.from(payload.buffer, payload.byteOffset, payload.byteLength);
@@ -53,7 +54,7 @@ export function payloadAt(
  * Whether all payloads that are JSON are UTF-8, as far as one look tells: JSON begins and ends with a character of one byte.
  * Otherwise each has to be looked at.
  */
-export function isTextThroughout({ slab }: MessageBatch): boolean {
+export function isTextThroughout({ unsafeSlab: slab }: MessageBatch): boolean {
   if (!slab || slab.starts.length === 0) return false;
   let [from, to] = [slab.starts[0]!, 0];
   for (let i = 0; i < slab.starts.length; i++) {

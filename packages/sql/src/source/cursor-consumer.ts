@@ -1,12 +1,5 @@
-import {
-  type Consumer,
-  type Delivery,
-  type Disposition,
-  type EndpointStatus,
-  type Logger,
-  type Slab,
-  slabBatch,
-} from "@mqb/core/plugin";
+import type { Consumer, Delivery, Disposition, EndpointStatus, Logger } from "@mqb/core/plugin";
+import { type Slab, slabBatch } from "@mqb/core/unstable";
 import type { PreparedPages } from "../contract.ts";
 import { errors } from "../errors.ts";
 import { CursorValues } from "./cursor-values.ts";
@@ -179,7 +172,7 @@ export class CursorConsumer implements Consumer {
     const batch = stamp ? slabBatch(slab, this.positions(slab)) : slabBatch(slab);
     return {
       batch,
-      release() {
+      unsafeRecycle() {
         if (spareIds.length < MOST_SPARE) spareIds.push(idMemory);
         page.held -= 1;
         if (page.held === 0 && page.at === page.end) pages.giveBack?.(page.slab);

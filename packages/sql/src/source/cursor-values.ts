@@ -1,4 +1,4 @@
-import type { Slab } from "@mqb/core/plugin";
+import type { Slab } from "@mqb/core/unstable";
 import { compileFields, type FieldFinder, FieldKind, numberText, readString } from "@mqb/json";
 
 /** Reads the value of the cursor column from rows. */

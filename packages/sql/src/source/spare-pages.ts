@@ -1,4 +1,5 @@
-import type { Slab } from "@mqb/core/plugin";
+import type { Slab } from "@mqb/core/unstable";
+import { poisonRecycled } from "@mqb/core/unstable";
 
 /** Pages that a route with several workers has in flight; the memory of more of them, and of giant rows, is left to be collected. */
 const MOST_SPARE = 4;
@@ -18,6 +19,7 @@ export class SparePages {
 
   /** The page must have its `buffer` to itself. */
   giveBack({ bytes: { buffer } }: Slab): void {
+    poisonRecycled(new Uint8Array(buffer));
     if (this.spare.length < MOST_SPARE && buffer.byteLength <= SPARE_BYTES) this.spare.push(buffer);
   }
 }

@@ -1,4 +1,5 @@
-import { batchOf, Message, type MessageBatch, type MessageId, type Slab, slabBatch } from "@mqb/core/plugin";
+import { batchOf, Message, type MessageBatch, type MessageId } from "@mqb/core/plugin";
+import { type Slab, slabBatch } from "@mqb/core/unstable";
 
 export interface MessagesOptions {
   /** Number of the first message [0]. */

@@ -1,3 +1,4 @@
+import type {} from "@mqb/core/unstable";
 import { batchOf, Message } from "@mqb/core/plugin";
 import { topicOf } from "../support/queue-connector.ts";
 import { type Faults, sink, source } from "./broken.ts";
@@ -37,7 +38,7 @@ export const trafficFaults: Faults = {
     scenario: "buffer reuse",
     error: /intact arrival/,
     fault: {
-      output: { keepsNothing: true },
+      output: { unsafeBufferReuse: true },
       publisher(inner) {
         const queued: Uint8Array[] = [];
         return {

@@ -7,6 +7,7 @@ import {
   nack,
   sleep,
 } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import type { DeduplicationContext } from "../consumer.ts";
 import { errors } from "../errors.ts";
 import { CLAIM_MS, type Claim, type Claims } from "./claims.ts";
@@ -144,10 +145,10 @@ export class SharedDeduplicator implements Consumer {
     }
     this.count("deduplicated", batch.length - kept.length - waiting.length);
     const commit = (own?: readonly Disposition[]): Promise<void> => this.commit(delivery, flight, kept, waiting, own);
-    const release = (): void => delivery.release?.();
-    if (kept.length === batch.length) return { batch, commit, release };
+    const unsafeRecycle = (): void => delivery.unsafeRecycle?.();
+    if (kept.length === batch.length) return { batch, commit, unsafeRecycle };
     const rest = batch.select(Uint32Array.from(kept));
-    return { batch: rest, commit, release };
+    return { batch: rest, commit, unsafeRecycle };
   }
 
   private async commit(

@@ -1,4 +1,5 @@
-import type { MessageBatch, Slab } from "@mqb/core/plugin";
+import type { MessageBatch } from "@mqb/core/plugin";
+import type { Slab } from "@mqb/core/unstable";
 import type { BoundMetadata } from "../bound-metadata.ts";
 import type { Bulk } from "./bulk.ts";
 
@@ -20,7 +21,7 @@ export interface Loading {
 /** Loads as many messages of a batch from `first` on as fit and belong together; returns the position behind them. */
 export function loadMessages(bulk: Bulk, batch: MessageBatch, first: number, loading: Loading): number {
   bulk.clear();
-  const { slab } = batch;
+  const { unsafeSlab: slab } = batch;
   return slab && !loading.bound ? loadRun(bulk, slab, first, loading) : loadEach(bulk, batch, first, loading);
 }
 

@@ -1,4 +1,5 @@
 import type { MessageBatch } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { type BatchFields, FieldKind } from "@mqb/json";
 import { isQuoted } from "../message-source.ts";
 import { negate } from "../number/arithmetic.ts";
@@ -108,7 +109,7 @@ function isOneOf(
   const quoted = values.map((value) => Buffer.from(JSON.stringify(value ?? "")));
   if (slot === undefined || values.includes(undefined) || quoted.some((one) => one.includes(0x5c))) return undefined;
   return ({ kinds, starts, ends, width }, batch, verdicts) => {
-    const { length, slab } = batch;
+    const { length, unsafeSlab: slab } = batch;
     for (let i = 0, at = slot; i < length; i++, at += width) {
       const kind = kinds[at]!;
       if (kind !== FieldKind.string) {

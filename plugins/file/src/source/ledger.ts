@@ -1,4 +1,5 @@
 import { batchOf, type Delivery, type Disposition, type MessageBatch } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import type { DecodedBatch } from "@mqb/formats";
 
 /** How far a source was acknowledged without a gap. */
@@ -75,7 +76,7 @@ export class Ledger<G> {
     return {
       batch: first.batch,
       commit: (dispositions) => this.commit(first, dispositions),
-      release: () => this.release(first),
+      unsafeRecycle: () => this.release(first),
     };
   }
 

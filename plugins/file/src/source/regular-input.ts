@@ -1,5 +1,6 @@
 import type { BigIntStats } from "node:fs";
 import type { Clock, Logger } from "@mqb/core/plugin";
+import { poisonRecycled } from "@mqb/core/unstable";
 import { giveBackKernelBuffer, isKernelBuffer, takeKernelBuffer } from "@mqb/formats";
 import { fileErrors, reasonOf } from "../errors.ts";
 import { close, fstat, open, read, readAt, statIfThere } from "../fs-calls.ts";
@@ -121,6 +122,7 @@ export class RegularInput implements ByteInput {
 
   /** Who gives buffers back gets such as the kernel looks into without a copy. */
   recycle(bytes: Buffer): void {
+    poisonRecycled(bytes);
     this.keep(isKernelBuffer(bytes) || this.closed ? bytes : (this.takeOfKernel(bytes.length) ?? bytes));
   }
 

@@ -1,4 +1,5 @@
-import { type MessageBatch, type Slab, slabBatch } from "@mqb/core/plugin";
+import type { MessageBatch } from "@mqb/core/plugin";
+import { type Slab, slabBatch } from "@mqb/core/unstable";
 import { type FieldOptions, RecordFields } from "../wire/fields.ts";
 import type { Partition, Taken } from "./partition.ts";
 

@@ -1,4 +1,4 @@
-import type { Slab } from "@mqb/core/plugin";
+import type { Slab } from "@mqb/core/unstable";
 import { doubleText } from "@mqb/json";
 import type { RowSink } from "../client/raw-rows.ts";
 import { writeEscaped } from "../json-text.ts";

@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
-import { type Message, slabBatch } from "@mqb/core/plugin";
+import type { Message } from "@mqb/core/plugin";
+import { slabBatch } from "@mqb/core/unstable";
 import { ChangeFields, ChangeIds, ChangeLog } from "@mqb/sql";
 import { Columns } from "../../src/cdc/columns.ts";
 import { Decoder } from "../../src/cdc/decode/decoder.ts";

@@ -6,8 +6,8 @@ import {
   type MessageId,
   type Metadata,
   NO_METADATA,
-  slabBatch,
 } from "@mqb/core/plugin";
+import { slabBatch } from "@mqb/core/unstable";
 import { type Origin, originIn } from "./ack-subject.ts";
 import { dedupHeader, idHeader, NO_BLOCK, readHeaders, writeIdHeader } from "./headers.ts";
 

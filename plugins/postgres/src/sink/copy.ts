@@ -1,4 +1,5 @@
-import type { MessageBatch, Slab } from "@mqb/core/plugin";
+import type { MessageBatch } from "@mqb/core/plugin";
+import type { Slab } from "@mqb/core/unstable";
 import type pg from "pg";
 import { rawRows } from "../raw.ts";
 
@@ -29,7 +30,7 @@ export function payloadRows(batch: MessageBatch): Buffer {
 
 /** The payloads in their order, perhaps with something between them. `bytes` begins at the first start. */
 function packed(batch: MessageBatch): Pick<Slab, "bytes" | "starts" | "ends"> {
-  const { slab, length } = batch;
+  const { unsafeSlab: slab, length } = batch;
   if (slab && length > 0) {
     const { bytes, starts, ends } = slab;
     let ordered = 1;

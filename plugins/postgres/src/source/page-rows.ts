@@ -1,4 +1,4 @@
-import type { Slab } from "@mqb/core/plugin";
+import type { Slab } from "@mqb/core/unstable";
 import { sqlErrors } from "@mqb/sql";
 import type { RowTaker } from "./copy-out.ts";
 

@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
-import { type Message, slabBatch } from "@mqb/core/plugin";
+import type { Message } from "@mqb/core/plugin";
+import { slabBatch } from "@mqb/core/unstable";
 import { ChangeFields, ChangeIds, ChangeLog } from "@mqb/sql";
 import { Decoder } from "../../src/cdc/decode/decoder.ts";
 import { Spools } from "../../src/cdc/decode/spool.ts";

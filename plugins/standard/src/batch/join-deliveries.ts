@@ -1,4 +1,5 @@
 import { batchOf, type Delivery } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { joinBatches } from "./join.ts";
 
 const NOTHING = batchOf([]);
@@ -17,8 +18,8 @@ export function joinDeliveries(parts: readonly Delivery[]): Delivery {
         from = to;
       }
     },
-    release() {
-      for (const part of parts) part.release?.();
+    unsafeRecycle() {
+      for (const part of parts) part.unsafeRecycle?.();
     },
   };
 }

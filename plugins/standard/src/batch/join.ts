@@ -1,13 +1,5 @@
-import {
-  asBuffer,
-  batchOf,
-  type Message,
-  type MessageBatch,
-  type MessageId,
-  type Metadata,
-  type Slab,
-  slabBatch,
-} from "@mqb/core/plugin";
+import { asBuffer, batchOf, type Message, type MessageBatch, type MessageId, type Metadata } from "@mqb/core/plugin";
+import { type Slab, slabBatch } from "@mqb/core/unstable";
 
 /**
  * The batches one after another, as one batch. Batches that all lie in slabs are copied into one slab, so that a sink
@@ -16,7 +8,7 @@ import {
  */
 export function joinBatches(parts: readonly MessageBatch[]): MessageBatch {
   if (parts.length === 1) return parts[0]!;
-  const slabs = parts.map((part) => part.slab);
+  const slabs = parts.map((part) => part.unsafeSlab);
   const places = new Places(parts);
   return slabs.every((slab) => slab !== undefined) ? joinSlabs(slabs, places) : new JoinedBatch(places);
 }

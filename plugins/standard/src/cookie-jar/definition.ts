@@ -1,4 +1,5 @@
 import { defineMiddleware, type OpenContext, replied } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { wrapConsumer, wrapPublisher } from "@mqb/sdk";
 import { type CookieJarSettings, cookieJarSchema } from "./config.ts";
 import { Jar } from "./jar.ts";
@@ -21,7 +22,7 @@ export const cookieJar = defineMiddleware({
     const session = new Session(settings, jarOf(settings, context));
     return wrapPublisher(inner, {
       // What is inside gets another batch.
-      willSend() {},
+      unsafePrepareSend() {},
       async send(batch, signal) {
         const outcomes = await inner.send(session.pass(batch), signal);
         return outcomes?.map((outcome) =>

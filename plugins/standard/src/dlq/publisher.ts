@@ -12,6 +12,7 @@ import {
   type Outcome,
   type Publisher,
 } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { errors } from "../errors.ts";
 import { Summed } from "../summed.ts";
 import type { Budget, BudgetLimits } from "./budget.ts";
@@ -67,8 +68,8 @@ export class DlqPublisher implements Publisher {
     return outcomes;
   }
 
-  willSend(batch: MessageBatch): void {
-    if (!this.setup.memory.stopped) this.setup.inner.willSend?.(batch);
+  unsafePrepareSend(batch: MessageBatch): void {
+    if (!this.setup.memory.stopped) this.setup.inner.unsafePrepareSend?.(batch);
   }
 
   async flush(): Promise<void> {

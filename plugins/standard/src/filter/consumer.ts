@@ -9,6 +9,7 @@ import {
   type MiddlewareContext,
   scatter,
 } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { wrapConsumer } from "@mqb/sdk";
 import { Ahead } from "../batch/ahead.ts";
 import { joinDeliveries } from "../batch/join-deliveries.ts";
@@ -93,7 +94,7 @@ interface Part {
 const NOTHING = batchOf([]);
 
 function emptied(delivery: Delivery): Delivery {
-  return { batch: NOTHING, commit: () => delivery.commit(), release: () => delivery.release?.() };
+  return { batch: NOTHING, commit: () => delivery.commit(), unsafeRecycle: () => delivery.unsafeRecycle?.() };
 }
 
 function joined(parts: readonly Part[]): Delivery {
@@ -101,7 +102,7 @@ function joined(parts: readonly Part[]): Delivery {
     parts.map((part) => ({
       batch: part.batch,
       commit: (own) => commitPart(part, own),
-      release: () => part.delivery.release?.(),
+      unsafeRecycle: () => part.delivery.unsafeRecycle?.(),
     })),
   );
 }

@@ -1,4 +1,5 @@
 import { defineMiddleware, type OpenContext } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { type FilterSettings, filterSchema } from "./config.ts";
 import { filterConsumer } from "./consumer.ts";
 import { filterPublisher } from "./publisher.ts";
@@ -7,7 +8,7 @@ import { Sieve } from "./sieve.ts";
 export const filter = defineMiddleware({
   description: "Keeps only the messages for which an expression is true",
   schema: filterSchema,
-  keepsNothing: true,
+  unsafeBufferReuse: true,
   input: (inner, settings, context) => filterConsumer(inner, sieve(settings, context), context),
   output: (inner, settings, context) => filterPublisher(inner, sieve(settings, context), context.draining),
   check(settings, context) {

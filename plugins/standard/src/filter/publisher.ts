@@ -1,4 +1,5 @@
 import { ACCEPTED, FILTERED, type MessageBatch, type Outcome, type Publisher, scatter } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { wrapPublisher } from "@mqb/sdk";
 import type { Sieve } from "./sieve.ts";
 
@@ -14,10 +15,10 @@ export function filterPublisher(inner: Publisher, sieve: Sieve, draining: boolea
   /** Batches that wait for their turn. */
   const ahead = new WeakMap<MessageBatch, Sifted>();
   return wrapPublisher(inner, {
-    willSend(batch) {
+    unsafePrepareSend(batch) {
       const sifted = sift(sieve, batch);
       ahead.set(batch, sifted);
-      if (!sifted.kept && !sifted.failure) inner.willSend?.(batch);
+      if (!sifted.kept && !sifted.failure) inner.unsafePrepareSend?.(batch);
     },
     async send(batch, signal) {
       const { kept, failure } = ahead.get(batch) ?? sift(sieve, batch);

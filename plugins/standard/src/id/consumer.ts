@@ -1,4 +1,5 @@
 import type { Consumer, MessageBatch, OpenContext } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import type { Template } from "@mqb/sdk";
 import { wrapConsumer } from "@mqb/sdk";
 import { withMetadata } from "../batch/with-metadata.ts";
@@ -23,7 +24,7 @@ export function idConsumer(inner: Consumer, template: Template, context: Context
       return {
         batch: named,
         commit: (dispositions) => delivery.commit(dispositions),
-        release: () => delivery.release?.(),
+        unsafeRecycle: () => delivery.unsafeRecycle?.(),
       };
     },
   });

@@ -1,4 +1,5 @@
 import { type CheckContext, type Clock, type Diagnostic, defineMiddleware, systemClock } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { Template } from "@mqb/sdk";
 import * as z from "zod";
 import { errors } from "../errors.ts";
@@ -17,7 +18,7 @@ export const id = defineMiddleware({
   description:
     "Gives messages an identity of their own, which is the same whenever they are read: the metadata `mqb.id`",
   schema: idSchema,
-  keepsNothing: true,
+  unsafeBufferReuse: true,
   input: (inner, text, context) => idConsumer(inner, templateOf(text, context.clock), context),
   check,
 });

@@ -6,6 +6,7 @@ import {
   type OpenContext,
   type OutputCapabilities,
 } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { type MemorySettings, memorySchema } from "./config.ts";
 import { MemoryConsumer } from "./consumer.ts";
 import { IpcConsumer } from "./ipc/consumer.ts";
@@ -50,7 +51,7 @@ export const memory = defineEndpoint({
       replies: config.request_reply,
       ordered: false,
       idempotent: false,
-      keepsNothing: config.ipc !== undefined,
+      unsafeBufferReuse: config.ipc !== undefined,
     }),
     open(config, context) {
       if (config.ipc) return IpcPublisher.connect(config.ipc, context);

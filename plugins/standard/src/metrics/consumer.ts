@@ -1,4 +1,5 @@
 import { type Clock, type Consumer, type Delivery, isEndOfInput, kindOf } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { wrapConsumer } from "@mqb/sdk";
 import type { SideMetrics } from "./registry.ts";
 
@@ -32,7 +33,7 @@ function followed(delivery: Delivery, side: SideMetrics, clock: Clock, received:
   const end = side.begin(delivery.batch.length, received);
   return {
     ...delivery,
-    release: () => delivery.release?.(),
+    unsafeRecycle: () => delivery.unsafeRecycle?.(),
     async commit(dispositions) {
       try {
         await delivery.commit(dispositions);

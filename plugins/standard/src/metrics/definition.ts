@@ -1,4 +1,5 @@
 import { defineMiddleware, type OpenContext } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import * as z from "zod";
 import { measuredConsumer } from "./consumer.ts";
 import { measuredPublisher } from "./publisher.ts";
@@ -11,7 +12,7 @@ export type MetricsConfig = z.input<typeof metricsSchema>;
 export const metrics = defineMiddleware({
   description: "Counts messages and measures how long they take, for each side of a route",
   schema: metricsSchema,
-  keepsNothing: true,
+  unsafeBufferReuse: true,
   input: (inner, _, context) => measuredConsumer(inner, sideOf(context), context.clock),
   output: (inner, _, context) => measuredPublisher(inner, sideOf(context), context.clock),
 });

@@ -1,4 +1,5 @@
-import { type MessageBatch, type Metadata, slabBatch } from "@mqb/core/plugin";
+import type { MessageBatch, Metadata } from "@mqb/core/plugin";
+import { slabBatch } from "@mqb/core/unstable";
 import type { PackSettings } from "./config.ts";
 import { COUNT, type Frame, type FrameWriter, writerFor } from "./frame-writer.ts";
 

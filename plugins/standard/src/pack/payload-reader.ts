@@ -1,4 +1,5 @@
-import type { MessageBatch, Slab } from "@mqb/core/plugin";
+import type { MessageBatch } from "@mqb/core/plugin";
+import type { Slab } from "@mqb/core/unstable";
 
 const SHORT = 48;
 
@@ -9,7 +10,7 @@ export class PayloadReader {
 
   constructor(batch: MessageBatch) {
     this.batch = batch;
-    this.slab = batch.slab;
+    this.slab = batch.unsafeSlab;
   }
 
   length(index: number): number {

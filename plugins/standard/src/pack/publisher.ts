@@ -1,4 +1,5 @@
 import { ACCEPTED, failed, type MessageBatch, type Outcome, type Publisher } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { wrapPublisher } from "@mqb/sdk";
 import type { PackSettings } from "./config.ts";
 import { COUNT } from "./frame-writer.ts";
@@ -11,7 +12,7 @@ import { packBatch, REFUSED } from "./pack-batch.ts";
 export function packPublisher(inner: Publisher, settings: PackSettings): Publisher {
   return wrapPublisher(inner, {
     // What is inside gets another batch.
-    willSend() {},
+    unsafePrepareSend() {},
     async send(batch, signal) {
       if (batch.length === 0) return undefined;
       const { packed, frameOf, refusals } = packBatch(batch, settings);

@@ -9,6 +9,7 @@ import {
   kindOf,
   type Logger,
 } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { errors } from "../errors.ts";
 import { Pauses } from "../pause.ts";
 
@@ -129,7 +130,7 @@ export class SequenceConsumer implements Consumer {
 
   private tracked(delivery: Delivery): Delivery {
     this.unsettled += 1;
-    const { release } = delivery;
+    const { unsafeRecycle: release } = delivery;
     return {
       batch: delivery.batch,
       commit: async (dispositions) => {
@@ -144,7 +145,7 @@ export class SequenceConsumer implements Consumer {
           this.wake?.();
         }
       },
-      ...(release ? { release: () => release.call(delivery) } : {}),
+      ...(release ? { unsafeRecycle: () => release.call(delivery) } : {}),
     };
   }
 

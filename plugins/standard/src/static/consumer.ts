@@ -6,9 +6,8 @@ import {
   endOfInput,
   type MessageBatch,
   type Metadata,
-  type Slab,
-  slabBatch,
 } from "@mqb/core/plugin";
+import { type Slab, slabBatch } from "@mqb/core/unstable";
 import type { Template } from "@mqb/sdk";
 import type { StaticSettings } from "./config.ts";
 

@@ -1,4 +1,5 @@
 import { defineMiddleware } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { milliseconds } from "@mqb/sdk";
 import * as z from "zod";
 import { timeoutPublisher } from "./publisher.ts";
@@ -23,6 +24,6 @@ export const timeout = defineMiddleware({
   description: "Fails a send that does not finish in time, as one that may be tried again",
   schema: timeoutSchema,
   // A send that is late keeps what it has, but its messages are nacked then, and nacked messages are not given back.
-  keepsNothing: true,
+  unsafeBufferReuse: true,
   output: (inner, settings, context) => timeoutPublisher(inner, settings.timeout_ms, context),
 });

@@ -7,6 +7,7 @@ import {
   type MessageBatch,
   type OpenContext,
 } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { errors } from "../errors.ts";
 import { Summed } from "../summed.ts";
 import type { UnpackSettings } from "./config.ts";
@@ -121,7 +122,7 @@ export class UnpackingConsumer implements Consumer {
 
 /** The payloads in one buffer: a slab as it is, others copied together. */
 function oneBuffer(batch: MessageBatch): Omit<Frames, "counts"> {
-  if (batch.slab) return batch.slab;
+  if (batch.unsafeSlab) return batch.unsafeSlab;
   const starts = new Uint32Array(batch.length);
   const ends = new Uint32Array(batch.length);
   const single = batch.length === 1 ? batch.payload(0) : undefined;

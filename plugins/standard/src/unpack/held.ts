@@ -1,4 +1,5 @@
-import { ACK, type Delivery, type Disposition, type MessageBatch, reply, type Slab, slabBatch } from "@mqb/core/plugin";
+import { ACK, type Delivery, type Disposition, type MessageBatch, reply } from "@mqb/core/plugin";
+import { type Slab, slabBatch } from "@mqb/core/unstable";
 import type { FrameReader } from "./frame-reader.ts";
 import { fieldsOf } from "./record-fields.ts";
 

@@ -1,4 +1,5 @@
-import { idFromBytes, type MessageId, type Metadata, NO_METADATA, type SlabFields } from "@mqb/core/plugin";
+import { idFromBytes, type MessageId, type Metadata, NO_METADATA } from "@mqb/core/plugin";
+import type { SlabFields } from "@mqb/core/unstable";
 import { HAS_IDS, HAS_METADATA, ID_BYTES } from "../pack/layout.ts";
 
 const DIGITS = Buffer.from("0123456789abcdef");

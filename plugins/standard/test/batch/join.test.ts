@@ -1,4 +1,5 @@
-import { batchOf, type MessageBatch, type Slab } from "@mqb/core/plugin";
+import { batchOf, type MessageBatch } from "@mqb/core/plugin";
+import type { Slab } from "@mqb/core/unstable";
 import { lineBatch, messageBatch, texts } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { joinBatches } from "../../src/batch/join.ts";
@@ -30,17 +31,17 @@ it.each([
 
 it("puts slabs into one slab that a sink can write with one call", () => {
   const joined = joinBatches([...slabs(), lineBatch(10).select(Uint32Array.of(5, 9))]);
-  const { bytes, terminator } = joined.slab as Slab;
+  const { bytes, terminator } = joined.unsafeSlab as Slab;
   expect(bytes.toString()).toBe("message 0\nmessage 1\nmessage 2\nmessage 3\nmessage 4\nmessage 5\nmessage 9\n");
   expect(terminator?.toString()).toBe("\n");
 });
 
 it("keeps no terminator that only some parts have", () => {
-  const { terminator: _, ...slab } = lineBatch(1).slab!;
+  const { terminator: _, ...slab } = lineBatch(1).unsafeSlab!;
   const bare: MessageBatch = Object.assign(Object.create(lineBatch(1)), { slab });
   const joined = joinBatches([bare, lineBatch(1)]);
-  expect(joined.slab?.terminator).toBeUndefined();
-  expect(joined.slab?.bytes.toString()).toBe("message 0message 0");
+  expect(joined.unsafeSlab?.terminator).toBeUndefined();
+  expect(joined.unsafeSlab?.bytes.toString()).toBe("message 0message 0");
 });
 
 it("gives a single batch back", () => {

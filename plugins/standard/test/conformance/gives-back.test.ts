@@ -1,3 +1,4 @@
+import type {} from "@mqb/core/unstable";
 import { fakeContext, lineBatch, ScriptedConsumer } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import standard from "../../src/index.ts";
@@ -9,7 +10,9 @@ const CONFIGURATIONS: Readonly<Record<string, unknown>> = {
   id: "${message:id}",
   metrics: {},
 };
-const keepers = Object.entries(standard.middlewares!).filter(([, { keepsNothing, input }]) => keepsNothing && input);
+const keepers = Object.entries(standard.middlewares!).filter(
+  ([, { unsafeBufferReuse, input }]) => unsafeBufferReuse && input,
+);
 
 it("is known here which middlewares of an input keep nothing", () => {
   expect(keepers.map(([name]) => name).sort()).toEqual(Object.keys(CONFIGURATIONS));
@@ -19,13 +22,13 @@ it.each(keepers)("%s hands the memory of a batch back to the source", async (nam
   const source = new ScriptedConsumer().push(lineBatch(3));
   let released = 0;
   const receive = source.receive.bind(source);
-  source.receive = async (max, signal) => ({ ...(await receive(max, signal)), release: () => void released++ });
+  source.receive = async (max, signal) => ({ ...(await receive(max, signal)), unsafeRecycle: () => void released++ });
   const context = fakeContext({ plugins: [fakeExpressions] });
   const consumer = await middleware.input!(source, CONFIGURATIONS[name], context);
   const delivery = await consumer.receive(10, NEVER);
   await delivery.commit();
   expect(released).toBe(0);
-  delivery.release!();
+  delivery.unsafeRecycle!();
   expect(released).toBe(1);
 });
 
@@ -36,7 +39,7 @@ it("a filter hands back what it has emptied, and each part of what it has filled
     source.push(batch).push(lineBatch(1));
     let released = 0;
     const receive = source.receive.bind(source);
-    source.receive = async (max, signal) => ({ ...(await receive(max, signal)), release: () => void released++ });
+    source.receive = async (max, signal) => ({ ...(await receive(max, signal)), unsafeRecycle: () => void released++ });
     const predicate = {
       test: ({ length }: { length: number }) => ({
         matched: Uint32Array.from({ length: length === 4 ? left : length }, (_, i) => i),
@@ -48,7 +51,7 @@ it("a filter hands back what it has emptied, and each part of what it has filled
     const consumer = await standard.middlewares!["filter"]!.input!(source, settings, context);
     const delivery = await consumer.receive(4, NEVER);
     await delivery.commit();
-    delivery.release!();
+    delivery.unsafeRecycle!();
     expect(released).toBe(source.deliveries.length);
   }
 });

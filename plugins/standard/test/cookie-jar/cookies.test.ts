@@ -1,4 +1,5 @@
 import { batchOf } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { FakeScope, lineBatch, messageBatch } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { NEVER } from "../opened.ts";
@@ -108,7 +109,7 @@ it("passes a batch on as it is while the jar is empty, and leaves bytes where th
   const lines = lineBatch(2);
   await publisher.send(lines, NEVER);
   const sent = sink.sends.at(-1)!;
-  expect(sent.slab).toBe(lines.slab);
+  expect(sent.unsafeSlab).toBe(lines.unsafeSlab);
   expect([sent.id(1), sent.metadata(1).get("cookie")]).toEqual([lines.id(1), "a=1"]);
   await publisher.send(batchOf([]), NEVER);
 });

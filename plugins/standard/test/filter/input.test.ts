@@ -1,4 +1,5 @@
 import { ACK, batchOf, Message, NACK } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { lineBatch, messages, texts } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { NEVER } from "../opened.ts";
@@ -52,7 +53,7 @@ it("shares the slab of what it keeps", async () => {
   source.push(batch);
   const kept = (await consumer.receive(100, NEVER)).batch;
   expect(kept.length).toBe(9);
-  expect(kept.slab?.bytes).toBe(batch.slab?.bytes);
+  expect(kept.unsafeSlab?.bytes).toBe(batch.unsafeSlab?.bytes);
 });
 
 it("closes the source", async () => {

@@ -1,5 +1,6 @@
 import { createBridge, createRegistry } from "@mqb/core";
 import { batchOf, Message, type MessageBatch } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { fakeContext, lineBatch, ScriptedConsumer, slabOf } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import standard from "../../src/index.ts";
@@ -60,7 +61,7 @@ it("makes no message of bytes until somebody asks for one", async () => {
     throw new Error("a message was made");
   };
   const after = await received(PAYLOAD_ID, batch);
-  expect(after.slab).toBe(batch.slab);
+  expect(after.unsafeSlab).toBe(batch.unsafeSlab);
   expect(after.metadata(0).get("mqb.id")).toBe("1");
   expect(after.metadata(0)).toBe(after.metadata(0));
   const text = Buffer.alloc(36);

@@ -1,4 +1,5 @@
 import { ACK, isEndOfInput, NACK } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { texts } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { NEVER, TestBridge } from "../opened.ts";
@@ -13,7 +14,7 @@ it("gives the body again and again, as many as asked for, as bytes of its own", 
   }
   const { batch } = await consumer.receive(2, NEVER);
   expect(batch.id(0)).not.toBe(batch.id(1));
-  expect(batch.slab?.bytes.toString()).toBe("hi\nhi\n");
+  expect(batch.unsafeSlab?.bytes.toString()).toBe("hi\nhi\n");
 });
 
 it("renders a template for each message and counts on", async () => {
@@ -66,7 +67,7 @@ it("does not fill the memory for a huge batch size", async () => {
   for (const endpoint of [{ static: "x".repeat(1_000) }, { static: "${gen:counter}" }]) {
     const { batch } = await (await bridge.consumer(endpoint)).receive(100_000_000, NEVER);
     expect(batch.length).toBe(100_000);
-    expect(batch.slab!.bytes.length).toBeLessThan(5_000_000);
+    expect(batch.unsafeSlab!.bytes.length).toBeLessThan(5_000_000);
   }
 });
 

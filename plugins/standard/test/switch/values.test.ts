@@ -1,4 +1,5 @@
-import { ACCEPTED, batchOf, FILTERED, failed, Message, type Slab, slabBatch } from "@mqb/core/plugin";
+import { ACCEPTED, batchOf, FILTERED, failed, Message } from "@mqb/core/plugin";
+import { type Slab, slabBatch } from "@mqb/core/unstable";
 import { slabOf, texts } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { busy, cut } from "../failures.ts";
@@ -28,7 +29,7 @@ it("sends one part per destination, which shares the slab", async () => {
   const batch = slabOf(ofKinds("a", "200", "a", "x"));
   await publisher.send(batch, NEVER);
   expect(sinks["A"]!.sends).toHaveLength(1);
-  expect(sinks["A"]!.sends[0]!.slab!.bytes).toBe(batch.slab!.bytes);
+  expect(sinks["A"]!.sends[0]!.unsafeSlab!.bytes).toBe(batch.unsafeSlab!.bytes);
 });
 
 it("passes a batch on as it is when all of it goes to one destination", async () => {

@@ -1,3 +1,4 @@
+import type {} from "@mqb/core/unstable";
 import { deepEqual, ok } from "node:assert/strict";
 import { slabOf } from "../../fakes/messages.ts";
 import { receiveDuring } from "../exchange.ts";
@@ -10,7 +11,7 @@ const POISON = "#";
 export const bufferReuse: ConnectorScenario = {
   name: "buffer reuse: messages arrive intact when the batch is overwritten as soon as send settles",
   leftOut: ({ output, fixture }) =>
-    output?.keepsNothing || (output?.confirms && fixture.server) ? undefined : "the sink may retain batches",
+    output?.unsafeBufferReuse || (output?.confirms && fixture.server) ? undefined : "the sink may retain batches",
   async run(lab) {
     const sent = lab.messages(3 * BATCH_SIZE);
     const received = await receiveDuring(lab, sent, async () => {

@@ -1,5 +1,6 @@
 import { equal, ok, rejects } from "node:assert/strict";
 import { isEndOfInput } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { slabOf } from "../../fakes/messages.ts";
 import { sameMessages } from "../compare.ts";
 import { receive, receiveAll } from "../receive.ts";
@@ -63,7 +64,7 @@ export const inputBatches: readonly InputScenario[] = [
       for (let i = 0; i < delivery.batch.length; i++) {
         equal(delivery.batch.payload(i).buffer, lines.payload(i).buffer, "the payload was copied");
       }
-      if (!lab.subject.tested.inspectsMessages) ok(delivery.batch.slab, "the slab is gone");
+      if (!lab.subject.tested.inspectsMessages) ok(delivery.batch.unsafeSlab, "the slab is gone");
       await lab.settled(delivery.commit());
     },
   },

@@ -1,5 +1,6 @@
 import { equal, ok } from "node:assert/strict";
 import { batchOf } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { slabOf } from "../../fakes/messages.ts";
 import { sameMessages } from "../compare.ts";
 import { send } from "../send.ts";
@@ -36,7 +37,8 @@ export const outputBatches: readonly OutputScenario[] = [
         for (let i = 0; i < batch.length; i++) {
           equal(batch.payload(i).buffer, lines.payload(i).buffer, "the payload was copied");
         }
-        if (!lab.subject.tested.inspectsMessages && !lab.subject.tested.rebatches) ok(batch.slab, "the slab is gone");
+        if (!lab.subject.tested.inspectsMessages && !lab.subject.tested.rebatches)
+          ok(batch.unsafeSlab, "the slab is gone");
       }
     },
   },

@@ -1,4 +1,5 @@
-import { batchOf, type Delivery, type EndpointStatus, type Slab } from "@mqb/core/plugin";
+import { batchOf, type Delivery, type EndpointStatus } from "@mqb/core/plugin";
+import type { Slab } from "@mqb/core/unstable";
 import { compileFields, type FieldFinder, isJsonObject, JsonNumber, parseJson } from "@mqb/json";
 import {
   type ChangedTable,

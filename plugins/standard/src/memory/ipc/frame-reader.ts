@@ -1,4 +1,5 @@
-import { idFromText, type MessageBatch, type Metadata, slabBatch } from "@mqb/core/plugin";
+import { idFromText, type MessageBatch, type Metadata } from "@mqb/core/plugin";
+import { slabBatch } from "@mqb/core/unstable";
 
 /** Bytes that are no frame of messages. `at` counts from the first byte behind the length of the frame. */
 export class FrameFault extends Error {

@@ -1,4 +1,5 @@
 import type { MessageBatch, Metadata } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { HEADER_BYTES, MAX_WRITTEN_BYTES } from "./limits.ts";
 
 /** A buffer of at most this size is kept for the next frame. */
@@ -95,7 +96,7 @@ export class FrameWriter {
   }
 
   private payload(batch: MessageBatch, index: number): void {
-    const { slab } = batch;
+    const { unsafeSlab: slab } = batch;
     if (slab) {
       const start = slab.starts[index]!;
       const end = slab.ends[index]!;

@@ -1,4 +1,5 @@
-import { batchOf, Message, slabBatch } from "@mqb/core/plugin";
+import { batchOf, Message } from "@mqb/core/plugin";
+import { slabBatch } from "@mqb/core/unstable";
 import { slabOf } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { FrameWriter } from "../../../src/memory/ipc/frame-writer.ts";
@@ -62,7 +63,7 @@ describe("a frame", () => {
   });
 
   it("holds the messages of a slab, with metadata that they share", () => {
-    const { slab } = slabOf(["one", "", "three"].map((text) => new Message(text)));
+    const { unsafeSlab: slab } = slabOf(["one", "", "three"].map((text) => new Message(text)));
     const shared = new Map([["source", "a file"]]);
     const own = new Map([["line", "2"]]);
     const batch = slabBatch(slab!, { metadata: (index) => (index === 1 ? own : undefined) }, shared);

@@ -1,0 +1,62 @@
+/**
+ * Zero-copy optimizations. They are not covered by semantic versioning, no plugin needs them to be correct, and misuse
+ * corrupts payloads silently. Importing this module adds the `unsafe*` members to the contract types:
+ *
+ * ```ts
+ * import type {} from "@mqb/core/unstable";
+ * ```
+ *
+ * `MQB_BUFFER_REUSE=off` disables recycling. `MQB_BUFFER_REUSE=poison` overwrites recycled buffers, for tests.
+ * @module
+ */
+
+import type { MessageBatch } from "./message/batch.ts";
+
+export { fieldsFrom, type Slab, type SlabFields, slabBatch } from "./message/batch.ts";
+
+const POISON = process.env["MQB_BUFFER_REUSE"] === "poison";
+
+/** Overwrites a buffer if `MQB_BUFFER_REUSE=poison`. A pool calls it on recycling, so that a stale reference fails tests. */
+export function poisonRecycled(bytes: Uint8Array): void {
+  if (POISON) bytes.fill(0xdb);
+}
+
+declare module "./message/batch.ts" {
+  interface MessageBatch {
+    /** The buffer that holds all payloads, if there is one. It may also hold other data and must not be modified. */
+    readonly unsafeSlab?: Slab;
+  }
+}
+
+declare module "./contract/endpoint.ts" {
+  interface Delivery {
+    /**
+     * Allows the source to overwrite the batch's memory. The route calls it after a commit that acked every message, and
+     * only if it has no handler or nested endpoint and the sink and every middleware declare `unsafeBufferReuse`.
+     */
+    unsafeRecycle?(): void;
+  }
+
+  interface Publisher {
+    /**
+     * Lets an ordered sink encode a queued batch while an earlier one is being written. It must not throw or have visible
+     * effects: the matching `send` reports errors, and is never called if the route ends first.
+     */
+    unsafePrepareSend?(batch: MessageBatch): void;
+  }
+}
+
+declare module "./contract/capabilities.ts" {
+  interface OutputCapabilities {
+    /** Guarantees that neither the sink nor its client library references a batch or its bytes after `send` settles. */
+    readonly unsafeBufferReuse?: boolean;
+  }
+}
+
+declare module "./contract/definition.ts" {
+  // biome-ignore lint/correctness/noUnusedVariables: merged declarations need identical type parameters
+  interface MiddlewareDefinition<C> {
+    /** Guarantees that the middleware does not reference a batch or its bytes after `commit` or `send` settles. */
+    readonly unsafeBufferReuse?: boolean;
+  }
+}
