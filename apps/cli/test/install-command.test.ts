@@ -56,7 +56,7 @@ describe("a message", () => {
   });
 
   it("is left alone where no package is named", () => {
-    const text = "install a version of it that fits this mqb, or update mqb; install it well-known";
+    const text = "install a version of it that is compatible with this mqb, or update mqb; install it well-known";
     expect(shown(text)).toBe(text);
   });
 });

@@ -182,7 +182,7 @@ describe("a plugin that cannot be used", () => {
     install("mqb-plugin-a", { apiVersion: 99, endpoints: ["aaa"] }, "throw new Error('imported')");
     expect(await loading()).toMatchObject({
       code: "MQB_CORE_API_VERSION",
-      message: expect.stringMatching(/mqb-plugin-a is made for plugin API version 99/),
+      message: expect.stringMatching(/mqb-plugin-a requires plugin API version 99/),
     });
   });
 

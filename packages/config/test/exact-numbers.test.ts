@@ -78,7 +78,7 @@ it("what is shown of it and what is made of it has the digits", () => {
 it.each([
   [
     "r: {input: {static: x}, batch_size: 9007199254740993}",
-    '"batch_size" takes a whole number from 1 to 100000000, not 9007199254740993',
+    '"batch_size" must be an integer from 1 to 100000000, not 9007199254740993',
   ],
   [
     "r: {input: {file: {path: p, max_message_bytes: 9007199254740993}}}",

@@ -1,4 +1,4 @@
-/** For hosts: make a registry of plugins, a bridge, and run routes. Everything that plugin authors use is here too. */
+/** The API for applications that run routes. Includes everything in `@mqb/core/plugin`. */
 
 export { type Bridge, type BridgeOptions, createBridge, type StartResult } from "./bridge/bridge.ts";
 export { type CheckedRoute, checkRoute, type RoutePlan } from "./config/check-route.ts";

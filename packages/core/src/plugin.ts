@@ -1,4 +1,4 @@
-/** For authors of endpoints, middlewares and state stores: `definePlugin` and the contracts. */
+/** The API for authors of endpoints, middlewares and state stores. */
 
 export { isMap } from "./config/value-type.ts";
 export * from "./contract/capabilities.ts";

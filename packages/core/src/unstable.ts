@@ -54,7 +54,6 @@ declare module "./contract/capabilities.ts" {
 }
 
 declare module "./contract/definition.ts" {
-  // biome-ignore lint/correctness/noUnusedVariables: merged declarations need identical type parameters
   interface MiddlewareDefinition<C> {
     /** Guarantees that the middleware does not reference a batch or its bytes after `commit` or `send` settles. */
     readonly unsafeBufferReuse?: boolean;

@@ -123,7 +123,7 @@ it("rows that are not acked yet are left alone, whoever has released them", asyn
 
 it("rows of tables are given back by what reads them before changes", async () => {
   const release = vi.fn();
-  const delivery = { batch: batchOf([new Uint8Array(1) as never]), commit: async () => {}, release };
+  const delivery = { batch: batchOf([new Uint8Array(1) as never]), commit: async () => {}, unsafeRecycle: release };
   const tables = { isDone: false, receive: async () => delivery, close: async () => {} } as TablesConsumer;
   const consumer = new PhasedConsumer(tables, { finished: async () => {}, release: async () => {} });
   const received = await consumer.receive(1, new AbortController().signal);

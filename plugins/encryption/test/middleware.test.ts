@@ -66,7 +66,7 @@ it("the memory of what was received is given back when nobody looks at what came
     const source = new ScriptedConsumer();
     source.push(payloads.map((payload) => new Message(payload)));
     const inner: Consumer = {
-      receive: async (max, signal) => ({ ...(await source.receive(max, signal)), release }),
+      receive: async (max, signal) => ({ ...(await source.receive(max, signal)), unsafeRecycle: release }),
       close: () => source.close(),
     };
     const consumer = await encryption.input!(inner, settings(), fakeContext());

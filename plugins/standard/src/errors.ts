@@ -216,7 +216,7 @@ export const errors = defineErrors("MQB_STANDARD", {
   PART_OUTCOMES: errorRow<{ path: string; sent: number; got: number }>({
     kind: "connection",
     message: (p) => `${p.path} gave ${p.got} outcomes for ${p.sent} messages`,
-    hint: "this is a fault of the connector; the messages are sent again",
+    hint: "this is a bug in the connector; the messages will be resent",
   }),
   STREAM_NO_ID: errorRow<{ topic: string }>({
     kind: "permanent",

@@ -58,7 +58,7 @@ function lost({ input, output }: RoutePlan): string[] {
     );
   if (!output.output!.confirms)
     sentences.push(
-      `What the output "${output.type}" was given and has not written when something breaks: it does not confirm what it takes.`,
+      `What the output "${output.type}" was given and has not written when something breaks: it does not confirm writes.`,
     );
   const letters = output.middlewares.find((one) => one.name === "dlq")?.children[0];
   sentences.push(

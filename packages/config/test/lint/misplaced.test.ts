@@ -45,7 +45,7 @@ describe("a slip in `middlewares`", () => {
 
   it("is told the right place inside an endpoint and in the route", () => {
     expect(routeLines(`input: {static: x}, output: {file: {path: a, middleware: ${list}}}`)).toEqual([
-      expect.stringMatching(/; "middlewares" stands beside the endpoint type, not inside it$/),
+      expect.stringMatching(/; "middlewares" belongs next to the endpoint type, not inside it$/),
     ]);
     expect(routeLines(`input: {static: x}, middleware: ${list}`)).toEqual([
       expect.stringMatching(/; "middlewares" stands in "input" or "output", beside the endpoint$/),

@@ -9,21 +9,21 @@ import type { Registry } from "../plugin/registry.ts";
 import { Accounting } from "../route/accounting.ts";
 import { Route, type RouteRunOptions, type StopOptions } from "../route/route.ts";
 import type { RouteResult, RouteStatus } from "../route/status.ts";
-import { type Closable, endSessions } from "./close.ts";
-import { getOrMake } from "./get-or-make.ts";
+import { type Closable, disposeSessions } from "./close.ts";
+import { getOrCreate } from "./get-or-create.ts";
 import { type BridgeScope, type OpenScope, openConsumer, openPublisher, openStore, resolveToOpen } from "./open.ts";
 import { SharedResources } from "./shared.ts";
 
 export interface BridgeOptions {
   readonly registry: Registry;
-  /** Default: silent. */
+  /** Default: `stderrLogger`. Pass `silentLogger` to disable logging. */
   readonly log?: Logger;
   readonly clock?: Clock;
-  /** Relative paths in configurations are relative to this folder. Default: the working directory. */
+  /** The base directory for relative paths in configurations. Default: the working directory. */
   readonly baseDir?: string;
   /** Endpoints by name, for `ref`. */
   readonly endpoints?: Readonly<Record<string, unknown>>;
-  /** How long a source without an end of its own may be silent in a drain before it counts as empty. Default 1000. */
+  /** Idle time in milliseconds after which a drain of an unbounded source ends. Default: 1000. */
   readonly drainIdleMs?: number;
   /**
    * Lets sources recycle the buffers of acked batches in routes whose components all opt in. Disable it to rule out a
@@ -34,24 +34,33 @@ export interface BridgeOptions {
 
 /** Runs routes in this process. Routes, clients and in-process topics belong to it; nothing is global. */
 export interface Bridge {
-  /** Checks a route without making it. */
+  /** Validates a route configuration without creating the route. */
   check(name: string, config: unknown): CheckedRoute;
-  /** Makes a route, ready to start. Throws a `config` error with every problem, or when the name is taken. */
+  /**
+   * Creates a route without starting it.
+   * @throws A `config` error if the configuration is invalid or the name is in use.
+   */
   route(name: string, config: unknown, options?: RouteRunOptions): Route;
-  /** The route of this name that was made last. Throws a `config` error that lists the names. */
+  /**
+   * Returns the most recently created route with this name.
+   * @throws A `config` error if there is none.
+   */
   get(name: string): Route;
   readonly routes: readonly Route[];
-  /** Registers an endpoint under a name, for `ref`. A name that is taken is a `config` error. */
+  /**
+   * Registers a named endpoint for `ref`.
+   * @throws A `config` error if the name is in use.
+   */
   endpoint(name: string, config: unknown): void;
   /** Opens a sink or a source directly, without a route. The caller closes it. */
   openPublisher(config: unknown): Promise<Publisher>;
   openConsumer(config: unknown): Promise<Consumer>;
   openStore(url: string): Promise<StateStore>;
-  /** What `OpenContext.local` gives its endpoints, e.g. the counters of a middleware. */
-  local<T>(key: string, make: () => T): T;
-  /** Starts every route that is not started yet, at the same time. One result per route; never rejects. */
+  /** Accesses the values that components share through `OpenContext.local`. */
+  local<T>(key: string, create: () => T): T;
+  /** Starts all idle routes concurrently. Returns one result per route and never rejects. */
   start(): Promise<readonly StartResult[]>;
-  /** Stops all routes at the same time. */
+  /** Stops all routes concurrently. */
   stop(options?: StopOptions): Promise<readonly RouteResult[]>;
   status(): readonly RouteStatus[];
 }
@@ -64,6 +73,13 @@ export interface StartResult {
 
 const DRAIN_IDLE_MS = 1000;
 
+/**
+ * Creates a bridge.
+ * @example
+ * const bridge = createBridge({ registry: createRegistry([standard, file]) });
+ * const route = bridge.route("copy", { input: { file: { path: "in" } }, output: { file: { path: "out" } } });
+ * await route.start();
+ */
 export function createBridge(options: BridgeOptions): Bridge {
   const endpoints = new Map(Object.entries(options.endpoints ?? {}));
   const references: References = { get: (name) => endpoints.get(name), names: () => [...endpoints.keys()] };
@@ -78,7 +94,7 @@ export function createBridge(options: BridgeOptions): Bridge {
     shared: new SharedResources(clock),
     reuseBuffers: options.reuseBuffers ?? process.env["MQB_BUFFER_REUSE"] !== "off",
     drainIdleMs: options.drainIdleMs ?? DRAIN_IDLE_MS,
-    local: <T>(key: string, make: () => T): T => getOrMake(locals, key, make) as T,
+    local: <T>(key: string, create: () => T): T => getOrCreate(locals, key, create) as T,
   };
   const routes = new Map<string, Route>();
 
@@ -93,7 +109,7 @@ export function createBridge(options: BridgeOptions): Bridge {
       const errors = problems.filter((problem) => problem.level === "error");
       if (!plan) throw coreErrors.INVALID_ROUTE({ route: name, problems: errors });
       if (run.limit !== undefined && !(Number.isInteger(run.limit) && run.limit >= 1))
-        throw new RangeError(`the limit of route "${name}" is a whole number from 1, not ${run.limit}`);
+        throw new RangeError(`the limit of route "${name}" must be an integer from 1, not ${run.limit}`);
       if (run.onHandlerError && !run.onHandlerError.deadLetter)
         throw new TypeError(`onHandlerError of route "${name}" requires a deadLetter endpoint`);
       const route = new Route(plan, run, scope);
@@ -145,7 +161,7 @@ function startOne(route: Route): Promise<StartResult> {
   return route.start().then((state) => ({ route: route.name, state }), failed);
 }
 
-/** An end that is opened by itself is its own route: what its session holds goes with it. */
+/** Opens an endpoint outside a route. Its session is disposed when it closes. */
 async function openDirect<E extends Closable>(bridge: BridgeScope, opening: (scope: OpenScope) => Promise<E>) {
   const own = { signal: new AbortController().signal, accounting: new Accounting(), sessions: new Map() };
   const scope = {
@@ -160,9 +176,9 @@ async function openDirect<E extends Closable>(bridge: BridgeScope, opening: (sco
   try {
     const end = await opening(scope);
     // oxlint-disable-next-line typescript/no-misused-promises -- `finally` waits for what its callback returns
-    return { end, close: () => end.close().finally(() => endSessions(scope)) };
+    return { end, close: () => end.close().finally(() => disposeSessions(scope)) };
   } catch (error) {
-    await endSessions(scope);
+    await disposeSessions(scope);
     throw error;
   }
 }

@@ -15,21 +15,21 @@ import { type Accounting, NestedAccounting, sideInputAccounting } from "../route
 import { countingConsumer } from "../route/counting-consumer.ts";
 import { untilIdle } from "../route/until-idle.ts";
 import { orAborted } from "../route/within.ts";
-import { type Closable, closeEnd } from "./close.ts";
-import { getOrMake } from "./get-or-make.ts";
+import { type Closable, closeEndpoint } from "./close.ts";
+import { getOrCreate } from "./get-or-create.ts";
 import type { SharedResources } from "./shared.ts";
 
-/** What all endpoints of a bridge share. */
+/** State shared by all endpoints of a bridge. */
 export interface BridgeScope extends StoreContext {
   readonly registry: Registry;
   readonly references: References;
   readonly shared: SharedResources;
-  /** This long a silence of a source that does not know its end is taken for it, in a drain. */
+  /** See `BridgeOptions`. */
   readonly drainIdleMs: number;
   readonly reuseBuffers: boolean;
 }
 
-/** What the endpoints of one route, or of one directly opened endpoint, share. */
+/** State shared by the endpoints of one route connection. */
 export interface OpenScope
   extends Pick<
     OpenContext,
@@ -41,8 +41,8 @@ export interface OpenScope
 }
 
 /**
- * Opens a source with its middlewares: the last entry of the list is next to the transport. The loss accounting is directly
- * over the transport, below the middlewares, where there are some. Rejects with the signal's reason when that aborts.
+ * Opens a source with its middlewares: the last entry of the list is next to the transport. Rejects if `scope.signal`
+ * aborts.
  */
 export async function openConsumer(resolved: ResolvedEndpoint, scope: OpenScope): Promise<Consumer> {
   const { definition, config, middlewares } = resolved;
@@ -74,7 +74,7 @@ function needsIdleTimeout({ definition, middlewares, input, children }: Resolved
 
 type Wrap<T, C> = (one: ResolvedMiddleware, inner: T, context: MiddlewareContext<C>) => MaybePromise<T>;
 
-/** Puts middlewares around an end, one after another; closes what there is when one fails. */
+/** Applies middlewares from the inside out. Closes the partial chain if one fails to open. */
 async function wrapped<T extends Closable, C>(
   transport: T,
   middlewares: readonly ResolvedMiddleware[],
@@ -93,12 +93,12 @@ async function wrapped<T extends Closable, C>(
     }
     return end;
   } catch (error) {
-    await closeEnd(end, side, scope);
+    await closeEndpoint(end, side, scope);
     throw error;
   }
 }
 
-/** The opened end. One that opens only after the signal has aborted is closed again. */
+/** Rejects as soon as the signal aborts, and closes an endpoint that opens later. */
 async function openUnlessAborted<T extends Closable>({ signal }: OpenScope, open: () => MaybePromise<T>): Promise<T> {
   const opening = (async () => await open())();
   try {
@@ -121,7 +121,10 @@ export async function openStore(url: string, bridge: BridgeScope): Promise<State
   return await found.definition.open(url, { log, clock, baseDir, local });
 }
 
-/** Checks an endpoint that is opened by itself or nested in an opened one. Throws a `config` error with every problem. */
+/**
+ * Resolves a standalone or nested endpoint.
+ * @throws A `config` error that lists every problem.
+ */
 export function resolveToOpen(endpoint: unknown, side: Side, path: Path, scope: OpenScope): ResolvedEndpoint {
   const { registry, references } = scope.bridge;
   const problems = new Problems(path);
@@ -130,14 +133,13 @@ export function resolveToOpen(endpoint: unknown, side: Side, path: Path, scope: 
   return resolved;
 }
 
-/** For an endpoint or a middleware, by where it stands and where its configuration does. */
+/** Creates the context for an endpoint or middleware. */
 function contextFor(of: ResolvedEndpoint | ResolvedMiddleware, side: Side, scope: OpenScope): OpenContext {
   const { bridge, sessions, ...own } = scope;
   const [name, configPath] = "type" in of ? [of.type, of.configPath] : [of.name, of.path];
   const at = formatPath(of.path);
   const child = (endpoint: unknown, childSide: Side, relative: string | Path): ResolvedEndpoint =>
     resolveToOpen(endpoint, childSide, [...configPath, ...splitPath(relative)], scope);
-  // What an output reads on the side was never received by the route.
   const nestedAccounting = (): Accounting =>
     side === "input" ? new NestedAccounting(scope.accounting) : sideInputAccounting(scope.accounting);
   return {
@@ -147,9 +149,9 @@ function contextFor(of: ResolvedEndpoint | ResolvedMiddleware, side: Side, scope
     log: bridge.log.module?.(name) ?? bridge.log,
     clock: bridge.clock,
     baseDir: bridge.baseDir,
-    session: getOrMake(sessions, at, () => new Map()),
+    session: getOrCreate(sessions, at, () => new Map()),
     local: bridge.local,
-    share: (key, make, dispose) => bridge.shared.acquire(key, make, dispose),
+    share: (key, create, dispose) => bridge.shared.acquire(key, create, dispose),
     async openConsumer(endpoint, relative, { draining = false } = {}) {
       const one = child(endpoint, "input", relative);
       const around = { ...scope, accounting: nestedAccounting(), draining: draining || scope.draining };

@@ -7,7 +7,7 @@ import { type ResolvedEndpoint, type ResolveScope, resolveEndpoint } from "./res
 import { type RouteOptions, readRouteOptions } from "./route-options.ts";
 import { isMap, typeName } from "./value-type.ts";
 
-/** A checked route: everything that is needed to run it, nothing opened yet. */
+/** A validated route with all defaults applied. */
 export interface RoutePlan {
   readonly name: string;
   readonly options: RouteOptions;
@@ -25,7 +25,7 @@ export interface CheckedRoute {
 
 const NO_REFERENCES: References = { get: () => undefined, names: () => [] };
 
-/** Checks a route as written in a configuration. Opens nothing, connects nowhere. Called before every start. */
+/** Validates a raw route configuration without opening any endpoint. */
 export function checkRoute(registry: Registry, name: string, raw: unknown, references = NO_REFERENCES): CheckedRoute {
   const problems = new Problems();
   const plan = isMap(raw) ? planOf(name, raw, { registry, references }, problems) : undefined;
@@ -59,10 +59,10 @@ function planOf(
   return { name, options: { ...options, batchSize }, input, output, guarantee };
 }
 
-/** A sink that names what it writes by source positions has no name for what comes without one. */
+/** Reports a sink that requires positions from a source that has none. */
 function checkPositions(input: ResolvedEndpoint, output: ResolvedEndpoint, problems: Problems): void {
   const setting = output.output!.requiresPositions;
   if (setting === undefined || input.input!.positions !== "none") return;
   const message = `${setting} of "${output.type}" needs an input with a replayable position, which "${input.type}" does not have`;
-  problems.error("MQB_CONFIG_NO_POSITION", message, "let the output name what it writes in another way");
+  problems.error("MQB_CONFIG_NO_POSITION", message, "remove that setting, or use an input with positions");
 }

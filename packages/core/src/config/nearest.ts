@@ -1,4 +1,4 @@
-/** The name among `known` that was probably meant, by edit distance; undefined when none is near. */
+/** Returns the closest name by edit distance, or `undefined` if none is close. */
 export function nearest(name: string, known: readonly string[]): string | undefined {
   const limit = Math.max(1, Math.floor(name.length / 3));
   const distance = (one: string): number => editDistance(name.toLowerCase(), one.toLowerCase());
@@ -7,7 +7,7 @@ export function nearest(name: string, known: readonly string[]): string | undefi
   return rated.sort((a, b) => a.distance - b.distance)[0]?.one;
 }
 
-/** "did you mean …?", or the names that exist. */
+/** Returns a "did you mean" hint, or a list of the known names. */
 export function suggest(name: string, known: readonly string[]): string {
   const near = nearest(name, known);
   return near === undefined ? `known: ${known.join(", ") || "none"}` : `did you mean "${near}"?`;

@@ -5,7 +5,7 @@ import type { Path } from "./path.ts";
 import type { Problems } from "./problem.ts";
 import { isMap, typeName } from "./value-type.ts";
 
-/** An endpoint or middleware as written, taken apart: its name, its configuration and where that stands. */
+/** The name, raw configuration and config path of an endpoint or middleware. */
 export interface Parsed {
   readonly name: string;
   readonly config: unknown;
@@ -14,7 +14,7 @@ export interface Parsed {
 }
 
 export interface ParsedEndpoint {
-  /** Absent when no type can be told. */
+  /** `undefined` if the endpoint type is missing or ambiguous. */
   readonly own: Parsed | undefined;
   /** In written order. */
   readonly middlewares: readonly Parsed[];
@@ -22,32 +22,32 @@ export interface ParsedEndpoint {
 
 type Named = "endpoint" | "middleware";
 
-/** The sink of a route that names none: everything is discarded. */
+/** The default output, which discards messages. */
 const DISCARD = "null";
 
-/** Takes an endpoint apart. Reports what is wrong with its shape; undefined when it has none. */
-export function parseEndpoint(raw: unknown, side: Side, known: Registry, place: Problems): ParsedEndpoint | undefined {
+/** Splits an endpoint into its type and middlewares and reports structural errors. */
+export function parseEndpoint(raw: unknown, side: Side, known: Registry, report: Problems): ParsedEndpoint | undefined {
   if (raw === null || raw === undefined || raw === DISCARD) return { own: discard, middlewares: [] };
   if (!isMap(raw)) {
     const message = `an endpoint is a map with one endpoint key, not ${typeName(raw)}`;
-    return place.error("MQB_CONFIG_TYPE", message, "e.g. { memory: { topic: a } }");
+    return report.error("MQB_CONFIG_TYPE", message, "e.g. { memory: { topic: a } }");
   }
-  const own = parseOwn(raw, side, known, place);
-  return { own, middlewares: parseMiddlewares(raw["middlewares"], place.at("middlewares")) };
+  const own = parseOwn(raw, side, known, report);
+  return { own, middlewares: parseMiddlewares(raw["middlewares"], report.at("middlewares")) };
 }
 
 const discard: Parsed = { name: DISCARD, config: {}, path: [] };
 
-function parseOwn(raw: Record<string, unknown>, side: Side, registry: Registry, place: Problems): Parsed | undefined {
+function parseOwn(raw: Record<string, unknown>, side: Side, registry: Registry, report: Problems): Parsed | undefined {
   const keys = Object.keys(raw).filter((key) => key !== "middlewares");
   const [name] = keys;
   if (keys.length > 1) {
     const message = `an endpoint has one type; here are ${quoted(keys)}`;
-    return place.error("MQB_CONFIG_TWO_ENDPOINTS", message, misplaced(keys, registry));
+    return report.error("MQB_CONFIG_TWO_ENDPOINTS", message, misplaced(keys, registry));
   }
-  if (name !== undefined) return parseEntry(name, raw[name], [], place);
+  if (name !== undefined) return parseEntry(name, raw[name], [], report);
   if (side === "output") return discard;
-  return place.error("MQB_CONFIG_NO_ENDPOINT", "an input names an endpoint type", "e.g. { memory: { topic: a } }");
+  return report.error("MQB_CONFIG_NO_ENDPOINT", "an input names an endpoint type", "e.g. { memory: { topic: a } }");
 }
 
 function parseMiddlewares(raw: unknown, problems: Problems): Parsed[] {
@@ -78,36 +78,36 @@ function listEntries(raw: unknown, problems: Problems): [string | number, unknow
   return [];
 }
 
-/** `name: config`, or the same spelt `custom: { name, config }`. */
+/** Parses `name: config` or the equivalent `custom: { name, config }`. */
 function parseEntry(key: string, value: unknown, path: Path, problems: Problems): Parsed | undefined {
   if (key !== "custom") return { name: key, config: value, path: [...path, key] };
-  const place = problems.at(key);
+  const report = problems.at(key);
   if (!isMap(value))
-    return place.error("MQB_CONFIG_TYPE", `"custom" is a map of "name" and "config", not ${typeName(value)}`);
+    return report.error("MQB_CONFIG_TYPE", `"custom" is a map of "name" and "config", not ${typeName(value)}`);
   const { name, config, ...others } = value;
   for (const other of Object.keys(others))
-    place.at(other).error("MQB_CONFIG_UNKNOWN_FIELD", `"custom" has no field "${other}"`, "it has: name, config");
+    report.at(other).error("MQB_CONFIG_UNKNOWN_FIELD", `"custom" has no field "${other}"`, "it has: name, config");
   if (config === undefined)
-    place.at("config").error("MQB_CONFIG_MISSING", `"custom" needs the field "config"`, "write {} for an empty one");
+    report.at("config").error("MQB_CONFIG_MISSING", `"custom" needs the field "config"`, "write {} for an empty one");
   if (typeof name !== "string")
-    return place.at("name").error("MQB_CONFIG_MISSING", `"custom" needs the field "name", a text`);
+    return report.at("name").error("MQB_CONFIG_MISSING", `"custom" needs the field "name", a text`);
   return { name, config, path: [...path, key, "config"] };
 }
 
 function misplaced(keys: readonly string[], registry: Registry): string | undefined {
-  const slip = keys.find((key) => nearest(key, ["middlewares"]));
-  if (slip !== undefined) return `did you mean "middlewares" by "${slip}"?`;
+  const typo = keys.find((key) => nearest(key, ["middlewares"]));
+  if (typo !== undefined) return `did you mean "middlewares" by "${typo}"?`;
   const [known, second] = keys.filter((key) => registry.endpoint(key));
   if (known === undefined || second !== undefined) return undefined;
-  const inside = (key: string): string => `"${key}" is no endpoint; does it belong inside "${known}"?`;
+  const inside = (key: string): string => `"${key}" is not an endpoint; does it belong inside "${known}"?`;
   return keys.flatMap((key) => (key === known ? [] : inside(key))).join(" ");
 }
 
-/** Says that a name is unknown: with the package that brings it when that is known, else with the nearest names. */
+/** Reports an unknown name, suggesting a package to install or a similar name. */
 export function reportUnknown(what: Named, name: string, registry: Registry, problems: Problems): undefined {
   const code = what === "endpoint" ? "MQB_CONFIG_UNKNOWN_ENDPOINT" : "MQB_CONFIG_UNKNOWN_MIDDLEWARE";
-  const bring = registry.packageFor(what, name);
-  if (bring) return problems.error(code, `the ${what} "${name}" is not installed`, `install ${bring}`);
+  const provider = registry.packageFor(what, name);
+  if (provider) return problems.error(code, `the ${what} "${name}" is not installed`, `install ${provider}`);
   return problems.error(code, `unknown ${what} "${name}"`, suggest(name, registry.names(what)));
 }
 

@@ -1,4 +1,4 @@
-/** Where something stands in a route, as steps: `["output", "middlewares", 0, "dlq"]`. */
+/** A config path as segments, such as `["output", "middlewares", 0, "dlq"]`. */
 export type Path = readonly (string | number)[];
 
 /** A path as users write it: `output.middlewares[0].dlq`. */
@@ -7,7 +7,7 @@ export function formatPath(path: Path): string {
   return steps.join("").replace(/^\./, "");
 }
 
-/** The steps of a written path: `cases.a`, `[0].to`. What is steps already stays so. */
+/** Splits a path such as `cases.a` or `[0].to` into segments. */
 export function splitPath(path: string | Path): Path {
   if (typeof path !== "string") return path;
   const steps = [...path.matchAll(/\[(\d+)\]|([^.[\]]+)/g)];

@@ -2,16 +2,13 @@ import type { Diagnostic } from "../contract/definition.ts";
 import type { Path } from "./path.ts";
 import type { problemCodes } from "./problem-codes.ts";
 
-/**
- * One fault or remark about a configuration, in the place where it was written: its path is from the route, as
- * `["output", "file", "pth"]`. Core's own codes are the keys of `problemCodes`; definitions bring theirs.
- */
+/** A diagnostic whose path is relative to the route, such as `["output", "file", "path"]`. */
 export type Problem = Diagnostic;
 
-/** Collects the problems of one place in a route; `at` is a place below it, of the same collection. */
+/** Collects diagnostics at a config path. `at` returns a collector for a child path that shares the same list. */
 export class Problems {
   readonly path: Path;
-  /** Of the whole collection. */
+  /** Includes the entries of every other path. */
   readonly list: Problem[];
 
   constructor(path: Path = [], list: Problem[] = []) {
@@ -23,17 +20,17 @@ export class Problems {
     return new Problems([...this.path, ...steps], this.list);
   }
 
-  /** Returns undefined, for callers that have nothing to return then. */
+  /** Returns `undefined`, so that a caller can report and return in one statement. */
   error(code: keyof typeof problemCodes, message: string, hint?: string): undefined {
     this.add({ level: "error", code, path: [], message, ...(hint === undefined ? {} : { hint }) });
   }
 
-  /** A problem whose path is relative to this place. */
+  /** Adds a diagnostic whose path is relative to this collector. */
   add(problem: Problem): void {
     this.list.push({ ...problem, path: [...this.path, ...problem.path] });
   }
 
-  /** Of the whole collection. */
+  /** Includes the entries of every other path. */
   get errors(): readonly Problem[] {
     return this.list.filter((problem) => problem.level === "error");
   }

@@ -28,29 +28,29 @@ export interface ResolvedMiddleware {
   readonly name: string;
   readonly definition: MiddlewareDefinition;
   readonly config: unknown;
-  /** Where its configuration stands, from the route: `output.middlewares[0].dlq`. */
+  /** The config path, such as `output.middlewares[0].dlq`. */
   readonly path: Path;
   readonly children: readonly ResolvedEndpoint[];
-  /** Of the end that it wraps. */
+  /** The capabilities of the wrapped consumer or publisher. */
   readonly below: Capabilities;
 }
 
-/** A checked endpoint, ready to be opened. Capabilities include what its middlewares change. */
+/** A validated endpoint. Its capabilities include changes made by its middlewares. */
 export interface ResolvedEndpoint {
   readonly type: string;
   readonly side: Side;
   readonly definition: EndpointDefinition;
   readonly config: unknown;
-  /** Where it stands, from the route: `output.middlewares[0].dlq.endpoint`. */
+  /** The endpoint's path, such as `output`. */
   readonly path: Path;
-  /** Where its configuration stands: `output.middlewares[0].dlq.endpoint.file`. */
+  /** The path of its options, such as `output.file`. */
   readonly configPath: Path;
   /** In written order. */
   readonly middlewares: readonly ResolvedMiddleware[];
   readonly input?: InputCapabilities;
   readonly output?: OutputCapabilities;
   readonly hints: EndpointHints;
-  /** Those of its middlewares too. */
+  /** Nested endpoints, including those of its middlewares. */
   readonly children: readonly ResolvedEndpoint[];
 }
 
@@ -62,36 +62,35 @@ export interface ResolveScope extends Pick<CheckContext, "route" | "draining" | 
 const MAX_DEPTH = 32;
 
 /**
- * Checks an endpoint with its middlewares and nested endpoints against their definitions, without opening anything.
- * Adds every problem; undefined when there is an error. `around` holds the endpoints that this one is nested in, so that
- * a circle of references is found.
+ * Validates an endpoint with its middlewares and nested endpoints. Returns `undefined` if it reported an error.
+ * @param ancestors The enclosing endpoints, for cycle detection.
  */
 export function resolveEndpoint(
   raw: unknown,
   side: Side,
   scope: ResolveScope,
   problems: Problems,
-  around: readonly unknown[] = [],
+  ancestors: readonly unknown[] = [],
 ): ResolvedEndpoint | undefined {
   const before = problems.errors.length;
-  if (around.length > MAX_DEPTH || (isMap(raw) && around.includes(raw))) {
-    const message = `the endpoint refers to itself: ${circleText(around, raw)}`;
-    return problems.error("MQB_CONFIG_CYCLE", message, "break the circle of references");
+  if (ancestors.length > MAX_DEPTH || (isMap(raw) && ancestors.includes(raw))) {
+    const message = `the endpoint refers to itself: ${describeCycle(ancestors, raw)}`;
+    return problems.error("MQB_CONFIG_CYCLE", message, "remove the circular reference");
   }
   const parsed = parseEndpoint(raw, side, scope.registry, problems);
   if (!parsed) return undefined;
 
   const entry = parsed.own;
-  const place = problems.at(...(entry?.path ?? []));
+  const report = problems.at(...(entry?.path ?? []));
   const found = entry && scope.registry.endpoint(entry.name);
   const names = parsed.middlewares.map((one) => scope.registry.middleware(one.name)?.name ?? one.name);
-  const nested: Nested = { side, scope, around: [...around, raw], middlewares: names };
+  const nested: Nested = { side, scope, ancestors: [...ancestors, raw], middlewares: names };
   let own: Checked | undefined;
-  if (entry && !found) reportUnknown("endpoint", entry.name, scope.registry, place);
+  if (entry && !found) reportUnknown("endpoint", entry.name, scope.registry, report);
   if (found) {
     const only = `"${found.name}" can only be an ${side === "input" ? "output" : "input"}`;
-    if (!found.definition[side]) place.error("MQB_CONFIG_WRONG_SIDE", only);
-    own = checkConfig(found, withName(found.definition, entry.config, scope.route), nested, place);
+    if (!found.definition[side]) report.error("MQB_CONFIG_WRONG_SIDE", only);
+    own = checkConfig(found, withName(found.definition, entry.config, scope.route), nested, report);
   }
   const middlewares = parsed.middlewares
     .map((one) => resolveMiddleware(one, nested, problems.at(...one.path)))
@@ -100,17 +99,17 @@ export function resolveEndpoint(
 
   const { definition, name: type } = found;
   const { config } = own;
-  const layers = guarded(place, () => layersOf(definition, side, own, middlewares));
+  const layers = guarded(report, () => layersOf(definition, side, own, middlewares));
   if (!layers) return undefined;
   const children = [...own.children, ...middlewares.flatMap((one) => one.children)];
-  return { type, side, definition, config, path: problems.path, configPath: place.path, children, ...layers };
+  return { type, side, definition, config, path: problems.path, configPath: report.path, children, ...layers };
 }
 
-/** What is known around a configuration when its nested endpoints are looked at. */
+/** The context in which nested endpoints are resolved. */
 interface Nested {
   readonly side: Side;
   readonly scope: ResolveScope;
-  readonly around: readonly unknown[];
+  readonly ancestors: readonly unknown[];
   readonly middlewares: readonly string[];
 }
 
@@ -123,32 +122,32 @@ interface Checked {
   readonly children: readonly ResolvedEndpoint[];
 }
 
-function resolveMiddleware(parsed: Parsed, nested: Nested, place: Problems): Unlayered | undefined {
+function resolveMiddleware(parsed: Parsed, nested: Nested, report: Problems): Unlayered | undefined {
   const { side, scope } = nested;
   const found = scope.registry.middleware(parsed.name);
-  if (!found) return reportUnknown("middleware", parsed.name, scope.registry, place);
+  if (!found) return reportUnknown("middleware", parsed.name, scope.registry, report);
   const { definition, name } = found;
   if (!definition[side]) {
     const other = side === "input" ? "output" : "input";
-    const message = `"${name}" is a middleware for the ${other} only; here it stands on an ${side}`;
+    const message = `"${name}" is a middleware for the ${other} only; it is configured on an ${side}`;
     const instead = definition.counterpart ? `; an ${side} takes "${definition.counterpart}"` : "";
-    return place.error("MQB_CONFIG_WRONG_SIDE", message, `move it to the ${other}'s "middlewares"${instead}`);
+    return report.error("MQB_CONFIG_WRONG_SIDE", message, `move it to the ${other}'s "middlewares"${instead}`);
   }
-  const checked = checkConfig(found, parsed.config, nested, place);
-  return checked && { name, definition, config: checked.config, path: place.path, children: checked.children };
+  const checked = checkConfig(found, parsed.config, nested, report);
+  return checked && { name, definition, config: checked.config, path: report.path, children: checked.children };
 }
 
-/** Validates a configuration; then, on a side that the definition offers, what is nested in it and its own checks. */
-function checkConfig({ name, definition }: Found, raw: unknown, nested: Nested, place: Problems): Checked | undefined {
-  const { side, scope, around, middlewares } = nested;
-  const valid = guarded(place, () => validate(definition.schema, raw, name, place));
+/** Applies the schema, resolves nested endpoints and runs the definition's `check`. */
+function checkConfig({ name, definition }: Found, raw: unknown, nested: Nested, report: Problems): Checked | undefined {
+  const { side, scope, ancestors, middlewares } = nested;
+  const valid = guarded(report, () => validate(definition.schema, raw, name, report));
   if (!definition[side]) return undefined;
   const config = valid ? valid.value : raw;
   const children: ResolvedEndpoint[] = [];
   const resolved: ResolvedChild[] = [];
   const nestedIn = () => definition.children?.(config, side, scope.references);
-  for (const child of (valid ? guarded(place, nestedIn) : likely(nestedIn)) ?? []) {
-    const one = resolveEndpoint(child.endpoint, child.side, scope, place.at(...splitPath(child.path)), around);
+  for (const child of (valid ? guarded(report, nestedIn) : tryListChildren(nestedIn)) ?? []) {
+    const one = resolveEndpoint(child.endpoint, child.side, scope, report.at(...splitPath(child.path)), ancestors);
     if (!one) continue;
     const { type, input, output, hints } = one;
     children.push(one);
@@ -156,21 +155,21 @@ function checkConfig({ name, definition }: Found, raw: unknown, nested: Nested, 
   }
   if (!valid) return undefined;
   const { route, draining, allowFaultInjection } = scope;
-  const expressions = (): ExpressionCompiler => expressionsOf(scope.registry, formatPath(place.path));
+  const expressions = (): ExpressionCompiler => expressionsOf(scope.registry, formatPath(report.path));
   const known = { side, route, draining, allowFaultInjection, middlewares };
   const context: CheckContext = { ...known, children: resolved, expressions, service: scope.registry.service };
-  for (const finding of guarded(place, () => definition.check?.(config, context)) ?? []) place.add(finding);
+  for (const finding of guarded(report, () => definition.check?.(config, context)) ?? []) report.add(finding);
   return { config, context, children };
 }
 
-/** The expression compiler, for what stands at `path`. Throws a `config` error that names the package when there is none. */
+/** Returns the expression compiler, or throws a `config` error for `path`. */
 export function expressionsOf({ expressions }: Registry, path: string): ExpressionCompiler {
   if (!expressions) throw coreErrors.NO_EXPRESSIONS({ path });
   return expressions;
 }
 
-/** What is nested in a configuration that does not fit, as far as that can be told: its faults are reported too. */
-function likely(nestedIn: () => readonly ChildEndpoint[] | undefined): readonly ChildEndpoint[] | undefined {
+/** Lists the nested endpoints of an invalid configuration where possible, so that their errors are reported too. */
+function tryListChildren(nestedIn: () => readonly ChildEndpoint[] | undefined): readonly ChildEndpoint[] | undefined {
   try {
     return nestedIn()?.filter(({ endpoint }) => endpoint !== undefined);
   } catch {
@@ -178,15 +177,15 @@ function likely(nestedIn: () => readonly ChildEndpoint[] | undefined): readonly 
   }
 }
 
-/** Runs code of a definition; an mqb error that it throws is a problem of this place. */
-function guarded<T>(place: Problems, run: () => T): T | undefined {
+/** Calls plugin code and converts a thrown `MqbError` into a diagnostic. */
+function guarded<T>(report: Problems, run: () => T): T | undefined {
   try {
     return run();
   } catch (error) {
     if (!isMqbError(error)) throw error;
     const { code, hint } = error;
     const message = describeError(error);
-    place.add({ level: "error", code, path: [], message, ...(hint === undefined ? {} : { hint }) });
+    report.add({ level: "error", code, path: [], message, ...(hint === undefined ? {} : { hint }) });
     return undefined;
   }
 }
@@ -194,7 +193,7 @@ function guarded<T>(place: Problems, run: () => T): T | undefined {
 type Capabilities = InputCapabilities | OutputCapabilities;
 type Change = (below: Capabilities, config: unknown) => Capabilities;
 
-/** The middlewares in written order, each with the capabilities of what it wraps, and those of the whole. */
+/** Computes the capabilities at each middleware layer and for the whole chain. */
 function layersOf(
   definition: EndpointDefinition,
   side: Side,
@@ -212,7 +211,7 @@ function layersOf(
     ...(childSizes.length > 0 && { defaultBatchSize: Math.max(...childSizes) }),
     ...definition[side]!.hints?.(config, context),
   };
-  // Next to the transport stands the last entry of an input's list, the first one of an output's.
+  // The innermost middleware is the last entry of an input and the first entry of an output.
   const outwards = side === "input" ? middlewares.toReversed() : middlewares;
   const layers = outwards.map((one) => {
     const below = capabilities;
@@ -230,13 +229,15 @@ function withName(definition: EndpointDefinition, config: unknown, route: string
   return field && isMap(given) && given[field] === undefined ? { ...given, [field]: route } : config;
 }
 
-function circleText(around: readonly unknown[], raw: unknown): string {
+function describeCycle(ancestors: readonly unknown[], raw: unknown): string {
   const named = (step: unknown): string => {
     const [key, value] = Object.entries(isMap(step) ? step : {}).find(([one]) => one !== "middlewares") ?? [];
     return typeof value === "string" ? `${key} "${value}"` : (key ?? String(step));
   };
-  const names = [...around, raw].map(named);
-  // From the name that comes again, so that it reads as it was written; else from what holds itself.
+  const names = [...ancestors, raw].map(named);
+  // Start at the repeated name, or else at the object that contains itself.
   const at = names.indexOf(names.at(-2)!);
-  return (at < around.length - 1 ? names.slice(at, -1) : names.slice(Math.max(0, around.indexOf(raw)))).join(" -> ");
+  return (at < ancestors.length - 1 ? names.slice(at, -1) : names.slice(Math.max(0, ancestors.indexOf(raw)))).join(
+    " -> ",
+  );
 }

@@ -2,16 +2,15 @@ import type { SchemaIssue } from "../contract/schema.ts";
 import { formatPath, type Path } from "./path.ts";
 
 /**
- * What to say of a value that fits none of several forms: the issues of the form that was meant, where its type or the
- * field that tells the forms apart picks one; else one issue that says why each was refused. `given` is the value that
- * the issue's path starts from.
+ * Simplifies a union issue. If the value's type or a discriminator selects one variant, returns that variant's issues;
+ * otherwise returns one issue that summarizes all variants. The issue's path is relative to `given`.
  */
 export function withoutUnions(issue: SchemaIssue, given: unknown): readonly SchemaIssue[] {
   const path = pathOf(issue);
   if (!issue.errors?.length) return [issue];
   const value = valueAt(given, path);
   const forms = issue.errors.map((form) => form.flatMap((one) => withoutUnions(one, value)));
-  const meant = forms.filter((form) => !form.some((one) => isOfAnother(one, value)));
+  const meant = forms.filter((form) => !form.some((one) => indicatesOtherVariant(one, value)));
   if (meant.length === 1) return meant[0]!.map((one) => ({ ...one, path: [...path, ...pathOf(one)] }));
   const reasons = new Set(forms.map((form) => form.map(reason).join(", ")));
   return [{ ...issue, message: `none of its forms: ${[...reasons].join("; ")}` }];
@@ -28,8 +27,8 @@ export function valueAt(given: unknown, path: Path): unknown {
   return path.reduce<unknown>((node, key) => (node as Record<string | number, unknown> | null)?.[key], given);
 }
 
-/** The issue says that the value is meant to follow another form. */
-function isOfAnother(issue: SchemaIssue, value: unknown): boolean {
+/** Returns whether the issue shows that the value was meant for another variant. */
+function indicatesOtherVariant(issue: SchemaIssue, value: unknown): boolean {
   const path = pathOf(issue);
   const { code, values = [] } = issue;
   if (code === "invalid_value" && path.length > 0) return path.length === 1 && values.length === 1;

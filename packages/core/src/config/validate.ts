@@ -9,7 +9,7 @@ import { typeName } from "./value-type.ts";
 
 type Valid = { readonly value: unknown } | undefined;
 
-/** Validates a configuration against its schema; every issue becomes a problem at its place, and the result undefined. */
+/** Validates a configuration against its schema. Reports every issue and returns `undefined` on failure. */
 export function validate(schema: ConfigSchema, config: unknown, name: string, problems: Problems): Valid {
   const given = config ?? {};
   const result = schema["~standard"].validate(given);
@@ -25,26 +25,26 @@ export function validate(schema: ConfigSchema, config: unknown, name: string, pr
 
 function report(issue: SchemaIssue, given: unknown, schema: ConfigSchema, name: string, problems: Problems): void {
   const path = pathOf(issue);
-  const place = problems.at(...path);
+  const fieldProblems = problems.at(...path);
   const field = formatPath(path);
   if (issue.keys) {
     for (const key of issue.keys) {
       const message = `"${name}" has no field "${[...path, key].join(".")}"`;
-      place.at(key).error("MQB_CONFIG_UNKNOWN_FIELD", message, fieldHint(key, schema, path));
+      fieldProblems.at(key).error("MQB_CONFIG_UNKNOWN_FIELD", message, fieldHint(key, schema, path));
     }
     return;
   }
   const value = valueAt(given, path);
   if (value === undefined && path.length > 0) {
-    place.error("MQB_CONFIG_MISSING", `"${name}" needs the field "${field}"`);
+    fieldProblems.error("MQB_CONFIG_MISSING", `"${name}" needs the field "${field}"`);
   } else {
     const where = path.length > 0 ? `"${field}" of "${name}"` : `"${name}"`;
-    place.error("MQB_CONFIG_VALUE", `${where} is ${typeName(value)} that does not fit: ${issue.message}`);
+    fieldProblems.error("MQB_CONFIG_VALUE", `${where} is ${typeName(value)} that does not fit: ${issue.message}`);
   }
 }
 
 function fieldHint(key: string, schema: ConfigSchema, path: Path): string {
-  if (nearest(key, ["middlewares"])) return `"middlewares" stands beside the endpoint type, not inside it`;
+  if (nearest(key, ["middlewares"])) return `"middlewares" belongs next to the endpoint type, not inside it`;
   if (isRouteField(key)) return `"${key}" is a field of the route, not of an endpoint`;
   return suggest(key, knownFields(schema, path));
 }

@@ -1,9 +1,9 @@
-/** Whether a value is what YAML and JSON call a map: an object that is no list. */
+/** Returns whether `value` is a non-null object other than an array. */
 export function isMap(value: unknown): value is Record<string, unknown> {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-/** What a value is, in words: "a map", "a number", "nothing". */
+/** Describes a value's type for error messages, such as "a map" or "a number". */
 export function typeName(value: unknown): string {
   if (value === null || value === undefined) return value === null ? "null" : "nothing";
   if (Array.isArray(value)) return "a list";

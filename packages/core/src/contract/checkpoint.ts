@@ -2,21 +2,27 @@ import type { OpenContext } from "./context.ts";
 
 export type CheckpointContext = Pick<OpenContext, "route" | "log" | "clock" | "baseDir" | "openStore" | "service">;
 
-/** The position of a source as it is stored, for `mqb checkpoint`. Its route should be stopped: whoever writes last wins. */
+/** A stored source position, for `mqb checkpoint`. Stop the route before changing it: the last write wins. */
 export interface Checkpoint {
-  /** What the position is of, for people: `sqlx:orders:id`, `file:orders.jsonl:group`. Holds no secret. */
+  /** A display name without secrets, such as `sqlx:orders:id`. */
   readonly source: string;
-  /** Undefined when none is stored. Throws when one is stored that is of another source or cannot be read. */
+  /**
+   * Returns `undefined` if no position is stored.
+   * @throws If the stored position is corrupt or belongs to another source.
+   */
   read(): Promise<CheckpointValue | undefined>;
-  /** Stores a value as `read` gives it. Throws a `config` error for one that cannot be a position. */
+  /**
+   * Stores a value in the format that `read` returns.
+   * @throws A `config` error if the value is invalid.
+   */
   write(value: string): Promise<void>;
-  /** Forgets the position: the source is read from its beginning. */
+  /** Deletes the position, so that the source is read from the beginning. */
   clear(): Promise<void>;
   close?(): Promise<void>;
 }
 
 export interface CheckpointValue {
-  /** With its type: `int:3`, `text:abc`. */
+  /** The position with a type prefix, such as `int:3` or `text:abc`. */
   readonly value: string;
   /** Unix milliseconds. */
   readonly updatedAt?: number;

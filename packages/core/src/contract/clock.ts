@@ -1,8 +1,8 @@
-/** Time, as far as mqb needs it. Tests give a fake one; everything that waits goes through it. */
+/** The source of time and timers. Use it for every delay, so that tests can substitute a fake. */
 export interface Clock {
   /** Unix milliseconds. */
   now(): number;
-  /** Milliseconds that never go back, with fractions. */
+  /** Monotonic time in fractional milliseconds. */
   monotonic(): number;
   /** Calls `fn` once after `ms` milliseconds unless cancelled. Returns the cancel function. */
   timer(ms: number, fn: () => void): () => void;
@@ -17,7 +17,7 @@ export const systemClock: Clock = {
   },
 };
 
-/** Resolves `true` after `ms`, or `false` at once when the signal aborts. Never rejects, leaves no timer behind. */
+/** Resolves with `true` after `ms` milliseconds, or with `false` as soon as `signal` aborts. Never rejects. */
 export function sleep(clock: Clock, ms: number, signal?: AbortSignal): Promise<boolean> {
   if (signal?.aborted) return Promise.resolve(false);
   return new Promise((resolve) => {

@@ -1,6 +1,7 @@
 /**
- * The endpoints that are installed, by key. A plugin augments it, so that `defineConfig` completes and checks exactly
- * those: `declare module "@mqb/core/plugin" { interface EndpointConfigs { file: FileConfig } }`.
+ * The configuration types of the installed endpoints, by key. Plugins augment it for `defineConfig`.
+ * @example
+ * declare module "@mqb/core/plugin" { interface EndpointConfigs { file: FileConfig } }
  */
 // biome-ignore lint/suspicious/noEmptyInterface: filled by plugins
 export interface EndpointConfigs {}
@@ -16,43 +17,43 @@ type OneOf<T> = {
 
 export type MiddlewareConfig = OneOf<MiddlewareConfigs> | { readonly custom: CustomConfig };
 
-/** An endpoint as written in a configuration: exactly one type key, beside an optional `middlewares` list. */
+/** An endpoint configuration: exactly one type key and an optional `middlewares` list. */
 export type EndpointConfig = (OneOf<EndpointConfigs> | { readonly custom: CustomConfig }) & {
   readonly middlewares?: readonly MiddlewareConfig[];
 };
 
 export interface CustomConfig {
   readonly name: string;
-  /** What the registered definition takes; `{}` when that is nothing. */
+  /** The component's configuration; `{}` if it has no options. */
   readonly config: unknown;
 }
 
 export type Guarantee = "at_most_once" | "at_least_once" | "effectively_once";
 
-/** A route as written in a configuration. Defaults in brackets. */
+/** A route configuration. */
 export interface RouteConfig {
   readonly input: EndpointConfig;
-  /** [`null`: discard] */
+  /** Default: `null`, which discards messages. */
   readonly output?: EndpointConfig | null;
   readonly description?: string;
-  /** Batches that are processed and published at the same time [1]. */
+  /** Maximum number of batches processed concurrently. Default: 1. */
   readonly concurrency?: number;
-  /** Most messages of a batch [512]; a cap, not a target. */
+  /** Maximum number of messages per batch. Default: the sink's preference, or 512. */
   readonly batch_size?: number;
-  /** Batches that may wait for their commit [4096]. */
+  /** Maximum number of batches waiting to be committed. Default: 4096. */
   readonly commit_concurrency_limit?: number;
-  /** How long `start` waits for both endpoints [5000]; 0 = one try that must not wait. */
+  /** Timeout for connecting both endpoints; 0 allows a single immediate attempt. Default: 5000. */
   readonly startup_timeout_ms?: number;
-  /** First pause before a reconnect [5000]; the following ones grow, also from 0. */
+  /** Initial reconnect backoff. Default: 5000. */
   readonly reconnect_interval_ms?: number;
-  /** Pause after an empty batch [10]; 0 = only yield. */
+  /** Delay after the source returns an empty batch. Default: 10. */
   readonly empty_batch_delay_ms?: number;
-  /** Lets `random_panic` work [false]. */
+  /** Enables the `random_panic` middleware. Default: `false`. */
   readonly allow_fault_injection?: boolean;
-  /** Drain: end at the first empty batch [false]. */
+  /** Ends the route at the end of input. Default: `false`. */
   readonly exit_on_empty?: boolean;
-  /** Refuse to start when the inferred guarantee is weaker. */
+  /** Fails startup if the inferred delivery guarantee is weaker. */
   readonly required_delivery?: Guarantee;
-  /** Payload bytes that may be in flight before reading pauses [64 MiB]. */
+  /** Reading pauses while this many payload bytes are in flight. Default: 64 MiB. */
   readonly max_in_flight_bytes?: number;
 }

@@ -9,33 +9,32 @@ import type { Logger } from "./log.ts";
 import type { FindService } from "./plugin.ts";
 import type { StateStore } from "./store.ts";
 
-/** What an endpoint or middleware gets when it is opened. One object per opening; valid until its `close`. */
+/** Passed to an endpoint or middleware each time it is opened. Valid until its `close` resolves. */
 export interface OpenContext {
   /** The route's name. */
   readonly route: string;
-  /** Where in the route it stands, e.g. `output.middlewares[0].dlq.endpoint`. */
+  /** The config path within the route, such as `output.middlewares[0].dlq.endpoint`. */
   readonly path: string;
   readonly side: Side;
-  /** Of an output endpoint: what it was declared to be able to do when it was checked, its middlewares worked in. */
+  /** For an output endpoint: its resolved capabilities, including changes made by its middlewares. */
   readonly declared?: OutputCapabilities;
-  /** Aborted when the start is given up, and after both ends of the route were closed: stop connecting. */
+  /** Aborted when opening times out or is canceled, and after the route has closed its endpoints. */
   readonly signal: AbortSignal;
   readonly log: Logger;
   readonly clock: Clock;
-  /** Relative paths of the configuration are relative to this folder. */
+  /** The directory that relative paths in the configuration are resolved against. */
   readonly baseDir: string;
-  /** The route ends at the first empty batch (`exit_on_empty`, `--drain`). */
+  /** The route ends at the end of input (`exit_on_empty`, `--drain`). See `endOfInput`. */
   readonly draining: boolean;
-  /** The output of the route names what it writes by source positions: stamp each message with its own (`mqb.src.*`). */
+  /** The output requires source positions: add `mqb.src.*` metadata to each message. */
   readonly positions: boolean;
-  /** For an input or its middlewares that take messages out, give them up or make several of one; counts until the close. */
+  /** Counters that an input or input middleware updates when it removes, rejects or splits messages. */
   readonly accounting: Accounting;
   /** The route's `allow_fault_injection`. */
   readonly allowFaultInjection: boolean;
   /**
-   * Kept for this place of the route from its start to its end, across reconnects: a source without a durable position
-   * remembers here how far it was acked. Values that have `Symbol.asyncDispose` are disposed of at that end, after the
-   * last close, within two seconds each: a stream that must stay open over reconnects, for instance.
+   * State for this config path that survives reconnects, such as the last acked offset. When the route ends, values
+   * that implement `Symbol.asyncDispose` are disposed, with a timeout of two seconds each.
    */
   readonly session: Map<string, unknown>;
   /**
@@ -43,42 +42,45 @@ export interface OpenContext {
    * in `session` instead of requeuing its messages. The route may still be stopped first, which disposes the session.
    */
   willReconnect(): boolean;
-  /** One value per key and bridge, made by whoever asks first: in-process topics and other shared state. */
-  local<T>(key: string, make: () => T): T;
+  /** Returns the bridge-wide value for `key`, creating it on first use. */
+  local<T>(key: string, create: () => T): T;
   /**
-   * One resource per key and bridge while somebody holds it, e.g. a client per identical connection settings (never by
-   * topic or table). Concurrent callers wait for one `make`; a failed `make` is not kept. `dispose` runs when the last
-   * holder has released.
+   * Acquires a reference-counted, bridge-wide resource, such as a client keyed by its connection settings. Concurrent
+   * callers share one creation attempt, and a failure is not cached. `dispose` runs after the last release.
    */
-  share<T>(key: string, make: () => Promise<T>, dispose: (value: T) => Promise<void>): Promise<Shared<T>>;
+  share<T>(key: string, create: () => Promise<T>, dispose: (value: T) => Promise<void>): Promise<Shared<T>>;
   /**
-   * Opens an endpoint nested in this one's configuration. `path` is relative, as of its `ChildEndpoint`. With `draining`
-   * it is read to its end: `receive` resolves empty there, or after a silence where the source does not know its end.
+   * Opens a nested source. The caller closes it.
+   * @param path Relative to this endpoint's configuration, as in `ChildEndpoint`.
+   * @param options With `draining`, the source reports `endOfInput()` even if the route is not draining.
    */
   openConsumer(endpoint: unknown, path: string | Path, options?: { readonly draining?: boolean }): Promise<Consumer>;
-  /** As `EndpointDefinition.pin` of an endpoint nested in this one's configuration; nothing where it has none. */
+  /** Calls `EndpointDefinition.pin` of a nested endpoint, if it has one. */
   pin(endpoint: unknown, path: string | Path): Promise<void>;
   openPublisher(endpoint: unknown, path: string | Path): Promise<Publisher>;
   /** Opens a state store by URL, e.g. `file:///var/lib/mqb/state.json` or `memory:`. */
   openStore(url: string): Promise<StateStore>;
-  /** The endpoint registered under a name, as written; undefined when there is none. */
+  /** Returns the raw configuration of a named endpoint, or `undefined`. */
   reference(name: string): unknown;
-  /** The expression compiler. Throws a `config` error that names the package to install when there is none. */
+  /**
+   * Returns the expression compiler.
+   * @throws A `config` error if no plugin provides one.
+   */
   expressions(): ExpressionCompiler;
   readonly service: FindService;
 }
 
-/** What a middleware gets when it is opened. */
+/** Passed to a middleware each time it is opened. */
 export interface MiddlewareContext<Capabilities> extends OpenContext {
-  /** What the end that it wraps can do; the middlewares below this one are worked in. */
+  /** The capabilities of the wrapped consumer or publisher, including inner middlewares. */
   readonly below: Capabilities;
-  /** The endpoints nested in its configuration, as its definition names them: what they were declared to be able to do. */
+  /** The resolved nested endpoints, in the order returned by `MiddlewareDefinition.children`. */
   readonly children: readonly Pick<ResolvedChild, "type" | "input" | "output" | "hints">[];
 }
 
 export type Side = "input" | "output";
 
-/** A held resource of `OpenContext.share`. */
+/** A reference acquired with `OpenContext.share`. */
 export interface Shared<T> {
   readonly value: T;
   /** Idempotent. */

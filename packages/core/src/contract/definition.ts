@@ -7,7 +7,7 @@ import type { ConfigSchema } from "./schema.ts";
 
 /** An endpoint nested in a configuration, as the user wrote it. */
 export interface ChildEndpoint {
-  /** Where it stands, relative to its owner: `endpoint`, `[0].to`; as steps where a key may hold a dot: `["cases", key]`. */
+  /** The config path relative to the parent, such as `[0].to`. Use segments if a key may contain a dot. */
   readonly path: string | readonly (string | number)[];
   readonly side: Side;
   readonly endpoint: unknown;
@@ -19,7 +19,7 @@ export interface References {
   names(): readonly string[];
 }
 
-/** A checked child with its declared capabilities; those of its middlewares are worked in. */
+/** A validated nested endpoint. Its capabilities include changes made by its middlewares. */
 export interface ResolvedChild extends ChildEndpoint {
   readonly type: string;
   readonly input?: InputCapabilities;
@@ -27,113 +27,118 @@ export interface ResolvedChild extends ChildEndpoint {
   readonly hints?: EndpointHints;
 }
 
-/** A fault or remark that a definition finds in a configuration of the right shape. */
+/** An error, warning or note about a configuration. */
 export interface Diagnostic {
-  /** A `note` says what is good to know, such as a setting without effect. */
+  /** Only an `error` prevents the route from starting. */
   readonly level: "error" | "warning" | "note";
-  /** Relative to the endpoint's or middleware's configuration; empty = the whole of it. */
+  /** Relative to the component's configuration; empty for the configuration as a whole. */
   readonly path: readonly (string | number)[];
   readonly code: string;
   readonly message: string;
   readonly hint?: string;
 }
 
-/** `expressions`: compile them in `check`, so that a wrong one is found before the start. */
+/** Passed to `check`, `capabilities` and `hints`. Compile expressions in `check` to report errors before startup. */
 export interface CheckContext extends Pick<OpenContext, "expressions" | "service"> {
   readonly side: Side;
-  /** The route's name; fills in for an absent topic, queue or collection. */
+  /** The route name, which is the default topic, queue or collection name. */
   readonly route: string;
   readonly draining: boolean;
   readonly allowFaultInjection: boolean;
-  /** Names in the `middlewares` list that it stands in or beside, in written order. */
+  /** The names of all middlewares on this endpoint, in configuration order. */
   readonly middlewares: readonly string[];
   readonly children: readonly ResolvedChild[];
 }
 
-/** What a look at a system needs to know; no route runs. `signal` aborts when nobody waits any longer. */
+/** Passed to `probe`. `signal` aborts on timeout or cancellation. */
 export type ProbeContext = Pick<
   OpenContext,
   "route" | "path" | "side" | "signal" | "log" | "clock" | "baseDir" | "service"
 >;
 
-/** One thing that `mqb doctor` has looked at. Holds no secret. */
+/** The result of one `mqb doctor` check. Must not contain secrets. */
 export interface ProbeResult {
-  /** What: `reachable`, `credentials`, `exists`, `readable`, `writable`, `space`, `clock`, …; one word. */
+  /** A one-word name, such as `reachable`, `credentials`, `exists` or `writable`. */
   readonly check: string;
   readonly ok: boolean;
-  /** What was seen, in words: `topic orders has 12 partitions`. */
+  /** The observation, such as `topic orders has 12 partitions`. */
   readonly detail: string;
-  /** What to do about it, when it is not ok. */
+  /** The remedy for a failed check. */
   readonly hint?: string;
-  /** The server's time when it was asked, Unix milliseconds: whoever shows the finding compares it with the own clock. */
+  /** The server's time in Unix milliseconds, used to detect clock skew. */
   readonly serverTime?: number;
-  /** The same text for the same file, topic or table, whoever looks at it: shows a route that reads what it writes. */
+  /** A canonical identifier of the file, topic or table, used to detect a route that reads its own output. */
   readonly identity?: string;
 }
 
-/** One side of a kind of endpoint. */
+/** The source or sink role of an endpoint type. */
 export interface EndpointSide<C, Capabilities, End> {
   capabilities(config: C, context: CheckContext): Partial<Capabilities>;
   hints?(config: C, context: CheckContext): EndpointHints;
-  /** Connects; rejects with `connection` or `config` errors. Called at start and at every reconnect. */
+  /**
+   * Connects. Called at startup and at every reconnect.
+   * @throws A `connection` error to be retried, or a `config` error to fail startup. Once a continuous route has
+   *   connected, both are retried.
+   */
   open(config: C, context: OpenContext): MaybePromise<End>;
 }
 
 /**
- * A kind of endpoint. Declared once; validation, JSON Schema, docs, URI parameters, the delivery guarantee and the
- * conformance suite all read it. The methods other than `open…` are pure and called at any time; an mqb error that
- * they throw is a problem of the configuration.
+ * An endpoint type. Validation, JSON Schema, docs, URI parameters and the delivery guarantee are derived from it. Its
+ * synchronous methods must have no side effects; an `MqbError` that they throw is reported as a diagnostic.
  */
 export interface EndpointDefinition<C = unknown> {
   readonly description: string;
   readonly schema: ConfigSchema<C>;
-  /** Other spellings of its key. */
+  /** Alternative configuration keys. */
   readonly aliases?: readonly string[];
-  /** Several plugins bring it, each with a part of what it can do (a database of `sqlx`); the first one's is taken. */
+  /** Several plugins may register this endpoint, as the SQL drivers do. The first registration is used. */
   readonly shared?: true;
   /** Composes other endpoints or shapes routing, instead of talking to a system. */
   readonly structural?: boolean;
-  /** A field that takes the route's name when it is absent. */
+  /** A field that defaults to the route name. */
   readonly nameField?: string;
   readonly input?: EndpointSide<C, InputCapabilities, Consumer>;
   readonly output?: EndpointSide<C, OutputCapabilities, Publisher>;
   /**
-   * For sources that can go on where an earlier `mqb copy --resume` ended: the configuration as written, with the fields
-   * that keep its position under `id` (a consumer group, a cursor); what the user gave wins. The same object = the source
-   * keeps its position by itself. Without an `id` (`--no-resume`): without what would read or keep a position that is
-   * optional. Throws a `config` error when this configuration cannot resume.
+   * Implements `mqb copy --resume`: returns the raw configuration plus the fields that store the position under `id`,
+   * such as a consumer group. User values take precedence. Return the same object if the source always stores its
+   * position. If `id` is `undefined` (`--no-resume`), remove the optional fields that store one.
+   * @throws A `config` error if this configuration cannot resume.
    */
   resume?(written: Readonly<Record<string, unknown>>, id: string | undefined): Readonly<Record<string, unknown>>;
-  /** For sources that keep a position outside of what they read; undefined = this configuration keeps none. Opens nothing yet. */
+  /** Returns the externally stored position, or `undefined` if this configuration has none. Does no I/O. */
   checkpoint?(config: C, context: CheckpointContext): Checkpoint | undefined;
   /**
-   * Makes the source keep everything from now on until a consumer of this configuration is opened, which begins here: a
-   * `sequence` asks it of its later phases before it reads the first one. Asked again it changes nothing. For sources that
-   * forget what nobody reads.
+   * Makes the source retain messages from now on for a consumer that opens later, for example by creating a replication
+   * slot. `sequence` calls it for its later phases. Idempotent.
    */
   pin?(config: C, context: OpenContext): Promise<void>;
-  /** The nested endpoints of a configuration, so that they are checked with it. */
+  /** Lists the nested endpoints, so that they are validated too. */
   children?(config: C, side: Side, references: References): readonly ChildEndpoint[];
-  /** Checks beyond the shape. Offline: touches no network; may look at local files only to read. */
+  /** Validates rules that the schema cannot express. May read local files, but must not use the network. */
   check?(config: C, context: CheckContext): readonly Diagnostic[];
   /**
-   * Looks whether this configuration would work, for `mqb doctor`: connects, writes and changes nothing, takes no message,
-   * leaves nothing open. What it meets is a finding, not an error: only `signal` makes it reject. Nested endpoints are
-   * looked at by themselves. At most once per endpoint and call of the command.
+   * Tests this configuration against the real system for `mqb doctor`. Must not modify or consume anything or leave a
+   * connection open. Report failures as results; reject only when `signal` aborts. Nested endpoints are probed
+   * separately.
    */
   probe?(config: C, context: ProbeContext): Promise<readonly ProbeResult[]>;
 }
 
-/** A kind of middleware: a decorator around one consumer or one publisher. A side it does not offer is a start error. */
+/**
+ * A middleware type: a decorator for a consumer, a publisher or both. Using it on an unsupported side is a config
+ * error.
+ */
 export interface MiddlewareDefinition<C = unknown> {
   readonly description: string;
   readonly schema: ConfigSchema<C>;
   readonly aliases?: readonly string[];
-  /** The middleware that undoes it on the other side, when it works on one only; for messages. */
+  /** The middleware that reverses this one on the other side. Used in error hints. */
   readonly counterpart?: string;
   input?(inner: Consumer, config: C, context: MiddlewareContext<InputCapabilities>): MaybePromise<Consumer>;
   output?(inner: Publisher, config: C, context: MiddlewareContext<OutputCapabilities>): MaybePromise<Publisher>;
-  /** What it changes in the capabilities of what it wraps; left out = nothing. */
+  /** Returns the capabilities of the wrapped consumer. Default: unchanged. */
   inputCapabilities?(inner: InputCapabilities, config: C): InputCapabilities;
   outputCapabilities?(inner: OutputCapabilities, config: C): OutputCapabilities;
   children?(config: C, side: Side, references: References): readonly ChildEndpoint[];

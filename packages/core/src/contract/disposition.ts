@@ -1,6 +1,6 @@
 import type { Message } from "../message/message.ts";
 
-/** What becomes of one received message at its source. A reply counts as an ack and carries the answer. */
+/** How a received message is settled at its source. A reply is also an ack. */
 export type Disposition =
   | { readonly type: "ack" }
   | { readonly type: "nack"; readonly error?: unknown }
@@ -18,8 +18,8 @@ export function reply(message: Message): Disposition {
 }
 
 /**
- * What became of one sent message. `filtered` and `dead_lettered` are successes that did not reach the sink: a
- * middleware took the message out; the source is acked and the loss accounting counts them apart.
+ * The result of sending one message. `filtered` and `dead_lettered` mean that a middleware diverted it; the source is
+ * acked.
  */
 export type Outcome =
   | { readonly type: "accepted" }
@@ -41,8 +41,9 @@ export function failed(error: unknown): Outcome {
 }
 
 /**
- * Puts results of a selection back into the places of the whole: `part[i]` goes to position `indices[i]`, every other
- * position gets `fill`. `part` undefined stands for `whole` results that are all `same`. For middlewares that select.
+ * Maps the results for `batch.select(indices)` back to the original batch of `size` messages.
+ * @param part The results of the selection, or `undefined` if all equal `same`.
+ * @param fill The result for messages that were not selected.
  */
 export function scatter<T>(size: number, indices: Uint32Array, part: readonly T[] | undefined, same: T, fill: T): T[] {
   const all = new Array<T>(size).fill(fill);

@@ -1,50 +1,50 @@
 import type { MessageBatch } from "../message/batch.ts";
 import type { Disposition, Outcome } from "./disposition.ts";
 
-/** A received batch and the one call that settles it. */
+/** A received batch and the function that settles it. An empty batch is valid and has no special meaning. */
 export interface Delivery {
   readonly batch: MessageBatch;
   /**
-   * Settles the batch: `undefined` = every message acked, else one disposition per message, by position. The route
-   * calls it exactly once, also for an empty batch, in the order of receipt where the consumer `orderedCommit`. Younger
-   * deliveries that were in flight are committed behind a nack too: a cumulative position must stay before it. It
-   * does not call it for what was cut off by a stop, and where commits are in order not behind one that failed: that is
-   * the source's again when the consumer is closed.
-   * Resolves when the source has taken it. Throws when it could not be taken: the route reconnects and the source
-   * delivers again.
+   * Acks or nacks the messages and resolves when the source has recorded the result.
+   *
+   * The route calls it at most once, in order of receipt if the source declares `orderedCommit`. Later deliveries are
+   * still committed after a nack, so a cumulative position must not advance past the nacked message. Deliveries
+   * abandoned at shutdown or after a failed commit are not committed; `close` must requeue them.
+   * @param dispositions One per message, by index. `undefined` acks all.
+   * @throws If the result was not recorded. The route reconnects and the source redelivers.
    */
   commit(dispositions?: readonly Disposition[]): Promise<void>;
 }
 
-/** The opened source side of an endpoint. */
+/** An open source. */
 export interface Consumer {
   /**
-   * Waits for the first message, then takes what is there without waiting, at most `max`. An empty batch means
-   * "nothing for now", and for a draining route the end. Never called again before it has settled. When `signal` aborts
-   * it stops waiting and resolves with an empty batch or rejects with the signal's reason; messages taken already are
-   * delivered or returned to the source, never lost. After a second the route no longer waits for it and closes.
-   * Throws `connection` errors to be reopened, `permanent` or `config` ones to end the route as failed, `end` when the
-   * source is finished for good. Any other error counts as `connection`.
+   * Waits for one message, then returns up to `max` without further waiting. Calls never overlap.
+   *
+   * When `signal` aborts, resolve with the available messages (possibly none) or reject with the signal's reason within
+   * one second. Messages that were already fetched must be returned or requeued.
+   * @throws `endOfInput()` when a bounded source is drained; a `connection` error to be reopened; a `permanent` or
+   *   `config` error to fail the route; an `end` error if the source has finished permanently. Other errors count as
+   *   `connection`.
    */
   receive(max: number, signal: AbortSignal): Promise<Delivery>;
-  /** Idempotent. Wakes a blocked `receive`; messages that are not acked return to the source. */
+  /** Releases resources, unblocks a pending `receive` and requeues unacked messages. Idempotent. */
   close(): Promise<void>;
   status?(): EndpointStatus;
 }
 
-/** The opened sink side of an endpoint. */
+/** An open sink. */
 export interface Publisher {
   /**
-   * Resolves when the sink has accepted. `undefined` = every message accepted, none replied; else one outcome per
-   * message, by position. Throws only when it cannot say which message failed. May be called again before an earlier
-   * call has settled, unless the endpoint asks for ordered publishing. When `signal` aborts, the route has given up
-   * waiting (grace period over): stop soon, report what is not accepted as failed.
+   * Writes a batch and resolves when the sink has accepted it. Calls overlap only if the sink declares `ordered:
+   * false`. When `signal` aborts, settle promptly and report unconfirmed messages as failed.
+   * @returns One outcome per message, by index, or `undefined` if all were accepted.
+   * @throws To fail the whole batch. An error without a kind counts as `retryable`.
    */
   send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined>;
   /**
-   * Writes what is held back; then everything accepted so far is as durable as the configuration asks for. Called before
-   * close at every orderly end, where a failure fails the route; and, while sends are pending, when nothing more comes
-   * (the source is drained, the route stops), so that none waits for company.
+   * Writes buffered messages. Called before `close` in an orderly shutdown, where a rejection fails the route, and
+   * while sends are pending if no further batch will arrive.
    */
   flush?(): Promise<void>;
   /** Idempotent. */
@@ -52,7 +52,7 @@ export interface Publisher {
   status?(): EndpointStatus;
 }
 
-/** The state of one side of a route, for status pages and `mqb status`. Holds no secret: the target is redacted. */
+/** The status of an endpoint. It is shown to operators and must not contain secrets. */
 export interface EndpointStatus {
   readonly healthy: boolean;
   /** Topic, table, path, URL without credentials. */
@@ -60,7 +60,7 @@ export interface EndpointStatus {
   /** Lag, backlog or depth in messages, when known. */
   readonly pending?: number;
   readonly capacity?: number;
-  /** How far a source that knows its size has read, in one unit for both (bytes, rows). For progress; asked for rarely. */
+  /** Read progress of a source with a known size. Both values use the same unit, such as bytes or rows. */
   readonly progress?: { readonly position: number; readonly total: number };
   readonly error?: string;
   readonly details?: Readonly<Record<string, unknown>>;

@@ -1,9 +1,9 @@
 import type { MessageBatch } from "../message/batch.ts";
 import type { Message } from "../message/message.ts";
 
-/** Which messages of a batch a predicate is true for. */
+/** The result of applying a predicate to a batch. */
 export interface Matches {
-  /** Positions in ascending order. */
+  /** Indices of the matching messages, ascending. */
   readonly matched: Uint32Array;
   /** Messages that the expression could not be evaluated for; they are not in `matched`. */
   readonly failed?: readonly { readonly index: number; readonly error: unknown }[];
@@ -11,47 +11,53 @@ export interface Matches {
 
 export interface Predicate {
   test(batch: MessageBatch): Matches;
-  /** Payload fields and metadata (`meta.x`) that it reads and a message has not. To explain what became of messages, not for every one. */
+  /** Lists the referenced payload fields and metadata keys (`meta.x`) that a message lacks. For diagnostics only. */
   absent?(batch: MessageBatch, index: number): readonly string[];
 }
 
-/** Computes one value from a message, as JSON bytes that keep every digit. Throws a `permanent` error. */
+/** Computes a value from a message as lossless JSON. Evaluation failures are `permanent` errors. */
 export interface Evaluator {
   evaluate(message: Message): Uint8Array;
-  /** The same for messages of a batch: `begin` turns to it, `write` appends the value of one. What a `write` that throws has appended is the caller's to take back. */
+  /**
+   * Batch API: `begin` selects a batch and `write` appends one message's value. If `write` throws, the caller truncates
+   * the partial output.
+   */
   begin?(batch: MessageBatch): void;
   write?(index: number, into: ByteSink): void;
 }
 
-/** Bytes that are appended one after another. */
+/** An append-only byte buffer. */
 export interface ByteSink {
-  /** How many there are; set back, the last ones are gone. */
+  /** The number of bytes written. Assign a smaller value to truncate. */
   length: number;
   byte(byte: number): void;
   put(bytes: Uint8Array): void;
-  /** The same for bytes that never change: they may be known again by the object that they are. */
+  /** Like `put`, for immutable bytes that may be cached by identity. */
   constant(bytes: Uint8Array): void;
   copy(from: Uint8Array, start: number, end: number): void;
   ascii(text: string): void;
 }
 
-/**
- * Computes a value from a message and from values that stand beside it. Values are the compiler's own, so that a state that is
- * computed with again need not become JSON in between.
- */
+/** Computes a value from a message and variables. Values are opaque, so state needs no serialization between calls. */
 export interface Computation {
-  /** `given` are the values of the names that it was compiled with, by position. Throws a `permanent` error. */
+  /**
+   * @param given The variable values, in the order of the names passed to the compiler.
+   * @throws A `permanent` error if evaluation fails.
+   */
   compute(batch: MessageBatch, index: number, given: readonly unknown[]): unknown;
-  /** The value as JSON, as messages carry it; `exact` = with every digit, to be computed with again. */
+  /** Serializes a value as JSON. `exact` preserves full precision. */
   write(value: unknown, exact?: boolean): string;
-  /** The value of JSON. Throws when it is none. */
+  /**
+   * Parses a value.
+   * @throws If the JSON is invalid.
+   */
   read(json: Uint8Array): unknown;
 }
 
-/** The expression language, brought by a plugin. All compile once at start and throw `config` errors with a position. */
+/** The expression language, provided by a plugin. Syntax errors are `config` errors with a source position. */
 export interface ExpressionCompiler {
   predicate(source: string): Predicate;
   evaluator(source: string): Evaluator;
-  /** `given` names values beside the payload; they hide its fields of the same names. */
+  /** @param given Variable names. They shadow payload fields. */
   computation(source: string, given: readonly string[]): Computation;
 }

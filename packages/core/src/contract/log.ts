@@ -1,10 +1,10 @@
-/** Where mqb says what it does. Fields must not hold payloads or secrets. Hosts pass their own; the default is silent. */
+/** The logging interface. Messages and fields must not contain payloads or secrets. */
 export interface Logger {
   debug(message: string, fields?: LogFields): void;
   info(message: string, fields?: LogFields): void;
   warn(message: string, fields?: LogFields): void;
   error(message: string, fields?: LogFields): void;
-  /** The log of a module, where a host sets levels by module. Endpoints and middlewares get theirs, by their key. */
+  /** Returns a child logger for per-module levels. Each endpoint and middleware gets one named after its key. */
   module?(name: string): Logger;
 }
 

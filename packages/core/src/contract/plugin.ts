@@ -5,31 +5,31 @@ import type { MaybePromise } from "./maybe-promise.ts";
 import type { StateStore } from "./store.ts";
 import type { SchemeDefinition } from "./uri.ts";
 
-/** The version of these contracts. Raised by a change that old plugins do not survive; core takes it and the one before. */
+/** The plugin API version. It increases with every breaking change. */
 export const API_VERSION = 1;
 
-/** What a store gets when it is opened; in `local` is what stores of one name share. */
+/** Passed to a state store when it is opened. */
 export type StoreContext = Pick<OpenContext, "log" | "clock" | "baseDir" | "local">;
 
-/** A kind of state store, found by the scheme of its URL. */
+/** A state store type, selected by URL scheme. */
 export interface StoreDefinition {
   readonly description: string;
-  /** Survives the end of the process. */
+  /** Whether the state survives a process restart. */
   readonly durable: boolean;
   open(url: string, context: StoreContext): MaybePromise<StateStore>;
-  /** As `probe` of an endpoint. Fields that hold such a URL are marked `"x-mqb-store": true` in the schema's metadata. */
+  /** See `EndpointDefinition.probe`. Called for config fields annotated with `"x-mqb-store": true`. */
   probe?(url: string, context: Pick<StoreContext, "baseDir" | "clock">): Promise<readonly ProbeResult[]>;
 }
 
-/** What plugins do for each other, by name. Whoever defines the contract of one augments it. */
+/** Services that plugins provide to each other, by name. The package that defines a service augments this interface. */
 // biome-ignore lint/suspicious/noEmptyInterface: filled by packages
 export interface PluginServices {}
 
-/** Finds a service; undefined when no plugin brings it. */
+/** Returns a service, or `undefined` if no plugin provides it. */
 export type FindService = <K extends keyof PluginServices>(name: K) => PluginServices[K] | undefined;
 
 export interface PluginDefinition {
-  /** The package's name, for messages. */
+  /** The package name, used in error messages. */
   readonly name: string;
   readonly apiVersion: number;
   readonly endpoints?: Readonly<Record<string, EndpointDefinition>>;
@@ -41,7 +41,7 @@ export interface PluginDefinition {
   readonly services?: Partial<PluginServices>;
 }
 
-/** A plugin as a value; made by `definePlugin`, recognised by its brand so that two copies of core agree. */
+/** The result of `definePlugin`. It is branded, so that other copies of core recognize it. */
 export interface Plugin extends PluginDefinition {
   readonly [PLUGIN_BRAND]: true;
 }

@@ -23,32 +23,40 @@ export interface SchemaIssue {
   readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
   /** Set by zod for unknown keys; the path then names the object that holds them. */
   readonly keys?: readonly string[];
-  /** Set by zod: what kind of issue it is. */
+  /** Set by zod: the issue type. */
   readonly code?: string;
-  /** Set by zod when a value fits none of several forms: the issues of each, their paths from the value. */
+  /** Set by zod for a failed union: the issues of each variant, with paths relative to the value. */
   readonly errors?: readonly (readonly SchemaIssue[])[];
-  /** Set by zod: the values that there are. */
+  /** Set by zod: the allowed values. */
   readonly values?: readonly unknown[];
 }
 
 /**
- * A JSON Schema node, as far as mqb looks into it. Annotations come from the schema's metadata: `secret: true` (never
- * shown), `"x-mqb-endpoint": "input" | "output" | "same"` (an endpoint stands here, of that side or of its owner's),
- * `"x-mqb-default-batch-size"`. What `mqb check` warns of is declared in the same way:
+ * The subset of JSON Schema that mqb reads. Schema metadata may add these annotations, most of them for `mqb check`.
  *
- * - of a field: `"x-mqb-side": "input" | "output"` (works on that side only), `"x-mqb-template": true` (message templates are
- *   filled in), `"x-mqb-file": true` (names a file), `"x-mqb-listens": { side?, when?, apart? }` (an address to listen on: on
- *   that side, with that flag; shared by endpoints that differ in one of the fields `apart`), `"x-mqb-elsewhere": { value: text }`
- *   (what to say about a value that another endpoint takes), `"x-mqb-text-hint": hint` (what to write instead of a text),
- *   `"x-mqb-waits": true` (milliseconds that a send may wait in it), `"x-mqb-gives-up": true` (milliseconds that a send may take);
- * - of a whole configuration: `"x-mqb-source": { named, alike?, alone?, apart?, otherwise?, instead? }` (the fields that name
- *   what is read, those that all readers set alike, flags with which one takes away what others read, fields in which readers
- *   must differ, what these are where they are left out, and all of this once the field `when` is set),
- *   `"x-mqb-order": [{ side, others, handles: "before" | "after", otherwise, level? }]` (its place in a `middlewares` list),
- *   `"x-mqb-inside": [{ others, unless?: { field: value }, otherwise }]` (not around these endpoints, but in them),
- *   `"x-mqb-sets": [metadata keys]`, `"x-mqb-identity": field` (what makes two messages the same; the id when it is
- *   left out), `"x-mqb-defeats": { field of the endpoint: why }`, `"x-mqb-one-worker": why`, `"x-mqb-answers": true` (answers
- *   the sender of a message).
+ * On a field:
+ * - `secret: true`: the value is redacted.
+ * - `x-mqb-endpoint`: a nested endpoint; `"input"`, `"output"` or `"same"` (the parent's side).
+ * - `x-mqb-side`: the only side on which the field applies.
+ * - `x-mqb-template`, `x-mqb-file`, `x-mqb-store`: a message template, file path or state store URL.
+ * - `x-mqb-listens: { side?, when?, apart? }`: a listen address (on `side`, if flag `when` is set). Endpoints can share
+ *   it if they differ in an `apart` field.
+ * - `x-mqb-elsewhere: { value: hint }`: hints for values that belong to another endpoint type.
+ * - `x-mqb-text-hint`: the hint shown if a string is given.
+ * - `x-mqb-waits`, `x-mqb-gives-up`: a send delay or send timeout in milliseconds.
+ *
+ * On a configuration:
+ * - `x-mqb-default-batch-size`: the sink's preferred batch size.
+ * - `x-mqb-source`: detects conflicting readers. `named` fields identify the source, `alike` fields must match, `alone`
+ *   flags need exclusive access, `apart` fields must differ, `otherwise` gives their defaults, and `instead` replaces
+ *   these rules if its field `when` is set.
+ * - `x-mqb-order: [{ side, others, handles, otherwise, level? }]`: required order relative to other middlewares.
+ * - `x-mqb-inside: [{ others, unless?, otherwise }]`: belongs inside these endpoints rather than around them.
+ * - `x-mqb-sets`: the metadata keys that it sets.
+ * - `x-mqb-identity`: the field that defines message identity (default: the message id).
+ * - `x-mqb-defeats: { field: reason }`: endpoint fields that it makes ineffective.
+ * - `x-mqb-one-worker`: the reason why it needs `concurrency: 1`.
+ * - `x-mqb-answers: true`: it replies to the sender.
  */
 export interface JsonSchema {
   readonly type?: string | readonly string[];
@@ -61,7 +69,7 @@ export interface JsonSchema {
   readonly [keyword: string]: unknown;
 }
 
-/** The JSON Schema (draft 2020-12) of what a user may write, or undefined when the schema's library cannot say it. */
+/** Returns the input JSON Schema (draft 2020-12), or `undefined` if the schema library cannot generate it. */
 export function jsonSchemaOf(schema: ConfigSchema): JsonSchema | undefined {
   return schema["~standard"].jsonSchema?.input({ target: "draft-2020-12" }) as JsonSchema | undefined;
 }

@@ -1,4 +1,4 @@
-/** One stored value. The version is the store's own text; it changes with every write of the key. */
+/** A stored value. `version` is an opaque string that changes with every write of the key. */
 export interface StateEntry {
   readonly key: string;
   readonly value: Uint8Array;
@@ -10,27 +10,27 @@ export interface StateEntry {
 export interface StateWrite {
   readonly key: string;
   readonly value: Uint8Array;
-  /** Write only when the stored version is this one; `null` = only when the key is absent. Left out = always. */
+  /** Compare-and-set condition: the required version, or `null` if the key must not exist. Default: unconditional. */
   readonly expectedVersion?: string | null;
   readonly expiresAt?: number;
 }
 
-/** `written` with the new version, or `conflict` with the entry that is there instead (undefined: the key is absent). */
+/** The new version, or on conflict the current entry (`undefined` if the key does not exist). */
 export type WriteResult =
   | { readonly type: "written"; readonly version: string }
   | { readonly type: "conflict"; readonly current?: StateEntry };
 
 /**
- * State that outlives a process: checkpoints, deduplication, aggregation, leases. Keys are any text of at most 255
- * characters. Every method may be called concurrently. Failures are thrown as `connection` or `permanent` errors; a
- * write that has resolved survives a `kill -9`, unless the store says otherwise (`memory:`).
+ * A key-value store for checkpoints, deduplication, aggregation and leases. Keys are strings of at most 255 characters.
+ * Methods may be called concurrently and throw `connection` or `permanent` errors. In a durable store, a completed
+ * write survives a crash of the process.
  */
 export interface StateStore {
   /** One result per key, by position; `undefined` where the key is absent or expired. */
   getMany(keys: readonly string[]): Promise<readonly (StateEntry | undefined)[]>;
   /** One result per write, by position. Writes of one call that name the same key are applied in order. */
   putMany(writes: readonly StateWrite[]): Promise<readonly WriteResult[]>;
-  /** Absent keys are no error. */
+  /** Ignores keys that do not exist. */
   deleteMany(keys: readonly string[]): Promise<void>;
   /** Idempotent. */
   close(): Promise<void>;

@@ -27,14 +27,14 @@ const [config, connection, permanent, retryable] = [
 export const coreErrors = defineErrors("MQB_CORE", {
   NOT_A_PLUGIN: config<{ what: string }>(
     (p) => `${p.what} is not an mqb plugin`,
-    "its default export must be made by definePlugin of @mqb/core/plugin",
+    "its default export must be created with definePlugin from @mqb/core/plugin",
   ),
   API_VERSION: config<{ plugin: string; offered: unknown; wanted: string }>(
-    (p) => `plugin ${p.plugin} is made for plugin API version ${p.offered}; this mqb takes ${p.wanted}`,
-    (p) => `install a version of ${p.plugin} that fits this mqb, or update mqb`,
+    (p) => `plugin ${p.plugin} requires plugin API version ${p.offered}; this mqb supports ${p.wanted}`,
+    (p) => `install a version of ${p.plugin} that is compatible with this mqb, or update mqb`,
   ),
   DUPLICATE_NAME: config<{ what: string; name: string; first: string; second: string }>(
-    (p) => `the ${p.what} "${p.name}" is offered by two plugins: ${p.first} and ${p.second}`,
+    (p) => `the ${p.what} "${p.name}" is provided by two plugins: ${p.first} and ${p.second}`,
     "remove one of them, or list the one you want under `plugins`",
   ),
   BAD_PLUGIN: config<{ plugin: string; reason: string }>((p) => `plugin ${p.plugin} cannot be registered: ${p.reason}`),
@@ -55,8 +55,8 @@ export const coreErrors = defineErrors("MQB_CORE", {
     (p) => `no route named "${p.route}"; there are: ${p.known.join(", ") || "none"}`,
   ),
   ALREADY_STARTED: config<{ route: string }>(
-    (p) => `route "${p.route}" was started already`,
-    "make a new route to run it again",
+    (p) => `route "${p.route}" has already been started`,
+    "create a new route to run it again",
   ),
   START_TIMEOUT: connection<{ route: string; ms: number; waitingFor: string }>(
     (p) => `route "${p.route}" did not start in time: ${p.waitingFor} was not connected within ${p.ms} ms`,
@@ -65,7 +65,7 @@ export const coreErrors = defineErrors("MQB_CORE", {
   END_OF_INPUT: kind("end")<object>(() => "the input has no more messages"),
   STOPPED: connection<{ route: string }>((p) => `route "${p.route}" is stopping`),
   GRACE_OVER: connection<{ route: string; ms: number }>(
-    (p) => `route "${p.route}" was cut off: it had not finished within its grace period of ${p.ms} ms`,
+    (p) => `route "${p.route}" was aborted: it did not finish within its grace period of ${p.ms} ms`,
   ),
   FLUSH_FAILED: permanent<{ route: string }>(
     (p) => `the output of route "${p.route}" could not be flushed, so the last messages may not be durable`,
@@ -81,16 +81,16 @@ export const coreErrors = defineErrors("MQB_CORE", {
     (p) => `the handler of route "${p.route}" returned ${p.what}`,
     "a handler returns nothing (acknowledge), a Message (publish it), or a promise of one of these",
   ),
-  NOT_BYTES: permanent<{ what: string }>((p) => `the payload of a message is bytes or a text, not ${p.what}`),
+  NOT_BYTES: permanent<{ what: string }>((p) => `a message payload must be bytes or a string, not ${p.what}`),
   OUTCOME_COUNT: connection<{ endpoint: string; sent: number; got: number }>(
     (p) => `${p.endpoint} returned ${p.got} outcomes for ${p.sent} messages`,
-    "this is a fault of the connector; the messages are sent again",
+    "this is a bug in the connector; the messages will be resent",
   ),
   INPUT_UNRESPONSIVE: connection<{ input: string; ms: number }>(
-    (p) => `the input "${p.input}" did not answer within ${p.ms} ms after it was told to stop waiting`,
+    (p) => `the input "${p.input}" did not answer within ${p.ms} ms after its read was aborted`,
   ),
   DRAIN_GAVE_UP: connection<{ route: string; reconnects: number }>(
-    (p) => `route "${p.route}" gave up its drain after ${p.reconnects} reconnects`,
+    (p) => `route "${p.route}" failed to drain after ${p.reconnects} reconnects`,
   ),
   GUARANTEE: config<{ required: string; level: string; reason: string; setting: string | undefined }>(
     (p) => `required_delivery is ${p.required}, but this route is ${p.level}: ${p.reason}`,
@@ -105,6 +105,6 @@ export const coreErrors = defineErrors("MQB_CORE", {
     "install @mqb/expression",
   ),
   ASYNC_SCHEMA: config<{ what: string }>(
-    (p) => `the configuration schema of ${p.what} answers with a promise; it must be synchronous`,
+    (p) => `the configuration schema of ${p.what} returned a promise; it must be synchronous`,
   ),
 });

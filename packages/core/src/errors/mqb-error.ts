@@ -1,11 +1,12 @@
 /**
- * What an error makes the route do.
- * - `retryable`: the message may go through later: `retry` sends it again, without `retry` it is nacked.
- * - `permanent`: this message never goes through: `dlq` takes it, else it is logged, counted and dropped. From a
- *   consumer: the route ends as failed.
- * - `connection`: the endpoint is out of reach: never dead-lettered, the route closes both ends and reconnects.
- * - `config`: the configuration is wrong: the route refuses to start and never reconnects.
- * - `end`: the source is finished for good (consumers only).
+ * Determines how the route reacts to an error.
+ * - `retryable`: a transient failure. `retry` resends the message; otherwise it is nacked.
+ * - `permanent`: the message is invalid. It is dead-lettered, or else logged, counted and dropped. From `receive`, it
+ *   fails the route.
+ * - `connection`: an environment fault that would fail any message, such as a lost connection or a revoked permission.
+ *   The message is nacked, never dead-lettered, and the route reconnects with backoff.
+ * - `config`: the configuration is invalid. The route fails, unless it was reopening an endpoint.
+ * - `end`: the source has finished or the sink accepts no more. The route completes.
  */
 export type ErrorKind = "retryable" | "permanent" | "connection" | "config" | "end";
 
@@ -13,15 +14,15 @@ const BRAND = Symbol.for("mqb.error");
 
 export interface MqbErrorOptions {
   readonly cause?: unknown;
-  /** What the reader can do about it, as a sentence. */
+  /** A remedy for the user. */
   readonly hint?: string;
-  /** Retries were made and used up: a `dlq` takes it as permanent. */
+  /** Retries are exhausted, so `dlq` treats the error as permanent. */
   readonly exhausted?: boolean;
-  /** How long the other side asked to wait before the next try. */
+  /** The retry delay requested by the server, in milliseconds. */
   readonly retryAfterMs?: number;
 }
 
-/** An error with a stable code and a kind. Recognised by its brand, so errors of another copy of core count too. */
+/** An error with a stable code and a kind. Test for it with `isMqbError`, which works across copies of core. */
 export class MqbError extends Error {
   readonly code: string;
   readonly kind: ErrorKind;
@@ -45,8 +46,8 @@ export function isMqbError(value: unknown): value is MqbError {
 }
 
 /**
- * The kind of anything thrown: that of the first mqb error in its chain of causes, else `fallback`. The kind survives
- * wrapping this way. A plain error with a boolean `retryable` member is retryable or permanent by it.
+ * Returns the kind of the first classified error in the cause chain, or `fallback`. A foreign error with a boolean
+ * `retryable` property counts as `retryable` or `permanent`.
  */
 export function kindOf(error: unknown, fallback: ErrorKind): ErrorKind {
   for (const link of chain(error)) {
@@ -67,17 +68,17 @@ export function codeOf(error: unknown): string | undefined {
   return [...chain(error)].find(isMqbError)?.code;
 }
 
-/** Whether retries were used up somewhere in the chain of causes. */
+/** Returns whether any error in the cause chain is marked `exhausted`. */
 export function isExhausted(error: unknown): boolean {
   return [...chain(error)].some((link) => isMqbError(link) && link.exhausted === true);
 }
 
-/** One line for people: the messages of the chain of causes, each said once. */
+/** Joins the messages of the cause chain, omitting duplicates. */
 export function describeError(error: unknown): string {
   const parts: string[] = [];
   for (const link of chain(error)) {
     const text = textOf(link);
-    // Whoever reports an error of the system names the call's path itself.
+    // Ignore the syscall and path suffix of Node errors: the wrapping error already names the path.
     if (!parts.some((part) => part.includes(text.replace(/, \w+ '.*'$/, "")))) parts.push(text);
   }
   return parts.length > 0 ? parts.join(": ") : inspect(error);
@@ -87,12 +88,12 @@ function textOf(link: object | string): string {
   if (typeof link === "string") return link;
   const { message, name, errors } = link as Partial<AggregateError>;
   if (typeof message === "string" && message !== "") return message;
-  // Node's failed connection to a name with several addresses: an error for each, and no text of its own.
+  // Node reports a failed connection to a multi-address host as an AggregateError without a message.
   if (Array.isArray(errors) && errors.length > 0) return errors.map(describeError).join(", ");
   return link instanceof Error ? (name ?? "Error") : inspect(link);
 }
 
-/** Anything thrown as an Error, so that causes and stacks are there. */
+/** Converts any thrown value to an `Error`. */
 export function asError(thrown: unknown): Error {
   return thrown instanceof Error || isMqbError(thrown) ? thrown : new Error(`thrown value: ${inspect(thrown)}`);
 }

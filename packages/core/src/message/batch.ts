@@ -7,72 +7,80 @@ export interface Slab {
   readonly starts: Uint32Array;
   readonly ends: Uint32Array;
   /**
-   * When set: these bytes follow each payload directly, and occur in none of them. Where also
-   * `starts[i + 1] === ends[i] + terminator.length`, a sink that ends its records in the same bytes writes the whole
-   * run with one call.
+   * A delimiter that follows every payload and occurs in none. It lets a sink with the same delimiter write contiguous
+   * payloads in one call.
    */
   readonly terminator?: Uint8Array;
-  /** Where fresh ids are written, 16 bytes for each payload at least. The source uses it again with the other bytes. */
+  /** Storage for generated ids, at least 16 bytes per payload. It is recycled with `bytes`. */
   readonly idMemory?: Uint8Array | undefined;
 }
 
-/** The id and metadata of the messages of a slab, asked for by position and only when somebody needs them. */
+/** Lazy accessors for the ids and metadata of a slab's messages. */
 export interface SlabFields {
-  /** The id that the message came with; `undefined` = it has none and gets a fresh one. */
+  /** Returns the message's id, or `undefined` to have one generated. */
   id?(index: number): MessageId | undefined;
-  /** Writes the 36 characters of that id as ASCII; false when there is none. For ids that lie somewhere as bytes. */
+  /** Writes the id as 36 ASCII bytes. Returns `false` if the message has none. */
   writeId?(index: number, into: Uint8Array, at: number): boolean;
   /** Metadata of this one message, without `shared`. */
   metadata?(index: number): Metadata | undefined;
 }
 
 /**
- * An ordered group of messages; what travels through a route. Reads as messages, made when first asked for, or on the
- * hot path as bytes. Immutable: what changes messages makes a new batch, what removes some uses `select`.
+ * An immutable, ordered group of messages. Prefer `payload`, `id` and `metadata` on hot paths: `at` and iteration may
+ * allocate a `Message` each.
  */
 export interface MessageBatch extends Iterable<Message> {
   readonly length: number;
-  /** The message at a position: the same object every time. Throws a RangeError outside of the batch. */
+  /**
+   * Returns the message at `index`, the same object on every call.
+   * @throws RangeError if `index` is out of bounds.
+   */
   at(index: number): Message;
-  /** The payload at a position: a view, no copy, no message made. */
+  /** Returns a view of the payload at `index`. Do not modify it. */
   payload(index: number): Uint8Array;
-  /** The id at a position: the same every time; a fresh one is made when the message came without. */
+  /** Returns the id at `index`, generating it on first access if necessary. */
   id(index: number): MessageId;
-  /** Writes the 36 characters of the id as ASCII, without making a text of it. Batches that keep ids as texts have none. */
+  /** Optional fast path: writes the id as 36 ASCII bytes without allocating a string. */
   writeId?(index: number, into: Uint8Array, at: number): void;
-  /** The 16 bytes of each id, one after another, where none of the messages came with one. Not to be written to. */
+  /** Optional fast path: all ids as 16 read-only bytes each, if all of them are generated. */
   idBytes?(): Uint8Array | undefined;
-  /** The metadata at a position, `shared` included. */
+  /** Returns the metadata at `index`, including `shared`. */
   metadata(index: number): Metadata;
-  /** Metadata that every message of the batch has, held once. */
+  /** Metadata common to all messages. */
   readonly shared?: Metadata;
   /** Sum of the payload lengths, for limits. */
   readonly byteLength: number;
-  /** The messages at these positions, in this order; shares the slab and the message objects. */
+  /** Returns a batch of the messages at `indices`, in that order, without copying payloads. */
   select(indices: Uint32Array): MessageBatch;
 }
 
-/** A batch of message objects. `shared` promises metadata that all of them carry already. */
+/**
+ * Creates a batch.
+ * @param shared Metadata that every message already contains.
+ */
 export function batchOf(messages: readonly Message[], shared?: Metadata): MessageBatch {
   return new ListBatch(messages, shared);
 }
 
-/** A batch over a slab; `fields` gives ids and metadata when asked, `shared` is added to each message's metadata. */
+/** Creates a batch backed by a slab. `shared` is added to each message's metadata. */
 export function slabBatch(slab: Slab, fields?: SlabFields, shared?: Metadata): MessageBatch {
   return new SlabBatch(slab, fields, shared);
 }
 
-/** For `slabBatch`: ids and metadata of messages whose payloads have changed; `kept` are the positions that are left, undefined = all. */
+/**
+ * Reuses the ids and metadata of `batch` for new payloads.
+ * @param kept The indices of the remaining messages. Default: all.
+ */
 export function fieldsFrom(batch: MessageBatch, kept?: Uint32Array): SlabFields {
-  const placeOf = (index: number): number => (kept ? kept[index]! : index);
+  const sourceIndex = (index: number): number => (kept ? kept[index]! : index);
   const writeId = (index: number, into: Uint8Array, at: number): boolean => {
-    batch.writeId!(placeOf(index), into, at);
+    batch.writeId!(sourceIndex(index), into, at);
     return true;
   };
   return {
-    id: (index) => batch.id(placeOf(index)),
+    id: (index) => batch.id(sourceIndex(index)),
     metadata(index) {
-      const metadata = batch.metadata(placeOf(index));
+      const metadata = batch.metadata(sourceIndex(index));
       return metadata === batch.shared ? undefined : metadata;
     },
     ...(batch.writeId && { writeId }),
@@ -100,7 +108,7 @@ class ListBatch implements MessageBatch {
 
   at(index: number): Message {
     const message = this.messages[index];
-    if (message === undefined) throw outside(index, this.messages.length);
+    if (message === undefined) throw outOfBounds(index, this.messages.length);
     return message;
   }
 
@@ -138,7 +146,7 @@ class SlabBatch implements MessageBatch, MessageSource {
   private readonly fields: SelectedFields | undefined;
   private made: (Message | undefined)[] | undefined;
   private ids: (MessageId | undefined)[] | undefined;
-  /** Ids of the messages that came without. */
+  /** Generated ids for messages that have none. */
   private fresh: FreshIds | undefined;
   private bytes = -1;
 
@@ -159,12 +167,12 @@ class SlabBatch implements MessageBatch, MessageSource {
     const made = (this.made ??= new Array<Message | undefined>(this.length));
     const message = made[index];
     if (message) return message;
-    if (!(index >= 0 && index < this.length)) throw outside(index, this.length);
+    if (!(index >= 0 && index < this.length)) throw outOfBounds(index, this.length);
     return (made[index] = this.fields?.message?.(index) ?? Message.in(this, index));
   }
 
   payload(index: number): Uint8Array {
-    if (!(index >= 0 && index < this.length)) throw outside(index, this.length);
+    if (!(index >= 0 && index < this.length)) throw outOfBounds(index, this.length);
     return this.unsafeSlab.bytes.subarray(this.unsafeSlab.starts[index]!, this.unsafeSlab.ends[index]!);
   }
 
@@ -191,7 +199,7 @@ class SlabBatch implements MessageBatch, MessageSource {
     return own && own.size > 0 ? new Map([...this.shared, ...own]) : this.shared;
   }
 
-  /** Messages and ids stay those of this batch. */
+  /** The selection shares this batch's message objects and ids. */
   select(indices: Uint32Array): MessageBatch {
     const fields: SelectedFields = {
       message: (index) => this.at(indices[index]!),
@@ -216,7 +224,7 @@ function slabOf(whole: Slab, indices: Uint32Array): Slab {
   const ends = new Uint32Array(indices.length);
   for (let i = 0; i < indices.length; i++) {
     const at = indices[i]!;
-    if (at >= whole.starts.length) throw outside(at, whole.starts.length);
+    if (at >= whole.starts.length) throw outOfBounds(at, whole.starts.length);
     starts[i] = whole.starts[at]!;
     ends[i] = whole.ends[at]!;
   }
@@ -229,6 +237,6 @@ function sumLengths({ starts, ends }: Slab): number {
   return sum;
 }
 
-function outside(index: number, length: number): RangeError {
+function outOfBounds(index: number, length: number): RangeError {
   return new RangeError(`no message ${index} in a batch of ${length}`);
 }

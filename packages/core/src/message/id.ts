@@ -8,8 +8,8 @@ const UUID = /^(\{|urn:uuid:|)([0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[
 const MAX = (1n << 128n) - 1n;
 
 /**
- * Makes UUIDs of version 7: 48 bits of Unix milliseconds, a 12-bit counter that keeps the ids of one millisecond in
- * order (RFC 9562, method 1), 62 random bits. Ids of one generator never go backwards, also when the clock does.
+ * Generates UUIDv7 values: 48 bits of Unix milliseconds, a 12-bit counter (RFC 9562, method 1) and 62 random bits. They
+ * increase even if the system clock goes backwards.
  */
 export class IdGenerator {
   private readonly pool = new Uint8Array(8 * 1024);
@@ -31,7 +31,7 @@ export class IdGenerator {
     return `${this.prefix}${HEX[0x70 | (c >> 8)]}${HEX[c & 0xff]}-${HEX[0x80 | (p[at]! & 0x3f)]}${HEX[p[at + 1]!]}-${HEX[p[at + 2]!]}${HEX[p[at + 3]!]}${HEX[p[at + 4]!]}${HEX[p[at + 5]!]}${HEX[p[at + 6]!]}${HEX[p[at + 7]!]}`;
   }
 
-  /** The bytes of `count` ids, 16 each, in ascending order; in `memory`, which has room for them, when it is given. */
+  /** Generates `count` ascending ids of 16 bytes each, in `memory` if provided. */
   many(count: number, memory?: Uint8Array): Uint8Array {
     const bytes = memory?.subarray(0, 16 * count) ?? new Uint8Array(16 * count);
     const words = new DataView(bytes.buffer, bytes.byteOffset);
@@ -55,10 +55,10 @@ export class IdGenerator {
   }
 }
 
-// One generator a process, so that fresh ids of all routes are in order; its state is not observable otherwise.
+// A single generator keeps ids ordered across routes.
 const generator = new IdGenerator();
 
-/** A fresh id (UUIDv7), in ascending order within the process. */
+/** Generates a UUIDv7. Ids ascend within the process. */
 export function freshId(): MessageId {
   return generator.next();
 }
@@ -66,7 +66,7 @@ export function freshId(): MessageId {
 const DIGITS = Buffer.from("0123456789abcdef");
 const HYPHEN = 45;
 
-/** Fresh ids that are made together and become texts only when somebody asks: for batches. */
+/** Ids generated in bulk and formatted on demand. */
 export class FreshIds {
   readonly bytes: Uint8Array;
 
@@ -91,7 +91,10 @@ export class FreshIds {
   }
 }
 
-/** The id that 16 big-endian bytes stand for. Throws a TypeError for another length. */
+/**
+ * Converts 16 big-endian bytes to an id.
+ * @throws TypeError for any other length.
+ */
 export function idFromBytes(bytes: Uint8Array): MessageId {
   if (bytes.length !== 16) throw new TypeError(`a message id has 16 bytes, not ${bytes.length}`);
   let hex = "";
@@ -104,16 +107,18 @@ export function idToBytes(id: MessageId): Uint8Array {
   return Buffer.from(id.replaceAll("-", ""), "hex");
 }
 
-/** The id of a number of 0 to 2^128 - 1. Throws a RangeError outside of it. */
+/**
+ * Converts an unsigned 128-bit integer to an id.
+ * @throws RangeError if it is out of range.
+ */
 export function idFromBigInt(value: bigint): MessageId {
   if (value < 0n || value > MAX) throw new RangeError(`a message id is a number of 128 bits, not ${value}`);
   return hyphenate(value.toString(16).padStart(32, "0"));
 }
 
 /**
- * Reads an id that somebody else wrote: UUID text (hyphenated, also in braces or after `urn:uuid:`, or 32 hex digits),
- * `0x` hex or decimal digits of at most 128 bits. Any other text becomes its FNV-1a hash of 128 bits, so that foreign ids
- * stay the same at every reading.
+ * Parses an external id: a UUID (hyphenated, braced, `urn:uuid:` or 32 hex digits), or a `0x` hex or decimal integer of
+ * at most 128 bits. Any other string is mapped deterministically by `hashId`.
  */
 export function idFromText(text: string): MessageId {
   const uuid = UUID.exec(text);
@@ -125,7 +130,7 @@ export function idFromText(text: string): MessageId {
   return value <= MAX ? idFromBigInt(value) : hashId(text);
 }
 
-/** The FNV-1a hash of 128 bits over the UTF-8 bytes of a text, as an id. */
+/** Derives an id from the 128-bit FNV-1a hash of a UTF-8 string. */
 export function hashId(text: string): MessageId {
   let hash = 0x6c62272e07bb014262b821756295c58dn;
   for (const byte of Buffer.from(text)) hash = ((hash ^ BigInt(byte)) * 0x0000000001000000000000000000013bn) & MAX;

@@ -3,13 +3,13 @@ import { coreErrors } from "../errors/errors.ts";
 import type { MessageBatch } from "./batch.ts";
 import { freshId, type MessageId } from "./id.ts";
 
-/** Text attached to a message: header-like pairs, in the order in which they were set. */
+/** String key-value pairs in insertion order, comparable to headers. */
 export type Metadata = ReadonlyMap<string, string>;
 
-/** No metadata. Shared, so never changed. */
+/** The shared empty metadata. Do not modify it. */
 export const NO_METADATA: Metadata = new Map();
 
-/** What `Message.with` changes; what is left out stays. */
+/** Changes for `Message.with`. Omitted properties are unchanged. */
 export interface MessageChanges {
   readonly payload?: Uint8Array;
   /** Pairs to set; `undefined` removes a key. */
@@ -17,12 +17,13 @@ export interface MessageChanges {
   readonly id?: MessageId;
 }
 
-/** Where a message that lies in a batch finds its parts when somebody asks for them. */
+/** Provides the parts of a message that is backed by a batch. */
 export type MessageSource = Pick<MessageBatch, "payload" | "id" | "metadata">;
 
 /**
- * One message: an id, payload bytes and metadata. Immutable: `with` makes a changed copy that keeps the id.
- * Its parts are made when they are first asked for: a fresh id (UUIDv7) if it came without one, an empty metadata map.
+ * An immutable message: an id, payload bytes and metadata. A missing id is generated (UUIDv7) on first access.
+ * @example
+ * const message = new Message('{"id":1}').with({ metadata: { kind: "order" } });
  */
 export class Message {
   private bytes: Uint8Array | undefined;
@@ -31,7 +32,7 @@ export class Message {
   private source: MessageSource | undefined;
   private index = 0;
 
-  /** Throws a `permanent` error for a payload that is neither bytes nor a text. */
+  /** @throws A `permanent` error if the payload is neither bytes nor a string. */
   constructor(payload: Uint8Array | string, metadata?: Metadata, id?: MessageId) {
     if (typeof payload !== "string" && (payload as Uint8Array | undefined)?.BYTES_PER_ELEMENT !== 1)
       throw coreErrors.NOT_BYTES({ what: typeName(payload) });
@@ -67,7 +68,10 @@ export class Message {
     return asBuffer(this.payload).toString("utf8");
   }
 
-  /** The payload parsed by `JSON.parse`, with its rounding of large numbers. Throws a SyntaxError when it is not JSON. */
+  /**
+   * Parses the payload with `JSON.parse`, which rounds integers above 2^53.
+   * @throws SyntaxError if the payload is not JSON.
+   */
   json(): unknown {
     return JSON.parse(this.text());
   }
@@ -88,8 +92,8 @@ export class Message {
   }
 
   /**
-   * A copy that owns its bytes. A message of a slab keeps the whole slab in memory: whoever keeps single messages for
-   * longer than their batch (deduplication, joins, queues of failed messages) keeps detached ones.
+   * Returns a copy that owns its bytes. Use it to retain a message after its batch is settled, because a payload may be
+   * a view of a much larger buffer.
    */
   detach(): Message {
     return new Message(Buffer.from(this.payload), this.metadata, this.id);

@@ -6,22 +6,22 @@ import type { SchemeDefinition } from "../contract/uri.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { checkApiVersion } from "./manifest.ts";
 
-/** What can be missing, for the hint that names a package to install. */
+/** The kinds of named components in a registry. */
 export type ComponentKind = "endpoint" | "middleware" | "store" | "scheme";
 
 export interface RegistryOptions {
-  /** The package that would bring a name, e.g. `@mqb/kafka`; undefined when nobody knows. */
+  /** Returns the package that provides a component, if known. Used for install hints. */
   readonly packageFor?: (what: ComponentKind, name: string) => string | undefined;
 }
 
-/** One registered thing, with its canonical name and its plugin's. */
+/** A definition with its canonical name and the name of its plugin. */
 export interface Registered<D> {
   readonly name: string;
   readonly plugin: string;
   readonly definition: D;
 }
 
-/** The endpoints, middlewares, stores and URI schemes that a bridge knows. A value: made from a list, never changed. */
+/** The immutable set of endpoints, middlewares, stores and URI schemes available to a bridge. */
 export interface Registry {
   readonly plugins: readonly Plugin[];
   /** By name or alias. */
@@ -36,12 +36,12 @@ export interface Registry {
   packageFor(what: ComponentKind, name: string): string | undefined;
 }
 
-/** Keys that mean something else where an endpoint or a middleware is written. */
+/** Configuration keywords that cannot be component names. */
 const RESERVED = ["middlewares", "custom"];
 
 /**
- * A registry of plugins. Each registers all of its names or none. Throws `config` errors: not a plugin, an API version
- * that core does not take, a name that two plugins offer.
+ * Creates a registry from plugins, or from modules whose default export is a plugin.
+ * @throws A `config` error for an invalid plugin, an unsupported API version or a duplicate name.
  */
 export function createRegistry(plugins: readonly unknown[], options: RegistryOptions = {}): Registry {
   const tables = {
@@ -60,7 +60,7 @@ export function createRegistry(plugins: readonly unknown[], options: RegistryOpt
     enter(tables.middleware, "middleware", plugin, plugin.middlewares);
     enter(tables.store, "state store", plugin, plugin.stores);
     enter(tables.scheme, "URI scheme", plugin, plugin.schemes);
-    // Of these only the names are of interest: the rest of a service is its own.
+    // Register only the names, so that a service's properties are not mistaken for `aliases` or `shared`.
     const services = Object.keys(plugin.services ?? {}).map((name) => [name, {}] as const);
     enter(tables.service, "service", plugin, Object.fromEntries(services));
     enter(tables.language, "language", plugin, plugin.expressions && { expressions: {} });

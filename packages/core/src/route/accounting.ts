@@ -11,7 +11,7 @@ const SETTLEMENTS = [
   "nacked",
 ] as const;
 
-/** How a received message ended. */
+/** The final state of a received message. */
 export type Settlement = (typeof SETTLEMENTS)[number];
 
 type Counts = Record<Settlement | "received" | "inFlight", number>;
@@ -29,29 +29,28 @@ export interface SourceActivity {
 }
 
 /**
- * Counts what became of every received message of a route:
- * received = delivered + replied + filtered + deduplicated + deadLettered + dropped + nacked + inFlight, always.
- * `inFlight` is counted, not computed, so that a lost message shows as an imbalance.
+ * A route's message counters. `received` always equals `inFlight` plus the sum of all settlements. `inFlight` is
+ * counted rather than derived, so that a lost message is detectable.
  */
 export class Accounting {
   private readonly counts = Object.fromEntries(
     ["received", ...SETTLEMENTS, "inFlight"].map((name) => [name, 0]),
   ) as Counts;
   private readonly parent: Accounting | undefined;
-  /** Where the causes are kept; nobody asks for them of an endpoint that is opened by itself. */
+  /** Records failure causes. `undefined` for an endpoint opened outside a route. */
   readonly drops: Drops | undefined;
   private closed = false;
   private closing = false;
   readonly source: SourceActivity;
 
-  /** A part of `parent` counts there too. */
+  /** Counts are also added to `parent`. */
   constructor(parent?: Accounting, drops = parent?.drops, source: SourceActivity = { reads: 0, acks: 0, rereads: 0 }) {
     this.parent = parent;
     this.drops = drops;
     this.source = source;
   }
 
-  /** Messages came from the source, or more of them were made out of a received one. */
+  /** Counts messages read from the source or created by splitting a message. */
   receive(count: number): void {
     if (this.closed) return;
     this.counts.received += count;
@@ -59,7 +58,7 @@ export class Accounting {
     this.parent?.receive(count);
   }
 
-  /** Messages in flight have ended this way. Called once per message, by whoever decides its end. */
+  /** Settles messages in flight. The component that decides a message's result calls it exactly once. */
   settle(settlement: Settlement, count: number): void {
     if (this.closed) return;
     this.counts[settlement] += count;
@@ -83,20 +82,22 @@ export class Accounting {
     this.closing = true;
   }
 
-  /** Messages in flight have failed for good, the first of them `id`: the route says so, and ends as failed for it. */
+  /** Logs and counts permanently failed messages. `id` identifies the first one. */
   drop(count: number, id: string, error: unknown): void {
     if (!this.closed) this.drops?.add(id, error, count);
     this.settle("dropped", count);
   }
 
-  /** What is nacked now may not have been tried, whatever its error says: no source may give a message up for that. */
+  /**
+   * The route is stopping or reconnecting. Nacks may be for unattempted messages and must not count toward a delivery
+   * limit.
+   */
   get isClosing(): boolean {
     return this.closing || this.parent?.isClosing === true;
   }
 
   /**
-   * What is in flight is given up: it returns to its source, or is lost where that takes nothing back. Whatever somebody
-   * reports after this is ignored.
+   * Settles the messages in flight as nacked, or as dropped if the source cannot redeliver. Later updates are ignored.
    */
   close(redelivers: boolean): void {
     this.settle(redelivers ? "nacked" : "dropped", this.counts.inFlight);
@@ -118,8 +119,8 @@ export class Accounting {
 }
 
 /**
- * For a source inside another one. What its middlewares take out of a batch never comes out of the outer source, which
- * counts as received what it hands on; so these messages count as received when they end.
+ * Accounting for a nested source. The outer source counts only the messages that it emits, so those removed by inner
+ * middlewares are counted as received when they are settled.
  */
 export class NestedAccounting extends Accounting {
   constructor(parent: Accounting) {

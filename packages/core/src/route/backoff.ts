@@ -1,10 +1,7 @@
 const LONGEST_MS = 10_000;
 const SHORTEST_GROWING_MS = 50;
 
-/**
- * Pauses between reconnects: the interval first, then doubled up to 10 s (or the interval, if longer), each less up to a
- * fifth. So an end that is there again is found within 10 s, and many routes do not all come at once.
- */
+/** Exponential backoff from `intervalMs` up to 10 s (or `intervalMs`, if larger), reduced by up to 20% jitter. */
 export function createBackoff(intervalMs: number): { next(): number; reset(): void } {
   let attempts = 0;
   return {

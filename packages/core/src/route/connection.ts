@@ -1,4 +1,4 @@
-import { closeEnd } from "../bridge/close.ts";
+import { closeEndpoint } from "../bridge/close.ts";
 import { type BridgeScope, type OpenScope, openConsumer, openPublisher, resolveToOpen } from "../bridge/open.ts";
 import type { Consumer, EndpointStatus, Publisher } from "../contract/endpoint.ts";
 import { coreErrors } from "../errors/errors.ts";
@@ -11,7 +11,7 @@ import { orAborted } from "./within.ts";
 
 export const NO_LOAD = { batches: 0, bytes: 0 };
 
-/** What a route gives to each of its connections. */
+/** Settings shared by all connections of a route. */
 export interface ConnectionSettings extends Omit<PumpSettings, "recycleBuffers" | "handler"> {
   readonly bridge: BridgeScope;
   readonly handler: Handler | undefined;
@@ -20,11 +20,11 @@ export interface ConnectionSettings extends Omit<PumpSettings, "recycleBuffers" 
   readonly sessions: Map<string, Map<string, unknown>>;
 }
 
-/** One connection of a route: opens both ends, pumps until something ends it, closes both. Used once. */
+/** A single connection attempt: opens the endpoints, runs a pump and closes the endpoints. */
 export class Connection {
   private readonly settings: ConnectionSettings;
   private readonly scope: OpenScope;
-  /** The lifetime of both ends: aborted when opening is given up, and after they were closed. */
+  /** Aborted when opening is canceled, and after the endpoints are closed. */
   private readonly lifetime = new AbortController();
   private readonly aborting = new AbortController();
   private willReconnect = (): boolean => false;
@@ -35,7 +35,7 @@ export class Connection {
 
   constructor(settings: ConnectionSettings) {
     this.settings = settings;
-    // A part of its own: what a cut-off connection reports late does not count.
+    // Separate counters, so that late updates from an aborted connection can be ignored.
     const accounting = new Accounting(settings.accounting);
     const { plan, bridge, sessions } = settings;
     const { exitOnEmpty: draining, allowFaultInjection } = plan.options;
@@ -78,7 +78,7 @@ export class Connection {
       this.lifetime.abort(coreErrors.START_TIMEOUT(params, lastError === undefined ? {} : { cause: lastError }));
     });
     try {
-      // The output first: nothing is read before there is a place to put it.
+      // Open the output first, so that nothing is consumed while it is unavailable.
       this.publisher = await openPublisher(plan.output, this.scope);
       const policy = this.settings.onHandlerError;
       if (policy) {
@@ -117,35 +117,35 @@ export class Connection {
     }
   }
 
-  /** Gives up opening, or stops reading and lets what is in flight finish. */
+  /** Cancels opening, or stops reading and lets the batches in flight finish. */
   stop(): void {
     if (this.pump) this.pump.stop();
     else this.lifetime.abort(coreErrors.STOPPED({ route: this.settings.plan.name }));
   }
 
-  /** Gives up what is in flight, so that a stuck end cannot hold the process. */
+  /** Abandons the batches in flight, so that a stuck endpoint cannot block shutdown. */
   abort(reason: unknown): void {
     this.aborting.abort(reason);
     this.pump?.abort(reason);
   }
 
-  /** Closes both ends, waits a bounded time for each. What was in flight is the source's again. Never rejects. */
+  /** Closes each endpoint with a timeout and settles the remaining messages. Never rejects. */
   async close(willReconnect: () => boolean): Promise<void> {
     this.willReconnect = willReconnect;
-    if (this.consumer) await closeEnd(this.consumer, "input", this.scope);
-    if (this.publisher) await closeEnd(this.publisher, "output", this.scope);
-    if (this.deadLetter) await closeEnd(this.deadLetter, "dead-letter endpoint", this.scope);
+    if (this.consumer) await closeEndpoint(this.consumer, "input", this.scope);
+    if (this.publisher) await closeEndpoint(this.publisher, "output", this.scope);
+    if (this.deadLetter) await closeEndpoint(this.deadLetter, "dead-letter endpoint", this.scope);
     const { name: route, input } = this.settings.plan;
     const redelivers = input.input!.redelivery !== "none";
     const left = this.scope.accounting.get("inFlight");
-    const lost = `route ${route}: ${left} messages were read and not delivered; the input "${input.type}" takes nothing back`;
+    const lost = `route ${route}: ${left} messages were read and not delivered; the input "${input.type}" cannot redeliver`;
     if (left > 0 && !redelivers) this.settings.bridge.log.error(lost, { route });
     this.scope.accounting.close(redelivers);
     this.lifetime.abort(coreErrors.STOPPED({ route: this.scope.route }));
   }
 }
 
-/** A status that cannot be read is an unhealthy one. */
+/** Reports an endpoint whose `status` throws as unhealthy. */
 function statusOf(end: Consumer | Publisher | undefined): EndpointStatus | undefined {
   try {
     return end?.status?.();

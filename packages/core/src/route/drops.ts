@@ -1,22 +1,19 @@
-import { getOrMake } from "../bridge/get-or-make.ts";
+import { getOrCreate } from "../bridge/get-or-create.ts";
 import type { Logger } from "../contract/log.ts";
 import { codeOf, describeError } from "../errors/mqb-error.ts";
 
-/** Messages of a route that were dropped for one cause. */
+/** The number of messages dropped or rejected with one error code. */
 export interface DropCount {
   readonly code: string;
   readonly count: number;
-  /** What the first of them failed with. */
+  /** The error message of the first occurrence. */
   readonly cause: string;
 }
 
 const UNKNOWN = "MQB_UNKNOWN";
 const LOGGED_PER_CODE = 10;
 
-/**
- * Counts permanently failed messages by cause and says what became of failed messages; of each cause only the first times,
- * so that a flood does not hide the rest.
- */
+/** Counts and logs failed messages. Logging is capped per error code, so that one cause cannot hide the others. */
 export class Drops {
   lastCause: string | undefined;
   private readonly byCode = new Map<string, { count: number; times: number; cause: string }>();
@@ -29,10 +26,10 @@ export class Drops {
     this.log = log;
   }
 
-  /** Messages failed for good, the first of them `id`. */
+  /** Records permanently failed messages. `id` identifies the first one. */
   add(id: string, error: unknown, count = 1, log = true): void {
     const cause = describeError(error);
-    const entry = getOrMake(this.byCode, codeOf(error) ?? UNKNOWN, () => ({ count: 0, times: 0, cause }));
+    const entry = getOrCreate(this.byCode, codeOf(error) ?? UNKNOWN, () => ({ count: 0, times: 0, cause }));
     entry.count += count;
     this.lastCause = cause;
     if (!log) return;
@@ -41,9 +38,9 @@ export class Drops {
     this.write("error", `Dropping ${which} due to non-retryable error: ${cause}`, error, entry.times);
   }
 
-  /** Messages of one batch failed for now and go back to their source. */
+  /** Logs the nacked messages of one batch. */
   logNack(count: number, id: string, error: unknown): void {
-    const entry = getOrMake(this.nacks, codeOf(error) ?? UNKNOWN, () => ({ times: 0 }));
+    const entry = getOrCreate(this.nacks, codeOf(error) ?? UNKNOWN, () => ({ times: 0 }));
     entry.times += 1;
     const which = count === 1 ? `Message ${id} goes` : `${count} messages, the first of them ${id}, go`;
     this.write("warn", `${which} back to the source: ${describeError(error)}`, error, entry.times);
@@ -55,7 +52,7 @@ export class Drops {
 
   private write(level: "warn" | "error", text: string, error: unknown, times: number): void {
     if (times > LOGGED_PER_CODE) return;
-    const last = times === LOGGED_PER_CODE ? " (further ones of this cause are not logged)" : "";
+    const last = times === LOGGED_PER_CODE ? " (further occurrences are not logged)" : "";
     this.log[level](text + last, { route: this.route, code: codeOf(error) ?? UNKNOWN, error });
   }
 }

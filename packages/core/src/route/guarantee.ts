@@ -3,7 +3,7 @@ import type { Guarantee } from "../contract/config-types.ts";
 
 export interface InferredGuarantee {
   readonly level: Guarantee;
-  /** Why, in words that name the side that decides. */
+  /** An explanation that names the limiting endpoint. */
   readonly reason: string;
 }
 
@@ -13,17 +13,16 @@ const ORDER: readonly Guarantee[] = ["at_most_once", "at_least_once", "effective
 export function inferGuarantee(input: ResolvedEndpoint, output: ResolvedEndpoint): InferredGuarantee {
   const [source, sink] = [input.input!, output.output!];
   if (source.redelivery !== "durable")
-    return { level: "at_most_once", reason: `the input "${input.type}" cannot give a message back once it was read` };
-  if (!sink.confirms)
-    return { level: "at_most_once", reason: `the output "${output.type}" does not confirm what it takes` };
-  // A name made of positions knows nothing of ids.
+    return { level: "at_most_once", reason: `the input "${input.type}" cannot redeliver a message after a crash` };
+  if (!sink.confirms) return { level: "at_most_once", reason: `the output "${output.type}" does not confirm writes` };
+  // A sink that deduplicates by position does not benefit from stable ids.
   const repeats = source.positions === "replayable" || (source.stableIds && sink.requiresPositions === undefined);
   if (sink.idempotent && repeats) {
-    const reason = `the input "${input.type}" repeats its identities and the output "${output.type}" takes each once`;
+    const reason = `the input "${input.type}" has stable ids or positions and the output "${output.type}" is idempotent`;
     return { level: "effectively_once", reason };
   }
   const missing = sink.idempotent
-    ? `the input "${input.type}" has no identity that repeats`
+    ? `the input "${input.type}" has no stable ids or positions`
     : `the output "${output.type}" may write a repeated message twice`;
   return { level: "at_least_once", reason: missing };
 }

@@ -11,18 +11,18 @@ import { createBackoff } from "./backoff.ts";
 import { Yielder } from "./yielder.ts";
 
 /**
- * A host's own code between input and output. Called once per message, whatever the sink does later, and one after
- * another within a batch; batches run at the same time up to the route's `concurrency`. Returns nothing to acknowledge
- * the message without publishing, or the message to publish. What it throws fails this message alone: retryable unless
- * the error says otherwise.
+ * Application code between input and output. Called sequentially within a batch; batches run in parallel up to the
+ * route's `concurrency`. Retries on the output do not call it again.
+ * @returns The message to publish, or nothing to ack without publishing.
+ * @throws To fail this message only. An error without a kind is `retryable`. See `HandlerErrorPolicy`.
  */
 // biome-ignore lint/suspicious/noConfusingVoidType: an async handler without a return has a promise of void
 export type Handler = (message: Message) => MaybePromise<Message | undefined | null | void>;
 
-/** What a handler made of a batch. */
+/** The result of applying a handler to a batch. */
 export interface Handled {
   readonly publish: MessageBatch;
-  /** By position in the received batch, from those of `publish`. What was acknowledged without publishing is accepted. */
+  /** Maps the outcomes of `publish` to the received batch. Messages acked without publishing count as accepted. */
   outcomes(sent: readonly Outcome[] | undefined): Outcome[];
 }
 

@@ -3,7 +3,7 @@ import { isExhausted, kindOf } from "../errors/mqb-error.ts";
 import type { MessageBatch } from "../message/batch.ts";
 import type { Accounting } from "./accounting.ts";
 
-/** What the outcomes of one batch mean for its source and for the route. */
+/** The effect of a batch's outcomes on the source and the route. */
 export interface BatchResult {
   /** `undefined` = everything acked. */
   readonly dispositions: readonly Disposition[] | undefined;
@@ -16,7 +16,7 @@ export interface BatchResult {
   readonly fatal?: { readonly error: unknown; readonly kind: "connection" | "config" | "end" };
 }
 
-/** What each outcome counts as. */
+/** The counter for each successful outcome. */
 const SETTLEMENTS = {
   accepted: "delivered",
   replied: "replied",
@@ -25,9 +25,8 @@ const SETTLEMENTS = {
 } as const;
 
 /**
- * Turns outcomes by position into dispositions: accepted -> ack, reply -> ack with reply, retryable -> nack, permanent
- * -> logged, counted, acked. Settles every message of the batch with the accounting. A source that does not `redelivers`
- * loses what is nacked: it counts as dropped.
+ * Converts outcomes to dispositions and updates the accounting. Permanent failures are logged and acked; other failures
+ * are nacked, and count as dropped if the source cannot redeliver.
  */
 export function classifyOutcomes(
   batch: MessageBatch,
@@ -35,14 +34,14 @@ export function classifyOutcomes(
   redelivers: boolean,
   accounting: Accounting,
 ): BatchResult {
-  // Made when the first message is not acked: mostly all are.
+  // Allocated lazily, because most batches are fully acked.
   let dispositions: Disposition[] | undefined;
   const counts = { delivered: 0, replied: 0, filtered: 0, deadLettered: 0, dropped: 0, nacked: 0 };
   let fatal: BatchResult["fatal"];
   let first: { readonly index: number; readonly error: unknown } | undefined;
   for (let i = 0; i < batch.length; i++) {
     const outcome = outcomes[i]!;
-    // Nothing branches on which of the two it is, which nobody could foresee.
+    // Branch-free: after a filter, the two outcomes alternate unpredictably.
     const accepted = Number(outcome === ACCEPTED);
     const filtered = Number(outcome === FILTERED);
     counts.delivered += accepted;
@@ -59,7 +58,7 @@ export function classifyOutcomes(
       const permanent = kind === "permanent" && !isExhausted(outcome.error);
       if (!permanent) disposition = nack(outcome.error);
       if (kind === "connection" || kind === "config" || kind === "end") fatal ??= { error: outcome.error, kind };
-      // What is nacked to a source that takes nothing back is gone; what a sink no longer wants (`end`) is not missed.
+      // Without redelivery a nack loses the message, which is intended only if the sink has ended.
       if (permanent || (!redelivers && kind !== "end")) {
         counts.dropped += 1;
         accounting.drops?.add(batch.id(i), outcome.error);
@@ -77,7 +76,7 @@ export function classifyOutcomes(
   return { dispositions, nacked: counts.nacked, delivered, error: first?.error, ...(fatal ? { fatal } : {}) };
 }
 
-/** The verdict for a batch that goes back to its source as a whole, and the route reconnects. */
+/** Nacks the whole batch and makes the route reconnect. */
 export function nackAll(batch: MessageBatch, error: unknown, accounting: Accounting): BatchResult {
   accounting.settle("nacked", batch.length);
   const dispositions = new Array<Disposition>(batch.length).fill(nack(error));
@@ -85,8 +84,8 @@ export function nackAll(batch: MessageBatch, error: unknown, accounting: Account
 }
 
 /**
- * Publishes as many messages as a limit leaves allowed for: a middleware that makes several of one exceeds what was asked
- * for. More go out in the place of what did not reach the sink; the rest goes back to the source.
+ * Publishes until `allowed` messages are delivered and nacks the rest. A middleware that splits messages can return
+ * more than the route's limit allows.
  */
 export async function publishUpTo(
   allowed: number,

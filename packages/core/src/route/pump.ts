@@ -122,9 +122,10 @@ export class Pump {
     this.reading.abort();
     this.wakeReader?.();
     this.startTimer(RECEIVE_GRACE_MS, () => this.readerFinished());
-    if (!isFailure(end)) return this.flushPendingSends();
-    this.settings.health.connectionFailed(end.error);
-    this.startTimer(FAILURE_GRACE_MS, () => this.abort(end.error));
+    if (isFailure(end)) {
+      this.settings.health.connectionFailed(end.error);
+      this.startTimer(FAILURE_GRACE_MS, () => this.abort(end.error));
+    } else this.flushPendingSends();
   }
 
   /** Aborts pending sends and, after a short grace period, abandons the batches in flight. */

@@ -1,4 +1,4 @@
-import { endSessions } from "../bridge/close.ts";
+import { disposeSessions } from "../bridge/close.ts";
 import type { BridgeScope } from "../bridge/open.ts";
 import type { RoutePlan } from "../config/check-route.ts";
 import { sleep } from "../contract/clock.ts";
@@ -17,30 +17,30 @@ export interface RouteRunOptions {
   readonly handler?: Handler;
   /** Without a policy, a permanent handler error drops the message and any other error nacks it. */
   readonly onHandlerError?: HandlerErrorPolicy;
-  /** Ends the route after this many delivered messages, exactly. From 1. */
+  /** Ends the route after exactly this many delivered messages. A positive integer. */
   readonly limit?: number;
   /**
-   * What `start` does when an endpoint cannot be reached within `startup_timeout_ms`: `fail` ends the route, `keep`
-   * lets it go on connecting in the background. Default `fail`. A configuration error fails in both.
+   * If an endpoint is unreachable for `startup_timeout_ms`, `fail` (default) ends the route and `keep` continues to
+   * connect in the background. Configuration errors always fail.
    */
   readonly unreachable?: "fail" | "keep";
 }
 
 export interface StopOptions {
-  /** How long what is in flight may take to finish before it is given up and returned to the source. Default 5000. */
+  /** Milliseconds to wait for batches in flight before abandoning them. Default: 5000. */
   readonly graceMs?: number;
 }
 
 const MAX_DRAIN_RECONNECTS = 10;
-/** Bounds of the pauses between tries while `start` waits; within them they are the interval. */
+/** Bounds for the retry interval during startup. */
 const START_PAUSE_MS = { min: 10, max: 250 };
 const DEFAULT_GRACE_MS = 5000;
-/** How long opening again may take when `startup_timeout_ms` is 0, which is about the start alone. */
+/** The reopen timeout if `startup_timeout_ms` is 0. */
 const REOPEN_MS = 5000;
 
 type StartOutcome = "running" | "connecting" | { readonly error: unknown };
 
-/** A route that can be run once: start, then it ends by itself or by `stop`. Made by `Bridge.route`. */
+/** A route, created by `Bridge.route`. It can be started once. */
 export class Route {
   readonly name: string;
   readonly plan: RoutePlan;
@@ -53,7 +53,6 @@ export class Route {
   private readonly drops: Drops;
   private readonly stopping = new AbortController();
   private readonly backoff: ReturnType<typeof createBackoff>;
-  /** For each connection. */
   private readonly settings: ConnectionSettings;
   private resolveDone: (result: RouteResult) => void = () => {};
   private current: RouteState = "idle";
@@ -75,7 +74,7 @@ export class Route {
     const { handler, onHandlerError, limit = Number.POSITIVE_INFINITY } = run;
     const remaining = (): number => limit - this.delivered();
     const { accounting, backoff } = this;
-    // A connection that brings the source forward is a good one: the next failure starts with the short pause again.
+    // Only progress resets the backoff; a successful open does not.
     const onProgress = (): void => backoff.reset();
     const health = new HealthMonitor(bridge.clock, accounting);
     this.settings = {
@@ -101,9 +100,9 @@ export class Route {
   }
 
   /**
-   * Opens both endpoints and begins to move messages. Resolves `running` when both are connected (or have ended
-   * already), `connecting` when they are not in time and the route keeps trying. Rejects with the real cause, and ends the
-   * route, on a `config` error at once and on an unreachable endpoint after `startup_timeout_ms`.
+   * Opens the endpoints and starts moving messages.
+   * @returns `running` once connected, or `connecting` after a timeout with `unreachable: "keep"`.
+   * @throws A `config` error immediately, or the last connection error after `startup_timeout_ms`.
    */
   async start(): Promise<"running" | "connecting"> {
     if (this.current !== "idle") throw coreErrors.ALREADY_STARTED({ route: this.name });
@@ -118,8 +117,8 @@ export class Route {
   }
 
   /**
-   * Stops reading, finishes what is in flight, flushes, commits, closes. Resolves when the route has ended. May be called
-   * again, with another grace period from then on.
+   * Stops reading, finishes the batches in flight, flushes and closes. Calling it again with `graceMs` restarts the
+   * grace period.
    */
   async stop(options: StopOptions = {}): Promise<RouteResult> {
     if (this.current === "idle") this.finish({ reason: "stopped" }, () => {});
@@ -161,7 +160,7 @@ export class Route {
     };
   }
 
-  /** The whole life: connect, pump, close, again after connection errors, until something final. */
+  /** Connects and reconnects until the route ends. */
   private async runLoop(reportStart: (outcome: StartOutcome) => void): Promise<void> {
     const { clock, log } = this.bridge;
     const { options, guarantee } = this.plan;
@@ -199,9 +198,9 @@ export class Route {
       log.warn(`route ${this.name}: ${describeError(error)}; next try in ${Math.round(pause)} ms`);
       await sleep(clock, pause, this.stopping.signal);
     }
-    await endSessions({ route: this.name, bridge: this.bridge, sessions: this.settings.sessions });
+    await disposeSessions({ route: this.name, bridge: this.bridge, sessions: this.settings.sessions });
     this.finish(end, reportStart);
-    // A failed start is reported to whoever asked for it.
+    // A startup failure is reported to the caller of `start` instead.
     if (end.reason === "failed" && !starting) log.error(`route ${this.name} failed: ${describeError(end.error)}`);
   }
 
@@ -230,14 +229,14 @@ export class Route {
     return end;
   }
 
-  /** The error that a drain ends with after a connection error, or undefined to try again. */
+  /** Returns the error that fails a drain after a connection error, or `undefined` to reconnect. */
   private drainFailure(error: unknown): unknown {
     if (this.delivered() === 0 && this.accounting.get("deadLettered") === 0) return error;
     if (this.reconnects < MAX_DRAIN_RECONNECTS) return undefined;
     return coreErrors.DRAIN_GAVE_UP({ route: this.name, reconnects: this.reconnects }, { cause: error });
   }
 
-  /** Ends the route, and answers a `start` that still waits. */
+  /** Records the result and settles a pending `start`. */
   private finish(end: PumpEnd, reportStart: (outcome: StartOutcome) => void): void {
     if (this.hasEnded) return;
     const error = "error" in end ? end.error : undefined;
@@ -255,7 +254,7 @@ export class Route {
     return this.accounting.get("delivered") + this.accounting.get("replied");
   }
 
-  /** The grace period is over: give up what is in flight. */
+  /** Abandons the batches in flight when the grace period expires. */
   private abort(graceMs: number): void {
     const error = coreErrors.GRACE_OVER({ route: this.name, ms: graceMs });
     this.connection?.abort(error);

@@ -1,18 +1,18 @@
 /**
- * Lets numbered tasks pass one at a time in the order of their numbers. Numbers start at 0 and are used without gaps;
- * each task calls `enter` and later `leave` once. The common case, being in turn, costs no promise.
+ * Runs tasks one at a time in sequence order. Numbers start at 0 and have no gaps; each task calls `enter`, then
+ * `leave`.
  */
 export class Sequencer {
   private turn = 0;
   private readonly waiting = new Map<number, () => void>();
 
-  /** `undefined` when it is this number's turn already, else a promise that resolves when it is. */
+  /** Returns a promise to await, or `undefined` if the task can run immediately. */
   enter(number: number): Promise<void> | undefined {
     if (number === this.turn) return undefined;
     return new Promise((resolve) => this.waiting.set(number, resolve));
   }
 
-  /** The number's task is done; the next one may pass. */
+  /** Releases the next task. */
   leave(number: number): void {
     if (number !== this.turn) throw new Error(`sequencer: ${number} left out of turn ${this.turn}`);
     this.turn += 1;

@@ -16,12 +16,12 @@ export interface RouteResult {
 export interface RouteStatus {
   readonly name: string;
   readonly state: RouteState;
-  /** Connected, or ended well, and neither end says otherwise. */
-  readonly healthy: boolean;
   /**
-   * The last connection error while (re)connecting, the cause of a failure, why messages go back to the source, or the last
-   * cause of a dropped message.
+   * `false` if the route failed, is not connected, has not recovered from a failure, is stuck, drops every message, or
+   * has an unhealthy endpoint.
    */
+  readonly healthy: boolean;
+  /** Why the route is unhealthy; otherwise the cause of the latest nack or drop. */
   readonly error?: string;
   readonly guarantee: string;
   readonly guaranteeReason: string;
@@ -34,5 +34,5 @@ export interface RouteStatus {
   readonly output?: EndpointStatus;
 }
 
-/** States in which nothing is wrong with the route itself. */
+/** The states in which a route can be healthy. */
 export const HEALTHY_STATES: readonly RouteState[] = ["running", "stopping", "completed", "stopped"];

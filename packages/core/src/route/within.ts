@@ -1,6 +1,6 @@
 import type { Clock } from "../contract/clock.ts";
 
-/** Resolves `true` when the promise did within `ms`, `false` when it is still open then. Leaves no timer behind. */
+/** Resolves with `true` if `promise` resolves within `ms` milliseconds, or with `false` on timeout. */
 export function within(clock: Clock, ms: number, promise: Promise<void>): Promise<boolean> {
   return new Promise((resolve, reject) => {
     const cancel = clock.timer(ms, () => resolve(false));
@@ -8,7 +8,12 @@ export function within(clock: Clock, ms: number, promise: Promise<void>): Promis
   });
 }
 
-/** The promise's result, or the signal's reason as soon as it aborts. Leaves no listener behind. */
+/**
+ * Settles like `promise`, or rejects with the signal's reason as soon as it aborts. The underlying operation is not
+ * canceled.
+ * @example
+ * await orAborted(client.publish(records), signal);
+ */
 export function orAborted<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
   return new Promise((resolve, reject) => {
     const aborted = (): void => reject(signal.reason as Error);

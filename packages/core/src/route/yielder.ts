@@ -1,13 +1,13 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 
 const SLICE_MS = 8;
-/** The clock is looked at after every call while calls are slow, after this many while they are fast. */
+/** While iterations are fast, the clock is read only once per this many calls. */
 const FAST_CALLS = 16;
 const FAST_MS = 1;
 
 /**
- * Gives the event loop a turn now and then. A loop over sources and sinks that are always ready awaits only settled
- * promises; without this, timers, signals and the other routes would never run.
+ * Yields to the event loop periodically. Endpoints that are always ready would otherwise starve timers and other
+ * routes.
  */
 export class Yielder {
   private calls = 0;
@@ -15,7 +15,7 @@ export class Yielder {
   private sliceStart = performance.now();
   private lastCheck = this.sliceStart;
 
-  /** A promise to await when the slice is used up, else `undefined`. Called once per batch. */
+  /** Returns a promise to await if the time slice has expired. */
   yieldIfDue(): Promise<void> | undefined {
     if (++this.calls < this.checkInterval) return undefined;
     const now = performance.now();

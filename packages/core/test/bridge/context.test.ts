@@ -130,7 +130,7 @@ describe("the context of an opened end", () => {
     expect(context.reference("other")).toBeUndefined();
     bridge.endpoint("other", { sink: { x: 1 } });
     expect(context.reference("other")).toEqual({ sink: { x: 1 } });
-    expect(() => bridge.endpoint("other", {})).toThrow('the endpoint name "other" is offered');
+    expect(() => bridge.endpoint("other", {})).toThrow('the endpoint name "other" is provided');
   });
 });
 

@@ -79,7 +79,7 @@ describe("a schema that answers with a promise", () => {
     };
     const options = { middlewares: { odd: middleware({ schema, output: (inner) => inner }) } };
     expect(errorsOf({ output: { memory: {}, middlewares: ["odd"] } }, options)).toEqual([
-      "MQB_CORE_ASYNC_SCHEMA output.middlewares[0]: the configuration schema of odd answers with a promise; it must be synchronous",
+      "MQB_CORE_ASYNC_SCHEMA output.middlewares[0]: the configuration schema of odd returned a promise; it must be synchronous",
     ]);
   });
 });

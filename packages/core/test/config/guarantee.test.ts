@@ -18,22 +18,22 @@ describe("the guarantee of a route", () => {
       "at_most_once",
       { redelivery: "none" } as const,
       { idempotent: true },
-      'the input "in" cannot give a message back once it was read',
+      'the input "in" cannot redeliver a message after a crash',
     ],
-    ["at_most_once", {}, { confirms: false, idempotent: true }, 'the output "out" does not confirm what it takes'],
+    ["at_most_once", {}, { confirms: false, idempotent: true }, 'the output "out" does not confirm writes'],
     ["at_least_once", { stableIds: true }, {}, 'the output "out" may write a repeated message twice'],
-    ["at_least_once", {}, { idempotent: true }, 'the input "in" has no identity that repeats'],
+    ["at_least_once", {}, { idempotent: true }, 'the input "in" has no stable ids or positions'],
     [
       "effectively_once",
       { stableIds: true },
       { idempotent: true },
-      'the input "in" repeats its identities and the output "out" takes each once',
+      'the input "in" has stable ids or positions and the output "out" is idempotent',
     ],
     [
       "effectively_once",
       { positions: "replayable" } as const,
       { idempotent: true },
-      'the input "in" repeats its identities and the output "out" takes each once',
+      'the input "in" has stable ids or positions and the output "out" is idempotent',
     ],
   ])("is %s for %j to %j", (level, input, output, reason) => {
     expect(check(route, between(input, output)).plan?.guarantee).toEqual({ level, reason });

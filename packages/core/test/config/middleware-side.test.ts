@@ -10,14 +10,14 @@ describe("a middleware on the wrong side", () => {
   ])("%s on an input is refused", (name, side) => {
     const route = { input: { memory: { topic: "a" }, middlewares: [{ [name]: {} }] } };
     expect(errorsOf(route)).toEqual([
-      `WRONG_SIDE input.middlewares[0].${name}: "${name}" is a middleware for the ${side} only; here it stands on an input (move it to the output's "middlewares")`,
+      `WRONG_SIDE input.middlewares[0].${name}: "${name}" is a middleware for the ${side} only; it is configured on an input (move it to the output's "middlewares")`,
     ]);
   });
 
   it.each([["deduplication"], ["id"]])("%s on an output is refused", (name) => {
     const route = { output: { memory: { topic: "b" }, middlewares: [{ delay: {} }, { [name]: { store: "s" } }] } };
     expect(errorsOf(route)).toEqual([
-      `WRONG_SIDE output.middlewares[1].${name}: "${name}" is a middleware for the input only; here it stands on an output (move it to the input's "middlewares")`,
+      `WRONG_SIDE output.middlewares[1].${name}: "${name}" is a middleware for the input only; it is configured on an output (move it to the input's "middlewares")`,
     ]);
   });
 

@@ -54,7 +54,7 @@ describe("a reference", () => {
 
   it("to itself is refused with the circle", () => {
     expect(errorsOf({ output: { ref: "a" } }, { endpoints, references: { a: { ref: "a" } } })).toEqual([
-      'CYCLE output.ref.a.ref.a: the endpoint refers to itself: ref "a" -> ref "a" (break the circle of references)',
+      'CYCLE output.ref.a.ref.a: the endpoint refers to itself: ref "a" -> ref "a" (remove the circular reference)',
     ]);
   });
 

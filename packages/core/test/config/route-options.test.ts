@@ -39,7 +39,7 @@ describe.each(Object.entries(NUMBERS))("%s", (field, { name, fallback, min, max 
   ])("refuses %j with the range, unless it is within", (value, text) => {
     const fits = typeof value === "number" && Number.isInteger(value) && value >= min && value <= max;
     expect(errorsOf({ [field]: value })).toEqual(
-      fits ? [] : [`VALUE ${field}: "${field}" takes a whole number from ${min} to ${max}, not ${text}`],
+      fits ? [] : [`VALUE ${field}: "${field}" must be an integer from ${min} to ${max}, not ${text}`],
     );
   });
 });
@@ -82,7 +82,7 @@ describe("the other options", () => {
 
   it("take a description", () => {
     expect(check({ description: "x" }).plan?.options.description).toBe("x");
-    expect(errorsOf({ description: 1 })).toEqual(['VALUE description: "description" is a text, not a number']);
+    expect(errorsOf({ description: 1 })).toEqual(['VALUE description: "description" must be a string, not a number']);
   });
 
   it("take a required delivery", () => {

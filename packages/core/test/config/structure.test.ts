@@ -6,7 +6,7 @@ const SECRET = "postgres://user:pw@host/db";
 describe("the structure of an endpoint", () => {
   it("has `middlewares` beside the type, not inside", () => {
     expect(errorsOf({ input: { kafka: { topic: "a", url: "u", middlewares: [{ delay: {} }] } } })).toEqual([
-      'UNKNOWN_FIELD input.kafka.middlewares: "kafka" has no field "middlewares" ("middlewares" stands beside the endpoint type, not inside it)',
+      'UNKNOWN_FIELD input.kafka.middlewares: "kafka" has no field "middlewares" ("middlewares" belongs next to the endpoint type, not inside it)',
     ]);
   });
 
@@ -21,7 +21,7 @@ describe("the structure of an endpoint", () => {
       'TWO_ENDPOINTS output: an endpoint has one type; here are "memory" and "file"',
     ]);
     expect(errorsOf({ output: { memory: { topic: "b" }, capacity: 5 } })).toEqual([
-      'TWO_ENDPOINTS output: an endpoint has one type; here are "memory" and "capacity" ("capacity" is no endpoint; does it belong inside "memory"?)',
+      'TWO_ENDPOINTS output: an endpoint has one type; here are "memory" and "capacity" ("capacity" is not an endpoint; does it belong inside "memory"?)',
     ]);
   });
 

@@ -25,7 +25,7 @@ describe("a payload that is neither bytes nor a text", () => {
     const error = expect.objectContaining({
       code: "MQB_CORE_NOT_BYTES",
       kind: "permanent",
-      message: `the payload of a message is bytes or a text, not ${what}`,
+      message: `a message payload must be bytes or a string, not ${what}`,
     });
     expect(() => make(payload)).toThrow(error);
     if (payload !== undefined && payload !== null)

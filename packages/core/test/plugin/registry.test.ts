@@ -112,7 +112,7 @@ describe("a registry refuses", () => {
   it.each([[0], [2], ["1"], [undefined]])("a plugin made for API version %s, naming both sides", (apiVersion) => {
     const error = refusal(plugin({ name: "p", apiVersion: apiVersion as number }));
     expect(error).toMatchObject({ code: "MQB_CORE_API_VERSION", kind: "config" });
-    expect(error.message).toBe(`plugin p is made for plugin API version ${apiVersion}; this mqb takes 1`);
+    expect(error.message).toBe(`plugin p requires plugin API version ${apiVersion}; this mqb supports 1`);
   });
 
   const taken: [string, Partial<PluginDefinition>, Partial<PluginDefinition>][] = [
@@ -131,7 +131,7 @@ describe("a registry refuses", () => {
   it.each(taken)("an %s that two plugins offer, naming both", (what, first, second) => {
     const error = refusal(plugin({ name: "one", ...first }), plugin({ name: "two", ...second }));
     expect(error).toMatchObject({ code: "MQB_CORE_DUPLICATE_NAME", kind: "config" });
-    expect(error.message).toBe(`the ${what} "a" is offered by two plugins: one and two`);
+    expect(error.message).toBe(`the ${what} "a" is provided by two plugins: one and two`);
   });
 
   it("two expression languages", () => {

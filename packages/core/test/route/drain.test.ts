@@ -267,7 +267,7 @@ describe("a drain of a source that does not heed its signal", () => {
     expect(await h.route.done).toMatchObject({ outcome: "completed", accounting: { delivered: 1, inFlight: 0 } });
     expect(h.consumer.closed).toBe(1);
     expect(h.log.at("warn")).toEqual([
-      'route r: the input "source" did not answer within 1000 ms after it was told to stop waiting',
+      'route r: the input "source" did not answer within 1000 ms after its read was aborted',
     ]);
     expect(h.clock.pending).toBe(0);
   });

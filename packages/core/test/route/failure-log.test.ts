@@ -20,7 +20,7 @@ describe("dropped messages", () => {
     const lines = log.at("error");
     expect(lines).toHaveLength(12);
     expect(lines[0]).toBe("Dropping message a0 due to non-retryable error: because of MQB_A");
-    expect(lines[9]).toContain("(further ones of this cause are not logged)");
+    expect(lines[9]).toContain("(further occurrences are not logged)");
     expect(lines[10]).toContain("b0");
   });
 

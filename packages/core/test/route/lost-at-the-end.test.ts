@@ -27,12 +27,12 @@ describe("what is in flight when a route is cut off", () => {
   );
 
   it.each([[{ redelivery: "none" }]] as const)(
-    "counts as dropped, with an error in the log, where the source takes nothing back: %j",
+    "counts as dropped, with an error in the log, where the source cannot redeliver: %j",
     async (input) => {
       const { result, errors } = await cutOff(input);
       expect(result.accounting).toMatchObject({ received: 2, nacked: 0, dropped: 2, inFlight: 0 });
       expect(errors).toEqual([
-        expect.stringMatching(/2 messages were read and not delivered.*"source" takes nothing back/),
+        expect.stringMatching(/2 messages were read and not delivered.*"source" cannot redeliver/),
       ]);
     },
   );

@@ -139,7 +139,7 @@ describe("an answer of the sink that cannot be read", () => {
   });
 });
 
-describe("a source that takes nothing back", () => {
+describe("a source that cannot redeliver", () => {
   it.each(["retryable", "connection"] as const)(
     "loses what is nacked for a %s error: it counts as dropped",
     async (kind) => {

@@ -158,7 +158,7 @@ describe("a stop whose grace period is over", () => {
     expect(signals[0]!.reason).toMatchObject({ code: "MQB_CORE_GRACE_OVER" });
     await clock.advance(250);
     expect(await stopped).toMatchObject({ outcome: "stopped", accounting: { received: 1, nacked: 1, inFlight: 0 } });
-    expect(log.at("warn").join()).toContain(`it had not finished within its grace period of ${grace} ms`);
+    expect(log.at("warn").join()).toContain(`it did not finish within its grace period of ${grace} ms`);
     expect([consumer.commits.length, consumer.closed, publisher.closed]).toEqual([0, 1, 1]);
   });
 

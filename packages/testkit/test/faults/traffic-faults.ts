@@ -1,5 +1,5 @@
-import type {} from "@mqb/core/unstable";
 import { batchOf, Message } from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
 import { topicOf } from "../support/queue-connector.ts";
 import { type Faults, sink, source } from "./broken.ts";
 

@@ -1,5 +1,5 @@
-import type {} from "@mqb/core/unstable";
 import { deepEqual, ok } from "node:assert/strict";
+import type {} from "@mqb/core/unstable";
 import { slabOf } from "../../fakes/messages.ts";
 import { receiveDuring } from "../exchange.ts";
 import type { ConnectorScenario } from "../types.ts";
