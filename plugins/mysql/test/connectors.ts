@@ -1,5 +1,6 @@
 import { Message } from "@mqb/core/plugin";
 import type { Address, ConnectorFixture, ConnectorUnderTest } from "@mqb/testkit";
+import { missingTable } from "../../../packages/sql/test/environment-faults.ts";
 import plugin from "../src/index.ts";
 import { freshName, SERVER, sql } from "./server.ts";
 
@@ -115,7 +116,7 @@ export function connectorOn(
     endpoint: "sqlx",
     config: { input: { url: server, table: "t", ...input }, output: { url: server, table: "t", ...output("t") } },
     fixture: {
-      environmentFaults: { none: "pending" },
+      environmentFaults: missingTable(sql),
       server: { host: url.hostname, port: Number(url.port) },
       sharesConnection: ["input", "output"],
       ...fixture,

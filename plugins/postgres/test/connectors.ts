@@ -1,5 +1,6 @@
 import { Message } from "@mqb/core/plugin";
 import type { Address, ConnectorFixture, ConnectorUnderTest } from "@mqb/testkit";
+import { missingTable } from "../../../packages/sql/test/environment-faults.ts";
 import plugin from "../src/index.ts";
 import { freshName, sql } from "./server.ts";
 
@@ -123,7 +124,7 @@ export function connectorOn(server: string, kind: Kind, more: Partial<ConnectorF
       output: { url: server, table: "t", ...outputOf("t") },
     },
     fixture: {
-      environmentFaults: { none: "pending" },
+      environmentFaults: missingTable(sql),
       invalidConfigs: bad(server),
       server: { host: url.hostname, port: Number(url.port) },
       sharesConnection: ["input", "output"],

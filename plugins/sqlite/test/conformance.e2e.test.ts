@@ -1,7 +1,9 @@
 import { Message } from "@mqb/core/plugin";
 import { type ConnectorFixture, TempDir, testConnector, testStateStore } from "@mqb/testkit";
 import { describe, it } from "vitest";
+import { missingTable } from "../../../packages/sql/test/environment-faults.ts";
 import plugin from "../src/index.ts";
+import { sql } from "./ends.ts";
 
 const record: Partial<ConnectorFixture> = {
   preserves: { empty: false, bytes: false, specialCharacters: false, large: false, metadata: false, ids: false },
@@ -32,7 +34,7 @@ const kinds: readonly Kind[] = [
   {
     name: "queue",
     input: { delete_after_read: true },
-    output: { auto_create_table: true },
+    output: {},
     fixture: { preserves: { metadata: false, ids: false } },
   },
   {
@@ -57,7 +59,7 @@ for (const { name, input, output, create, fixture } of kinds) {
         output: { url: "sqlite:x.db", table: "t", ...output },
       },
       fixture: {
-        environmentFaults: { none: "pending" },
+        environmentFaults: missingTable((statement, url) => sql(url.slice("sqlite://".length), statement)),
         invalidConfigs: bad,
         ...fixture,
         async fresh() {

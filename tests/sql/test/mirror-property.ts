@@ -6,6 +6,7 @@ import { cdcInput, createDatabase, type Database, type Server } from "./database
 const TABLE =
   "CREATE TABLE t (tenant varchar(9), id int, code int NOT NULL UNIQUE, n int, big text NOT NULL, PRIMARY KEY (tenant, id))";
 const CONTENTS = "SELECT tenant, id, code, n, length(big), substr(big, 1, 8) FROM t ORDER BY tenant, id";
+const STATEMENTS = 30;
 const PROCESS = fileURLToPath(new URL("./mirror-process.mjs", import.meta.url));
 
 export interface MirrorRun {
@@ -48,8 +49,8 @@ export async function checkMirror(run: MirrorRun): Promise<void> {
   };
   await mirror([1]);
   for (let round = 0; round < run.rounds; round++) {
-    await mutate(source, random, round % 2 === 1);
-    await mirror([1, 2, 7], integer(random, 10, 60) * targets.length);
+    const events = await mutate(source, random, round % 2 === 1);
+    await mirror([1, 2, 7], integer(random, round % 3 === 2 ? 1 : events, events) * targets.length);
     await mirror([1, 3, 50, 1000]);
     const expected = await source.query(CONTENTS);
     expect(expected).not.toEqual([]);
@@ -58,15 +59,13 @@ export async function checkMirror(run: MirrorRun): Promise<void> {
   }
 }
 
-/** Long transactions make the source replay many applied events after a kill. */
-async function mutate(source: Database, random: Random, truncates: boolean): Promise<void> {
-  for (const [size, end] of [
-    [40, "COMMIT"],
-    [5, "ROLLBACK"],
-    [120, "COMMIT"],
-  ] as const) {
-    await source.query("BEGIN");
-    for (let i = 0; i < size; i++) {
+/**
+ * Returns the approximate number of events before the final padding. The padding keeps the last transaction unfinished
+ * at the kill, so that it is replayed, and does not overwrite the values that a faulty replay would corrupt.
+ */
+async function mutate(source: Database, random: Random, truncates: boolean): Promise<number> {
+  const run = async (statements: number): Promise<void> => {
+    for (let i = 0; i < statements; i++) {
       const rows = await source.query("SELECT tenant, id, code FROM t ORDER BY code");
       await source.query(
         randomStatement(
@@ -75,9 +74,19 @@ async function mutate(source: Database, random: Random, truncates: boolean): Pro
         ),
       );
     }
-    await source.query(end);
-    if (truncates && end === "ROLLBACK") await source.query("TRUNCATE t");
-  }
+  };
+  if (truncates) await source.query("TRUNCATE t");
+  await run(STATEMENTS);
+  await source.query("BEGIN");
+  await run(5);
+  await source.query("ROLLBACK");
+  await source.query("BEGIN");
+  await run(STATEMENTS);
+  const { length } = await source.query("SELECT 1 FROM t");
+  for (let events = 0; events < 5 * STATEMENTS; events += length)
+    await source.query("UPDATE t SET n = coalesce(n, 0) + 1");
+  await source.query("COMMIT");
+  return 3 * STATEMENTS;
 }
 
 /** Keys and codes come from small ranges, so that different rows reuse them. */
