@@ -51,5 +51,6 @@ describe("what is counted", () => {
       inFlight: 0,
     };
     expect(countsOf(accounting)).toEqual({ read: 10, delivered: 9, deadLettered: 0, dropped: 0 });
+    expect(countsOf({ ...accounting, rejected: 3 }).dropped).toBe(3);
   });
 });

@@ -50,7 +50,7 @@ it("a route whose source refuses it for good is seen everywhere, and the others 
     expect(await health()).toBe("OK\n");
     folder.write("rotated", "");
     await run.stderr(/ERROR.*sick.*the password is not accepted any more/);
-    await expect.poll(health).toBe("sick: failed\n");
+    await expect.poll(health).toBe("sick: failed: the password is not accepted any more\n");
     const text = await metrics();
     expect(text).toContain('mqb_route_up{route="sick"} 0\n');
     expect(text).toContain('mqb_route_up{route="well"} 1\n');

@@ -322,7 +322,7 @@ describe("names", () => {
     for (const name of ["shelf", "memory", "custom"]) {
       expect(() => registry.registerEndpoint(name, () => ({})), name).toThrow(MqbError);
     }
-    expect(() => registry.registerMiddleware("retry", () => ({}))).toThrow(/"retry" is offered by two/);
+    expect(() => registry.registerMiddleware("retry", () => ({}))).toThrow(/"retry" is provided by two/);
     expect(registry.endpoint("shelf")).toBe(before);
     expect(registry.names("endpoint").filter((name) => name === "shelf")).toHaveLength(1);
     // An endpoint and a middleware may have one name.

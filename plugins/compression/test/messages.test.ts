@@ -66,7 +66,7 @@ describe.each(CODECS)("with %s", (algorithm) => {
 it("the memory of what was received is given back when nobody looks at what came out of it", async () => {
   const release = vi.fn();
   const { source, consumer } = await decompressedSource({ algorithm: "gzip" }, (inner) => ({
-    receive: async (max, signal) => ({ ...(await inner.receive(max, signal)), release }),
+    receive: async (max, signal) => ({ ...(await inner.receive(max, signal)), unsafeRecycle: release }),
     close: () => inner.close(),
   }));
   source.push(await compressedMessages("gzip", messages(2)));

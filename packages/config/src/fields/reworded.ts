@@ -82,7 +82,7 @@ function misfit({ path, message }: Problem, { value, shown }: Known): Rewording 
   }
   if (typeof value !== "string" && typeof value !== "bigint") return undefined;
   const told = message.replace(/not a (?:string|bigint)$/, `not ${shown}`);
-  if (typeof value !== "string" || !/takes a whole number/.test(told)) return { message: told };
+  if (typeof value !== "string" || !/must be an integer/.test(told)) return { message: told };
   const hint = /^\d+$/.test(value) ? "write it without quotes" : unitHint(value, String(path[0]));
   return { message: told, ...(hint === undefined ? {} : { hint }) };
 }

@@ -23,10 +23,6 @@ export function errorRow<P>(row: ErrorRow<P>): ErrorRow<P> {
 /**
  * Defines the errors of a package. Codes are stable; messages may change.
  * @param prefix `MQB_<PACKAGE>`.
- * @example
- * const errors = defineErrors("MQB_ACME", {
- *   NO_QUEUE: errorRow<{ name: string }>({ kind: "connection", message: (p) => `queue ${p.name} not found` }),
- * });
  */
 export function defineErrors<const T extends Readonly<Record<string, ErrorRow<never>>>>(
   prefix: string,

@@ -144,7 +144,7 @@ export class Route {
     const unhealthyEnd = [ends.input, ends.output].find((end) => end?.healthy === false);
     const problem = this.hasEnded ? undefined : (this.connection?.problem ?? this.settings.health.problem);
     const error =
-      this.lastError ?? problem ?? unhealthyEnd?.error ?? this.connection?.lastError ?? this.drops.lastCause;
+      this.lastError ?? problem ?? this.connection?.lastError ?? unhealthyEnd?.error ?? this.drops.lastCause;
     return {
       name: this.name,
       state: this.current,
