@@ -1,4 +1,4 @@
-import { batchOf, type Consumer, type Delivery, Message, MqbError } from "@mqb/core/plugin";
+import { batchOf, type Consumer, type Delivery, endOfInput, Message, MqbError } from "@mqb/core/plugin";
 import { filterConsumer, keptOf, passConsumer } from "../support/middlewares.ts";
 import type { MiddlewareFaults } from "./middleware-fault.ts";
 
@@ -118,6 +118,7 @@ export const inputFaults: MiddlewareFaults = {
         ...filter,
         async receive(max, signal) {
           const { batch, commit } = bound(await filter.receive(max, signal));
+          if (batch.length === 0) throw endOfInput();
           return { batch, commit };
         },
       };

@@ -1,4 +1,5 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
+import { setImmediate } from "node:timers/promises";
 import type { RouteResult } from "@mqb/core";
 import { MqbError, type Side } from "@mqb/core/plugin";
 import type { Scenario } from "../../suite.ts";
@@ -53,6 +54,8 @@ export const inRoute: readonly RouteScenario[] = [
     });
     await lab.start();
     await lab.settled(lab.sink.collected(3));
+    // Let the route read the batch that will stall. It may yield to the event loop first.
+    for (let turn = 0; turn < 5; turn++) await setImmediate();
     const { accounting } = await lab.stopped();
     balances(accounting, lab);
     ok(lab.source.acked <= accounting.delivered, `${lab.source.acked} are acked, ${accounting.delivered} delivered`);
