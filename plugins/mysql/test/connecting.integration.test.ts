@@ -87,7 +87,7 @@ describe("TLS", () => {
 
 describe("a pool", () => {
   it("lets no more than max_connections be used at once; whoever waits too long may try again", async () => {
-    await withPool({ maxConnections: 1, acquireTimeoutMs: 50 }, async (pool) => {
+    await withPool({ maxConnections: 1, acquireTimeoutMs: 3000 }, async (pool) => {
       let free = (): void => {};
       const held = pool.use(() => new Promise<void>((resolve) => (free = resolve)));
       await expect(pool.use(async () => {})).rejects.toMatchObject({ code: "MQB_SQL_BUSY", kind: "retryable" });

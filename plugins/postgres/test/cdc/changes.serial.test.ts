@@ -284,12 +284,13 @@ it("a sink that refuses everything for a while, across a restart, loses nothing 
   const first = bridge.route("first", options);
   await first.start();
   sink.failWhen(() => new Error("503"));
-  const before = await confirmed();
   await lab.sql("INSERT INTO t SELECT n, 'x' FROM generate_series(1, 5) n");
+  // The slot may advance over unrelated WAL, but not past this transaction.
+  const [afterInsert] = await lab.sql("SELECT (pg_current_wal_lsn() - '0/0')::text");
   await sink.sent(3);
   await first.stop();
   expect(sink.messages).toEqual([]);
-  expect(await confirmed()).toBe(before);
+  expect(await confirmed()).toBeLessThan(BigInt(afterInsert![0]!));
   const second = bridge.route("second", options);
   await second.start();
   await lab.sql("INSERT INTO t VALUES (6, 'y')");
