@@ -56,6 +56,8 @@ export interface SchemaIssue {
  * - `x-mqb-identity`: the field that defines message identity (default: the message id).
  * - `x-mqb-defeats: { field: reason }`: endpoint fields that it makes ineffective.
  * - `x-mqb-one-worker`: the reason why it needs `concurrency: 1`.
+ * - `x-mqb-splits: true`: it divides each batch among nested outputs.
+ * - `x-mqb-target`: the fields that identify the table that an output writes to.
  * - `x-mqb-answers: true`: it replies to the sender.
  */
 export interface JsonSchema {
