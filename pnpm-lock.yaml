@@ -39,6 +39,9 @@ catalogs:
     '@types/pg-copy-streams':
       specifier: 1.2.5
       version: 1.2.5
+    '@types/proper-lockfile':
+      specifier: 4.1.4
+      version: 4.1.4
     '@types/ws':
       specifier: 8.18.2
       version: 8.18.2
@@ -54,6 +57,9 @@ catalogs:
     esbuild:
       specifier: 0.28.2
       version: 0.28.2
+    fs-native-extensions:
+      specifier: 1.5.0
+      version: 1.5.0
     fzstd:
       specifier: 0.1.1
       version: 0.1.1
@@ -96,6 +102,9 @@ catalogs:
     prom-client:
       specifier: 15.1.3
       version: 15.1.3
+    proper-lockfile:
+      specifier: 4.1.2
+      version: 4.1.2
     publint:
       specifier: 0.3.25
       version: 0.3.25
@@ -226,6 +235,9 @@ importers:
       '@mqb/transform':
         specifier: workspace:*
         version: link:../../plugins/transform
+      fs-native-extensions:
+        specifier: 'catalog:'
+        version: 1.5.0
       jiti:
         specifier: 'catalog:'
         version: 2.7.0
@@ -235,7 +247,13 @@ importers:
       prom-client:
         specifier: 'catalog:'
         version: 15.1.3
+      proper-lockfile:
+        specifier: 'catalog:'
+        version: 4.1.2
     devDependencies:
+      '@mqb/state':
+        specifier: workspace:*
+        version: link:../../packages/state
       '@mqb/testkit':
         specifier: workspace:*
         version: link:../../packages/testkit
@@ -326,14 +344,13 @@ importers:
         version: link:../core
 
   packages/handlers:
-    dependencies:
-      '@mqb/standard':
-        specifier: workspace:*
-        version: link:../../plugins/standard
     devDependencies:
       '@mqb/core':
         specifier: workspace:*
         version: link:../core
+      '@mqb/standard':
+        specifier: workspace:*
+        version: link:../../plugins/standard
       '@mqb/testkit':
         specifier: workspace:*
         version: link:../testkit
@@ -400,9 +417,6 @@ importers:
       '@mqb/sdk':
         specifier: workspace:*
         version: link:../sdk
-      '@mqb/standard':
-        specifier: workspace:*
-        version: link:../../plugins/standard
       zod:
         specifier: 'catalog:'
         version: 4.6.7
@@ -413,6 +427,25 @@ importers:
       '@mqb/testkit':
         specifier: workspace:*
         version: link:../testkit
+
+  packages/state:
+    dependencies:
+      fs-native-extensions:
+        specifier: 'catalog:'
+        version: 1.5.0
+      proper-lockfile:
+        specifier: 'catalog:'
+        version: 4.1.2
+    devDependencies:
+      '@mqb/core':
+        specifier: workspace:*
+        version: link:../core
+      '@mqb/testkit':
+        specifier: workspace:*
+        version: link:../testkit
+      '@types/proper-lockfile':
+        specifier: 'catalog:'
+        version: 4.1.4
 
   packages/testkit:
     devDependencies:
@@ -428,9 +461,9 @@ importers:
       '@mqb/sdk':
         specifier: workspace:*
         version: link:../../packages/sdk
-      '@mqb/standard':
+      '@mqb/state':
         specifier: workspace:*
-        version: link:../standard
+        version: link:../../packages/state
       zod:
         specifier: 'catalog:'
         version: 4.6.7
@@ -444,6 +477,9 @@ importers:
       '@mqb/file':
         specifier: workspace:*
         version: link:../file
+      '@mqb/standard':
+        specifier: workspace:*
+        version: link:../standard
       '@mqb/testkit':
         specifier: workspace:*
         version: link:../../packages/testkit
@@ -484,9 +520,9 @@ importers:
       '@mqb/sdk':
         specifier: workspace:*
         version: link:../../packages/sdk
-      '@mqb/standard':
+      '@mqb/state':
         specifier: workspace:*
-        version: link:../standard
+        version: link:../../packages/state
       zod:
         specifier: 'catalog:'
         version: 4.6.7
@@ -497,6 +533,9 @@ importers:
       '@mqb/file':
         specifier: workspace:*
         version: link:../file
+      '@mqb/standard':
+        specifier: workspace:*
+        version: link:../standard
       '@mqb/testkit':
         specifier: workspace:*
         version: link:../../packages/testkit
@@ -682,9 +721,6 @@ importers:
       '@mqb/sdk':
         specifier: workspace:*
         version: link:../../packages/sdk
-      '@mqb/standard':
-        specifier: workspace:*
-        version: link:../standard
       zod:
         specifier: 'catalog:'
         version: 4.6.7
@@ -695,6 +731,9 @@ importers:
       '@mqb/file':
         specifier: workspace:*
         version: link:../file
+      '@mqb/standard':
+        specifier: workspace:*
+        version: link:../standard
       '@mqb/testkit':
         specifier: workspace:*
         version: link:../../packages/testkit
@@ -911,6 +950,9 @@ importers:
       '@mqb/sdk':
         specifier: workspace:*
         version: link:../../packages/sdk
+      '@mqb/state':
+        specifier: workspace:*
+        version: link:../../packages/state
       zod:
         specifier: 'catalog:'
         version: 4.6.7
@@ -2361,6 +2403,12 @@ packages:
   '@types/pg@8.23.1':
     resolution: {integrity: sha512-fKVHpikPdg4GKks3JuLEhvwSyvwzF23hnabPy6DD8ljVbC7+6J5dQzdv4arV6jqq57djnMgs1HKBxX4P8aBI3A==}
 
+  '@types/proper-lockfile@4.1.4':
+    resolution: {integrity: sha512-uo2ABllncSqg9F1D4nugVl9v93RmjxF6LJzQLMLDdPaXCUIDPeOJ21Gbqi43xNKzBi/WQ0Q0dICqufzQbMjipQ==}
+
+  '@types/retry@0.12.5':
+    resolution: {integrity: sha512-3xSjTp3v03X/lSQLkczaN9UIEwJMoMCA1+Nb5HfbJEQWogdeQIyVtTvxPXDQjZ5zws8rFQfVfRdz03ARihPJgw==}
+
   '@types/ws@8.18.2':
     resolution: {integrity: sha512-67MQl+fpWKVTT1NYdnmo3U4sc/xPo/zQBncVnI74qmQa0z/b+1g6iYqNmGCPbxO+zz2aklb08a0oHfegiVd0/w==}
 
@@ -2612,6 +2660,28 @@ packages:
     resolution: {integrity: sha512-NZKeq9AfyQvEeNlN0zSYAaWrmBffJh3IELMZfRpJVWgrpEbtEpnjvzqBPf+mxoI287JohRDoa+/nsfqqiZmF6g==}
     engines: {node: '>= 6.0.0'}
 
+  bare-addon-resolve@1.12.0:
+    resolution: {integrity: sha512-MJHQVQXD2QI0O6Lq6kkRFARfJ2/vlS9NSHdK/aXtKn+0+ysbvFjjOIaKKvNXCBs3PBxX67rny81zo7ne/mceHg==}
+    peerDependencies:
+      bare-url: '*'
+    peerDependenciesMeta:
+      bare-url:
+        optional: true
+
+  bare-host-parser@1.0.0:
+    resolution: {integrity: sha512-Tzb/ty4aliZzZmMETMzQQUYhVs8s8cLSIweoJEA03xkrDfpLUvEyOkaGWunAxRaDBXMskP0HFvjpxMPCuNh7Nw==}
+
+  bare-module-resolve@1.12.6:
+    resolution: {integrity: sha512-tsoOqHmtF6VmNX4LYDBZwvQVkSmEagnbykNjK31LMxz/amyKfjCs4K976n7uJd1bvWfxbpLQ3Fy7qq8an6jR6Q==}
+    peerDependencies:
+      bare-url: '*'
+    peerDependenciesMeta:
+      bare-url:
+        optional: true
+
+  bare-semver@1.1.0:
+    resolution: {integrity: sha512-1Hw5qJ7hXdVt3uPUqjeFTuxyvBUJauvz5A1I2jk8gzjZMHp04n//6nV9MDbG9CMw78JHY2lGV0w6s//LrASm2w==}
+
   base64-js@1.5.1:
     resolution: {integrity: sha512-AKpaYlHn8t4SVbOHCy+b5+KKgvR4vrsD8vbvrbiQJps7fKDTkjkDry6ji0rUJjC0kzbNePLwzxq8iypo41qeWA==}
 
@@ -2845,6 +2915,9 @@ packages:
   fs-extra@8.1.0:
     resolution: {integrity: sha512-yhlQgA6mnOJUKOsRUFsgJdQCvkKhcz8tlZG5HBQfReYZy46OwLcY+Zia0mtdHsOo9y/hP+CxMN0TU9QxoOtG4g==}
     engines: {node: '>=6 <7 || >=8'}
+
+  fs-native-extensions@1.5.0:
+    resolution: {integrity: sha512-nuZLFm9mGCxvyi7Llww/J4OyifKCS21nEUTAmnlTZp3FObPOvA32aCedCmt4Z+8yk+caqfClNaSCfn/P7T7FLQ==}
 
   fsevents@2.3.3:
     resolution: {integrity: sha512-5xoDfX+fL7faATnagmWPpbFtwh/R77WmMMqqHGS65C3vvB0YHrgF+B1YmZ3441tMj5n63k0212XNoJwzlhffQw==}
@@ -3446,6 +3519,9 @@ packages:
     resolution: {integrity: sha512-NxNv/kLguCA7p3jE8oL2aEBsrJWgAakBpgmgK6lpPWV+WuOmY6r2/zbAVnP+T8bQlA0nzHXSJSJW0Hq7ylaD2Q==}
     engines: {node: '>= 6'}
 
+  proper-lockfile@4.1.2:
+    resolution: {integrity: sha512-TjNPblN4BwAWMXU8s9AEz4JmQxnD1NNL7bNOY/AKUzyamc379FWASUhc/K1pL2noVb+XmZKLL68cjzLsiOAMaA==}
+
   publint@0.3.25:
     resolution: {integrity: sha512-WMMbn/d7JqRlfXQL/JUI4n5skC8cJ5WVr8/wT5mmiYWkUdENkZr1I5rgs2+dQPVRgoJd+JRYtB46MTsuDylw9g==}
     engines: {node: '>=18'}
@@ -3479,6 +3555,10 @@ packages:
   request-light@0.5.8:
     resolution: {integrity: sha512-3Zjgh+8b5fhRJBQZoy+zbVKpAQGLyka0MPgW3zruTF4dFFJ8Fqcfu9YsAvi/rvdcaTeWG3MkbZv4WKxAn/84Lg==}
 
+  require-addon@1.3.0:
+    resolution: {integrity: sha512-j8pifaPNZI7ShKY3ihXZwF0qaEjua8zmlqPvDil0a8SBnyRvjCbAiEQuzO0UcoXH1sqU5U/ilXSjYd1W5NYwAA==}
+    engines: {bare: '>=1.10.0'}
+
   require-directory@2.1.1:
     resolution: {integrity: sha512-fGxEI7+wsG9xrvdjsrlmL22OMTTiHRwAMroiEeMgq8gzoLC/PQr7RsRDSTLUg/bZAZtF+TVIkHc6/4RIKrui+Q==}
     engines: {node: '>=0.10.0'}
@@ -3501,6 +3581,10 @@ packages:
 
   retimer@3.0.0:
     resolution: {integrity: sha512-WKE0j11Pa0ZJI5YIk0nflGI7SQsfl2ljihVy7ogh7DeQSeYAUi0ubZ/yEueGtDfUPk6GH5LRw1hBdLq4IwUBWA==}
+
+  retry@0.12.0:
+    resolution: {integrity: sha512-9LkiTwjUh6rT555DtE9rTX+BKByPfrMzEAtnlEtdEwr3Nkffwiihqe2bWADg+OQRjt9gl6ICdmB/ZFDCGAtSow==}
+    engines: {node: '>= 4'}
 
   reusify@1.1.0:
     resolution: {integrity: sha512-g6QUff04oZpHs0eG5p83rFLhHeV00ug/Yf9nZM6fLeUrPguBTkTQOdpAWWspMh55TZfVQDPaN3NQJfbVRAxdIw==}
@@ -3544,6 +3628,9 @@ packages:
 
   siginfo@2.0.0:
     resolution: {integrity: sha512-ybx0WO1/8bSBLEWXZvEd7gMW3Sn3JFlW3TvX1nREbDLRNQNaeNN8WK0meBwPdAaOI7TtRRRJn/Es1zhrrCHu7g==}
+
+  signal-exit@3.0.7:
+    resolution: {integrity: sha512-wnD2ZE+l+SPC/uoS0vXeE9L1+0wuaMqKlfz9AMUo38JsyLSBWSFcHR1Rri62LZc12vLr1gb3jl7iwQhgwpAbGQ==}
 
   signal-exit@4.1.0:
     resolution: {integrity: sha512-bzyZ1e88w9O1iNJbKnOlvYTrWPDl46O1bG0D3XInv+9tkPrxrN8jUUTiFlDkkmKWgn1M6CfIA13SuGqOa9Korw==}
@@ -3844,6 +3931,9 @@ packages:
     resolution: {integrity: sha512-g9CXukMjazlJJVQ3OHzXsnG25KFYgSgKMIyoJrD8ggr0DbS9UNF7OzIqWmmKKBMedkxj3T01uqEaGnn+y7QhMA==}
     engines: {node: ^20.12||^22.13||>=24.0}
     hasBin: true
+
+  which-runtime@1.4.0:
+    resolution: {integrity: sha512-0ugbP4CJW4e2D20jvEcC4973dCgIaHI4Rw1PT+26U9zEve7FyYdWAIwUnoeOYvoCfn+wXHoHTKb1KhkYlb60Pw==}
 
   which@2.0.2:
     resolution: {integrity: sha512-BLI3Tl1TW3Pvl70l3yq3Y64i+awpwXqsGBYWkkqMtnbXgrMD+yj7rhW0kuEDxzJaYXGjEW5ogapKNMEKNMjibA==}
@@ -4808,6 +4898,12 @@ snapshots:
       pg-protocol: 1.16.1
       pg-types: 2.2.0
 
+  '@types/proper-lockfile@4.1.4':
+    dependencies:
+      '@types/retry': 0.12.5
+
+  '@types/retry@0.12.5': {}
+
   '@types/ws@8.18.2':
     dependencies:
       '@types/node': 20.19.43
@@ -5008,6 +5104,20 @@ snapshots:
       timestring: 6.0.0
 
   aws-ssl-profiles@1.1.2: {}
+
+  bare-addon-resolve@1.12.0:
+    dependencies:
+      bare-host-parser: 1.0.0
+      bare-module-resolve: 1.12.6
+      bare-semver: 1.1.0
+
+  bare-host-parser@1.0.0: {}
+
+  bare-module-resolve@1.12.6:
+    dependencies:
+      bare-semver: 1.1.0
+
+  bare-semver@1.1.0: {}
 
   base64-js@1.5.1: {}
 
@@ -5268,6 +5378,13 @@ snapshots:
       graceful-fs: 4.2.12
       jsonfile: 4.0.0
       universalify: 0.1.2
+
+  fs-native-extensions@1.5.0:
+    dependencies:
+      require-addon: 1.3.0
+      which-runtime: 1.4.0
+    transitivePeerDependencies:
+      - bare-url
 
   fsevents@2.3.3:
     optional: true
@@ -5851,6 +5968,12 @@ snapshots:
       kleur: 3.0.3
       sisteransi: 1.0.5
 
+  proper-lockfile@4.1.2:
+    dependencies:
+      graceful-fs: 4.2.12
+      retry: 0.12.0
+      signal-exit: 3.0.7
+
   publint@0.3.25:
     dependencies:
       '@publint/pack': 0.1.7
@@ -5881,6 +6004,12 @@ snapshots:
 
   request-light@0.5.8: {}
 
+  require-addon@1.3.0:
+    dependencies:
+      bare-addon-resolve: 1.12.0
+    transitivePeerDependencies:
+      - bare-url
+
   require-directory@2.1.1: {}
 
   require-from-string@2.0.2: {}
@@ -5897,6 +6026,8 @@ snapshots:
       supports-preserve-symlinks-flag: 1.0.0
 
   retimer@3.0.0: {}
+
+  retry@0.12.0: {}
 
   reusify@1.1.0: {}
 
@@ -5947,6 +6078,8 @@ snapshots:
   shebang-regex@3.0.0: {}
 
   siginfo@2.0.0: {}
+
+  signal-exit@3.0.7: {}
 
   signal-exit@4.1.0: {}
 
@@ -6203,6 +6336,8 @@ snapshots:
   walk-up-path@4.0.0: {}
 
   watskeburt@5.0.3: {}
+
+  which-runtime@1.4.0: {}
 
   which@2.0.2:
     dependencies:

@@ -28,12 +28,14 @@ catalog:
   "@opentelemetry/sdk-trace-base": 2.12.1
   "@photostructure/sqlite": 1.2.1
   "@types/pg": 8.23.1
+  "@types/proper-lockfile": 4.1.4
   "@types/pg-copy-streams": 1.2.5
   "@types/node": 20.19.43
   "@types/ws": 8.18.2
   assemblyscript: 0.28.20
   autocannon: 9.0.0
   dependency-cruiser: 17.3.9
+  fs-native-extensions: 1.5.0 # 1.6.0 crashes on Node 20
   fzstd: 0.1.1
   esbuild: 0.28.2
   jiti: 2.7.0
@@ -43,6 +45,7 @@ catalog:
   oxlint: 1.94.0
   oxlint-tsgolint: 7.0.2008
   prom-client: 15.1.3
+  proper-lockfile: 4.1.2
   publint: 0.3.25
   pg: 8.23.1
   pg-copy-streams: 7.0.0

@@ -56,7 +56,7 @@ async function bundleCommand() {
     write: false,
     charset: "ascii",
     // Native and WebAssembly codecs and the reader of TypeScript load files of their own.
-    external: ["lz4-napi", "@foxglove/wasm-zstd", "jiti"],
+    external: ["lz4-napi", "@foxglove/wasm-zstd", "jiti", "fs-native-extensions", "proper-lockfile"],
   });
   const source = outputFiles[0].text.replace(/(?<![.\w$])import\(/g, "importModule(");
   const name = `mqb-${createHash("sha256").update(source).digest("hex").slice(0, 12)}.cjs`;

@@ -1,4 +1,5 @@
 import { readdirSync } from "node:fs";
+import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
 import { folderPerTest, ROUTE } from "./support/folder.ts";
 
@@ -13,6 +14,31 @@ describe("mqb check", () => {
       stderr: "",
     });
     expect(readdirSync(folder.path)).toEqual(["config.yml"]);
+  });
+
+  it.each([
+    [
+      'sqlx: { url: "sqlite:a.db", table: t, cursor_column: id, cursor_id: c, checkpoint_store: "s3://b/p" }',
+      "sqlx.checkpoint_store",
+    ],
+    [
+      'sequence: { endpoints: [{ file: { path: x } }], cursor_id: c, checkpoint_store: "mongodb://h/p" }',
+      "sequence.checkpoint_store",
+    ],
+    [
+      'file: { path: x }, middlewares: [{ aggregate: { key: "${payload:k}", into: a, fields: { n: count }, store: "mongodb://h/d" } }]',
+      "aggregate.store",
+    ],
+    [
+      'file: { path: x }, middlewares: [{ deduplication: { ttl_seconds: 1, store: "ftp://h/d" } }]',
+      "deduplication.store",
+    ],
+  ])("rejects a state store that is not installed: %s", async (input, field) => {
+    folder.write("config.yml", `routes:\n  r:\n    input: { ${input} }\n    output: null\n`);
+    const sqlite = fileURLToPath(new URL("../../../plugins/sqlite", import.meta.url));
+    const { code, stdout } = await folder.mqb(["check", "--plugin", sqlite]);
+    expect(stdout).toMatch(new RegExp(`NO_STORE.*${field}: .*no state store`));
+    expect(code).toBe(1);
   });
 
   it("lists every fault in the order of the document, with its line and a caret", async () => {

@@ -51,4 +51,12 @@ export const errors = defineErrors("MQB_HANDLERS", {
     kind: "end",
     message: () => "the source is finished",
   }),
+  UNKNOWN_KIND: errorRow<{ kind: string | undefined; known: readonly string[] }>({
+    kind: "permanent",
+    message: (p) =>
+      p.kind === undefined
+        ? `the message has no "kind" metadata`
+        : `there is no handler for messages of kind "${p.kind}"`,
+    hint: (p) => `handlers: ${p.known.join(", ")}; add a fallback, or set onUnknownKind`,
+  }),
 });

@@ -1,7 +1,7 @@
 /** Your own code in mqb: handlers of a route, sending and receiving without one, endpoints and middlewares made of functions. */
 
-export { handlerByKind, type KindHandlerOptions } from "@mqb/standard";
 export { type Body, type JsonMessageOptions, jsonMessage } from "./body.ts";
+export { handlerByKind, type KindHandlerOptions } from "./by-kind.ts";
 export { errors } from "./errors.ts";
 export { type CommandResult, command, event, type TypedOptions } from "./handler.ts";
 export {

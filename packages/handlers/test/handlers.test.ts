@@ -126,7 +126,7 @@ describe("a handler with a schema", () => {
     expect(made.text()).toBe('{"done":4}');
     expect(made.metadata.get("kind")).toBe("done");
     expect(await handle(jsonMessage({}, { kind: "ping" }))).toBeUndefined();
-    expect(codeOf(await failure(() => handle(jsonMessage({}, { kind: "other" }))))).toBe("MQB_STANDARD_UNKNOWN_KIND");
+    expect(codeOf(await failure(() => handle(jsonMessage({}, { kind: "other" }))))).toBe("MQB_HANDLERS_UNKNOWN_KIND");
   });
 
   it("is checked by the compiler, and where there is none when it is made", () => {

@@ -1,4 +1,3 @@
-import { inLayout } from "@mqb/standard";
 import { describe, expect, it } from "vitest";
 import { cursorKey, cursorTable } from "../src/checkpoint/names.ts";
 import { readStored, writeStored } from "../src/checkpoint/position.ts";
@@ -37,19 +36,13 @@ describe("the place of a position", () => {
   });
 
   it("of a store's URL is the table that it names, else ours", () => {
-    const asked = (url: string) => splitTable(inLayout(url, "positions", "ours"));
-    expect(asked("postgres://h/d/mine")).toEqual({
+    expect(splitTable("postgres://h/d/mine")).toEqual({
       url: "postgres://h/d",
       table: "mine",
-      defaultTable: "ours",
-      layout: "positions",
     });
-    expect(asked("sqlite:///x.db?mode=rwc")).toEqual({
+    expect(splitTable("sqlite:///x.db?mode=rwc")).toEqual({
       url: "sqlite:///x.db?mode=rwc",
-      defaultTable: "ours",
-      layout: "positions",
     });
-    expect(inLayout("file:///x.json", "positions", "ours")).toBe("file:///x.json");
     expect(splitTable("postgres://h/d")).toEqual({ url: "postgres://h/d" });
   });
 });

@@ -6,6 +6,7 @@ import {
   type OpenContext,
   type StateStore,
 } from "@mqb/core/plugin";
+import { isLocalStore } from "@mqb/state";
 import { type AggregateSettings, aggregateSchema } from "./config.ts";
 import { AggregateConsumer } from "./consumer.ts";
 import { compileEntries } from "./entries.ts";
@@ -20,7 +21,6 @@ import { WriteBehind } from "./modes/write-behind.ts";
 import { aggregateSent } from "./publisher.ts";
 import { Reading } from "./reading.ts";
 import { Writer } from "./result.ts";
-import { isOnePlace, placeOf, prefixOf, SCHEMES, schemeOf } from "./states/place.ts";
 import { Table } from "./states/table.ts";
 
 const MAX_KEYS = 1_000_000;
@@ -47,8 +47,9 @@ async function open(settings: AggregateSettings, context: OpenContext): Promise<
   const folder = new Folder(entries, new Reading(paths), { onError, timeSlot, readOnly, clock: context.clock });
   const writer = new Writer(entries, onError);
   if (store == null) return new InMemory(folder, writer, tablesOf(context, entries.length, most), context.log);
-  const prefix = prefixOf(store, settings.table ?? undefined, context.route);
-  const opened = await context.openStore(placeOf(store, context.route));
+  const table = settings.table ?? `mqb_aggregate_${context.route.replace(/[^A-Za-z0-9_]/g, "_")}`;
+  const prefix = isLocalStore(store) ? `${table}/` : "";
+  const opened = await context.openStore(store, { purpose: "aggregate", namespace: context.route });
   if (consistency === "single_writer" && !readOnly) {
     const lease = await leaseOf(
       opened,
@@ -93,11 +94,8 @@ function check(settings: AggregateSettings, context: CheckContext): readonly Dia
   if (store == null) {
     if (readOnly) find(errors.READ_ONLY({}), ["read_only"]);
     else if (consistency !== "single_writer") find(errors.NO_STORE({}), []);
-  } else {
-    const scheme = schemeOf(store);
-    if (!SCHEMES.includes(scheme)) find(errors.STORE_SCHEME({ scheme, known: SCHEMES }), ["store"]);
   }
-  if (settings.table != null && (store == null || !isOnePlace(store))) find(errors.TABLE({}), ["table"]);
+  if (settings.table != null && (store == null || !isLocalStore(store))) find(errors.TABLE({}), ["table"]);
   compileEntries(settings, { now: Date.now, monotonic: () => 0, timer: () => () => {} }, find, () =>
     context.expressions(),
   );

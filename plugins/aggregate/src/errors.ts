@@ -69,10 +69,6 @@ export const errors = defineErrors("MQB_AGGREGATE", {
     kind: "config",
     message: () => "aggregate.read_only needs a store: there is nothing else to read states from",
   }),
-  STORE_SCHEME: errorRow<{ scheme: string; known: readonly string[] }>({
-    kind: "config",
-    message: (p) => `aggregate.store cannot be a ${p.scheme}: URL; there are: ${p.known.join(", ")}`,
-  }),
   TABLE: errorRow<None>({
     kind: "config",
     message: () => "aggregate.table is the name of states in a file: or memory: store",

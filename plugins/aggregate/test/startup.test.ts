@@ -29,8 +29,6 @@ describe("aggregate before the start", () => {
     const fields = { n: "count" };
     expect(codes({ key: "${payload:k}", into: "a", fields })).toEqual([" NO_STORE"]);
     expect(codes({ ...byK, fields, read_only: true })).toEqual(["read_only READ_ONLY"]);
-    expect(codes({ ...byK, fields, store: "ftp://localhost/db" })).toEqual(["store STORE_SCHEME"]);
-    expect(codes({ ...byK, fields, store: "redis://localhost" })).toEqual(["store STORE_SCHEME"]);
     expect(codes({ ...byK, fields, store: "postgres://localhost/db", table: "t" })).toEqual(["table TABLE"]);
     expect(codes({ ...byK, fields, table: "t" })).toEqual(["table TABLE"]);
     expect(codes({ ...byK, fields, store: "states.json", table: "t" })).toEqual([]);

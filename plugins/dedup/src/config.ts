@@ -11,8 +11,9 @@ export const deduplicationSchema = z
       .min(1, { error: "expected a URL or a path" })
       .nullish()
       .meta({
+        "x-mqb-store": { except: ["memory", "file", "sled"] },
         description:
-          "Where the keys are kept: `memory://[name][?max_keys=N]` in this process, `file:///folder[?durable=true]` (also `sled:///folder`, or a path) on disk, `postgres://host/db[/table]`, `mysql:`, `mariadb:` or `sqlite:` in a table that several processes share. Needed, unless there is a `sled_path`.",
+          "Where the keys are kept: `memory://[name][?max_keys=N]` in this process, `file:///folder[?durable=true]` (also `sled:///folder`, or a path) on disk, or the URL of any other installed state store, such as `postgres://host/db[/table]`, which several processes can share. Needed, unless there is a `sled_path`.",
         examples: [
           "memory://orders?max_keys=5000000",
           "file:///var/lib/mqb/dedup?durable=true",

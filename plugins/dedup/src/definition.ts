@@ -11,7 +11,6 @@ import {
   type MiddlewareContext,
 } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
-import { isDatabase } from "@mqb/standard";
 import { type DeduplicationSettings, deduplicationSchema } from "./config.ts";
 import { Deduplicator } from "./consumer.ts";
 import { errors } from "./errors.ts";
@@ -20,7 +19,7 @@ import { KeyReader } from "./key/reader.ts";
 import { asList, isJoined, parseKey } from "./key/template.ts";
 import type { StoredAnswer } from "./log/log.ts";
 import { openFolder } from "./log/open.ts";
-import { checkInstalled, type Place, placeOf } from "./place.ts";
+import { type Place, placeOf } from "./place.ts";
 import { Seen } from "./seen.ts";
 import { Claims } from "./shared/claims.ts";
 import { SharedDeduplicator } from "./shared/consumer.ts";
@@ -53,7 +52,10 @@ async function open(
   const place = placeOf(settings, context.route, context.baseDir);
   const ttlMs = Math.min(ttl_seconds * 1000, LONGEST_TTL_MS);
   if (place.kind === "shared") {
-    const claims = new Claims(await context.openStore(place.url), context.clock);
+    const claims = new Claims(
+      await context.openStore(place.url, { purpose: "dedup", namespace: context.route }),
+      context.clock,
+    );
     const keys = new KeyTexts(key ?? undefined, process.env);
     return new SharedDeduplicator(inner, { claims, keys, ttlMs }, context);
   }
@@ -118,15 +120,9 @@ function check(settings: DeduplicationSettings, context: CheckContext): readonly
   const { store, sled_path: sledPath, key, replay_response: replays } = settings;
   const isOne = (store == null) !== (sledPath == null);
   attempt(isOne ? [store == null ? "sled_path" : "store"] : [], () => {
-    placeOf(settings, context.route, ".");
-    // Services are those of packages that this one knows by their names only.
-    checkInstalled(settings, (service) => context.service(service as never) !== undefined);
+    const { kind } = placeOf(settings, context.route, ".");
+    if (replays && kind === "shared") findings.push(findingOf(["replay_response"], errors.REPLAY_STORE({})));
   });
-  if (replays && store != null && isDatabase(store)) {
-    attempt(["replay_response"], () => {
-      throw errors.REPLAY_STORE({});
-    });
-  }
   if (key == null) return findings;
   attempt(["key"], () => {
     parseKey(key, process.env);

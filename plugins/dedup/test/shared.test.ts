@@ -12,9 +12,9 @@ const STORE = "postgres://h/d";
 function together() {
   const clock = new FakeClock();
   const store = new FakeStateStore(clock);
-  const asked: string[] = [];
-  const openStore = async (url: string) => {
-    asked.push(url);
+  const asked: unknown[] = [];
+  const openStore = async (...args: unknown[]) => {
+    asked.push(...args);
     return store;
   };
   const one = () => open({ store: STORE }, { clock, openStore });
@@ -25,7 +25,7 @@ describe("keys in a store that others use as well", () => {
   it("are asked of a table that is named by the route, in the layout of the original", async () => {
     const { one, asked } = together();
     await one();
-    expect(asked).toEqual(["postgres://h/d?layout=dedup&default_table=mqb_dedup_test"]);
+    expect(asked).toEqual(["postgres://h/d", { purpose: "dedup", namespace: "test" }]);
   });
 
   it("are the bytes of the value in hex, or the id without its hyphens", async () => {

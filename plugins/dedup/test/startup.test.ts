@@ -1,7 +1,7 @@
 import type { CheckContext, Diagnostic } from "@mqb/core/plugin";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { type DeduplicationConfig, deduplicationSchema } from "../src/config.ts";
-import plugin, { errors } from "../src/index.ts";
+import plugin from "../src/index.ts";
 import { open } from "./opened.ts";
 
 const context = { route: "r", service: () => ({}) } as unknown as CheckContext;
@@ -26,7 +26,6 @@ describe("a configuration", () => {
     [{ store: "file://host/d" }, "error store MQB_DEDUP_STORE_URL"],
     [{ store: "sled://" }, "error store MQB_DEDUP_STORE_URL"],
     [{ store: "sqlite:x.db", replay_response: true }, "error replay_response MQB_DEDUP_REPLAY_STORE"],
-    [{ store: "redis://h/0" }, "error store MQB_DEDUP_STORE_SCHEME"],
     [{ store: "memory:", key: "${payload:n" }, "error key MQB_DEDUP_KEY"],
     [{ store: "memory:", key: "constant" }, "error key MQB_DEDUP_KEY"],
     [{ store: "memory:", key: "${gen:uuid}" }, "error key MQB_DEDUP_KEY"],
@@ -42,6 +41,7 @@ describe("a configuration", () => {
     { store: "sled:///var/lib/d?durable=true" },
     { store: "/var/lib/d" },
     { store: "relative/d" },
+    { store: "redis://h/0" },
     { sled_path: "/var/lib/d" },
     { store: "file:///var/lib/d" },
     { store: "postgres://localhost/etl/seen" },
@@ -57,25 +57,6 @@ describe("a configuration", () => {
   it("proposes the list for a key of several parts", () => {
     const [note] = findings({ store: "memory:", key: "${payload:a}-${payload:b}" });
     expect(note!.hint).toContain('key: ["${payload:a}", "${payload:b}"]');
-  });
-
-  it.each([
-    ["mongodb://localhost/etl", "@mqb/mongodb"],
-    ["mongodb+srv://host/etl", "@mqb/mongodb"],
-  ])("names the package of a database: %s", (store, brings) => {
-    const [finding] = findings({ store });
-    expect([finding!.code, finding!.hint]).toEqual([errors.STORE_SCHEME.code, expect.stringContaining(brings)]);
-  });
-
-  it("names the package of a database that is not installed", () => {
-    const settings = deduplicationSchema.parse({ ttl_seconds: 60, store: "mariadb://localhost/etl" });
-    const bare = { route: "r", service: () => undefined } as unknown as CheckContext;
-    const [finding] = plugin.middlewares!["deduplication"]!.check!(settings, bare);
-    expect(finding).toMatchObject({
-      code: errors.STORE_NOT_INSTALLED.code,
-      hint: "install @mqb/mysql",
-      path: ["store"],
-    });
   });
 
   it.each([{ store: "memory:" }, { store: "memory:", ttl_seconds: 0 }, { store: "memory:", ttl_seconds: 1.5 }])(

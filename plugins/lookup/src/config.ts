@@ -1,8 +1,6 @@
 import type { EndpointConfig } from "@mqb/core/plugin";
+import { field, integer, MAX_TIMER_MS } from "@mqb/sdk";
 import * as z from "zod";
-
-/** The longest time that a timer of JavaScript takes. */
-const MAX_TIMER_MS = 2 ** 31 - 1;
 
 const from = z
   .unknown()
@@ -47,16 +45,18 @@ const cache = z
       examples: ["${payload:user_id}", ["${payload:shop}", "${metadata:region}"]],
       "x-mqb-template": true,
     }),
-    ttl_ms: field(
-      integer(0, MAX_TIMER_MS),
-      60_000,
-      "How long an answer is used; 0 = only by those who ask while it is on its way",
-    ),
+    ttl_ms: field(integer(0, MAX_TIMER_MS), 60_000, {
+      description: "How long an answer is used; 0 = only by those who ask while it is on its way",
+    }),
     missing_ttl_ms: integer(0, MAX_TIMER_MS).nullish().meta({
       description: "How long it is remembered that there was nothing to be found [as ttl_ms]; 0 = not at all",
     }),
-    max_entries: field(integer(1), 10_000, "Answers that are kept at most; what was not used for longest goes first"),
-    max_bytes: field(integer(1), 64 * 1024 * 1024, "Bytes of the answers and keys that are kept at most"),
+    max_entries: field(integer(1), 10_000, {
+      description: "Answers that are kept at most; what was not used for longest goes first",
+    }),
+    max_bytes: field(integer(1), 64 * 1024 * 1024, {
+      description: "Bytes of the answers and keys that are kept at most",
+    }),
   })
   .nullish()
   .meta({
@@ -77,27 +77,24 @@ export const lookupSchema = z
       .array(entrySchema)
       .nullish()
       .meta({ description: "Further lookups, which are made at the same time", default: [] }),
-    concurrency: field(
-      integer(1),
-      16,
-      "Requests that are under way at the same time for each lookup, where its endpoint does not answer a whole batch at once",
-    ),
+    concurrency: field(integer(1), 16, {
+      description:
+        "Requests that are under way at the same time for each lookup, where its endpoint does not answer a whole batch at once",
+    }),
     timeout_ms: integer(1, MAX_TIMER_MS)
       .nullish()
       .meta({
         description: "How long an answer is waited for; without it, as long as the endpoint waits",
         examples: [2000],
       }),
-    on_missing: field(
-      z.enum(["write_null", "leave_out", "drop", "fail"]),
-      "write_null",
-      "When nothing was found: write null, leave the field out, drop the message, or fail it for good (a dlq takes it)",
-    ),
-    on_error: field(
-      z.enum(["fail", "write_null", "leave_out", "drop"]),
-      "fail",
-      "When a lookup failed: fail the message, go on with null or without the field and the reason in the metadata key `lookup.error`, or drop it. Payloads that cannot hold an answer always fail",
-    ),
+    on_missing: field(z.enum(["write_null", "leave_out", "drop", "fail"]), "write_null", {
+      description:
+        "When nothing was found: write null, leave the field out, drop the message, or fail it for good (a dlq takes it)",
+    }),
+    on_error: field(z.enum(["fail", "write_null", "leave_out", "drop"]), "fail", {
+      description:
+        "When a lookup failed: fail the message, go on with null or without the field and the reason in the metadata key `lookup.error`, or drop it. Payloads that cannot hold an answer always fail",
+    }),
   })
   .meta({
     "x-mqb-sets": ["lookup.found"],
@@ -138,16 +135,4 @@ declare module "@mqb/core/plugin" {
   interface MiddlewareConfigs {
     readonly lookup: LookupConfig;
   }
-}
-
-function integer(min: number, max = Number.MAX_SAFE_INTEGER) {
-  const error = `expected an integer ${max === Number.MAX_SAFE_INTEGER ? `of at least ${min}` : `from ${min} to ${max}`}`;
-  return z.int({ error }).min(min, { error }).max(max, { error });
-}
-
-function field<S extends z.ZodType, F extends z.output<S>>(schema: S, fallback: F, description: string) {
-  return schema
-    .nullish()
-    .meta({ default: fallback, description })
-    .transform((value): z.output<S> => value ?? fallback);
 }

@@ -55,7 +55,10 @@ describe("states of an aggregate", () => {
   }
 
   async function open(table: string) {
-    const store = await plugin.stores!["mysql"]!.open(`${database.url}?table=${table}&layout=aggregate`, fakeContext());
+    const store = await plugin.stores!["mysql"]!.open(`${database.url}?table=${table}`, fakeContext(), {
+      purpose: "aggregate",
+      namespace: "r",
+    });
     onTestFinished(() => store.close());
     return store;
   }

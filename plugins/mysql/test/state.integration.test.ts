@@ -70,7 +70,10 @@ describe("keys of deduplication in MariaDB", () => {
 
 it("keys of deduplication that have expired are deleted now and then, held ones among them", async () => {
   const clock = new FakeClock();
-  const store = await plugin.stores!["mysql"]!.open(`${database.url}?table=seen&layout=dedup`, fakeContext({ clock }));
+  const store = await plugin.stores!["mysql"]!.open(`${database.url}?table=seen`, fakeContext({ clock }), {
+    purpose: "dedup",
+    namespace: "r",
+  });
   try {
     const put = (key: string, value: string, seconds: number) =>
       store.putMany([{ key, value: Buffer.from(value), expiresAt: clock.now() + seconds * 1000 }]);

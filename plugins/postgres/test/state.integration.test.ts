@@ -1,5 +1,6 @@
 import { fileURLToPath } from "node:url";
 import { createBridge, createRegistry } from "@mqb/core";
+import type { StoreOptions } from "@mqb/core/plugin";
 import { Message } from "@mqb/core/plugin";
 import sqlite from "@mqb/sqlite";
 import standard from "@mqb/standard";
@@ -143,14 +144,14 @@ describe.each(Object.keys(stores))("state in %s", (name) => {
 
 describe("tables of the original", () => {
   const registry = createRegistry([standard, sqlite, plugin]);
-  const open = (url: string, clock = new FakeClock()) => createBridge({ registry, clock }).openStore(url);
+  const open = (url: string, purpose?: StoreOptions["purpose"], clock = new FakeClock()) =>
+    createBridge({ registry, clock }).openStore(url, purpose && { purpose, namespace: "r" });
   const text = (value: string) => new Message(value).payload;
 
   it.each(Object.keys(stores))("are made in %s as the original makes them", async (name) => {
     const url = stores[name]!();
-    for (const layout of ["dedup", "aggregate", "positions"]) {
-      const query = url.includes("?") ? "&" : "?";
-      await (await open(`${url}${query}layout=${layout}&default_table=mqb_${layout}_r`)).close();
+    for (const layout of ["dedup", "aggregate", "checkpoint"] as const) {
+      await (await open(url, layout)).close();
     }
     if (name === "SQLite") return;
     expect(
@@ -162,10 +163,10 @@ describe("tables of the original", () => {
       ["mqb_aggregate_r", "agg_key", "character varying", "512", "NO"],
       ["mqb_aggregate_r", "state", "text", null, "NO"],
       ["mqb_aggregate_r", "version", "bigint", null, "NO"],
+      ["mqb_cursors_r", "cursor_id", "character varying", "255", "NO"],
+      ["mqb_cursors_r", "last_value", "text", null, "YES"],
       ["mqb_dedup_r", "dedup_key", "character varying", "255", "NO"],
       ["mqb_dedup_r", "expire_at", "bigint", null, "NO"],
-      ["mqb_positions_r", "cursor_id", "character varying", "255", "NO"],
-      ["mqb_positions_r", "last_value", "text", null, "YES"],
     ]);
     expect(
       await sql("SELECT indexdef FROM pg_indexes WHERE indexname = 'mqb_dedup_r_expire_idx'", database.url),
@@ -182,7 +183,7 @@ describe("tables of the original", () => {
        INSERT INTO mqb_aggregate_r VALUES ('f:a', '[3.0]', 7)`,
       database.url,
     );
-    const keys = await open(`${database.url}?layout=dedup&default_table=mqb_dedup_r`, clock);
+    const keys = await open(database.url, "dedup", clock);
     const claims = await keys.putMany(
       ["31", "32", "33"].map((key) => ({
         key,
@@ -194,7 +195,7 @@ describe("tables of the original", () => {
     expect(claims.map(({ type }) => type)).toEqual(["conflict", "written", "written"]);
     expect(claims[0]).toMatchObject({ current: { key: "31", expiresAt: later * 1000 } });
     await keys.close();
-    const states = await open(`${database.url}?layout=aggregate&default_table=mqb_aggregate_r`);
+    const states = await open(database.url, "aggregate");
     const [entry] = await states.getMany(["f:a"]);
     expect([entry!.version, Buffer.from(entry!.value).toString()]).toEqual(["7", "[3.0]"]);
     const results = await states.putMany([
@@ -217,9 +218,9 @@ describe("tables of the original", () => {
   it.each(Object.keys(stores))(
     "are written in %s only by who holds a key: one that was asleep is refused",
     async (name) => {
-      const url = `${stores[name]!()}?layout=dedup&default_table=mqb_dedup_r`;
+      const url = stores[name]!();
       const clock = new FakeClock();
-      const [first, second] = [await open(url, clock), await open(url, clock)];
+      const [first, second] = [await open(url, "dedup", clock), await open(url, "dedup", clock)];
       const claim = () => [{ key: "31", value: text("claimed"), expectedVersion: null, expiresAt: clock.now() + 5000 }];
       const [old] = await first.putMany(claim());
       expect(old!.type).toBe("written");
@@ -243,9 +244,8 @@ describe("tables of the original", () => {
 
   it.each(Object.keys(stores))("keep keys in %s that look like SQL as keys, and run none of them", async (name) => {
     const url = stores[name]!();
-    for (const layout of ["dedup", "aggregate", "positions", undefined]) {
-      const asked = layout === undefined ? "table=mqb_own" : `layout=${layout}&default_table=mqb_${layout}_r`;
-      const store = await open(`${url}?${asked}`);
+    for (const layout of ["dedup", "aggregate", "checkpoint", undefined] as const) {
+      const store = await open(layout ? url : `${url}?table=mqb_own`, layout);
       const ends = layout === "dedup" || layout === undefined ? { expiresAt: Date.UTC(2030, 0, 1) } : {};
       const writes = CORPUS.map((key) => ({
         key,
@@ -309,7 +309,7 @@ describe("the position of a cursor", () => {
       const open = () =>
         sqlx.checkpoint!(config as never, {
           ...fakeContext({ clock: new FakeClock(), plugins: [standard, sqlite, plugin], baseDir: dir.path }),
-          openStore: (url: string) => bridge.openStore(url),
+          openStore: bridge.openStore,
         })!;
       const shown = async () => {
         const checkpoint = open();

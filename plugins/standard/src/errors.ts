@@ -239,32 +239,6 @@ export const errors = defineErrors("MQB_STANDARD", {
     kind: "config",
     message: (p) => `${p.path} cannot be read any further`,
   }),
-  STORE_URL: errorRow<{ url: string; reason: string }>({
-    kind: "config",
-    message: (p) => `the state store "${p.url}" cannot be used: ${p.reason}`,
-  }),
-  STORE_CORRUPT: errorRow<{ path: string; reason: string }>({
-    kind: "config",
-    message: (p) => `the state file ${p.path} is not usable: ${p.reason}`,
-    hint: "it is left as it is; move it away to start without its state",
-  }),
-  STORE_LOCKED: errorRow<{ path: string; holder: string }>({
-    kind: "config",
-    message: (p) => `the state file ${p.path} is locked by ${p.holder}`,
-    hint: "end that process, or remove the .lock file beside it when nothing uses it",
-  }),
-  STORE_BUSY: errorRow<{ path: string; holder: string }>({
-    kind: "connection",
-    message: (p) => `the state file ${p.path} could not be written: it is locked by ${p.holder}`,
-  }),
-  STORE_IO: errorRow<{ path: string; action: string }>({
-    kind: "connection",
-    message: (p) => `the state file ${p.path} could not be ${p.action}`,
-  }),
-  STORE_CLOSED: errorRow<None>({
-    kind: "connection",
-    message: () => "the state store is closed",
-  }),
   SCHEME_PARAM: errorRow<{ scheme: string; param: string; known: readonly string[] }>({
     kind: "config",
     message: (p) =>
@@ -273,13 +247,5 @@ export const errors = defineErrors("MQB_STANDARD", {
   SCHEME_FORM: errorRow<{ scheme: string; reason: string }>({
     kind: "config",
     message: (p) => `the ${p.scheme}: URI cannot be used: ${p.reason}`,
-  }),
-  UNKNOWN_KIND: errorRow<{ kind: string | undefined; known: readonly string[] }>({
-    kind: "permanent",
-    message: (p) =>
-      p.kind === undefined
-        ? `the message has no "kind" metadata`
-        : `there is no handler for messages of kind "${p.kind}"`,
-    hint: (p) => `handlers: ${p.known.join(", ")}; add a fallback, or set onUnknownKind`,
   }),
 });

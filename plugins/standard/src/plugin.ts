@@ -1,4 +1,5 @@
 import { API_VERSION, definePlugin } from "@mqb/core/plugin";
+import { fileStore, memoryStore } from "@mqb/state";
 import { buffer } from "./buffer/definition.ts";
 import { cookieJar } from "./cookie-jar/definition.ts";
 import { delay } from "./delay/definition.ts";
@@ -24,8 +25,6 @@ import { staticScheme } from "./schemes/static.ts";
 import { switchScheme } from "./schemes/switch.ts";
 import { sequence } from "./sequence/definition.ts";
 import { staticEndpoint } from "./static/definition.ts";
-import { fileStore } from "./stores/file/store.ts";
-import { memoryStore } from "./stores/memory.ts";
 import { streamBuffer } from "./stream-buffer/definition.ts";
 import { switchEndpoint } from "./switch/definition.ts";
 import { timeout } from "./timeout/definition.ts";

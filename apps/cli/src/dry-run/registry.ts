@@ -38,7 +38,7 @@ export function trialRegistry(registry: Registry, trial: Trial): Registry {
       const { definition } = found;
       return {
         ...found,
-        definition: { ...definition, open: async (url, context) => overlay(await definition.open(url, context)) },
+        definition: { ...definition, open: async (...args) => overlay(await definition.open(...args)) },
       };
     },
   };

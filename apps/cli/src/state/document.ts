@@ -1,7 +1,7 @@
 import { readFile, rename, rm, stat, writeFile } from "node:fs/promises";
 import { resolve } from "node:path";
 import { describeError, systemClock } from "@mqb/core/plugin";
-import standard from "@mqb/standard";
+import { fileStore } from "@mqb/state";
 import { cliErrors } from "../errors.ts";
 import { otherThanPositions, wholeEntries } from "./leftover.ts";
 import type { StateReport } from "./state.ts";
@@ -11,7 +11,7 @@ type Found = Omit<StateReport, "path" | "kind">;
 /** Whether a file holds a document of positions. */
 export async function checkDocument(path: string): Promise<Found> {
   if (!(await isThere(path))) return { state: "absent", details: [] };
-  const findings = await standard.stores!["file"]!.probe!(resolve(path), { baseDir: "/", clock: systemClock });
+  const findings = await fileStore.probe!(resolve(path), { baseDir: "/", clock: systemClock });
   const contents = findings.find(({ check }) => check === "exists")!;
   return { state: contents.ok ? "sound" : "damaged", details: [contents.detail] };
 }

@@ -2,7 +2,7 @@ import { readFileSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import { isMap, type RoutePlan } from "@mqb/core";
 import { type DeduplicationSettings, folderOf } from "@mqb/dedup";
-import { locateStateFile } from "@mqb/standard";
+import { locateStateFile } from "@mqb/state";
 import { ParsedArgs } from "../args/parse.ts";
 import type { CommandContext } from "../context.ts";
 import { endpointsOf, storesOf } from "../doctor/places.ts";

@@ -3,7 +3,7 @@ import { type Clock, systemClock } from "../contract/clock.ts";
 import type { References } from "../contract/definition.ts";
 import type { Consumer, Publisher } from "../contract/endpoint.ts";
 import { type Logger, stderrLogger } from "../contract/log.ts";
-import type { StateStore } from "../contract/store.ts";
+import type { StateStore, StoreOptions } from "../contract/store.ts";
 import { coreErrors } from "../errors/errors.ts";
 import type { Registry } from "../plugin/registry.ts";
 import { Accounting } from "../route/accounting.ts";
@@ -55,7 +55,7 @@ export interface Bridge {
   /** Opens a sink or a source directly, without a route. The caller closes it. */
   openPublisher(config: unknown): Promise<Publisher>;
   openConsumer(config: unknown): Promise<Consumer>;
-  openStore(url: string): Promise<StateStore>;
+  openStore(url: string, options?: StoreOptions): Promise<StateStore>;
   /** Accesses the values that components share through `OpenContext.local`. */
   local<T>(key: string, create: () => T): T;
   /** Starts all idle routes concurrently. Returns one result per route and never rejects. */
@@ -148,7 +148,7 @@ export function createBridge(options: BridgeOptions): Bridge {
         ...(end.status && { status: () => end.status!() }),
       };
     },
-    openStore: (url) => openStore(url, scope),
+    openStore: (url, storeOptions) => openStore(url, scope, storeOptions),
     local: scope.local,
     start: () => Promise.all([...routes.values()].filter((route) => route.state === "idle").map(startOne)),
     stop: (stop) => Promise.all([...routes.values()].map((route) => route.stop(stop))),

@@ -1,14 +1,14 @@
-import { isAbsolute } from "node:path";
 import { formatPath, type Path, splitPath } from "../config/path.ts";
 import { Problems } from "../config/problem.ts";
 import { expressionsOf, type ResolvedEndpoint, type ResolvedMiddleware, resolveEndpoint } from "../config/resolve.ts";
+import { findStore } from "../config/stores.ts";
 import type { InputCapabilities, OutputCapabilities } from "../contract/capabilities.ts";
 import type { MiddlewareContext, OpenContext, Side } from "../contract/context.ts";
 import type { References } from "../contract/definition.ts";
 import type { Consumer, Publisher } from "../contract/endpoint.ts";
 import type { MaybePromise } from "../contract/maybe-promise.ts";
 import type { StoreContext } from "../contract/plugin.ts";
-import type { StateStore } from "../contract/store.ts";
+import type { StateStore, StoreOptions } from "../contract/store.ts";
 import { coreErrors } from "../errors/errors.ts";
 import type { Registry } from "../plugin/registry.ts";
 import { type Accounting, NestedAccounting, sideInputAccounting } from "../route/accounting.ts";
@@ -110,15 +110,9 @@ async function openUnlessAborted<T extends Closable>({ signal }: OpenScope, open
 }
 
 /** Opens a state store of the bridge's plugins by its URL. A bare path is a `file:` URL. */
-export async function openStore(url: string, bridge: BridgeScope): Promise<StateStore> {
-  const scheme = isAbsolute(url) ? "file" : (/^([a-z][a-z0-9+.-]*):/i.exec(url)?.[1]?.toLowerCase() ?? "file");
-  const found = bridge.registry.store(scheme);
-  if (!found) {
-    const install = bridge.registry.packageFor("store", scheme);
-    throw coreErrors.NO_STORE({ scheme, known: bridge.registry.names("store"), ...(install ? { install } : {}) });
-  }
+export async function openStore(url: string, bridge: BridgeScope, options?: StoreOptions): Promise<StateStore> {
   const { log, clock, baseDir, local } = bridge;
-  return await found.definition.open(url, { log, clock, baseDir, local });
+  return await findStore(url, bridge.registry).open(url, { log, clock, baseDir, local }, options);
 }
 
 /**
@@ -162,7 +156,7 @@ function contextFor(of: ResolvedEndpoint | ResolvedMiddleware, side: Side, scope
       await one.definition.pin?.(one.config, contextFor(one, "input", scope));
     },
     openPublisher: async (endpoint, relative) => openPublisher(child(endpoint, "output", relative), scope),
-    openStore: (url) => openStore(url, bridge),
+    openStore: (url, storeOptions) => openStore(url, bridge, storeOptions),
     reference: (name) => bridge.references.get(name),
     expressions: () => expressionsOf(bridge.registry, at),
     service: bridge.registry.service,

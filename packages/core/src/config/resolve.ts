@@ -21,6 +21,7 @@ import type { Registered, Registry } from "../plugin/registry.ts";
 import { type Parsed, parseEndpoint, reportUnknown } from "./parse-endpoint.ts";
 import { formatPath, type Path, splitPath } from "./path.ts";
 import type { Problems } from "./problem.ts";
+import { findStore, storeFields } from "./stores.ts";
 import { validate } from "./validate.ts";
 import { isMap } from "./value-type.ts";
 
@@ -154,6 +155,9 @@ function checkConfig({ name, definition }: Found, raw: unknown, nested: Nested, 
     resolved.push({ ...child, type, hints, ...(input ? { input } : {}), ...(output ? { output } : {}) });
   }
   if (!valid) return undefined;
+  for (const { path, url } of storeFields(definition.schema, config)) {
+    guarded(report.at(...path), () => findStore(url, scope.registry));
+  }
   const { route, draining, allowFaultInjection } = scope;
   const expressions = (): ExpressionCompiler => expressionsOf(scope.registry, formatPath(report.path));
   const known = { side, route, draining, allowFaultInjection, middlewares };

@@ -7,7 +7,7 @@ import type { Consumer, Publisher } from "./endpoint.ts";
 import type { ExpressionCompiler } from "./expression.ts";
 import type { Logger } from "./log.ts";
 import type { FindService } from "./plugin.ts";
-import type { StateStore } from "./store.ts";
+import type { StateStore, StoreOptions } from "./store.ts";
 
 /** Passed to an endpoint or middleware each time it is opened. Valid until its `close` resolves. */
 export interface OpenContext {
@@ -59,7 +59,7 @@ export interface OpenContext {
   pin(endpoint: unknown, path: string | Path): Promise<void>;
   openPublisher(endpoint: unknown, path: string | Path): Promise<Publisher>;
   /** Opens a state store by URL, e.g. `file:///var/lib/mqb/state.json` or `memory:`. */
-  openStore(url: string): Promise<StateStore>;
+  openStore(url: string, options?: StoreOptions): Promise<StateStore>;
   /** Returns the raw configuration of a named endpoint, or `undefined`. */
   reference(name: string): unknown;
   /**

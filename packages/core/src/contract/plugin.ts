@@ -2,7 +2,7 @@ import type { OpenContext } from "./context.ts";
 import type { EndpointDefinition, MiddlewareDefinition, ProbeResult } from "./definition.ts";
 import type { ExpressionCompiler } from "./expression.ts";
 import type { MaybePromise } from "./maybe-promise.ts";
-import type { StateStore } from "./store.ts";
+import type { StateStore, StoreOptions } from "./store.ts";
 import type { SchemeDefinition } from "./uri.ts";
 
 /** The plugin API version. It increases with every breaking change. */
@@ -16,7 +16,7 @@ export interface StoreDefinition {
   readonly description: string;
   /** Whether the state survives a process restart. */
   readonly durable: boolean;
-  open(url: string, context: StoreContext): MaybePromise<StateStore>;
+  open(url: string, context: StoreContext, options?: StoreOptions): MaybePromise<StateStore>;
   /** See `EndpointDefinition.probe`. Called for config fields annotated with `"x-mqb-store": true`. */
   probe?(url: string, context: Pick<StoreContext, "baseDir" | "clock">): Promise<readonly ProbeResult[]>;
 }

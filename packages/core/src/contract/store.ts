@@ -35,3 +35,18 @@ export interface StateStore {
   /** Idempotent. */
   close(): Promise<void>;
 }
+
+/**
+ * Describes the state that the caller keeps. A store that several routes can share derives its default table, collection or
+ * key prefix from both fields. Without options, a store opens its general-purpose key space.
+ */
+export interface StoreOptions {
+  readonly purpose: "checkpoint" | "dedup" | "aggregate";
+  /** The source name for `checkpoint`, otherwise the route name. May contain any character. */
+  readonly namespace: string;
+}
+
+/** Returns the lowercase scheme of a store URL, or undefined for a plain path (including a Windows drive path). */
+export function storeScheme(url: string): string | undefined {
+  return /^([a-z][a-z0-9+.-]+):/i.exec(url)?.[1]?.toLowerCase();
+}

@@ -1,5 +1,4 @@
-import type { StateStore } from "@mqb/core/plugin";
-import { inLayout } from "@mqb/standard";
+import type { OpenContext } from "@mqb/core/plugin";
 import type { SqlxConfig } from "../config.ts";
 import type { SqlDatabase } from "../contract.ts";
 import { parseTableName } from "../table-name.ts";
@@ -15,6 +14,8 @@ export interface CursorPlace {
   readonly table: string;
   /** A state store's URL; undefined = a table of the source's own database. */
   readonly url: string | undefined;
+  /** Namespace in the state store: the source table. */
+  readonly namespace: string;
 }
 
 /** Undefined when the configuration keeps no position. */
@@ -28,7 +29,8 @@ export function cursorPlace(config: SqlxConfig): CursorPlace | undefined {
     key: cursorKey(table, id),
     source: `sqlx:${table}:${column}`,
     table: named ?? cursorTable(table),
-    url: isUrl ? inLayout(store, "positions", cursorTable(table)) : undefined,
+    url: isUrl ? store : undefined,
+    namespace: table,
   };
 }
 
@@ -36,9 +38,10 @@ export function cursorPlace(config: SqlxConfig): CursorPlace | undefined {
 export async function openPositions(
   place: CursorPlace,
   database: () => Promise<SqlDatabase> | SqlDatabase,
-  openStore: (url: string) => Promise<StateStore>,
+  openStore: OpenContext["openStore"],
 ): Promise<Positions> {
-  if (place.url !== undefined) return new StorePositions(await openStore(place.url));
+  if (place.url !== undefined)
+    return new StorePositions(await openStore(place.url, { purpose: "checkpoint", namespace: place.namespace }));
   const own = await database();
   return own.own?.positions(place.table) ?? new CheckpointTable(own, place.table);
 }

@@ -1,7 +1,6 @@
-import type { Clock, ProbeResult, StateStore, StoreContext, StoreDefinition } from "@mqb/core/plugin";
+import type { Clock, ProbeResult, StateStore, StoreContext, StoreDefinition, StoreOptions } from "@mqb/core/plugin";
 import { describeError } from "@mqb/core/plugin";
-import type { StoreLayout } from "@mqb/standard";
-import { fitted } from "../checkpoint/names.ts";
+import { cursorTable, fitted } from "../checkpoint/names.ts";
 import type { SqlDatabase, TableInfo } from "../contract.ts";
 import { errors } from "../errors.ts";
 import { parseTableName, quoteIdentifier, type TableName } from "../table-name.ts";
@@ -10,7 +9,7 @@ import { CheckpointStore } from "./checkpoint-store.ts";
 import { DedupStore } from "./dedup-store.ts";
 import { EntryStore } from "./entry-store.ts";
 import type { TableStore } from "./table-store.ts";
-import { type StoreTable, splitTable } from "./url.ts";
+import { splitTable } from "./url.ts";
 
 export interface SqlStoreSetup {
   readonly description: string;
@@ -24,7 +23,7 @@ export interface SqlStoreSetup {
 const DEFAULT_TABLE = "mqb_state";
 
 /** What is kept in a table, and the column that tells. */
-type Kept = StoreLayout | "entries";
+type Kept = "positions" | "dedup" | "aggregate" | "entries";
 const TELLING: Readonly<Record<string, Kept>> = {
   last_value: "positions",
   dedup_key: "dedup",
@@ -41,10 +40,11 @@ export function sqlStateStore(setup: SqlStoreSetup): StoreDefinition {
   return {
     description: setup.description,
     durable: true,
-    async open(url, context): Promise<StateStore> {
-      const { url: plain, layout, ...named } = splitTable(url);
+    async open(url, context, options): Promise<StateStore> {
+      const { url: plain, table } = splitTable(url);
+      const layout = options?.purpose === "checkpoint" ? "positions" : options?.purpose;
       const shown = setup.target(plain);
-      const name = storeTable(named, plain, shown);
+      const name = storeTable(table ?? defaultTable(plain, options), shown);
       const database = await setup.connect(plain, context);
       try {
         const info = await database.describe(name);
@@ -64,10 +64,10 @@ export function sqlStateStore(setup: SqlStoreSetup): StoreDefinition {
       }
     },
     async probe(url, context): Promise<readonly ProbeResult[]> {
-      const { url: plain, ...named } = splitTable(url);
+      const { url: plain, table } = splitTable(url);
       try {
         const database = await setup.connect(plain, context);
-        const name = storeTable(named, plain, setup.target(plain));
+        const name = storeTable(table ?? DEFAULT_TABLE, setup.target(plain));
         const info = await database.describe(name);
         await database.close();
         const detail = info ? `the table ${name.table} is there` : `the table ${name.table} will be created`;
@@ -106,14 +106,15 @@ function asOriginal(table: string): string {
   return /^mqb_/i.test(table) ? table : quoteIdentifier(table);
 }
 
-/** The name that the URL gives, or else the one that whoever opens it has: that is made to fit servers. */
-function storeTable(
-  { table, defaultTable }: Pick<StoreTable, "table" | "defaultTable">,
-  url: string,
-  shown: string,
-): TableName {
-  const own = /^sqlite:/i.test(url) ? defaultTable : defaultTable && fitted(defaultTable);
-  const name = table ?? own ?? DEFAULT_TABLE;
+/** The table that mq-bridge uses for this purpose, shortened to the identifier limit of the server. */
+function defaultTable(url: string, options: StoreOptions | undefined): string {
+  if (!options) return DEFAULT_TABLE;
+  if (options.purpose === "checkpoint") return cursorTable(options.namespace);
+  const name = `mqb_${options.purpose}_${options.namespace.replace(/[^A-Za-z0-9_]/g, "_")}`;
+  return /^sqlite:/i.test(url) ? name : fitted(name);
+}
+
+function storeTable(name: string, shown: string): TableName {
   if (!/^[A-Za-z0-9_]+$/.test(name)) throw errors.STORE_URL({ url: shown, reason: `"${name}" is no name for a table` });
   return parseTableName(name, "table");
 }

@@ -1,21 +1,13 @@
-import type { StoreLayout } from "@mqb/standard";
-
 export interface StoreTable {
   /** The database's own URL. */
   readonly url: string;
   /** As the URL names it. */
   readonly table?: string;
-  /** Where the URL names none. */
-  readonly defaultTable?: string;
-  /** What whoever opens it keeps there. */
-  readonly layout?: StoreLayout;
 }
-
-const OWN = /^(?:table|layout|default_table)=/;
 
 /**
  * Takes the table off a store's URL: `?table=name`, or, where a database is named before it, a last part of the path:
- * `postgres://host/db/name`; and what `inLayout` of @mqb/standard has put there.
+ * `postgres://host/db/name`.
  */
 export function splitTable(written: string): StoreTable {
   const [head, query = ""] = splitOnce(written, "?");
@@ -27,14 +19,11 @@ export function splitTable(written: string): StoreTable {
   const named = parameter("table");
   const inPath = named === undefined ? tableInPath(head) : undefined;
   const base = inPath === undefined ? head : head.slice(0, head.lastIndexOf("/"));
-  const others = params.filter((param) => !OWN.test(param));
+  const others = params.filter((param) => !param.startsWith("table="));
   const table = named ?? inPath;
-  const [layout, defaultTable] = [parameter("layout"), parameter("default_table")];
   return {
     url: others.length > 0 ? `${base}?${others.join("&")}` : base,
     ...(table === undefined ? {} : { table }),
-    ...(defaultTable === undefined ? {} : { defaultTable }),
-    ...(layout === undefined ? {} : { layout: layout as StoreLayout }),
   };
 }
 

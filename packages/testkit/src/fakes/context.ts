@@ -1,4 +1,5 @@
 import { tmpdir } from "node:os";
+import type { StoreOptions } from "@mqb/core/plugin";
 import {
   Accounting,
   type ChildEndpoint,
@@ -79,7 +80,7 @@ export function fakeContext<C extends Clock = FakeClock, L extends Logger = Reco
     },
     pin: (endpoint, path) => pin(plugins, endpoint, nestedContext(context, "input", path)),
     openPublisher: (endpoint, path) => openPublisher(plugins, endpoint, nestedContext(context, "output", path)),
-    openStore: async (url) => openStore(url, plugins, scope, context),
+    openStore: async (url, storeOptions) => openStore(url, plugins, scope, context, storeOptions),
     reference: (name) => (Object.hasOwn(references, name) ? references[name] : undefined),
     expressions() {
       const compiler = plugins.find((plugin) => plugin.expressions)?.expressions;
@@ -113,11 +114,12 @@ async function openStore(
   plugins: readonly Plugin[],
   scope: FakeScope,
   context: OpenContext,
+  options: StoreOptions | undefined,
 ): Promise<StateStore> {
   const scheme = url.slice(0, url.indexOf(":"));
   for (const plugin of plugins) {
     const definition = plugin.stores?.[scheme];
-    if (definition) return definition.open(url, context);
+    if (definition) return definition.open(url, context, options);
   }
   if (scheme !== "memory") throw errors.UNKNOWN_STORE({ url });
   return scope.local(`testkit store ${url}`, () => new FakeStateStore(context.clock)).view();

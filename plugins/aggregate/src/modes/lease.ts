@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import type { Clock, StateStore, WriteResult } from "@mqb/core/plugin";
-import { isGone, type ProcessMark, thisProcess } from "@mqb/standard";
+import { currentProcess, hasExited, type ProcessIdentity } from "@mqb/state";
 import { errors } from "../errors.ts";
 
 /** How long a lease is good for when its holder says nothing more; on another host nobody can tell that it has ended. */
@@ -8,7 +8,7 @@ const LIFE_MS = 15_000;
 const RENEW_MS = 5_000;
 
 /** What stands in the store. */
-interface Holder extends ProcessMark {
+interface Holder extends ProcessIdentity {
   readonly id: string;
   /** Unix milliseconds. */
   readonly until: number;
@@ -30,7 +30,7 @@ export interface LeaseSetup {
 export class Lease {
   readonly id: string;
   private readonly setup: LeaseSetup;
-  private readonly mark: ProcessMark;
+  private readonly mark: ProcessIdentity;
   private versions: (string | null)[];
   /** Until when nobody else takes it. */
   private until = 0;
@@ -39,7 +39,7 @@ export class Lease {
   private lost: Error | undefined;
   private closed = false;
 
-  private constructor(setup: LeaseSetup, id: string, mark: ProcessMark, versions: (string | null)[]) {
+  private constructor(setup: LeaseSetup, id: string, mark: ProcessIdentity, versions: (string | null)[]) {
     this.setup = setup;
     this.id = id;
     this.mark = mark;
@@ -52,13 +52,13 @@ export class Lease {
     const found = await store.getMany(keys);
     for (const entry of found) {
       const holder = entry && parse(entry.value);
-      if (!holder || holder.id === id || holder.until <= clock.now() || (await isGone(holder))) continue;
+      if (!holder || holder.id === id || holder.until <= clock.now() || (await hasExited(holder))) continue;
       throw leasedBy(holder);
     }
     const lease = new Lease(
       setup,
       id,
-      await thisProcess(),
+      await currentProcess(),
       found.map((entry) => entry?.version ?? null),
     );
     await lease.write();
@@ -116,7 +116,7 @@ export class Lease {
   }
 }
 
-function leasedBy({ pid, host }: ProcessMark): Error {
+function leasedBy({ pid, host }: ProcessIdentity): Error {
   return errors.LEASED({ holder: `process ${pid} on ${host}` });
 }
 

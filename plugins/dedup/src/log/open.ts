@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { open, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { Clock, Logger } from "@mqb/core/plugin";
-import { FileLock } from "@mqb/standard";
+import { acquireFileLock, type FileLockResult } from "@mqb/state";
 import { errors } from "../errors.ts";
 import { Table } from "../table/table.ts";
 import { fileName, listFiles, makeFolder, removeLeftovers, syncFolder, writeAll } from "./folder.ts";
@@ -58,9 +58,9 @@ export async function openFolder(folder: string, context: FolderContext): Promis
 
 /** Keeps other processes away from a folder. Throws a `config` error that says who has it. */
 export async function lockFolder(folder: string, waitMs = LOCK_WAIT_MS): Promise<{ release(): Promise<void> }> {
-  let held: Awaited<ReturnType<FileLock["acquire"]>>;
+  let held: FileLockResult;
   try {
-    held = await new FileLock(join(folder, "dedup")).acquire(waitMs);
+    held = await acquireFileLock(join(folder, "dedup"), waitMs);
   } catch (cause) {
     throw errors.IO({ path: folder, action: "stored" }, { cause });
   }

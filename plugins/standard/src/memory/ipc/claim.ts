@@ -3,8 +3,8 @@ import { once } from "node:events";
 import { chmod, lstat, rename, rm } from "node:fs/promises";
 import { connect, type Server } from "node:net";
 import { dirname, join } from "node:path";
+import { acquireFileLock, type FileLockResult } from "@mqb/state";
 import { errors } from "../../errors.ts";
-import { FileLock } from "../../stores/file/lock.ts";
 import { longestPath } from "./address.ts";
 
 /** Connections that wait to be accepted. */
@@ -86,9 +86,9 @@ async function refuseUnlessFree(path: string): Promise<void> {
 }
 
 async function lockOf(path: string): Promise<{ release(): Promise<void> }> {
-  let lock: Awaited<ReturnType<FileLock["acquire"]>>;
+  let lock: FileLockResult;
   try {
-    lock = await new FileLock(path).acquire(LOCK_MS);
+    lock = await acquireFileLock(path, LOCK_MS);
   } catch (cause) {
     throw errors.IPC_FOLDER({ url: path, folder: dirname(path) }, { cause });
   }

@@ -1,9 +1,9 @@
 import type { StoreContext } from "@mqb/core/plugin";
 import { FakeClock, FakeScope, recordingLogger } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import standard from "../../src/index.ts";
+import { memoryStore } from "../src/index.ts";
 
-const store = standard.stores!["memory"]!;
+const store = memoryStore;
 const context = () => {
   const scope = new FakeScope();
   const local: StoreContext["local"] = (key, make) => scope.local(key, make);
@@ -36,7 +36,7 @@ it("forgets what has expired without a warning", async () => {
 it.each(["memory:?max_keys=0", "memory:?max_keys=many", "memory:?max_keys=1.5", "memory://x?ttl=5"])(
   "refuses %s",
   (url) => {
-    expect(() => store.open(url, context())).toThrow(expect.objectContaining({ code: "MQB_STANDARD_STORE_URL" }));
+    expect(() => store.open(url, context())).toThrow(expect.objectContaining({ code: "MQB_STATE_INVALID_URL" }));
   },
 );
 
@@ -45,7 +45,7 @@ it("keeps entries beyond a close, and shares them by name within one bridge", as
   const first = await store.open("memory://orders", given);
   await first.putMany([{ key: "a", value }]);
   await first.close();
-  await expect(first.getMany(["a"])).rejects.toMatchObject({ code: "MQB_STANDARD_STORE_CLOSED" });
+  await expect(first.getMany(["a"])).rejects.toMatchObject({ code: "MQB_STATE_CLOSED" });
   const again = await store.open("memory://orders?max_keys=7", given);
   expect((await again.getMany(["a"]))[0]?.key).toBe("a");
   expect(await (await store.open("memory://others", given)).getMany(["a"])).toEqual([undefined]);

@@ -1,10 +1,10 @@
 import { lstat, symlink } from "node:fs/promises";
 import { FakeClock, recordingLogger, TempDir } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import standard from "../../src/index.ts";
+import { fileStore } from "../src/index.ts";
 
 const open = async (url: string, baseDir = "/") =>
-  standard.stores!["file"]!.open(url, {
+  fileStore.open(url, {
     log: recordingLogger(),
     clock: new FakeClock(),
     baseDir,
@@ -73,7 +73,7 @@ it.each([
 ])("refuses the file %j by name and leaves it as it is", async (content, reason) => {
   await using dir = await TempDir.make();
   const path = await dir.write("cp.json", content);
-  await expect(open(path)).rejects.toMatchObject({ code: "MQB_STANDARD_STORE_CORRUPT", kind: "config" });
+  await expect(open(path)).rejects.toMatchObject({ code: "MQB_STATE_CORRUPT", kind: "config" });
   await expect(open(path)).rejects.toThrow(reason);
   await expect(open(path)).rejects.toThrow(path);
   expect(await dir.read("cp.json")).toBe(content);
@@ -84,8 +84,8 @@ it("never overwrites a file that has become corrupt while it was open", async ()
   const store = await open(dir.file("cp.json"));
   await store.putMany([text("a", "1")]);
   await dir.write("cp.json", "{ torn");
-  await expect(store.putMany([text("b", "2")])).rejects.toMatchObject({ code: "MQB_STANDARD_STORE_CORRUPT" });
-  await expect(store.getMany(["a"])).rejects.toMatchObject({ code: "MQB_STANDARD_STORE_CORRUPT" });
+  await expect(store.putMany([text("b", "2")])).rejects.toMatchObject({ code: "MQB_STATE_CORRUPT" });
+  await expect(store.getMany(["a"])).rejects.toMatchObject({ code: "MQB_STATE_CORRUPT" });
   expect(await dir.read("cp.json")).toBe("{ torn");
 });
 
@@ -110,7 +110,7 @@ it("finds relative, absolute and encoded paths", async () => {
 it.each(["file:", "file:///", "file:///a/", "file://host/a.json", "file://a.json", "file:a.json?ttl=5"])(
   "refuses %s",
   async (url) => {
-    await expect(open(url)).rejects.toMatchObject({ code: "MQB_STANDARD_STORE_URL", kind: "config" });
+    await expect(open(url)).rejects.toMatchObject({ code: "MQB_STATE_INVALID_URL", kind: "config" });
   },
 );
 

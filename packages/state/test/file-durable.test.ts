@@ -2,7 +2,7 @@ import fsPromises, { type FileHandle } from "node:fs/promises";
 import { syncBuiltinESMExports } from "node:module";
 import { FakeClock, TempDir } from "@mqb/testkit";
 import { afterEach, expect, it, vi } from "vitest";
-import { openFile } from "../../src/stores/file/store.ts";
+import { openFile } from "../src/file/store.ts";
 
 afterEach(() => {
   vi.restoreAllMocks();

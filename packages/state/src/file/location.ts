@@ -1,26 +1,27 @@
 import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { errors } from "../../errors.ts";
+import { stateErrors } from "../errors.ts";
 import { parseStateUrl } from "../state-url.ts";
 
 /**
- * The path that a `file:` URL or a bare path means; a relative one is relative to `baseDir`. Throws a `config` error for a
- * URL that names no file of this system.
+ * Resolves a `file:` URL or a plain path against `baseDir`.
+ *
+ * @throws A `config` error if the URL does not name a local file.
  */
-export function locate(url: string, baseDir: string): string {
+export function locateStateFile(url: string, baseDir: string): string {
   if (!/^file:/i.test(url)) return resolve(baseDir, url);
   const { body } = parseStateUrl(url, []);
-  const refuse = (reason: string) => errors.STORE_URL({ url, reason });
-  if (body === "" || body.endsWith("/")) throw refuse("it names no file");
+  const invalid = (reason: string) => stateErrors.INVALID_URL({ url, reason });
+  if (body === "" || body.endsWith("/")) throw invalid("it names no file");
   if (body.startsWith("//")) {
     const host = /^\/\/([^/]*)/.exec(body)![1]!;
     if (host !== "" && host !== "localhost") {
-      throw refuse(`"${host}" would be a host; write file:${body.slice(2)} or file:///… with an absolute path`);
+      throw invalid(`"${host}" would be a host; write file:${body.slice(2)} or file:///… with an absolute path`);
     }
     try {
       return fileURLToPath(`file:${body}`);
     } catch (cause) {
-      throw errors.STORE_URL({ url, reason: "it is no path of this system" }, { cause });
+      throw stateErrors.INVALID_URL({ url, reason: "it is no path of this system" }, { cause });
     }
   }
   return resolve(baseDir, decode(body));

@@ -1,6 +1,6 @@
 // Run as a process of its own: counts up in a file store as fast as it can, and prints each number once it is written.
 import { systemClock } from "@mqb/core/plugin";
-import { openFile } from "../../src/stores/file/store.ts";
+import { openFile } from "../src/file/store.ts";
 
 const [path, name] = process.argv.slice(2) as [string, string];
 const store = await openFile(path, systemClock);

@@ -2,43 +2,31 @@ import { mkdir, readFile, realpath, stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { Clock, StateEntry, StateStore, StateWrite, StoreDefinition, WriteResult } from "@mqb/core/plugin";
 import { isMqbError } from "@mqb/core/plugin";
-import { errors } from "../../errors.ts";
+import { stateErrors } from "../errors.ts";
+import { acquireFileLock } from "../lock.ts";
 import { type Entries, formatDocument, parseDocument } from "./document.ts";
-import { type FileEntry, makeEntry, succeed } from "./entry.ts";
-import { locate } from "./location.ts";
-import { FileLock } from "./lock.ts";
+import { createEntry, type FileEntry, nextRevision } from "./entry.ts";
+import { locateStateFile } from "./location.ts";
 import { probeStore } from "./probe.ts";
-import { removeLeftovers, replaceFile } from "./replace.ts";
+import { removeTemporaryFiles, replaceFile } from "./replace.ts";
 
+/** `file:///path/state.json` or a plain path. Compatible with the checkpoint files of mq-bridge. */
 export const fileStore: StoreDefinition = {
   description: "Keeps entries in one JSON file, which is replaced as a whole by every write; for few entries",
   durable: true,
-  open: (url, { clock, baseDir }) => openFile(locate(url, baseDir), clock),
-  probe: (url, { baseDir }) => probeStore(locate(url, baseDir)),
+  open: (url, { clock, baseDir }) => openFile(locateStateFile(url, baseDir), clock),
+  probe: (url, { baseDir }) => probeStore(locateStateFile(url, baseDir)),
 };
 
-/** How long to wait for the lock of a file, in milliseconds. */
-export interface LockPatience {
-  readonly open: number;
-  readonly write: number;
-}
-
-/** Opens the store in a file; makes nothing on the disk before the first write. */
-export async function openFile(
-  written: string,
-  clock: Clock,
-  patience: LockPatience = { open: 2_000, write: 10_000 },
-): Promise<StateStore> {
+/** Opens a file store. Nothing is created on disk before the first write. */
+export async function openFile(written: string, clock: Clock, lockWaitMs = 10_000): Promise<StateStore> {
   const path = await realPath(written);
-  const lock = new FileLock(path);
-  const store = new FileStore(path, lock, clock, patience.write);
+  const store = new FileStore(path, clock, lockWaitMs);
   await store.load();
-  const holder = await lock.free(patience.open);
-  if (holder !== undefined) throw errors.STORE_LOCKED({ path, holder });
   return store;
 }
 
-/** What was in the file, and how to tell whether it still is. */
+/** Cached file content; `stamp` detects a change on disk. */
 interface Snapshot {
   readonly entries: Entries;
   readonly stamp: string;
@@ -54,12 +42,11 @@ interface Job {
 }
 
 /**
- * State in a JSON file that several handles, also of several processes, may share: every write happens with a lock, on what
- * is in the file then. Calls that arrive during a write are written together by the next one.
+ * A JSON file shared between handles and processes. Each write reloads the file under a lock. Calls that arrive during
+ * a write are combined into the next one.
  */
 class FileStore implements StateStore {
   private readonly path: string;
-  private readonly lock: FileLock;
   private readonly clock: Clock;
   private readonly lockWaitMs: number;
   private snapshot: Snapshot = { entries: new Map(), stamp: ABSENT };
@@ -68,15 +55,14 @@ class FileStore implements StateStore {
   private cleaned = false;
   private closed = false;
 
-  constructor(path: string, lock: FileLock, clock: Clock, lockWaitMs: number) {
+  constructor(path: string, clock: Clock, lockWaitMs: number) {
     this.path = path;
-    this.lock = lock;
     this.clock = clock;
     this.lockWaitMs = lockWaitMs;
   }
 
   async getMany(keys: readonly string[]): Promise<readonly (StateEntry | undefined)[]> {
-    if (this.closed) throw errors.STORE_CLOSED({});
+    if (this.closed) throw stateErrors.CLOSED({});
     const { entries } = await this.load();
     return keys.map((key) => {
       const entry = this.live(entries.get(key));
@@ -85,8 +71,8 @@ class FileStore implements StateStore {
   }
 
   async putMany(writes: readonly StateWrite[]): Promise<readonly WriteResult[]> {
-    // The caller may use its buffers again as soon as it has called.
-    const made = writes.map(({ value, expiresAt }) => makeEntry(value, expiresAt));
+    // Copy now: the caller may reuse its buffers.
+    const made = writes.map(({ value, expiresAt }) => createEntry(value, expiresAt));
     let results: readonly WriteResult[] = [];
     await this.change((entries) => {
       results = writes.map((write, i) => this.put(entries, write, made[i]!));
@@ -104,22 +90,22 @@ class FileStore implements StateStore {
     await this.working;
   }
 
-  /** What is in the file now; it is read again only when somebody has replaced it. */
+  /** Returns the current content, rereading the file only if it changed. */
   async load(): Promise<Snapshot> {
     try {
       const stamp = await stampOf(this.path);
       if (stamp === this.snapshot.stamp) return this.snapshot;
       const entries = stamp === ABSENT ? new Map() : parseDocument(await readFile(this.path, "utf8"), this.path);
-      // Replaced between the two looks, it is read again by the next call.
+      // If the file was replaced after the stat, the next call rereads it.
       this.snapshot = { entries, stamp };
       return this.snapshot;
     } catch (error) {
-      throw isMqbError(error) ? error : errors.STORE_IO({ path: this.path, action: "read" }, { cause: error });
+      throw isMqbError(error) ? error : stateErrors.IO({ path: this.path, action: "read" }, { cause: error });
     }
   }
 
   private change(apply: Job["apply"]): Promise<void> {
-    if (this.closed) return Promise.reject(errors.STORE_CLOSED({}));
+    if (this.closed) return Promise.reject(stateErrors.CLOSED({}));
     return new Promise((done, fail) => {
       this.jobs.push({ apply, done, fail });
       this.working ??= this.work();
@@ -143,20 +129,20 @@ class FileStore implements StateStore {
   private async locked(write: () => Promise<void>): Promise<void> {
     try {
       await mkdir(dirname(this.path), { recursive: true });
-      const held = await this.lock.acquire(this.lockWaitMs);
-      if ("holder" in held) throw errors.STORE_BUSY({ path: this.path, holder: held.holder });
+      const held = await acquireFileLock(this.path, this.lockWaitMs);
+      if ("holder" in held) throw stateErrors.LOCKED({ path: this.path, holder: held.holder });
       try {
         await write();
       } finally {
         await held.release();
       }
     } catch (error) {
-      throw isMqbError(error) ? error : errors.STORE_IO({ path: this.path, action: "written" }, { cause: error });
+      throw isMqbError(error) ? error : stateErrors.IO({ path: this.path, action: "written" }, { cause: error });
     }
   }
 
   private async write(jobs: readonly Job[]): Promise<void> {
-    if (!this.cleaned) await removeLeftovers(this.path);
+    if (!this.cleaned) await removeTemporaryFiles(this.path);
     this.cleaned = true;
     const entries = new Map((await this.load()).entries);
     const changed = jobs.map((job) => job.apply(entries)).includes(true);
@@ -171,7 +157,7 @@ class FileStore implements StateStore {
     if (expectedVersion !== undefined && expectedVersion !== (current?.version ?? null)) {
       return current ? { type: "conflict", current: asState(key, current) } : { type: "conflict" };
     }
-    const entry = succeed(made, current);
+    const entry = nextRevision(made, current);
     entries.set(key, entry);
     return { type: "written", version: entry.version };
   }
@@ -196,7 +182,7 @@ async function stampOf(path: string): Promise<string> {
   }
 }
 
-/** A link is followed, so that its target is replaced and not the link. */
+/** Resolves symlinks so that a write replaces the target, not the link. */
 async function realPath(path: string): Promise<string> {
   try {
     return await realpath(path);

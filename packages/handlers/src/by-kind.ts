@@ -1,14 +1,14 @@
 import type { Handler, Message } from "@mqb/core/plugin";
-import { errors } from "../errors.ts";
+import { errors } from "./errors.ts";
 
 export interface KindHandlerOptions {
-  /** Takes messages of kinds that have no handler, and those without a kind. */
+  /** Handles messages whose kind is missing or has no handler. */
   readonly fallback?: Handler;
-  /** Without a fallback: `fail` (a permanent error, so that nothing is lost silently) [default], `pass` on, or `drop`. */
+  /** Without a fallback: `fail` with a permanent error (default), `pass` the message through, or `drop` it. */
   readonly onUnknownKind?: "fail" | "pass" | "drop";
 }
 
-/** A handler that picks another one by the metadata `kind` of each message. */
+/** Creates a handler that dispatches on the `kind` metadata of each message. */
 export function handlerByKind(handlers: Readonly<Record<string, Handler>>, options: KindHandlerOptions = {}): Handler {
   const byKind = new Map(Object.entries(handlers));
   const unknown = options.onUnknownKind ?? "fail";

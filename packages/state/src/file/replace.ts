@@ -2,10 +2,7 @@ import { randomBytes } from "node:crypto";
 import { open, readdir, rename, rm, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 
-/**
- * Puts a file with this text in the place of the old one, in one step: a reader, and a process that is killed at any
- * moment, finds the old one or the new one, whole. It is on the disk when the promise resolves. The folder must be there.
- */
+/** Replaces a file atomically and syncs it to disk. The directory must exist. */
 export async function replaceFile(path: string, text: string): Promise<void> {
   const folder = dirname(path);
   const temporary = `${path}.${process.pid}.${randomBytes(8).toString("hex")}.tmp`;
@@ -25,8 +22,8 @@ export async function replaceFile(path: string, text: string): Promise<void> {
   await syncFolder(folder);
 }
 
-/** Removes what killed processes have left. Only while nobody writes the file. */
-export async function removeLeftovers(path: string): Promise<void> {
+/** Removes temporary files left by killed writers. The caller must hold the lock. */
+export async function removeTemporaryFiles(path: string): Promise<void> {
   const folder = dirname(path);
   const start = `${basename(path)}.`;
   const names = await readdir(folder).catch(() => []);
@@ -41,7 +38,7 @@ async function modeOf(path: string): Promise<number> {
   return mode & 0o777;
 }
 
-/** Makes the renaming durable. Windows cannot sync a folder and needs no such thing. */
+/** Makes the rename durable. Windows cannot sync a directory. */
 async function syncFolder(folder: string): Promise<void> {
   if (process.platform === "win32") return;
   const handle = await open(folder, "r");

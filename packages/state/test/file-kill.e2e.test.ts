@@ -2,10 +2,10 @@ import { fileURLToPath } from "node:url";
 import { systemClock } from "@mqb/core/plugin";
 import { runProcess, TempDir } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { openFile } from "../../src/stores/file/store.ts";
+import { openFile } from "../src/file/store.ts";
 
 const WRITER = fileURLToPath(new URL("counting-writer.ts", import.meta.url));
-const WORKSPACE = fileURLToPath(new URL("../../../..", import.meta.url));
+const WORKSPACE = fileURLToPath(new URL("../../..", import.meta.url));
 const writer = (path: string, name: string) =>
   runProcess({ args: ["--conditions=@mqb/source", "--import", "tsx", WRITER, path, name], cwd: WORKSPACE });
 

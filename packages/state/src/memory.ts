@@ -1,12 +1,12 @@
 import type { Clock, Logger, StateEntry, StateStore, StateWrite, StoreDefinition, WriteResult } from "@mqb/core/plugin";
-import { errors } from "../errors.ts";
+import { stateErrors } from "./errors.ts";
 import { parseStateUrl } from "./state-url.ts";
 
 const MAX_KEYS = 1_000_000;
 
 /**
- * `memory:` or `memory://name?max_keys=1000`. Entries live as long as the bridge: they survive reconnects, and all who
- * open the same name share them, with the `max_keys` of the first.
+ * `memory:` or `memory://name?max_keys=1000` (default: 1,000,000 keys). Entries survive reconnects and last as long as
+ * the bridge. Handles with the same name share entries; the first one sets `max_keys`.
  */
 export const memoryStore: StoreDefinition = {
   description: "Keeps entries in the memory of the process",
@@ -16,19 +16,19 @@ export const memoryStore: StoreDefinition = {
     const { params } = parseStateUrl(url, ["max_keys"]);
     const given = params.get("max_keys");
     if (given !== undefined && !/^[1-9][0-9]{0,14}$/.test(given)) {
-      throw errors.STORE_URL({ url, reason: `max_keys is "${given}", not an integer of at least 1` });
+      throw stateErrors.INVALID_URL({ url, reason: `max_keys is "${given}", not an integer of at least 1` });
     }
     const name = url.split("?", 1)[0];
     return local(
-      `@mqb/standard:memory-store:${name}`,
+      `@mqb/state:memory-store:${name}`,
       () => new MemoryEntries(given === undefined ? MAX_KEYS : Number(given), clock, log),
     ).open();
   },
 };
 
-/** A bounded store: beyond `maxKeys` the entries that were written longest ago go first. */
+/** Evicts the least recently written entries beyond `maxKeys`. */
 class MemoryEntries {
-  /** In the order in which they were written. */
+  /** In write order. */
   private readonly entries = new Map<string, StateEntry>();
   private readonly maxKeys: number;
   private readonly clock: Clock;
@@ -42,11 +42,11 @@ class MemoryEntries {
     this.log = log;
   }
 
-  /** A handle of its own for each who opens the store; closing one leaves the entries to the others. */
+  /** Creates a handle. Closing it does not affect other handles. */
   open(): StateStore {
     let closed = false;
     const entries = (): this => {
-      if (closed) throw errors.STORE_CLOSED({});
+      if (closed) throw stateErrors.CLOSED({});
       return this;
     };
     return {
@@ -91,16 +91,16 @@ class MemoryEntries {
   }
 
   private evict(): void {
-    let forgotten = false;
+    let evicted = false;
     for (const [key, entry] of this.entries) {
       this.entries.delete(key);
-      forgotten ||= !this.isExpired(entry);
+      evicted ||= !this.isExpired(entry);
       if (this.entries.size <= this.maxKeys) break;
     }
-    if (!forgotten || this.warned) return;
+    if (!evicted || this.warned) return;
     this.warned = true;
     this.log.warn(
-      `a memory: state store holds more than max_keys=${this.maxKeys} entries; the oldest ones are forgotten`,
+      `a memory: state store holds more than max_keys=${this.maxKeys} entries; the oldest ones are evicted`,
     );
   }
 

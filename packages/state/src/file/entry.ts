@@ -2,34 +2,34 @@ import { isUtf8 } from "node:buffer";
 import { createHash, randomBytes } from "node:crypto";
 import { asBuffer } from "@mqb/core/plugin";
 
-/** One entry as the file holds it. */
+/** An entry of the state file. */
 export interface FileEntry {
   readonly value: Uint8Array;
   readonly version: string;
   readonly expiresAt?: number;
-  /** Of a text that was written again unchanged: how often. */
+  /** How often a string was rewritten unchanged. */
   readonly revision?: number;
 }
 
-/** Marks the object form; a plain text is the form that mq-bridge reads and writes. */
+/** Marks the object form. mq-bridge reads and writes only plain strings. */
 const MARK = "mqb_entry";
 
-/** A new entry. The version of a text without expiry follows from it, so that the file need not hold one. */
-export function makeEntry(value: Uint8Array, expiresAt: number | undefined): FileEntry {
+/** The version of a string without expiry is its hash, so the file does not need to store it. */
+export function createEntry(value: Uint8Array, expiresAt: number | undefined): FileEntry {
   const copy = Uint8Array.from(value);
   if (expiresAt === undefined && isUtf8(copy)) return textEntry(copy, undefined);
   const version = randomBytes(12).toString("hex");
   return expiresAt === undefined ? { value: copy, version } : { value: copy, version, expiresAt };
 }
 
-/** The entry that takes the place of another one: its version differs also when the value does not. */
-export function succeed(next: FileEntry, current: FileEntry | undefined): FileEntry {
+/** Ensures that the version changes even if the value does not. */
+export function nextRevision(next: FileEntry, current: FileEntry | undefined): FileEntry {
   if (!current || !isPlain(next) || !isPlain(current)) return next;
   const same = asBuffer(next.value).equals(current.value);
   return textEntry(next.value, same ? (current.revision ?? 0) + 1 : current.revision);
 }
 
-/** The entry that a value of the file's object stands for; undefined when it is none. */
+/** Returns undefined if the JSON value is not a valid entry. */
 export function parseEntry(stored: unknown, revision: number | undefined): FileEntry | undefined {
   if (typeof stored === "string") return textEntry(Buffer.from(stored), revision);
   if (typeof stored !== "object" || stored === null) return undefined;
@@ -41,7 +41,7 @@ export function parseEntry(stored: unknown, revision: number | undefined): FileE
   return expiresAt === undefined ? { value, version } : { value, version, expiresAt };
 }
 
-/** The JSON of an entry. */
+/** Serializes an entry as JSON. */
 export function formatEntry(entry: FileEntry): string {
   const bytes = asBuffer(entry.value);
   if (isPlain(entry)) return JSON.stringify(bytes.toString("utf8"));

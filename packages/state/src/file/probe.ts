@@ -4,10 +4,10 @@ import { dirname } from "node:path";
 import { describeError, type ProbeResult } from "@mqb/core/plugin";
 import { parseDocument } from "./document.ts";
 
-/** Looks at the store's file and its folder; makes nothing. A file that is missing is made by the first write. */
+/** Inspects the state file and its directory without creating either. */
 export async function probeStore(path: string): Promise<ProbeResult[]> {
   const folder = await nearestFolder(dirname(path));
-  // Every write replaces the file, so it is the folder that has to be writable.
+  // Every write replaces the file, so the directory must be writable.
   return [await contents(path), await writable(folder)];
 }
 
