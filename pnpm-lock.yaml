@@ -251,6 +251,9 @@ importers:
         specifier: 'catalog:'
         version: 4.1.2
     devDependencies:
+      '@mqb/net':
+        specifier: workspace:*
+        version: link:../../packages/net
       '@mqb/state':
         specifier: workspace:*
         version: link:../../packages/state
@@ -290,6 +293,9 @@ importers:
 
   packages/config:
     dependencies:
+      '@mqb/net':
+        specifier: workspace:*
+        version: link:../net
       js-yaml:
         specifier: 'catalog:'
         version: 5.5.0
@@ -386,6 +392,9 @@ importers:
       '@mqb/testkit':
         specifier: workspace:*
         version: link:../testkit
+      undici:
+        specifier: 'catalog:'
+        version: 7.30.2
 
   packages/sdk:
     dependencies:

@@ -1,5 +1,5 @@
-import { formatAddress, isLoopback, parseAddress } from "@mqb/config/uri";
 import type { RouteStatus } from "@mqb/core";
+import { formatAddress, isLoopback, parseAddress } from "@mqb/net";
 import { MetricsRegistry } from "@mqb/standard";
 import { beforeAll, describe, expect, it } from "vitest";
 import { exposition } from "../src/metrics/exposition.ts";
@@ -86,5 +86,5 @@ describe("an address", () => {
     ["[::1]:1", true],
     ["0.0.0.0:1", false],
     ["10.0.0.1:1", false],
-  ])("%s is of this machine only: %s", (text, expected) => expect(isLoopback(parseAddress(text)!)).toBe(expected));
+  ])("%s is of this machine only: %s", (text, expected) => expect(isLoopback(parseAddress(text)!.host)).toBe(expected));
 });

@@ -1,6 +1,5 @@
 /** The part of this package that a command line without a configuration file needs: URIs, no YAML. */
 
-export { type Address, formatAddress, isLoopback, parseAddress } from "./address.ts";
 export { checkWithDefaults, type RouteCheck, type RouteDefaults } from "./check-route.ts";
 export type { Environment } from "./environment.ts";
 export { configErrors } from "./errors.ts";

@@ -1,7 +1,7 @@
 import { type CheckContext, type Diagnostic, isMqbError, type Side } from "@mqb/core/plugin";
 import { checkTls } from "@mqb/net";
+import { parseListenAddress } from "@mqb/net/http-listener";
 import { parseTarget } from "./client/target.ts";
-import { parseListenAddress } from "./listener/index.ts";
 import type { HttpConfig } from "./schema.ts";
 import { checkStreamable } from "./source/streamable.ts";
 import { encodeValue, FRAMING } from "./wire/headers.ts";

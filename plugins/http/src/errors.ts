@@ -14,11 +14,6 @@ const answered = (p: Answered): string =>
 
 /** Every error of the http endpoint. */
 export const errors = defineErrors("MQB_HTTP", {
-  ADDRESS: errorRow<{ url: string; reason: string }>({
-    kind: "config",
-    message: (p) => `"${p.url}" is no address to listen on: ${p.reason}`,
-    hint: "write host:port, e.g. 127.0.0.1:8080, or 0.0.0.0:8080 for every interface",
-  }),
   URL: errorRow<{ url: string; reason: string }>({
     kind: "config",
     message: (p) => `"${p.url}" cannot be sent to: ${p.reason}`,
@@ -28,30 +23,6 @@ export const errors = defineErrors("MQB_HTTP", {
     kind: "config",
     message: (p) => `"${p.field}" does not go with receive_streamable: ${p.reason}`,
     hint: "leave out one of the two",
-  }),
-  IN_USE: errorRow<{ address: string }>({
-    kind: "connection",
-    message: (p) => `another program listens on ${p.address} already`,
-    hint: "stop it, or use another port",
-  }),
-  CANNOT_LISTEN: errorRow<{ address: string; reason: string }>({
-    kind: "config",
-    message: (p) => `${p.address} cannot be listened on: ${p.reason}`,
-  }),
-  REUSE_PORT: errorRow<{ variable: string; version: string }>({
-    kind: "config",
-    message: (p) => `${p.variable} is set, and Node ${p.version} cannot share a port between processes`,
-    hint: "use Node 22.12, 23.1 or newer, or unset it",
-  }),
-  OTHER_SETTINGS: errorRow<{ address: string; route: string; other: string; field: string }>({
-    kind: "config",
-    message: (p) => `the routes "${p.other}" and "${p.route}" share the listener ${p.address} and differ in ${p.field}`,
-    hint: "give both the same, or another port to one",
-  }),
-  TAKEN: errorRow<{ address: string; what: string; route: string; other: string }>({
-    kind: "config",
-    message: (p) => `the routes "${p.other}" and "${p.route}" both take ${p.what} on ${p.address}`,
-    hint: "change one of: url, path, method",
   }),
   LISTENER_FAILED: errorRow<{ address: string; reason: string }>({
     kind: "connection",

@@ -1,9 +1,9 @@
 import { createServer } from "node:net";
 import type { ProbeContext, ProbeResult } from "@mqb/core/plugin";
-import { readTls, tlsFailure } from "@mqb/net";
+import { type Address, formatAddress, readTls, tlsFailure } from "@mqb/net";
+import { parseListenAddress } from "@mqb/net/http-listener";
 import { parseTarget, type Target } from "./client/target.ts";
 import { reasonOf } from "./errors.ts";
-import { formatAddress, type ListenAddress, parseListenAddress } from "./listener/index.ts";
 import type { HttpConfig } from "./schema.ts";
 
 const CONNECT_MS = 5000;
@@ -33,7 +33,7 @@ async function probeListener(config: HttpConfig, context: ProbeContext): Promise
   return found;
 }
 
-function cannotListen({ host, port }: ListenAddress): Promise<string | undefined> {
+function cannotListen({ host, port }: Address): Promise<string | undefined> {
   return new Promise((resolve) => {
     const server = createServer();
     server.once("error", (error) => resolve(reasonOf(error)));

@@ -27,9 +27,9 @@ describe("a configuration", () => {
   });
 
   it.each([
-    ["input", { url: "8080" }, "error MQB_HTTP_ADDRESS input.http.url"],
-    ["input", { url: "h:99999" }, "error MQB_HTTP_ADDRESS input.http.url"],
-    ["input", { url: "[h]:80" }, "error MQB_HTTP_ADDRESS input.http.url"],
+    ["input", { url: "8080" }, "error MQB_LISTENER_INVALID_ADDRESS input.http.url"],
+    ["input", { url: "h:99999" }, "error MQB_LISTENER_INVALID_ADDRESS input.http.url"],
+    ["input", { url: "[h]:80" }, "error MQB_LISTENER_INVALID_ADDRESS input.http.url"],
     ["input", { url: "https://h:443" }, "error MQB_HTTP_TLS input.http.url"],
     ["input", { url: "h:80", workers: 4 }, "note MQB_HTTP_WORKERS input.http.workers"],
     ["input", { url: "h:443", tls: { required: true } }, "error MQB_TLS_IDENTITY input.http.tls.required"],

@@ -54,7 +54,7 @@ describe("routes that share a listener", () => {
       () => undefined,
       (thrown: unknown) => thrown,
     );
-    expect(codeOf(error)).toBe("MQB_HTTP_TAKEN");
+    expect(codeOf(error)).toBe("MQB_LISTENER_MOUNT_CONFLICT");
     for (const named of ["one", "two", "POST /x", String(set.port)]) expect(String(error)).toContain(named);
     expect((await ask(`${set.url}/x`)).text).toBe("one");
   });
@@ -127,7 +127,7 @@ describe("an address", () => {
       input: { http: { url: `127.0.0.1:${other.port}` } },
       startup_timeout_ms: 0,
     } as never);
-    await expect(route.start()).rejects.toMatchObject({ code: "MQB_HTTP_IN_USE", kind: "connection" });
+    await expect(route.start()).rejects.toMatchObject({ code: "MQB_LISTENER_ADDRESS_IN_USE", kind: "connection" });
     await route.stop();
   });
 

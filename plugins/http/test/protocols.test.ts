@@ -148,7 +148,7 @@ describe("sharing the port between processes", () => {
         await using first = await opening;
         await using second = await source({ url: `127.0.0.1:${first.port}` });
         expect(second.port).toBe(first.port);
-      } else await expect(opening).rejects.toMatchObject({ code: "MQB_HTTP_REUSE_PORT", kind: "config" });
+      } else await expect(opening).rejects.toMatchObject({ code: "MQB_LISTENER_REUSE_PORT", kind: "config" });
     } finally {
       delete process.env["MQ_BRIDGE_HTTP_REUSEPORT"];
     }

@@ -1,6 +1,6 @@
 import { batchOf, isExhausted, kindOf, Message, type MqbError, type Outcome } from "@mqb/core/plugin";
+import { retryAfterMs } from "@mqb/net/http-client";
 import { describe, expect, it } from "vitest";
-import { retryAfterMs } from "../src/client/retry-after.ts";
 import { answering, forever, sink } from "./support.ts";
 
 function errorOf(outcome: Outcome | undefined): MqbError {

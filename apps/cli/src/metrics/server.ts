@@ -1,6 +1,6 @@
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
-import { type Address, isLoopback } from "@mqb/config/uri";
 import type { RouteStatus } from "@mqb/core";
+import { type Address, isLoopback } from "@mqb/net";
 import type { Measured } from "./exposition.ts";
 
 export interface MetricsServer {
@@ -16,7 +16,7 @@ export interface MetricsServer {
 export function serveMetrics(address: Address, measure: () => Measured): Promise<MetricsServer> {
   const server = createServer((request, response) => {
     // Whatever a request makes go wrong, the routes are none of its business.
-    answer(request, response, isLoopback(address), measure).catch(() => response.destroy());
+    answer(request, response, isLoopback(address.host), measure).catch(() => response.destroy());
   });
   // A scraper keeps its connection open, which must not keep the process.
   server.unref();
@@ -72,5 +72,5 @@ function reasonOf({ state, error }: RouteStatus): string {
 
 function isOwnName(host: string | undefined): boolean {
   const name = (host ?? "").replace(/:\d+$/, "");
-  return name === "localhost" || name === "[::1]" || /^127\.\d+\.\d+\.\d+$/.test(name);
+  return isLoopback(name);
 }

@@ -1,6 +1,6 @@
-import { type Address, formatAddress, isLoopback, parseAddress } from "@mqb/config/uri";
 import type { Bridge } from "@mqb/core";
 import { type Logger, systemClock } from "@mqb/core/plugin";
+import { type Address, formatAddress, isLoopback, parseAddress } from "@mqb/net";
 import { METRICS, MetricsRegistry } from "@mqb/standard";
 import type { ParsedArgs } from "../args/parse.ts";
 import { cliErrors } from "../errors.ts";
@@ -34,7 +34,7 @@ export async function startMetrics(
       now: systemClock.monotonic(),
     }));
     log.info(`metrics at http://${formatAddress(server.address)}/metrics`);
-    if (!isLoopback(server.address)) log.warn("the metrics can be read from other machines, without a login");
+    if (!isLoopback(server.address.host)) log.warn("the metrics can be read from other machines, without a login");
     return server;
   } catch (error) {
     const reason = reasonOf(error);

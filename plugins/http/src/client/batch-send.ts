@@ -1,8 +1,8 @@
 import { ACCEPTED, failed, type MessageBatch, type Outcome, replied } from "@mqb/core/plugin";
 import { tlsFailure } from "@mqb/net";
+import { type BodySink, ClientExchange, type ExchangeEvents, ResponseTooLarge } from "@mqb/net/http-client";
 import { codeOfSystem, errors, reasonOf } from "../errors.ts";
 import { CODINGS, codingsOf, TooLarge } from "../wire/codings.ts";
-import { AnswerTooLarge, type BodySink, ClientExchange, type ExchangeEvents } from "./exchange.ts";
 import { judgeStatus } from "./judge.ts";
 import type { HttpPublisher } from "./publisher.ts";
 import { ReplySource } from "./response.ts";
@@ -107,7 +107,7 @@ export class BatchSend implements ExchangeEvents {
     const { settings } = this.publisher;
     const mayRepeat = settings.repeatable || SAFE_AGAIN.has(exchange.method);
     const isCut = exchange.status === 0 && CUT.has(codeOfSystem(error) ?? "");
-    if (isCut && mayRepeat && !exchange.again && !this.stop) {
+    if (isCut && mayRepeat && !exchange.retried && !this.stop) {
       this.drop(exchange);
       this.start(exchange.index, true);
       return;
@@ -154,7 +154,7 @@ export class BatchSend implements ExchangeEvents {
       const headers = settings.headers.of(this.batch, index, [...coding, ...signed]);
       const request = { index, method, path: pathOf(metadata, settings.target), since: clock.monotonic() };
       exchange = new ClientExchange(request, settings.maxAnswerBytes, this);
-      exchange.again = again;
+      exchange.retried = again;
       this.flights.add(exchange);
       this.publisher.dispatch(exchange, headers, body);
     } catch (error) {
@@ -189,7 +189,7 @@ export class BatchSend implements ExchangeEvents {
     if (error === this.stop || codeOfSystem(error)?.startsWith("MQB_")) return error;
     const shown = target.shown;
     const reason = reasonOf(error);
-    if (error instanceof AnswerTooLarge) return errors.BAD_RESPONSE({ target: shown, reason }, { cause: error });
+    if (error instanceof ResponseTooLarge) return errors.BAD_RESPONSE({ target: shown, reason }, { cause: error });
     if (isArgument(error)) return errors.BAD_REQUEST({ target: shown, reason }, { cause: error });
     this.trouble = `${shown}: ${reason}`;
     const wrong = target.secure ? tlsFailure(error, new URL(target.origin).host, tls) : undefined;

@@ -1,8 +1,8 @@
 import type { IncomingHttpHeaders } from "node:http";
 import type { MqbError } from "@mqb/core/plugin";
+import { maskLogin } from "@mqb/net";
+import { retryAfterMs } from "@mqb/net/http-client";
 import { errors } from "../errors.ts";
-import { maskLogin } from "../wire/shown.ts";
-import { retryAfterMs } from "./retry-after.ts";
 
 /** Bytes of a body that an error shows. */
 const SHOWN_BYTES = 2048;

@@ -1,11 +1,11 @@
 import type { OpenContext, Publisher } from "@mqb/core/plugin";
+import { openPool } from "@mqb/net/http-client";
 import { errors } from "../errors.ts";
 import type { HttpConfig } from "../schema.ts";
 import { signer } from "../webhook/check.ts";
 import { Codings } from "../wire/codings.ts";
 import { customHeaders, type HeaderPair } from "../wire/custom-headers.ts";
 import { DroppedHeaders } from "../wire/dropped-headers.ts";
-import { openPool } from "./pool.ts";
 import { HttpPublisher } from "./publisher.ts";
 import { RequestHeaders } from "./request-headers.ts";
 import type { SinkSettings } from "./settings.ts";
@@ -42,7 +42,19 @@ export async function openSink(config: HttpConfig, context: OpenContext): Promis
     stream,
   };
   try {
-    return new HttpPublisher(settings, await openPool(config, target, context), dropped, context.clock);
+    const pool = await openPool(
+      {
+        origin: target.origin,
+        path: `${context.path}.http`,
+        tls: config.tls,
+        keepAliveMs: config.tcp_keepalive_ms,
+        idleTimeoutMs: config.pool_idle_timeout_ms,
+        connectTimeoutMs: config.request_timeout_ms,
+        shared: config.shared,
+      },
+      context,
+    );
+    return new HttpPublisher(settings, pool, dropped, context.clock);
   } catch (error) {
     await stream?.close();
     throw error;

@@ -1,9 +1,9 @@
 import type { Clock, EndpointStatus, MessageBatch, Outcome, Publisher, Shared } from "@mqb/core/plugin";
+import type { ClientExchange } from "@mqb/net/http-client";
 import type { Dispatcher } from "undici";
 import { errors } from "../errors.ts";
 import type { DroppedHeaders } from "../wire/dropped-headers.ts";
 import { BatchSend } from "./batch-send.ts";
-import type { ClientExchange } from "./exchange.ts";
 import type { SinkSettings } from "./settings.ts";
 
 const LOOK_MS = 500;

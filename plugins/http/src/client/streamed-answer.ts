@@ -10,6 +10,7 @@ import {
   type Outcome,
   type Publisher,
 } from "@mqb/core/plugin";
+import type { BodySink, ClientExchange } from "@mqb/net/http-client";
 import { errors } from "../errors.ts";
 import {
   createSplitter,
@@ -19,7 +20,6 @@ import {
   type StreamFormat,
   type StreamItem,
 } from "../stream/splitter.ts";
-import type { BodySink, ClientExchange } from "./exchange.ts";
 import { responseMetadata } from "./response.ts";
 
 export interface StreamSetup {

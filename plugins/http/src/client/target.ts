@@ -1,7 +1,7 @@
 import type { Metadata } from "@mqb/core/plugin";
+import { maskLogin } from "@mqb/net";
 import { errors } from "../errors.ts";
 import { METHOD, PATH, QUERY } from "../wire/headers.ts";
-import { maskLogin } from "../wire/shown.ts";
 
 /** Where a sink sends to. Scheme, host and port are those of the configuration, whatever a message says. */
 export interface Target {

@@ -1,5 +1,5 @@
 import type { OutgoingHttpHeaders } from "node:http";
-import { answerUnread, isGone, type Request, type Response } from "../listener/index.ts";
+import { isDisconnected, type Request, type Response, respondEarly } from "@mqb/net/http-listener";
 import { CODINGS, codingsOf } from "../wire/codings.ts";
 import { CHALLENGE } from "./basic-auth.ts";
 import type { HttpConsumer } from "./consumer.ts";
@@ -57,7 +57,7 @@ export class Admission {
     const fault = this.faultOf(request, codings);
     if (fault) {
       const headers = { ...this.parts.answers.ownHeaders(request, undefined), ...fault.headers };
-      answerUnread(request, response, fault.status, fault.text, headers);
+      respondEarly(request, response, fault.status, fault.text, headers);
     } else if (this.active < this.parts.settings.concurrency) {
       this.start(request, response, expects, codings);
     } else if (this.waiting.length >= this.room) {
@@ -88,7 +88,7 @@ export class Admission {
     this.cancelLook?.();
     this.cancelLook = undefined;
     for (const { request, response } of this.waiting)
-      answerUnread(request, response, 503, text, { "retry-after": "1" });
+      respondEarly(request, response, 503, text, { "retry-after": "1" });
     this.waiting = [];
     for (const one of [...this.open]) one.refuse(503, text);
     this.open.clear();
@@ -120,7 +120,7 @@ export class Admission {
   private admit(): void {
     while (this.waiting.length > 0 && this.active < this.parts.settings.concurrency) {
       const next = this.waiting.shift()!;
-      if (!isGone(next.response)) this.start(next.request, next.response, next.expects, next.codings);
+      if (!isDisconnected(next.response)) this.start(next.request, next.response, next.expects, next.codings);
     }
   }
 
@@ -138,7 +138,7 @@ export class Admission {
 
   private tooMany(request: Request, response: Response): void {
     const headers = { ...this.parts.answers.ownHeaders(request, undefined), ...AGAIN };
-    answerUnread(request, response, 503, "The route has too many requests", headers);
+    respondEarly(request, response, 503, "The route has too many requests", headers);
   }
 
   private look(): void {

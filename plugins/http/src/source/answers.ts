@@ -1,7 +1,7 @@
 import type { OutgoingHttpHeaders, ServerResponse } from "node:http";
 import { asBuffer, kindOf, type Message } from "@mqb/core/plugin";
-import type { Request, Response } from "../listener/index.ts";
-import { answer, isGone } from "../listener/index.ts";
+import type { Request, Response } from "@mqb/net/http-listener";
+import { isDisconnected, respond } from "@mqb/net/http-listener";
 import type { Codings } from "../wire/codings.ts";
 import { type HeadOptions, replyHead } from "./reply-head.ts";
 import type { SourceSettings } from "./settings.ts";
@@ -46,7 +46,7 @@ export class Answers {
   /** The route failed: 502 for what may pass, where the source hands statuses on, else 500. */
   failed(request: Request, response: Response, message: Message, error: unknown): void {
     const passes = this.passes(error);
-    answer(response, passes ? 502 : 500, FAILED, this.ownHeaders(request, message));
+    respond(response, passes ? 502 : 500, FAILED, this.ownHeaders(request, message));
   }
 
   /** The failure may pass, and the client is told. */
@@ -56,7 +56,7 @@ export class Answers {
   }
 
   refused(request: Request, response: Response, status: number, text: string, more: OutgoingHttpHeaders = {}): void {
-    answer(response, status, text, { ...this.ownHeaders(request, undefined), ...more });
+    respond(response, status, text, { ...this.ownHeaders(request, undefined), ...more });
   }
 
   /** Gives what to wait for where the answer is compressed first. */
@@ -103,7 +103,7 @@ export class Answers {
   }
 
   private accept(request: Request, response: Response, message: Message, text: string): void {
-    if (response.writableEnded || isGone(response)) return;
+    if (response.writableEnded || isDisconnected(response)) return;
     const length = { "content-length": text.length };
     response.writeHead(202, this.isPlain ? length : { ...length, ...this.ownHeaders(request, message) });
     // As a text of another encoding it would be joined with the head, and change the bytes of that.
@@ -120,7 +120,7 @@ interface Head {
 }
 
 function write(response: Response, head: Head, body: Uint8Array): void {
-  if (response.headersSent || response.writableEnded || isGone(response)) return;
+  if (response.headersSent || response.writableEnded || isDisconnected(response)) return;
   if (!head.streams && !head.bodyless) head.headers["content-length"] = body.length;
   if (head.trailers) head.headers["trailer"] = Object.keys(head.trailers).join(", ");
   response.writeHead(head.status, head.headers);
@@ -130,7 +130,7 @@ function write(response: Response, head: Head, body: Uint8Array): void {
 }
 
 function echo(request: Request, response: Response, body: Uint8Array): void {
-  if (response.writableEnded || isGone(response)) return;
+  if (response.writableEnded || isDisconnected(response)) return;
   const type = request.headers["content-type"] ?? ANY_BYTES;
   response.writeHead(200, { "content-type": type, "content-length": body.length });
   if (request.method === "HEAD") response.end();

@@ -1,6 +1,6 @@
 import type { Clock, Consumer, Delivery, EndpointStatus } from "@mqb/core/plugin";
+import type { Request, Response } from "@mqb/net/http-listener";
 import { errors } from "../errors.ts";
-import type { Request, Response } from "../listener/index.ts";
 import { Admission } from "./admission.ts";
 import { HttpDelivery, NOTHING } from "./delivery.ts";
 import type { Entry, Owner } from "./entry.ts";

@@ -1,6 +1,13 @@
 import { type Disposition, Message, type MessageId, type MessageSource, type Metadata } from "@mqb/core/plugin";
-import { answerUnread, closingOf, cutWhenIdle, isGone, type Request, type Response } from "../listener/index.ts";
-import { Body } from "../wire/body.ts";
+import { Body } from "@mqb/net";
+import {
+  closeEmitter,
+  isDisconnected,
+  type Request,
+  type Response,
+  respondEarly,
+  setIdleTimeout,
+} from "@mqb/net/http-listener";
 import { TooLarge } from "../wire/codings.ts";
 import type { Entry, Owner } from "./entry.ts";
 import { messageId } from "./message-id.ts";
@@ -45,7 +52,7 @@ export class Exchange implements Entry, MessageSource {
     this.parts = parts;
     this.owner = owner;
     this.tls = parts.tls.of(request);
-    const closing = closingOf(response);
+    const closing = closeEmitter(response);
     (closing as unknown as Tagged)[EXCHANGE] = this;
     closing.on("close", onClose);
   }
@@ -55,7 +62,7 @@ export class Exchange implements Entry, MessageSource {
   }
 
   get isAbandoned(): boolean {
-    return isGone(this.response);
+    return isDisconnected(this.response);
   }
 
   /** Reads the body; then the owner gets it. */
@@ -114,7 +121,7 @@ export class Exchange implements Entry, MessageSource {
   refuse(status: number, text: string): void {
     if (!this.answer()) return;
     this.parts.answers.refused(this.request, this.response, status, text, status === 503 ? { "retry-after": "1" } : {});
-    if (!this.whole) answerUnread(this.request, this.response, status, text);
+    if (!this.whole) respondEarly(this.request, this.response, status, text);
     this.gone = true;
     this.finish();
   }
@@ -123,7 +130,7 @@ export class Exchange implements Entry, MessageSource {
   expire(): void {
     if (this.answered) {
       this.since = Number.POSITIVE_INFINITY;
-      cutWhenIdle(this.request, this.response, this.parts.settings.timeoutMs);
+      setIdleTimeout(this.request, this.response, this.parts.settings.timeoutMs);
     } else if (this.whole) this.refuse(504, "No reply in time");
     else this.refuse(408, "The request body was not received in time");
   }

@@ -1,5 +1,5 @@
 import type { Consumer, OpenContext } from "@mqb/core/plugin";
-import { openListener } from "../listener/index.ts";
+import { openListener } from "@mqb/net/http-listener";
 import type { HttpConfig } from "../schema.ts";
 import { Codings } from "../wire/codings.ts";
 import { DroppedHeaders } from "../wire/dropped-headers.ts";
@@ -38,12 +38,12 @@ export async function openSource(config: HttpConfig, context: OpenContext): Prom
   try {
     const place = listener.mount({ route: context.route, path, method, request: consumer.take }, consumer.failed);
     // While the route reconnects, its path is not unknown.
-    context.session.set("http place", { [Symbol.asyncDispose]: async () => place.giveUp() });
+    context.session.set("http place", { [Symbol.asyncDispose]: async () => place.remove() });
     consumer.attach({
       target: targetOf(listener.address, path, method),
       address: listener.address,
       async leave() {
-        place.leave();
+        place.suspend();
         await shared.release();
       },
     });

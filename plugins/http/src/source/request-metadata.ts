@@ -1,4 +1,4 @@
-import type { Request } from "../listener/index.ts";
+import type { Request } from "@mqb/net/http-listener";
 import {
   addHeader,
   decodeValue,

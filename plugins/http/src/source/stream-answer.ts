@@ -1,6 +1,6 @@
 import type { ServerResponse } from "node:http";
 import type { Disposition, Message } from "@mqb/core/plugin";
-import { isGone, type Request, type Response } from "../listener/index.ts";
+import { isDisconnected, type Request, type Response } from "@mqb/net/http-listener";
 import type { StreamFormat } from "../stream/splitter.ts";
 import { type Answers, FAILED } from "./answers.ts";
 import { replyHead } from "./reply-head.ts";
@@ -35,7 +35,7 @@ export class StreamAnswer {
     for (let held = this.held.get(this.next); held !== undefined; held = this.held.get(this.next)) {
       this.held.delete(this.next);
       const at = this.next++;
-      if (held === null || isGone(this.response)) continue;
+      if (held === null || isDisconnected(this.response)) continue;
       if ("reply" in held) this.reply(held.asked, held.reply);
       else this.fail(at, held.passes);
     }
@@ -44,7 +44,7 @@ export class StreamAnswer {
   /** Every item is settled. Where there was no reply to begin with, the status says whether all went well. */
   end(): void {
     const { request, response } = this;
-    if (isGone(response) || response.writableEnded) return;
+    if (isDisconnected(response) || response.writableEnded) return;
     if (!response.headersSent && this.failures > 0) {
       const text = `${FAILED}: ${this.failures} of ${this.next}`;
       this.answers.refused(request, response, this.passes ? 502 : 500, text);

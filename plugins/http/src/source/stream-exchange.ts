@@ -1,13 +1,13 @@
 import { type Disposition, freshId, Message, type Metadata } from "@mqb/core/plugin";
 import {
-  answerUnread,
-  closingOf,
-  cutWhenIdle,
-  isGone,
+  closeEmitter,
+  isDisconnected,
   needsDrain,
   type Request,
   type Response,
-} from "../listener/index.ts";
+  respondEarly,
+  setIdleTimeout,
+} from "@mqb/net/http-listener";
 import {
   createSplitter,
   formatOfStream,
@@ -53,12 +53,12 @@ export class StreamExchange {
     this.format = formatOfStream(request.headers["content-type"]);
     this.splitter = createSplitter(this.format, parts.settings.maxBodyBytes);
     this.answer = new StreamAnswer(request, response, this.format, parts.answers);
-    closingOf(response).on("close", () => this.closed());
+    closeEmitter(response).on("close", () => this.closed());
     response.on("drain", this.readOn);
   }
 
   get isAbandoned(): boolean {
-    return isGone(this.response);
+    return isDisconnected(this.response);
   }
 
   read(expects: boolean): void {
@@ -92,7 +92,7 @@ export class StreamExchange {
     if (this.response.headersSent) this.response.destroy();
     else {
       const headers = this.parts.answers.ownHeaders(this.request, undefined);
-      answerUnread(this.request, this.response, status, text, headers);
+      respondEarly(this.request, this.response, status, text, headers);
     }
     this.release();
   }
@@ -100,7 +100,7 @@ export class StreamExchange {
   expire(): void {
     if (this.answered) {
       this.since = Number.POSITIVE_INFINITY;
-      cutWhenIdle(this.request, this.response, this.parts.settings.timeoutMs);
+      setIdleTimeout(this.request, this.response, this.parts.settings.timeoutMs);
     } else if (this.items.size > 0) this.refuse(504, "No reply in time");
     else this.refuse(408, "The request body was not received in time");
   }

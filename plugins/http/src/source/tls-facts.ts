@@ -1,5 +1,5 @@
 import type { TLSSocket } from "node:tls";
-import type { Request } from "../listener/index.ts";
+import type { Request } from "@mqb/net/http-listener";
 
 export interface TlsFact {
   readonly cipher: string;

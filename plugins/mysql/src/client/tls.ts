@@ -1,5 +1,5 @@
+import { isLoopback, readTls } from "@mqb/net";
 import type { ConnectContext, ConnectSettings } from "@mqb/sql";
-import { readTls } from "@mqb/net";
 import type { SslOptions } from "mysql2";
 import type { Address } from "./url.ts";
 
@@ -50,8 +50,4 @@ export async function waysTo(
       return plainFirst ? [undefined, encrypted] : [encrypted, undefined];
     }
   }
-}
-
-function isLoopback(host: string): boolean {
-  return host === "localhost" || /^127\./.test(host) || host === "::1";
 }

@@ -1,6 +1,6 @@
 import type { ConnectionOptions } from "node:tls";
+import { isLoopback, readTls } from "@mqb/net";
 import type { ConnectContext, ConnectSettings } from "@mqb/sql";
-import { readTls } from "@mqb/net";
 import type { Address } from "./url.ts";
 
 /** How to speak to the server: with these TLS options, or in plain text. */
@@ -40,8 +40,4 @@ export async function waysTo(
 
 function isAddress(host: string): boolean {
   return /^[\d.]+$/.test(host) || host.includes(":");
-}
-
-function isLoopback(host: string): boolean {
-  return host === "localhost" || /^127\./.test(host) || host === "::1";
 }

@@ -1,36 +1,36 @@
 import type { OutgoingHttpHeaders } from "node:http";
 import { constants } from "node:http2";
-import { isGone } from "./gone.ts";
 import type { Request, Response } from "./protocol.ts";
+import { isDisconnected } from "./response-state.ts";
 
 const TEXT = "text/plain; charset=utf-8";
-/** How long the rest of a body that nobody wants may take. */
+/** How long an unread request body is drained. */
 const LINGER_MS = 2000;
 
-/** Answers with a text. Nothing happens when the client is gone or has an answer already. */
-export function answer(response: Response, status: number, text: string, headers: OutgoingHttpHeaders = {}): void {
-  if (response.headersSent || response.writableEnded || isGone(response)) return;
+/** Sends a plain-text response, unless the client has disconnected or a response has already started. */
+export function respond(response: Response, status: number, text: string, headers: OutgoingHttpHeaders = {}): void {
+  if (response.headersSent || response.writableEnded || isDisconnected(response)) return;
   const body = Buffer.from(text);
   response.writeHead(status, { "content-type": TEXT, "content-length": body.length, ...headers });
   response.end(body);
 }
 
 /**
- * Answers a request whose body is not read. What still comes of it is thrown away for a moment, so that the client sees
- * the answer instead of a reset; then the connection ends.
+ * Responds without reading the request body. The body is drained for up to two seconds so that the client receives the
+ * response instead of a reset.
  */
-export function answerUnread(
+export function respondEarly(
   request: Request,
   response: Response,
   status: number,
   text: string,
   headers?: OutgoingHttpHeaders,
 ): void {
-  answer(response, status, text, headers);
+  respond(response, status, text, headers);
   if (request.complete) return;
   request.resume();
   const linger = setTimeout(() => {
-    // One stream of many that the connection has.
+    // Close only this stream, not the HTTP/2 connection.
     if ("stream" in request) request.stream.close(constants.NGHTTP2_NO_ERROR);
     else request.destroy();
   }, LINGER_MS);

@@ -1,4 +1,6 @@
-/** The wait that a `Retry-After` asks for, in milliseconds: it gives seconds or a date. Undefined when it is neither. */
+/**
+ * Converts `Retry-After` (seconds or a date) to a delay in milliseconds, or undefined. `now` is in Unix milliseconds.
+ */
 export function retryAfterMs(header: string | string[] | undefined, now: number): number | undefined {
   const text = Array.isArray(header) ? header.at(-1) : header;
   if (text === undefined) return undefined;

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { Body } from "../src/wire/body.ts";
+import { Body } from "../src/body.ts";
 
 describe("a body in pieces", () => {
   it("is kept in few of them, however small they come, and is whole at the end", () => {

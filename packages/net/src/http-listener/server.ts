@@ -4,44 +4,45 @@ import { createServer as createSecure } from "node:https";
 import type { AddressInfo, Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import type { Clock } from "@mqb/core/plugin";
-import type { TlsMaterial } from "@mqb/net";
-import { codeOfSystem, errors, reasonOf } from "../errors.ts";
-import { formatAddress, type ListenAddress } from "./address.ts";
-import type { Request, Response, ServerProtocol } from "./protocol.ts";
+import { type Address, formatAddress } from "../address.ts";
+import type { TlsMaterial } from "../material.ts";
+import { errors } from "./errors.ts";
+import type { Request, Response, ServerProtocol, UpgradeHandler } from "./protocol.ts";
 import { Sniffer } from "./sniffer.ts";
 
 export interface ServerSettings {
   readonly tls: TlsMaterial | undefined;
   readonly protocol: ServerProtocol;
-  /** How long a client may take to send a head. */
+  /** Time limit for receiving request headers. */
   readonly headTimeoutMs: number;
-  /** How long an idle connection is kept [95000]. */
+  /** Idle connection timeout. Default: 95,000. */
   readonly keepAliveMs?: number;
-  /** Processes share the port. */
+  /** Sets SO_REUSEPORT. */
   readonly reusePort: boolean;
 }
 
 export interface ServerEvents {
-  request(request: Request, response: Response, expects: boolean): void;
-  /** The server stopped listening by itself. */
+  request(request: Request, response: Response, expectsContinue: boolean): void;
+  /** Called when the server fails after it started listening. */
   failed(error: unknown): void;
+  upgrade?: UpgradeHandler | undefined;
 }
 
-/** Longer than clients and proxies keep connections, so that it is they who close an idle one. */
+/** Longer than the idle timeouts of common clients and proxies, so that they close first. */
 const KEEP_ALIVE_MS = 95_000;
-/** How long answers that are being written have at the end. */
+/** Grace period for responses in flight at shutdown. */
 const CLOSE_MS = 1000;
 const MAX_STREAMS = 250;
 
 type AnyServer = Server | Http2Server;
 
-/** A server for one address in the protocols that it may speak. */
+/** Serves the configured HTTP versions on one address. */
 export class HttpServer {
   private readonly settings: ServerSettings;
   private readonly clock: Clock;
   private readonly events: ServerEvents;
   private readonly server: AnyServer;
-  /** Speaks HTTP/2 on the connections that the first one hands over. */
+  /** Serves the cleartext HTTP/2 connections that the sniffer detects. */
   private readonly h2c: Http2Server | undefined;
   private readonly sniffer: Sniffer | undefined;
   private readonly sockets = new Set<Socket>();
@@ -53,7 +54,7 @@ export class HttpServer {
     this.settings = settings;
     this.clock = clock;
     this.events = events;
-    this.server = this.make();
+    this.server = this.create();
     const cleartext = !settings.tls;
     if (cleartext && settings.protocol === "auto") {
       this.h2c = createH2c({ settings: { maxConcurrentStreams: MAX_STREAMS } });
@@ -61,6 +62,7 @@ export class HttpServer {
       this.sniffer = new Sniffer(this.server as Server, this.h2c, settings.headTimeoutMs);
     }
     this.serve(this.server);
+    if (events.upgrade) this.server.on("upgrade", events.upgrade);
     this.track();
   }
 
@@ -68,21 +70,21 @@ export class HttpServer {
     return (this.server.address() as AddressInfo | null)?.port ?? 0;
   }
 
-  listen({ host, port }: ListenAddress): Promise<void> {
+  listen({ host, port }: Address): Promise<void> {
     const address = formatAddress({ host, port });
     return new Promise((resolve, reject) => {
-      const refused = (error: Error): void => {
-        const inUse = codeOfSystem(error) === "EADDRINUSE";
-        const reason = reasonOf(error);
+      const onError = (error: NodeJS.ErrnoException): void => {
+        const inUse = error.code === "EADDRINUSE";
+        const reason = error.message;
         reject(
           inUse
-            ? errors.IN_USE({ address }, { cause: error })
-            : errors.CANNOT_LISTEN({ address, reason }, { cause: error }),
+            ? errors.ADDRESS_IN_USE({ address }, { cause: error })
+            : errors.BIND_FAILED({ address, reason }, { cause: error }),
         );
       };
-      this.server.once("error", refused);
+      this.server.once("error", onError);
       this.server.listen({ host, port, ...(this.settings.reusePort && { reusePort: true }) }, () => {
-        this.server.off("error", refused);
+        this.server.off("error", onError);
         this.server.on("error", this.events.failed);
         resolve();
       });
@@ -90,14 +92,14 @@ export class HttpServer {
   }
 
   close(): Promise<void> {
-    return (this.closing ??= this.shut());
+    return (this.closing ??= this.shutdown());
   }
 
-  private make(): AnyServer {
+  private create(): AnyServer {
     const { tls, protocol, headTimeoutMs, keepAliveMs = KEEP_ALIVE_MS } = this.settings;
     const http1 = {
       headersTimeout: headTimeoutMs,
-      // Bodies have the time that each route gives them.
+      // Each route enforces its own body timeout.
       requestTimeout: 0,
       keepAliveTimeout: keepAliveMs,
       connectionsCheckingInterval: Math.max(20, Math.min(10_000, Math.floor(headTimeoutMs / 4))),
@@ -113,7 +115,7 @@ export class HttpServer {
   private serve(server: AnyServer): void {
     const { request } = this.events;
     const { keepAliveMs = KEEP_ALIVE_MS } = this.settings;
-    // Node would drop those beyond a number without a word; the size of a head is bounded all the same.
+    // Node silently drops headers beyond this count. Their total size is still limited.
     Object.assign(server, { maxHeadersCount: 0 });
     server.on("request", (req: Request, res: Response) => request(req, res, false));
     server.on("checkContinue", (req: Request, res: Response) => request(req, res, true));
@@ -126,8 +128,7 @@ export class HttpServer {
           streams -= 1;
         });
       });
-      // Also one that the client has broken stays open until somebody ends it. The time may run out while there are streams,
-      // and again after them, so that it is no listener for one time only.
+      // A broken session stays open until destroyed. The timeout can fire while streams are active, so keep listening.
       session.on("timeout", () => {
         if (streams === 0) session.destroy();
       });
@@ -137,19 +138,20 @@ export class HttpServer {
     });
   }
 
-  /** The connections that speak HTTP/1; those of HTTP/2 belong to their sessions. */
+  /** Tracks HTTP/1 sockets; HTTP/2 sockets belong to their sessions. */
   private track(): void {
     const { tls, protocol } = this.settings;
-    this.server.on("connection", (socket: Socket) => keep(this.raw, socket));
+    this.server.on("connection", (socket: Socket) => trackSocket(this.raw, socket));
     if (tls) {
       this.server.on("secureConnection", (socket: TLSSocket) => {
-        if (socket.alpnProtocol !== "h2") keep(this.sockets, socket);
+        if (socket.alpnProtocol !== "h2") trackSocket(this.sockets, socket);
       });
-    } else if (this.sniffer) this.sniffer.http1 = (socket) => keep(this.sockets, socket);
-    else if (protocol === "http1_only") this.server.on("connection", (socket: Socket) => keep(this.sockets, socket));
+    } else if (this.sniffer) this.sniffer.http1 = (socket) => trackSocket(this.sockets, socket);
+    else if (protocol === "http1_only")
+      this.server.on("connection", (socket: Socket) => trackSocket(this.sockets, socket));
   }
 
-  private async shut(): Promise<void> {
+  private async shutdown(): Promise<void> {
     if (!this.server.listening) return;
     const closed = new Promise<void>((resolve) => this.server.close(() => resolve()));
     this.h2c?.close();
@@ -160,7 +162,7 @@ export class HttpServer {
       for (const session of this.sessions) session.destroy();
       for (const socket of this.raw) socket.destroy();
     });
-    // What has not finished its handshake has nothing to wait for.
+    // Only unfinished handshakes remain.
     if (this.settings.tls && this.sockets.size === 0 && this.sessions.size === 0) {
       for (const socket of this.raw) socket.destroy();
     }
@@ -169,7 +171,7 @@ export class HttpServer {
   }
 }
 
-function keep(set: Set<Socket>, socket: Socket): void {
+function trackSocket(set: Set<Socket>, socket: Socket): void {
   set.add(socket);
   socket.once("close", () => set.delete(socket));
 }

@@ -4,15 +4,12 @@ import type { Socket } from "node:net";
 
 const PREFACE = Buffer.from("PRI");
 
-/**
- * Tells HTTP/2 by prior knowledge from HTTP/1 on one port, by the first bytes of each connection: no request of HTTP/1
- * begins with `PRI`.
- */
+/** Distinguishes HTTP/2 with prior knowledge from HTTP/1 on one port: no HTTP/1 request starts with `PRI`. */
 export class Sniffer {
-  /** Told of each connection that speaks HTTP/1. */
+  /** Called for each HTTP/1 connection. */
   http1: (socket: Socket) => void = () => {};
   private readonly h2c: Http2Server;
-  private readonly silent = new Set<Socket>();
+  private readonly pending = new Set<Socket>();
   private readonly timeoutMs: number;
   private readonly take: (socket: Socket) => void;
 
@@ -28,15 +25,15 @@ export class Sniffer {
     server.on("connection", (socket) => this.wait(socket, undefined));
   }
 
-  /** Ends the connections that have said nothing yet. */
+  /** Closes connections whose protocol is not yet known. */
   close(): void {
-    for (const socket of this.silent) socket.destroy();
+    for (const socket of this.pending) socket.destroy();
   }
 
   private wait(socket: Socket, before: Buffer | undefined): void {
-    this.silent.add(socket);
+    this.pending.add(socket);
     const gone = (): void => {
-      this.silent.delete(socket);
+      this.pending.delete(socket);
     };
     const failed = (): void => {
       socket.destroy();
@@ -59,7 +56,7 @@ export class Sniffer {
       }
       socket.unshift(seen);
       if (seen.subarray(0, PREFACE.length).equals(PREFACE)) {
-        // Servers of HTTP/1 leave their side open when the client has ended its own; those of HTTP/2 do not look at it.
+        // The HTTP/1 server allows half-open sockets, which the HTTP/2 server would never close.
         socket.allowHalfOpen = false;
         this.h2c.emit("connection", socket);
       } else {

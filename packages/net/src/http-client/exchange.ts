@@ -1,50 +1,50 @@
 import type { IncomingHttpHeaders } from "node:http";
 import type { Dispatcher } from "undici";
-import { Body } from "../wire/body.ts";
+import { Body } from "../body.ts";
 
-/** What becomes of a request. */
+/** Callbacks of a request. Exactly one of `ended` and `failed` is called. */
 export interface ExchangeEvents {
-  /** The answer begins. May keep the body for itself. */
+  /** Called with the response headers. Return a sink to stream the body instead of buffering it. */
   started(exchange: ClientExchange): BodySink | undefined;
   ended(exchange: ClientExchange): void;
   failed(exchange: ClientExchange, error: unknown): void;
 }
 
-/** Takes a body while it arrives. */
+/** Consumes a streamed response body. */
 export interface BodySink {
-  /** What has come is not taken yet, so that nothing more is expected of the server. */
+  /** True while the sink applies backpressure, during which the server must not be timed out. */
   readonly isBusy: boolean;
   data(chunk: Buffer): void;
 }
 
-/** One request on its way; undici tells it what happens. */
+/** A handler for `Dispatcher.dispatch` that buffers at most `maxBytes` of the response, or streams it. */
 export class ClientExchange implements Dispatcher.DispatchHandler {
   readonly index: number;
   readonly method: string;
   readonly path: string;
-  /** Monotonic milliseconds of its start, or of what its answer has brought last. */
+  /** Monotonic time of the last activity, in milliseconds. */
   since: number;
-  /** It was sent for the second time. */
-  again = false;
+  /** Whether this is a second attempt. */
+  retried = false;
   status = 0;
   headers: IncomingHttpHeaders = {};
   controller: Dispatcher.DispatchController | undefined;
   sink: BodySink | undefined;
   private readonly events: ExchangeEvents;
-  private readonly limit: number;
+  private readonly maxBytes: number;
   private readonly received = new Body();
-  private over = false;
+  private settled = false;
 
   constructor(
     request: { readonly index: number; readonly method: string; readonly path: string; readonly since: number },
-    limit: number,
+    maxBytes: number,
     events: ExchangeEvents,
   ) {
     this.index = request.index;
     this.method = request.method;
     this.path = request.path;
     this.since = request.since;
-    this.limit = limit;
+    this.maxBytes = maxBytes;
     this.events = events;
   }
 
@@ -52,22 +52,22 @@ export class ClientExchange implements Dispatcher.DispatchHandler {
     return this.received.whole();
   }
 
-  /** Ends it with this error. */
+  /** Fails the request with `error`, unless it has settled. */
   abort(error: Error): void {
-    if (this.over) return;
+    if (this.settled) return;
     const { controller } = this;
-    this.over = true;
+    this.settled = true;
     this.events.failed(this, error);
     controller?.abort(error);
   }
 
   onRequestStart(controller: Dispatcher.DispatchController): void {
-    if (this.over) controller.abort(new Error("given up"));
+    if (this.settled) controller.abort(new Error("request aborted"));
     this.controller = controller;
   }
 
   onResponseStart(_: Dispatcher.DispatchController, status: number, headers: IncomingHttpHeaders): void {
-    // What comes before the answer, such as 103.
+    // Skip informational responses such as 103.
     if (status < 200) return;
     this.status = status;
     this.headers = headers;
@@ -75,29 +75,30 @@ export class ClientExchange implements Dispatcher.DispatchHandler {
   }
 
   onResponseData(_: Dispatcher.DispatchController, chunk: Buffer): void {
-    if (this.over) return;
+    if (this.settled) return;
     if (this.sink) {
       this.sink.data(chunk);
       return;
     }
-    if (this.received.size + chunk.length > this.limit) {
-      this.abort(new AnswerTooLarge(`it is larger than ${this.limit} bytes`));
+    if (this.received.size + chunk.length > this.maxBytes) {
+      this.abort(new ResponseTooLarge(`it is larger than ${this.maxBytes} bytes`));
       return;
     }
     this.received.add(chunk);
   }
 
   onResponseEnd(): void {
-    if (this.over) return;
-    this.over = true;
+    if (this.settled) return;
+    this.settled = true;
     this.events.ended(this);
   }
 
   onResponseError(_: Dispatcher.DispatchController, error: Error): void {
-    if (this.over) return;
-    this.over = true;
+    if (this.settled) return;
+    this.settled = true;
     this.events.failed(this, error);
   }
 }
 
-export class AnswerTooLarge extends Error {}
+/** The response body exceeded the limit of its exchange. */
+export class ResponseTooLarge extends Error {}

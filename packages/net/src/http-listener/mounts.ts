@@ -1,7 +1,7 @@
 import type { Mount } from "./protocol.ts";
 
-/** What answers a path: a mount, one that is closed for now, or the methods that it would take. */
-export type Found =
+/** An active mount, a suspended mount, the methods allowed for the path, or no match. */
+export type MountMatch =
   | { readonly mount: Mount }
   | { readonly closed: true }
   | { readonly allow: readonly string[] }
@@ -13,7 +13,7 @@ const ANY = "*";
 export class Mounts {
   private readonly paths = new Map<string, Map<string, Mount>>();
   private readonly anyPath = new Map<string, Mount>();
-  /** Where a route was that reconnects: clients would take a 404 as a reason never to come again. */
+  /** Placeholders of reconnecting routes. Clients would treat a 404 as permanent. */
   private readonly closed = new Set<Mount>();
 
   get size(): number {
@@ -22,7 +22,7 @@ export class Mounts {
     return size - this.closed.size;
   }
 
-  /** The mount in whose place it would be, if there is one; else it is added. */
+  /** Adds the mount, or returns the active mount that it conflicts with. */
   add(mount: Mount): Mount | undefined {
     const methods = this.methodsOf(mount.path);
     const method = mount.method ?? ANY;
@@ -32,20 +32,20 @@ export class Mounts {
     return undefined;
   }
 
-  /** Its place stays, and nothing else of it. Returns what gives up the place, too, unless somebody has taken it since. */
+  /** Replaces the mount with a placeholder. The returned function removes the placeholder if it is still present. */
   remove({ route, path, method }: Mount): () => void {
-    const away: Mount = { route, path, method, request: () => {} };
-    this.methodsOf(path).set(method ?? ANY, away);
-    this.closed.add(away);
+    const placeholder: Mount = { route, path, method, request: () => {} };
+    this.methodsOf(path).set(method ?? ANY, placeholder);
+    this.closed.add(placeholder);
     return () => {
-      if (!this.closed.delete(away)) return;
+      if (!this.closed.delete(placeholder)) return;
       const methods = this.methodsOf(path);
       methods.delete(method ?? ANY);
       if (path !== undefined && methods.size === 0) this.paths.delete(path);
     };
   }
 
-  find(method: string, path: string): Found {
+  find(method: string, path: string): MountMatch {
     const exact = this.paths.get(path);
     const mount = exact?.get(method) ?? exact?.get(ANY) ?? this.anyPath.get(method) ?? this.anyPath.get(ANY);
     if (mount) return this.closed.size > 0 && this.closed.has(mount) ? { closed: true } : { mount };

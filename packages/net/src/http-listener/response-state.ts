@@ -2,25 +2,24 @@ import type { EventEmitter } from "node:events";
 import { constants } from "node:http2";
 import type { Request, Response } from "./protocol.ts";
 
-/** Nobody is there to read the answer. Not every response says so itself: those of HTTP/2 never, one that waits for
- * earlier ones on its connection not either. */
-export function isGone(response: Response): boolean {
+/** Whether the client has disconnected. `response.destroyed` misses HTTP/2 and pipelined HTTP/1 responses. */
+export function isDisconnected(response: Response): boolean {
   if ("stream" in response) return response.stream?.destroyed ?? true;
   return response.destroyed || (response.req.socket?.destroyed ?? true);
 }
 
-/** What is written from now on is kept in memory. */
+/** Whether further writes would be buffered in memory. */
 export function needsDrain(response: Response): boolean {
   return "stream" in response ? (response.stream?.writableNeedDrain ?? false) : response.writableNeedDrain;
 }
 
-/** What emits `close` at the end of a response: Node closes none of HTTP/2 to a HEAD that was reset. */
-export function closingOf(response: Response): EventEmitter {
+/** The object that emits `close` for a response. An HTTP/2 response does not emit it after a reset HEAD request. */
+export function closeEmitter(response: Response): EventEmitter {
   return "stream" in response ? response.stream : response;
 }
 
-/** Breaks off when nothing of what is written goes out for so long. */
-export function cutWhenIdle(request: Request, response: Response, ms: number): void {
+/** Aborts the response after `ms` milliseconds without activity. */
+export function setIdleTimeout(request: Request, response: Response, ms: number): void {
   if (!("stream" in response)) request.socket.setTimeout(ms);
   else {
     const { stream } = response;

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { connect as connectH2 } from "node:http2";
 import { systemClock } from "@mqb/core/plugin";
 import { expect, it } from "vitest";
-import { HttpServer } from "../src/listener/server.ts";
+import { HttpServer } from "../src/http-listener/server.ts";
 
 it("a session of HTTP/2 ends when it is idle, also when its time ran out while it still had a stream", async () => {
   const settings = { tls: undefined, protocol: "http2_only", headTimeoutMs: 1000, reusePort: false } as const;

@@ -1,13 +1,13 @@
 const EMPTY = Buffer.alloc(0);
-/** So many small pieces are put together, since each costs more than its bytes. */
+/** Small chunks are merged in groups of this size, because each has a fixed memory overhead. */
 const PIECES = 256;
 const SMALL_BYTES = 64 * 1024;
 
-/** The chunks of a body while it arrives. */
+/** Collects the chunks of an HTTP body. The caller enforces a limit on `size` (bytes). */
 export class Body {
   size = 0;
   private pieces: Buffer[] = [];
-  /** The pieces before it are left as they are. */
+  /** Chunks before this index are not merged again. */
   private packed = 0;
   private loose = 0;
 
@@ -20,7 +20,7 @@ export class Body {
     this.loose = 0;
   }
 
-  /** How many pieces it is kept in. */
+  /** Number of buffers held. */
   get count(): number {
     return this.pieces.length;
   }

@@ -1,0 +1,31 @@
+import { BlockList, isIPv4, isIPv6 } from "node:net";
+
+/** A TCP address. IPv6 hosts have no brackets; port 0 selects any free port. */
+export interface Address {
+  readonly host: string;
+  readonly port: number;
+}
+
+/** Parses `host:port`, `[::1]:port`, `:port` or `port`. The default host is 127.0.0.1. Undefined if invalid. */
+export function parseAddress(text: string): Address | undefined {
+  const [, bracketed, plain, digits] = /^(?:(?:\[([0-9a-f:.]+)\]|([^[\]:/\s]*)):)?(\d{1,5})$/i.exec(text.trim()) ?? [];
+  const port = Number(digits);
+  if (digits === undefined || port > 65_535) return undefined;
+  return { host: bracketed ?? (plain || "127.0.0.1"), port };
+}
+
+/** Formats `host:port`, with brackets around an IPv6 host. */
+export function formatAddress({ host, port }: Address): string {
+  return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
+}
+
+/** Whether `host` is `localhost` or a loopback IP address (IPv6 with or without brackets). Does not resolve names. */
+export function isLoopback(host: string): boolean {
+  if (isIPv4(host)) return host.startsWith("127.");
+  const address = host.replace(/^\[(.*)\]$/, "$1");
+  if (!isIPv6(address)) return host.toLowerCase() === "localhost";
+  const loopback = new BlockList();
+  loopback.addAddress("::1", "ipv6");
+  loopback.addSubnet("::ffff:127.0.0.0", 104, "ipv6");
+  return loopback.check(address, "ipv6");
+}

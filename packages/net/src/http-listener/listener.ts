@@ -1,0 +1,121 @@
+import type { Clock, Logger } from "@mqb/core/plugin";
+import { type Address, formatAddress } from "../address.ts";
+import { errors } from "./errors.ts";
+import { Mounts } from "./mounts.ts";
+import type { Mount, MountHandle, Request, Response, UpgradeHandler } from "./protocol.ts";
+import { respondEarly } from "./respond.ts";
+import { HttpServer, type ServerSettings } from "./server.ts";
+
+export interface ListenerSettings extends ServerSettings {
+  readonly address: Address;
+  readonly upgrades: boolean;
+  /** Settings that must be equal in all routes that share the listener, by field name. */
+  readonly sharedSettings: Readonly<Record<string, unknown>>;
+}
+
+/** One server at one address and the routes that share it. */
+export class Listener {
+  readonly settings: ListenerSettings;
+  /** The route that opened the listener. */
+  readonly route: string;
+  private readonly mounts = new Mounts();
+  private readonly server: HttpServer;
+  private readonly watchers = new Set<(error: unknown) => void>();
+
+  private constructor(settings: ListenerSettings, route: string, context: { clock: Clock; log: Logger }) {
+    this.settings = settings;
+    this.route = route;
+    this.server = new HttpServer(settings, context.clock, {
+      request: this.dispatch,
+      upgrade: settings.upgrades ? this.upgrade : undefined,
+      failed: (error) => {
+        for (const watch of this.watchers) watch(error);
+      },
+    });
+  }
+
+  /** Resolves once the server accepts connections. Rejects if the address cannot be bound. */
+  static async open(
+    settings: ListenerSettings,
+    route: string,
+    context: { readonly clock: Clock; readonly log: Logger },
+  ): Promise<Listener> {
+    const listener = new Listener(settings, route, context);
+    await listener.server.listen(settings.address);
+    return listener;
+  }
+
+  /** `host:port`, with the port that was actually bound. */
+  get address(): string {
+    const { host } = this.settings.address;
+    return formatAddress({ host, port: this.server.port });
+  }
+
+  /**
+   * Registers a handler; `failed` is called if the server fails. Throws a `config` error if path and method are in
+   * use.
+   */
+  mount(mount: Mount, failed: (error: unknown) => void): MountHandle {
+    const before = this.mounts.add(mount);
+    if (before) {
+      const { path = "any path", method = "any method" } = mount;
+      const what = `${method} ${path}`;
+      throw errors.MOUNT_CONFLICT({ address: this.address, what, route: mount.route, other: before.route });
+    }
+    this.watchers.add(failed);
+    let removePlaceholder: (() => void) | undefined;
+    const suspend = (): void => {
+      this.watchers.delete(failed);
+      removePlaceholder ??= this.mounts.remove(mount);
+    };
+    const remove = (): void => {
+      suspend();
+      removePlaceholder?.();
+    };
+    return { suspend, remove };
+  }
+
+  close(): Promise<void> {
+    return this.server.close();
+  }
+
+  private readonly upgrade: UpgradeHandler = (request, socket, head) => {
+    // Node removes its own error listener from an upgraded socket.
+    socket.on("error", () => socket.destroy());
+    const found = this.mounts.find(request.method ?? "GET", pathOf(request.url ?? "/"));
+    if (found && "mount" in found && found.mount.upgrade) {
+      found.mount.upgrade(request, socket, head);
+      return;
+    }
+    const status = found && "closed" in found ? "503 Service Unavailable" : "404 Not Found";
+    socket.end(`HTTP/1.1 ${status}\r\nConnection: close\r\nContent-Length: 0\r\n\r\n`, () => socket.destroy());
+  };
+
+  private readonly dispatch = (request: Request, response: Response, expectsContinue: boolean): void => {
+    const { method = "GET" } = request;
+    const found = this.mounts.find(method, pathOf(request.url ?? "/"));
+    if (found && "mount" in found) {
+      found.mount.request(request, response, expectsContinue);
+      return;
+    }
+    if (!found) respondEarly(request, response, 404, "No HTTP consumer registered for this path");
+    else if ("allow" in found) {
+      respondEarly(request, response, 405, `Method ${method} not allowed`, { allow: found.allow.join(", ") });
+    } else {
+      respondEarly(request, response, 503, "The route is not running", { "retry-after": "1" });
+    }
+  };
+}
+
+/** Extracts the path from a request target in origin or absolute form. */
+export function pathOf(target: string): string {
+  let start = 0;
+  if (!target.startsWith("/")) {
+    const scheme = /^[a-z][a-z0-9+.-]*:\/\/[^/?#]*/i.exec(target);
+    if (!scheme) return target;
+    start = scheme[0].length;
+  }
+  const query = target.indexOf("?", start);
+  const path = query < 0 ? target.slice(start) : target.slice(start, query);
+  return path === "" ? "/" : path;
+}

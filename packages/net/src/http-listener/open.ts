@@ -1,0 +1,79 @@
+import type { OpenContext, Shared } from "@mqb/core/plugin";
+import { formatAddress } from "../address.ts";
+import type { TlsConfig } from "../config.ts";
+import { readTls } from "../material.ts";
+import { parseListenAddress } from "./address.ts";
+import { errors } from "./errors.ts";
+import { Listener } from "./listener.ts";
+import type { ServerProtocol } from "./protocol.ts";
+
+/** The part of `OpenContext` that a listener needs, so that a host can open one outside a route. */
+export type ListenContext = Pick<OpenContext, "route" | "baseDir" | "clock" | "log" | "share" | "local">;
+
+export interface ListenOptions {
+  /** `host:port`. */
+  readonly url: string;
+  /** Config path for error messages, e.g. `input.http`. */
+  readonly path: string;
+  readonly tls: TlsConfig | null | undefined;
+  readonly protocol: ServerProtocol;
+  /** Time limit for receiving request headers. Default: 60,000. */
+  readonly headTimeoutMs?: number | undefined;
+  /** Environment variable that lets several processes share the port. */
+  readonly reusePortVariable?: string;
+  /** Routes HTTP/1 upgrade requests to `Mount.upgrade`. Default: false, which treats them as ordinary requests. */
+  readonly upgrades?: boolean;
+}
+
+const HEAD_TIMEOUT_MS = 60_000;
+
+/**
+ * Opens a listener, or shares the one already open at this address. Release the result when done.
+ *
+ * @throws A `config` error if the settings differ from those of the existing listener.
+ */
+export async function openListener(options: ListenOptions, context: ListenContext): Promise<Shared<Listener>> {
+  const address = parseListenAddress(options.url);
+  const headTimeoutMs = options.headTimeoutMs ?? HEAD_TIMEOUT_MS;
+  const { upgrades = false } = options;
+  const sharedSettings = {
+    upgrades,
+    tls: options.tls?.required ? options.tls : undefined,
+    server_protocol: options.protocol,
+    header_read_timeout_ms: headTimeoutMs,
+  };
+  const create = async (): Promise<Listener> => {
+    const tls = await readTls(options.tls, { baseDir: context.baseDir, path: `${options.path}.tls`, role: "listener" });
+    const reusePort = options.reusePortVariable !== undefined && sharesPort(options.reusePortVariable);
+    const { protocol } = options;
+    return Listener.open(
+      { address, sharedSettings, tls, protocol, headTimeoutMs, reusePort, upgrades },
+      context.route,
+      context,
+    );
+  };
+  const shared = await context.share(keyOf(formatAddress(address), address.port, context), create, (one) =>
+    one.close(),
+  );
+  const { settings, route: other } = shared.value;
+  for (const [field, value] of Object.entries(sharedSettings)) {
+    if (JSON.stringify(value) === JSON.stringify(settings.sharedSettings[field])) continue;
+    await shared.release();
+    throw errors.SETTINGS_CONFLICT({ address: formatAddress(address), route: context.route, other, field });
+  }
+  return shared;
+}
+
+/** Listeners on port 0 are never shared. */
+function keyOf(address: string, port: number, { local }: ListenContext): string {
+  if (port !== 0) return `http listener ${address}`;
+  const count = local("http listeners of any port", () => ({ next: 0 }));
+  return `http listener ${address} ${count.next++}`;
+}
+
+function sharesPort(variable: string): boolean {
+  if (!["1", "true", "yes", "on"].includes((process.env[variable] ?? "").toLowerCase())) return false;
+  const [major = 0, minor = 0] = process.versions.node.split(".").map(Number);
+  if (major > 23 || (major === 23 && minor >= 1) || (major === 22 && minor >= 12)) return true;
+  throw errors.REUSE_PORT({ variable, version: process.versions.node });
+}

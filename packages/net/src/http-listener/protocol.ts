@@ -1,0 +1,34 @@
+import type { IncomingMessage, ServerResponse } from "node:http";
+import type { Http2ServerRequest, Http2ServerResponse } from "node:http2";
+import type { Duplex } from "node:stream";
+
+/** An HTTP/1 request, or an HTTP/2 request in the compatibility API. */
+export type Request = IncomingMessage | Http2ServerRequest;
+export type Response = ServerResponse | Http2ServerResponse;
+
+/** Receives the arguments of the `upgrade` event of `node:http`. */
+export type UpgradeHandler = (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
+
+export type ServerProtocol = "auto" | "http1_only" | "http2_only";
+
+/** Controls a registered mount. */
+export interface MountHandle {
+  /** Responds with 503 until the path is mounted again or removed. */
+  suspend(): void;
+  /** Unregisters the path. */
+  remove(): void;
+}
+
+/** A request handler for a path and method. */
+export interface Mount {
+  /** Route name for error messages. */
+  readonly route: string;
+  /** Undefined matches any path. */
+  readonly path: string | undefined;
+  /** Uppercase. Undefined matches any method. */
+  readonly method: string | undefined;
+  /** Handles a request. If `expectsContinue`, the client waits for `100 Continue` before sending the body. */
+  request(request: Request, response: Response, expectsContinue: boolean): void;
+  /** Takes ownership of the socket of an upgrade request. Requires `ListenOptions.upgrades`. */
+  upgrade?: UpgradeHandler;
+}

@@ -1,0 +1,36 @@
+import { connect } from "node:net";
+import { text } from "node:stream/consumers";
+import { fakeContext } from "@mqb/testkit";
+import { expect, it, onTestFinished } from "vitest";
+import { openListener, respond } from "../src/http-listener/index.ts";
+import { parseAddress } from "../src/index.ts";
+
+it.each([
+  [true, "101"],
+  [false, "200"],
+])("routes upgrade requests by path with upgrades: %s", async (upgrades, expected) => {
+  const listener = await openListener(
+    { url: "127.0.0.1:0", path: "input", tls: undefined, protocol: "auto", upgrades },
+    fakeContext(),
+  );
+  onTestFinished(() => listener.release());
+  const mount = listener.value.mount(
+    {
+      route: "r",
+      path: "/ws",
+      method: "GET",
+      request: (_, response) => respond(response, 200, ""),
+      upgrade: (_, socket) => socket.end("HTTP/1.1 101 Switching Protocols\r\n\r\n"),
+    },
+    () => {},
+  );
+  const status = async (path: string) => {
+    const socket = connect(parseAddress(listener.value.address)!);
+    socket.write(`GET ${path} HTTP/1.1\r\nHost: h\r\nConnection: upgrade, close\r\nUpgrade: websocket\r\n\r\n`);
+    return (await text(socket)).split(" ")[1];
+  };
+  expect(await status("/ws")).toBe(expected);
+  expect(await status("/other")).toBe("404");
+  mount.suspend();
+  expect(await status("/ws")).toBe("503");
+});
