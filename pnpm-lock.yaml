@@ -291,6 +291,25 @@ importers:
         specifier: 'catalog:'
         version: 4.6.7
 
+  packages/codecs:
+    dependencies:
+      '@foxglove/wasm-zstd':
+        specifier: 'catalog:'
+        version: 1.0.1
+      fzstd:
+        specifier: 'catalog:'
+        version: 0.1.1
+      lz4-napi:
+        specifier: 'catalog:'
+        version: 2.10.0
+    devDependencies:
+      '@mqb/core':
+        specifier: workspace:*
+        version: link:../core
+      snappy:
+        specifier: 'catalog:'
+        version: 7.4.3
+
   packages/config:
     dependencies:
       '@mqb/net':
@@ -329,18 +348,12 @@ importers:
 
   packages/formats:
     dependencies:
-      '@foxglove/wasm-zstd':
-        specifier: 'catalog:'
-        version: 1.0.1
+      '@mqb/codecs':
+        specifier: workspace:*
+        version: link:../codecs
       '@mqb/kernel':
         specifier: workspace:*
         version: link:../kernel
-      fzstd:
-        specifier: 'catalog:'
-        version: 0.1.1
-      lz4-napi:
-        specifier: 'catalog:'
-        version: 2.10.0
       zod:
         specifier: 'catalog:'
         version: 4.6.7
@@ -498,6 +511,9 @@ importers:
 
   plugins/compression:
     dependencies:
+      '@mqb/codecs':
+        specifier: workspace:*
+        version: link:../../packages/codecs
       '@mqb/formats':
         specifier: workspace:*
         version: link:../../packages/formats
@@ -554,6 +570,9 @@ importers:
 
   plugins/encryption:
     dependencies:
+      '@mqb/codecs':
+        specifier: workspace:*
+        version: link:../../packages/codecs
       '@mqb/formats':
         specifier: workspace:*
         version: link:../../packages/formats
@@ -601,6 +620,9 @@ importers:
 
   plugins/file:
     dependencies:
+      '@mqb/codecs':
+        specifier: workspace:*
+        version: link:../../packages/codecs
       '@mqb/formats':
         specifier: workspace:*
         version: link:../../packages/formats
@@ -623,9 +645,9 @@ importers:
       '@foxglove/wasm-zstd':
         specifier: 'catalog:'
         version: 1.0.1
-      '@mqb/formats':
+      '@mqb/codecs':
         specifier: workspace:*
-        version: link:../../packages/formats
+        version: link:../../packages/codecs
       '@mqb/net':
         specifier: workspace:*
         version: link:../../packages/net
@@ -678,9 +700,9 @@ importers:
       '@foxglove/wasm-zstd':
         specifier: 'catalog:'
         version: 1.0.1
-      '@mqb/formats':
+      '@mqb/codecs':
         specifier: workspace:*
-        version: link:../../packages/formats
+        version: link:../../packages/codecs
       '@mqb/net':
         specifier: workspace:*
         version: link:../../packages/net

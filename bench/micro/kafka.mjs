@@ -25,7 +25,7 @@ const ROWS = Number(process.argv[2] ?? 200_000);
 const URL_ = process.argv[3] ?? process.env.MQB_TEST_KAFKA_URL ?? "127.0.0.1:28092";
 const BATCH = 1024;
 const PARTITIONS = 6;
-const lz4 = createRequire(new URL("../../packages/formats/package.json", import.meta.url))("lz4-napi");
+const lz4 = createRequire(new URL("../../packages/codecs/package.json", import.meta.url))("lz4-napi");
 
 CompressionCodecs[CompressionTypes.LZ4] = () => ({
   compress: async ({ buffer }) => lz4.compressFrameSync(buffer),

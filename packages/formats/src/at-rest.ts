@@ -1,6 +1,6 @@
+import type { Decompressor } from "@mqb/codecs";
 import type { CheckContext, Diagnostic, OpenContext } from "@mqb/core/plugin";
 import type * as z from "zod";
-import type { Decompressor } from "./codec/codec.ts";
 import type { encryptionConfig } from "./config.ts";
 import { formatErrors } from "./errors.ts";
 

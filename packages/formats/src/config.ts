@@ -1,3 +1,4 @@
+import { CODEC_NAMES } from "@mqb/codecs";
 import * as z from "zod";
 import { FORMAT_NAMES, type FormatName } from "./format.ts";
 
@@ -92,9 +93,6 @@ export const formatConfig = z
       jsonl: "for plain JSON lines write raw",
     },
   });
-
-export const CODEC_NAMES = ["none", "gzip", "lz4", "zstd"] as const;
-export type CodecName = Exclude<(typeof CODEC_NAMES)[number], "none">;
 
 export const compressionConfig = z.enum(CODEC_NAMES).default("none").meta({
   description:

@@ -8,7 +8,7 @@ interface Place {
 
 const at = (p: Place): string => (p.offset === undefined ? p.source : `${p.source}, byte ${p.offset}`);
 
-/** Every error that the record formats and codecs report. */
+/** Every error that the record formats report. */
 export const formatErrors = defineErrors("MQB_FORMATS", {
   UTF16: errorRow<Place>({
     kind: "permanent",
@@ -39,36 +39,6 @@ export const formatErrors = defineErrors("MQB_FORMATS", {
     message: (p) => `${at(p)}${inLine(p.line)}: the row has ${p.fields} fields, the header ${p.columns}`,
     hint: "correct the row, check csv.separator, or read such rows with csv.on_ragged: warn",
   }),
-  WRONG_CODEC: errorRow<{ source: string; codec: string }>({
-    kind: "permanent",
-    message: (p) => `${p.source} is not ${p.codec} data, as compression: ${p.codec} says`,
-    hint: "set compression to what the file was written with",
-  }),
-  CORRUPT: errorRow<Place & { codec: string; reason: string }>({
-    kind: "permanent",
-    message: (p) => `${at(p)}: the ${p.codec} data is damaged (${p.reason})`,
-  }),
-  TRUNCATED: errorRow<Place & { codec: string; missing: string }>({
-    kind: "permanent",
-    message: (p) => `${at(p)}: the ${p.codec} data ends in the middle of ${p.missing}`,
-    hint: "the file was cut off; what stood before has been delivered",
-  }),
-  WINDOW_TOO_LARGE: errorRow<Place & { bytes: number; limit: number }>({
-    kind: "permanent",
-    message: (p) => `${at(p)}: the zstd frame asks for a window of ${p.bytes} bytes; at most ${p.limit} are allowed`,
-    hint: "compress it again without --long/--ultra",
-  }),
-  UNFOLDS_TOO_FAR: errorRow<{ codec: string; limit: number }>({
-    kind: "permanent",
-    message: (p) => `the ${p.codec} data unfolds to more than ${p.limit} bytes`,
-    hint: "raise max_decompressed_bytes, if such payloads are expected",
-  }),
-  RATIO_TOO_HIGH: errorRow<{ codec: string; size: number; ratio: number; free: number }>({
-    kind: "permanent",
-    message: (p) =>
-      `${p.size} bytes of ${p.codec} data unfold to more than ${p.free} bytes and more than ${p.ratio} times their size`,
-    hint: "it looks like a decompression bomb; raise max_ratio, if such payloads are expected",
-  }),
   COMPRESSED: errorRow<{ source: string; codec: string }>({
     kind: "config",
     message: (p) => `${p.source} holds ${p.codec} data, but no compression is set`,
@@ -83,11 +53,6 @@ export const formatErrors = defineErrors("MQB_FORMATS", {
     kind: "config",
     message: () => "encryption is set, but no plugin that encrypts is installed",
     hint: "install @mqb/encryption",
-  }),
-  NO_CODEC: errorRow<{ codec: string; package: string }>({
-    kind: "config",
-    message: (p) => `compression: ${p.codec} needs ${p.package}, which cannot be loaded here`,
-    hint: (p) => `install ${p.package}, or use another codec`,
   }),
   HEADER_UNREADABLE: errorRow<{ source: string; reason: string }>({
     kind: "retryable",

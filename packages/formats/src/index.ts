@@ -9,22 +9,6 @@ export {
   openEncryption,
 } from "./at-rest.ts";
 export {
-  CODEC_SUFFIX,
-  type Compressor,
-  type Decompressor,
-  looksSealed,
-  SNIFF_BYTES,
-  sniffCodec,
-} from "./codec/codec.ts";
-export { GrowingBuffer } from "./codec/growing-buffer.ts";
-export { openCompressor, openDecompressor } from "./codec/index.ts";
-export { InputQueue } from "./codec/input-queue.ts";
-export { openPacker, openUnpacker, type Packing } from "./codec/packing.ts";
-export { openPayloadCodec, type PayloadCodec } from "./codec/payload-codec.ts";
-export { RATIO_FREE, type UnfoldLimits } from "./codec/unfold-limits.ts";
-export {
-  CODEC_NAMES,
-  type CodecName,
   type CsvConfig,
   compressionConfig,
   csvConfig,
@@ -47,11 +31,13 @@ export { describeDelimiter, parseDelimiter } from "./delimiter.ts";
 export { CsvEncoder, type CsvEncoderOptions, type CsvTarget, type EncodedRows } from "./encode/csv.ts";
 export type { EncodedBatch, RecordEncoder, Refused } from "./encode/encoder.ts";
 export { createEncoder } from "./encode/index.ts";
-export { type Payloads, payloadsOf } from "./encode/payloads.ts";
+export { payloadsOf } from "./encode/payloads.ts";
 export type { Foreign } from "./envelope/parse.ts";
 export { formatErrors } from "./errors.ts";
 export { type FormatName, formatOf, isEnvelope, type RecordFormat, SOURCE_PREFIX } from "./format.ts";
+export { openPacker, openUnpacker, type Packing } from "./packing.ts";
 export { CoveredRanges } from "./parts/covered-ranges.ts";
 export { type PartRange, parsePartName, partExtension, partName } from "./parts/part-name.ts";
 export { type PartPlan, type PlannedPart, planParts } from "./parts/plan-parts.ts";
 export { fileTopic, positionOf, type SourcePosition } from "./parts/position.ts";
+export { looksSealed, SNIFF_BYTES } from "./sniff.ts";

@@ -1,4 +1,4 @@
-import { CODEC_NAMES } from "@mqb/formats";
+import { CODEC_NAMES } from "@mqb/codecs";
 import * as z from "zod";
 
 export const MAX_DECOMPRESSED_BYTES = 100 * 1024 * 1024;

@@ -1,6 +1,6 @@
 import { defineErrors, errorRow } from "@mqb/core/plugin";
 
-/** Every error of this package; what is wrong with the data is said by the cause, an error of @mqb/formats. */
+/** Every error of this package; what is wrong with the data is said by the cause, an error of @mqb/codecs. */
 export const errors = defineErrors("MQB_COMPRESSION", {
   UNREADABLE: errorRow<{ id: string; algorithm: string }>({
     kind: "permanent",

@@ -1,12 +1,13 @@
+import { type DecompressionLimits, GrowingBuffer, type PayloadCodec, type Payloads } from "@mqb/codecs";
 import { ACK, type Delivery, type Disposition, describeError, NACK, type OpenContext, scatter } from "@mqb/core/plugin";
 import { fieldsFrom, slabBatch } from "@mqb/core/unstable";
-import { GrowingBuffer, type PayloadCodec, type Payloads, payloadsOf, type UnfoldLimits } from "@mqb/formats";
+import { payloadsOf } from "@mqb/formats";
 import { errors } from "./errors.ts";
 
 export interface DecompressSettings {
   readonly algorithm: string;
   readonly codec: PayloadCodec;
-  readonly limits: UnfoldLimits;
+  readonly limits: DecompressionLimits;
   /** Whether a payload that cannot be decompressed is dropped; else it ends the route. */
   readonly drops: boolean;
 }

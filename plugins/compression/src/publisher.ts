@@ -1,6 +1,7 @@
+import type { PayloadCodec } from "@mqb/codecs";
 import type { Publisher } from "@mqb/core/plugin";
 import { fieldsFrom, slabBatch } from "@mqb/core/unstable";
-import { type PayloadCodec, payloadsOf } from "@mqb/formats";
+import { payloadsOf } from "@mqb/formats";
 
 /** Around a publisher: sends the same messages with compressed payloads. */
 export function compressSent(inner: Publisher, codec: PayloadCodec): Publisher {

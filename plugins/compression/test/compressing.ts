@@ -1,5 +1,5 @@
+import { type CodecName, openPayloadCodec } from "@mqb/codecs";
 import type { Consumer, Message, Publisher } from "@mqb/core/plugin";
-import { type CodecName, openPayloadCodec } from "@mqb/formats";
 import { CollectingPublisher, fakeContext, ScriptedConsumer } from "@mqb/testkit";
 import type { CompressionConfig } from "../src/index.ts";
 import plugin from "../src/index.ts";

@@ -1,7 +1,7 @@
 import { cp, readdir, readFile } from "node:fs/promises";
+import { type CodecName, GrowingBuffer, openPayloadCodec } from "@mqb/codecs";
 import { createBridge, createRegistry } from "@mqb/core";
 import file from "@mqb/file";
-import { type CodecName, GrowingBuffer, openPayloadCodec } from "@mqb/formats";
 import standard from "@mqb/standard";
 import { TempDir } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";

@@ -164,7 +164,6 @@ describe("as a middleware", () => {
     name: "stores",
     apiVersion: API_VERSION,
     stores: { postgres: { description: "", durable: false, open: () => new FakeStateStore(clock) } },
-    services: { "sql:postgres": {} } as never,
   });
   testMiddleware(
     { describe, it },

@@ -1,5 +1,6 @@
-import type { AtRestCipher, AtRestEncryption, Decompressor } from "@mqb/formats";
-import { InputQueue } from "@mqb/formats";
+import type { Decompressor } from "@mqb/codecs";
+import { InputQueue } from "@mqb/codecs";
+import type { AtRestCipher, AtRestEncryption } from "@mqb/formats";
 import type { Key } from "./cipher/key.ts";
 import { type SingleCipher, TAG_BYTES } from "./cipher/single.ts";
 import { headerOf, nonceBytes, parseHeader } from "./envelope.ts";

@@ -114,7 +114,7 @@ describe("an encrypted file", () => {
   it.each([
     ["of another key", { encryption: { key: OTHER_KEY } }, "MQB_ENCRYPTION_NOT_AUTHENTIC"],
     ["of a key that is not listed", { encryption: { key: KEY, key_id: "other" } }, "MQB_ENCRYPTION_UNKNOWN_KEY"],
-    ["without its codec", { compression: "gzip" }, "MQB_FORMATS_WRONG_CODEC"],
+    ["without its codec", { compression: "gzip" }, "MQB_CODECS_WRONG_CODEC"],
   ])("%s fails for good", async (_, more, code) => {
     await using dir = await TempDir.make();
     await write(dir, settings);

@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
+import { CODEC_SUFFIX } from "@mqb/codecs";
 import type { OpenContext } from "@mqb/core/plugin";
 import {
-  CODEC_SUFFIX,
   type CsvSettings,
   compressionConfig,
   csvConfig,

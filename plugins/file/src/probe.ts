@@ -1,8 +1,9 @@
 import { constants } from "node:fs";
 import { access, realpath, statfs } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { sniffCodec } from "@mqb/codecs";
 import type { ProbeContext, ProbeResult } from "@mqb/core/plugin";
-import { looksSealed, SNIFF_BYTES, sniffCodec } from "@mqb/formats";
+import { looksSealed, SNIFF_BYTES } from "@mqb/formats";
 import { deletes, type FileConfig, modeOf, pathOf, writesParts } from "./config.ts";
 import { reasonOf } from "./errors.ts";
 import { close, open, readAt, statIfThere } from "./fs-calls.ts";

@@ -1,5 +1,5 @@
+import { CODEC_SUFFIX } from "@mqb/codecs";
 import type { EndpointUri, SchemeDefinition } from "@mqb/core/plugin";
-import { CODEC_SUFFIX } from "@mqb/formats";
 import { fileErrors } from "./errors.ts";
 
 /** `file:name`, `file:/abs/name`, `file:///abs/name`. A name that ends like a codec's files sets `compression`. */

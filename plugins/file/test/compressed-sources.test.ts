@@ -1,7 +1,7 @@
 import { rename } from "node:fs/promises";
 import { gzipSync } from "node:zlib";
+import { openCompressor } from "@mqb/codecs";
 import { NACK } from "@mqb/core/plugin";
-import { openCompressor } from "@mqb/formats";
 import { describe, expect, it } from "vitest";
 import { lines, texts, Workbench } from "./support.ts";
 
@@ -36,7 +36,7 @@ describe.each(codecs)("a file in %s", (compression) => {
     } catch (error) {
       failure = error;
     }
-    expect(failure).toMatchObject({ code: "MQB_FORMATS_TRUNCATED", kind: "permanent" });
+    expect(failure).toMatchObject({ code: "MQB_CODECS_TRUNCATED", kind: "permanent" });
   });
 
   it("that grows while it is drained is read to its end", async () => {
@@ -57,7 +57,7 @@ describe.each(codecs)("a file in %s", (compression) => {
     );
     const source = await bench.source(config);
     expect(await source.take(2000)).toHaveLength(1000);
-    await expect(source.receive()).rejects.toMatchObject({ code: "MQB_FORMATS_CORRUPT" });
+    await expect(source.receive()).rejects.toMatchObject({ code: "MQB_CODECS_CORRUPT" });
   });
 
   it("that is replaced before a member is whole says so, and the new file is read", async () => {
@@ -80,7 +80,7 @@ describe.each(codecs)("a file in %s", (compression) => {
     await using bench = await Workbench.make();
     await bench.dir.write("in", "plain text that is long enough\n");
     const source = await bench.source(config);
-    await expect(source.receive()).rejects.toMatchObject({ code: "MQB_FORMATS_WRONG_CODEC", kind: "permanent" });
+    await expect(source.receive()).rejects.toMatchObject({ code: "MQB_CODECS_WRONG_CODEC", kind: "permanent" });
   });
 
   it("grows by members while it is followed", async () => {

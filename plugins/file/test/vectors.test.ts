@@ -1,7 +1,7 @@
 import { cp, readdir, readFile } from "node:fs/promises";
 import { gunzipSync } from "node:zlib";
+import { openDecompressor, sniffCodec } from "@mqb/codecs";
 import { createBridge, createRegistry } from "@mqb/core";
-import { openDecompressor, sniffCodec } from "@mqb/formats";
 import { TempDir } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";

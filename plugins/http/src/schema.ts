@@ -1,4 +1,4 @@
-import { CODEC_NAMES } from "@mqb/formats";
+import { CODEC_NAMES } from "@mqb/codecs";
 import { tlsSchema } from "@mqb/net";
 import { field, integer, milliseconds } from "@mqb/sdk";
 import * as z from "zod";

@@ -1,8 +1,8 @@
 import { brotliCompressSync, deflateSync, gunzipSync, gzipSync } from "node:zlib";
+import { Codings } from "@mqb/codecs/content-encoding";
 import { batchOf, Message } from "@mqb/core/plugin";
 import { CollectingPublisher, fakePlugin } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { Codings } from "../src/wire/codings.ts";
 import { answering, ask, forever, type Listening, listening, sink } from "./support.ts";
 
 const codings = new Codings();

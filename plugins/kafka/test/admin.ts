@@ -1,4 +1,4 @@
-import { GrowingBuffer } from "@mqb/formats";
+import { GrowingBuffer } from "@mqb/codecs";
 import { eventually } from "@mqb/testkit";
 import {
   AclOperationTypes,

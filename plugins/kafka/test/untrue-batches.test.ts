@@ -1,4 +1,4 @@
-import { GrowingBuffer } from "@mqb/formats";
+import { GrowingBuffer } from "@mqb/codecs";
 import { describe, expect, it } from "vitest";
 import { CODECS, Codecs } from "../src/wire/codecs.ts";
 import { batchHead, NO_PRODUCER } from "../src/wire/record-batch.ts";
@@ -74,7 +74,7 @@ describe("a batch that says what is not true", () => {
       return out.length;
     };
     expect(unfold(80_000)).toBe(80_000);
-    expect(() => unfold(79_999)).toThrow(/too far/);
+    expect(() => unfold(79_999)).toThrow(/exceeds the size limit/);
   });
 
   it("is damaged when a block of snappy claims a size that it cannot hold", async () => {

@@ -1,8 +1,8 @@
 import { isUtf8 } from "node:buffer";
+import type { Payloads } from "@mqb/codecs";
 import type { MessageBatch } from "@mqb/core/plugin";
 import { HEAD } from "./output.ts";
 import type { OutputPool } from "./output-pool.ts";
-import type { Payloads } from "./payloads.ts";
 
 const LABEL = Buffer.from('","payload_base64":"');
 const ID_LENGTH = 36;

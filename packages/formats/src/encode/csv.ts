@@ -1,10 +1,11 @@
+import type { Payloads } from "@mqb/codecs";
 import type { MessageBatch } from "@mqb/core/plugin";
 import { type CsvRefusal, csvHeaderRow, JsonToCsv, jsonColumns } from "@mqb/kernel";
 import { type CsvSettings, kernelDialect } from "../csv-dialect.ts";
 import { formatErrors } from "../errors.ts";
 import { type EncodedBatch, NONE_REFUSED, type Refused } from "./encoder.ts";
 import { OutputPool } from "./output-pool.ts";
-import { type Payloads, payloadsOf } from "./payloads.ts";
+import { payloadsOf } from "./payloads.ts";
 
 const BOM = Buffer.from("\ufeff");
 

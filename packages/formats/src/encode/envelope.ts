@@ -1,3 +1,4 @@
+import type { Payloads } from "@mqb/codecs";
 import type { MessageBatch, Metadata } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
 import { encodeBase64, escapeJsonStrings, joinRanges } from "@mqb/kernel";
@@ -9,7 +10,7 @@ import type { EncodedBatch, RecordEncoder, Refused } from "./encoder.ts";
 import { metadataJson } from "./metadata.ts";
 import { HEAD, Output } from "./output.ts";
 import { OutputPool } from "./output-pool.ts";
-import { type Payloads, payloadsOf } from "./payloads.ts";
+import { payloadsOf } from "./payloads.ts";
 import { byteArray, jsonValues, type Special, type Values } from "./values.ts";
 
 const PAYLOAD = Buffer.from('","payload":');

@@ -1,15 +1,6 @@
+import type { Payloads } from "@mqb/codecs";
 import type { MessageBatch } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
-
-/** The payloads of a batch as ranges of one buffer, as the kernel takes them. */
-export interface Payloads {
-  readonly bytes: Buffer;
-  readonly starts: Uint32Array;
-  readonly ends: Uint32Array;
-  readonly count: number;
-  /** Stands behind each of them. */
-  readonly terminator?: Uint8Array;
-}
 
 /** A slab as it is; payloads of message objects are copied together. */
 export function payloadsOf(batch: MessageBatch): Payloads {

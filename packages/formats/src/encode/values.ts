@@ -1,7 +1,7 @@
 import { isUtf8 } from "node:buffer";
+import type { Payloads } from "@mqb/codecs";
 import { compactJson } from "../json/compact.ts";
 import { jsonStack, skipSpace, skipValue } from "../json/scan.ts";
-import type { Payloads } from "./payloads.ts";
 
 /** Where the value of a message's payload stands, and how it is to be labelled. */
 export interface Values extends Payloads {

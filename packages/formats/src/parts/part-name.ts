@@ -1,5 +1,5 @@
-import { CODEC_SUFFIX } from "../codec/codec.ts";
-import type { Packing } from "../codec/packing.ts";
+import { CODEC_SUFFIX } from "@mqb/codecs";
+import type { Packing } from "../packing.ts";
 import { pad } from "./position.ts";
 
 /** A contiguous run of source positions: what one part holds. Both ends belong to it. */

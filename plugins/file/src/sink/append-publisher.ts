@@ -1,6 +1,6 @@
+import { type Compressor, sniffCodec } from "@mqb/codecs";
 import type { EndpointStatus, MessageBatch, OpenContext, Outcome, Publisher, Shared } from "@mqb/core/plugin";
 import {
-  type Compressor,
   CsvEncoder,
   createEncoder,
   describeDelimiter,
@@ -10,7 +10,6 @@ import {
   type RecordEncoder,
   type Refused,
   SNIFF_BYTES,
-  sniffCodec,
 } from "@mqb/formats";
 import { type FileConfig, type RecordSettings, recordSettings } from "../config.ts";
 import { fileErrors } from "../errors.ts";

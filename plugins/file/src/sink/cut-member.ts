@@ -1,5 +1,6 @@
+import { type CodecName, codecErrors, openDecompressor } from "@mqb/codecs";
 import { codeOf } from "@mqb/core/plugin";
-import { type CodecName, formatErrors, openDecompressor, type Packing } from "@mqb/formats";
+import type { Packing } from "@mqb/formats";
 import { readAt } from "../fs-calls.ts";
 
 /** Where the last member may begin: what a batch becomes is mostly a small part of it. */
@@ -68,7 +69,7 @@ async function unfold(codec: CodecName, bytes: Buffer): Promise<"whole" | "cut" 
     decompressor.finish();
     return (await drain()) ? "whole" : "other";
   } catch (error) {
-    return codeOf(error) === formatErrors.TRUNCATED.code ? "cut" : "other";
+    return codeOf(error) === codecErrors.TRUNCATED.code ? "cut" : "other";
   } finally {
     decompressor.close();
   }

@@ -1,5 +1,6 @@
+import type { Compressor } from "@mqb/codecs";
 import { ACCEPTED, failed, type MessageBatch, type OpenContext, type Outcome } from "@mqb/core/plugin";
-import type { Compressor, Refused } from "@mqb/formats";
+import type { Refused } from "@mqb/formats";
 import type { FileConfig } from "../config.ts";
 
 /** One outcome per message, or undefined when none was refused. */

@@ -1,6 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { link, mkdir, readdir, rename, unlink } from "node:fs/promises";
 import { join } from "node:path";
+import type { Compressor } from "@mqb/codecs";
 import {
   ACCEPTED,
   type EndpointStatus,
@@ -11,7 +12,6 @@ import {
   type Publisher,
 } from "@mqb/core/plugin";
 import {
-  type Compressor,
   CoveredRanges,
   createEncoder,
   formatErrors,

@@ -1,6 +1,7 @@
 import { constants } from "node:fs";
 import { Socket } from "node:net";
 import type { Writable } from "node:stream";
+import type { Compressor } from "@mqb/codecs";
 import {
   type EndpointStatus,
   type MessageBatch,
@@ -9,7 +10,7 @@ import {
   type Publisher,
   sleep,
 } from "@mqb/core/plugin";
-import { type Compressor, CsvEncoder, createEncoder, openPacker, type RecordEncoder } from "@mqb/formats";
+import { CsvEncoder, createEncoder, openPacker, type RecordEncoder } from "@mqb/formats";
 import { type FileConfig, type RecordSettings, recordSettings } from "../config.ts";
 import { codeOfSystem, fileErrors, reasonOf } from "../errors.ts";
 import { close, open, statIfThere, writeAll } from "../fs-calls.ts";

@@ -1,4 +1,4 @@
-import type { Decompressor } from "@mqb/formats";
+import type { Decompressor } from "@mqb/codecs";
 import type { ByteInput, Chunk } from "./input.ts";
 
 /** The decompressed bytes of another input. Rejects with `permanent` errors for damaged data. */

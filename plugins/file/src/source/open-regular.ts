@@ -1,12 +1,6 @@
+import { sniffCodec } from "@mqb/codecs";
 import type { Logger } from "@mqb/core/plugin";
-import {
-  type CsvStreamHeader,
-  formatErrors,
-  looksSealed,
-  readStreamHeader,
-  SNIFF_BYTES,
-  sniffCodec,
-} from "@mqb/formats";
+import { type CsvStreamHeader, formatErrors, looksSealed, readStreamHeader, SNIFF_BYTES } from "@mqb/formats";
 import { HEADER_MAX, type RecordSettings } from "../config.ts";
 import { codeOfSystem, fileErrors, reasonOf } from "../errors.ts";
 import { close, endOfLast, fstat, open, readAt } from "../fs-calls.ts";

@@ -1,8 +1,8 @@
+import { CODINGS, codingsOf, TooLarge } from "@mqb/codecs/content-encoding";
 import { ACCEPTED, failed, type MessageBatch, type Outcome, replied } from "@mqb/core/plugin";
 import { tlsFailure } from "@mqb/net";
 import { type BodySink, ClientExchange, type ExchangeEvents, ResponseTooLarge } from "@mqb/net/http-client";
 import { codeOfSystem, errors, reasonOf } from "../errors.ts";
-import { CODINGS, codingsOf, TooLarge } from "../wire/codings.ts";
 import { judgeStatus } from "./judge.ts";
 import type { HttpPublisher } from "./publisher.ts";
 import { ReplySource } from "./response.ts";

@@ -1,9 +1,9 @@
+import { Codings } from "@mqb/codecs/content-encoding";
 import type { OpenContext, Publisher } from "@mqb/core/plugin";
 import { openPool } from "@mqb/net/http-client";
 import { errors } from "../errors.ts";
 import type { HttpConfig } from "../schema.ts";
 import { signer } from "../webhook/check.ts";
-import { Codings } from "../wire/codings.ts";
 import { customHeaders, type HeaderPair } from "../wire/custom-headers.ts";
 import { DroppedHeaders } from "../wire/dropped-headers.ts";
 import { HttpPublisher } from "./publisher.ts";

@@ -1,8 +1,8 @@
+import type { CodecName } from "@mqb/codecs";
+import type { Codings } from "@mqb/codecs/content-encoding";
 import type { Publisher } from "@mqb/core/plugin";
-import type { CodecName } from "@mqb/formats";
 import type { TlsConfig } from "@mqb/net";
 import type { Signer } from "../webhook/check.ts";
-import type { Codings } from "../wire/codings.ts";
 import type { RequestHeaders } from "./request-headers.ts";
 import type { Target } from "./target.ts";
 

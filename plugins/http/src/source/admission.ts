@@ -1,6 +1,6 @@
 import type { OutgoingHttpHeaders } from "node:http";
+import { CODINGS, codingsOf } from "@mqb/codecs/content-encoding";
 import { isDisconnected, type Request, type Response, respondEarly } from "@mqb/net/http-listener";
-import { CODINGS, codingsOf } from "../wire/codings.ts";
 import { CHALLENGE } from "./basic-auth.ts";
 import type { HttpConsumer } from "./consumer.ts";
 import { Exchange } from "./exchange.ts";

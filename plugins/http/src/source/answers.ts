@@ -1,8 +1,8 @@
 import type { OutgoingHttpHeaders, ServerResponse } from "node:http";
+import type { Codings } from "@mqb/codecs/content-encoding";
 import { asBuffer, kindOf, type Message } from "@mqb/core/plugin";
 import type { Request, Response } from "@mqb/net/http-listener";
 import { isDisconnected, respond } from "@mqb/net/http-listener";
-import type { Codings } from "../wire/codings.ts";
 import { type HeadOptions, replyHead } from "./reply-head.ts";
 import type { SourceSettings } from "./settings.ts";
 import { wantedCoding } from "./wanted-coding.ts";

@@ -1,3 +1,4 @@
+import { TooLarge } from "@mqb/codecs/content-encoding";
 import { type Disposition, Message, type MessageId, type MessageSource, type Metadata } from "@mqb/core/plugin";
 import { Body } from "@mqb/net";
 import {
@@ -8,7 +9,6 @@ import {
   respondEarly,
   setIdleTimeout,
 } from "@mqb/net/http-listener";
-import { TooLarge } from "../wire/codings.ts";
 import type { Entry, Owner } from "./entry.ts";
 import { messageId } from "./message-id.ts";
 import type { SourceParts } from "./parts.ts";

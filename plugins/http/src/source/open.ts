@@ -1,7 +1,7 @@
+import { Codings } from "@mqb/codecs/content-encoding";
 import type { Consumer, OpenContext } from "@mqb/core/plugin";
 import { openListener } from "@mqb/net/http-listener";
 import type { HttpConfig } from "../schema.ts";
-import { Codings } from "../wire/codings.ts";
 import { DroppedHeaders } from "../wire/dropped-headers.ts";
 import { Answers } from "./answers.ts";
 import { HttpConsumer } from "./consumer.ts";

@@ -1,5 +1,5 @@
+import type { Codings } from "@mqb/codecs/content-encoding";
 import type { Clock } from "@mqb/core/plugin";
-import type { Codings } from "../wire/codings.ts";
 import type { Answers } from "./answers.ts";
 import type { SourceSettings } from "./settings.ts";
 import type { TlsFacts } from "./tls-facts.ts";

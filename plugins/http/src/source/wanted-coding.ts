@@ -1,4 +1,4 @@
-import type { CodecName } from "@mqb/formats";
+import type { CodecName } from "@mqb/codecs";
 
 /** Those that are made, the most widely read one first. */
 const MADE: readonly CodecName[] = ["gzip", "zstd", "lz4"];

@@ -1,4 +1,4 @@
-import { GrowingBuffer } from "@mqb/formats";
+import { GrowingBuffer } from "@mqb/codecs";
 
 /** How a body is cut into items while it arrives. */
 export type StreamFormat = "ndjson" | "sse" | "raw_chunks";

@@ -1,4 +1,5 @@
-import { type GrowingBuffer, openPayloadCodec, type PayloadCodec } from "@mqb/formats";
+import { type GrowingBuffer, openPayloadCodec, type PayloadCodec } from "@mqb/codecs";
+import { loadSnappy } from "@mqb/codecs/snappy";
 
 /** The numbers that record batches have for them. */
 export const CODECS = { none: 0, gzip: 1, snappy: 2, lz4: 3, zstd: 4 } as const;
@@ -7,10 +8,6 @@ export type CompressionName = keyof typeof CODECS;
 /** What one record batch may unfold to at most: far more than a broker takes at its defaults. */
 export const MOST_UNPACKED: number = 1024 * 1024 * 1024;
 const MAX_RATIO = 10_000;
-/** Three bytes of snappy stand for 64 at most. */
-const SNAPPY_RATIO = 64;
-const XERIAL = Buffer.from([0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0]);
-const XERIAL_HEADER = 16;
 
 /** Compresses and decompresses the records of a batch. */
 export interface RecordCodec {
@@ -68,40 +65,4 @@ class FramedCodec implements RecordCodec {
   decompress(bytes: Buffer, start: number, end: number, out: GrowingBuffer, maxBytes: number): void {
     this.inner.decompress(bytes, start, end, { maxBytes, maxRatio: MAX_RATIO }, out);
   }
-}
-
-/** Snappy, written as one block as librdkafka does, read in that form and in the framing of the Java client. */
-async function loadSnappy(): Promise<RecordCodec> {
-  const { compressSync, uncompressSync } = await import("snappy");
-  // The size that a block claims is memory before it is known to be true.
-  const append = (bytes: Buffer, out: GrowingBuffer, most: number): void => {
-    const size = uncompressedSize(bytes);
-    if (size > most) throw new RangeError("the batch unfolds too far");
-    if (size > bytes.length * SNAPPY_RATIO) throw new RangeError("a block of snappy claims more than it can hold");
-    out.append(uncompressSync(bytes, { asBuffer: true }) as Buffer);
-  };
-  return {
-    compress: async (records) => compressSync(records),
-    decompress(bytes, start, end, out, maxBytes) {
-      const limit = out.length + maxBytes;
-      const framed = end - start >= XERIAL_HEADER && bytes.subarray(start, start + XERIAL.length).equals(XERIAL);
-      if (!framed) return append(bytes.subarray(start, end), out, maxBytes);
-      for (let at = start + XERIAL_HEADER; at < end; ) {
-        const size = bytes.readInt32BE(at);
-        if (size < 0 || at + 4 + size > end) throw new RangeError("a block of snappy is cut off");
-        append(bytes.subarray(at + 4, at + 4 + size), out, limit - out.length);
-        at += 4 + size;
-      }
-    },
-  };
-}
-
-/** A block of snappy begins with the size of what it unfolds to. */
-function uncompressedSize(block: Buffer): number {
-  let size = 0;
-  for (let at = 0, shift = 1; at < 5 && at < block.length; at++, shift *= 128) {
-    size += (block[at]! & 127) * shift;
-    if (block[at]! < 128) return size;
-  }
-  return Number.POSITIVE_INFINITY;
 }

@@ -1,4 +1,4 @@
-import { GrowingBuffer } from "@mqb/formats";
+import { GrowingBuffer } from "@mqb/codecs";
 import { ChunkBuilder, type RecordChunk } from "./chunk.ts";
 import { type Codecs, MOST_UNPACKED } from "./codecs.ts";
 import { BATCH_HEADER, CONTROL, isIntact, TRANSACTIONAL } from "./record-batch.ts";

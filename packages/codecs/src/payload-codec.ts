@@ -1,0 +1,27 @@
+import type { GrowingBuffer } from "./growing-buffer.ts";
+import type { DecompressionLimits } from "./limits.ts";
+
+/** Compresses and decompresses individual payloads. Reuses scratch memory, so calls must not overlap. */
+export interface PayloadCodec {
+  /** Compresses each payload into a self-contained member or frame, preserving order. */
+  compress(payloads: Payloads): Promise<Payloads>;
+  /**
+   * Appends the decompressed content of `bytes[start..end)`, which may hold several members, to `out`.
+   *
+   * @throws A `permanent` error for invalid data or an exceeded limit. The caller must discard the partial output.
+   */
+  decompress(bytes: Buffer, start: number, end: number, limits: DecompressionLimits, out: GrowingBuffer): void;
+}
+
+/** Name of the data in error messages. */
+export const PAYLOAD = "the payload";
+
+/** Payloads as ranges of one buffer: payload `i` is `bytes[starts[i]..ends[i])`. */
+export interface Payloads {
+  readonly bytes: Buffer;
+  readonly starts: Uint32Array;
+  readonly ends: Uint32Array;
+  readonly count: number;
+  /** Bytes that follow every payload in the buffer. */
+  readonly terminator?: Uint8Array;
+}
