@@ -137,7 +137,7 @@ export class Portions {
 
   private dropped(count: number, firstId: string, first: unknown): void {
     const { accounting, log, route } = this.context;
-    accounting.reject(count, firstId, first, { log: false });
+    accounting.reject(count, firstId, first, { log: false, tolerated: true });
     log.warn(`${count} message(s) were dropped; the first one: ${describeError(first)}`, { route });
   }
 }

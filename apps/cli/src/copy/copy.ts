@@ -128,7 +128,8 @@ function report(
     output.error(new Error(what, { cause: result.error }));
     return EXIT.failed;
   }
-  if (counts.dropped > 0) {
+  const tolerated = result.drops.reduce((sum, drop) => sum + (drop.tolerated ? drop.count : 0), 0);
+  if (counts.dropped > tolerated) {
     const causes = result.drops.map((drop) => drop.cause).join("; ");
     output.error(cliErrors.COPY_DROPPED({ rows: rowsPhrase(counts), causes, delivered: counts.delivered }));
     return EXIT.failed;

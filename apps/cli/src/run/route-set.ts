@@ -157,6 +157,7 @@ function countsOf({ received, delivered, inFlight: _, ...others }: AccountingSna
 
 function faultOf(result: RouteResult): string | undefined {
   if (result.outcome === "failed") return describeError(result.error);
-  if (result.drops.length === 0) return undefined;
-  return result.drops.map((drop) => `dropped ${drop.count} messages: ${drop.cause}`).join("; ");
+  const failures = result.drops.filter((drop) => !drop.tolerated);
+  if (failures.length === 0) return undefined;
+  return failures.map((drop) => `dropped ${drop.count} messages: ${drop.cause}`).join("; ");
 }

@@ -1,4 +1,4 @@
-import type { Drops } from "./drops.ts";
+import type { DropOptions, Drops } from "./drops.ts";
 
 const SETTLEMENTS = [
   "delivered",
@@ -68,12 +68,11 @@ export class Accounting {
 
   /**
    * Counts invalid messages that an input middleware removes and acks. Unlike `filtered`, this is a failure: it appears in
-   * the route's status and makes a drain exit non-zero.
+   * the route's status and makes a drain exit non-zero unless it is `tolerated`.
    * @param id The id of the first rejected message.
-   * @param options Set `log: false` if the caller logs the failure itself.
    */
-  reject(count: number, id: string, error: unknown, options: { readonly log?: boolean } = {}): void {
-    if (!this.closed && count > 0) this.drops?.add(id, error, count, options.log);
+  reject(count: number, id: string, error: unknown, options?: DropOptions): void {
+    if (!this.closed && count > 0) this.drops?.add(id, error, count, options);
     this.settle("rejected", count);
   }
 

@@ -8,6 +8,15 @@ export interface DropCount {
   readonly count: number;
   /** The error message of the first occurrence. */
   readonly cause: string;
+  /** The configuration asks to drop these messages (`on_error: drop`), so they do not fail a drain. */
+  readonly tolerated?: true;
+}
+
+export interface DropOptions {
+  /** Set to `false` if the caller logs the failure itself. */
+  readonly log?: boolean;
+  /** Set if the user explicitly configured the drop. See {@link DropCount.tolerated}. */
+  readonly tolerated?: boolean;
 }
 
 const UNKNOWN = "MQB_UNKNOWN";
@@ -16,7 +25,7 @@ const LOGGED_PER_CODE = 10;
 /** Counts and logs failed messages. Logging is capped per error code, so that one cause cannot hide the others. */
 export class Drops {
   lastCause: string | undefined;
-  private readonly byCode = new Map<string, { count: number; times: number; cause: string }>();
+  private readonly byCode = new Map<string, { count: number; times: number; cause: string; tolerated: boolean }>();
   private readonly nacks = new Map<string, { times: number }>();
   private readonly route: string;
   private readonly log: Logger;
@@ -27,10 +36,11 @@ export class Drops {
   }
 
   /** Records permanently failed messages. `id` identifies the first one. */
-  add(id: string, error: unknown, count = 1, log = true): void {
+  add(id: string, error: unknown, count = 1, { log = true, tolerated = false }: DropOptions = {}): void {
     const cause = describeError(error);
-    const entry = getOrCreate(this.byCode, codeOf(error) ?? UNKNOWN, () => ({ count: 0, times: 0, cause }));
+    const entry = getOrCreate(this.byCode, codeOf(error) ?? UNKNOWN, () => ({ count: 0, times: 0, cause, tolerated }));
     entry.count += count;
+    entry.tolerated &&= tolerated;
     this.lastCause = cause;
     if (!log) return;
     entry.times += 1;
@@ -47,7 +57,7 @@ export class Drops {
   }
 
   list(): DropCount[] {
-    return [...this.byCode].map(([code, { count, cause }]) => ({ code, count, cause }));
+    return [...this.byCode].map(([code, { count, cause, tolerated }]) => ({ code, count, cause, ...(tolerated && { tolerated }) }));
   }
 
   private write(level: "warn" | "error", text: string, error: unknown, times: number): void {

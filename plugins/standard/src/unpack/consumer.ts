@@ -96,7 +96,7 @@ export class UnpackingConsumer implements Consumer {
     const { accounting } = this.context;
     if (refused > 0) {
       this.dropped.add(refused, first);
-      accounting.reject(refused, firstId, first, { log: false });
+      accounting.reject(refused, firstId, first, { log: false, tolerated: true });
     }
     accounting.settle("filtered", batch.length - filled - refused);
     accounting.receive(total - filled);
