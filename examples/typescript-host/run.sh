@@ -1,3 +1,6 @@
 set -eu
 rm -rf out
-tsx main.ts
+# The dropped message is also logged to stderr, with its random id.
+mkdir out
+tsx main.ts 2> out/log
+grep -q "^mqb: error: Dropping message .*: broken sent no temperature$" out/log

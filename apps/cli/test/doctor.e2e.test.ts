@@ -133,8 +133,8 @@ describe("mqb doctor", () => {
     expect((await looked('{ say: now, checkpoints: "file:s.json" }')).stdout).toMatch(
       /FAILED input\.patient\.checkpoints exists/,
     );
-    const none = await looked('{ say: now, checkpoints: "redis://h" }');
-    expect([none.code, none.stdout]).toEqual([4, expect.stringContaining("install @mqb/redis")]);
+    const none = await looked('{ say: now, checkpoints: "ftp://h" }');
+    expect([none.code, none.stdout]).toEqual([1, expect.stringMatching(/cannot start: .*no state store for "ftp:"/)]);
     expect(readdirSync(folder.path).sort()).toEqual(["config.yml", "s.json"]);
   });
 });

@@ -4,6 +4,7 @@ import {
   definePlugin,
   type EndpointDefinition,
   type EndpointStatus,
+  endOfInput,
   isMap,
   Message,
   type OpenContext,
@@ -57,7 +58,8 @@ function consumerOf(config: unknown, context: OpenContext): Consumer {
     async receive(_max, signal) {
       throwIf("receive", config, context);
       given += 1;
-      if (given > 1 && !context.draining)
+      if (given > 1 && context.draining) throw endOfInput();
+      if (given > 1)
         await new Promise<void>((resolve) => {
           if (signal.aborted) resolve();
           else signal.addEventListener("abort", () => resolve(), { once: true });

@@ -57,7 +57,12 @@ export class Drops {
   }
 
   list(): DropCount[] {
-    return [...this.byCode].map(([code, { count, cause, tolerated }]) => ({ code, count, cause, ...(tolerated && { tolerated }) }));
+    return [...this.byCode].map(([code, { count, cause, tolerated }]) => ({
+      code,
+      count,
+      cause,
+      ...(tolerated && { tolerated }),
+    }));
   }
 
   private write(level: "warn" | "error", text: string, error: unknown, times: number): void {

@@ -1,4 +1,4 @@
-import { batchOf, type Delivery } from "@mqb/core/plugin";
+import { batchOf, type Delivery, isEndOfInput } from "@mqb/core/plugin";
 import { committing, type Faults, later, source } from "./broken.ts";
 
 export const orderFaults: Faults = {
@@ -107,13 +107,13 @@ export const drainFaults: Faults = {
   "does not know its end": {
     scenario: "a drain of a source with nothing left ends",
     fault: {
-      consumer: (inner, { draining }) => ({
+      consumer: (inner) => ({
         ...source(inner),
-        async receive(max, signal) {
-          const delivery = await inner.receive(max, signal);
-          if (!draining || delivery.batch.length > 0) return delivery;
-          return new Promise((_, reject) => signal.addEventListener("abort", () => reject(signal.reason as Error)));
-        },
+        receive: (max, signal) =>
+          inner.receive(max, signal).catch((error: unknown) => {
+            if (!isEndOfInput(error)) throw error;
+            return new Promise((_, reject) => signal.addEventListener("abort", () => reject(signal.reason as Error)));
+          }),
       }),
     },
   },

@@ -200,7 +200,7 @@ export const batchFaults: Faults = {
     },
   },
   "fails at the commit of an empty batch": {
-    scenario: "an empty delivery is committed",
+    scenario: "an abort ends a receive that waits",
     fault: {
       consumer: committing((commit, dispositions, length) =>
         length === 0 ? Promise.reject(new Error("nothing to commit")) : commit(dispositions),

@@ -38,7 +38,7 @@ it("puts slabs into one slab that a sink can write with one call", () => {
 
 it("keeps no terminator that only some parts have", () => {
   const { terminator: _, ...slab } = lineBatch(1).unsafeSlab!;
-  const bare: MessageBatch = Object.assign(Object.create(lineBatch(1)), { slab });
+  const bare: MessageBatch = Object.assign(Object.create(lineBatch(1)), { unsafeSlab: slab });
   const joined = joinBatches([bare, lineBatch(1)]);
   expect(joined.unsafeSlab?.terminator).toBeUndefined();
   expect(joined.unsafeSlab?.bytes.toString()).toBe("message 0message 0");
