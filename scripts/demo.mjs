@@ -27,8 +27,7 @@ async function main() {
   if (!Number.isSafeInteger(rows) || rows < 1)
     throw new Error(`--rows ${values.rows}: a whole number above 0 is needed`);
   const env = bootstrap({ build: false });
-  step("Building mqb and its plugin for SQLite, if they are not built yet");
-  if (!env["MQB_NO_BUILD"]) run("tsc", ["-b", "plugins/sqlite"], env);
+  step("Installing and building mqb, if needed");
   run(process.execPath, ["./mqb", "--version"], env);
   env["MQB_NO_BUILD"] = "1";
 

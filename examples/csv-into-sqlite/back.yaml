@@ -1,5 +1,4 @@
 # Rows come in the order of the key; under its name the position is kept, so that a next run brings only what is new.
-plugins: [../../plugins/sqlite]
 routes:
   export:
     exit_on_empty: true

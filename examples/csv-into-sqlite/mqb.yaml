@@ -1,7 +1,6 @@
 # A CSV file goes into a table, and the table into JSON lines. On its way each text becomes a value of its type, and an empty one
 # that the schema names becomes NULL; the note, which it does not name, stays an empty text. What has no such value is kept aside
 # with the reason. A key makes it an upsert: the second run, or an order that comes again, changes rows only.
-plugins: [../../plugins/sqlite]
 routes:
   load:
     exit_on_empty: true

@@ -1,5 +1,4 @@
 # First the rows of a table, then what changes in it, in the order of the commits. The server keeps no position: the store does.
-plugins: [../../plugins/mysql]
 routes:
   orders:
     input:

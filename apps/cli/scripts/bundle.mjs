@@ -1,7 +1,7 @@
 // Bundles the command: dist/mqb.cjs, which answers `--version`, `--help` and `completion` alone, the latter two from a file of
 // texts, and beside it everything else as one CommonJS file with its code cache. Loading some 300 small modules one by one
 // takes Node several times as long as a copy of ten rows, and half of what is left goes into compiling; CommonJS also
-// starts faster than ESM does. The bundles of the connectors are renewed with it, so that none is older than the command.
+// starts faster than ESM does.
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
@@ -9,8 +9,6 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
-import { root, workspacePackages } from "../../../scripts/workspace.mjs";
-import { bundleConnector } from "./bundle-connector.mjs";
 
 // Set while tests run: they execute the bundle in parallel, so packing or launching the CLI must not rewrite it.
 if (process.env["MQB_NO_BUILD"]) process.exit(0);
@@ -38,8 +36,7 @@ const COMMON_JS = {
   banner: { js: 'const importMetaUrl=require("node:url").pathToFileURL(__filename).href;' },
 };
 
-const connectors = workspacePackages().map((one) => bundleConnector(join(root, one.folder)));
-const [name] = await Promise.all([bundleCommand(), ...connectors]);
+const name = await bundleCommand();
 await bundleEntry(name);
 keepCode(join(dist, name));
 for (const old of readdirSync(dist)) {

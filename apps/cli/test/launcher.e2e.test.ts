@@ -1,6 +1,6 @@
 import { execFile } from "node:child_process";
-import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { describe, expect, it } from "vitest";
@@ -17,6 +17,18 @@ describe("the launcher at the root of a clone", () => {
     const args = ["copy", "file:in.txt?format=raw", "-?format=raw", "--drain"];
     expect((await run(LAUNCHER, args, { cwd: scratch.path })).stdout).toBe("a\n");
     expect((await run(process.execPath, [LAUNCHER, ...args], { cwd: scratch.path })).stdout).toBe("a\n");
+  });
+
+  it("finds every plugin of the workspace without --plugin", async () => {
+    const plugins = join(LAUNCHER, "../plugins");
+    const expected = readdirSync(plugins).filter((name) => existsSync(join(plugins, name, "package.json")));
+    const { stdout } = await run(LAUNCHER, ["plugins", "list", "--json"], { cwd: scratch.path });
+    const found = (JSON.parse(stdout) as { location: string }[]).map(({ location }) => basename(location));
+    expect(found.sort()).toEqual(expected.sort());
+
+    scratch.write("in.csv", "id\n1\n");
+    const args = ["copy", "file:in.csv?format=csv", "sqlite://a.db?table=t&auto_create_table=true", "--drain"];
+    expect((await run(LAUNCHER, args, { cwd: scratch.path })).stdout).toMatch(/^copied 1 row/);
   });
 
   it("passes on arguments, exit codes and the ends of a pipeline", async () => {

@@ -4,6 +4,7 @@ import { dirname, join } from "node:path";
 import type { Names } from "@mqb/config/uri";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { discoverPlugins } from "../src/plugins/discover.ts";
+import { packagesNextToCli } from "../src/plugins/installation.ts";
 import { loadRegistry } from "../src/plugins/load.ts";
 import { entryOf } from "../src/plugins/package-folder.ts";
 
@@ -45,14 +46,50 @@ function names(...endpoints: string[]): Names {
   };
 }
 
-const discover = (listed: string[] = [], folder = root) =>
-  discoverPlugins({ listed: listed.map((plugin) => ({ plugin, from: root })), folder });
+const discover = (listed: string[] = [], folder = root, environment = {}) =>
+  discoverPlugins({ listed: listed.map((plugin) => ({ plugin, from: root })), folder, environment });
 
-it("the bundle of a plugin is loaded in the place of its modules, once it is built", () => {
-  const json = { exports: { ".": { "@mqb/bundle": "./bundle.js", default: "./main.js" } } };
-  expect(entryOf({ folder: root, json })).toBe(join(root, "main.js"));
-  write("bundle.js", "");
-  expect(entryOf({ folder: root, json })).toBe(join(root, "bundle.js"));
+describe("the packages next to the CLI", () => {
+  const neighbors = (cli: string) => packagesNextToCli(join(root, cli)).map(({ json }) => json["name"]);
+
+  it("are all global packages after npm install -g", () => {
+    // nvm has a package.json above the global prefix.
+    write("package.json", { name: "nvm" });
+    for (const name of ["@mqb/cli", "@mqb/postgres", "mqb-plugin-a"]) install(name, undefined, "", "lib");
+    expect(neighbors("lib/node_modules/@mqb/cli")).toEqual(["@mqb/cli", "@mqb/postgres", "mqb-plugin-a"]);
+  });
+
+  it.each(["node_modules/@mqb/cli", "node_modules/.pnpm/@mqb+cli@1/node_modules/@mqb/cli"])(
+    "are only the direct dependencies if a package.json owns the installation: %s",
+    (cli) => {
+      write("package.json", { dependencies: { "@mqb/postgres": "1" } });
+      for (const name of ["@mqb/postgres", "mqb-plugin-transitive"]) install(name, undefined, "");
+      expect(neighbors(cli)).toEqual(["@mqb/postgres"]);
+    },
+  );
+});
+
+describe("a plugin in MQB_PLUGIN_DIR", () => {
+  const inDirectory = (listed: string[] = []) => {
+    install(
+      "mqb-plugin-a",
+      { apiVersion: 1, endpoints: ["aaa"] },
+      source("mqb-plugin-a", { endpoints: ["aaa"] }),
+      "far",
+    );
+    return discover(listed, root, { MQB_PLUGIN_DIR: join(root, "far/node_modules") });
+  };
+
+  it.each([[[]], [["mqb-plugin-a"]]])("is found with --plugin %j", async (listed) => {
+    const registry = await loadRegistry(inDirectory(listed), names("aaa"));
+    expect(registry.endpoint("aaa")?.plugin).toBe("mqb-plugin-a");
+  });
+
+  it("yields to a dependency of the project that provides the same name", async () => {
+    install("mqb-plugin-b", { apiVersion: 1, endpoints: ["aaa"] }, source("mqb-plugin-b", { endpoints: ["aaa"] }));
+    write("package.json", { dependencies: { "mqb-plugin-b": "1" } });
+    expect((await loadRegistry(inDirectory(), names("aaa"))).endpoint("aaa")?.plugin).toBe("mqb-plugin-b");
+  });
 });
 
 describe("plugins are found", () => {

@@ -56,27 +56,30 @@ export function isMissingPlugin(problem: DocumentProblem): boolean {
 
 function findPlugins(
   args: ParsedArgs,
-  { cwd }: CommandContext,
+  { cwd, environment }: CommandContext,
   { configuration, folder }: ReadConfiguration,
 ): { readonly found: readonly FoundPlugin[]; readonly missing: readonly DocumentProblem[] } {
   const missing: DocumentProblem[] = [];
   const listed: Listed[] = args.texts("plugin").map((plugin) => ({ plugin, from: cwd }));
   for (const [index, plugin] of configuration.settings.plugins.entries()) {
     const one = { plugin, from: folder };
-    const fault = faultOf(one);
+    const fault = faultOf(one, environment);
     if (fault === undefined) listed.push(one);
     else {
       const path = ["plugins", index];
       missing.push({ ...fault, level: "error", path, at: locate(configuration.place, path, "value") });
     }
   }
-  return { found: discoverPlugins({ listed, folder }), missing };
+  return { found: discoverPlugins({ listed, folder, environment }), missing };
 }
 
 /** Why a listed plugin cannot be found. */
-function faultOf(one: Listed): Pick<DocumentProblem, "code" | "message" | "hint"> | undefined {
+function faultOf(
+  one: Listed,
+  environment: NodeJS.ProcessEnv,
+): Pick<DocumentProblem, "code" | "message" | "hint"> | undefined {
   try {
-    discoverPlugins({ listed: [one], folder: one.from });
+    discoverPlugins({ listed: [one], folder: one.from, environment });
     return undefined;
   } catch (error) {
     if (!isMqbError(error)) throw error;

@@ -50,7 +50,7 @@ export async function prepareCopy(
   const filter = args.text("filter");
   const listed = args.texts("plugin").map((plugin) => ({ plugin, from: cwd }));
   const names = union(namesInUri(source, "input"), namesInUri(target, "output"), filter !== undefined);
-  const registry = await loadRegistry(discoverPlugins({ listed, folder: cwd }), names);
+  const registry = await loadRegistry(discoverPlugins({ listed, folder: cwd, environment }), names);
 
   const input = endpointFromUri(ends.source, "input", registry, environment);
   const output = endpointFromUri(ends.target, "output", registry, environment);

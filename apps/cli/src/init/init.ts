@@ -93,7 +93,11 @@ async function ask(args: ParsedArgs, context: CommandContext, file: string): Pro
   return { from, to, name: called === "" ? DEFAULT_NAME : called };
 }
 
-async function registryFor({ from, to }: Answers, args: ParsedArgs, cwd: string): Promise<Registry> {
+async function registryFor(
+  { from, to }: Answers,
+  args: ParsedArgs,
+  { cwd, environment }: CommandContext,
+): Promise<Registry> {
   const sides = [
     namesInUri(parseUri(from, "input", REFERENCES), "input"),
     namesInUri(parseUri(to, "output", REFERENCES), "output"),
@@ -108,7 +112,7 @@ async function registryFor({ from, to }: Answers, args: ParsedArgs, cwd: string)
     expressions: sides.some((one) => one.expressions),
   };
   const listed = args.texts("plugin").map((plugin) => ({ plugin, from: cwd }));
-  return await loadRegistry(discoverPlugins({ listed, folder: cwd }), names);
+  return await loadRegistry(discoverPlugins({ listed, folder: cwd, environment }), names);
 }
 
 interface Ends {
@@ -120,19 +124,14 @@ interface Ends {
 }
 
 /** The two ends with variables in the places of secrets. Throws when `mqb check` would find a fault in the route. */
-async function endsOf(
-  answers: Answers,
-  args: ParsedArgs,
-  { cwd, environment }: CommandContext,
-  file: string,
-): Promise<Ends> {
+async function endsOf(answers: Answers, args: ParsedArgs, context: CommandContext, file: string): Promise<Ends> {
   const { from, to, name } = answers;
-  const registry = await registryFor(answers, args, cwd);
+  const registry = await registryFor(answers, args, context);
   const input = endpointFromUri(from, "input", registry, REFERENCES);
   const output = endpointFromUri(to, "output", registry, REFERENCES);
   const text = configurationText(name, input, output, file, registry);
   const source = { name: file, text, format: "yaml" } as const;
-  const checked = checkConfiguration(loadConfiguration([source], environment), registry, RUN_DEFAULTS);
+  const checked = checkConfiguration(loadConfiguration([source], context.environment), registry, RUN_DEFAULTS);
   const errors = checked.problems.filter((problem) => problem.level === "error");
   if (errors.length > 0) throw cliErrors.INIT_INVALID({ problems: errors.map((problem) => renderProblem(problem)) });
   const { config, names } = withReferences({ input, output }, checked.routes[0]!.plan!, name);

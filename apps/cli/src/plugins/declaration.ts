@@ -3,7 +3,7 @@ import { COLOR, CONFIGURATION, HELP, JSON_OUTPUT } from "../args/flags.ts";
 
 const FLAGS = [...CONFIGURATION, JSON_OUTPUT, COLOR, HELP];
 const FINDING =
-  "Plugins are found in this order: the packages and paths under `plugins:` and of --plugin; the dependencies of the nearest package.json, from the folder of the configuration upwards; what mqb was installed with.";
+  "Plugins are found in this order: the packages and paths under `plugins:` and of --plugin; the dependencies of the nearest package.json, from the folder of the configuration upwards; the plugins bundled with mqb; the packages in the directories of MQB_PLUGIN_DIR; the packages installed next to mqb, for example with `npm install -g`.";
 const load = async () => (await import("./list.ts")).listPlugins;
 
 const LIST: Omit<CommandDeclaration, "name" | "summary"> = {

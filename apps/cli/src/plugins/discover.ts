@@ -4,10 +4,19 @@ import { type PluginManifest, readManifest } from "@mqb/core";
 import { cliErrors } from "../errors.ts";
 import { ownPackage } from "../own-package.ts";
 import { BUNDLED } from "./bundled.ts";
-import { entryOf, installedPackage, isPath, nearestPackage, type PackageFolder, pluginAt } from "./package-folder.ts";
+import { packagesInPluginDirs, packagesNextToCli } from "./installation.ts";
+import {
+  entryOf,
+  installedDependencies,
+  installedPackage,
+  isPath,
+  nearestPackage,
+  type PackageFolder,
+  pluginAt,
+} from "./package-folder.ts";
 
-/** Who brought a plugin in: the user by name, the project's dependencies, or the installation of mqb itself. */
-type Origin = "listed" | "project" | "bundled";
+/** Where a plugin was found; see `discoverPlugins`. */
+type Origin = "listed" | "project" | "bundled" | "installed";
 
 /** A plugin that was found; nothing of it has been imported. */
 export interface FoundPlugin {
@@ -31,39 +40,39 @@ export interface Discovery {
   readonly listed: readonly { readonly plugin: string; readonly from: string }[];
   /** The folder of the configuration. */
   readonly folder: string;
+  readonly environment: NodeJS.ProcessEnv;
 }
 
 /**
- * Finds plugins by their manifests, without importing one: those that the user listed, then the dependencies of the
- * nearest package.json that carry an `mqb` field, then what mqb was installed with. Never searches node_modules. Throws a
- * `config` error for a listed plugin that is not there.
+ * Finds plugins by their manifests, without importing any. In order of precedence: those that the user listed, the direct
+ * dependencies of the nearest package.json, those bundled with the CLI, and those in `MQB_PLUGIN_DIR` or installed next to the CLI.
+ * @throws A `config` error if a listed plugin does not exist.
  */
-export function discoverPlugins(discovery: Discovery): readonly FoundPlugin[] {
-  const found = new Map<string, FoundPlugin>();
-  const add = (plugin: FoundPlugin | undefined): void => {
-    if (plugin && !found.has(plugin.location)) found.set(plugin.location, plugin);
-  };
-  for (const { plugin, from } of discovery.listed) add(listedPlugin(plugin, from));
-  const project = nearestPackage(discovery.folder);
-  const own = ownPackage();
-  for (const name of project ? dependenciesOf(project) : [])
-    add(manifested(installedPackage(name, project!.folder), "project"));
-  for (const name of dependenciesOf(own)) add(manifested(installedPackage(name, own.folder), "bundled"));
-  return onePerPackage([...found.values()]);
+export function discoverPlugins({ listed, folder, environment }: Discovery): readonly FoundPlugin[] {
+  const project = nearestPackage(folder);
+  const cli = ownPackage();
+  const installed = [...packagesInPluginDirs(environment), ...packagesNextToCli(cli.folder)];
+  return onePerPackage([
+    ...listed.map(({ plugin, from }) => listedPlugin(plugin, from, installed)),
+    ...pluginsAmong(project ? installedDependencies(project) : [], "project"),
+    ...pluginsAmong(installedDependencies(cli), "bundled"),
+    ...pluginsAmong(installed, "installed"),
+  ]);
 }
 
-function listedPlugin(plugin: string, from: string): FoundPlugin {
+function listedPlugin(plugin: string, from: string, installed: readonly PackageFolder[]): FoundPlugin {
   if (/\.(?:so|dylib|dll)$/i.test(plugin)) throw cliErrors.PLUGIN_NATIVE({ plugin });
-  const found = isPath(plugin) ? pluginAt(plugin, from) : installedPackage(plugin, from);
+  const found = isPath(plugin)
+    ? pluginAt(plugin, from)
+    : (installedPackage(plugin, from) ?? installed.find(({ json }) => json["name"] === plugin));
   if (!found) throw cliErrors.PLUGIN_MISSING({ plugin, from });
   if (!("file" in found)) return describe(found, "listed");
   const location = realpathSync(found.file);
   return { name: plugin, origin: "listed", location, claims: [], import: () => importFile(location) };
 }
 
-/** A dependency, if it is a plugin. */
-function manifested(found: PackageFolder | undefined, origin: Origin): FoundPlugin | undefined {
-  return found && found.json["mqb"] !== undefined ? describe(found, origin) : undefined;
+function pluginsAmong(packages: readonly PackageFolder[], origin: Origin): FoundPlugin[] {
+  return packages.filter(({ json }) => json["mqb"] !== undefined).map((found) => describe(found, origin));
 }
 
 function describe(found: PackageFolder, origin: Origin): FoundPlugin {
@@ -94,16 +103,10 @@ function claimsOf(manifest: unknown): string[] {
     .filter((name): name is string => typeof name === "string");
 }
 
-function dependenciesOf({ json }: PackageFolder): string[] {
-  const names = new Set<string>();
-  for (const key of ["dependencies", "optionalDependencies", "devDependencies"]) {
-    const map = json[key];
-    if (typeof map === "object" && map !== null) for (const name of Object.keys(map)) names.add(name);
-  }
-  return [...names];
-}
-
-/** The same package may be found twice, in different folders: the nearer one counts. */
+/** A package can be found several times; the first occurrence wins. */
 function onePerPackage(plugins: readonly FoundPlugin[]): FoundPlugin[] {
-  return plugins.filter((plugin, index) => plugins.findIndex((other) => other.name === plugin.name) === index);
+  return plugins.filter(
+    (plugin, index) =>
+      plugins.findIndex(({ name, location }) => name === plugin.name || location === plugin.location) === index,
+  );
 }

@@ -5,7 +5,12 @@ import { jsonDocument } from "../json-document.ts";
 import { readConfiguration } from "../run/sources.ts";
 import { discoverPlugins, type FoundPlugin } from "./discover.ts";
 
-export const ORIGINS = { listed: "listed", project: "dependency", bundled: "comes with mqb" } as const;
+export const ORIGINS = {
+  listed: "listed",
+  project: "dependency",
+  bundled: "comes with mqb",
+  installed: "installed",
+} as const;
 
 /** `mqb plugins list`: what is found, by reading manifests only. */
 export async function listPlugins(args: ParsedArgs, context: CommandContext): Promise<number> {
@@ -20,7 +25,7 @@ export async function findPlugins(args: ParsedArgs, context: CommandContext): Pr
   const { configuration, folder } = await readConfiguration(args, context.cwd, context.environment);
   const fromFlags = args.texts("plugin").map((plugin) => ({ plugin, from: context.cwd }));
   const fromFile = configuration.settings.plugins.map((plugin) => ({ plugin, from: folder }));
-  return discoverPlugins({ listed: [...fromFlags, ...fromFile], folder });
+  return discoverPlugins({ listed: [...fromFlags, ...fromFile], folder, environment: context.environment });
 }
 
 function describe(plugin: FoundPlugin): Record<string, unknown> {

@@ -37,6 +37,16 @@ export function installedPackage(name: string, folder: string): PackageFolder | 
   return undefined;
 }
 
+/** The names of a package's direct dependencies of every kind. */
+export function dependenciesOf({ json }: PackageFolder): string[] {
+  const maps = ["dependencies", "optionalDependencies", "devDependencies"].map((key) => json[key] ?? {});
+  return [...new Set(maps.flatMap((map) => Object.keys(map)))];
+}
+
+export function installedDependencies(owner: PackageFolder): PackageFolder[] {
+  return dependenciesOf(owner).flatMap((name) => installedPackage(name, owner.folder) ?? []);
+}
+
 export function isPath(plugin: string): boolean {
   return /^(?:\.{1,2}(?:[/\\]|$)|file:)/.test(plugin) || isAbsolute(plugin);
 }
@@ -51,27 +61,22 @@ export function pluginAt(path: string, folder: string): PackageFolder | { readon
 
 const CONDITIONS = ["node", "import", "module-sync", "default"];
 
-/**
- * The file that `import` of a package means, by its `exports` or `main`. One under the condition `@mqb/bundle` goes first, where it
- * has been built: the same plugin in one file, which loads sooner.
- */
+/** The file that importing the package loads, according to its `exports` or `main`. */
 export function entryOf({ folder, json }: PackageFolder): string {
-  const bundle = target(json["exports"], ["@mqb/bundle", ...CONDITIONS]);
-  if (bundle !== undefined && existsSync(join(folder, bundle))) return join(folder, bundle);
-  const exported = target(json["exports"], CONDITIONS);
+  const exported = target(json["exports"]);
   const main = typeof json["main"] === "string" ? json["main"] : "index.js";
   return join(folder, exported ?? main);
 }
 
-function target(exports: unknown, conditions: readonly string[]): string | undefined {
+function target(exports: unknown): string | undefined {
   if (typeof exports === "string") return exports;
-  if (Array.isArray(exports)) return exports.map((one) => target(one, conditions)).find((one) => one !== undefined);
+  if (Array.isArray(exports)) return exports.map((one) => target(one)).find((one) => one !== undefined);
   if (typeof exports !== "object" || exports === null) return undefined;
   const map = exports as Record<string, unknown>;
-  if ("." in map) return target(map["."], conditions);
+  if ("." in map) return target(map["."]);
   for (const [condition, value] of Object.entries(map)) {
-    if (!conditions.includes(condition)) continue;
-    const found = target(value, conditions);
+    if (!CONDITIONS.includes(condition)) continue;
+    const found = target(value);
     if (found !== undefined) return found;
   }
   return undefined;

@@ -33,9 +33,10 @@ function brings(plugin: FoundPlugin, list: "endpoints" | "middlewares" | "scheme
   return plugin.manifest?.[list].includes(name) ?? plugin.claims.includes(name);
 }
 
-/** Who brings it: what the user listed goes before everything else. */
+/** The plugins that provide a name. Listed plugins take precedence, and those of the installation are the fallback. */
 function claimants(found: readonly FoundPlugin[], brings: (plugin: FoundPlugin) => boolean): FoundPlugin[] {
   const all = found.filter(brings);
   const listed = all.filter((plugin) => plugin.origin === "listed");
-  return listed.length > 0 ? listed : all;
+  const local = all.filter((plugin) => plugin.origin !== "installed");
+  return [listed, local].find((group) => group.length > 0) ?? all;
 }

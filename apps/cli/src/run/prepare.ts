@@ -33,10 +33,11 @@ export async function prepareRun(
   read: ReadConfiguration,
   plugins: Discovery["listed"],
   drain: boolean,
+  environment: NodeJS.ProcessEnv = {},
 ): Promise<PreparedRun> {
   const configuration = drain ? drained(read.configuration) : read.configuration;
   const listed = [...plugins, ...configuration.settings.plugins.map((plugin) => ({ plugin, from: read.folder }))];
-  const registry = await registryFor(listed, configuration, read);
+  const registry = await registryFor({ listed, folder: read.folder, environment }, configuration, read);
   const { routes, endpoints, problems } = checkConfiguration(configuration, registry, RUN_DEFAULTS);
   refuse(problems, read.name);
   return { registry, routes, endpoints };
@@ -44,12 +45,12 @@ export async function prepareRun(
 
 /** A configuration that is wrong in itself says so, also when its plugins cannot be loaded. */
 async function registryFor(
-  listed: Discovery["listed"],
+  discovery: Discovery,
   configuration: Configuration,
   read: ReadConfiguration,
 ): Promise<Registry> {
   try {
-    const found = discoverPlugins({ listed, folder: read.folder });
+    const found = discoverPlugins(discovery);
     return await loadRegistry(found, namesInRoutes(routesToLoad(configuration)));
   } catch (error) {
     refuse(configuration.problems, read.name);

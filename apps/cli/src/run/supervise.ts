@@ -29,7 +29,7 @@ export async function prepare(args: ParsedArgs, context: CommandContext): Promis
   const read = await readConfiguration(args, context.cwd, context.environment);
   const listed = args.texts("plugin").map((plugin) => ({ plugin, from: context.cwd }));
   learnSecrets(context.output.redactor, read.configuration);
-  const run = await prepareRun(read, listed, args.has("drain"));
+  const run = await prepareRun(read, listed, args.has("drain"), context.environment);
   const plans = run.routes.flatMap((route) => route.plan ?? []);
   context.output.redactor.addLater(() => secretsOfPlans(plans));
   return { read, run };
