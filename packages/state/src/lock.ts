@@ -68,7 +68,15 @@ async function tryNativeLock(path: string, tryLock: TryLock): Promise<FileLockRe
     await file.truncate();
     await file.writeFile(`process ${process.pid} on ${hostname()}`);
     acquired = true;
-    return { release: () => rm(path, { force: true }).finally(() => file.close()) };
+    return {
+      async release() {
+        try {
+          await rm(path, { force: true });
+        } finally {
+          await file.close();
+        }
+      },
+    };
   } finally {
     if (!acquired) await file.close();
   }

@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { createServer } from "node:http";
+import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import { onTestFinished } from "vitest";
@@ -18,7 +18,7 @@ export function jwt(lifetimeSeconds: number, scope = "kafka"): string {
 /** Starts a token endpoint for the current test. */
 export async function tokenEndpoint(lifetimeSeconds = 3600) {
   const state = { issued: 0, isDown: false };
-  const server = createServer(async (request, response) => {
+  async function respond(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const form = new URLSearchParams(await text(request));
     const isValid =
       request.headers.authorization === `Basic ${btoa("app:s3%3Acret")}` &&
@@ -28,7 +28,8 @@ export async function tokenEndpoint(lifetimeSeconds = 3600) {
     response.end(
       JSON.stringify({ access_token: jwt(lifetimeSeconds, form.get("scope") ?? ""), expires_in: lifetimeSeconds }),
     );
-  }).listen(0, "127.0.0.1");
+  }
+  const server = createServer((request, response) => void respond(request, response)).listen(0, "127.0.0.1");
   onTestFinished(() => server.close().closeAllConnections());
   await once(server, "listening");
   const token_url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/token`;

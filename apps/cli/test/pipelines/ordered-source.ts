@@ -1,4 +1,4 @@
-import { batchOf, type Consumer, type Delivery, type Message } from "@mqb/core/plugin";
+import { batchOf, type Consumer, type Delivery, endOfInput, type Message } from "@mqb/core/plugin";
 import type { Random } from "@mqb/testkit";
 import { cut, type Faults } from "./faults.ts";
 import type { Pipeline } from "./pipeline.ts";
@@ -38,6 +38,7 @@ export class OrderedSource implements Source {
     return {
       receive: async (max): Promise<Delivery> => {
         if (this.faults.strikes(this.chances.brokenRead)) throw cut();
+        if (next === this.entries.length) throw endOfInput();
         const from = next;
         const given = this.entries.slice(from, from + max);
         next += given.length;

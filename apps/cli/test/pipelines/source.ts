@@ -1,4 +1,4 @@
-import { batchOf, type Consumer, type Delivery, hashId, Message } from "@mqb/core/plugin";
+import { batchOf, type Consumer, type Delivery, endOfInput, hashId, Message } from "@mqb/core/plugin";
 import type { Random } from "@mqb/testkit";
 import { cut, type Faults } from "./faults.ts";
 import type { Pipeline } from "./pipeline.ts";
@@ -64,6 +64,7 @@ export class Queue implements Source {
     return {
       receive: async (max): Promise<Delivery> => {
         if (this.faults.strikes(this.chances.brokenRead)) throw cut();
+        if (this.queue.length === 0) throw endOfInput();
         const messages = this.queue.splice(0, max);
         for (const message of messages) given.add(message);
         let settled = false;

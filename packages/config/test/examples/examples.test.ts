@@ -33,8 +33,8 @@ const NEEDS: Readonly<Record<string, string>> = {
 
 /** Accepted by what the workspace does not have yet; until then the check says this. */
 const LATER: Readonly<Record<string, string>> = {
-  "delivery-10-deduplication-shared-store.yaml": "that takes @mqb/mongodb",
-  "reference-17-deduplication-mongodb.yaml": "that takes @mqb/mongodb",
+  "delivery-10-deduplication-shared-store.yaml": "install @mqb/mongodb",
+  "reference-17-deduplication-mongodb.yaml": "install @mqb/mongodb",
 };
 
 /** Endpoints that some examples refer to by name. */

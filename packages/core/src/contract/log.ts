@@ -15,6 +15,6 @@ export const silentLogger: Logger = { debug() {}, info() {}, warn() {}, error() 
 /** The default logger: writes warnings and errors to stderr, so that dropped messages are visible without any setup. */
 export const stderrLogger: Logger = {
   ...silentLogger,
-  warn: (message) => void process.stderr.write(`mqb: warning: ${message}\n`),
-  error: (message) => void process.stderr.write(`mqb: error: ${message}\n`),
+  warn: (message) => console.error(`mqb: warning: ${message}`),
+  error: (message) => console.error(`mqb: error: ${message}`),
 };

@@ -43,7 +43,7 @@ describe("a handler error policy", () => {
 });
 
 it("a bridge without a logger reports dropped messages on stderr", async () => {
-  const write = vi.spyOn(process.stderr, "write").mockReturnValue(true);
+  const write = vi.spyOn(console, "error").mockReturnValue();
   const endpoints = { a: source(() => new FakeConsumer([["x"]], { ends: true })), b: sink(() => new FakePublisher()) };
   const bridge = createBridge({ registry: createRegistry([plugin({ endpoints })]) });
   const route = bridge.route("r", { input: { a: {} }, output: { b: {} } }, { handler: () => Promise.reject(invalid) });

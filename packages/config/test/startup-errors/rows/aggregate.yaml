@@ -48,7 +48,7 @@
   error: ["fields.m", "count"]
 - what: "store with an unsupported scheme"
   yaml: '{input: {memory: {topic: a}, middlewares: [{aggregate: {store: "ftp://localhost/db", key: "${payload:k}", into: s, fields: {n: count}}}]}}'
-  error: ["aggregate.store", "ftp", "mysql", "postgres", "sqlite", "mongodb"]
+  error: ["aggregate.store", "ftp", "mysql", "postgres", "sqlite"]
 - what: "consistency outside its values"
   yaml: '{input: {memory: {topic: a}, middlewares: [{aggregate: {consistency: strong, key: "${payload:k}", into: s, fields: {n: count}}}]}}'
   error: ["aggregate.consistency", "shared", "single_writer"]

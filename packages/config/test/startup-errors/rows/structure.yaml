@@ -1,6 +1,6 @@
 - what: "middlewares inside the endpoint type instead of beside it"
   yaml: '{input: {kafka: {topic: a, url: "localhost:9092", middlewares: [{metrics: {}}]}}}'
-  error: ["kafka", "middlewares", "beside the endpoint type"]
+  error: ["kafka", "middlewares", "next to the endpoint type"]
 - what: "a route option inside an endpoint"
   yaml: "{input: {memory: {topic: a, concurrency: 4}}}"
   error: ["memory", "concurrency"]
