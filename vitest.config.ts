@@ -5,6 +5,9 @@ import { defineConfig, type TestProjectInlineConfiguration } from "vitest/config
 // The `@mqb/source` condition resolves workspace packages to `src`, so only tests that spawn the CLI need a build.
 const conditions = ["@mqb/source", ...defaultServerConditions];
 
+// Set by scripts/test.mjs to a directory that lives as long as one run, so its entries are never stale.
+const moduleCache = process.env["MQB_VITEST_CACHE"];
+
 function files(suffix: string): string[] {
   return [`{packages,plugins,apps,templates,tests}/*/test/**/*${suffix}`, `scripts/test/**/*${suffix}`];
 }
@@ -24,6 +27,9 @@ export default defineConfig({
     reporters: ["default", "./scripts/testing/summary-reporter.ts"],
     // Overwrite recycled buffers, so that code that still references one fails.
     env: { MQB_BUFFER_REUSE: "poison" },
+    experimental: moduleCache ? { fsModuleCache: true, fsModuleCachePath: moduleCache } : {},
+    // Bridges log warnings by default. Show them only for tests that fail.
+    silent: "passed-only",
     restoreMocks: true,
     unstubEnvs: true,
     unstubGlobals: true,

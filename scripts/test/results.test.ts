@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
 import { loadServers } from "../services-frame/servers.mjs";
 import { Results } from "../testing/results.mjs";
+import { groupByServers } from "../testing/turbo.mjs";
 import { workspacePackages } from "../workspace.mjs";
 
 const folder = mkdtempSync(join(tmpdir(), "mqb-results-"));
@@ -39,4 +40,19 @@ it("finds a definition for every server that a package declares, and no port is 
   expect(declared.flat().filter((name) => name !== undefined && !servers.has(name))).toEqual([]);
   const ports = [...servers.values()].flatMap((server) => Object.values(server.ports));
   expect(ports.filter((port, i) => ports.indexOf(port) !== i)).toEqual([]);
+});
+
+it("never runs a package with serial tests together with another user of its servers", () => {
+  const servers = { reader: ["a"], both: ["a", "b"], none: undefined, A: ["a"], B: ["b"], A2: ["a"] };
+  const packages = Object.entries(servers).map(([name, testServices]) => ({
+    name,
+    folder: name,
+    manifest: { testServices },
+  }));
+  const groups = groupByServers(packages, ({ name }) => /^[A-Z]/.test(name));
+  expect(groups.map((group) => group.map(({ name }) => name))).toEqual([
+    ["A", "B", "none"],
+    ["A2"],
+    ["reader", "both"],
+  ]);
 });

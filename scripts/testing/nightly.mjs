@@ -15,6 +15,7 @@ const JOBS = {
     const PATH = [join(prefix, "node_modules", ".bin"), env["PATH"]].join(delimiter);
     run("vitest", ["run", "--project=unit", "--project=e2e"], { ...env, PATH });
   },
+  packages: (env) => run("pnpm", ["run", "check:packages"], env),
   fuzz: (env) => run("pnpm", ["--recursive", "--no-bail", "run", "fuzz"], env),
   chaos(env) {
     run("scripts/services", ["install", "all"], env);

@@ -1,11 +1,18 @@
 import { execFileSync } from "node:child_process";
-import { basename } from "node:path";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { basename, join } from "node:path";
 import { tryRun } from "../bootstrap.mjs";
 import { expectedScripts } from "../generate/package-scripts.mjs";
-import { root, workspacePackages } from "../workspace.mjs";
+import { root, testFiles, workspacePackages } from "../workspace.mjs";
 import { resultsFile } from "./results.mjs";
 
 /** @import { WorkspacePackage } from "../workspace.mjs" */
+
+/** Packages tested at the same time. Each runs several test files at once (vitest.config.ts). */
+const UNIT_CONCURRENCY = 2;
+/** Higher, because integration tests spend much of their time waiting for servers. */
+const INTEGRATION_CONCURRENCY = 4;
 
 /**
  * The packages that have tests for a task.
@@ -46,11 +53,47 @@ export function runTask(task, packages, { force }, env, results) {
     if (found.manifest.scripts?.[task] === expectedScripts(found)[task]) continue;
     results.fail(`the "${task}" script of ${found.name} is missing or outdated: run \`npm run generate\``);
   }
-  const args = ["run", task, "--continue=dependencies-successful", ...packages.map(({ name }) => `--filter=${name}`)];
-  // Packages share servers, and a serial test needs its server to itself. Files within a package still run in parallel.
-  if (task === "test:integration") args.push("--concurrency=1");
   // Turborepo's own --force would also rebuild packages while the tests of others are running.
   const cacheKey = force ? { MQB_TEST_RUN: crypto.randomUUID() } : {};
-  const files = packages.map(({ folder }) => resultsFile(folder, task));
-  results.collect(files, () => tryRun("turbo", args, { ...env, ...cacheKey }));
+  // Shared by the Vitest processes of this run, which would otherwise each transform core and the test kit again.
+  const moduleCache = mkdtempSync(join(tmpdir(), "mqb-vitest-"));
+  const taskEnv = { ...env, ...cacheKey, MQB_VITEST_CACHE: moduleCache };
+  const integration = task === "test:integration";
+  const concurrency = integration ? INTEGRATION_CONCURRENCY : UNIT_CONCURRENCY;
+  try {
+    for (const group of integration ? groupByServers(packages) : [packages]) {
+      const filters = group.map(({ name }) => `--filter=${name}`);
+      const args = ["run", task, "--continue=dependencies-successful", `--concurrency=${concurrency}`, ...filters];
+      const files = group.map(({ folder }) => resultsFile(folder, task));
+      results.collect(files, () => tryRun("turbo", args, taskEnv));
+    }
+  } finally {
+    rmSync(moduleCache, { recursive: true, force: true });
+  }
+}
+
+/**
+ * Splits packages into groups that run one after another. Within a group, a package with serial tests shares no server
+ * with any other package, because those tests restart servers or depend on server-wide state.
+ * @param {WorkspacePackage[]} packages
+ * @param {(found: WorkspacePackage) => boolean} [isExclusive]
+ */
+export function groupByServers(packages, isExclusive = hasSerialTests) {
+  /** @type {(a: WorkspacePackage, b: WorkspacePackage) => boolean} */
+  const conflict = (a, b) =>
+    (isExclusive(a) || isExclusive(b)) &&
+    (a.manifest.testServices ?? []).some((/** @type {string} */ name) => b.manifest.testServices?.includes(name));
+  /** @type {WorkspacePackage[][]} */
+  const groups = [];
+  for (const found of [...packages.filter(isExclusive), ...packages.filter((other) => !isExclusive(other))]) {
+    const group = groups.find((members) => !members.some((member) => conflict(member, found)));
+    if (group) group.push(found);
+    else groups.push([found]);
+  }
+  return groups;
+}
+
+/** @param {WorkspacePackage} found */
+function hasSerialTests({ folder }) {
+  return testFiles(folder).some((file) => file.endsWith(".serial.test.ts"));
 }

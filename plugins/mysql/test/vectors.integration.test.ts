@@ -154,7 +154,10 @@ async function run(name: string): Promise<void> {
 
 describe("recorded runs of the original", () => {
   const names = readdirSync(folder).sort();
-  it.each(names)("%s", run);
+  // Sharing the PostgreSQL server would keep this package from being tested in parallel with @mqb/postgres.
+  const needsPostgres = (name: string) =>
+    readFileSync(new URL(`${name}/vector.json`, folder), "utf8").includes('"postgres"');
+  it.each(names.filter((name) => process.env["MQB_TEST_NIGHTLY"] || !needsPostgres(name)))("%s", run);
 
   it("have a reason wherever ours are different", () => {
     const different = names.filter((name) =>
