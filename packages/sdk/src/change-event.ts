@@ -1,4 +1,5 @@
-import { defineErrors, errorRow, type Metadata } from "@mqb/core/plugin";
+import type { Metadata } from "@mqb/core/plugin";
+import { changeErrors } from "./errors.ts";
 
 /** Metadata keys of a change event. Every CDC source sets them in addition to its system-specific metadata. */
 export const CHANGE_METADATA = {
@@ -32,15 +33,6 @@ export interface ChangeEvent {
   /** Opaque log position: unique per change and the same on redelivery. Absent for snapshot rows. */
   readonly position?: string | undefined;
 }
-
-/** Errors thrown by {@link readChangeEvent}. */
-export const changeErrors = defineErrors("MQB_CHANGE", {
-  INVALID: errorRow<{ key: string; expected: string }>({
-    kind: "permanent",
-    message: (p) => `invalid change event: metadata ${p.key} must be ${p.expected}`,
-    hint: "forward the mqb.change.* metadata of the CDC source unmodified",
-  }),
-});
 
 /**
  * Formats a row key as a JSON object with sorted field names, so that one row always yields the same bytes.

@@ -1,19 +1,14 @@
 import {
   type Clock,
-  defineErrors,
   describeError,
   type EndpointStatus,
-  errorRow,
   kindOf,
   type Logger,
   type MessageBatch,
   type Outcome,
   type Publisher,
 } from "@mqb/core/plugin";
-
-export const reconnectErrors = defineErrors("MQB_RECONNECT", {
-  CLOSED: errorRow<{ path: string }>({ kind: "connection", message: (p) => `${p.path} is closed` }),
-});
+import { errors } from "./errors.ts";
 
 /** Minimum time between failed attempts to open the publisher. */
 const RETRY_INTERVAL_MS = 1_000;
@@ -85,7 +80,7 @@ export class ReconnectingPublisher implements Publisher {
 
   private reopen(): Promise<Connection> {
     const { clock, path, route, log } = this.options;
-    if (this.closed) return Promise.reject(reconnectErrors.CLOSED({ path }));
+    if (this.closed) return Promise.reject(errors.CLOSED({ target: path }));
     if (this.lastFailure && clock.monotonic() - this.lastFailure.at < RETRY_INTERVAL_MS)
       return Promise.reject(this.lastFailure.error);
     this.opening ??= this.options.open().then(

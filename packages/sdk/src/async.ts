@@ -1,0 +1,78 @@
+import type { Clock } from "@mqb/core/plugin";
+
+/** Wakes tasks that wait for a condition. A notification is not stored, so check the condition before each wait. */
+export class Notifier {
+  private readonly waiters = new Set<() => void>();
+  private readonly clock: Clock;
+
+  constructor(clock: Clock) {
+    this.clock = clock;
+  }
+
+  /** Resolves on the next `notify`, when `signal` aborts, or after `timeoutMs`. Never rejects. */
+  wait(signal?: AbortSignal, timeoutMs?: number): Promise<void> {
+    if (signal?.aborted) return Promise.resolve();
+    return new Promise((resolve) => {
+      const wake = (): void => {
+        cancelTimer?.();
+        this.waiters.delete(wake);
+        signal?.removeEventListener("abort", wake);
+        resolve();
+      };
+      const cancelTimer = timeoutMs === undefined ? undefined : this.clock.timer(timeoutMs, wake);
+      this.waiters.add(wake);
+      signal?.addEventListener("abort", wake);
+    });
+  }
+
+  notify(): void {
+    for (const wake of this.waiters) wake();
+  }
+}
+
+/** Settles like `promise`, or rejects with `onTimeout()` after `ms` milliseconds. The operation is not canceled. */
+export function withTimeout<T>(clock: Clock, ms: number, promise: Promise<T>, onTimeout: () => Error): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const cancel = clock.timer(ms, () => reject(onTimeout()));
+    void promise.then(resolve, reject).finally(cancel);
+  });
+}
+
+/** Runs a cleanup step for at most `ms` milliseconds. Resolves with whether it succeeded in time, and never rejects. */
+export function bestEffort(clock: Clock, ms: number, step: () => unknown): Promise<boolean> {
+  const running = (async () => await step())();
+  return withTimeout(clock, ms, running, () => new Error("timeout")).then(
+    () => true,
+    () => false,
+  );
+}
+
+/** Returns a function that calls `fn` the first time and returns the same promise afterwards, as `close` requires. */
+export function once<T>(fn: () => Promise<T>): () => Promise<T> {
+  let result: Promise<T> | undefined;
+  return () => (result ??= fn());
+}
+
+/** Exponential backoff: each delay is twice the previous one, up to a maximum. */
+export class Backoff {
+  private readonly initialMs: number;
+  private readonly maxMs: number;
+  private delayMs: number;
+
+  /** Without `maxMs` the delay is constant. */
+  constructor(initialMs: number, maxMs = initialMs) {
+    this.initialMs = this.delayMs = initialMs;
+    this.maxMs = Math.max(initialMs, maxMs);
+  }
+
+  /** Returns the next delay in milliseconds. */
+  next(): number {
+    const delay = this.delayMs;
+    this.delayMs = Math.min(this.maxMs, Math.max(1, delay * 2));
+    return delay;
+  }
+
+  reset(): void {
+    this.delayMs = this.initialMs;
+  }
+}

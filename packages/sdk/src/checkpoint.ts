@@ -1,0 +1,118 @@
+import type { Checkpoint, StateStore } from "@mqb/core/plugin";
+import { checkpointErrors } from "./errors.ts";
+
+/** String values by key: a state store, or a table in the source's own database. */
+export interface CheckpointStorage {
+  read(key: string): Promise<string | undefined>;
+  write(key: string, value: string): Promise<void>;
+  clear(key: string): Promise<void>;
+  close(): Promise<void>;
+}
+
+export interface CheckpointOptions {
+  /** The key in the storage, usually from {@link checkpointKey}. */
+  readonly key: string;
+  /** Identifies the source, such as `sqlx:orders:id`. A position stored by another source is rejected. */
+  readonly source: string;
+  /** Called on first use. */
+  open(): Promise<CheckpointStorage>;
+  /**
+   * Validates a position that was read from the storage or entered by a user, and returns its canonical form.
+   * @throws `checkpointErrors.INVALID`.
+   */
+  parse?(value: string): string;
+}
+
+/** Returns mq-bridge's key for a cursor: the source name with other characters than `[A-Za-z0-9_]` replaced, and the id. */
+export function checkpointKey(sourceName: string, cursorId: string): string {
+  return `${sourceName.replace(/[^A-Za-z0-9_]/g, "_")}:${cursorId}`;
+}
+
+/** Adapts a state store, which it closes. */
+export function stateStorage(store: StateStore): CheckpointStorage {
+  return {
+    async read(key) {
+      const [entry] = await store.getMany([key]);
+      return entry && Buffer.from(entry.value).toString("utf8");
+    },
+    async write(key, value) {
+      await store.putMany([{ key, value: Buffer.from(value) }]);
+    },
+    clear: (key) => store.deleteMany([key]),
+    close: () => store.close(),
+  };
+}
+
+/**
+ * Creates a checkpoint in mq-bridge's format: `{"mqb_checkpoint":1,"source":…,"value":…,"updated_at_ms":…}`. A bare
+ * value written by an older version is also read.
+ */
+export function storedCheckpoint(options: CheckpointOptions, now: () => number): Checkpoint {
+  const { key, source } = options;
+  const parse = (value: string): string => options.parse?.(value) ?? value;
+  let opening: Promise<CheckpointStorage> | undefined;
+  const storage = (): Promise<CheckpointStorage> => (opening ??= options.open());
+  return {
+    source,
+    async read() {
+      const text = await (await storage()).read(key);
+      if (text === undefined) return undefined;
+      const envelope = parseEnvelope(text, key);
+      if (!envelope) return { value: parse(text) };
+      if (envelope.source !== source) throw checkpointErrors.WRONG_SOURCE({ id: key, stored: envelope.source, source });
+      const { value, updated_at_ms: updatedAt } = envelope;
+      return { value: parse(value), ...(typeof updatedAt === "number" && { updatedAt }) };
+    },
+    async write(value) {
+      const envelope = { mqb_checkpoint: 1, source, value: parse(value), updated_at_ms: now() };
+      await (await storage()).write(key, JSON.stringify(envelope));
+    },
+    async clear() {
+      await (await storage()).clear(key);
+    },
+    async close() {
+      await (await opening?.catch(() => undefined))?.close();
+    },
+  };
+}
+
+interface Envelope {
+  readonly source: string;
+  readonly value: string;
+  readonly updated_at_ms?: unknown;
+}
+
+/** Returns `undefined` for a bare value, which may itself be JSON, as a MongoDB resume token is. */
+function parseEnvelope(text: string, id: string): Envelope | undefined {
+  if (!text.startsWith("{")) return undefined;
+  let parsed: Partial<Envelope> & { readonly mqb_checkpoint?: unknown };
+  try {
+    parsed = JSON.parse(text) as typeof parsed;
+  } catch (cause) {
+    throw checkpointErrors.INVALID({ id, reason: "it is not valid JSON" }, { cause });
+  }
+  const { mqb_checkpoint: version, source, value } = parsed;
+  if (version === undefined) return undefined;
+  if (version === 1 && typeof source === "string" && typeof value === "string") return { ...parsed, source, value };
+  throw checkpointErrors.INVALID({ id, reason: "its format is not supported" });
+}
+
+/** A cursor position with its type, stored as `int:5`, `uint:18446744073709551615` or `str:abc`. */
+export interface TypedPosition {
+  readonly type: "int" | "uint" | "str";
+  readonly value: string;
+}
+
+/**
+ * Parses a typed position.
+ * @param id The checkpoint's key, for the error message.
+ * @throws A `config` error if the text is not a position.
+ */
+export function parseTypedPosition(text: string, id: string): TypedPosition {
+  const [, type, value = ""] = /^(int|uint|str):(.*)$/s.exec(text) ?? [];
+  if (type === "str") return { type, value };
+  if ((type === "int" || type === "uint") && /^-?\d{1,78}$/.test(value))
+    return { type, value: BigInt(value).toString() };
+  const shown = text.length > 40 ? `${text.slice(0, 40)}…` : text;
+  throw checkpointErrors.INVALID({ id, reason: `"${shown}" is not a position such as int:5 or str:abc` });
+}

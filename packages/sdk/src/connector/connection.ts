@@ -1,0 +1,127 @@
+import { createHash } from "node:crypto";
+import { type MqbError, type OpenContext, orAborted, type ProbeContext, type Shared } from "@mqb/core/plugin";
+import { bestEffort, once } from "../async.ts";
+import { type Classifier, classifyError, errors } from "../errors.ts";
+import type { ClientOptions, Connect, Connection, ConnectorContext } from "./types.ts";
+
+/** The limit for each step of closing. The route waits two seconds for an endpoint and its client together. */
+export const CLOSE_STEP_MS = 900;
+
+/** The parts of a connector that manage its client. */
+export interface ClientDefinition<Config, Client> {
+  /** The endpoint's configuration key. */
+  readonly name: string;
+  /** Names the server and the queue, topic or table for errors and status. Must not include credentials. */
+  target(config: Config, context: Pick<OpenContext, "route">): string;
+  readonly client: ClientOptions<Config, Client>;
+  readonly classify?: Classifier;
+}
+
+interface ManagedClient<Client> {
+  readonly client: Client;
+  readonly state: { failure?: MqbError };
+  readonly listeners: Set<(error: MqbError) => void>;
+  readonly close: () => Promise<void>;
+}
+
+const EVICTING_CODES = new Set([errors.CONNECTION_LOST.code, errors.CONNECT_FAILED.code, errors.TIMEOUT.code]);
+
+/** Connects a private client. */
+export async function connectClient<Config, Client>(
+  definition: ClientDefinition<Config, Client>,
+  config: Config,
+  context: ProbeContext,
+  onFailure?: () => void,
+): Promise<ManagedClient<Client>> {
+  const { client: options, classify } = definition;
+  const target = definition.target(config, context);
+  const state: ManagedClient<Client>["state"] = {};
+  const listeners: ManagedClient<Client>["listeners"] = new Set();
+  const fail = (error: unknown): void => {
+    if (state.failure) return;
+    state.failure = classifyError(error, target, classify, "CONNECTION_LOST");
+    onFailure?.();
+    for (const listener of listeners) listener(state.failure);
+  };
+  const close = async (client: Client): Promise<void> => {
+    if (!(await bestEffort(context.clock, CLOSE_STEP_MS, () => options.close(client)))) options.destroy?.(client);
+  };
+  const connecting = (async () => await options.connect(config, { ...context, target, fail }))();
+  try {
+    const client = await orAborted(connecting, context.signal);
+    return { client, state, listeners, close: once(() => close(client)) };
+  } catch (error) {
+    connecting.then(close).catch(() => {});
+    throw classifyError(error, target, classify, "CONNECT_FAILED");
+  }
+}
+
+/** Acquires the shared or private client of an endpoint. */
+export async function acquireClient<Config, Client>(
+  definition: ClientDefinition<Config, Client>,
+  config: Config,
+  context: OpenContext,
+): Promise<Connection<Config, Client>> {
+  const { shareBy } = definition.client;
+  const fields = typeof shareBy === "function" ? shareBy(config, context) : shareBy;
+  let shared: Shared<ManagedClient<Client>>;
+  let evict = (): void => {};
+  if (fields) {
+    // Hashed because the fields include credentials, and keys appear in leak reports.
+    const settings = JSON.stringify(fields.map((field) => config[field] ?? null));
+    const key = `${definition.name} ${createHash("sha256").update(settings).digest("hex")}`;
+    // Current holders keep a failed client until they close, so eviction changes the key.
+    const cache = context.local(key, () => ({ generation: 0 }));
+    const { generation } = cache;
+    evict = () => {
+      if (cache.generation === generation) cache.generation += 1;
+    };
+    const create = () => connectClient(definition, config, context, evict);
+    shared = await context.share(`${key} ${generation}`, create, (managed) => managed.close());
+  } else {
+    const value = await connectClient(definition, config, context);
+    shared = { value, release: value.close };
+  }
+  const { client, state, listeners } = shared.value;
+  const target = definition.target(config, context);
+  const registered: ((error: MqbError) => void)[] = [];
+  return {
+    config,
+    client,
+    target,
+    classify(error) {
+      const classified = classifyError(error, target, definition.classify);
+      if (EVICTING_CODES.has(classified.code)) evict();
+      return classified;
+    },
+    onFailure(listener) {
+      if (state.failure) return listener(state.failure);
+      listeners.add(listener);
+      registered.push(listener);
+    },
+    release() {
+      for (const listener of registered) listeners.delete(listener);
+      return shared.release();
+    },
+  };
+}
+
+/** Connects and calls `open`. If that fails or is aborted, releases the connection and throws a classified error. */
+export async function openWith<Config, Client, T>(
+  connect: Connect<Config, Client>,
+  context: OpenContext,
+  open: (context: ConnectorContext<Config, Client>, connection: Connection<Config, Client>) => Promise<T>,
+  discard: (opened: T) => unknown,
+): Promise<T> {
+  const connection = await connect();
+  const { config, client, target } = connection;
+  const opening = open({ ...context, config, client, target }, connection);
+  try {
+    return await orAborted(opening, context.signal);
+  } catch (error) {
+    opening.then(discard).catch(() => {});
+    const classified = connection.classify(error);
+    await connection.release();
+    throw classified;
+  }
+}

@@ -1,0 +1,127 @@
+import {
+  type Checkpoint,
+  type CheckpointContext,
+  defineEndpoint,
+  describeError,
+  type EndpointDefinition,
+  type EndpointSide,
+  type MqbError,
+  orAborted,
+  type PluginDefinition,
+  type ProbeContext,
+  type ProbeResult,
+} from "@mqb/core/plugin";
+import { once } from "../async.ts";
+import { classifyError, errors } from "../errors.ts";
+import { acquireClient, type ClientDefinition, connectClient } from "./connection.ts";
+import type { ClientContext, Role, Sink, Source } from "./types.ts";
+import { defineSchemes, type UriOptions } from "./uri.ts";
+
+type Passthrough = "description" | "schema" | "aliases" | "nameField" | "check" | "pin";
+
+/** The argument of {@link defineConnector}. */
+export interface ConnectorOptions<Config, Client>
+  extends ClientDefinition<Config, Client>,
+    Pick<EndpointDefinition<Config>, Passthrough> {
+  readonly uri?: UriOptions;
+  readonly source?: Source<Config, Client>;
+  readonly sink?: Sink<Config, Client>;
+  /** Adds checks to `mqb doctor`, which by default only connects. Must not create, modify or consume anything. */
+  probe?(context: ProbeContext & ClientContext<Config, Client>): Promise<readonly ProbeResult[]>;
+}
+
+/** The members of a plugin that provide one connector. */
+export type Connector = Required<Pick<PluginDefinition, "endpoints" | "schemes">>;
+
+/**
+ * Defines an endpoint from a client, a source and a sink. The SDK shares and closes the client, classifies errors, and
+ * provides the status, the URI form and the `doctor` probe.
+ *
+ * @example
+ * export default definePlugin({
+ *   name: "mqb-plugin-acme",
+ *   apiVersion: API_VERSION,
+ *   ...defineConnector({
+ *     name: "acme",
+ *     description: "Acme queues",
+ *     schema,
+ *     uri: { schemes: ["acme"], path: "queue" },
+ *     target: (config) => `queue ${config.queue}`,
+ *     client: { shareBy: ["url"], connect, close: (client) => client.end() },
+ *     classify,
+ *     source, // pushSource, pollSource or cursorSource
+ *     sink, // batchSink
+ *   }),
+ * });
+ */
+export function defineConnector<Config, Client>(options: ConnectorOptions<Config, Client>): Connector {
+  const { name, uri, source, sink, target: _target, client: _client, classify: _classify, ...passthrough } = options;
+  const side = <Capabilities, End>(
+    role: Role<Config, Client, Capabilities, End>,
+  ): EndpointSide<Config, Capabilities, End> => ({
+    capabilities: (config) => role.capabilities(config),
+    hints: (config, context) => role.hints?.(config, context) ?? {},
+    open: (config, context) => role.open(config, context, () => acquireClient(options, config, context)),
+  });
+  const endpoint = defineEndpoint<Config>({
+    ...passthrough,
+    ...(source && { input: side(source) }),
+    ...(sink && { output: side(sink) }),
+    ...(source?.resume && { resume: source.resume }),
+    ...(source?.checkpoint && { checkpoint: (config, context) => checkpoint(options, config, context) }),
+    probe: (config, context) => probe(options, config, context),
+  });
+  return { endpoints: { [name]: endpoint }, schemes: uri ? defineSchemes(name, uri) : {} };
+}
+
+/** Opens the source's checkpoint outside a route. A client is connected only if the checkpoint requests one. */
+function checkpoint<Config, Client>(
+  options: ConnectorOptions<Config, Client>,
+  config: Config,
+  context: CheckpointContext,
+): Checkpoint | undefined {
+  let closeClient: (() => Promise<void>) | undefined;
+  const connect = once(async () => {
+    const { signal } = new AbortController();
+    const managed = await connectClient(options, config, { ...context, side: "input", path: "input", signal });
+    closeClient = managed.close;
+    return managed.client;
+  });
+  const stored = options.source?.checkpoint?.(config, context, connect);
+  if (!stored) return undefined;
+  return { ...stored, close: () => Promise.resolve(stored.close?.()).finally(() => closeClient?.()) };
+}
+
+async function probe<Config, Client>(
+  options: ConnectorOptions<Config, Client>,
+  config: Config,
+  context: ProbeContext,
+): Promise<readonly ProbeResult[]> {
+  const target = options.target(config, context);
+  const results: ProbeResult[] = [];
+  try {
+    const { client, close } = await connectClient(options, config, context);
+    results.push({ check: "reachable", ok: true, detail: `connected to ${target}` });
+    try {
+      const probing = options.probe?.({ ...context, config, client, target });
+      if (probing) results.push(...(await orAborted(probing, context.signal)));
+    } finally {
+      await close();
+    }
+  } catch (error) {
+    context.signal.throwIfAborted();
+    results.push(failedCheck(classifyError(error, target, options.classify), results.length > 0));
+  }
+  return results;
+}
+
+const CHECKS = new Map([
+  [errors.AUTH_FAILED.code, "credentials"],
+  [errors.PERMISSION_DENIED.code, "permissions"],
+  [errors.NOT_FOUND.code, "exists"],
+]);
+
+function failedCheck(error: MqbError, connected: boolean): ProbeResult {
+  const check = CHECKS.get(error.code) ?? (connected ? "usable" : "reachable");
+  return { check, ok: false, detail: describeError(error), ...(error.hint && { hint: error.hint }) };
+}

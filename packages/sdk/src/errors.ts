@@ -1,0 +1,110 @@
+import { defineErrors, type ErrorKind, errorRow, findMqbError, isMqbError, type MqbError } from "@mqb/core/plugin";
+
+/** Parameters of every common error. */
+export interface Failure {
+  /** The server and the queue, topic or table, without credentials. */
+  readonly target: string;
+  /** Details that the error's cause does not already provide. */
+  readonly reason?: string | undefined;
+}
+
+function common(kind: ErrorKind, message: (target: string) => string, hint?: string) {
+  return errorRow<Failure>({
+    kind,
+    message: ({ target, reason }) => (reason === undefined ? message(target) : `${message(target)}: ${reason}`),
+    ...(hint === undefined ? {} : { hint }),
+  });
+}
+
+/**
+ * Errors shared by all connectors. The code implies the kind: only `MESSAGE_TOO_LARGE` and `REJECTED` blame the message.
+ * @example
+ * throw errors.NOT_FOUND({ target, reason: "the queue does not exist" }, { cause, hint: "create the queue" });
+ */
+export const errors = defineErrors("MQB", {
+  INVALID_URL: common("config", (target) => `invalid URL for ${target}`),
+  INVALID_CONFIG: common("config", (target) => `invalid configuration for ${target}`),
+  CONNECT_FAILED: common(
+    "connection",
+    (target) => `cannot connect to ${target}`,
+    "check the address and that the server is running",
+  ),
+  AUTH_FAILED: common("connection", (target) => `authentication failed for ${target}`, "check the credentials"),
+  PERMISSION_DENIED: common(
+    "connection",
+    (target) => `permission denied for ${target}`,
+    "grant the missing permission",
+  ),
+  NOT_FOUND: common("connection", (target) => `${target} was not found`, "create it, or check its name"),
+  CONNECTION_LOST: common("connection", (target) => `lost the connection to ${target}`),
+  UNAVAILABLE: common("connection", (target) => `${target} is unavailable`),
+  TIMEOUT: common("connection", (target) => `${target} did not respond in time`),
+  THROTTLED: common("retryable", (target) => `${target} is busy or full`),
+  MESSAGE_TOO_LARGE: common(
+    "permanent",
+    (target) => `the message is too large for ${target}`,
+    "raise the limit, or add a dlq middleware to keep such messages",
+  ),
+  REJECTED: common("permanent", (target) => `the message was rejected by ${target}`),
+  ABORTED: common("retryable", (target) => `the operation on ${target} was aborted`),
+  CLOSED: common("connection", (target) => `${target} is closed`),
+  FINISHED: common("end", (target) => `${target} was read completely`),
+});
+
+export type ErrorCode = keyof typeof errors;
+
+/** Errors thrown by `readChangeEvent`. */
+export const changeErrors = defineErrors("MQB_CHANGE", {
+  INVALID: errorRow<{ key: string; expected: string }>({
+    kind: "permanent",
+    message: (p) => `invalid change event: metadata ${p.key} must be ${p.expected}`,
+    hint: "forward the mqb.change.* metadata of the CDC source unmodified",
+  }),
+});
+
+/** Errors thrown while reading or writing a checkpoint. */
+export const checkpointErrors = defineErrors("MQB_CHECKPOINT", {
+  WRONG_SOURCE: errorRow<{ id: string; stored: string; source: string }>({
+    kind: "config",
+    message: (p) => `the checkpoint "${p.id}" belongs to ${p.stored}, not to ${p.source}`,
+    hint: "use another cursor_id, or delete the position with mqb checkpoint reset",
+  }),
+  INVALID: errorRow<{ id: string; reason: string }>({
+    kind: "config",
+    message: (p) => `the checkpoint "${p.id}" is invalid: ${p.reason}`,
+    hint: "replace it with mqb checkpoint set, or delete it with mqb checkpoint reset",
+  }),
+});
+
+/** Maps a client library's error to a common code or a complete error. Return `undefined` for unknown errors. */
+export type Classifier = (error: unknown, target: string) => ErrorCode | MqbError | undefined;
+
+const SOCKET_ERRORS: ReadonlyMap<unknown, ErrorCode> = new Map([
+  ["ECONNREFUSED", "CONNECT_FAILED"],
+  ["ENOTFOUND", "CONNECT_FAILED"],
+  ["EAI_AGAIN", "CONNECT_FAILED"],
+  ["EHOSTUNREACH", "CONNECT_FAILED"],
+  ["ENETUNREACH", "CONNECT_FAILED"],
+  ["ECONNRESET", "CONNECTION_LOST"],
+  ["EPIPE", "CONNECTION_LOST"],
+  ["ETIMEDOUT", "TIMEOUT"],
+]);
+
+/**
+ * Converts any error to an mqb error. Errors that are already classified are returned unchanged.
+ * @param fallback The code for an unknown error. The default is an environment fault, so that no message is dropped.
+ */
+export function classifyError(
+  error: unknown,
+  target: string,
+  classify?: Classifier,
+  fallback: ErrorCode = "UNAVAILABLE",
+): MqbError {
+  if (isMqbError(error)) return error;
+  const result =
+    classify?.(error, target) ??
+    findMqbError(error, () => true) ??
+    SOCKET_ERRORS.get((error as { code?: unknown } | undefined)?.code) ??
+    fallback;
+  return typeof result === "string" ? errors[result]({ target }, { cause: error }) : result;
+}

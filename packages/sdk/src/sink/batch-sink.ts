@@ -1,0 +1,226 @@
+import {
+  ACCEPTED,
+  type EndpointStatus,
+  failed,
+  type MaybePromise,
+  type MessageBatch,
+  type MqbError,
+  type OpenContext,
+  type Outcome,
+  type OutputCapabilities,
+  orAborted,
+  type Publisher,
+} from "@mqb/core/plugin";
+import { bestEffort, once } from "../async.ts";
+import { CLOSE_STEP_MS, openWith } from "../connector/connection.ts";
+import { StatusReporter } from "../connector/status.ts";
+import type { Connection, ConnectorContext, RoleOptions, Sink, StatusHandlers } from "../connector/types.ts";
+import { errors } from "../errors.ts";
+
+/** The limits of one `write`. All are optional. */
+export interface WriteLimits {
+  readonly messages?: number | undefined;
+  /** The total size of the records. A single larger record is written alone. */
+  readonly bytes?: number | undefined;
+  /** A larger record fails with `MESSAGE_TOO_LARGE` and is not sent. */
+  readonly messageBytes?: number | undefined;
+}
+
+/** An open sink. */
+export interface Writer<Item> extends StatusHandlers {
+  /**
+   * Converts one message.
+   * @throws `errors.REJECTED` if the message is invalid; the rest of the batch is still written.
+   */
+  toRecord(batch: MessageBatch, index: number): Item;
+  /**
+   * Writes records in order and resolves when the server has confirmed them.
+   * @returns One outcome per record, or nothing if all were accepted. The SDK classifies the errors of failed outcomes.
+   * @throws To fail all records. If the error is permanent, the SDK bisects the records to isolate the invalid ones.
+   */
+  write(records: readonly Item[], signal: AbortSignal): Promise<readonly Outcome[] | undefined> | Promise<void>;
+  readonly limits?: WriteLimits | undefined;
+  /** The size of a record for `limits`. Default: the length of the message's payload. */
+  sizeOf?(record: Item): number;
+  /** Records with different keys, such as table names, go to separate writes. The order within a key is preserved. */
+  groupBy?(record: Item): string;
+  flush?(): Promise<void>;
+  /** Limited to 900 ms. */
+  close?(): unknown;
+}
+
+export interface BatchSinkOptions<Config, Client, Item> extends RoleOptions<Config, OutputCapabilities> {
+  open(context: ConnectorContext<Config, Client>): MaybePromise<Writer<Item>>;
+}
+
+/**
+ * Creates a sink that converts messages to records and writes them in chunks. After a transient failure the remaining
+ * chunks are not written, so that they cannot overtake the records that will be retried.
+ *
+ * @example
+ * batchSink<Config, Client, Uint8Array>({
+ *   capabilities: () => ({ confirms: true }),
+ *   open: ({ client, config }) => ({
+ *     limits: { messages: 500 },
+ *     toRecord: (batch, index) => batch.payload(index),
+ *     write: (records) => client.publish(config.queue, records),
+ *   }),
+ * });
+ */
+export function batchSink<Config, Client, Item>(options: BatchSinkOptions<Config, Client, Item>): Sink<Config, Client> {
+  return {
+    ...options,
+    open: (_config, context, connect) =>
+      openWith(
+        connect,
+        context,
+        async (opened, connection) => new BatchPublisher(await options.open(opened), connection, context),
+        (late) => late.close(),
+      ),
+  };
+}
+
+/** The records of one write, and their indices in the batch. */
+interface Chunk<Item> {
+  readonly records: Item[];
+  readonly indices: number[];
+}
+
+/** The outcomes of one `send`. */
+class SendResult {
+  /** Allocated on the first outcome other than `accepted`. */
+  outcomes: Outcome[] | undefined;
+  /** The first failure that is not the message's fault. */
+  transient: MqbError | undefined;
+  private readonly size: number;
+
+  constructor(size: number) {
+    this.size = size;
+  }
+
+  set(index: number, outcome: Outcome): void {
+    if (outcome.type !== "accepted") (this.outcomes ??= new Array<Outcome>(this.size).fill(ACCEPTED))[index] = outcome;
+  }
+
+  fail(indices: readonly number[], error: MqbError): void {
+    if (error.kind !== "permanent") this.transient ??= error;
+    const outcome = failed(error);
+    for (const index of indices) this.set(index, outcome);
+  }
+}
+
+class BatchPublisher<Item> implements Publisher {
+  private readonly writer: Writer<Item>;
+  private readonly connection: Connection<unknown, unknown>;
+  private readonly context: OpenContext;
+  private readonly reporter: StatusReporter;
+  /** Rejects the writes in flight. Clients often never settle them after a disconnect. */
+  private readonly pending = new Set<(error: MqbError) => void>();
+  private failure: MqbError | undefined;
+
+  constructor(writer: Writer<Item>, connection: Connection<unknown, unknown>, context: OpenContext) {
+    this.writer = writer;
+    this.connection = connection;
+    this.context = context;
+    this.reporter = new StatusReporter(writer, connection.target, context.clock);
+    connection.onFailure((error) => this.fail(error));
+  }
+
+  async send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
+    const result = new SendResult(batch.length);
+    for (const chunk of this.split(batch, result)) await this.writeChunk(chunk, result, signal);
+    return result.outcomes;
+  }
+
+  async flush(): Promise<void> {
+    try {
+      await this.writer.flush?.();
+    } catch (error) {
+      throw this.connection.classify(error);
+    }
+  }
+
+  readonly close = once(async () => {
+    await bestEffort(this.context.clock, CLOSE_STEP_MS, () => this.writer.close?.());
+    this.fail(errors.CLOSED({ target: this.connection.target }));
+    await this.connection.release();
+  });
+
+  status(): EndpointStatus {
+    return this.reporter.status(this.failure);
+  }
+
+  private split(batch: MessageBatch, result: SendResult): Chunk<Item>[] {
+    const { writer, connection } = this;
+    const { messages = Infinity, bytes = Infinity, messageBytes = Infinity } = writer.limits ?? {};
+    const measures = bytes < Infinity || messageBytes < Infinity;
+    const chunks: Chunk<Item>[] = [];
+    const open = new Map<string | undefined, Chunk<Item> & { bytes: number }>();
+    for (let index = 0; index < batch.length; index++) {
+      try {
+        const record = writer.toRecord(batch, index);
+        const size = measures ? (writer.sizeOf?.(record) ?? batch.payload(index).length) : 0;
+        if (size > messageBytes) {
+          const reason = `it has ${size} bytes and the limit is ${messageBytes}`;
+          throw errors.MESSAGE_TOO_LARGE({ target: connection.target, reason });
+        }
+        const key = writer.groupBy?.(record);
+        let chunk = open.get(key);
+        if (!chunk || chunk.records.length >= messages || chunk.bytes + size > bytes) {
+          chunk = { records: [], indices: [], bytes: 0 };
+          open.set(key, chunk);
+          chunks.push(chunk);
+        }
+        chunk.records.push(record);
+        chunk.indices.push(index);
+        chunk.bytes += size;
+      } catch (error) {
+        result.fail([index], connection.classify(error));
+      }
+    }
+    return chunks;
+  }
+
+  private async writeChunk({ records, indices }: Chunk<Item>, result: SendResult, signal: AbortSignal): Promise<void> {
+    const blocker = result.transient ?? this.failure;
+    if (blocker) return result.fail(indices, blocker);
+    const { connection } = this;
+    try {
+      const outcomes = await this.write(records, signal);
+      for (const [i, outcome] of outcomes?.entries() ?? []) {
+        if (outcome.type === "failed") result.fail([indices[i]!], connection.classify(outcome.error));
+        else result.set(indices[i]!, outcome);
+      }
+    } catch (cause) {
+      const error = signal.aborted
+        ? errors.ABORTED({ target: connection.target }, { cause })
+        : connection.classify(cause);
+      if (error.kind !== "permanent" || records.length === 1) return result.fail(indices, error);
+      const half = records.length >> 1;
+      await this.writeChunk({ records: records.slice(0, half), indices: indices.slice(0, half) }, result, signal);
+      await this.writeChunk({ records: records.slice(half), indices: indices.slice(half) }, result, signal);
+    }
+  }
+
+  private async write(records: readonly Item[], signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
+    signal.throwIfAborted();
+    let cancel!: (error: MqbError) => void;
+    const writing = new Promise<readonly Outcome[] | undefined>((resolve, reject) => {
+      this.pending.add((cancel = reject));
+      this.writer.write(records, signal).then((outcomes) => resolve(outcomes ?? undefined), reject);
+    });
+    try {
+      const outcomes = await orAborted(writing, signal);
+      if (!outcomes || outcomes.length === records.length) return outcomes;
+      throw new TypeError(`the connector returned ${outcomes.length} outcomes for ${records.length} records`);
+    } finally {
+      this.pending.delete(cancel);
+    }
+  }
+
+  private fail(error: MqbError): void {
+    this.failure ??= error;
+    // Deferred, so that a write can first report the outcomes that the server confirmed before the failure.
+    for (const cancel of this.pending) setImmediate(cancel, error);
+  }
+}

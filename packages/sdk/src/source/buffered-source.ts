@@ -1,0 +1,276 @@
+import {
+  batchOf,
+  type Consumer,
+  type Delivery,
+  type Disposition,
+  type EndpointStatus,
+  endOfInput,
+  type InputCapabilities,
+  type MaybePromise,
+  type Message,
+  type MqbError,
+  type OpenContext,
+} from "@mqb/core/plugin";
+import { bestEffort, Notifier, once } from "../async.ts";
+import { CLOSE_STEP_MS } from "../connector/connection.ts";
+import { StatusReporter } from "../connector/status.ts";
+import type { Connection, StatusHandlers } from "../connector/types.ts";
+import { errors } from "../errors.ts";
+import { type Entry, ReceiveBuffer } from "./receive-buffer.ts";
+
+/** How an open push or poll source settles its items. An error fails the source, and the route reconnects. */
+export interface AckHandlers<Item> extends StatusHandlers {
+  /** Acknowledges items. Omit it if the server keeps no copy; buffered messages then survive a lost connection. */
+  ack?(items: readonly Item[]): MaybePromise<unknown>;
+  /**
+   * Returns nacked items to the server. Prefer to omit it: the SDK then redelivers them from memory, ahead of newer
+   * messages, and keeps the source open while the route reconnects its sink, so that an outage does not exhaust a
+   * broker's delivery limit.
+   */
+  nack?(items: readonly Item[]): MaybePromise<unknown>;
+  /** Sends a reply to the sender of an item. Called before `ack`. */
+  reply?(item: Item, message: Message): MaybePromise<unknown>;
+  /** Extends the visibility timeout or lock of all unsettled items periodically. A failure is logged. */
+  readonly lease?: { readonly renewEveryMs: number; renew(items: readonly Item[]): Promise<unknown> } | undefined;
+  /**
+   * In a drain, tells whether the server has no further messages for this source, including messages in transit. Used
+   * if the source declares `bounded`. Default for a poll source: `true` after an empty poll.
+   */
+  isDrained?(): MaybePromise<boolean>;
+  /** Stops receiving and requeues the unsettled items, unless disconnecting does so. Limited to 900 ms. */
+  close?(unsettled: readonly Item[]): unknown;
+}
+
+/** In a drain, the wait for new messages after which unsettled ones are assumed to block the prefetch window. */
+const WINDOW_IDLE_MS = 1000;
+const SESSION_KEY = "sdk source";
+
+export const EMPTY_DELIVERY: Delivery = { batch: batchOf([]), commit: async () => {} };
+
+/**
+ * The state shared by push and poll sources: buffered and unsettled messages, and the failure if any. It can outlive a
+ * consumer, in the route's session, while the route reconnects.
+ */
+export abstract class BufferedSource<Item> implements AsyncDisposable {
+  protected readonly buffer = new ReceiveBuffer<Item>();
+  protected readonly changed: Notifier;
+  protected readonly connection: Connection<unknown, unknown>;
+  /** Aborted when the source starts to close. */
+  protected readonly closing = new AbortController();
+  /** The context of the latest consumer. */
+  protected context: OpenContext;
+  protected failure: MqbError | undefined;
+  private readonly capabilities: Partial<InputCapabilities>;
+  private readonly unsettled = new Set<readonly Entry<Item>[]>();
+  private handlers: AckHandlers<Item> = {};
+  private reporter: StatusReporter | undefined;
+  private cancelRenewal: (() => void) | undefined;
+  private renewal: Promise<void> | undefined;
+  /** The end of input was reported although later commits may let more messages through. */
+  private endIsTentative = false;
+
+  constructor(
+    connection: Connection<unknown, unknown>,
+    context: OpenContext,
+    capabilities: Partial<InputCapabilities>,
+  ) {
+    this.connection = connection;
+    this.context = context;
+    this.capabilities = capabilities;
+    this.changed = new Notifier(context.clock);
+    connection.onFailure((error) => this.fail(error));
+  }
+
+  /** Reuses the source that the previous consumer left in the session if it still works, or else opens a new one. */
+  static async open<Item>(context: OpenContext, create: () => Promise<BufferedSource<Item>>): Promise<Consumer> {
+    const previous = context.session.get(SESSION_KEY) as BufferedSource<Item> | undefined;
+    let source = previous;
+    if (!source || source.failure) {
+      await previous?.disconnect();
+      source = await create();
+      if (previous) source.inherit(previous);
+    }
+    context.session.delete(SESSION_KEY);
+    return source.attach(context);
+  }
+
+  /** Waits until the buffer may have changed. Resolves with `true` if the server had nothing to deliver. */
+  protected abstract fill(max: number, signal: AbortSignal): Promise<boolean>;
+
+  /** Waits before the next `fill` after one that found nothing. */
+  protected abstract idle(signal: AbortSignal): Promise<void>;
+
+  /** Called after messages were taken from the buffer. */
+  protected taken(): void {}
+
+  /** Resolves when no more items can enter the buffer. */
+  protected async quiesce(): Promise<void> {}
+
+  /** Whether the source has failed or closed. */
+  protected get stopped(): boolean {
+    return this.failure !== undefined || this.closing.signal.aborted;
+  }
+
+  protected start(handlers: AckHandlers<Item>): void {
+    this.handlers = handlers;
+    this.reporter = new StatusReporter(handlers, this.connection.target, this.context.clock);
+    this.scheduleRenewal();
+  }
+
+  fail(error: unknown): void {
+    if (this.stopped) return;
+    this.failure = this.connection.classify(error);
+    this.changed.notify();
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.disconnect();
+    // Without acks the server cannot redeliver what is still buffered.
+    const lost = this.buffer.take(Infinity);
+    if (lost.length === 0) return;
+    const reason = `${lost.length} received messages were not delivered, and the source cannot redeliver them`;
+    const error = errors.CLOSED({ target: this.connection.target, reason });
+    const { accounting } = this.context;
+    accounting.receive(lost.length);
+    accounting.settle("dropped", lost.length);
+    accounting.drops?.add(lost[0]!.message.id, error, lost.length);
+  }
+
+  private readonly disconnect = once(async () => {
+    this.closing.abort(errors.CLOSED({ target: this.connection.target }));
+    this.changed.notify();
+    this.cancelRenewal?.();
+    await bestEffort(this.context.clock, CLOSE_STEP_MS, async () => {
+      await Promise.all([this.quiesce(), this.renewal]);
+      await this.handlers.close?.(this.handlers.ack ? this.buffer.take(Infinity).map(({ item }) => item) : []);
+    });
+    if (this.handlers.ack) this.buffer.take(Infinity);
+    await this.connection.release();
+  });
+
+  /** Takes over the messages that a failed source without acks had already received. */
+  private inherit(previous: BufferedSource<Item>): void {
+    const newer = this.buffer.take(Infinity);
+    for (const { item, message } of [...previous.buffer.take(Infinity), ...newer]) this.buffer.push(item, message);
+  }
+
+  private attach(context: OpenContext): Consumer {
+    this.context = context;
+    this.endIsTentative = false;
+    let closed = false;
+    return {
+      receive: (max, signal) => this.receive(max, signal, () => closed),
+      status: (): EndpointStatus => this.reporter!.status(this.failure),
+      close: once(async () => {
+        closed = true;
+        this.changed.notify();
+        if (this.redelivers) this.buffer.requeue([...this.unsettled].flat());
+        this.unsettled.clear();
+        if (!context.willReconnect() || (this.handlers.nack && this.handlers.ack)) return this[Symbol.asyncDispose]();
+        context.session.set(SESSION_KEY, this);
+        if (this.failure) await this.disconnect();
+      }),
+    };
+  }
+
+  private get redelivers(): boolean {
+    return (this.capabilities.redelivery ?? "none") !== "none";
+  }
+
+  private async receive(max: number, signal: AbortSignal, isClosed: () => boolean): Promise<Delivery> {
+    const { clock, draining } = this.context;
+    const startedAt = clock.monotonic();
+    const interrupted = (): boolean => signal.aborted || isClosed() || this.failure !== undefined;
+    const isWaiting = (): boolean => this.buffer.length === 0 && !interrupted();
+    while (isWaiting()) {
+      if (!(await this.fill(max, signal)) || !isWaiting()) continue;
+      if (draining && this.capabilities.bounded) {
+        const drained = await this.checkDrained(signal);
+        if (!isWaiting()) break;
+        this.endIsTentative = this.unsettled.size > 0;
+        if (drained || (this.endIsTentative && clock.monotonic() - startedAt >= WINDOW_IDLE_MS)) throw endOfInput();
+      }
+      await this.idle(signal);
+    }
+    if (isClosed()) return EMPTY_DELIVERY;
+    // Ack handles are invalid after a failure, and the server redelivers those messages.
+    if (this.failure && (this.handlers.ack || this.buffer.length === 0)) throw this.failure;
+    return this.buffer.length === 0 ? EMPTY_DELIVERY : this.deliver(max);
+  }
+
+  private async checkDrained(signal: AbortSignal): Promise<boolean> {
+    let drained: boolean | undefined;
+    void (async () => (await this.handlers.isDrained?.()) ?? true)().then(
+      (result) => {
+        drained = result;
+        this.changed.notify();
+      },
+      (error: unknown) => this.fail(error),
+    );
+    while (drained === undefined && this.buffer.length === 0 && !this.stopped && !signal.aborted)
+      await this.changed.wait(signal);
+    return drained ?? false;
+  }
+
+  private deliver(max: number): Delivery {
+    const entries = this.buffer.take(max);
+    this.unsettled.add(entries);
+    this.taken();
+    return {
+      batch: batchOf(entries.map(({ message }) => message)),
+      commit: (dispositions) => this.commit(entries, dispositions),
+    };
+  }
+
+  private async commit(entries: readonly Entry<Item>[], dispositions?: readonly Disposition[]): Promise<void> {
+    const { handlers, connection } = this;
+    // Wait for a renewal, because it may replace the handles that the ack needs.
+    while (this.renewal) await this.renewal;
+    if (!this.unsettled.has(entries)) throw errors.CLOSED({ target: connection.target });
+    if (this.failure && handlers.ack) throw this.failure;
+    this.unsettled.delete(entries);
+    const acked: Item[] = [];
+    const nacked: Entry<Item>[] = [];
+    const replies: [Item, Message][] = [];
+    for (const [i, entry] of entries.entries()) {
+      const disposition = dispositions?.[i];
+      if (disposition?.type === "nack") nacked.push(entry);
+      else acked.push(entry.item);
+      if (disposition?.type === "reply") replies.push([entry.item, disposition.message]);
+    }
+    if (nacked.length > 0 && !handlers.nack && this.redelivers) {
+      this.buffer.requeue(nacked);
+      this.changed.notify();
+    }
+    try {
+      if (replies.length > 0) await Promise.all(replies.map(async (reply) => await handlers.reply?.(...reply)));
+      if (acked.length > 0) await handlers.ack?.(acked);
+      if (nacked.length > 0) await handlers.nack?.(nacked.map(({ item }) => item));
+    } catch (error) {
+      this.fail(error);
+      // Let `close` requeue them.
+      if (handlers.ack) this.buffer.requeue(handlers.nack ? entries : entries.filter((one) => !nacked.includes(one)));
+      throw connection.classify(error);
+    }
+    if (this.endIsTentative) this.context.accounting.source.rereads += 1;
+  }
+
+  private scheduleRenewal(): void {
+    const { lease } = this.handlers;
+    if (!lease || this.stopped) return;
+    this.cancelRenewal = this.context.clock.timer(lease.renewEveryMs, () => {
+      const items = [...[...this.unsettled].flat(), ...this.buffer.peek()].map(({ item }) => item);
+      this.renewal = (async () => {
+        if (items.length > 0) await lease.renew(items);
+      })()
+        .catch((error: unknown) => {
+          const message = `failed to renew the lease of ${items.length} messages from ${this.connection.target}`;
+          this.context.log.warn(`${message}; they may be delivered twice`, { error });
+        })
+        .finally(() => {
+          this.renewal = undefined;
+          this.scheduleRenewal();
+        });
+    });
+  }
+}

@@ -1,0 +1,219 @@
+import {
+  type Consumer,
+  type Delivery,
+  type EndpointStatus,
+  endOfInput,
+  type InputCapabilities,
+  type MessageBatch,
+  type MqbError,
+  type OpenContext,
+} from "@mqb/core/plugin";
+import type {} from "@mqb/core/unstable";
+import { type Backoff, bestEffort, Notifier, once } from "../async.ts";
+import { CLOSE_STEP_MS, openWith } from "../connector/connection.ts";
+import { StatusReporter } from "../connector/status.ts";
+import type { Connection, ConnectorContext, RoleOptions, Source, StatusHandlers } from "../connector/types.ts";
+import { errors } from "../errors.ts";
+import { EMPTY_DELIVERY } from "./buffered-source.ts";
+import { Checkpointer } from "./checkpointer.ts";
+import { type PollInterval, pollBackoff } from "./poll.ts";
+
+/** Consecutive messages of a cursor source. */
+export interface Page {
+  /** May be empty, to advance the position past records that are skipped. */
+  readonly batch: MessageBatch;
+  /** Where to continue after this page. It is stored once the page and all earlier ones are acked. */
+  readonly position: string;
+  /** See `Delivery.unsafeRecycle`. */
+  readonly unsafeRecycle?: () => void;
+}
+
+/** An open cursor source. */
+export interface CursorReader extends StatusHandlers, PollInterval {
+  /**
+   * Reads at most `max` messages after a position. Calls never overlap. `after` is the position of the previous page,
+   * or an earlier one after a nack, in which case a reader that streams or prefetches must start over.
+   * @param after `undefined` for the beginning.
+   * @param signal Aborts when the source closes.
+   * @returns `undefined` if there are no messages now.
+   */
+  read(after: string | undefined, max: number, signal: AbortSignal): Promise<Page | undefined>;
+  /** Called after an empty read in a drain. Return `false` to keep polling. Default: `true`. */
+  isDrained?(): boolean;
+  /** Called after an empty read once everything is acked. Return `true` to complete the route, as a snapshot does. */
+  isFinished?(): boolean;
+  /** Limited to 900 ms. */
+  close?(): unknown;
+}
+
+export interface CursorSourceOptions<Config, Client>
+  extends RoleOptions<Config, InputCapabilities>,
+    Pick<Source<Config, Client>, "checkpoint" | "resume"> {
+  /** @param position The restored position, if any. */
+  open(context: ConnectorContext<Config, Client>, position: string | undefined): Promise<CursorReader>;
+}
+
+/**
+ * Creates a source that reads a log or a sorted table from a position. A nack rewinds to the last acked position.
+ * `checkpoint` makes the position survive a restart, and enables `mqb checkpoint`; `--resume` sets `cursor_id` unless
+ * `resume` is given. The capabilities default to `redelivery: "durable"` and `bounded: true`.
+ *
+ * @example
+ * cursorSource<Config, Client>({
+ *   capabilities: () => ({}),
+ *   checkpoint: (config, context) => storedCheckpoint({ key, source, open }, () => context.clock.now()),
+ *   open: async ({ client }) => ({
+ *     async read(after, max) {
+ *       const events = await client.list({ after, limit: max });
+ *       return events.length === 0 ? undefined : { batch: batchOf(events.map(toMessage)), position: events.at(-1).id };
+ *     },
+ *   }),
+ * });
+ */
+export function cursorSource<Config, Client>(options: CursorSourceOptions<Config, Client>): Source<Config, Client> {
+  return {
+    ...(options.checkpoint && { resume: resumeByCursorId }),
+    ...options,
+    capabilities: (config) => ({
+      redelivery: "durable",
+      bounded: true,
+      ...options.capabilities(config),
+      orderedCommit: true,
+    }),
+    open(config, context, connect) {
+      const open = async (opened: ConnectorContext<Config, Client>, connection: Connection<Config, Client>) => {
+        const checkpoint = options.checkpoint?.(config, context, async () => opened.client);
+        const checkpointer = new Checkpointer(checkpoint, context);
+        try {
+          const reader = await options.open(opened, await checkpointer.load());
+          return new CursorConsumer(reader, checkpointer, connection, context);
+        } catch (error) {
+          await bestEffort(context.clock, CLOSE_STEP_MS, () => checkpointer.close());
+          throw error;
+        }
+      };
+      return openWith(connect, context, open, (late) => late.close());
+    },
+  };
+}
+
+function resumeByCursorId(written: Readonly<Record<string, unknown>>, id: string | undefined): typeof written {
+  if (id !== undefined) return { cursor_id: id, ...written };
+  const { cursor_id: _id, checkpoint_store: _store, ...rest } = written;
+  return rest;
+}
+
+class CursorConsumer implements Consumer {
+  private readonly reader: CursorReader;
+  private readonly checkpointer: Checkpointer;
+  private readonly connection: Connection<unknown, unknown>;
+  private readonly context: OpenContext;
+  private readonly reporter: StatusReporter;
+  private readonly backoff: Backoff;
+  private readonly changed: Notifier;
+  private readonly closing = new AbortController();
+  /** The position after the last page that was read. */
+  private position: string | undefined;
+  /** Incremented by a nack, which invalidates the pages that were read before it. */
+  private epoch = 0;
+  private reading: Promise<void> | undefined;
+  /** The result of a read that no `receive` has taken yet. */
+  private result: { readonly page: Page | undefined } | undefined;
+  private failure: MqbError | undefined;
+
+  constructor(
+    reader: CursorReader,
+    checkpointer: Checkpointer,
+    connection: Connection<unknown, unknown>,
+    context: OpenContext,
+  ) {
+    this.reader = reader;
+    this.checkpointer = checkpointer;
+    this.connection = connection;
+    this.context = context;
+    this.position = checkpointer.acked;
+    this.reporter = new StatusReporter(reader, connection.target, context.clock);
+    this.backoff = pollBackoff(reader);
+    this.changed = new Notifier(context.clock);
+    connection.onFailure((error) => this.fail(error));
+  }
+
+  async receive(max: number, signal: AbortSignal): Promise<Delivery> {
+    while (!signal.aborted && !this.closing.signal.aborted) {
+      if (this.failure) throw this.failure;
+      const { result } = this;
+      this.result = undefined;
+      if (result?.page) return this.deliver(result.page);
+      if (result) await this.idle(signal);
+      else {
+        this.reading ??= this.read(max);
+        await this.changed.wait(signal);
+      }
+    }
+    return EMPTY_DELIVERY;
+  }
+
+  readonly close = once(async () => {
+    this.closing.abort(errors.CLOSED({ target: this.connection.target }));
+    this.changed.notify();
+    await bestEffort(this.context.clock, CLOSE_STEP_MS, () =>
+      Promise.all([this.checkpointer.close(), (async () => await this.reader.close?.())(), this.reading]),
+    );
+    await this.connection.release();
+  });
+
+  status(): EndpointStatus {
+    const status = this.reporter.status(this.failure);
+    return { ...status, details: { position: this.checkpointer.saved ?? null, ...status.details } };
+  }
+
+  private read(max: number): Promise<void> {
+    const { epoch } = this;
+    return (async () => await this.reader.read(this.position, max, this.closing.signal))()
+      .then(
+        (page) => {
+          if (epoch === this.epoch) this.result = { page };
+        },
+        (error: unknown) => this.fail(error),
+      )
+      .finally(() => {
+        this.reading = undefined;
+        this.changed.notify();
+      });
+  }
+
+  private async idle(signal: AbortSignal): Promise<void> {
+    if (this.context.draining && (this.reader.isDrained?.() ?? true)) throw endOfInput();
+    if (this.position === this.checkpointer.acked && this.reader.isFinished?.())
+      throw errors.FINISHED({ target: this.connection.target });
+    await this.changed.wait(signal, this.backoff.next());
+  }
+
+  private deliver({ batch, position, unsafeRecycle }: Page): Delivery {
+    const { epoch } = this;
+    this.position = position;
+    this.backoff.reset();
+    return {
+      batch,
+      ...(unsafeRecycle && { unsafeRecycle }),
+      commit: async (dispositions) => {
+        if (this.closing.signal.aborted) throw errors.CLOSED({ target: this.connection.target });
+        if (epoch !== this.epoch) return;
+        if (dispositions?.some(({ type }) => type === "nack")) this.rewind();
+        else await this.checkpointer.save(position);
+      },
+    };
+  }
+
+  private rewind(): void {
+    this.epoch += 1;
+    this.position = this.checkpointer.acked;
+    this.result = undefined;
+    this.changed.notify();
+  }
+
+  private fail(error: unknown): void {
+    if (!this.closing.signal.aborted) this.failure ??= this.connection.classify(error);
+    this.changed.notify();
+  }
+}

@@ -1,0 +1,106 @@
+import type { InputCapabilities, Message } from "@mqb/core/plugin";
+import { Backoff } from "../async.ts";
+import { openWith } from "../connector/connection.ts";
+import type { Connection, ConnectorContext, RoleOptions, Source } from "../connector/types.ts";
+import { type AckHandlers, BufferedSource } from "./buffered-source.ts";
+
+/** The delay after a poll that found nothing. */
+export interface PollInterval {
+  /** Milliseconds. Use 0 if `poll` blocks at the server. Default: 100. */
+  readonly intervalMs?: number | undefined;
+  /** If set, the delay doubles after each empty poll, up to this value. */
+  readonly maxIntervalMs?: number | undefined;
+}
+
+/** An open poll source. */
+export interface Poller<Item> extends AckHandlers<Item>, PollInterval {
+  /**
+   * Fetches about `max` items; extra ones are buffered. Calls never overlap. It may block at the server, because the
+   * result of a poll that outlasts its `receive` is kept for the next one.
+   * @param signal Aborts when the source closes.
+   */
+  poll(max: number, signal: AbortSignal): Promise<readonly Item[]>;
+}
+
+export interface PollSourceOptions<Config, Client, Item> extends RoleOptions<Config, InputCapabilities> {
+  open(context: ConnectorContext<Config, Client>): Promise<Poller<Item>>;
+  /** Converts an item. An error fails the source without acking the item. */
+  toMessage(item: Item, context: ConnectorContext<Config, Client>): Message;
+}
+
+export function pollBackoff({ intervalMs = 100, maxIntervalMs }: PollInterval): Backoff {
+  return new Backoff(intervalMs, maxIntervalMs);
+}
+
+/**
+ * Creates a source for a queue that is polled and whose messages are acknowledged individually.
+ *
+ * @example
+ * pollSource<Config, Client, Job>({
+ *   capabilities: () => ({ redelivery: "durable", orderedCommit: false, bounded: true }),
+ *   toMessage: (job) => new Message(job.body),
+ *   open: async ({ client, config }) => ({
+ *     poll: (max) => client.claim(config.queue, max),
+ *     ack: (jobs) => client.delete(jobs),
+ *     close: (unsettled) => client.release(unsettled),
+ *   }),
+ * });
+ */
+export function pollSource<Config, Client, Item>(
+  options: PollSourceOptions<Config, Client, Item>,
+): Source<Config, Client> {
+  const { toMessage: _toMessage, ...role } = options;
+  return {
+    ...role,
+    open(config, context, connect) {
+      const open = async (opened: ConnectorContext<Config, Client>, connection: Connection<Config, Client>) => {
+        const poller = await options.open(opened);
+        const source = new PollSource<Item>(connection, context, options.capabilities(config));
+        return source.use(poller, (item) => options.toMessage(item, opened));
+      };
+      return BufferedSource.open(context, () =>
+        openWith(connect, context, open, (late) => late[Symbol.asyncDispose]()),
+      );
+    },
+  };
+}
+
+class PollSource<Item> extends BufferedSource<Item> {
+  private fetch!: (max: number) => Promise<void>;
+  private backoff!: Backoff;
+  private polling: Promise<void> | undefined;
+
+  use(poller: Poller<Item>, toMessage: (item: Item) => Message): this {
+    this.backoff = pollBackoff(poller);
+    this.fetch = async (max) => {
+      for (const item of await poller.poll(max, this.closing.signal)) this.buffer.push(item, toMessage(item));
+    };
+    this.start(poller);
+    return this;
+  }
+
+  protected async fill(max: number, signal: AbortSignal): Promise<boolean> {
+    // A poll that began before this call may predate a nack, so its empty result proves nothing.
+    const isFresh = !this.polling;
+    const polling = (this.polling ??= this.fetch(max)
+      .catch((error: unknown) => this.fail(error))
+      .finally(() => {
+        this.polling = undefined;
+        this.changed.notify();
+      }));
+    await this.changed.wait(signal);
+    return isFresh && this.polling !== polling;
+  }
+
+  protected idle(signal: AbortSignal): Promise<void> {
+    return this.changed.wait(signal, this.backoff.next());
+  }
+
+  protected override taken(): void {
+    this.backoff.reset();
+  }
+
+  protected override async quiesce(): Promise<void> {
+    await this.polling;
+  }
+}
