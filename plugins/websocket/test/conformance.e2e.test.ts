@@ -17,6 +17,7 @@ for (const scheme of ["ws", "wss"]) {
   const relay = await Relay.start(secure);
   const client = secure ? { tls: { ca_file: ca } } : {};
   const listener = secure ? { tls: { ...identity, required: true } } : {};
+  const variant = secure && !process.env["MQB_TEST_NIGHTLY"] ? { subset: "smoke" as const } : {};
   afterAll(() => relay.stop());
   let places = 0;
 
@@ -26,6 +27,7 @@ for (const scheme of ["ws", "wss"]) {
       {
         plugin,
         endpoint: "websocket",
+        ...variant,
         config: { input: { url: "127.0.0.1:9" }, output: { url: "ws://127.0.0.1:9" } },
         fixture: {
           environmentFaults: { none: "pending" },
@@ -56,6 +58,7 @@ for (const scheme of ["ws", "wss"]) {
       {
         plugin,
         endpoint: "websocket",
+        ...variant,
         config: { output: { url: "ws://127.0.0.1:9" } },
         fixture: {
           environmentFaults: { none: "pending" },

@@ -100,6 +100,7 @@ testConnector(
   {
     plugin,
     endpoint: "postgres_cdc",
+    subset: "restart",
     config: { input: { url: SPARE, publication: "p" } },
     fixture: fixtureAt(SPARE, {
       waitTimeoutMs: 30_000,

@@ -12,6 +12,7 @@ for (const enable_nack of [true, false]) {
       {
         plugin: standard,
         endpoint: "memory",
+        ...(!enable_nack && !process.env["MQB_TEST_NIGHTLY"] && { subset: "smoke" as const }),
         config: { input: { url, enable_nack }, output: { url } },
         fixture: {
           environmentFaults: { none: "an open socket has no permissions, and the protocol cannot reject a frame" },

@@ -27,6 +27,7 @@ for (const input of WAYS) {
       {
         plugin: standard,
         endpoint: "memory",
+        ...(!input.enable_nack && !process.env["MQB_TEST_NIGHTLY"] && { subset: "smoke" as const }),
         config: place(input),
         fixture: {
           environmentFaults: { none: "an in-process topic has no permissions and cannot be removed" },
