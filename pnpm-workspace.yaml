@@ -24,6 +24,7 @@ catalog:
   "@changesets/cli": 2.31.1
   "@foxglove/wasm-zstd": 1.0.1
   "@gorules/zen-engine": 0.52.1
+  "@noble/ciphers": 2.4.0
   "@opentelemetry/api": 1.10.0
   "@opentelemetry/sdk-trace-base": 2.12.1
   "@photostructure/sqlite": 1.2.1
@@ -54,6 +55,7 @@ catalog:
   nats: 2.29.3
   re2js: 2.10.0
   snappy: 7.4.3
+  sodium-native: 5.1.0
   tsx: 4.23.15
   turbo: 2.11.11
   typescript: 7.0.2

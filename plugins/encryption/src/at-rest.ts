@@ -1,8 +1,8 @@
 import type { Decompressor } from "@mqb/codecs";
 import { InputQueue } from "@mqb/codecs";
 import type { AtRestCipher, AtRestEncryption } from "@mqb/formats";
-import type { Key } from "./cipher/key.ts";
-import { type SingleCipher, TAG_BYTES } from "./cipher/single.ts";
+import type { Key } from "./keys/key.ts";
+import { type Cipher, TAG_BYTES } from "./cipher.ts";
 import { headerOf, nonceBytes, parseHeader } from "./envelope.ts";
 import { errors } from "./errors.ts";
 import { checkKeys, type Keyring, openKeyring } from "./keys/keyring.ts";
@@ -24,14 +24,14 @@ class FrameCipher implements AtRestCipher {
   private readonly keyring: Keyring;
   private readonly header: Buffer;
   private readonly nonces: Nonces;
-  private readonly single: SingleCipher;
+  private readonly cipher: Cipher;
 
   constructor(keyring: Keyring) {
     const { cipher, own } = keyring;
     this.keyring = keyring;
     this.header = headerOf(1, cipher, own.idBytes);
     this.nonces = new Nonces(nonceBytes(cipher));
-    this.single = own.cipher(cipher);
+    this.cipher = own.cipher(cipher);
   }
 
   seal(bytes: Uint8Array): Buffer {
@@ -42,7 +42,7 @@ class FrameCipher implements AtRestCipher {
     frame.writeBigUInt64BE(BigInt(frame.length - LENGTH_BYTES));
     frame.set(header, LENGTH_BYTES);
     frame.set(nonces.bytes, nonceAt);
-    this.single.seal(nonces.bytes, NOTHING, bytes, frame, body);
+    this.cipher.seal(nonces.bytes, NOTHING, bytes, frame.subarray(body));
     nonces.advance();
     return frame;
   }
@@ -107,7 +107,7 @@ class FrameReader implements Decompressor {
     const body = header.size + nonceBytes(header.cipher);
     const bytes = Buffer.allocUnsafeSlow(envelope.length - header.least);
     const nonce = envelope.subarray(header.size, body);
-    if (key.cipher(header.cipher).open(nonce, NOTHING, envelope.subarray(body), bytes, 0)) return bytes;
+    if (key.cipher(header.cipher).open(nonce, NOTHING, envelope.subarray(body), bytes)) return bytes;
     throw errors.NOT_AUTHENTIC({ what, metadata: false });
   }
 }

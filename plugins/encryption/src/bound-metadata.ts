@@ -1,43 +1,33 @@
 import type { Metadata } from "@mqb/core/plugin";
 
-/**
- * The metadata that is authenticated with a payload, as bytes: for each key in the order of the list its length and itself,
- * then 0 when it is absent, or 1, the value's length and the value. Lengths are 32 bits, the highest byte first.
- */
+/** The metadata keys that are authenticated together with a payload. */
 export class BoundMetadata {
   private readonly keys: readonly { readonly name: string; readonly bytes: Buffer }[];
 
   constructor(names: readonly string[]) {
-    this.keys = names.map((name) => {
-      const bytes = Buffer.alloc(4 + Buffer.byteLength(name));
-      bytes.write(name, bytes.writeUInt32BE(bytes.length - 4));
-      return { name, bytes };
-    });
+    this.keys = names.map((name) => ({ name, bytes: withLength(name) }));
   }
 
-  /** How many bytes `write` writes. */
-  size(metadata: Metadata): number {
-    let size = 0;
+  /**
+   * The additional data of a version 2 envelope: `prefix` (header and nonce), then each key followed by 0 if it is
+   * absent, or by 1 and its value.
+   */
+  additionalData(prefix: Uint8Array, metadata: Metadata): Buffer {
+    const parts = [prefix];
     for (const { name, bytes } of this.keys) {
       const value = metadata.get(name);
-      size += bytes.length + 1;
-      if (value !== undefined) size += 4 + Buffer.byteLength(value);
+      parts.push(bytes, ...(value === undefined ? [ABSENT] : [PRESENT, withLength(value)]));
     }
-    return size;
+    return Buffer.concat(parts);
   }
+}
 
-  /** Returns the end of what was written. */
-  write(metadata: Metadata, into: Buffer, at: number): number {
-    for (const { name, bytes } of this.keys) {
-      into.set(bytes, at);
-      at += bytes.length;
-      const value = metadata.get(name);
-      into[at++] = value === undefined ? 0 : 1;
-      if (value === undefined) continue;
-      const length = into.write(value, at + 4);
-      into.writeUInt32BE(length, at);
-      at += 4 + length;
-    }
-    return at;
-  }
+const ABSENT = Buffer.of(0);
+const PRESENT = Buffer.of(1);
+
+/** UTF-8 with a 32-bit big-endian length prefix. */
+function withLength(text: string): Buffer {
+  const bytes = Buffer.allocUnsafe(4 + Buffer.byteLength(text));
+  bytes.write(text, bytes.writeUInt32BE(bytes.length - 4));
+  return bytes;
 }

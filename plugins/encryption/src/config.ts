@@ -20,10 +20,9 @@ export const encryptionSchema = z
         examples: [["tenant", "mqb.id"]],
       }),
     on_error: z.enum(["drop", "fail"]).nullish().meta({
-      default: "drop",
       "x-mqb-side": "input",
       description:
-        "Input: a payload that cannot be decrypted is logged, acknowledged and dropped, and the route ends as failed for it when it ends; or it ends the route at once, with the message unacknowledged.",
+        "Input: what happens to a payload that cannot be decrypted. `drop` logs, counts and acknowledges it; `fail` stops the route without acknowledging it. If unset, damaged payloads are dropped, but those that a wrong or missing key may explain stay at the source while the route retries.",
     }),
   })
   .meta({

@@ -1,64 +1,59 @@
-import {
-  ACK,
-  type Consumer,
-  type Delivery,
-  type Disposition,
-  type MiddlewareContext,
-  NACK,
-  scatter,
-} from "@mqb/core/plugin";
+import { ACK, type Consumer, type MiddlewareContext, NACK } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
-import type { Opener } from "./opener.ts";
+import { wrapConsumer } from "@mqb/sdk";
+import { errors } from "./errors.ts";
+import type { Opened, Opener } from "./opener.ts";
 
-export type DecryptionContext = Pick<MiddlewareContext<unknown>, "accounting">;
+/** `undefined` drops invalid messages, but not those that a wrong or missing key may have failed. */
+type OnError = "drop" | "fail" | undefined;
 
 /**
- * Around a consumer: decrypts what was received. What cannot be decrypted is dropped for good and acked at the source, or
- * ends the route unacked; what came before it is delivered first.
+ * Decrypts received messages. A message that stops the route is nacked together with the rest of its batch; the
+ * messages before it are delivered first.
  */
 export function decryptReceived(
   inner: Consumer,
   opener: Opener,
-  onError: "drop" | "fail",
-  { accounting }: DecryptionContext,
+  onError: OnError,
+  { accounting }: Pick<MiddlewareContext<unknown>, "accounting">,
 ): Consumer {
-  let failing: Error | undefined;
-  return {
-    close: () => inner.close(),
-    ...(inner.status ? { status: () => inner.status!() } : {}),
+  let pendingError: Error | undefined;
+  return wrapConsumer(inner, {
     async receive(max, signal) {
-      if (failing) throw failing;
+      if (pendingError) throw pendingError;
       const delivery = await inner.receive(max, signal);
       const { length } = delivery.batch;
       if (length === 0) return delivery;
-      const { batch, kept, failure } = opener.open(delivery.batch);
-      if (!kept) return { ...released(delivery), batch, commit: (dispositions) => delivery.commit(dispositions) };
-      if (onError === "fail") {
-        const before = leading(kept);
-        if (before.length === 0) throw failure!;
-        failing = failure!;
-        return {
-          batch: batch.select(before),
-          commit: (own) => delivery.commit(scatter<Disposition>(length, before, own, ACK, NACK)),
-        };
-      }
-      accounting.drop(length - batch.length, delivery.batch.id(leading(kept).length), failure);
+      const opened = opener.open(delivery.batch);
+      // Ids and metadata are still read from the received batch.
+      const recycle = delivery.unsafeRecycle ? { unsafeRecycle: () => delivery.unsafeRecycle!() } : {};
+      if (!opened.kept) return { ...recycle, batch: opened.batch, commit: (own) => delivery.commit(own) };
+
+      const gap = opened.kept.findIndex((index, position) => index !== position);
+      const firstFailed = gap < 0 ? opened.kept.length : gap;
+      const stop = stopOf(opened, firstFailed, onError);
+      if (stop?.index === 0) throw stop.error;
+      pendingError = stop?.error;
+      const end = stop?.index ?? length;
+      const kept = opened.kept.filter((index) => index < end);
+      if (kept.length < end) accounting.drop(end - kept.length, delivery.batch.id(firstFailed), opened.failure);
       return {
-        ...released(delivery),
-        batch,
-        commit: (own) => delivery.commit(own && scatter<Disposition>(length, kept, own, ACK, ACK)),
+        ...(stop ? {} : recycle),
+        batch: stop ? opened.batch.select(kept.map((_, position) => position)) : opened.batch,
+        commit(own) {
+          if (!own && !stop) return delivery.commit();
+          const dispositions = Array.from({ length }, (_, index) => (index < end ? ACK : NACK));
+          if (own) for (const [position, index] of kept.entries()) dispositions[index] = own[position]!;
+          return delivery.commit(dispositions);
+        },
       };
     },
-  };
+  });
 }
 
-/** Ids and metadata are read out of the batch that was received until nobody looks at this one any more. */
-function released(delivery: Delivery): Pick<Delivery, "unsafeRecycle"> {
-  return delivery.unsafeRecycle ? { unsafeRecycle: () => delivery.unsafeRecycle!() } : {};
-}
-
-/** The positions before the first one that is missing. */
-function leading(kept: Uint32Array): Uint32Array {
-  const gap = kept.findIndex((position, index) => position !== index);
-  return gap < 0 ? kept : kept.subarray(0, gap);
+/** Returns the first message that must stay at the source, if any. */
+function stopOf({ failure, mismatch }: Opened, firstFailed: number, onError: OnError): Opened["mismatch"] {
+  if (onError === "fail") return { index: firstFailed, error: failure! };
+  if (onError === "drop" || !mismatch) return undefined;
+  return { index: mismatch.index, error: errors.KEY_MISMATCH({}, { cause: mismatch.error }) };
 }

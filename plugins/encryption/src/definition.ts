@@ -1,11 +1,10 @@
 import { defineMiddleware, type OpenContext } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
-import { Bulk } from "./cipher/bulk.ts";
+import { wrapPublisher } from "@mqb/sdk";
 import { encryptionSchema } from "./config.ts";
 import { decryptReceived } from "./consumer.ts";
 import { checkKeys, openKeyring } from "./keys/keyring.ts";
 import { Opener } from "./opener.ts";
-import { encryptSent } from "./publisher.ts";
 import { Sealer } from "./sealer.ts";
 
 export const encryption = defineMiddleware({
@@ -14,18 +13,22 @@ export const encryption = defineMiddleware({
   unsafeBufferReuse: true,
   input(inner, settings, context) {
     const keyring = openKeyring(settings, context.baseDir);
-    const opener = new Opener(keyring, settings.authenticate_metadata ?? [], bulkOf(context));
-    return decryptReceived(inner, opener, settings.on_error ?? "drop", context);
+    const opener = new Opener(keyring, settings.authenticate_metadata ?? [], verifiedKeys(context));
+    return decryptReceived(inner, opener, settings.on_error ?? undefined, context);
   },
   output(inner, settings, context) {
-    const keyring = openKeyring(settings, context.baseDir);
-    const sealer = new Sealer(keyring, settings.authenticate_metadata ?? [], bulkOf(context));
-    return encryptSent(inner, sealer, context.below);
+    const sealer = new Sealer(openKeyring(settings, context.baseDir), settings.authenticate_metadata ?? []);
+    return wrapPublisher(inner, {
+      // The sink receives a different batch.
+      unsafePrepareSend: () => {},
+      send: async (batch, signal) => inner.send(sealer.seal(batch), signal),
+    });
   },
   check: (settings) => checkKeys(settings),
 });
 
-/** One for all routes of a bridge: its memory reserves address space. */
-function bulkOf(context: OpenContext): Bulk | undefined {
-  return context.local("encryption:bulk", () => ({ bulk: Bulk.make() })).bulk;
+/** The ids of the keys that have decrypted a message. They survive reconnects. */
+function verifiedKeys({ session }: OpenContext): Set<string> {
+  if (!session.has("verifiedKeys")) session.set("verifiedKeys", new Set());
+  return session.get("verifiedKeys") as Set<string>;
 }

@@ -1,5 +1,5 @@
-import type { CipherName } from "./cipher/key.ts";
-import { TAG_BYTES } from "./cipher/single.ts";
+import type { CipherName } from "./keys/key.ts";
+import { TAG_BYTES } from "./cipher.ts";
 
 /** Version 1 authenticates the payload alone, version 2 also the header and what the caller binds to it. */
 export type Version = 1 | 2;

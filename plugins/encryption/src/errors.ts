@@ -64,7 +64,12 @@ export const errors = defineErrors("MQB_ENCRYPTION", {
   NOT_AUTHENTIC: errorRow<OfEnvelope & { metadata: boolean }>({
     kind: "permanent",
     message: (p) =>
-      `${p.what} is not authentic: the key is another one, or it was changed${p.metadata ? ", or the metadata in authenticate_metadata" : ""}`,
+      `${p.what} failed authentication: the key is wrong, or the data${p.metadata ? " or the metadata in authenticate_metadata" : ""} was modified`,
+  }),
+  KEY_MISMATCH: errorRow<Record<string, never>>({
+    kind: "connection",
+    message: () => "a message cannot be decrypted with the configured keys and stays at the source",
+    hint: "check key, key_id, decrypt_keys and authenticate_metadata of the input; to discard such messages, set on_error: drop",
   }),
   FRAME_CUT: errorRow<{ source: string; offset: number; missing: number }>({
     kind: "permanent",

@@ -1,180 +1,110 @@
 import type { MessageBatch } from "@mqb/core/plugin";
 import { fieldsFrom, slabBatch } from "@mqb/core/unstable";
 import { BoundMetadata } from "./bound-metadata.ts";
-import { type Bulk, SMALL } from "./cipher/bulk.ts";
-import type { Key } from "./cipher/key.ts";
-import { BOUND_MAX } from "./cipher/layout.ts";
-import { loadMessages } from "./cipher/load.ts";
-import { TAG_BYTES } from "./cipher/single.ts";
 import { type Header, nonceBytes, parseHeader } from "./envelope.ts";
 import { errors } from "./errors.ts";
+import type { Key } from "./keys/key.ts";
 import type { Keyring } from "./keys/keyring.ts";
-import { additionalData } from "./sealer.ts";
 
 export interface Opened {
+  /** The decrypted messages. */
   readonly batch: MessageBatch;
-  /** The positions that `batch` holds; undefined = all. */
+  /** Their indices in the received batch, or `undefined` if all were decrypted. */
   readonly kept: Uint32Array | undefined;
-  /** Why the first of the others could not be decrypted. */
+  /** The cause of the first failure. */
   readonly failure: Error | undefined;
+  /** The first failure that the configuration may have caused, so that the message itself may be valid. */
+  readonly mismatch: { readonly index: number; readonly error: Error } | undefined;
+}
+
+interface Failure {
+  readonly index: number;
+  /** Lazy, because a wrong key fails every message. */
+  error(): Error;
+  /** Evaluated after the whole batch, because a later message may verify the key. */
+  isInvalidMessage(): boolean;
 }
 
 const WHAT = "the payload";
 const NOTHING = Buffer.alloc(0);
 
-/** Opens the payloads of batches: one slab out of one batch, no message made. */
+/** Decrypts the payloads of a batch into one buffer. */
 export class Opener {
   private readonly keys: readonly Key[];
   private readonly bound: BoundMetadata | undefined;
-  private readonly bulk: Bulk | undefined;
-  /** The header that was seen last, whose key is known: most of a batch have the same. */
-  private last: { readonly header: Header; readonly bytes: Buffer; readonly key: Key } | undefined;
+  private readonly verified: Set<string>;
 
-  /** `authenticate`: the metadata keys that are bound. `bulk` = undefined: message by message. */
-  constructor(keyring: Keyring, authenticate: readonly string[], bulk: Bulk | undefined) {
+  /**
+   * @param authenticate The metadata keys that are bound to each payload.
+   * @param verified The ids of the keys that have decrypted a message. The opener adds to it.
+   */
+  constructor(keyring: Keyring, authenticate: readonly string[], verified = new Set<string>()) {
     this.keys = keyring.all;
     this.bound = authenticate.length > 0 ? new BoundMetadata(authenticate) : undefined;
-    this.bulk = bulk;
+    this.verified = verified;
   }
 
   open(batch: MessageBatch): Opened {
-    const run = new Run(batch);
-    for (let index = 0; index < batch.length; ) {
-      const failure = this.look(batch, index);
-      if (failure) {
-        run.fail(failure);
-        index++;
-      } else index = this.openSome(batch, index, run);
-    }
-    return run.opened();
-  }
-
-  /** Makes `last` that of this message. Returns why it cannot be decrypted, where that can be told without trying. */
-  private look(batch: MessageBatch, index: number): (() => Error) | undefined {
-    const { unsafeSlab: slab } = batch;
-    const bytes = slab ? slab.bytes : batch.payload(index);
-    const start = slab ? slab.starts[index]! : 0;
-    const end = slab ? slab.ends[index]! : bytes.length;
-    if (this.isLast(bytes, start, end)) return undefined;
-    const header = parseHeader(bytes, start, end);
-    if (!header) return () => errors.NOT_SEALED({ what: WHAT });
-    const key = keyOf(this.keys, header);
-    if (!key) return () => unknownKey(WHAT, header);
-    if (header.version === 2 && !this.bound) return () => errors.METADATA_BOUND({ what: WHAT });
-    if (header.version === 1 && this.bound) return () => errors.METADATA_NOT_BOUND({ what: WHAT });
-    this.last = { header, key, bytes: Buffer.from(bytes.subarray(start, start + header.size)) };
-    return undefined;
-  }
-
-  private isLast(bytes: Uint8Array, start: number, end: number): boolean {
-    const { last } = this;
-    if (!last || end - start < last.header.least) return false;
-    const known = last.bytes;
-    for (let i = 0; i < known.length; i++) if (bytes[start + i] !== known[i]) return false;
-    return true;
-  }
-
-  /** Opens the message at `first`, which `last` is for, and those behind it that go with it; returns the position behind. */
-  private openSome(batch: MessageBatch, first: number, run: Run): number {
-    const { header, key } = this.last!;
-    const behind = this.bulk ? this.openLoaded(this.bulk, batch, first, run) : first;
-    if (behind > first) return behind;
-    const bytes = batch.payload(first);
-    const body = header.size + nonceBytes(header.cipher);
-    const clear = bytes.subarray(0, body);
-    const additional = this.bound ? additionalData(clear, this.bound, batch, first) : NOTHING;
-    const nonce = clear.subarray(header.size);
-    if (key.cipher(header.cipher).open(nonce, additional, bytes.subarray(body), run.out, run.at))
-      run.keep(first, run.at, bytes.length - body - TAG_BYTES);
-    else run.fail(() => this.notAuthentic());
-    return first + 1;
-  }
-
-  private openLoaded(bulk: Bulk, batch: MessageBatch, first: number, run: Run): number {
-    const { header, key } = this.last!;
-    const { unsafeSlab: slab } = batch;
-    const behind = loadMessages(bulk, batch, first, {
-      max: SMALL[header.cipher] + header.least,
-      grows: 0,
-      nonceAt: header.size,
-      bound: this.bound,
-      boundMax: BOUND_MAX[header.cipher],
-      takes: (index) =>
-        slab
-          ? this.isLast(slab.bytes, slab.starts[index]!, slab.ends[index]!)
-          : this.isLast(batch.payload(index), 0, batch.payload(index).length),
-    });
-    if (behind === first) return first;
-    const opened = bulk.open(header.cipher, key, this.bound !== undefined);
-    run.out.set(opened, run.at);
-    const base = run.at;
-    for (let index = first; index < behind; index++) {
-      const at = bulk.opened(index - first);
-      if (at < 0) run.fail(() => this.notAuthentic());
+    const bytes = Buffer.allocUnsafeSlow(batch.byteLength);
+    const starts = new Uint32Array(batch.length);
+    const ends = new Uint32Array(batch.length);
+    const indices = new Uint32Array(batch.length);
+    const failures: Failure[] = [];
+    let count = 0;
+    let at = 0;
+    for (let index = 0; index < batch.length; index++) {
+      const result = this.openOne(batch, index, bytes, at);
+      if (typeof result !== "number") failures.push(result);
       else {
-        const size = slab ? slab.ends[index]! - slab.starts[index]! : batch.payload(index).length;
-        run.keep(index, base + at, size - header.least);
+        starts[count] = at;
+        ends[count] = at += result;
+        indices[count++] = index;
       }
     }
-    return behind;
-  }
-
-  private notAuthentic(): Error {
-    return errors.NOT_AUTHENTIC({ what: WHAT, metadata: this.bound !== undefined });
-  }
-}
-
-/** What has come out of one batch so far. */
-class Run {
-  readonly out: Buffer;
-  /** Where the next payload is written to. */
-  at = 0;
-  private readonly batch: MessageBatch;
-  private readonly starts: Uint32Array;
-  private readonly ends: Uint32Array;
-  private readonly places: Uint32Array;
-  private count = 0;
-  private failure: Error | undefined;
-
-  constructor(batch: MessageBatch) {
-    this.batch = batch;
-    this.out = Buffer.allocUnsafeSlow(batch.byteLength);
-    this.starts = new Uint32Array(batch.length);
-    this.ends = new Uint32Array(batch.length);
-    this.places = new Uint32Array(batch.length);
-  }
-
-  keep(index: number, start: number, size: number): void {
-    this.starts[this.count] = start;
-    this.at = start + size;
-    this.ends[this.count] = this.at;
-    this.places[this.count++] = index;
-  }
-
-  /** An error is made of the first one only: with the wrong key every message fails. */
-  fail(reason: () => Error): void {
-    this.failure ??= reason();
-  }
-
-  opened(): Opened {
-    const { batch, count, failure } = this;
-    const kept = count < batch.length ? this.places.slice(0, count) : undefined;
-    const slab = {
-      bytes: this.out.subarray(0, this.at),
-      starts: kept ? this.starts.slice(0, count) : this.starts,
-      ends: kept ? this.ends.slice(0, count) : this.ends,
+    const kept = failures.length > 0 ? indices.subarray(0, count) : undefined;
+    const slab = { bytes: bytes.subarray(0, at), starts: starts.subarray(0, count), ends: ends.subarray(0, count) };
+    const mismatch = failures.find((failure) => !failure.isInvalidMessage());
+    return {
+      batch: slabBatch(slab, fieldsFrom(batch, kept), batch.shared),
+      kept,
+      failure: failures[0]?.error(),
+      mismatch: mismatch && { index: mismatch.index, error: mismatch.error() },
     };
-    return { batch: slabBatch(slab, fieldsFrom(batch, kept), batch.shared), kept, failure };
+  }
+
+  /** Writes one payload to `out` at `at` and returns its length. */
+  private openOne(batch: MessageBatch, index: number, out: Buffer, at: number): number | Failure {
+    const { bound, verified } = this;
+    const envelope = batch.payload(index);
+    const header = parseHeader(envelope, 0, envelope.length);
+    if (!header) return failure(index, () => errors.NOT_SEALED({ what: WHAT }), () => verified.size > 0);
+    const key = keyOf(this.keys, header);
+    if (!key) return failure(index, () => unknownKey(WHAT, header));
+    if (header.version === 2 && !bound) return failure(index, () => errors.METADATA_BOUND({ what: WHAT }));
+    if (header.version === 1 && bound) return failure(index, () => errors.METADATA_NOT_BOUND({ what: WHAT }));
+    const body = header.size + nonceBytes(header.cipher);
+    const additional = bound?.additionalData(envelope.subarray(0, body), batch.metadata(index)) ?? NOTHING;
+    const payload = out.subarray(at, at + envelope.length - header.least);
+    if (!key.cipher(header.cipher).open(envelope.subarray(header.size, body), additional, envelope.subarray(body), payload)) {
+      const error = (): Error => errors.NOT_AUTHENTIC({ what: WHAT, metadata: bound !== undefined });
+      return failure(index, error, () => verified.has(key.id));
+    }
+    verified.add(key.id);
+    return payload.length;
   }
 }
 
-/** The key that a header names. */
+function failure(index: number, error: () => Error, isInvalidMessage = (): boolean => false): Failure {
+  return { index, error, isInvalidMessage };
+}
+
+/** Returns the key that a header names. */
 export function keyOf(keys: readonly Key[], { id }: Header): Key | undefined {
   return keys.find((key) => key.idBytes.equals(id));
 }
 
 export function unknownKey(what: string, { id }: Header): Error {
-  // Foreign bytes: what is no name of a key may be anything.
+  // The bytes are untrusted and may be part of a plaintext payload.
   const text = id.toString("latin1");
   return errors.UNKNOWN_KEY({ what, id: /^[\w.:@/+=-]{1,64}$/.test(text) ? text : undefined });
 }

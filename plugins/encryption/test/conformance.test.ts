@@ -23,6 +23,7 @@ for (const cipher of CIPHERS) {
       { describe, it },
       {
         ...common,
+        config: { ...config, on_error: "drop" },
         plugin: { ...plugin, middlewares: { encryption: input } },
         filteredMessage: removed,
         inspectsMessages: authenticate_metadata.length > 0,

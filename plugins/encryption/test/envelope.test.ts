@@ -1,6 +1,5 @@
 import { describe, expect, it } from "vitest";
 import {
-  bulk,
   CIPHERS,
   KEY,
   linesOf,
@@ -23,15 +22,11 @@ describe.each(CIPHERS)("an envelope of %s", (cipher) => {
     ["a slab", linesOf],
     ["a list", listOf],
   ])("is opened to what was sealed, out of %s", (_, batchOf) => {
-    for (const by of [bulk, undefined]) {
-      const batch = sealer({ cipher }, by).seal(batchOf(contents)).batch;
-      for (const reader of [bulk, undefined]) {
-        const { batch: back, kept, failure } = opener({ cipher }, reader).open(batch);
+      const batch = sealer({ cipher }).seal(batchOf(contents));
+        const { batch: back, kept, failure } = opener({ cipher }).open(batch);
         expect(failure).toBeUndefined();
         expect(kept).toBeUndefined();
         expect(payloads(back).map((payload, index) => payload.equals(contents[index]!))).toEqual(SIZES.map(() => true));
-      }
-    }
   });
 
   it("has version, cipher, key id, nonce, ciphertext and tag", () => {
@@ -56,7 +51,7 @@ describe.each(CIPHERS)("an envelope of %s", (cipher) => {
 
   it("keeps ids and metadata of the message, and its place", () => {
     const batch = listOf(["a", "b"], new Map([["k", "v"]]));
-    const sealed = sealer({ cipher }).seal(batch).batch;
+    const sealed = sealer({ cipher }).seal(batch);
     expect(sealed.id(1)).toBe(batch.id(1));
     const { batch: back } = opener({ cipher }).open(sealed);
     expect([back.id(0), back.id(1)]).toEqual([batch.id(0), batch.id(1)]);
@@ -70,8 +65,7 @@ describe("rotation of keys", () => {
     const old = { cipher, key: OTHER_KEY, key_id: "2023" };
     const now: Options = { cipher, key: KEY, key_id: "2024", decrypt_keys: { "2023": OTHER_KEY } };
     const envelopes = ["a", "b", "c", "d"].map((text, i) => sealOne(text, i % 2 ? old : now));
-    for (const by of [bulk, undefined])
-      expect(texts(opener(now, by).open(listOf(envelopes)).batch)).toEqual(["a", "b", "c", "d"]);
+      expect(texts(opener(now).open(listOf(envelopes)).batch)).toEqual(["a", "b", "c", "d"]);
   });
 
   it("reads both ciphers, whichever the own one is", () => {

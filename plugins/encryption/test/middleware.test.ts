@@ -34,8 +34,42 @@ describe("on an input", () => {
     expect(source.commits.map((one) => one.dispositions)).toEqual([[ACK, ACK, NACK]]);
   });
 
-  it("a batch of which nothing is left says so, and is acked", async () => {
-    const { source, delivery } = await received(messages(), { key: OTHER_KEY });
+  it.each([
+    ["a wrong key", { key: OTHER_KEY }],
+    ["an unknown key id", { key_id: "other" }],
+    ["a different authenticate_metadata", { authenticate_metadata: ["tenant"] }],
+  ])("by default, %s is an environment fault and nothing is acked", async (_, more) => {
+    const { source, context, delivery } = await received(messages(), more);
+    await expect(delivery).rejects.toMatchObject({ code: "MQB_ENCRYPTION_KEY_MISMATCH", kind: "connection" });
+    expect(source.commits).toEqual([]);
+    expect(context.accounting.get("dropped")).toBe(0);
+  });
+
+  it.each([
+    ["is not configured", {}],
+    ["is configured wrongly", { decrypt_keys: { next: KEY } }],
+  ])("keeps messages at the source if the producer rotates to a key that %s", async (_, more) => {
+    const rotated = new Message(sealOne("c", { key_id: "next", key: OTHER_KEY }));
+    const { source, consumer, delivery } = await received([...messages(), rotated, new Message(sealOne("d"))], more);
+    const { batch, commit } = await delivery;
+    expect(texts(batch)).toEqual(["a", "b"]);
+    await commit();
+    expect(source.commits.map((one) => one.dispositions)).toEqual([[ACK, ACK, ACK, NACK, NACK]]);
+    await expect(consumer.receive(100, never)).rejects.toMatchObject({ kind: "connection" });
+  });
+
+  it("remembers across a reconnect that the key is correct", async () => {
+    const { context, delivery } = await received([new Message(sealOne("a"))]);
+    await delivery;
+    const source = new ScriptedConsumer();
+    source.push([new Message(sealOne("forged", { key: OTHER_KEY }))]);
+    const reopened = await encryption.input!(source, settings(), context);
+    expect((await reopened.receive(100, never)).batch.length).toBe(0);
+    expect(context.accounting.get("dropped")).toBe(1);
+  });
+
+  it("with on_error: drop, a wrong key drops and acks the whole batch", async () => {
+    const { source, delivery } = await received(messages(), { key: OTHER_KEY, on_error: "drop" });
     const { batch, commit } = await delivery;
     expect(batch.length).toBe(0);
     await commit();
@@ -92,30 +126,6 @@ describe("on an output", () => {
     const publisher = await encryption.output!(sink, settings(), fakeContext());
     expect(await publisher.send(listOf(["a", "b"]), never)).toBe(outcomes);
     expect(texts(opener().open(listOf(sent)).batch)).toEqual(["a", "b"]);
-  });
-
-  it.each([
-    ["is written over by the next one where the sink keeps nothing", true],
-    ["is left alone where the sink may keep it", false],
-  ])("the memory of a batch %s", async (_, unsafeBufferReuse) => {
-    const seen: ArrayBufferLike[] = [];
-    let failing = false;
-    const sink: Publisher = {
-      async send(batch) {
-        seen.push(batch.unsafeSlab!.bytes.buffer);
-        if (failing) throw new Error("no");
-        return undefined;
-      },
-      close: async () => {},
-    };
-    const publisher = await encryption.output!(sink, settings(), fakeContext({ below: { unsafeBufferReuse } }));
-    await publisher.send(listOf(["one"]), never);
-    await publisher.send(listOf(["two"]), never);
-    expect(seen[1] === seen[0]).toBe(unsafeBufferReuse);
-    failing = true;
-    await publisher.send(listOf(["three"]), never).catch(() => {});
-    await publisher.send(listOf(["four"]), never).catch(() => {});
-    expect(seen[3] === seen[2]).toBe(false);
   });
 
   it("an empty batch passes", async () => {

@@ -1,7 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { codeOf, inspectable } from "./inspecting.ts";
 import {
-  bulk,
   CIPHERS,
   KEY,
   linesOf,
@@ -24,16 +23,11 @@ const BOUND = { authenticate_metadata: ["tenant", "missing", "empty"] };
 
 /** Of whatever is wrong with it: nothing comes out, and what is said shows neither key nor payload. */
 function refused(envelope: Uint8Array, options: Options = {}, metadata?: ReadonlyMap<string, string>): string {
-  const [one, other] = [bulk, undefined].map((by) => {
-    const { batch, kept, failure } = opener(options, by).open(listOf([envelope], metadata));
-    const shown = inspectable(failure);
-    const told = [SECRET, KEY, OTHER_KEY, KEY_HEX].filter((secret) => shown.includes(secret));
-    return [codeOf(failure), batch.length, kept?.length, ...told].join();
-  });
-  expect(one).toBe(other);
-  const [code, ...more] = one!.split(",");
-  expect(more).toEqual(["0", "0"]);
-  return code!;
+  const { batch, kept, failure } = opener(options).open(listOf([envelope], metadata));
+  const shown = inspectable(failure);
+  expect([SECRET, KEY, OTHER_KEY, KEY_HEX].filter((secret) => shown.includes(secret))).toEqual([]);
+  expect([batch.length, kept?.length]).toEqual([0, 0]);
+  return codeOf(failure)!;
 }
 
 describe.each(CIPHERS)("an envelope of %s", (cipher) => {
@@ -148,12 +142,10 @@ it("takes out of a batch what cannot be opened, and nothing else", () => {
   bad[bad.length - 1]! ^= 1;
   const envelopes = [sealOne("a"), bad, sealOne("b"), Buffer.from("no envelope"), sealOne("c"), Buffer.alloc(0)];
   for (const batch of [listOf(envelopes), linesOf(envelopes)]) {
-    for (const by of [bulk, undefined]) {
-      const { batch: opened, kept, failure } = opener({}, by).open(batch);
+      const { batch: opened, kept, failure } = opener().open(batch);
       expect(texts(opened)).toEqual(["a", "b", "c"]);
       expect([...kept!]).toEqual([0, 2, 4]);
       expect([0, 1, 2].map((index) => opened.id(index))).toEqual([0, 2, 4].map((index) => batch.id(index)));
       expect(codeOf(failure)).toBe("MQB_ENCRYPTION_NOT_AUTHENTIC");
-    }
   }
 });

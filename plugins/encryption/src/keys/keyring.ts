@@ -1,7 +1,7 @@
 import type { Diagnostic } from "@mqb/core/plugin";
 import { isMqbError } from "@mqb/core/plugin";
-import { type CipherName, Key } from "../cipher/key.ts";
 import { errors } from "../errors.ts";
+import { type CipherName, Key } from "./key.ts";
 import { readKey } from "./key-text.ts";
 
 /** What says which keys there are, the same for payloads and for files. */
