@@ -77,7 +77,12 @@ export class Opener {
     const { bound, verified } = this;
     const envelope = batch.payload(index);
     const header = parseHeader(envelope, 0, envelope.length);
-    if (!header) return failure(index, () => errors.NOT_SEALED({ what: WHAT }), () => verified.size > 0);
+    if (!header)
+      return failure(
+        index,
+        () => errors.NOT_SEALED({ what: WHAT }),
+        () => verified.size > 0,
+      );
     const key = keyOf(this.keys, header);
     if (!key) return failure(index, () => unknownKey(WHAT, header));
     if (header.version === 2 && !bound) return failure(index, () => errors.METADATA_BOUND({ what: WHAT }));
@@ -85,7 +90,11 @@ export class Opener {
     const body = header.size + nonceBytes(header.cipher);
     const additional = bound?.additionalData(envelope.subarray(0, body), batch.metadata(index)) ?? NOTHING;
     const payload = out.subarray(at, at + envelope.length - header.least);
-    if (!key.cipher(header.cipher).open(envelope.subarray(header.size, body), additional, envelope.subarray(body), payload)) {
+    if (
+      !key
+        .cipher(header.cipher)
+        .open(envelope.subarray(header.size, body), additional, envelope.subarray(body), payload)
+    ) {
       const error = (): Error => errors.NOT_AUTHENTIC({ what: WHAT, metadata: bound !== undefined });
       return failure(index, error, () => verified.has(key.id));
     }

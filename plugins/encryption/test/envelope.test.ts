@@ -22,11 +22,11 @@ describe.each(CIPHERS)("an envelope of %s", (cipher) => {
     ["a slab", linesOf],
     ["a list", listOf],
   ])("is opened to what was sealed, out of %s", (_, batchOf) => {
-      const batch = sealer({ cipher }).seal(batchOf(contents));
-        const { batch: back, kept, failure } = opener({ cipher }).open(batch);
-        expect(failure).toBeUndefined();
-        expect(kept).toBeUndefined();
-        expect(payloads(back).map((payload, index) => payload.equals(contents[index]!))).toEqual(SIZES.map(() => true));
+    const batch = sealer({ cipher }).seal(batchOf(contents));
+    const { batch: back, kept, failure } = opener({ cipher }).open(batch);
+    expect(failure).toBeUndefined();
+    expect(kept).toBeUndefined();
+    expect(payloads(back).map((payload, index) => payload.equals(contents[index]!))).toEqual(SIZES.map(() => true));
   });
 
   it("has version, cipher, key id, nonce, ciphertext and tag", () => {
@@ -42,9 +42,7 @@ describe.each(CIPHERS)("an envelope of %s", (cipher) => {
     const one = sealer({ cipher });
     // Large ones go another way.
     const many = Array.from({ length: 3000 }, (_, i) => (i % 700 === 0 ? "x".repeat(20_000) : "x"));
-    const sealed = [one.seal(listOf(many)), one.seal(linesOf(many)), sealer({ cipher }).seal(listOf(many))].map(
-      ({ batch }) => batch,
-    );
+    const sealed = [one.seal(listOf(many)), one.seal(linesOf(many)), sealer({ cipher }).seal(listOf(many))];
     const nonces = sealed.flatMap(payloads).map(nonceOf);
     expect(new Set(nonces).size).toBe(9000);
   });
@@ -65,7 +63,7 @@ describe("rotation of keys", () => {
     const old = { cipher, key: OTHER_KEY, key_id: "2023" };
     const now: Options = { cipher, key: KEY, key_id: "2024", decrypt_keys: { "2023": OTHER_KEY } };
     const envelopes = ["a", "b", "c", "d"].map((text, i) => sealOne(text, i % 2 ? old : now));
-      expect(texts(opener(now).open(listOf(envelopes)).batch)).toEqual(["a", "b", "c", "d"]);
+    expect(texts(opener(now).open(listOf(envelopes)).batch)).toEqual(["a", "b", "c", "d"]);
   });
 
   it("reads both ciphers, whichever the own one is", () => {

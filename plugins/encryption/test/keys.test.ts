@@ -4,6 +4,7 @@ import file from "@mqb/file";
 import standard from "@mqb/standard";
 import { TempDir } from "@mqb/testkit";
 import { afterEach, describe, expect, it, vi } from "vitest";
+import { aes256Gcm } from "../src/cipher.ts";
 import plugin from "../src/index.ts";
 import { openKeyring } from "../src/keys/keyring.ts";
 import { codeOf, inspectable } from "./inspecting.ts";
@@ -75,9 +76,9 @@ describe("a key", () => {
     for (const content of [`${OTHER_KEY}\n`, bytes]) {
       await dir.write("key", content);
       const own = openKeyring({ cipher: "aes256gcm", key_id: "k", key: "${file:key}" }, dir.path).own;
-      const copied = Buffer.alloc(32);
-      own.copyTo(copied, 0);
-      expect(copied).toEqual(bytes);
+      const [nonce, none, tag] = [Buffer.alloc(12), Buffer.alloc(0), Buffer.alloc(16)];
+      own.cipher("aes256gcm").seal(nonce, none, none, tag);
+      expect(aes256Gcm(bytes).open(nonce, none, tag, none)).toBe(true);
     }
     expect(payloads(sealed)).toHaveLength(1);
     await dir.write("key", "AAAA");

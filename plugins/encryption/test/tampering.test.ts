@@ -1,17 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { codeOf, inspectable } from "./inspecting.ts";
-import {
-  CIPHERS,
-  KEY,
-  linesOf,
-  listOf,
-  type Options,
-  OTHER_KEY,
-  opener,
-  openOne,
-  sealOne,
-  texts,
-} from "./sealing.ts";
+import { CIPHERS, KEY, linesOf, listOf, type Options, OTHER_KEY, opener, openOne, sealOne, texts } from "./sealing.ts";
 
 const SECRET = "attack at dawn, 4711";
 const KEY_HEX = Buffer.from(KEY, "base64").toString("hex");
@@ -142,10 +131,10 @@ it("takes out of a batch what cannot be opened, and nothing else", () => {
   bad[bad.length - 1]! ^= 1;
   const envelopes = [sealOne("a"), bad, sealOne("b"), Buffer.from("no envelope"), sealOne("c"), Buffer.alloc(0)];
   for (const batch of [listOf(envelopes), linesOf(envelopes)]) {
-      const { batch: opened, kept, failure } = opener().open(batch);
-      expect(texts(opened)).toEqual(["a", "b", "c"]);
-      expect([...kept!]).toEqual([0, 2, 4]);
-      expect([0, 1, 2].map((index) => opened.id(index))).toEqual([0, 2, 4].map((index) => batch.id(index)));
-      expect(codeOf(failure)).toBe("MQB_ENCRYPTION_NOT_AUTHENTIC");
+    const { batch: opened, kept, failure } = opener().open(batch);
+    expect(texts(opened)).toEqual(["a", "b", "c"]);
+    expect([...kept!]).toEqual([0, 2, 4]);
+    expect([0, 1, 2].map((index) => opened.id(index))).toEqual([0, 2, 4].map((index) => batch.id(index)));
+    expect(codeOf(failure)).toBe("MQB_ENCRYPTION_NOT_AUTHENTIC");
   }
 });
