@@ -16,7 +16,7 @@ export const lintCodes = {
   MQB_LINT_SPLIT_WRITES: "several branches of a switch write to one table, which reorders its changes (a warning)",
   MQB_LINT_OTHER_SIDE: "a setting that works on the other side only (a note)",
   MQB_LINT_DEFEATED: "a setting loses its effect through a middleware (a warning)",
-  MQB_LINT_TEMPLATE: "a text that looks like a template stands where none is filled in (a warning)",
+  MQB_LINT_TEMPLATE: "a field that is not a template contains a template token (a warning) or `${env:…}` (an error)",
   MQB_LINT_CLEAR_SECRET: "a secret is written into the configuration (a note)",
   MQB_LINT_URL_PASSWORD: "a password in a URL has a character that ends it there (an error)",
   MQB_LINT_PLAIN_TRANSPORT: "a secret goes over the network unencrypted (a warning)",

@@ -1,4 +1,5 @@
 import type { Problem } from "@mqb/core";
+import { isLoopback } from "@mqb/net";
 import { isMap } from "@mqb/core/plugin";
 import { credentialsOf } from "./credentials.ts";
 import { problem } from "./lint.ts";
@@ -21,7 +22,6 @@ const PLAIN: Readonly<Record<string, string>> = {
 };
 const ENCRYPTED =
   /[?&](?:sslmode=(?:require|verify-ca|verify-full)|ssl-mode=(?:required|verify_ca|verify_identity)|(?:tls|ssl)=true)(?:&|$)/i;
-const LOOPBACK = /^(?:localhost|127(?:\.\d+){3}|\[::1\])$/i;
 /** What does not go to the server; of a seed, only signatures do. */
 const LOCAL = ["tls", "encryption", "nkey_seed"];
 
@@ -58,5 +58,5 @@ function plainUrl(part: Part): { readonly scheme: string; readonly host: string 
   if (ENCRYPTED.test(url)) return undefined;
   const authority = /^[^:]*:\/\/([^/?#]*)/.exec(url)![1]!;
   const host = /^(\[[^\]]*\]|[^:]*)/.exec(authority.slice(authority.lastIndexOf("@") + 1))![0];
-  return LOOPBACK.test(host) || host === "" ? undefined : { scheme, host };
+  return isLoopback(host) || host === "" ? undefined : { scheme, host };
 }

@@ -5,17 +5,29 @@ import { leavesOf, type Subject } from "./subject.ts";
 
 const TOKEN = /(?<!\$)\$\{(?:payload|metadata|message|gen|env|now):[^}]*\}/;
 
-/** A message template in a text that is taken as it is: in all fields without `x-mqb-template`. */
+const ENV_REFERENCE = /(?<!\$)\$\{env:[^}]*\}/;
+const SECRET_REFERENCE = /(?<!\$)\$\{(?:env|file):[^}]*\}/;
+
+/**
+ * Reports template tokens in fields without `x-mqb-template`. A reference to a variable or secret file is an error,
+ * because its literal text would become the password.
+ */
 export function template({ parts }: Subject): Problem[] {
   return parts.flatMap((part) =>
     leavesOf(part).flatMap(({ path, value, field, marks }) => {
-      const token = typeof value === "string" && field.types.size > 0 ? TOKEN.exec(value)?.[0] : undefined;
-      if (token === undefined || marks["template"] === true) return [];
+      if (typeof value !== "string" || field.types.size === 0 || marks["template"] === true) return [];
+      const reference = (field.isSecret ? SECRET_REFERENCE : ENV_REFERENCE).exec(value)?.[0];
+      const token = reference ?? TOKEN.exec(value)?.[0];
+      if (token === undefined) return [];
       const name = path.length === 0 ? "" : `"${formatPath(path)}" of `;
+      const at = [...part.path, ...path];
+      if (reference !== undefined) {
+        const variable = /^\$\{env:([A-Za-z_]\w*)\}$/.exec(reference)?.[1] ?? "NAME";
+        const message = `${name}"${part.name}" contains ${reference}, which only templates and encryption keys support`;
+        return [problem("error", "MQB_LINT_TEMPLATE", at, message, `write \${${variable}} for the variable`)];
+      }
       const message = `${name}"${part.name}" holds ${token}, but no template is filled in here, so it is used as written`;
-      const variable = /^\$\{env:([A-Za-z_]\w*)\}$/.exec(token)?.[1];
-      const hint = variable === undefined ? "write a fixed text" : `write \${${variable}} for the variable`;
-      return [problem("warning", "MQB_LINT_TEMPLATE", [...part.path, ...path], message, hint)];
+      return [problem("warning", "MQB_LINT_TEMPLATE", at, message, "write a fixed text")];
     }),
   );
 }

@@ -1,3 +1,4 @@
+import { maskSecret } from "./mask.ts";
 import { isSecretName, isSecretPair } from "./secret-names.ts";
 import { secretText } from "./secret-text.ts";
 import { passwordsIn, redactUri } from "./uri.ts";
@@ -27,6 +28,8 @@ export function createRedactor(): Redactor {
   let later: (() => readonly string[])[] = [];
   let ordered: readonly string[] | undefined = [];
   const add = (secret: string): void => {
+    // A reference to a secret is not a secret, and diagnostics have to quote it.
+    if (/^\$\{env:\w+\}$/.test(secret)) return;
     for (const form of formsOf(secret)) {
       if (form.length < SHORTEST || secrets.has(form)) continue;
       secrets.add(form);
@@ -60,7 +63,7 @@ export function createRedactor(): Redactor {
     // The longest first: one secret may be a part of another.
     ordered ??= [...secrets].sort((a, b) => b.length - a.length);
     let shown = text;
-    for (const secret of ordered) if (shown.includes(secret)) shown = shown.replaceAll(secret, "***");
+    for (const secret of ordered) if (shown.includes(secret)) shown = maskSecret(shown, secret);
     return redactUri(shown);
   };
   const json = (value: unknown): unknown => {

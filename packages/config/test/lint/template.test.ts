@@ -10,6 +10,14 @@ describe("a message template where none is filled in", () => {
     ]);
   });
 
+  it.each(['basic_auth: [u, "${env:PW}"]', 'basic_auth: [u, "${file:pw}"]', 'custom_headers: {a: "Bearer ${env:T}"}'])(
+    "is an error if it refers to a secret: %s",
+    (setting) => {
+      const lines = routeLines(`input: {static: x}, output: {http: {url: "https://h", ${setting}}}`);
+      expect(lines).toContainEqual(expect.stringMatching(/^error MQB_LINT_TEMPLATE /));
+    },
+  );
+
   it("gets the other spelling of a variable as a hint", () => {
     expect(routeLines('input: {mqtt: {url: "mqtt://localhost", client_id: "${env:ME}"}}')).toEqual([
       expect.stringMatching(/; write \$\{ME\} for the variable$/),
