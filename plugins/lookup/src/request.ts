@@ -3,6 +3,7 @@ import { type SlabFields, slabBatch } from "@mqb/core/unstable";
 import type { Template } from "@mqb/sdk";
 import { HTTP_STATUS } from "./answer.ts";
 import type { EntrySettings } from "./config.ts";
+import { compileHttpQuery, HttpPathTemplate } from "./http-target.ts";
 import type { Compile } from "./templates.ts";
 
 /**
@@ -14,13 +15,25 @@ const CONTENT_TYPE = "content-type";
 
 /** Makes the requests of one lookup out of messages. */
 export class Requests {
-  private readonly metadata: readonly (readonly [string, Template])[];
+  private readonly metadata: readonly (readonly [string, Pick<Template, "render"> | HttpPathTemplate])[];
+  private readonly path: HttpPathTemplate | undefined;
   private readonly payload: { readonly plain: Template; readonly json: Template } | undefined;
 
   /** Throws a `config` error for a malformed template. */
   constructor({ metadata, payload }: Pick<EntrySettings, "metadata" | "payload">, compile: Compile) {
-    this.metadata = Object.entries(metadata ?? {}).map(([key, text]) => [key, compile(text)]);
+    const path = metadata?.["http_path"];
+    if (path !== undefined) this.path = new HttpPathTemplate(path, compile);
+    this.metadata = Object.entries(metadata ?? {}).map(([key, text]) => {
+      if (key === "http_path") return [key, this.path!];
+      return [key, key === "http_query" ? compileHttpQuery(text, compile) : compile(text)];
+    });
     if (payload != null) this.payload = { plain: compile(payload), json: compile(payload, { json: true }) };
+  }
+
+  /** Returns the positions whose messages have every value that the request path needs. */
+  addressable(batch: MessageBatch, positions: Uint32Array): Uint32Array {
+    const { path } = this;
+    return path ? positions.filter((at) => path.resolves(batch, at)) : positions;
   }
 
   /** One request for each of these positions, in their order. No payload is copied, unless there is a template for it. */

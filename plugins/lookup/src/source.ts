@@ -1,6 +1,6 @@
 import { ACCEPTED, type Clock, type EndpointStatus, type MessageBatch, type Publisher } from "@mqb/core/plugin";
 import type { JsonPath } from "@mqb/json";
-import { type Answered, isFailure, Outcomes } from "./answer.ts";
+import { type Answered, isFailure, NOTHING, Outcomes } from "./answer.ts";
 import type { AnswerCache } from "./cache.ts";
 import { errors } from "./errors.ts";
 import type { FoundFields } from "./fields.ts";
@@ -123,7 +123,20 @@ export class Source {
     return answers;
   }
 
+  /** A message that lacks a value for the request path finds nothing, without a request. */
   private async request(
+    batch: MessageBatch,
+    positions: Uint32Array,
+    signal: AbortSignal,
+  ): Promise<readonly Answered[]> {
+    const addressable = this.setup.requests.addressable(batch, positions);
+    const answers = await this.requestAll(batch, addressable, signal);
+    if (addressable.length === positions.length) return answers;
+    let next = 0;
+    return Array.from(positions, (at) => (addressable[next] === at ? answers[next++]! : NOTHING));
+  }
+
+  private async requestAll(
     batch: MessageBatch,
     positions: Uint32Array,
     signal: AbortSignal,

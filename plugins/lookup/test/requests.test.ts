@@ -3,7 +3,7 @@ import { CollectingPublisher, fakeContext, fakePlugin, slabOf } from "@mqb/testk
 import { describe, expect, it, vi } from "vitest";
 import { lookupSchema } from "../src/config.ts";
 import plugin from "../src/index.ts";
-import { ASKED, Asked, batch, never, openOutput, type Written } from "./looking.ts";
+import { ASKED, Asked, batch, enriched, never, openOutput, type Written } from "./looking.ts";
 
 const INHERITED = new Map([
   ["kept", "1"],
@@ -35,6 +35,27 @@ describe("a request", () => {
     expect(request!.text()).toBe('{"a":1}');
     expect(request!.id).toBe(message.id);
     expect([...request!.metadata]).toEqual([["kept", "1"]]);
+  });
+
+  it.each([
+    ["http_path", "/users/${payload:id}", "../../admin", "/users/..%2F..%2Fadmin"],
+    ["http_path", "/users/${payload:id}", "x?role=admin#", "/users/x%3Frole%3Dadmin%23"],
+    ["http_path", "/users/${payload:id}", "%2e%2e", "/users/%252e%252e"],
+    ["http_path", "/${payload:id | base64}", "???", "/Pz8%2F"],
+    ["http_path", "/users?id=${payload:id}&lang=${payload:absent}", "1&role=admin", "/users?id=1%26role%3Dadmin&lang="],
+    ["http_path", "/files/${payload:id | raw}", "a/b", "/files/a/b"],
+    ["http_query", "id=${payload:id}", "1&role=ädmin", "id=1%26role%3D%C3%A4dmin"],
+  ])("percent-encodes message values in %s %s: %s", async (key, template, id, expected) => {
+    const request = await requestFor({ metadata: { [key]: template } }, new Message(JSON.stringify({ id })));
+    expect(request.metadata.get(key)).toBe(expected);
+  });
+
+  it("is not sent if a value in its path is missing or empty", async () => {
+    const asked = new Asked((request) => JSON.stringify(request.metadata.get("http_path")));
+    const config = { ...ASKED, metadata: { http_path: "/users/${payload:id}" } };
+    const results = await enriched(config, asked, "{}", '{"id":1}', '{"id":""}', '{"id":null}', '{"id":2}');
+    expect(results.map((text) => JSON.parse(text).user)).toEqual([null, "/users/1", null, null, "/users/2"]);
+    expect(asked.requests).toHaveLength(2);
   });
 
   it("has the metadata that the configuration gives it, made from the message", async () => {

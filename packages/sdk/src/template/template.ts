@@ -5,6 +5,11 @@ import { parseTemplate, type Segment, type Token } from "./token.ts";
 export interface TemplateOptions {
   /** Escapes message values for use inside a JSON string, except in tokens marked `| raw`. Default: false. */
   readonly json?: boolean;
+  /**
+   * Encodes each message value, except in tokens marked `| raw`. Returning undefined makes the value count as missing.
+   * Takes precedence over `json`.
+   */
+  readonly encode?: (value: string) => string | undefined;
   readonly clock: Clock;
   /** Values of `${env:…}`, read once at compile time. */
   readonly env: Readonly<Record<string, string | undefined>>;
@@ -86,6 +91,8 @@ export class Template {
       const { source } = segment;
       if (source.from === "payload" && !this.fields!.has(this.fieldOf[i]!)) return false;
       if (source.from === "metadata" && !batch.metadata(index).has(source.key)) return false;
+      const isEncoded = this.options.encode && (source.from === "payload" || source.from === "metadata");
+      if (isEncoded && this.value(segment, i, batch, index) === undefined) return false;
     }
     return true;
   }
@@ -112,7 +119,7 @@ export class Template {
       case "body": {
         if (!batch) return undefined;
         const payload = asBuffer(batch.payload(index));
-        if (filter === "base64") return payload.toString("base64");
+        if (filter === "base64") return this.fromMessage(payload.toString("base64"), undefined);
         return this.fromMessage(payload.toString("utf8"), filter);
       }
       case "uuid":
@@ -128,9 +135,12 @@ export class Template {
     }
   }
 
-  private fromMessage(value: string, filter: Token["filter"]): string {
-    if (filter === "base64") return Buffer.from(value).toString("base64");
-    return this.options.json && filter !== "raw" ? JSON.stringify(value).slice(1, -1) : value;
+  private fromMessage(value: string, filter: Token["filter"]): string | undefined {
+    if (filter === "raw") return value;
+    const { encode, json } = this.options;
+    const text = filter === "base64" ? Buffer.from(value).toString("base64") : value;
+    if (encode) return encode(text);
+    return json ? JSON.stringify(text).slice(1, -1) : text;
   }
 }
 
