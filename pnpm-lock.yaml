@@ -660,6 +660,9 @@ importers:
       '@mqb/codecs':
         specifier: workspace:*
         version: link:../../packages/codecs
+      '@mqb/kernel':
+        specifier: workspace:*
+        version: link:../../packages/kernel
       '@mqb/net':
         specifier: workspace:*
         version: link:../../packages/net

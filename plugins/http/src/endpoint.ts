@@ -3,13 +3,14 @@ import { checkHttp } from "./check.ts";
 import { openSink } from "./client/open.ts";
 import { probeHttp } from "./probe.ts";
 import { type HttpConfig, httpSchema } from "./schema.ts";
-import { openSource } from "./source/open.ts";
+import { openSource, reserveSource } from "./source/open.ts";
 
 export const http = defineEndpoint<HttpConfig>({
   description: "An HTTP server that takes requests as messages, or a client that sends messages as requests",
   schema: httpSchema,
   check: checkHttp,
   probe: probeHttp,
+  reserve: reserveSource,
   children: ({ stream_response_to: to }, side) =>
     side === "output" && to !== undefined ? [{ path: "stream_response_to", side: "output", endpoint: to }] : [],
   input: {

@@ -12,6 +12,8 @@ interface Answered {
 const answered = (p: Answered): string =>
   `${p.method} ${p.target} was answered with ${p.status}${p.body === "" ? "" : `: ${p.body}`}`;
 
+const CONTENT_TYPE_HINT = "set content-type in custom_headers to a type that the server accepts";
+
 /** Every error of the http endpoint. */
 export const errors = defineErrors("MQB_HTTP", {
   URL: errorRow<{ url: string; reason: string }>({
@@ -52,14 +54,28 @@ export const errors = defineErrors("MQB_HTTP", {
   }),
   GIVEN_UP: errorRow<{ target: string }>({
     kind: "retryable",
-    message: (p) => `the request to ${p.target} was given up: the route is stopping`,
+    message: (p) => `the request to ${p.target} was aborted`,
   }),
   BUSY: errorRow<Answered>({ kind: "retryable", message: answered }),
-  REFUSED: errorRow<Answered>({ kind: "permanent", message: answered }),
+  REFUSED: errorRow<Answered>({
+    kind: "permanent",
+    message: answered,
+    hint: (p) => (p.status === 415 ? CONTENT_TYPE_HINT : undefined),
+  }),
+  WRONG_TARGET: errorRow<Answered>({
+    kind: "connection",
+    message: answered,
+    hint: (p) => (p.status === 415 ? CONTENT_TYPE_HINT : "check the url and method of the output"),
+  }),
   CREDENTIALS: errorRow<Answered>({
+    kind: "connection",
+    message: (p) => `the server rejected the credentials: ${answered(p)}`,
+    hint: "check basic_auth and custom_headers",
+  }),
+  FORBIDDEN: errorRow<Answered>({
     kind: "retryable",
-    message: (p) => `the server refuses our credentials: ${answered(p)}`,
-    hint: "check basic_auth, custom_headers and what else identifies this client",
+    message: (p) => `the server denied the request: ${answered(p)}`,
+    hint: "check basic_auth and custom_headers, and the message's http_path and http_method",
   }),
   BAD_RESPONSE: errorRow<{ target: string; reason: string }>({
     kind: "permanent",

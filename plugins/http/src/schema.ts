@@ -68,7 +68,7 @@ export const httpSchema = z.strictObject({
   }),
   pass_through_status: field(z.boolean(), false, {
     description:
-      "Output: every status is an answer, also 404 or 500. Input: a failure that may pass is 502 instead of 500.",
+      "Output: every status is a reply, including 404 and 500. On either side: an HTTP input responds to a transient failure with 502 instead of 500.",
   }),
   receive_streamable: field(z.boolean(), false, {
     description: "Make messages of a body while it arrives: lines of NDJSON, events of an event stream, else chunks.",

@@ -244,7 +244,7 @@ describe("a server with TLS", () => {
     await using opened = await sink({ url: server.url, tls });
     const [outcome] = (await opened.end.send(one, forever()))!;
     const { error } = outcome as { error: MqbError };
-    expect(error).toMatchObject({ code, kind: "config", message: expect.stringContaining(named) });
+    expect(error).toMatchObject({ code, kind: "connection", message: expect.stringContaining(named) });
   });
 
   it("is spoken to whatever its certificate says, where that is asked for", async () => {
@@ -261,7 +261,7 @@ describe("a server with TLS", () => {
     });
     await using opened = await sink({ url: server.url.replace("http:", "https:"), tls: { ca_file: pem.ca } });
     const [outcome] = (await opened.end.send(one, forever()))!;
-    expect((outcome as { error: MqbError }).error).toMatchObject({ code: "MQB_TLS_NOT_TLS", kind: "config" });
+    expect((outcome as { error: MqbError }).error).toMatchObject({ code: "MQB_TLS_NOT_TLS", kind: "connection" });
     expect(asked).toEqual([]);
   });
 

@@ -104,6 +104,21 @@ describe("routes that share a listener", () => {
     await two.stop();
   });
 
+  it("respond with 503 for a route whose output has not connected yet", async () => {
+    await using set = await routes({ one: { path: "/x" } });
+    await using unreachable = await stub(() => {});
+    // Opening this output fails until the port is free.
+    const output = { reader: { http: { url: `127.0.0.1:${unreachable.port}` } } };
+    const input = { http: { url: `127.0.0.1:${set.port}`, path: "/y" } };
+    const two = set.bridge.route("two", { input, output, startup_timeout_ms: 0 } as never, { unreachable: "keep" });
+    expect(await two.start()).toBe("connecting");
+    await set.all[0]!.start();
+    expect(await ask(`${set.url}/y`)).toMatchObject({ status: 503, headers: { "retry-after": "1" } });
+    expect((await ask(`${set.url}/z`)).status).toBe(404);
+    await two.stop();
+    expect((await ask(`${set.url}/y`)).status).toBe(404);
+  });
+
   it("close it together, and it can be opened again at once", async () => {
     await using set = await routes({ one: {} });
     await set.all[0]!.start();

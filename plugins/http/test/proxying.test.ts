@@ -39,7 +39,7 @@ describe("a route from http to http", () => {
     const gone = await answering(() => {});
     await gone[Symbol.asyncDispose]();
     const output = { http: { url: gone.url, pass_through_status: true } };
-    await using proxy = await listening({ pass_through_status: true }, output);
+    await using proxy = await listening({}, output);
     expect(await ask(proxy.url)).toMatchObject({ status: 502 });
     expect(await ask(proxy.url)).toMatchObject({ status: 502 });
     expect(proxy.route.status().reconnects).toBe(0);
@@ -117,7 +117,7 @@ describe("a sink that throttles or refuses", () => {
     const dispositions = source.commits[0]!.dispositions!;
     expect(dispositions.map(({ type }) => type)).toEqual(["reply", "nack", "reply"]);
     expect(route.status()).toMatchObject({ accounting: { dropped: 0, nacked: 1 } });
-    expect(route.status().error).toContain("refuses our credentials");
+    expect(route.status().error).toContain("rejected the credentials");
     await route.stop();
   });
 

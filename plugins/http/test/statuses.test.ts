@@ -18,7 +18,8 @@ describe("an answer", () => {
     const classes: Record<string, number[]> = {
       replied: [200, 201, 202, 204, 299],
       retryable: [408, 425, 429, 500, 502, 503, 504, 599],
-      permanent: [300, 301, 304, 307, 400, 404, 405, 409, 410, 413, 415, 422, 451, 501, 505],
+      permanent: [304, 400, 409, 413, 422, 451],
+      connection: [300, 301, 307, 308, 401, 402, 403, 404, 405, 406, 407, 410, 415, 421, 426, 501, 505],
     };
     for (const [wanted, statuses] of Object.entries(classes)) {
       const batch = batchOf(statuses.map((status) => new Message(String(status))));
@@ -29,20 +30,36 @@ describe("an answer", () => {
         if (outcome.type === "failed") {
           expect(String(outcome.error)).toContain(String(statuses[i]));
           expect(String(outcome.error)).not.toContain("secret");
-          expect(isExhausted(outcome.error)).toBe(false);
+          expect(isExhausted(outcome.error)).toBe(wanted === "connection");
         }
       });
     }
   });
 
-  it("that refuses credentials is no fault of the message: a dlq takes it, without one it goes back", async () => {
-    await using server = await answering((_, body, response) => response.writeHead(Number(body.toString())).end());
-    await using opened = await sink({ url: server.url });
-    const outcomes = (await opened.end.send(batchOf([new Message("401"), new Message("403")]), forever()))!;
-    for (const outcome of outcomes) {
-      expect(errorOf(outcome)).toMatchObject({ code: "MQB_HTTP_CREDENTIALS", kind: "retryable", exhausted: true });
-      expect(errorOf(outcome).message).toContain("refuses our credentials");
-    }
+  it.each([
+    [404, { http_path: "/other" }, "permanent"],
+    [404, { http_query: "id=9" }, "permanent"],
+    [308, { http_path: "/other" }, "permanent"],
+    [404, { http_path: "/base", http_query: "", http_method: "PUT" }, "connection"],
+    [405, { http_method: "PUT" }, "permanent"],
+    [415, { "Content-Type": "text/csv" }, "permanent"],
+    [403, { http_path: "/admin" }, "retryable"],
+    [407, { http_path: "/other" }, "retryable"],
+  ])("with status %i for a message with %o is a %s error", async (status, metadata, kind) => {
+    await using server = await answering((_, __, response) => response.writeHead(status).end());
+    await using opened = await sink({ url: `${server.url}/base` });
+    const [outcome] = (await opened.end.send(batchOf([new Message("x", new Map(Object.entries(metadata)))]), forever()))!;
+    expect(errorOf(outcome).kind).toBe(kind);
+  });
+
+  it.each([
+    ["too large", {}, "x".repeat(200)],
+    ["not decodable", { "content-encoding": "gzip" }, "not gzip"],
+  ])("with status 503 stays retryable when its body is %s", async (_, headers, body) => {
+    await using server = await answering((_, __, response) => response.writeHead(503, headers).end(body));
+    await using opened = await sink({ url: server.url, max_body_bytes: 100, compression: "gzip" });
+    const [outcome] = (await opened.end.send(batchOf([new Message("x")]), forever()))!;
+    expect(errorOf(outcome)).toMatchObject({ code: "MQB_HTTP_BUSY", kind: "retryable" });
   });
 
   it("that redirects is not followed, and the error says where to", async () => {

@@ -189,6 +189,7 @@ function compareRequests(place: string, got: Buffer, recorded: Buffer): void {
     delete headers["connection"];
     delete headers["host"];
   }
+  if (theirs.body.startsWith("{")) theirs.headers["content-type"] ??= "application/json";
   if (LENGTH_OF_EMPTY_BODY.has(place)) theirs.headers["content-length"] = "0";
   expect(ours.first, place).toBe(theirs.first);
   expect(ours.headers, place).toEqual(theirs.headers);

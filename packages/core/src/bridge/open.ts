@@ -56,6 +56,11 @@ export async function openConsumer(resolved: ResolvedEndpoint, scope: OpenScope)
   return await wrapped(transport, middlewares.toReversed(), "input", scope, wrap);
 }
 
+/** Calls `EndpointDefinition.reserve` of a source, if it has one. */
+export function reserveInput(resolved: ResolvedEndpoint, scope: OpenScope): void {
+  resolved.definition.reserve?.(resolved.config, contextFor(resolved, "input", scope));
+}
+
 /** Opens a sink with its middlewares: the first entry of the list is next to the transport. */
 export async function openPublisher(resolved: ResolvedEndpoint, scope: OpenScope): Promise<Publisher> {
   const { definition, config, middlewares } = resolved;

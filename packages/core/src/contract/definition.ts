@@ -114,6 +114,11 @@ export interface EndpointDefinition<C = unknown> {
    * slot. `sequence` calls it for its later phases. Idempotent.
    */
   pin?(config: C, context: OpenContext): Promise<void>;
+  /**
+   * Called for a route's input before the output is opened. A listener uses it to respond "unavailable" instead of "not
+   * found" until `open`. Does no I/O; keep the reservation in `context.session`.
+   */
+  reserve?(config: C, context: OpenContext): void;
   /** Lists the nested endpoints, so that they are validated too. */
   children?(config: C, side: Side, references: References): readonly ChildEndpoint[];
   /** Validates rules that the schema cannot express. May read local files, but must not use the network. */

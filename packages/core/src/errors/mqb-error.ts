@@ -4,7 +4,7 @@
  * - `permanent`: the message is invalid. It is dead-lettered, or else logged, counted and dropped. From `receive`, it
  *   fails the route.
  * - `connection`: an environment fault that would fail any message, such as a lost connection or a revoked permission.
- *   The message is nacked, never dead-lettered, and the route reconnects with backoff.
+ *   The message is nacked and the route reconnects with backoff. `dlq` takes it only if the error is `exhausted`.
  * - `config`: the configuration is invalid. The route fails, unless it was reopening an endpoint.
  * - `end`: the source has finished or the sink accepts no more. The route completes.
  */
@@ -16,7 +16,7 @@ export interface MqbErrorOptions {
   readonly cause?: unknown;
   /** A remedy for the user. */
   readonly hint?: string;
-  /** Retries are exhausted, so `dlq` treats the error as permanent. */
+  /** Retries are exhausted or futile: `dlq` takes the message. Without a `dlq` it is nacked, never dropped. */
   readonly exhausted?: boolean;
   /** The retry delay requested by the server, in milliseconds. */
   readonly retryAfterMs?: number;

@@ -1,5 +1,5 @@
 import { closeEndpoint } from "../bridge/close.ts";
-import { type BridgeScope, type OpenScope, openConsumer, openPublisher, resolveToOpen } from "../bridge/open.ts";
+import { type BridgeScope, type OpenScope, openConsumer, openPublisher, reserveInput, resolveToOpen } from "../bridge/open.ts";
 import type { Consumer, EndpointStatus, Publisher } from "../contract/endpoint.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { describeError } from "../errors/mqb-error.ts";
@@ -78,6 +78,7 @@ export class Connection {
       this.lifetime.abort(coreErrors.START_TIMEOUT(params, lastError === undefined ? {} : { cause: lastError }));
     });
     try {
+      reserveInput(plan.input, this.scope);
       // Open the output first, so that nothing is consumed while it is unavailable.
       this.publisher = await openPublisher(plan.output, this.scope);
       const policy = this.settings.onHandlerError;

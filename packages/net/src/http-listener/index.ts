@@ -3,7 +3,7 @@
 export { parseListenAddress } from "./address.ts";
 export { errors as listenerErrors } from "./errors.ts";
 export type { Listener } from "./listener.ts";
-export { type ListenContext, type ListenOptions, openListener } from "./open.ts";
+export { type ListenContext, type ListenOptions, openListener, reserveMount } from "./open.ts";
 export type { Mount, MountHandle, Request, Response, ServerProtocol } from "./protocol.ts";
 export { respond, respondEarly } from "./respond.ts";
 export { closeEmitter, isDisconnected, needsDrain, setIdleTimeout } from "./response-state.ts";

@@ -1,7 +1,7 @@
 import type { Clock, Logger } from "@mqb/core/plugin";
 import { type Address, formatAddress } from "../address.ts";
 import { errors } from "./errors.ts";
-import { Mounts } from "./mounts.ts";
+import type { Mounts } from "./mounts.ts";
 import type { Mount, MountHandle, Request, Response, UpgradeHandler } from "./protocol.ts";
 import { respondEarly } from "./respond.ts";
 import { HttpServer, type ServerSettings } from "./server.ts";
@@ -9,6 +9,8 @@ import { HttpServer, type ServerSettings } from "./server.ts";
 export interface ListenerSettings extends ServerSettings {
   readonly address: Address;
   readonly upgrades: boolean;
+  /** Outlives the listener, so that routes can reserve a path while nothing listens. */
+  readonly mounts: Mounts;
   /** Settings that must be equal in all routes that share the listener, by field name. */
   readonly sharedSettings: Readonly<Record<string, unknown>>;
 }
@@ -18,13 +20,14 @@ export class Listener {
   readonly settings: ListenerSettings;
   /** The route that opened the listener. */
   readonly route: string;
-  private readonly mounts = new Mounts();
+  private readonly mounts: Mounts;
   private readonly server: HttpServer;
   private readonly watchers = new Set<(error: unknown) => void>();
 
   private constructor(settings: ListenerSettings, route: string, context: { clock: Clock; log: Logger }) {
     this.settings = settings;
     this.route = route;
+    this.mounts = settings.mounts;
     this.server = new HttpServer(settings, context.clock, {
       request: this.dispatch,
       upgrade: settings.upgrades ? this.upgrade : undefined,

@@ -7,13 +7,15 @@ export type MountMatch =
   | { readonly allow: readonly string[] }
   | undefined;
 
+export type MountKey = Pick<Mount, "route" | "path" | "method">;
+
 const ANY = "*";
 
 /** The mounts of one listener, by path and method; the most specific one wins. */
 export class Mounts {
   private readonly paths = new Map<string, Map<string, Mount>>();
   private readonly anyPath = new Map<string, Mount>();
-  /** Placeholders of reconnecting routes. Clients would treat a 404 as permanent. */
+  /** Placeholders of connecting routes. Clients would treat a 404 as permanent. */
   private readonly closed = new Set<Mount>();
 
   get size(): number {
@@ -32,8 +34,13 @@ export class Mounts {
     return undefined;
   }
 
+  /** Adds a placeholder unless the path and method are in use. The returned function removes it. */
+  reserve(mount: MountKey): () => void {
+    return this.methodsOf(mount.path).has(mount.method ?? ANY) ? () => {} : this.remove(mount);
+  }
+
   /** Replaces the mount with a placeholder. The returned function removes the placeholder if it is still present. */
-  remove({ route, path, method }: Mount): () => void {
+  remove({ route, path, method }: MountKey): () => void {
     const placeholder: Mount = { route, path, method, request: () => {} };
     this.methodsOf(path).set(method ?? ANY, placeholder);
     this.closed.add(placeholder);

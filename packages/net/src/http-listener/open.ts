@@ -1,10 +1,11 @@
 import type { OpenContext, Shared } from "@mqb/core/plugin";
-import { formatAddress } from "../address.ts";
+import { type Address, formatAddress } from "../address.ts";
 import type { TlsConfig } from "../config.ts";
 import { readTls } from "../material.ts";
 import { parseListenAddress } from "./address.ts";
 import { errors } from "./errors.ts";
 import { Listener } from "./listener.ts";
+import { type MountKey, Mounts } from "./mounts.ts";
 import type { ServerProtocol } from "./protocol.ts";
 
 /** The part of `OpenContext` that a listener needs, so that a host can open one outside a route. */
@@ -47,7 +48,7 @@ export async function openListener(options: ListenOptions, context: ListenContex
     const reusePort = options.reusePortVariable !== undefined && sharesPort(options.reusePortVariable);
     const { protocol } = options;
     return Listener.open(
-      { address, sharedSettings, tls, protocol, headTimeoutMs, reusePort, upgrades },
+      { address, sharedSettings, tls, protocol, headTimeoutMs, reusePort, upgrades, mounts: mountsAt(address, context) },
       context.route,
       context,
     );
@@ -62,6 +63,18 @@ export async function openListener(options: ListenOptions, context: ListenContex
     throw errors.SETTINGS_CONFLICT({ address: formatAddress(address), route: context.route, other, field });
   }
   return shared;
+}
+
+/**
+ * Makes the listener at `url` respond to a path with 503 instead of 404 until a route mounts it. Opens no socket.
+ * @returns A function that cancels the reservation.
+ */
+export function reserveMount(url: string, mount: MountKey, context: Pick<ListenContext, "local">): () => void {
+  return mountsAt(parseListenAddress(url), context).reserve(mount);
+}
+
+function mountsAt(address: Address, { local }: Pick<ListenContext, "local">): Mounts {
+  return address.port === 0 ? new Mounts() : local(`http mounts ${formatAddress(address)}`, () => new Mounts());
 }
 
 /** Listeners on port 0 are never shared. */

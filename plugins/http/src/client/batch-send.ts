@@ -1,9 +1,10 @@
 import { CODINGS, codingsOf, TooLarge } from "@mqb/codecs/content-encoding";
-import { ACCEPTED, failed, type MessageBatch, type Outcome, replied } from "@mqb/core/plugin";
+import { ACCEPTED, failed, type MessageBatch, MqbError, type Outcome, replied } from "@mqb/core/plugin";
 import { tlsFailure } from "@mqb/net";
 import { type BodySink, ClientExchange, type ExchangeEvents, ResponseTooLarge } from "@mqb/net/http-client";
 import { codeOfSystem, errors, reasonOf } from "../errors.ts";
-import { judgeStatus } from "./judge.ts";
+import { markBadGateway } from "../wire/bad-gateway.ts";
+import { classifyStatus, type Overrides } from "./classify.ts";
 import type { HttpPublisher } from "./publisher.ts";
 import { ReplySource } from "./response.ts";
 import { StreamedAnswer } from "./streamed-answer.ts";
@@ -14,6 +15,7 @@ const SAFE_AGAIN: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS", "PUT"
 /** The server closed a connection that was kept, while a request was on its way. */
 const CUT: ReadonlySet<string> = new Set(["ECONNRESET", "EPIPE", "UND_ERR_SOCKET"]);
 
+const NO_BODY = new Uint8Array(0);
 const ARGUMENT: ReadonlySet<string> = new Set(["UND_ERR_INVALID_ARG", "UND_ERR_NOT_SUPPORTED"]);
 
 /** The requests of one batch. One promise for all of them. */
@@ -64,13 +66,14 @@ export class BatchSend implements ExchangeEvents {
     if (!stream || !isGood) return undefined;
     const done = (outcome: Outcome): void => this.landed(exchange, outcome);
     const { batch, signal } = this;
-    const { clock } = this.publisher;
+    const { clock, dropped } = this.publisher;
     return new StreamedAnswer(exchange, {
       batch,
       stream,
       limit: maxAnswerBytes,
       signal,
       clock,
+      dropped,
       shown: target.shown,
       done,
     });
@@ -93,7 +96,8 @@ export class BatchSend implements ExchangeEvents {
       (plain) => this.answered(exchange, plain, true),
       (error: unknown) => {
         const reason = error instanceof TooLarge ? error.message : `it cannot be decompressed: ${reasonOf(error)}`;
-        this.landed(exchange, failed(errors.BAD_RESPONSE({ target: target.shown, reason }, { cause: error })));
+        const failure = this.statusError(exchange, NO_BODY);
+        this.landed(exchange, failed(failure ?? errors.BAD_RESPONSE({ target: target.shown, reason }, { cause: error })));
       },
     );
   }
@@ -167,11 +171,9 @@ export class BatchSend implements ExchangeEvents {
   }
 
   private answered(exchange: ClientExchange, body: Uint8Array, wasDecoded: boolean): void {
-    const { status, headers, index, method } = exchange;
-    const { passThroughStatus, target, stream } = this.publisher.settings;
-    const answered = { method, target: this.shown(exchange), status, headers, body };
-    const error = passThroughStatus ? undefined : judgeStatus(answered, this.publisher.clock.now());
-    if (error) this.trouble = `${target.shown} answers with ${status}`;
+    const { status, headers, index } = exchange;
+    const { stream } = this.publisher.settings;
+    const error = this.statusError(exchange, body);
     if (error) {
       this.landed(exchange, failed(error));
       return;
@@ -180,8 +182,28 @@ export class BatchSend implements ExchangeEvents {
       this.landed(exchange, ACCEPTED);
       return;
     }
-    const request = { batch: this.batch, index };
+    const request = { batch: this.batch, index, dropped: this.publisher.dropped };
     this.landed(exchange, replied(new ReplySource(request, status, headers, body, wasDecoded).message()));
+  }
+
+  private statusError(exchange: ClientExchange, body: Uint8Array): MqbError | undefined {
+    const { status, headers, method } = exchange;
+    const { passThroughStatus, target } = this.publisher.settings;
+    if (status < 300 || passThroughStatus) return undefined;
+    this.trouble = `${target.shown} responded with ${status}`;
+    const response = { method, target: this.shown(exchange), status, headers, body };
+    return classifyStatus(response, this.overrides(exchange), this.publisher.clock.now());
+  }
+
+  private overrides({ index, method, path }: ClientExchange): Overrides {
+    const { settings } = this.publisher;
+    const metadata = this.batch.metadata(index);
+    return {
+      path: path !== settings.target.path,
+      method: method !== settings.method,
+      accept: settings.headers.comesFrom(metadata, "accept"),
+      contentType: settings.headers.comesFrom(metadata, "content-type"),
+    };
   }
 
   private coded(exchange: ClientExchange, error: unknown): unknown {
@@ -189,11 +211,14 @@ export class BatchSend implements ExchangeEvents {
     if (error === this.stop || codeOfSystem(error)?.startsWith("MQB_")) return error;
     const shown = target.shown;
     const reason = reasonOf(error);
-    if (error instanceof ResponseTooLarge) return errors.BAD_RESPONSE({ target: shown, reason }, { cause: error });
+    if (error instanceof ResponseTooLarge) {
+      return this.statusError(exchange, NO_BODY) ?? errors.BAD_RESPONSE({ target: shown, reason }, { cause: error });
+    }
     if (isArgument(error)) return errors.BAD_REQUEST({ target: shown, reason }, { cause: error });
     this.trouble = `${shown}: ${reason}`;
     const wrong = target.secure ? tlsFailure(error, new URL(target.origin).host, tls) : undefined;
-    if (wrong) return wrong;
+    // A certificate can expire or be replaced while the route runs, so the route retries instead of failing.
+    if (wrong) return new MqbError(wrong.code, "connection", wrong.message, { cause: error, ...(wrong.hint ? { hint: wrong.hint } : {}) });
     const row = exchange.status === 0 ? errors.UNREACHABLE : errors.BROKEN_OFF;
     return row({ target: shown, reason }, { cause: error });
   }
@@ -213,6 +238,7 @@ export class BatchSend implements ExchangeEvents {
   }
 
   private settle(index: number, outcome: Outcome): void {
+    if (outcome.type === "failed" && this.publisher.settings.passThroughStatus) markBadGateway(outcome.error);
     this.outcomes[index] = outcome;
     this.open -= 1;
     if (this.open === 0) {

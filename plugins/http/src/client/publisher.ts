@@ -13,7 +13,7 @@ export class HttpPublisher implements Publisher {
   readonly settings: SinkSettings;
   readonly clock: Clock;
   private readonly pool: Shared<Dispatcher>;
-  private readonly dropped: DroppedHeaders;
+  readonly dropped: DroppedHeaders;
   private readonly flights = new Set<ClientExchange>();
   private readonly sends = new Set<BatchSend>();
   private readonly lookMs: number;
@@ -43,12 +43,13 @@ export class HttpPublisher implements Publisher {
 
   status(): EndpointStatus {
     const { trouble } = this;
+    const { details } = this.dropped;
     return {
       healthy: !this.closing && trouble === undefined,
       target: this.settings.target.shown,
       pending: this.flights.size,
       ...(trouble === undefined ? {} : { error: trouble }),
-      ...(this.dropped.count > 0 ? { details: { dropped_headers: this.dropped.count } } : {}),
+      ...(details.dropped_headers ? { details } : {}),
     };
   }
 

@@ -1,4 +1,5 @@
 import type { MessageBatch, Metadata } from "@mqb/core/plugin";
+import { MAX_JSON_DEPTH, scanJsonValue, skipJsonBlank } from "@mqb/kernel";
 import type { DroppedHeaders } from "../wire/dropped-headers.ts";
 import {
   encodeValue,
@@ -38,6 +39,7 @@ export class RequestHeaders {
   private readonly names: ReadonlySet<string>;
   private readonly idempotencyHeader: string | undefined;
   private readonly dropped: DroppedHeaders;
+  private readonly jsonStack = new Uint8Array(MAX_JSON_DEPTH);
 
   constructor({ fixed, idempotencyHeader }: HeaderSettings, dropped: DroppedHeaders) {
     this.fixed = fixed.flat();
@@ -49,14 +51,22 @@ export class RequestHeaders {
   of(batch: MessageBatch, index: number, more: readonly (readonly [string, string])[]): string[] {
     const metadata = batch.metadata(index);
     const { idempotencyHeader } = this;
-    if (metadata.size === 0 && idempotencyHeader === undefined && more.length === 0) return this.fixed as string[];
     const headers = this.fixed.slice();
     this.addMetadata(headers, metadata, more);
+    // A forwarded HTTP message keeps the headers that it had.
+    if (!metadata.has(VERSION) && !hasName(headers, "content-type") && isJsonDocument(batch.payload(index), this.jsonStack)) {
+      headers.push("content-type", "application/json");
+    }
     if (idempotencyHeader !== undefined && !hasName(headers, idempotencyHeader)) {
       headers.push(idempotencyHeader, batch.id(index));
     }
     for (const [name, value] of more) headers.push(name, value);
     return headers;
+  }
+
+  /** Whether the value of a header comes from this metadata. `name` is in lower case. */
+  comesFrom(metadata: Metadata, name: string): boolean {
+    return !this.names.has(name) && [...metadata.keys()].some((key) => key.toLowerCase() === name);
   }
 
   private addMetadata(headers: string[], metadata: Metadata, more: readonly (readonly [string, string])[]): void {
@@ -69,6 +79,14 @@ export class RequestHeaders {
       else headers.push(name, value);
     }
   }
+}
+
+/** Whether a payload is a JSON object or array. Scalars are more likely plain text. */
+function isJsonDocument(payload: Uint8Array, stack: Uint8Array): boolean {
+  const start = skipJsonBlank(payload, 0, payload.length);
+  if (payload[start] !== 0x7b && payload[start] !== 0x5b) return false;
+  const end = scanJsonValue(payload, start, payload.length, stack);
+  return end >= 0 && skipJsonBlank(payload, end, payload.length) === payload.length;
 }
 
 /** `headers` = names and values in turn. */

@@ -1,6 +1,7 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { Message, type MessageBatch, type MessageId, type MessageSource, type Metadata } from "@mqb/core/plugin";
-import { SOURCE_PREFIX, STATUS, VERSION } from "../wire/headers.ts";
+import type { DroppedHeaders } from "../wire/dropped-headers.ts";
+import { decodeValue, SOURCE_PREFIX, STATUS, VERSION } from "../wire/headers.ts";
 
 /** An answer as a message with the id of its request. Its metadata is made when somebody asks for it. */
 export class ReplySource implements MessageSource {
@@ -10,9 +11,10 @@ export class ReplySource implements MessageSource {
   private readonly headers: IncomingHttpHeaders;
   private readonly body: Uint8Array;
   private readonly wasDecoded: boolean;
+  private readonly dropped: DroppedHeaders;
 
   constructor(
-    request: { readonly batch: MessageBatch; readonly index: number },
+    request: { readonly batch: MessageBatch; readonly index: number; readonly dropped: DroppedHeaders },
     status: number,
     headers: IncomingHttpHeaders,
     body: Uint8Array,
@@ -20,6 +22,7 @@ export class ReplySource implements MessageSource {
   ) {
     this.batch = request.batch;
     this.index = request.index;
+    this.dropped = request.dropped;
     this.status = status;
     this.headers = headers;
     this.body = body;
@@ -39,7 +42,7 @@ export class ReplySource implements MessageSource {
   }
 
   metadata(): Metadata {
-    const metadata = responseMetadata(this.status, this.headers);
+    const metadata = responseMetadata(this.status, this.headers, this.dropped);
     if (this.wasDecoded) {
       metadata.delete("content-encoding");
       metadata.delete("content-length");
@@ -49,12 +52,15 @@ export class ReplySource implements MessageSource {
 }
 
 /** The headers of an answer, a repeated one by its last value, but every cookie in a line of its own. */
-export function responseMetadata(status: number, headers: IncomingHttpHeaders): Map<string, string> {
+export function responseMetadata(status: number, headers: IncomingHttpHeaders, dropped: DroppedHeaders): Map<string, string> {
   const metadata = new Map<string, string>();
   for (const [name, value] of Object.entries(headers)) {
     if (value === undefined || name.startsWith(SOURCE_PREFIX)) continue;
-    if (typeof value === "string") metadata.set(name, value);
-    else metadata.set(name, name === "set-cookie" ? value.join("\n") : (value.at(-1) ?? ""));
+    const values = typeof value === "string" ? [value] : value;
+    const text = name === "set-cookie" ? values.join("\n") : (values.at(-1) ?? "");
+    if (name !== "set-cookie" && values.some((one) => one !== text)) dropped.repeated(name);
+    // undici decodes header bytes as Latin-1.
+    metadata.set(name, decodeValue(text) ?? text);
   }
   metadata.set(VERSION, "HTTP/1.1");
   metadata.set(STATUS, String(status));

@@ -20,6 +20,7 @@ import {
   type StreamFormat,
   type StreamItem,
 } from "../stream/splitter.ts";
+import type { DroppedHeaders } from "../wire/dropped-headers.ts";
 import { responseMetadata } from "./response.ts";
 
 export interface StreamSetup {
@@ -30,6 +31,7 @@ export interface StreamSetup {
   readonly limit: number;
   readonly signal: AbortSignal;
   readonly clock: Clock;
+  readonly dropped: DroppedHeaders;
   /** The server, as errors name it. */
   readonly shown: string;
   readonly done: (outcome: Outcome) => void;
@@ -64,7 +66,7 @@ export class StreamedAnswer implements BodySink {
     this.splitter = createSplitter(format, setup.limit);
     const asked = setup.batch.metadata(index);
     this.id = setup.batch.id(index).replaceAll("-", "");
-    const metadata = responseMetadata(status, headers);
+    const metadata = responseMetadata(status, headers, setup.dropped);
     metadata.set("correlation_id", asked.get("correlation_id") ?? this.id);
     metadata.set("http_stream_id", this.id);
     metadata.set("http_stream_format", format);

@@ -66,14 +66,25 @@ export function methodOf(metadata: Metadata, configured: string, target: Target)
 /**
  * Path and query that a message asks for, in a form that every server reads as those: nothing in it can name another
  * host. `http_path` replaces the path and query of the URL, `http_query` the query.
+ * @throws A `permanent` error for a `.` or `..` segment, with which a message could leave a path prefix.
  */
-export function pathOf(metadata: Metadata, { path: configured }: Target): string {
+export function pathOf(metadata: Metadata, { path: configured, shown }: Target): string {
   const path = metadata.get(PATH);
   const query = metadata.get(QUERY);
   if (path === undefined && query === undefined) return configured;
   const given = path === undefined || path === "" ? configured.replace(/\?.*$/s, "") : `/${path.replace(/^\/+/, "")}`;
+  if (path !== undefined && hasDotSegment(given)) {
+    const reason = `http_path ${JSON.stringify(path.replace(/\?.*$/s, "").slice(0, 80))} contains a "." or ".." segment`;
+    throw errors.BAD_REQUEST({ target: shown, reason });
+  }
   const whole = query === undefined || query === "" ? given : `${given}${given.includes("?") ? "&" : "?"}${query}`;
   return NEEDS_ENCODING.test(whole) ? encode(whole) : whole;
+}
+
+/** Servers and proxies differ in whether they decode, accept backslashes or strip `;` parameters before resolving dots. */
+function hasDotSegment(target: string): boolean {
+  const path = target.replace(/\?.*$/s, "").replace(/%(?:2e|2f|3b|5c)/gi, decodeURIComponent);
+  return /[/\\]\.\.?(?:[/\\;]|$)/.test(path);
 }
 
 /** Percent signs are left alone: they are taken as encoded already. */

@@ -3,6 +3,7 @@ import type { Codings } from "@mqb/codecs/content-encoding";
 import { asBuffer, kindOf, type Message } from "@mqb/core/plugin";
 import type { Request, Response } from "@mqb/net/http-listener";
 import { isDisconnected, respond } from "@mqb/net/http-listener";
+import { isBadGateway } from "../wire/bad-gateway.ts";
 import { type HeadOptions, replyHead } from "./reply-head.ts";
 import type { SourceSettings } from "./settings.ts";
 import { wantedCoding } from "./wanted-coding.ts";
@@ -51,7 +52,7 @@ export class Answers {
 
   /** The failure may pass, and the client is told. */
   passes(error: unknown): boolean {
-    if (error === undefined || !this.settings.passThroughStatus) return false;
+    if (error === undefined || !(this.settings.passThroughStatus || isBadGateway(error))) return false;
     return ["retryable", "connection"].includes(kindOf(error, "retryable"));
   }
 

@@ -88,7 +88,7 @@ export class Exchange implements Entry, MessageSource {
   }
 
   metadata(): Metadata {
-    return (this.pairs ??= requestMetadata(this.request, this.tls));
+    return (this.pairs ??= requestMetadata(this.request, this.tls, this.parts.dropped));
   }
 
   accepted(): void {

@@ -1,6 +1,6 @@
 import { Codings } from "@mqb/codecs/content-encoding";
 import type { Consumer, OpenContext } from "@mqb/core/plugin";
-import { openListener } from "@mqb/net/http-listener";
+import { openListener, reserveMount } from "@mqb/net/http-listener";
 import type { HttpConfig } from "../schema.ts";
 import { DroppedHeaders } from "../wire/dropped-headers.ts";
 import { Answers } from "./answers.ts";
@@ -9,18 +9,29 @@ import { sourceSettings } from "./settings.ts";
 import { checkStreamable } from "./streamable.ts";
 import { TlsFacts } from "./tls-facts.ts";
 
+const MOUNT = "http mount";
+
+/** Reserves the route's path on a shared listener while its output is still connecting. */
+export function reserveSource(config: HttpConfig, context: OpenContext): void {
+  if (context.session.has(MOUNT)) return;
+  const mount = { route: context.route, path: mountPath(config.path), method: config.method?.toUpperCase() };
+  const cancel = reserveMount(config.url, mount, context);
+  context.session.set(MOUNT, { [Symbol.asyncDispose]: async () => cancel() });
+}
+
 /** Listens, or joins the listener that is there, and takes the requests of one path and method. */
 export async function openSource(config: HttpConfig, context: OpenContext): Promise<Consumer> {
   checkStreamable(config);
   const settings = sourceSettings(config);
   const codings = new Codings();
-  const dropped = new DroppedHeaders("an answer", context);
+  const dropped = new DroppedHeaders("a response", context);
   const lost = (count: number): void => {
     const text = `${count} request(s) that were answered with 202 are lost: fire_and_forget does not wait for the route`;
     context.log.warn(text, { route: context.route });
   };
   const answers = new Answers(settings, codings, dropped.add);
-  const consumer = new HttpConsumer({ settings, codings, answers, clock: context.clock, tls: new TlsFacts(), lost });
+  const { clock } = context;
+  const consumer = new HttpConsumer({ settings, codings, answers, clock, tls: new TlsFacts(), lost, dropped });
   const shared = await openListener(
     {
       url: config.url,
@@ -38,7 +49,7 @@ export async function openSource(config: HttpConfig, context: OpenContext): Prom
   try {
     const place = listener.mount({ route: context.route, path, method, request: consumer.take }, consumer.failed);
     // While the route reconnects, its path is not unknown.
-    context.session.set("http place", { [Symbol.asyncDispose]: async () => place.remove() });
+    context.session.set(MOUNT, { [Symbol.asyncDispose]: async () => place.remove() });
     consumer.attach({
       target: targetOf(listener.address, path, method),
       address: listener.address,

@@ -1,6 +1,6 @@
 import type { Request } from "@mqb/net/http-listener";
+import type { DroppedHeaders } from "../wire/dropped-headers.ts";
 import {
-  addHeader,
   decodeValue,
   isSensitive,
   METHOD,
@@ -11,6 +11,11 @@ import {
   VERSION,
 } from "../wire/headers.ts";
 import type { TlsFact } from "./tls-facts.ts";
+
+const COOKIE_SEPARATORS: ReadonlyMap<string, string> = new Map([
+  ["cookie", "; "],
+  ["set-cookie", "\n"],
+]);
 
 /** Said by the listener, so that a header of the name is not taken. */
 const OWN: ReadonlySet<string> = new Set([
@@ -32,10 +37,10 @@ const OWN: ReadonlySet<string> = new Set([
  * The metadata of a request: its headers in lower case and what it asked for. A header that came several times counts by its
  * last value; one whose value is no text is left out. Credentials stand where no sink writes them.
  */
-export function requestMetadata(request: Request, tls: TlsFact | undefined): Map<string, string> {
+export function requestMetadata(request: Request, tls: TlsFact | undefined, dropped: DroppedHeaders): Map<string, string> {
   const metadata = new Map<string, string>();
-  addRaw(metadata, request.rawHeaders, "");
-  if (request.rawTrailers.length > 0) addRaw(metadata, request.rawTrailers, TRAILER_PREFIX);
+  addRaw(metadata, request.rawHeaders, "", dropped);
+  if (request.rawTrailers.length > 0) addRaw(metadata, request.rawTrailers, TRAILER_PREFIX, dropped);
   const { path, query } = targetOf(request.url ?? "/");
   metadata.set(METHOD, request.method ?? "GET");
   metadata.set(PATH, path);
@@ -48,7 +53,7 @@ export function requestMetadata(request: Request, tls: TlsFact | undefined): Map
   return metadata;
 }
 
-function addRaw(metadata: Map<string, string>, raw: readonly string[], prefix: string): void {
+function addRaw(metadata: Map<string, string>, raw: readonly string[], prefix: string, dropped: DroppedHeaders): void {
   for (let i = 0; i < raw.length; i += 2) {
     let name = raw[i]!.toLowerCase();
     if (name.startsWith(":")) {
@@ -57,8 +62,15 @@ function addRaw(metadata: Map<string, string>, raw: readonly string[], prefix: s
     }
     if (name.startsWith(SOURCE_PREFIX) || name.startsWith(TRAILER_PREFIX) || OWN.has(name)) continue;
     const value = decodeValue(raw[i + 1]!);
-    if (value === undefined) continue;
-    addHeader(metadata, isSensitive(name) ? `${SOURCE_PREFIX}http_${name}` : prefix + name, value);
+    if (value === undefined) {
+      dropped.notText(name);
+      continue;
+    }
+    const key = isSensitive(name) ? `${SOURCE_PREFIX}http_${name}` : prefix + name;
+    const previous = metadata.get(key);
+    const separator = previous === undefined ? undefined : COOKIE_SEPARATORS.get(name);
+    if (previous !== undefined && previous !== value && separator === undefined) dropped.repeated(name);
+    metadata.set(key, separator === undefined ? value : previous + separator + value);
   }
 }
 

@@ -1,25 +1,41 @@
 import type { OpenContext } from "@mqb/core/plugin";
 
-/** Metadata that could not become headers: warned about once, counted for the status. */
+/** Counts header values that are lost in the conversion from or to metadata, and warns once per cause. */
 export class DroppedHeaders {
-  count = 0;
-  private readonly what: string;
+  private count = 0;
+  private readonly warned = new Set<string>();
+  private readonly outgoing: string;
   private readonly context: Pick<OpenContext, "log" | "route">;
 
-  constructor(what: string, context: Pick<OpenContext, "log" | "route">) {
-    this.what = what;
+  /** @param outgoing What the endpoint sends: "a request" or "a response". */
+  constructor(outgoing: string, context: Pick<OpenContext, "log" | "route">) {
+    this.outgoing = outgoing;
     this.context = context;
   }
 
+  /** For `EndpointStatus.details`. */
+  get details(): { readonly dropped_headers?: number } {
+    return this.count > 0 ? { dropped_headers: this.count } : {};
+  }
+
   readonly add = (name: string): void => {
-    this.count += 1;
-    if (this.count > 1) return;
-    const { log, route } = this.context;
-    // The name comes from outside, and may hold anything.
-    const shown = JSON.stringify(name.slice(0, 60));
-    log.warn(
-      `metadata ${shown} cannot be a header of ${this.what} and is left out; a header has a name without blanks and a value without line breaks`,
-      { route },
-    );
+    const rule = "header names cannot contain spaces, and values cannot contain line breaks";
+    this.record("metadata", name, `cannot be a header of ${this.outgoing} and is omitted; ${rule}`);
   };
+
+  repeated(name: string): void {
+    this.record("header", name, "was received several times; only its last value is kept as metadata");
+  }
+
+  notText(name: string): void {
+    this.record("header", name, "is not valid UTF-8 and is omitted from the metadata");
+  }
+
+  private record(noun: string, name: string, problem: string): void {
+    this.count += 1;
+    if (this.warned.has(problem)) return;
+    this.warned.add(problem);
+    const { log, route } = this.context;
+    log.warn(`${noun} ${JSON.stringify(name.slice(0, 60))} ${problem}`, { route });
+  }
 }

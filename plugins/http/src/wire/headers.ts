@@ -71,10 +71,3 @@ export function decodeValue(value: string): string | undefined {
   const bytes = Buffer.from(value, "latin1");
   return isUtf8(bytes) ? bytes.toString("utf8") : undefined;
 }
-
-/** One entry of the metadata for a header that came several times: the last one, but every cookie. */
-export function addHeader(metadata: Map<string, string>, name: string, value: string): void {
-  const separator = name === "set-cookie" ? "\n" : name === "cookie" ? "; " : undefined;
-  const before = separator === undefined ? undefined : metadata.get(name);
-  metadata.set(name, before === undefined ? value : before + separator + value);
-}

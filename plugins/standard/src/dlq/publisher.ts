@@ -232,7 +232,7 @@ function needsLetter(outcome: Outcome): outcome is Failed {
 
 function isForGood(error: unknown): boolean {
   const kind = kindOf(error, "retryable");
-  return kind === "permanent" || (kind === "retryable" && isExhausted(error));
+  return kind === "permanent" || ((kind === "retryable" || kind === "connection") && isExhausted(error));
 }
 
 /** The message stays with its source: it is nacked, whatever the dead-letter endpoint said about it. */
