@@ -11,11 +11,11 @@ type Field = keyof NatsConfig;
 const WITHOUT_JETSTREAM: readonly Field[] = ["deduplicate", "delayed_ack", "deliver_policy"];
 const WITH_REQUESTS: readonly Field[] = ["deduplicate", "delayed_ack", "stream"];
 const LOGINS: readonly Field[] = ["creds_file", "nkey_seed", "token"];
-const OF_STREAM: readonly Field[] = ["stream_max_messages", "stream_max_bytes"];
+const OF_STREAM: readonly Field[] = ["stream_max_messages", "stream_max_bytes", "stream_replicas"];
 
 /** What is wrong with a configuration of the right shape. Touches no network. */
 export function checkNats(config: NatsConfig, { side }: CheckContext): readonly Diagnostic[] {
-  const found: Diagnostic[] = [...names(config, side), ...logins(config), ...checkTls(config.tls, ["tls"], "client")];
+  const found: Diagnostic[] = [...names(config), ...logins(config), ...checkTls(config.tls, ["tls"], "client")];
   try {
     parseServers(config.url);
   } catch (error) {
@@ -26,17 +26,23 @@ export function checkNats(config: NatsConfig, { side }: CheckContext): readonly 
   }
   if (side === "input" && config.no_jetstream && config.max_deliveries != null)
     found.push(finding("max_deliveries", errors.NO_REDELIVERY({})));
+  const conflict = (["no_jetstream", "subscriber_mode"] as const).find((field) => config[field]);
+  if (side === "input" && config.durable != null && conflict)
+    found.push(finding("durable", errors.DURABLE_CONFLICT({ field: conflict })));
   return [...found, ...withoutEffect(config, side)];
 }
 
-function names({ subject, stream }: NatsConfig, side: "input" | "output"): Diagnostic[] {
+function names({ subject, stream, durable }: NatsConfig): Diagnostic[] {
   const found: Diagnostic[] = [];
-  const wrongSubject = subject == null ? undefined : subjectFault(subject, side === "input");
+  const wrongSubject = subject == null ? undefined : subjectFault(subject, true);
   if (wrongSubject !== undefined)
     found.push(finding("subject", errors.NAME({ field: "subject", value: subject!, reason: wrongSubject })));
   const wrongStream = stream == null ? undefined : streamFault(stream);
   if (wrongStream !== undefined)
     found.push(finding("stream", errors.NAME({ field: "stream", value: stream!, reason: wrongStream })));
+  const wrongDurable = durable == null ? undefined : streamFault(durable);
+  if (wrongDurable !== undefined)
+    found.push(finding("durable", errors.NAME({ field: "durable", value: durable!, reason: wrongDurable })));
   return found;
 }
 

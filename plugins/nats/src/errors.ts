@@ -68,7 +68,7 @@ export const errors = defineErrors("MQB_NATS", {
     hint: "enable JetStream on the server and for the account, or set no_jetstream: true",
   }),
   NOT_PERMITTED: errorRow<OfServer & { what: string }>({
-    kind: "config",
+    kind: "connection",
     message: (p) => `the NATS server ${p.target} does not permit this login to ${p.what}`,
     hint: "give the user the permission, or use another one",
   }),
@@ -105,6 +105,19 @@ export const errors = defineErrors("MQB_NATS", {
   CONSUMER_GONE: errorRow<{ stream: string; consumer: string; reason: string }>({
     kind: "connection",
     message: (p) => `the consumer ${p.consumer} of the stream ${p.stream} gives nothing more: ${p.reason}`,
+  }),
+  SUBJECT_MISMATCH: errorRow<{ pattern: string; subject: string | undefined }>({
+    kind: "connection",
+    message: (p) =>
+      p.subject === undefined
+        ? `the output subject ${p.pattern} has a wildcard, but the message has no subject of its own`
+        : `the message's subject ${JSON.stringify(p.subject.slice(0, 100))} is not allowed by the output subject ${p.pattern}`,
+    hint: "use a fixed subject, or a pattern that matches the metadata mqb.nats.subject, which a nats input with a wildcard sets",
+  }),
+  DURABLE_CONFLICT: errorRow<{ field: string }>({
+    kind: "config",
+    message: (p) => `nats.durable cannot be combined with ${p.field}, which uses no durable consumer`,
+    hint: "remove one of them",
   }),
   NO_STREAM_NOW: errorRow<OfSubject>({
     kind: "connection",

@@ -64,7 +64,7 @@ function exists(name: string, { config: { subjects }, state }: StreamInfo, subje
 
 async function consumer(config: NatsConfig, api: JetStreamApi, stream: string, subject: string): Promise<ProbeResult> {
   if (config.subscriber_mode) return fine("consumer", "the route makes a consumer of its own");
-  const name = durableName(stream, subject);
+  const name = config.durable ?? durableName(stream, subject);
   const info = await api.consumer(stream, name);
   if (!info) return fine("consumer", `there is no consumer ${name} yet; the route makes it`);
   return fine(

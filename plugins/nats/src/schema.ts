@@ -37,13 +37,19 @@ export const natsSchema = z
         examples: ["nats://localhost:4222", "tls://n1:4222,tls://n2:4222"],
       }),
     subject: text.meta({
-      description: "The subject. On an input `*` stands for one word and `>` for all that follow. [the route's name]",
+      description: "The subject; `*` matches one token and `>` all remaining ones. An output with a wildcard sends each message to the subject that it was read from, which must match. [the route's name]",
       examples: ["orders.new", "orders.>"],
     }),
     stream: text.meta({
       description:
         "The JetStream stream. It is made if it is missing, with the subjects `<stream>.>`, or with the subject itself where that has wildcards. An input needs it; with `no_jetstream` it names the queue group. An output without it sends to whichever stream holds the subject.",
       examples: ["orders"],
+    }),
+    durable: text.meta({
+      ...input,
+      description:
+        "Name of the durable pull consumer. An existing one is used unchanged, with its own filter; a missing one is created. [mq-bridge-<stream>-<subject>]",
+      examples: ["billing"],
     }),
     username: text.meta({ description: "User name." }),
     password: z.string().nullish().meta({ secret: true, description: "Password." }),
@@ -96,6 +102,9 @@ export const natsSchema = z
     }),
     stream_max_bytes: described(count(DEFAULTS.streamMaxBytes), {
       description: "A stream that is made here: most bytes; the oldest messages go first.",
+    }),
+    stream_replicas: described(count(1, 1, 5), {
+      description: "Number of replicas of a stream that mqb creates. Use 3 on a cluster.",
     }),
     deliver_policy: z
       .enum(["all", "last", "new", "last_per_subject"])

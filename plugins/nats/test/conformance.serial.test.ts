@@ -6,7 +6,7 @@ import { type ConnectorUnderTest, testConnector } from "@mqb/testkit";
 import { describe, it } from "vitest";
 import plugin from "../src/index.ts";
 import { addressOf, freshName, NATS_URL, SPARE_URL, serverUrl, urlOf, withServer } from "./servers.ts";
-import { makeConsumer, removeStream, request } from "./system.ts";
+import { changeSubjects, makeConsumer, removeConsumer, removeStream, request } from "./system.ts";
 
 /** What is on the way when a connection breaks comes again after this time; 30 seconds in a consumer that is made here. */
 const ACK_WAIT_MS = 1000;
@@ -18,7 +18,25 @@ function streamed(url: string): ConnectorUnderTest {
     endpoint: "nats",
     config: { input: { url, stream: "s", subject: "s.a" }, output: { url, stream: "s", subject: "s.a" } },
     fixture: {
-      environmentFaults: { none: "pending" },
+      environmentFaults: [
+        {
+          name: "the stream no longer holds the subject",
+          inject({ output }) {
+            const { stream } = output as { stream: string };
+            return changeSubjects(url, stream);
+          },
+        },
+        {
+          name: "the subject and the consumer are removed",
+          side: "input",
+          async inject({ input }) {
+            const { stream, subject } = input as { stream: string; subject: string };
+            const repair = await changeSubjects(url, stream);
+            await removeConsumer(url, stream, subject);
+            return repair;
+          },
+        },
+      ],
       server: addressOf(url),
       preserves: { nonAsciiMetadata: false, metadataSpaces: false },
       sharesConnection: ["input", "output"],
@@ -28,7 +46,6 @@ function streamed(url: string): ConnectorUnderTest {
       rejectedMessage: () => tooLarge(),
       invalidConfigs: [
         { name: "an input without a stream", side: "input", config: { url, subject: "a" } },
-        { name: "an output to a wildcard", side: "output", config: { url, stream: "s", subject: "s.*" } },
         {
           name: "a subject outside of the stream",
           side: "output",
@@ -70,7 +87,7 @@ const core: ConnectorUnderTest = {
   endpoint: "nats",
   config: coreSides(NATS_URL, "core"),
   fixture: {
-    environmentFaults: { none: "pending" },
+    environmentFaults: { none: "permissions need a private server: see permissions.integration.test.ts" },
     ephemeral: true,
     server: addressOf(NATS_URL),
     preserves: { nonAsciiMetadata: false, metadataSpaces: false },

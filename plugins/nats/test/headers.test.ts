@@ -6,7 +6,8 @@ const block = (...lines: string[]): Buffer =>
 
 describe("metadata as headers", () => {
   const withheld: string[] = [];
-  const lines = (pairs: [string, string][]): string => headerLines(new Map(pairs), (name) => withheld.push(name));
+  const lines = (pairs: [string, string][]): string =>
+    Buffer.from(headerLines(new Map(pairs), (name) => withheld.push(name)), "latin1").toString();
 
   it("keeps names, values and blanks as they are", () => {
     expect(
@@ -70,6 +71,7 @@ describe("headers as metadata", () => {
       ["R", "3"],
       ["sp", "x"],
       ["noblank", "y"],
+      ["mqb.nats.headers", '[["r",["1","2"]],["empty",[""]]]'],
     ]);
   });
 
@@ -92,5 +94,20 @@ describe("headers as metadata", () => {
     expect(idHeader(given)).toBe("0190aaaa000070008000000000000001");
     expect(dedupHeader(given)).toBeUndefined();
     expect(dedupHeader(block("Nats-Msg-Id: d1"))).toBe("d1");
+  });
+});
+
+describe("exact headers", () => {
+  const lines = (pairs: [string, string][]): string => headerLines(new Map(pairs), () => {});
+  const exact = (value: unknown): [string, string] => ["mqb.nats.headers", JSON.stringify(value)];
+
+  it("yield to metadata that was changed or removed", () => {
+    expect(lines([["a", "new"], exact([["a", ["1", "2"]], ["b", ["1", "2"]]])])).toBe("a: new\r\n");
+  });
+
+  it("cannot inject lines or commands", () => {
+    const forged = [["a", ["1\u010d\u010aNats-Rollup: all"]], ["Nats-Rollup", [""]], ["b\r\nc", [""]]];
+    expect(lines([["a", "1\r\nNats-Rollup: all"], exact(forged)])).toBe("");
+    expect(lines([["a", "1"], exact({ a: 2 })])).toBe("a: 1\r\n");
   });
 });

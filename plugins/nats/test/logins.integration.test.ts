@@ -81,7 +81,7 @@ await withServer("nats-auth", URL_AUTH, () => {
   });
 
   describe.skipIf(!hasBinary)("what a login does not permit", () => {
-    it("is an error of the configuration that names it", async () => {
+    it("is an error that names it", async () => {
       const permissions = 'publish: { deny: ["secret.>"] }, subscribe: { deny: ["secret.>"] }';
       await using server = await PrivateServer.start(
         `authorization { users: [{ user: "u", password: "p", permissions: { ${permissions} } }] }`,
@@ -108,7 +108,7 @@ await withServer("nats-auth", URL_AUTH, () => {
           (outcomes) => (outcomes?.[0] as { error?: unknown } | undefined)?.error,
           (thrown: unknown) => thrown,
         );
-        expect(error, JSON.stringify(how)).toMatchObject({ code: "MQB_NATS_NOT_PERMITTED", kind: "config" });
+        expect(error, JSON.stringify(how)).toMatchObject({ code: "MQB_NATS_NOT_PERMITTED", kind: "connection" });
       }
     });
 

@@ -1,5 +1,5 @@
 import { type ChildProcess, spawn } from "node:child_process";
-import { once } from "node:events";
+import { on, once } from "node:events";
 import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { homedir } from "node:os";
@@ -40,6 +40,19 @@ export class PrivateServer implements AsyncDisposable {
   async restart(): Promise<void> {
     await kill(this.child);
     ({ child: this.child } = await run(join(this.dir, "nats.conf"), this.port));
+  }
+
+  /** Replaces the configuration and resolves when the server has applied it. */
+  async reload(config: string): Promise<void> {
+    await writeFile(join(this.dir, "nats.conf"), config.replaceAll("@STORE@", JSON.stringify(join(this.dir, "js"))));
+    const chunks = on(this.child.stderr!, "data");
+    this.child.kill("SIGHUP");
+    let log = "";
+    for await (const [chunk] of chunks) {
+      log += String(chunk);
+      if (log.includes("Failed to reload")) throw new Error(log);
+      if (log.includes("Reloaded server configuration")) return;
+    }
   }
 
   get url(): string {

@@ -46,7 +46,7 @@ describe("what a stream answers to a message", () => {
     ["a duplicate in process", 409, 10_158, "retryable"],
     ["full", 503, 10_077, "retryable"],
     ["something new", 400, 19_999, "retryable"],
-    ["sealed", 400, 10_109, "config"],
+    ["sealed", 400, 10_109, "connection"],
   ])("is a refusal: %s", (_, status, code, kind) => {
     expect(judged(refusal(status, code))).toMatchObject({
       type: "failed",

@@ -52,6 +52,11 @@ export class RawClient implements AsyncDisposable {
     });
   }
 
+  /** Sends protocol text with one character per byte. */
+  write(bytes: string): void {
+    this.socket.write(bytes, "latin1");
+  }
+
   publish({ subject, payload = "", headers, reply }: Publish): void {
     const body = Buffer.from(payload);
     const to = reply === undefined ? "" : ` ${reply}`;

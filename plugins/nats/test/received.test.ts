@@ -108,8 +108,8 @@ describe("the id of a message", () => {
     ["another id", block(`mq_bridge.message_id: ${HEX.slice(1)}g`)],
     ["a longer one", block(`mq_bridge.message_id: ${HEX}0`)],
     ["a deduplication id, which is only for the stream", block(`Nats-Msg-Id: ${ID}`)],
-  ])("is the place in the stream with %s", (_, lines) => {
-    expect(idsOf(lines)).toEqual(twice("00000000-0000-0000-0000-000000000102"));
+  ])("is the storage time and the sequence with %s", (_, lines) => {
+    expect(idsOf(lines)).toEqual(twice("00000000-0000-0001-0000-000000000102"));
   });
 
   it("is the deduplication id of core NATS, where it is a UUID", () => {

@@ -29,6 +29,22 @@ export async function makeConsumer(url: string, stream: string, subject: string,
   });
 }
 
+/** Makes a stream stop holding its subjects. Resolves with a function that restores them. */
+export async function changeSubjects(url: string, stream: string): Promise<() => Promise<void>> {
+  const update = (pattern: string) =>
+    withClient(url, async (client) => {
+      await (await client.jetstreamManager()).streams.update(stream, { subjects: [pattern] });
+    });
+  await update(`${stream}_other.>`);
+  return () => update(`${stream}.>`);
+}
+
+export async function removeConsumer(url: string, stream: string, subject: string): Promise<void> {
+  await withClient(url, async (client) => {
+    await (await client.jetstreamManager()).consumers.delete(stream, durableName(stream, subject));
+  });
+}
+
 export async function removeStream(url: string, stream: string): Promise<void> {
   await withClient(url, async (client) => {
     await (await client.jetstreamManager()).streams.delete(stream).catch(() => {});

@@ -92,8 +92,10 @@ export function sortedLines(text: string): string[] {
   const lines = text.split("\n").filter((line) => line !== "");
   return lines.map((line) => {
     if (!line.startsWith("{")) return line;
-    const { metadata, ...rest } = JSON.parse(line) as { metadata?: Record<string, string> };
-    const sorted = metadata && Object.fromEntries(Object.entries(metadata).sort(([a], [b]) => (a < b ? -1 : 1)));
-    return masked(JSON.stringify(sorted ? { ...rest, metadata: sorted } : rest));
+    // Unlike mq-bridge, mqb adds the storage time to a position id, and `mqb.nats.*` to the metadata.
+    const plain = line.replace(/(?<="message_id":")[\da-f-]{18}(?=-0000-)/, "00000000-0000-0000");
+    const { metadata = {}, ...rest } = JSON.parse(plain) as { metadata?: Record<string, string> };
+    const entries = Object.entries(metadata).filter(([name]) => !name.startsWith("mqb.nats."));
+    return masked(JSON.stringify({ ...rest, metadata: entries.sort(([a], [b]) => (a < b ? -1 : 1)) }));
   });
 }

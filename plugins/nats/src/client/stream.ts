@@ -21,6 +21,7 @@ export async function ensureStream(
   api: JetStreamApi,
   config: NatsConfig,
   { name, subject }: StreamPlace,
+  log: Logger,
 ): Promise<StreamInfo> {
   const { target } = api.connection;
   const found = await api.stream(name);
@@ -35,6 +36,7 @@ export async function ensureStream(
   try {
     const fast = (await api.level()) >= FAST_INGEST_LEVEL ? { allow_batched: true } : {};
     await api.createStream({ ...streamConfig(config, name, subjects), ...fast });
+    warnOfDefaults(api, config, name, log);
   } catch (error) {
     // Somebody else has made it meanwhile, perhaps in another way: look at what is there.
     const { cause } = error as { cause?: unknown };
@@ -68,7 +70,20 @@ export async function streamForOutput(
   }
   if (name == null) throw errors.NO_STREAM_FOR({ target, subject });
   if (own) throw notHeld(own, target, subject);
-  return ensureStream(api, config, { name, subject });
+  return ensureStream(api, config, { name, subject }, log);
+}
+
+/** Both defaults can lose messages that the stream has acknowledged. */
+function warnOfDefaults(api: JetStreamApi, config: NatsConfig, name: string, log: Logger): void {
+  if (config.stream_max_messages == null && config.stream_max_bytes == null) {
+    log.warn(
+      `created the stream ${name}, which discards its oldest messages beyond ${DEFAULTS.streamMaxMessages} messages or 1 GiB; set stream_max_messages and stream_max_bytes to change this`,
+    );
+  }
+  const cluster = api.connection.nats.info?.cluster;
+  if (cluster && config.stream_replicas == null) {
+    log.warn(`created the stream ${name} with one replica on the cluster ${cluster}; set stream_replicas to replicate it`);
+  }
 }
 
 /** A stream that copies others, or changes subjects, holds what its own subjects do not say. */
@@ -99,6 +114,6 @@ function streamConfig(config: NatsConfig, name: string, subjects: readonly strin
     max_msgs_per_subject: -1,
     max_msg_size: -1,
     max_age: 0,
-    num_replicas: 1,
+    num_replicas: config.stream_replicas ?? 1,
   };
 }

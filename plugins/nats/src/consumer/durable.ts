@@ -1,6 +1,8 @@
+import type { OpenContext } from "@mqb/core/plugin";
 import type { ConsumerConfig, ConsumerInfo, JetStreamApi } from "../client/jetstream-api.ts";
+import { ensureStream } from "../client/stream.ts";
 import { errors } from "../errors.ts";
-import { durableName } from "../names.ts";
+import { covers, durableName, hasWildcard } from "../names.ts";
 import { DEFAULTS, type NatsConfig } from "../schema.ts";
 
 /** A consumer of our own stays so long when nothing is asked of it: routes wait between reconnects. */
@@ -12,34 +14,62 @@ export interface Place {
 }
 
 /**
- * The durable consumer, made as the original makes it when it is missing. One that is there keeps its settings, which somebody
- * may have tuned, and its position; what the configuration says in so many words must agree with it.
+ * Finds or creates the stream and the durable consumer. An existing consumer keeps its settings and position, and must
+ * agree with the options that are set explicitly.
  */
 export async function openDurable(
   api: JetStreamApi,
   config: NatsConfig,
   { stream, subject }: Place,
+  { log, route }: Pick<OpenContext, "log" | "route">,
 ): Promise<ConsumerInfo> {
-  const consumer = durableName(stream, subject);
+  const isNamed = config.durable != null;
+  const consumer = config.durable ?? durableName(stream, subject);
+  // An omitted subject defaults to the route name. A named consumer does not need one.
+  const unchecked = isNamed && subject === route ? await api.stream(stream) : undefined;
+  const { subjects } = (unchecked ?? (await ensureStream(api, config, { name: stream, subject }, log))).config;
   const found = await api.consumer(stream, consumer);
-  if (!found) return api.putConsumer(stream, { durable_name: consumer, ...newConsumer(config, subject) });
+  if (!found) {
+    if (unchecked) await ensureStream(api, config, { name: stream, subject }, log);
+    return api.putConsumer(stream, { durable_name: consumer, ...newConsumer(config, subject) });
+  }
   const { config: has } = found;
   const differs = (field: string, is: unknown, wanted: unknown): Error =>
     errors.CONSUMER({ stream, consumer, field, found: String(is), wanted: String(wanted) });
   if (has.deliver_subject) throw differs("deliver_subject", has.deliver_subject, "none");
   if (has.ack_policy !== "explicit") throw differs("ack_policy", has.ack_policy, "explicit");
-  const filter = has.filter_subject ?? has.filter_subjects?.join(", ") ?? ">";
-  if (filter !== subject) throw differs("filter_subject", filter, subject);
+  // Such a consumer delivers no payloads.
+  if (has["headers_only"]) throw differs("headers_only", true, false);
+  const filters = filtersOf(has) ?? (isNamed ? subjects : undefined) ?? [">"];
+  const matches = isNamed ? unchecked || filters.every((one) => covers(subject, one)) : filters.join() === subject;
+  if (!matches) throw differs("filter_subject", filters.join(", "), subject);
   if (config.deliver_policy != null && has.deliver_policy !== config.deliver_policy) {
     throw differs("deliver_policy", has.deliver_policy, config.deliver_policy);
   }
-  // The server would stop before the last delivery, and nobody would hear of the message again.
+  // The server would stop before the last delivery, and the message would never be reported.
   const { max_deliver: most = -1 } = has;
   if (most > 0 && most < (config.max_deliveries ?? 0))
     throw differs("max_deliver", most, `at least ${config.max_deliveries} (max_deliveries)`);
+  if (most > 0) {
+    log.warn(
+      `the consumer ${consumer} has max_deliver ${most}: the server stops delivering a message after that many attempts, even if the output was unavailable; set it to -1`,
+      { route },
+    );
+  }
   const wanted = config.prefetch_count;
   if (wanted == null || wanted === has.max_ack_pending) return found;
+  if (isNamed) throw differs("max_ack_pending", has.max_ack_pending, `${wanted} (prefetch_count)`);
   return api.putConsumer(stream, { ...has, durable_name: consumer, max_ack_pending: wanted });
+}
+
+/** Whether a consumer can deliver messages of more than one subject. */
+export function hasManySubjects(config: ConsumerConfig): boolean {
+  const filters = filtersOf(config) ?? [">"];
+  return filters.length > 1 || filters.some(hasWildcard);
+}
+
+function filtersOf({ filter_subject: one, filter_subjects: many }: ConsumerConfig): readonly string[] | undefined {
+  return one ? [one] : many;
 }
 
 /** How far a consumer of our own has come, kept over reconnects. */

@@ -4,11 +4,11 @@ import { JetStreamApi } from "../client/jetstream-api.ts";
 import { acquire } from "../client/share.ts";
 import { ensureStream } from "../client/stream.ts";
 import { errors } from "../errors.ts";
-import { queueGroup } from "../names.ts";
+import { hasWildcard, queueGroup } from "../names.ts";
 import { DEFAULTS, type NatsConfig } from "../schema.ts";
 import { WithheldMetadata } from "../wire/withheld.ts";
 import { CoreConsumer } from "./core-consumer.ts";
-import { noProgress, openDurable, openEphemeral, type Place } from "./durable.ts";
+import { hasManySubjects, noProgress, openDurable, openEphemeral, type Place } from "./durable.ts";
 import { LastDelivery } from "./last-delivery.ts";
 import { PullConsumer } from "./pull-consumer.ts";
 import { ReceivedQueue } from "./queue.ts";
@@ -33,7 +33,7 @@ function openCore(held: Shared<Connection>, config: NatsConfig, place: Place, co
   const settings = {
     subject: place.subject,
     queueGroup: config.subscriber_mode ? undefined : queueGroup(place.stream),
-    reading: { streamed: false, stamps: stamps(config, context) },
+    reading: { streamed: false, stamps: stamps(config, context), hasManySubjects: hasWildcard(place.subject) },
     waiting: config.prefetch_count ?? undefined,
     replier: replierOf(held, context),
     queue: remembered(context, "received", () => new ReceivedQueue()),
@@ -48,14 +48,14 @@ async function openStreamed(
   context: OpenContext,
 ): Promise<Consumer> {
   const api = new JetStreamApi(held.value);
-  await ensureStream(api, config, { name: place.stream, subject: place.subject });
   const progress = config.subscriber_mode ? remembered(context, "progress", noProgress) : undefined;
-  const info = progress ? await openEphemeral(api, config, place, progress) : await openDurable(api, config, place);
+  if (progress) await ensureStream(api, config, { name: place.stream, subject: place.subject }, context.log);
+  const info = progress ? await openEphemeral(api, config, place, progress) : await openDurable(api, config, place, context);
   const settings = {
     ...place,
     info,
     inbox: (await import("nats")).createInbox(),
-    reading: { streamed: true, stamps: stamps(config, context) },
+    reading: { streamed: true, stamps: stamps(config, context), hasManySubjects: hasManySubjects(info.config) },
     prefetch:
       info.config.max_ack_pending && info.config.max_ack_pending > 0
         ? info.config.max_ack_pending

@@ -259,7 +259,7 @@ export class PullConsumer implements Consumer, Watcher {
     if (status.type === "gone") this.fail(errors.CONSUMER_GONE({ stream, consumer: info.name, reason: status.reason }));
     else if (status.type === "wrong") {
       this.fail(
-        errors.API({ target: this.connection.target, what: `read ${info.name}`, code: 409, reason: status.reason }),
+        errors.API_BUSY({ target: this.connection.target, what: `read ${info.name}`, reason: status.reason }),
       );
     } else if (status.type === "ended") this.queue.wake();
     // What was refused is asked for again at the next tick.

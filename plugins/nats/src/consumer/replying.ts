@@ -48,14 +48,14 @@ export class Replier {
     pairs.delete(REPLY_TO);
     const lines = headerLines(pairs, this.withheld);
     const head = lines === "" ? "" : `NATS/1.0\r\n${lines}\r\n`;
-    const headLength = Buffer.byteLength(head);
+    const headLength = head.length;
     const size = headLength + payload.length;
     const { maxPayload } = this.connection;
     if (size > maxPayload) return `a reply of ${size} bytes is not sent: the server takes ${maxPayload}`;
     if (this.recent.size >= RECENT) this.recent.clear();
     this.recent.add(to);
-    const command = head === "" ? `PUB ${to} ${size}\r\n` : `HPUB ${to} ${headLength} ${size}\r\n${head}`;
-    this.connection.write(Buffer.concat([Buffer.from(command), payload, Buffer.from("\r\n")]));
+    const command = head === "" ? `PUB ${to} ${size}\r\n` : `HPUB ${to} ${headLength} ${size}\r\n`;
+    this.connection.write(Buffer.concat([Buffer.from(command), Buffer.from(head, "latin1"), payload, Buffer.from("\r\n")]));
     return undefined;
   }
 

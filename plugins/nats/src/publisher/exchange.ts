@@ -1,6 +1,7 @@
 import { type Clock, failed, type MessageBatch, type MqbError, type Outcome } from "@mqb/core/plugin";
 import type { Connection, Watcher } from "../client/connection.ts";
 import { errors } from "../errors.ts";
+import { covers } from "../names.ts";
 import { digits } from "../wire/digits.ts";
 import type { Frame } from "../wire/frame.ts";
 import { FrameWriter, type NumberedSubject } from "../wire/frames.ts";
@@ -96,7 +97,7 @@ export class Exchange implements Watcher {
   }
 
   denied(error: MqbError, subject: string): void {
-    if (subject !== this.s.subject) return;
+    if (!covers(this.s.subject, subject)) return;
     for (const sending of [...this.open.values()]) this.giveUp(sending, error);
   }
 

@@ -11,6 +11,7 @@ import {
 } from "@mqb/core/plugin";
 import type { Connection } from "../client/connection.ts";
 import { errors } from "../errors.ts";
+import { covers } from "../names.ts";
 import type { Frame } from "../wire/frame.ts";
 import { FrameWriter } from "../wire/frames.ts";
 import { WithheldMetadata } from "../wire/withheld.ts";
@@ -59,7 +60,7 @@ export class FlushingPublisher implements Publisher {
       withheld: this.withheld.note,
     });
     const denied = (error: MqbError, subject: string): void => {
-      if (subject === settings.subject) this.denial = error;
+      if (covers(settings.subject, subject)) this.denial = error;
     };
     const lost = (): void => this.over("the connection was lost");
     this.stops.push(connection.watch({ lost, denied }));

@@ -4,6 +4,7 @@ import { JetStreamApi, type StreamInfo } from "../client/jetstream-api.ts";
 import { acquire } from "../client/share.ts";
 import { streamForOutput } from "../client/stream.ts";
 import { errors } from "../errors.ts";
+import { hasWildcard } from "../names.ts";
 import { DEFAULTS, type NatsConfig } from "../schema.ts";
 import { statusOf } from "../wire/frame.ts";
 import { readHeaders } from "../wire/headers.ts";
@@ -11,6 +12,7 @@ import { WithheldMetadata } from "../wire/withheld.ts";
 import { AnsweringPublisher } from "./answering-publisher.ts";
 import { Exchange, type ExchangeSettings } from "./exchange.ts";
 import { FlushingPublisher } from "./flushing-publisher.ts";
+import { withOwnSubjects } from "./own-subjects.ts";
 import { judgeAck } from "./publish-ack.ts";
 
 /** How long a stream may be silent before messages count as not stored. */
@@ -19,6 +21,11 @@ const ACK_MS = 5000;
 export async function openPublisher(config: NatsConfig, context: OpenContext): Promise<Publisher> {
   const { subject } = config;
   if (subject == null) throw errors.NO_SUBJECT({});
+  const publisher = await openTransport(subject, config, context);
+  return hasWildcard(subject) ? withOwnSubjects(publisher, subject) : publisher;
+}
+
+async function openTransport(subject: string, config: NatsConfig, context: OpenContext): Promise<Publisher> {
   const held = await acquire(config, context);
   try {
     if (config.request_reply) return await requesting(held, subject, config, context);
@@ -27,7 +34,9 @@ export async function openPublisher(config: NatsConfig, context: OpenContext): P
     const stream = await streamForOutput(new JetStreamApi(held.value), config, subject, context.log);
     const inbox = await newInbox();
     if (config.delayed_ack) return new FlushingPublisher(held, { subject, deduplicate, inbox }, context);
-    return storing(held, { subject, deduplicate, inbox, fast: ingestsFast(stream) }, context);
+    // Fast ingest needs one subject to which it can send the end of a segment.
+    const fast = ingestsFast(stream) && !hasWildcard(subject);
+    return storing(held, { subject, deduplicate, inbox, fast }, context);
   } catch (error) {
     await held.release();
     throw error;

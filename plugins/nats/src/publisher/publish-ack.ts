@@ -29,7 +29,7 @@ export function judgeAck(answer: Frame, target: string, subject: string): Outcom
   const refusal = error as Partial<Refusal> | null;
   if (typeof refusal?.code !== "number") return "foreign";
   const { code: status, err_code: code = status, description: reason = "no reason given" } = refusal;
-  if (code === SEALED) return failed(errors.API({ target, what: `store a message of ${subject}`, code, reason }));
+  if (code === SEALED) return failed(errors.API_BUSY({ target, what: `store a message of ${subject}`, reason }));
   const facts = { target, subject, code, reason };
   // Limits are raised, room is made, a duplicate is decided: all else may pass.
   return failed(HOPELESS.has(code) ? errors.REFUSED(facts) : errors.NOT_STORED(facts));

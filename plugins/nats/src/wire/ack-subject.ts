@@ -28,6 +28,13 @@ export function originIn(bytes: Uint8Array, from: number, to: number): Origin | 
   return deliveries < 0 || sequence < 0 || waiting < 0 ? undefined : { deliveries, sequence, waiting };
 }
 
+/** When the stream stored the message, in nanoseconds since the epoch; 0 if the ack subject does not say. */
+export function storedAt(subject: string): bigint {
+  const words = subject.split(".");
+  const time = words[words.length >= 11 ? 9 : 7] ?? "";
+  return /^\d{1,19}$/.test(time) ? BigInt(time) : 0n;
+}
+
 /** Whether an ack subject is one of a stream: `$JS.ACK.<stream>.…`, or the newer form with the domain and a hash before the stream. */
 export function isAckOf(stream: string, subject: string): boolean {
   const words = subject.split(".");

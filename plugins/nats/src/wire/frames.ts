@@ -1,5 +1,6 @@
 import type { MessageBatch, Metadata } from "@mqb/core/plugin";
-import { DEDUP_HEADER, headerLines, ID_HEADER, NO_BLOCK, type Withheld } from "./headers.ts";
+import { hasWildcard } from "../names.ts";
+import { DEDUP_HEADER, headerLines, ID_HEADER, NO_BLOCK, subjectOf, type Withheld } from "./headers.ts";
 
 const FIRST_LINE = "NATS/1.0\r\n";
 /** `mq_bridge.message_id: `, 32 digits and a line end. */
@@ -17,6 +18,7 @@ const LINE_FEED = 10;
 const ROOM = 64 * 1024;
 
 export interface FrameSettings {
+  /** With a wildcard, each message is sent to its own subject, which the caller has validated. */
   readonly subject: string;
   /** Send the id for deduplication, where the metadata has none. */
   readonly deduplicate: boolean;
@@ -38,7 +40,8 @@ export class FrameWriter {
   private readonly s: FrameSettings;
   /** The bytes of the subject, one as each character. */
   private readonly subject: string;
-  private readonly verb: Buffer;
+  private readonly keepsSubjects: boolean;
+  private verb: Buffer;
   private readonly scratch = new Uint8Array(36);
   private buffer = Buffer.alloc(0);
   private used = 0;
@@ -50,6 +53,7 @@ export class FrameWriter {
   constructor(settings: FrameSettings) {
     this.s = settings;
     this.subject = Buffer.from(settings.subject).toString("latin1");
+    this.keepsSubjects = hasWildcard(settings.subject);
     this.verb = Buffer.from(`HPUB ${settings.subject} `);
   }
 
@@ -72,6 +76,7 @@ export class FrameWriter {
     const total = headLength + payload.length;
     this.lastSize = total;
     if (total > limit) return total;
+    if (this.keepsSubjects) this.verb = Buffer.from(`HPUB ${subjectOf(metadata)} `);
     this.begin(typeof replyTo === "string" ? replyTo : replyTo(total), total);
     this.number(headLength);
     this.buffer[this.used++] = SPACE;
@@ -145,7 +150,7 @@ export class FrameWriter {
       isWhole = false;
       this.s.withheld(name);
     };
-    this.lastLines = metadata.size === 0 ? NO_BLOCK : Buffer.from(headerLines(metadata, withheld));
+    this.lastLines = metadata.size === 0 ? NO_BLOCK : Buffer.from(headerLines(metadata, withheld), "latin1");
     // What is left out is told of for each message.
     this.lastMetadata = isWhole ? metadata : undefined;
     return this.lastLines;

@@ -8,8 +8,8 @@ import {
   NO_METADATA,
 } from "@mqb/core/plugin";
 import { slabBatch } from "@mqb/core/unstable";
-import { type Origin, originIn } from "./ack-subject.ts";
-import { dedupHeader, idHeader, NO_BLOCK, readHeaders, writeIdHeader } from "./headers.ts";
+import { type Origin, originIn, storedAt } from "./ack-subject.ts";
+import { dedupHeader, idHeader, NO_BLOCK, readHeaders, SUBJECT_METADATA, writeIdHeader } from "./headers.ts";
 
 const HEX_ID = /^[0-9a-f]{32}$/i;
 const UUID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
@@ -19,6 +19,8 @@ export interface Reading {
   readonly streamed: boolean;
   /** Stamp each message with where it was read. */
   readonly stamps: boolean;
+  /** The input reads several subjects, so each message carries its own. Default: false. */
+  readonly hasManySubjects?: boolean;
 }
 
 /** Numbers that are kept of each message: places in the bytes, in the order of `Frame`. */
@@ -100,7 +102,10 @@ export class Received {
   }
 }
 
-/** As the original: 32 hexadecimal digits in our header; else the place in the stream, or a UUID for deduplication. */
+/**
+ * The id header; otherwise the position in the stream, or in core NATS a UUID in `Nats-Msg-Id`. The position includes the
+ * storage time, because sequences repeat in other streams and in a recreated stream.
+ */
 function idOf(received: Received, index: number, { streamed }: Reading): MessageId {
   const block = received.block(index);
   if (block.length > 0) {
@@ -110,15 +115,16 @@ function idOf(received: Received, index: number, { streamed }: Reading): Message
     if (dedup !== undefined && UUID.test(dedup)) return idFromText(dedup);
   }
   const origin = streamed ? received.origin(index) : undefined;
-  return origin ? idFromBigInt(BigInt(origin.sequence)) : freshId();
+  return origin ? idFromBigInt((storedAt(received.reply(index)) << 64n) | BigInt(origin.sequence)) : freshId();
 }
 
-function metadataOf(received: Received, index: number, { streamed, stamps }: Reading): Metadata {
+function metadataOf(received: Received, index: number, { streamed, stamps, hasManySubjects }: Reading): Metadata {
   const reply = streamed ? "" : received.reply(index);
   const block = received.block(index);
-  if (block.length === 0 && reply === "" && !stamps) return NO_METADATA;
+  if (block.length === 0 && reply === "" && !stamps && !hasManySubjects) return NO_METADATA;
   const metadata = readHeaders(block);
   if (reply !== "" && !metadata.has("reply_to")) metadata.set("reply_to", reply);
+  if (hasManySubjects) metadata.set(SUBJECT_METADATA, received.subject(index));
   if (stamps) {
     metadata.set("mqb.src.nats_subject", received.subject(index));
     const origin = streamed ? received.origin(index) : undefined;

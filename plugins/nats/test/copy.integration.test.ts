@@ -1,0 +1,109 @@
+import { createBridge, createRegistry } from "@mqb/core";
+import { batchOf, Message } from "@mqb/core/plugin";
+import { describe, expect, it } from "vitest";
+import plugin, { type NatsOptions } from "../src/index.ts";
+import { Ends, forever, take } from "./ends.ts";
+import { Place } from "./place.ts";
+import { hasBinary, PrivateServer } from "./private-server.ts";
+import { RawClient } from "./raw-client.ts";
+import { NATS_URL, withServer } from "./servers.ts";
+
+async function copy(input: NatsOptions, output: NatsOptions): Promise<void> {
+  const config = { input: { nats: input }, output: { nats: output }, exit_on_empty: true };
+  const route = createBridge({ registry: createRegistry([plugin]) }).route("copy", config as never);
+  await route.start();
+  expect(await route.done).toMatchObject({ outcome: "completed" });
+}
+
+/** The subject, header lines (except the id) and payload of every message of a stream. */
+async function contentOf(client: RawClient, stream: string): Promise<object[]> {
+  const content: object[] = [];
+  for (let seq = 1; ; seq++) {
+    const response = await client.api(`STREAM.MSG.GET.${stream}`, { seq });
+    if (response["error"]) return content;
+    const { subject, hdrs = "", data } = response["message"] as Record<string, string | undefined>;
+    const lines = Buffer.from(hdrs, "base64").toString("latin1").split("\r\n").slice(1);
+    content.push({ subject, data, headers: lines.filter((line) => line && !line.startsWith("mq_bridge.message_id")) });
+  }
+}
+
+await withServer("nats", NATS_URL, () => {
+  describe("a copy between streams", () => {
+    it.skipIf(!hasBinary)("preserves subjects and repeated, empty and binary headers", async () => {
+      await using from = await Place.with(1);
+      await using server = await PrivateServer.start("jetstream { store_dir: @STORE@ }");
+      await using to = await RawClient.to(server.url);
+      const { stream } = from;
+      const block = "NATS/1.0\r\nNats-Msg-Id: x\r\nc: 1,2\r\nu: voil\xc3\xa0\r\nr: 1\r\nr: 2\r\ne: \r\nb: \xff\xfe\r\n\r\n";
+      from.client.write(`HPUB ${stream}.b.c ${block.length} ${block.length + 1}\r\n${block}x\r\n`);
+      await expect.poll(() => contentOf(from.client, stream)).toHaveLength(2);
+      const subject = `${stream}.>`;
+      await copy({ url: NATS_URL, stream, subject }, { url: server.url, stream, subject });
+      expect(await contentOf(to, stream)).toEqual(await contentOf(from.client, stream));
+    });
+
+    it("keeps messages of two streams that have the same sequence, and deduplicates a second reading", async () => {
+      await using first = await Place.with(3);
+      await using second = await Place.with(3);
+      await using to = await Place.with(0);
+      for (const { config } of [first, second, first]) {
+        await copy({ ...config, subscriber_mode: true }, { ...to.config, deduplicate: true });
+      }
+      expect(await contentOf(to.client, to.stream)).toHaveLength(6);
+    });
+
+    it("sends no message whose subject is missing, invalid, outside the pattern or an API", async () => {
+      await using place = await Place.with(0);
+      await using ends = new Ends();
+      const publisher = await ends.output({ url: NATS_URL, subject: "*.a", no_jetstream: true });
+      const subjects = [undefined, "x.b", "*.a", "x 0\r\n\r\nPUB y.a", "$SYS.a", place.subject];
+      const messages = subjects.map((subject) => new Message("x", new Map(subject ? [["mqb.nats.subject", subject]] : [])));
+      const rejected = { error: { code: "MQB_NATS_SUBJECT_MISMATCH", kind: "connection" } };
+      expect(await publisher.send(batchOf(messages), forever)).toMatchObject([
+        ...Array.from({ length: 5 }, () => rejected),
+        { type: "accepted" },
+      ]);
+      await expect.poll(() => contentOf(place.client, place.stream)).toHaveLength(1);
+    });
+  });
+
+  describe("durable", () => {
+    async function workQueue(more: object = {}): Promise<Place> {
+      const place = await Place.with(0);
+      const { stream, client } = place;
+      await client.api(`STREAM.DELETE.${stream}`);
+      await client.api(`STREAM.CREATE.${stream}`, { name: stream, subjects: [`${stream}.>`], retention: "workqueue" });
+      const config = { durable_name: "billing", ack_policy: "explicit", max_ack_pending: 7, ...more };
+      await client.api(`CONSUMER.CREATE.${stream}.billing`, { stream_name: stream, config });
+      await place.publish(["a", "b"]);
+      return place;
+    }
+
+    it.each([false, true])("uses an existing consumer unchanged (subject given: %s)", async (isGiven) => {
+      await using place = await workQueue();
+      await using ends = new Ends();
+      const before = (await place.consumer("billing")).config;
+      const subject = isGiven ? `${place.stream}.>` : ends.context.route;
+      const consumer = await ends.input({ ...place.config, subject, durable: "billing" });
+      const { texts, deliveries } = await take(consumer, 2, () => undefined);
+      expect(texts).toEqual(["a", "b"]);
+      expect(deliveries[0]!.batch.metadata(0).get("mqb.nats.subject")).toBe(place.subject);
+      expect((await place.consumer("billing")).config).toEqual(before);
+    });
+
+    it("rejects a consumer that delivers other subjects or no payloads", async () => {
+      await using unfiltered = await workQueue();
+      await using empty = await workQueue({ headers_only: true });
+      await using ends = new Ends();
+      await expect(ends.input({ ...unfiltered.config, durable: "billing" })).rejects.toThrow("filter_subject");
+      await expect(ends.input({ ...empty.config, durable: "billing" })).rejects.toThrow("headers_only");
+    });
+
+    it("creates a missing consumer under that name", async () => {
+      await using place = await Place.with(1);
+      await using ends = new Ends();
+      await ends.input({ ...place.config, durable: "audit" });
+      expect((await place.consumer("audit")).config).toMatchObject({ filter_subject: place.subject });
+    });
+  });
+});
