@@ -841,6 +841,9 @@ importers:
       '@mqb/net':
         specifier: workspace:*
         version: link:../../packages/net
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../../packages/sdk
       nats:
         specifier: 'catalog:'
         version: 2.29.3
