@@ -60,7 +60,9 @@ for (const { name, input, output } of kinds) {
       endpoint: "http",
       config: { input: { url: "127.0.0.1:1", ...input }, output: { url: "http://127.0.0.1:1", ...output } },
       fixture: {
-        environmentFaults: { none: "the sink conformance test injects them; this fixture has no server between the two sides" },
+        environmentFaults: {
+          none: "the sink conformance test injects them; this fixture has no server between the two sides",
+        },
         ephemeral: true,
         waitTimeoutMs: 30_000,
         timeoutMs: 120_000,

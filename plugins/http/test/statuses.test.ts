@@ -48,7 +48,10 @@ describe("an answer", () => {
   ])("with status %i for a message with %o is a %s error", async (status, metadata, kind) => {
     await using server = await answering((_, __, response) => response.writeHead(status).end());
     await using opened = await sink({ url: `${server.url}/base` });
-    const [outcome] = (await opened.end.send(batchOf([new Message("x", new Map(Object.entries(metadata)))]), forever()))!;
+    const [outcome] = (await opened.end.send(
+      batchOf([new Message("x", new Map(Object.entries(metadata)))]),
+      forever(),
+    ))!;
     expect(errorOf(outcome).kind).toBe(kind);
   });
 

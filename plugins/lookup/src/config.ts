@@ -21,7 +21,7 @@ const metadata = z
   .record(z.string(), z.string())
   .nullish()
   .meta({
-    description: 
+    description:
       "Request metadata, as templates. In `http_path` and `http_query`, message values are percent-encoded unless marked `| raw`; a missing or empty value in the path counts as not found",
     examples: [{ http_path: "/users/${payload:user_id}", http_method: "GET" }],
     "x-mqb-template": true,

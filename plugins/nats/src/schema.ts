@@ -37,7 +37,8 @@ export const natsSchema = z
         examples: ["nats://localhost:4222", "tls://n1:4222,tls://n2:4222"],
       }),
     subject: text.meta({
-      description: "The subject; `*` matches one token and `>` all remaining ones. An output with a wildcard sends each message to the subject that it was read from, which must match. [the route's name]",
+      description:
+        "The subject; `*` matches one token and `>` all remaining ones. An output with a wildcard sends each message to the subject that it was read from, which must match. [the route's name]",
       examples: ["orders.new", "orders.>"],
     }),
     stream: text.meta({

@@ -34,7 +34,8 @@ await withServer("nats", NATS_URL, () => {
       await using server = await PrivateServer.start("jetstream { store_dir: @STORE@ }");
       await using to = await RawClient.to(server.url);
       const { stream } = from;
-      const block = "NATS/1.0\r\nNats-Msg-Id: x\r\nc: 1,2\r\nu: voil\xc3\xa0\r\nr: 1\r\nr: 2\r\ne: \r\nb: \xff\xfe\r\n\r\n";
+      const block =
+        "NATS/1.0\r\nNats-Msg-Id: x\r\nc: 1,2\r\nu: voil\xc3\xa0\r\nr: 1\r\nr: 2\r\ne: \r\nb: \xff\xfe\r\n\r\n";
       from.client.write(`HPUB ${stream}.b.c ${block.length} ${block.length + 1}\r\n${block}x\r\n`);
       await expect.poll(() => contentOf(from.client, stream)).toHaveLength(2);
       const subject = `${stream}.>`;
@@ -57,7 +58,9 @@ await withServer("nats", NATS_URL, () => {
       await using ends = new Ends();
       const publisher = await ends.output({ url: NATS_URL, subject: "*.a", no_jetstream: true });
       const subjects = [undefined, "x.b", "*.a", "x 0\r\n\r\nPUB y.a", "$SYS.a", place.subject];
-      const messages = subjects.map((subject) => new Message("x", new Map(subject ? [["mqb.nats.subject", subject]] : [])));
+      const messages = subjects.map(
+        (subject) => new Message("x", new Map(subject ? [["mqb.nats.subject", subject]] : [])),
+      );
       const rejected = { error: { code: "MQB_NATS_SUBJECT_MISMATCH", kind: "connection" } };
       expect(await publisher.send(batchOf(messages), forever)).toMatchObject([
         ...Array.from({ length: 5 }, () => rejected),

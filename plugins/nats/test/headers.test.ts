@@ -7,7 +7,10 @@ const block = (...lines: string[]): Buffer =>
 describe("metadata as headers", () => {
   const withheld: string[] = [];
   const lines = (pairs: [string, string][]): string =>
-    Buffer.from(headerLines(new Map(pairs), (name) => withheld.push(name)), "latin1").toString();
+    Buffer.from(
+      headerLines(new Map(pairs), (name) => withheld.push(name)),
+      "latin1",
+    ).toString();
 
   it("keeps names, values and blanks as they are", () => {
     expect(
@@ -102,11 +105,23 @@ describe("exact headers", () => {
   const exact = (value: unknown): [string, string] => ["mqb.nats.headers", JSON.stringify(value)];
 
   it("yield to metadata that was changed or removed", () => {
-    expect(lines([["a", "new"], exact([["a", ["1", "2"]], ["b", ["1", "2"]]])])).toBe("a: new\r\n");
+    expect(
+      lines([
+        ["a", "new"],
+        exact([
+          ["a", ["1", "2"]],
+          ["b", ["1", "2"]],
+        ]),
+      ]),
+    ).toBe("a: new\r\n");
   });
 
   it("cannot inject lines or commands", () => {
-    const forged = [["a", ["1\u010d\u010aNats-Rollup: all"]], ["Nats-Rollup", [""]], ["b\r\nc", [""]]];
+    const forged = [
+      ["a", ["1\u010d\u010aNats-Rollup: all"]],
+      ["Nats-Rollup", [""]],
+      ["b\r\nc", [""]],
+    ];
     expect(lines([["a", "1\r\nNats-Rollup: all"], exact(forged)])).toBe("");
     expect(lines([["a", "1"], exact({ a: 2 })])).toBe("a: 1\r\n");
   });

@@ -48,7 +48,16 @@ export async function openListener(options: ListenOptions, context: ListenContex
     const reusePort = options.reusePortVariable !== undefined && sharesPort(options.reusePortVariable);
     const { protocol } = options;
     return Listener.open(
-      { address, sharedSettings, tls, protocol, headTimeoutMs, reusePort, upgrades, mounts: mountsAt(address, context) },
+      {
+        address,
+        sharedSettings,
+        tls,
+        protocol,
+        headTimeoutMs,
+        reusePort,
+        upgrades,
+        mounts: mountsAt(address, context),
+      },
       context.route,
       context,
     );

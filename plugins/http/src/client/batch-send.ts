@@ -97,7 +97,10 @@ export class BatchSend implements ExchangeEvents {
       (error: unknown) => {
         const reason = error instanceof TooLarge ? error.message : `it cannot be decompressed: ${reasonOf(error)}`;
         const failure = this.statusError(exchange, NO_BODY);
-        this.landed(exchange, failed(failure ?? errors.BAD_RESPONSE({ target: target.shown, reason }, { cause: error })));
+        this.landed(
+          exchange,
+          failed(failure ?? errors.BAD_RESPONSE({ target: target.shown, reason }, { cause: error })),
+        );
       },
     );
   }
@@ -218,7 +221,11 @@ export class BatchSend implements ExchangeEvents {
     this.trouble = `${shown}: ${reason}`;
     const wrong = target.secure ? tlsFailure(error, new URL(target.origin).host, tls) : undefined;
     // A certificate can expire or be replaced while the route runs, so the route retries instead of failing.
-    if (wrong) return new MqbError(wrong.code, "connection", wrong.message, { cause: error, ...(wrong.hint ? { hint: wrong.hint } : {}) });
+    if (wrong)
+      return new MqbError(wrong.code, "connection", wrong.message, {
+        cause: error,
+        ...(wrong.hint ? { hint: wrong.hint } : {}),
+      });
     const row = exchange.status === 0 ? errors.UNREACHABLE : errors.BROKEN_OFF;
     return row({ target: shown, reason }, { cause: error });
   }

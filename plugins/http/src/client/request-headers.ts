@@ -54,7 +54,11 @@ export class RequestHeaders {
     const headers = this.fixed.slice();
     this.addMetadata(headers, metadata, more);
     // A forwarded HTTP message keeps the headers that it had.
-    if (!metadata.has(VERSION) && !hasName(headers, "content-type") && isJsonDocument(batch.payload(index), this.jsonStack)) {
+    if (
+      !metadata.has(VERSION) &&
+      !hasName(headers, "content-type") &&
+      isJsonDocument(batch.payload(index), this.jsonStack)
+    ) {
       headers.push("content-type", "application/json");
     }
     if (idempotencyHeader !== undefined && !hasName(headers, idempotencyHeader)) {

@@ -52,7 +52,11 @@ export class ReplySource implements MessageSource {
 }
 
 /** The headers of an answer, a repeated one by its last value, but every cookie in a line of its own. */
-export function responseMetadata(status: number, headers: IncomingHttpHeaders, dropped: DroppedHeaders): Map<string, string> {
+export function responseMetadata(
+  status: number,
+  headers: IncomingHttpHeaders,
+  dropped: DroppedHeaders,
+): Map<string, string> {
   const metadata = new Map<string, string>();
   for (const [name, value] of Object.entries(headers)) {
     if (value === undefined || name.startsWith(SOURCE_PREFIX)) continue;

@@ -111,7 +111,11 @@ export class HttpConsumer implements Consumer, Owner {
       pending: this.queue.length,
       capacity: this.parts.settings.bufferSize,
       ...(this.failure !== undefined && !this.closing ? { error: String(this.failure) } : {}),
-      details: { bound_addr: this.place?.address ?? "", requests: this.admission.active, ...this.parts.dropped.details },
+      details: {
+        bound_addr: this.place?.address ?? "",
+        requests: this.admission.active,
+        ...this.parts.dropped.details,
+      },
     };
   }
 

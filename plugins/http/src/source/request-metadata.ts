@@ -37,7 +37,11 @@ const OWN: ReadonlySet<string> = new Set([
  * The metadata of a request: its headers in lower case and what it asked for. A header that came several times counts by its
  * last value; one whose value is no text is left out. Credentials stand where no sink writes them.
  */
-export function requestMetadata(request: Request, tls: TlsFact | undefined, dropped: DroppedHeaders): Map<string, string> {
+export function requestMetadata(
+  request: Request,
+  tls: TlsFact | undefined,
+  dropped: DroppedHeaders,
+): Map<string, string> {
   const metadata = new Map<string, string>();
   addRaw(metadata, request.rawHeaders, "", dropped);
   if (request.rawTrailers.length > 0) addRaw(metadata, request.rawTrailers, TRAILER_PREFIX, dropped);

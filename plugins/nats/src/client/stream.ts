@@ -82,7 +82,9 @@ function warnOfDefaults(api: JetStreamApi, config: NatsConfig, name: string, log
   }
   const cluster = api.connection.nats.info?.cluster;
   if (cluster && config.stream_replicas == null) {
-    log.warn(`created the stream ${name} with one replica on the cluster ${cluster}; set stream_replicas to replicate it`);
+    log.warn(
+      `created the stream ${name} with one replica on the cluster ${cluster}; set stream_replicas to replicate it`,
+    );
   }
 }
 

@@ -50,7 +50,9 @@ async function openStreamed(
   const api = new JetStreamApi(held.value);
   const progress = config.subscriber_mode ? remembered(context, "progress", noProgress) : undefined;
   if (progress) await ensureStream(api, config, { name: place.stream, subject: place.subject }, context.log);
-  const info = progress ? await openEphemeral(api, config, place, progress) : await openDurable(api, config, place, context);
+  const info = progress
+    ? await openEphemeral(api, config, place, progress)
+    : await openDurable(api, config, place, context);
   const settings = {
     ...place,
     info,

@@ -258,9 +258,7 @@ export class PullConsumer implements Consumer, Watcher {
     const status = this.pulls.read(message);
     if (status.type === "gone") this.fail(errors.CONSUMER_GONE({ stream, consumer: info.name, reason: status.reason }));
     else if (status.type === "wrong") {
-      this.fail(
-        errors.API_BUSY({ target: this.connection.target, what: `read ${info.name}`, reason: status.reason }),
-      );
+      this.fail(errors.API_BUSY({ target: this.connection.target, what: `read ${info.name}`, reason: status.reason }));
     } else if (status.type === "ended") this.queue.wake();
     // What was refused is asked for again at the next tick.
   }

@@ -55,7 +55,9 @@ export class Replier {
     if (this.recent.size >= RECENT) this.recent.clear();
     this.recent.add(to);
     const command = head === "" ? `PUB ${to} ${size}\r\n` : `HPUB ${to} ${headLength} ${size}\r\n`;
-    this.connection.write(Buffer.concat([Buffer.from(command), Buffer.from(head, "latin1"), payload, Buffer.from("\r\n")]));
+    this.connection.write(
+      Buffer.concat([Buffer.from(command), Buffer.from(head, "latin1"), payload, Buffer.from("\r\n")]),
+    );
     return undefined;
   }
 

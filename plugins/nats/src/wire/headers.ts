@@ -30,7 +30,8 @@ export function headerLines(metadata: Metadata, withheld: Withheld): string {
   let lines = "";
   const add = (name: string, bytes: string): void => {
     if (name === ID_HEADER || isReserved(name)) return;
-    if (!NAME.test(name) || NOT_A_VALUE.test(bytes) || (name.startsWith("Nats-") && name !== DEDUP_HEADER)) withheld(name);
+    if (!NAME.test(name) || NOT_A_VALUE.test(bytes) || (name.startsWith("Nats-") && name !== DEDUP_HEADER))
+      withheld(name);
     else lines += `${name}: ${bytes}\r\n`;
   };
   const exact = parseExact(metadata.get(EXACT_HEADERS));
