@@ -51,7 +51,7 @@ describe("an output that does not wait for acknowledgements", () => {
     connection.refuse();
     await expect(publisher.send(batch(1), never)).rejects.toMatchObject({
       code: errors.NOT_PERMITTED({ target: "t", what: "w" }).code,
-      kind: "config",
+      kind: "connection",
     });
     await publisher.close();
   });

@@ -9,7 +9,7 @@ interface Target extends TestTarget {
 
 const serverConfig = (permissions: string): string => `
   jetstream { store_dir: @STORE@ }
-  authorization { users: [{ user: u, password: p, permissions: { ${permissions} } }] }`;
+  authorization { users: [{ user: u, password: hunter2, permissions: { ${permissions} } }] }`;
 
 function revoke(operation: "publish" | "subscribe"): EnvironmentFault<Target> {
   return {
@@ -30,7 +30,7 @@ const faultsOnly: Runner = {
 
 describe.skipIf(!hasBinary).each([false, true])("no_jetstream: %s", (core) => {
   const sides = (url: string) => {
-    const config = { url, username: "u", password: "p", stream: "s", subject: "s.a", no_jetstream: core };
+    const config = { url, username: "u", password: "hunter2", stream: "s", subject: "s.a", no_jetstream: core };
     return { input: config, output: config };
   };
   testConnector<Target>(faultsOnly, {
