@@ -2,11 +2,12 @@ import { randomBytes } from "node:crypto";
 import { batchOf, Message } from "@mqb/core/plugin";
 import { CHANGE_METADATA } from "@mqb/sdk";
 import { TempDir } from "@mqb/testkit";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { AdvertisingProxy, API } from "./advertising-proxy.ts";
 import { openOutput, sendAll } from "./open.ts";
 import { readAll } from "./records.ts";
 import { drain, kafka, topicWith } from "./routes.ts";
-import { freshName, KAFKA_URL, withKafka } from "./server.ts";
+import { addressOf, freshName, KAFKA_URL, withKafka } from "./server.ts";
 
 const HOUR_AGO = Date.now() - 3_600_000;
 const RECORDS = [
@@ -43,6 +44,19 @@ await withKafka(() => {
         expect(await contentOf(to)).toEqual(await contentOf(from));
       },
     );
+
+    it("is visible to read_committed consumers as soon as a transactional drain has ended", async () => {
+      const from = await topicWith(Array.from({ length: 200 }, (_, n) => ({ key: `${n}`, value: `${n}` })));
+      const to = await topicWith([], { numPartitions: 12 });
+      const proxy = await AdvertisingProxy.to(addressOf(KAFKA_URL));
+      onTestFinished(() => proxy.close());
+      let commits = 0;
+      proxy.onRequest = (api) => void (commits += Number(api === API.END_TXN));
+      const url = `127.0.0.1:${proxy.address.port}`;
+      await drain(group(from), { output: kafka(to, { url, transactional_id: to }), batch_size: 200 });
+      expect(commits, "the commit and its confirmation").toBeGreaterThan(1);
+      expect(await readAll(to)).toHaveLength(200);
+    });
 
     it("preserves them through a file of messages", async () => {
       await using dir = await TempDir.make();
@@ -105,6 +119,12 @@ await withKafka(() => {
       const first = await ids();
       expect(first.size).toBe(200);
       expect(await ids()).toEqual(first);
+    });
+
+    it("has a distinct id in another route that reads another topic", async () => {
+      const topics = [await topicWith([{ value: "a" }]), await topicWith([{ value: "a" }])];
+      const idOf = async (topic: string) => (await drain(group(topic)))[0]!.id;
+      expect(await idOf(topics[0]!)).not.toBe(await idOf(topics[1]!));
     });
 
     it("is keyed by the primary key of a change event, unless partition_key is set", async () => {

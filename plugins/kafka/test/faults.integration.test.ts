@@ -70,7 +70,7 @@ await withKafka(() => {
       expect(await committedTotal(from)).toBe(0);
       await allow();
       await expect.poll(() => committedTotal(from)).toBe(1);
-      expect(await readAll(to)).toHaveLength(1);
+      await expect.poll(() => readAll(to)).toHaveLength(1);
     });
 
     it("with transactions does not move the group back when a send is aborted during its commit", async () => {

@@ -77,13 +77,15 @@ await withKafka(() => {
     const wanted = await readFile(new URL("expected.json", source), "utf8").catch(() => "{}");
     const recorded = ours.expected ?? expectation(rename(wanted));
     if (name.includes("kafka-to-kafka")) expectFaithfulCopy(recorded, vector);
-    expect(run.seen).toEqual(recorded);
+    expect(JSON.parse(withoutIdPrefixes(JSON.stringify(run.seen)))).toEqual(
+      JSON.parse(withoutIdPrefixes(JSON.stringify(recorded))),
+    );
     for (const [output, { expected }] of Object.entries(vector.outputs)) {
       const [got, want] = await Promise.all([
         dir.read(output).catch(() => ""),
         readFile(new URL(expected, source), "utf8"),
       ]);
-      expect(lines(got), output).toEqual(lines(rename(want)));
+      expect(lines(withoutIdPrefixes(got)), output).toEqual(lines(withoutIdPrefixes(rename(want))));
     }
   });
 });
@@ -115,6 +117,11 @@ function expectFaithfulCopy(recorded: unknown, { before }: Vector): void {
     record.value = shown(bytesOf(messages[offset]!.value));
     if (key?.length === 16) record.headers[0]![1] = offset.toString(16).padStart(32, "0");
   }
+}
+
+/** The upper half of a position id is the partition in mq-bridge, and a hash that includes the topic in mqb. */
+function withoutIdPrefixes(text: string): string {
+  return text.replace(/\b[\da-f]{8}-?[\da-f]{4}-?[\da-f]{4}(?=-?0000-?0{8}[\da-f]{4}\b)/g, "<PREFIX>");
 }
 
 /** Lines in any order between partitions, with their metadata sorted. */

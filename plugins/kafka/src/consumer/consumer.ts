@@ -11,7 +11,6 @@ import type { KafkaClient } from "../client/client.ts";
 import { kafkaErrors } from "../errors.ts";
 import type { ConsumerOptions } from "../options/consumer.ts";
 import { outputTopics } from "../output-topics.ts";
-import { isPattern } from "../schema.ts";
 import { type TransactionLink, transactionLink } from "../transaction-source.ts";
 import { Codecs } from "../wire/codecs.ts";
 import type { FieldOptions } from "../wire/fields.ts";
@@ -82,7 +81,6 @@ export class KafkaConsumer implements Consumer, FetchHost {
     this.fieldOptions = {
       stamps: settings.stamps,
       showsPositions: settings.showsPositions,
-      hasManyTopics: topics.length > 1 || topics.some(isPattern),
       onInexactHeaders: (record) => this.warnAboutHeaders(record),
     };
     this.subscription = new Subscription(client, topics, context);

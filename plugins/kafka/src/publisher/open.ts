@@ -67,6 +67,7 @@ export async function openPublisher(
     records,
     config.transactional_id,
     transactionLink(context),
+    context.draining,
   );
   try {
     await transactional.begin();

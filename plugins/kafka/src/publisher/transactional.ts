@@ -43,6 +43,7 @@ export class TransactionalPublisher implements Publisher, TransactionSink {
   private readonly records: RecordBatches;
   private readonly id: string;
   private readonly link: TransactionLink;
+  private readonly draining: boolean;
   private readonly closing = new AbortController();
   private identity: Identity | undefined;
   private transactions = 0;
@@ -55,11 +56,12 @@ export class TransactionalPublisher implements Publisher, TransactionSink {
    */
   private doubt: MqbError | undefined;
 
-  constructor(inner: KafkaPublisher, records: RecordBatches, id: string, link: TransactionLink) {
+  constructor(inner: KafkaPublisher, records: RecordBatches, id: string, link: TransactionLink, draining: boolean) {
     this.inner = inner;
     this.records = records;
     this.id = id;
     this.link = link;
+    this.draining = draining;
   }
 
   /** Ends what an earlier producer of this id has left open, and takes its place. */
@@ -77,6 +79,22 @@ export class TransactionalPublisher implements Publisher, TransactionSink {
 
   async commitPositions(): Promise<void> {
     await this.inTurn(() => this.writePositions());
+  }
+
+  /**
+   * Makes a drain wait until its last transaction is visible. The coordinator confirms a commit before it writes the markers,
+   * and responds to a repeated commit with CONCURRENT_TRANSACTIONS until it has.
+   */
+  async flush(): Promise<void> {
+    if (!this.draining) return;
+    const repeatCommit = async (): Promise<void> => {
+      if (!this.identity || this.isOpen || this.transactions === 0) return;
+      const { id, epoch } = this.identity.producer;
+      const call = { transactionalId: this.id, producerId: `${id}`, producerEpoch: epoch, transactionResult: true };
+      await this.ask("EndTxn", call, "be committed");
+    };
+    // The commit is already durable, so a failure to wait for it loses nothing.
+    await this.inTurn(repeatCommit).catch(() => {});
   }
 
   /** A transaction that is under way is given up, so that it holds up nobody who reads its topics. */

@@ -14,8 +14,6 @@ export interface FieldOptions {
   readonly stamps: boolean;
   /** Adds the position as `mqb.kafka.*`. */
   readonly showsPositions: boolean;
-  /** The input can read several topics, so partition and offset do not identify a record. */
-  readonly hasManyTopics: boolean;
   /** Called with the record's location when its headers exceed the limits of the exact form. */
   readonly onInexactHeaders: (record: string) => void;
 }
@@ -34,7 +32,7 @@ export class RecordFields {
   }
 
   /** The first id header, else the position. Unlike in mq-bridge, a 16-byte key is not an id: many records share a key. */
-  id({ bytes, offsets, headers }: RecordChunk, at: number): MessageId {
+  id({ bytes, offsets, headers, timestamps }: RecordChunk, at: number): MessageId {
     const cursor = new Cursor(bytes, headers[at]!);
     for (let left = headerCount(cursor); left > 0; left--) {
       const nameSize = cursor.varint();
@@ -47,10 +45,10 @@ export class RecordFields {
       const id = parseId(bytes.toString("latin1", value, value + size));
       if (id !== undefined) return id;
     }
-    this.idPrefix ??= this.options.hasManyTopics
-      ? createHash("sha256").update(`${this.topic}/${this.partition}`).digest().readBigUInt64BE()
-      : BigInt(this.partition);
-    return idFromBigInt((this.idPrefix << 64n) | BigInt(offsets[at]!));
+    this.idPrefix ??= createHash("sha256").update(`${this.topic}/${this.partition}`).digest().readBigUInt64BE();
+    // The timestamp distinguishes a recreated topic, or one with the same name on another cluster.
+    const high = BigInt.asUintN(64, this.idPrefix ^ BigInt(timestamps[at]!));
+    return idFromBigInt((high << 64n) | BigInt(offsets[at]!));
   }
 
   metadata({ bytes, offsets, headers, nulls, keys, keyEnds, timestamps }: RecordChunk, at: number): Metadata {
