@@ -52,7 +52,7 @@ function outputOn(failure: MqbError | "never", codes: Record<string, number> = {
     positionsOf: () => ({ offsets: [], taken() {} }),
     settledPositions: () => ({ offsets: [{ topic: "t", partition: 0, offset: 1 }], taken() {} }),
   };
-  return { calls, begun, output: new TransactionalPublisher(inner, inner, "id", { source, sink: undefined }) };
+  return { calls, begun, output: new TransactionalPublisher(inner, inner, "id", { source, sink: undefined }, false) };
 }
 
 describe("a transaction that comes to nothing", () => {
