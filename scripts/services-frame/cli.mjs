@@ -21,6 +21,7 @@ const USAGE = `usage: scripts/services VERB NAME…   ("all" = every server that
 MQB_SERVICES_DIR   the scratch folder (mqb-services in the temporary folder)
 MQB_SERVICES_CONDA_DIR  where conda-forge packages are installed (/var/tmp/mqb-conda-UID)
 MQB_SERVICES_WAIT  seconds that a start or a stop may take (60)
+MQB_SERVICES_JAVA_OPTIONS  additional JVM options for Kafka
 MQB_SERVICES_<NAME>_PORT  another port, below 32768
 Exit codes: 0 done, 1 a server failed, 2 not understood.
 `;

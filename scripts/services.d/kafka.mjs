@@ -130,7 +130,8 @@ async function launch(means, properties) {
     ]);
     writeFileSync(join(means.data, "formatted"), "");
   }
-  await means.spawn([...java("-Xmx512m", "-Xms256m"), "kafka.Kafka", settings]);
+  const extra = process.env["MQB_SERVICES_JAVA_OPTIONS"]?.split(" ").filter(Boolean) ?? [];
+  await means.spawn([...java("-Xmx512m", "-Xms256m", ...extra), "kafka.Kafka", settings]);
 }
 
 /**

@@ -13,8 +13,13 @@ const SERVICES = join(root, "scripts", "services");
  *   addresses, and the names of the servers that could not be installed or started
  */
 export function withServices(names, baseEnv, use) {
-  // The servers start concurrently, so each takes much longer than it would alone.
-  const env = { MQB_SERVICES_WAIT: "300", ...baseEnv };
+  const env = {
+    // The servers start concurrently, so each takes much longer than it would alone.
+    MQB_SERVICES_WAIT: "300",
+    // In a broker that lives for minutes, the optimizing compiler uses more CPU time than it saves.
+    MQB_SERVICES_JAVA_OPTIONS: "-XX:TieredStopAtLevel=1",
+    ...baseEnv,
+  };
   const wanted = [...new Set(names)].sort();
   const stopped = wanted.filter((name) => spawnSync(SERVICES, ["status", name], { env }).status !== 0);
   // One at a time, so that a server that cannot be installed does not affect the others.
