@@ -50,7 +50,8 @@ describe("a client that sends too much", () => {
     const { consumer, url } = await listening();
     const client = await Talker.connect(url);
     client.socket.pause();
-    const answer = { type: "reply", message: new Message(Buffer.alloc(4 * 1024 * 1024)) } as const;
+    // Well above what the kernel buffers for a socket (4 MiB by default on Linux).
+    const answer = { type: "reply", message: new Message(Buffer.alloc(24 * 1024 * 1024)) } as const;
     client.socket.send("first");
     const { batch, commit } = await consumer.receive(1, never());
     expect(batch.length).toBe(1);
