@@ -2,95 +2,182 @@ import { existsSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { ask } from "../services-frame/probe.mjs";
 
+/** @typedef {import("../services-frame/server.mjs").Server} Server */
+/** @typedef {import("../services-frame/server.mjs").Means} Means */
+
 const USER = "mqb";
 const PASSWORD = "test-password";
 const VERSIONS = "/usr/lib/postgresql";
+const PORT = 25432;
 
-/** @type {import("../services-frame/server.mjs").Server} */
-const postgres = {
-  ...common(),
-  name: "postgres",
-  about: "PostgreSQL with logical decoding and TLS",
-  ports: { main: 25432 },
-  env: (means) => ({ MQB_TEST_POSTGRES_URL: address(means), MQB_TEST_CA_FILE: means.ca }),
+/** SIGINT is a fast shutdown; SIGTERM would wait for the clients. */
+const common = /** @type {const} */ ({ stopSignal: "SIGINT", start: startSingle, ready });
+const debian = {
+  ...common,
+  packages: ["postgresql", "openssl"],
+  user: "postgres",
+  isInstalled: () => newest() !== undefined,
 };
+const version18 = { ...common, conda: ["postgresql=18.6", "pgvector=0.8.1"], user: "nobody" };
 
-/** @type {import("../services-frame/server.mjs").Server} */
-const spare = {
-  ...common(),
-  name: "postgres-spare",
-  about: "A second PostgreSQL, for tests that stop, kill and restart it",
-  ports: { main: 25442 },
-  env: (means) => ({ MQB_TEST_POSTGRES_SPARE_URL: address(means) }),
-};
+/** @type {Server[]} */
+export default [
+  {
+    ...debian,
+    name: "postgres",
+    about: "PostgreSQL with logical decoding and TLS",
+    ports: { main: PORT },
+    env: (means) => ({ MQB_TEST_POSTGRES_URL: url(means), MQB_TEST_CA_FILE: means.ca }),
+  },
+  {
+    ...debian,
+    name: "postgres-spare",
+    about: "A second PostgreSQL, for tests that stop, kill and restart it",
+    ports: { main: 25442 },
+    env: (means) => ({ MQB_TEST_POSTGRES_SPARE_URL: url(means) }),
+  },
+  {
+    ...version18,
+    name: "postgres18",
+    about: "PostgreSQL 18 with pgvector, logical decoding and TLS",
+    ports: { main: 25418 },
+    env: (means) => ({ MQB_TEST_POSTGRES18_URL: url(means), MQB_TEST_CA_FILE: means.ca }),
+  },
+  {
+    ...version18,
+    name: "postgres-standby",
+    about: "A PostgreSQL 18 primary and its streaming standby; wipe it after a promotion (nightly tests)",
+    ports: { main: 25452, standby: 25453 },
+    start: startPair,
+    env: (means) => ({
+      MQB_TEST_POSTGRES_PRIMARY_URL: url(means),
+      MQB_TEST_POSTGRES_STANDBY_URL: url(means, "standby"),
+    }),
+  },
+  {
+    name: "pgbouncer",
+    about: "PgBouncer in front of the server postgres, in session and transaction mode",
+    packages: ["pgbouncer"],
+    user: "nobody",
+    ports: { main: 26432, transaction: 26433 },
+    isInstalled: () => existsSync("/usr/sbin/pgbouncer"),
+    start: startPgBouncer,
+    ready,
+    env: (means) => ({
+      MQB_TEST_PGBOUNCER_SESSION_URL: url(means),
+      MQB_TEST_PGBOUNCER_TRANSACTION_URL: url(means, "transaction"),
+    }),
+  },
+];
 
-export default [postgres, spare];
-
-/** @param {import("../services-frame/server.mjs").Means} means */
-function address(means) {
-  return `postgres://${USER}:${PASSWORD}@127.0.0.1:${means.ports["main"]}/postgres`;
+/** @param {Means} means */
+function url(means, role = "main") {
+  return `postgres://${USER}:${PASSWORD}@127.0.0.1:${means.ports[role]}/postgres`;
 }
 
-/** @returns {Omit<import("../services-frame/server.mjs").Server, "name" | "about" | "ports" | "env">} */
-function common() {
-  return {
-    packages: ["postgresql", "openssl"],
-    user: "postgres",
-    stopSignal: "SIGINT", // "fast"; SIGTERM would wait for the clients
-    isInstalled: () => newest() !== undefined,
-    async start(means) {
-      const cluster = join(means.data, "cluster");
-      if (!existsSync(join(cluster, "PG_VERSION"))) {
-        // A half-made cluster, of a start that was interrupted, would be in the way.
-        for (const left of [cluster, `${cluster}.new`]) rmSync(left, { recursive: true, force: true });
-        const password = join(means.data, "password");
-        writeFileSync(password, `${PASSWORD}\n`, { mode: 0o600 });
-        means.give(password);
-        const access = ["--username", USER, "--pwfile", password, "--auth", "scram-sha-256"];
-        await means.run([
-          binary("initdb"),
-          "-D",
-          `${cluster}.new`,
-          ...access,
-          "-E",
-          "UTF8",
-          "--locale=C.UTF-8",
-          "--no-sync",
-        ]);
-        await means.run(["mv", `${cluster}.new`, cluster]);
-      }
-      // Left by a SIGKILL. The server would take the pid in it for a running one if another process has that pid by now.
-      rmSync(join(cluster, "postmaster.pid"), { force: true });
-      const { ca, certificate, key } = await means.certificates();
-      const settings = {
-        listen_addresses: "127.0.0.1",
-        unix_socket_directories: "",
-        wal_level: "logical",
-        max_replication_slots: 40,
-        max_wal_senders: 40,
-        max_connections: 200,
-        max_prepared_transactions: 10,
-        // A killed process loses nothing that the system has taken over. synchronous_commit=off would lose commits.
-        fsync: "off",
-        full_page_writes: "off",
-        shared_buffers: "64MB",
-        max_wal_size: "256MB",
-        wal_sender_timeout: "10s",
-        timezone: "UTC",
-        ssl: "on",
-        ssl_ca_file: ca,
-        ssl_cert_file: certificate,
-        ssl_key_file: key,
-      };
-      const options = Object.entries(settings).flatMap(([name, value]) => ["-c", `${name}=${value}`]);
-      await means.spawn([binary("postgres"), "-D", cluster, "-p", `${means.ports["main"]}`, ...options]);
-    },
-    async ready(means) {
-      // It asks for the password once it lets clients in; before that it answers with an error.
-      const [kind] = await ask(means.ports["main"] ?? 0, startup({ user: USER, database: "postgres" }));
-      if (kind !== "R".charCodeAt(0)) throw new Error("does not accept connections yet");
-    },
+/** @param {Means} means */
+async function startSingle(means) {
+  await spawnServer(means, await createCluster(means), "main");
+}
+
+/** @param {Means} means */
+async function startPair(means) {
+  const primary = await createCluster(means);
+  const standby = join(means.data, "standby");
+  if (!existsSync(standby)) {
+    // A copy of a cluster that has never run is a valid base backup.
+    rmSync(`${standby}.new`, { recursive: true, force: true });
+    await means.run(["cp", "-a", primary, `${standby}.new`]);
+    await means.run(["touch", join(`${standby}.new`, "standby.signal")]);
+    await means.run(["mv", `${standby}.new`, standby]);
+  }
+  await spawnServer(means, primary, "main");
+  await spawnServer(means, standby, "standby", { primary_conninfo: url(means), hot_standby_feedback: "on" });
+}
+
+/** @param {Means} means */
+async function createCluster(means) {
+  const cluster = join(means.data, "cluster");
+  if (existsSync(join(cluster, "PG_VERSION"))) return cluster;
+  // An interrupted initialization must not be mistaken for a cluster.
+  for (const left of [cluster, `${cluster}.new`]) rmSync(left, { recursive: true, force: true });
+  const access = ["--username", USER, "--pwfile", writeFile(means, "password", PASSWORD), "--auth", "scram-sha-256"];
+  const locale = ["-E", "UTF8", "--locale=C.UTF-8"];
+  await means.run([binary(means, "initdb"), "-D", `${cluster}.new`, ...access, ...locale, "--no-sync"]);
+  await means.run(["mv", `${cluster}.new`, cluster]);
+  return cluster;
+}
+
+/**
+ * @param {Means} means
+ * @param {string} cluster
+ * @param {string} role
+ * @param {Record<string, string>} [more]
+ */
+async function spawnServer(means, cluster, role, more) {
+  // After a SIGKILL, the pid in this file may belong to another process.
+  rmSync(join(cluster, "postmaster.pid"), { force: true });
+  const { ca, certificate, key } = await means.certificates();
+  const settings = {
+    port: means.ports[role],
+    listen_addresses: "127.0.0.1",
+    unix_socket_directories: "",
+    wal_level: "logical",
+    max_replication_slots: 40,
+    max_wal_senders: 40,
+    max_connections: 200,
+    max_prepared_transactions: 10,
+    // SIGKILL loses nothing that reached the page cache. synchronous_commit=off would lose commits.
+    fsync: "off",
+    full_page_writes: "off",
+    shared_buffers: "64MB",
+    max_wal_size: "256MB",
+    wal_sender_timeout: "10s",
+    timezone: "UTC",
+    ssl: "on",
+    ssl_ca_file: ca,
+    ssl_cert_file: certificate,
+    ssl_key_file: key,
+    ...more,
   };
+  const options = Object.entries(settings).flatMap(([name, value]) => ["-c", `${name}=${value}`]);
+  await means.spawn([binary(means, "postgres"), "-D", cluster, ...options], { role });
+}
+
+/** @param {Means} means */
+async function startPgBouncer(means) {
+  const users = writeFile(means, "users.txt", `"${USER}" "${PASSWORD}"`);
+  const modes = {
+    main: { pool_mode: "session" },
+    // Round robin exposes any dependence on the state of one server connection.
+    transaction: { pool_mode: "transaction", server_round_robin: 1, ignore_startup_parameters: "options" },
+  };
+  for (const [role, mode] of Object.entries(modes)) {
+    const settings = {
+      listen_addr: "127.0.0.1",
+      listen_port: means.ports[role],
+      unix_socket_dir: "",
+      auth_type: "scram-sha-256",
+      auth_file: users,
+      ...mode,
+    };
+    const lines = [
+      "[databases]",
+      `* = host=127.0.0.1 port=${process.env["MQB_SERVICES_POSTGRES_PORT"] || PORT}`,
+      "[pgbouncer]",
+      ...Object.entries(settings).map(([name, value]) => `${name} = ${value}`),
+    ];
+    await means.spawn(["/usr/sbin/pgbouncer", writeFile(means, `${role}.ini`, lines.join("\n"))], { role });
+  }
+}
+
+/** @param {Means} means */
+async function ready(means) {
+  for (const port of Object.values(means.ports)) {
+    // A server that accepts connections requests the password; before that it responds with an error.
+    const [kind] = await ask(port, startup({ user: USER, database: "postgres" }));
+    if (kind !== "R".charCodeAt(0)) throw new Error("does not accept connections yet");
+  }
 }
 
 /** @param {Record<string, string>} parameters */
@@ -102,9 +189,24 @@ function startup(parameters) {
   return Buffer.concat([head, body]);
 }
 
-/** @param {string} name */
-function binary(name) {
-  return join(VERSIONS, `${newest()}`, "bin", name);
+/**
+ * @param {Means} means
+ * @param {string} name
+ * @param {string} content
+ */
+function writeFile(means, name, content) {
+  const path = join(means.data, name);
+  writeFileSync(path, `${content}\n`, { mode: 0o600 });
+  means.give(path);
+  return path;
+}
+
+/**
+ * @param {Means} means
+ * @param {string} name
+ */
+function binary({ prefix }, name) {
+  return join(prefix === "/usr" ? join(VERSIONS, `${newest()}`) : prefix, "bin", name);
 }
 
 function newest() {
