@@ -152,8 +152,12 @@ export interface ColumnInfo {
 /** How a column changes values without raising an error. `scale` is the number of fractional digits that it stores. */
 export type Coercion =
   | { readonly type: "decimal"; readonly scale: number }
-  | { readonly type: "time"; readonly scale: number; readonly dropsZone: boolean }
-  | { readonly type: "date" | "float32" }
+  | { readonly type: "time"; readonly scale: number; readonly dropsZone: boolean; readonly dropsDate: boolean }
+  | { readonly type: "date" | "float32" | "float64" }
+  /** `length` is in characters. Trailing spaces are not significant in a `padded` column. */
+  | { readonly type: "string"; readonly length: number; readonly padded: boolean }
+  /** MySQL's ENUM and SET read a number as the position of a label. */
+  | { readonly type: "label"; readonly labels: readonly string[] }
   /** `strings`: whether the driver's encoder treats a string as JSON text or as a JSON string. */
   | { readonly type: "json"; readonly strings: "parse" | "keep" };
 

@@ -13,6 +13,7 @@ export type { SqlxConfig, SqlxOptions } from "./config.ts";
 export type * from "./contract.ts";
 export { sqlx } from "./endpoint.ts";
 export { errors as sqlErrors } from "./errors.ts";
+export { followColumns } from "./follow-columns.ts";
 export type { Kept, OwnTables } from "./own-tables.ts";
 export { chunks } from "./state/batches.ts";
 export { entryOf as dedupEntry, expiredNumbers as expiredDedup, numberOf as dedupNumber } from "./state/dedup-store.ts";

@@ -60,7 +60,13 @@ export async function openOutput(config: SqlxConfig, context: OpenContext): Prom
   try {
     const sink = { ...state, config, context, database: shared.value, table, target };
     if (config.auto_create_table) await sink.database.createQueueTable(table);
-    const writers = new SchemaCache((signal) => loadWriter(sink, signal), context.clock, target);
+    const load = (signal: AbortSignal): Promise<Loaded<BatchWriter>> =>
+      loadWriter(sink, signal).catch((cause: unknown) => {
+        // No message takes part in reading the schema or preparing a statement.
+        if (kindOf(cause, "retryable") !== "permanent") throw cause;
+        throw errors.ENVIRONMENT({ target, reason: describeError(cause) }, { cause });
+      });
+    const writers = new SchemaCache(load, context.clock, target);
     await writers.get(context.signal);
     context.session.set(STATE, state);
     return new SqlPublisher({
@@ -88,10 +94,19 @@ function isEnvironmentFault(config: SqlxConfig, error: unknown, batch: MessageBa
       // Only a reconnect keeps later batches from overtaking nacked change events.
       return appliesChanges(config) && hasChangeEvents(batch);
     case "permanent":
+      if (config.insert_query == null && config.lookup_query == null && overflowsDefault(error)) return true;
       return config.columns == null && omitsRequiredColumn(config.insert_query ?? config.lookup_query, error);
     default:
       return false;
   }
+}
+
+/**
+ * PostgreSQL parses supplied values as their column's type, so a failed cast from bigint comes from a default: an
+ * integer key has outgrown its type, while its sequence has not.
+ */
+function overflowsDefault(error: unknown): boolean {
+  return /^int8[24]$/.test(String((error as { cause?: { routine?: unknown } }).cause?.routine));
 }
 
 /** No message can supply a value for a column that the statement does not list. */

@@ -1,4 +1,4 @@
-import { type Kept, type OwnValue, type SqlDatabase, sqlErrors, type TableName } from "@mqb/sql";
+import { followColumns, type Kept, type OwnValue, type SqlDatabase, sqlErrors, type TableName } from "@mqb/sql";
 import { describe as describeTable, type MysqlTable, nameOf, uniqueKeys } from "./catalog.ts";
 import type { MysqlPool } from "./client/pool.ts";
 import type { Session } from "./client/session.ts";
@@ -36,7 +36,16 @@ export function mysqlDatabase(pool: MysqlPool): SqlDatabase {
     },
     prepareLookup: (query, signal) => prepareLookup(pool, query, signal),
     keyedTable: (table, key) => keyedTable(pool, table, key),
-    preparePages: async (source) => preparePages(pool, source, await existing(source.table)),
+    async preparePages(source) {
+      const empty = `SELECT * FROM ${(await existing(source.table)).sql} LIMIT 0`;
+      return followColumns(
+        async (signal) => {
+          const { fields } = await pool.use((session) => session.prepare(empty), signal);
+          return JSON.stringify(fields.map(({ name, columnType, characterSet }) => [name, columnType, characterSet]));
+        },
+        async () => preparePages(pool, source, await existing(source.table)),
+      );
+    },
     queue: async (table) => openQueue(pool, await existing(table)),
     execute: (sql, values) => pool.use((session) => run(session, sql, values, pool.target)),
     transaction: (work) => pool.transaction((session) => work((sql, values) => run(session, sql, values, pool.target))),

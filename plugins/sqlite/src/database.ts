@@ -1,5 +1,7 @@
 import {
+  type Coercion,
   type ColumnInfo,
+  followColumns,
   type OwnValue,
   quoteIdentifier,
   type SqlDatabase,
@@ -14,6 +16,7 @@ import { keyedTable } from "./keyed-table.ts";
 import { prepareLookup } from "./lookup.ts";
 import { preparePages } from "./pages.ts";
 import { openQueue } from "./queue.ts";
+import { affinityOf } from "./values.ts";
 
 /** A database over one connection. */
 export function sqliteDatabase(session: Session): SqlDatabase {
@@ -53,7 +56,11 @@ export function sqliteDatabase(session: Session): SqlDatabase {
       return prepareLookup(session, query);
     },
     keyedTable: (table, key) => keyedTable(session, table, key),
-    preparePages: async (source) => preparePages(session, source, await existing(source.table)),
+    preparePages: (source) =>
+      followColumns(
+        async () => JSON.stringify(await describe(source.table)),
+        async () => preparePages(session, source, await existing(source.table)),
+      ),
     queue: async (table) => openQueue(session, await existing(table)),
     execute: (sql, values) => session.write(() => run(sql, values)),
     transaction: (work) => session.transaction(() => work(async (sql, values) => run(sql, values))),
@@ -85,7 +92,7 @@ function describeTable(session: Session, table: TableName): TableInfo | undefine
         name,
         type,
         generated: hidden === 2n || hidden === 3n,
-        coercion: /^json/i.test(type) ? { type: "json", strings: "parse" } : undefined,
+        coercion: coercionOf(type),
       }),
     );
   const primary = rows.filter(([, , , pk]) => pk > 0n).map(([name]) => name);
@@ -100,6 +107,11 @@ function describeTable(session: Session, table: TableName): TableInfo | undefine
     ).map(([name]) => name ?? ""),
   );
   return { sql: nameOf(table), columns, uniqueKeys: primary.length > 0 ? [primary, ...unique] : unique };
+}
+
+function coercionOf(type: string): Coercion | undefined {
+  if (/^json/i.test(type)) return { type: "json", strings: "parse" };
+  return affinityOf(type) === "real" ? { type: "float64" } : undefined;
 }
 
 function nameOf({ schema, table }: TableName): string {

@@ -28,7 +28,7 @@ export class RowJson {
     for (let i = 0; i < this.columns.length; i++) {
       const { key, quotesNumbers } = this.columns[i]!;
       const value = this.textsAreJson && typeof row[i] === "string" ? row[i] : valueText(row[i]);
-      const quoted = quotesNumbers && (typeof row[i] === "bigint" || typeof row[i] === "number") ? `"${value}"` : value;
+      const quoted = quotesNumbers && (typeof row[i] === "bigint" || Number.isFinite(row[i])) ? `"${value}"` : value;
       text += `${i === 0 ? "" : ","}${key}:${quoted}`;
     }
     return `${text}}`;
@@ -52,7 +52,7 @@ export function valueText(value: unknown): string {
     case "bigint":
       return String(value);
     case "number":
-      return Number.isFinite(value) ? doubleText(value) : "null";
+      return Number.isFinite(value) ? doubleText(value) : `"${value}"`;
     default:
       return value instanceof Uint8Array ? `"${hexOf(value)}"` : "null";
   }

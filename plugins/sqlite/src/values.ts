@@ -21,7 +21,7 @@ export function affinityOf(type: string): Affinity {
 
 /** Whether a string goes into the column as it is, whatever it says. */
 export function keepsText({ type }: ColumnInfo): boolean {
-  return !BYTES.test(type) && !makesNumbers(affinityOf(type));
+  return !BYTES.test(type) && /^(?:text|blob)$/.test(affinityOf(type));
 }
 
 /** A field of a record into its column. */
@@ -34,6 +34,7 @@ export function columnEncoder({ name, type }: ColumnInfo): Encoder {
       case FieldKind.string: {
         const text = readText(bytes, start, end);
         if (isBytes) return asBytes(text);
+        if (affinity === "real" && /^-?Infinity$/.test(text)) return Number(text);
         // SQLite's date functions cannot read PostgreSQL's offsets without minutes.
         if (isTime && /\d:\d\d(?:\.\d+)?[+-]\d\d$/.test(text)) return textValue(`${text}:00`);
         // SQLite makes a number of it there.

@@ -1,5 +1,5 @@
 import { FieldKind, readString } from "@mqb/json";
-import type { ColumnInfo, Kind } from "../contract.ts";
+import type { Coercion, ColumnInfo, Kind } from "../contract.ts";
 import { errors } from "../errors.ts";
 import { isInteger } from "./row-text.ts";
 
@@ -17,6 +17,8 @@ export interface ValueContext {
   rounded(column: ColumnInfo): void;
 }
 
+/** A double holds every decimal number with this many digits. */
+const DOUBLE_DIGITS = 15;
 const DECIMAL = /^[+-]?(\d*)(?:\.(\d*))?(?:e([+-]?\d+))?$/i;
 const ZONED_TIME = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d)(:\d\d(?:\.\d+)?)? ?(?:Z|UTC|([+-])(\d\d)(?::?(\d\d))?)$/i;
 
@@ -44,9 +46,13 @@ export function adaptValue(
   context: ValueContext,
 ): Field | undefined {
   const { coercion, name } = column;
+  if (kind === FieldKind.null) return undefined;
+  if (coercion?.type === "string") return checkLength(name, coercion, kind, bytes, start, end);
+  if (coercion?.type === "label") return adaptLabel(name, coercion.labels, kind, textOf(kind, bytes, start, end));
   if (kind !== FieldKind.string && kind !== FieldKind.number) return undefined;
+  if (coercion?.type === "float64" && end - start <= DOUBLE_DIGITS) return undefined;
   if (coercion?.type === "decimal" && coercion.scale >= 0 && isInteger(bytes, start, end)) return undefined;
-  const text = kind === FieldKind.string ? readString(bytes, start, end) : bytes.toString("latin1", start, end);
+  const text = textOf(kind, bytes, start, end);
   switch (coercion?.type) {
     case "decimal":
       if (digitsOf(text).scale <= coercion.scale) return undefined;
@@ -54,12 +60,17 @@ export function adaptValue(
     case "float32":
       if (!fitsFloat32(text)) context.rounded(column);
       return undefined;
+    case "float64":
+      if (!fitsFloat64(text)) context.rounded(column);
+      return undefined;
     case "date": {
       const [, date, time] = /^(\d{4}-\d\d-\d\d)[T ](\d\d:[\d:.]+)/i.exec(text) ?? [];
       if (time && /[1-9]/.test(time)) throw errors.INEXACT({ column: name, reason: "it has a time of day" });
       return date === undefined ? undefined : stringField(date);
     }
     case "time": {
+      if (coercion.dropsDate && /^\d{4}-\d\d-\d\d/.test(text))
+        throw errors.INEXACT({ column: name, reason: "it has a date" });
       const fraction = /:\d\d\.(\d+)/.exec(text)?.[1];
       if (fraction && /[1-9]/.test(fraction.slice(coercion.scale))) context.rounded(column);
       return coercion.dropsZone ? toUtc(text) : undefined;
@@ -69,6 +80,35 @@ export function adaptValue(
     default:
       return undefined;
   }
+}
+
+function textOf(kind: Kind, bytes: Buffer, start: number, end: number): string {
+  return kind === FieldKind.string ? readString(bytes, start, end) : bytes.toString("utf8", start, end);
+}
+
+/** Servers truncate excess spaces, and PostgreSQL truncates any string that it casts to a domain. */
+function checkLength(
+  column: string,
+  { length, padded }: Extract<Coercion, { type: "string" }>,
+  kind: Kind,
+  bytes: Buffer,
+  start: number,
+  end: number,
+): undefined {
+  if (end - start <= length) return undefined;
+  const text = textOf(kind, bytes, start, end);
+  let excess = 0;
+  for (let count = 0; count < length && excess < text.length; count++)
+    excess += text.codePointAt(excess)! > 0xffff ? 2 : 1;
+  if (excess === text.length || (padded && !/[^ ]/.test(text.slice(excess)))) return undefined;
+  throw errors.INEXACT({ column, reason: `it is longer than ${length} characters` });
+}
+
+/** Writes a number or boolean as the label of that name, never as a position. */
+function adaptLabel(column: string, labels: readonly string[], kind: Kind, text: string): Field | undefined {
+  if (/^\s*[+-]?\d+\s*$/.test(text) && !labels.includes(text))
+    throw errors.INEXACT({ column, reason: "it is not one of the column's labels" });
+  return kind === FieldKind.string ? undefined : stringField(text);
 }
 
 /** Significant digits and decimal places, without trailing zeros. Zero and non-numbers have neither. */
@@ -85,6 +125,13 @@ function fitsFloat32(text: string): boolean {
   const { precision } = digitsOf(text);
   const value = Number(text);
   return precision === 0 || Number(Math.fround(value).toPrecision(Math.min(precision, 17))) === value;
+}
+
+/** Fractions of up to 17 digits are assumed to be doubles already, which saves converting them. */
+function fitsFloat64(text: string): boolean {
+  if (!/^-?\d+$/.test(text)) return text.length <= 18 || digitsOf(text).precision <= 17;
+  const value = Number(text);
+  return String(value) === text || (Number.isFinite(value) && BigInt(value) === BigInt(text));
 }
 
 /** Converts a time with a zone to UTC without one. Seconds bypass `Date`, which would truncate them to milliseconds. */

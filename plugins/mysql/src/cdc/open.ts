@@ -6,6 +6,7 @@ import type { Session } from "../client/session.ts";
 import { target as targetOf } from "../client/url.ts";
 import { errors } from "../errors.ts";
 import { BackfillConsumer } from "./backfill/backfill-consumer.ts";
+import { unloggedCascades } from "./cascades.ts";
 import { committedEnd } from "./committed-end.ts";
 import { type CdcConfig, consumeOf, heartbeatOf, sourceName } from "./config.ts";
 import { formatPlace, parsePlace } from "./place.ts";
@@ -17,6 +18,7 @@ import { findTables, type Wanted } from "./tables.ts";
 
 /** In the session: how far the tables were read. */
 const PROGRESS = "mysql_cdc tables";
+const CHECKED_CASCADES = "mysql_cdc cascades";
 
 /** Opens what the configuration reads: the tables, the log, or one after the other. */
 export async function openCdc(config: CdcConfig, context: OpenContext): Promise<Consumer> {
@@ -87,6 +89,7 @@ class Opening {
     const folds = server?.foldsNames ?? (await this.ask(foldsNames));
     const wanted = await this.ask((session) => findTables(session, config, folds, target));
     if (consume === "snapshot") return this.readTables(wanted, undefined, await this.progress());
+    await this.warnOfCascades(wanted);
     if (consume === "capture_new") return this.stream(server!, wanted);
     const known = await this.progress();
     if (known && "done" in known) {
@@ -112,6 +115,17 @@ class Opening {
   async giveUp(): Promise<void> {
     await this.positions?.close();
     await this.pool.close();
+  }
+
+  private async warnOfCascades({ now }: Wanted): Promise<void> {
+    const { session, log } = this.context;
+    if (session.has(CHECKED_CASCADES)) return;
+    const tables = await this.ask((one) => unloggedCascades(one, now));
+    session.set(CHECKED_CASCADES, true);
+    if (tables.length === 0) return;
+    log.warn(
+      `${this.target} does not log changes made by foreign key actions (CASCADE, SET NULL), so they are not captured for ${tables.join(", ")}; update or delete child rows explicitly, or use MySQL 9.6 or newer`,
+    );
   }
 
   private async stream(server: Server, wanted: Wanted): Promise<StreamConsumer> {

@@ -2,12 +2,17 @@ import type { Connection, ConnectionOptions } from "mysql2";
 import { type Dump, type PacketSink, startDump } from "./dump.ts";
 import { encodeRows, type RowSink } from "./raw-rows.ts";
 
-/**
- * Texts come in UTF-8 and times in UTC, whatever the server's own settings are. Strict, so that no value is cut or clamped
- * without a word; and 0 is a value of an AUTO_INCREMENT column like any other. PIPES_AS_CONCAT is what the original sets.
- */
-const SESSION =
-  "SET NAMES utf8mb4, @@SESSION.time_zone = '+00:00', @@SESSION.autocommit = 1, @@SESSION.sql_mode = CONCAT(@@SESSION.sql_mode, ',STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION,NO_AUTO_VALUE_ON_ZERO,PIPES_AS_CONCAT')";
+/** Makes reads and writes independent of the server's defaults. */
+const SESSION = [
+  "SET NAMES utf8mb4",
+  "@@SESSION.time_zone = '+00:00'",
+  "@@SESSION.autocommit = 1",
+  // A global limit would end a snapshot early without an error.
+  "@@SESSION.sql_select_limit = 18446744073709551615",
+  "@@SESSION.sql_safe_updates = 0",
+  // No value is truncated or clamped, '' is not NULL, and 0 is a valid id. mq-bridge sets PIPES_AS_CONCAT.
+  "@@SESSION.sql_mode = CONCAT(REPLACE(@@SESSION.sql_mode, 'EMPTY_STRING_IS_NULL', ''), ',STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION,NO_AUTO_VALUE_ON_ZERO,PIPES_AS_CONCAT')",
+].join(", ");
 
 /** A value of a result: text, bytes, or null. */
 export type Cell = string | Buffer | null;

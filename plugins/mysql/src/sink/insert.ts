@@ -4,6 +4,7 @@ import type { MysqlPool } from "../client/pool.ts";
 import type { Session } from "../client/session.ts";
 import { bytesLiteral, quoteName, textLiteral } from "../literal.ts";
 import { columnEncoder, kindOf, tokenEncoder } from "../types.ts";
+import { checkAutoIncrement } from "./auto-increment.ts";
 import { LiteralRows, type LiteralStatement, textsAround } from "./literal-rows.ts";
 import { filled, fits, type Repeated, statementsOf, withMarks } from "./statement.ts";
 
@@ -78,7 +79,14 @@ function updates(columns: ColumnsPlan["columns"], key: readonly string[], isGuar
 
 /** Evaluated only where it stands for a row: then the statement fails. */
 const ANOTHER_KEY = "(SELECT 1 UNION ALL SELECT 2)";
-export const SEVERAL_ROWS = 1242;
+const SEVERAL_ROWS = 1242;
+const DUPLICATE_ENTRY = 1062;
+
+/** Whether an error of the driver reports a conflict in a unique index, directly or through `ANOTHER_KEY`. */
+export function isDuplicate(error: unknown): boolean {
+  const errno = (error as { readonly errno?: unknown } | undefined)?.errno;
+  return errno === DUPLICATE_ENTRY || errno === SEVERAL_ROWS;
+}
 
 function ofGroups(
   pool: MysqlPool,
@@ -106,6 +114,8 @@ function executeMany(pool: MysqlPool, repeated: Repeated): LiteralStatement["run
       await run(pool, (session) => statementsOf(repeated, groups, session, pool.target), false, signal);
     } catch (error) {
       const cause = (error as { readonly cause?: { readonly errno?: unknown } }).cause;
+      if (groups.length === 1 && isDuplicate(cause))
+        await pool.use((session) => checkAutoIncrement(session, repeated.head, pool.target), signal);
       if (cause?.errno !== SEVERAL_ROWS || !repeated.tail.includes(ANOTHER_KEY)) throw error;
       const reason = "another row has the values of this one in a unique key other than the one in key";
       throw sqlErrors.REFUSED({ target: pool.target, reason }, { cause });

@@ -2,19 +2,15 @@ import { type KeyedTable, type Sql, sqlErrors, type TableInfo } from "@mqb/sql";
 import type { MysqlPool } from "../client/pool.ts";
 import { quoteName, textLiteral } from "../literal.ts";
 import { columnEncoder, kindOf } from "../types.ts";
-import { columnStatement, SEVERAL_ROWS } from "./insert.ts";
+import { checkAutoIncrement } from "./auto-increment.ts";
+import { columnStatement, isDuplicate } from "./insert.ts";
 import { filled, fits, statementsOf } from "./statement.ts";
-
-const DUPLICATE_ENTRY = 1062;
 
 export function keyedTable(pool: MysqlPool, { sql: table, uniqueKeys }: TableInfo, key: readonly string[]): KeyedTable {
   return {
     quote: quoteName,
     encoder: columnEncoder,
-    isUniqueViolation(error) {
-      const errno = (error as { cause?: { errno?: unknown } }).cause?.errno;
-      return errno === DUPLICATE_ENTRY || errno === SEVERAL_ROWS;
-    },
+    isUniqueViolation: (error) => isDuplicate((error as Error).cause),
     transaction: (work, signal) =>
       pool.transaction(
         (session) =>
@@ -23,7 +19,12 @@ export function keyedTable(pool: MysqlPool, { sql: table, uniqueKeys }: TableInf
             async upsert(columns, rows) {
               const statement = columnStatement({ table, columns, key }, uniqueKeys);
               const groups = rows.map((row) => filled(statement.row, row));
-              for (const sql of statementsOf(statement, groups, session, pool.target)) await session.query(sql);
+              try {
+                for (const sql of statementsOf(statement, groups, session, pool.target)) await session.query(sql);
+              } catch (error) {
+                if (isDuplicate(error)) await checkAutoIncrement(session, statement.head, pool.target);
+                throw error;
+              }
             },
           }),
         signal,

@@ -17,7 +17,9 @@ export function preparePages(pool: PagePool, source: PageSource, table: MysqlTab
   const forms = table.columns.map(formOf);
   const names = table.columns.map(({ name }) => name);
   const mode = DATES.test(column.base) ? ANY_DATE : "";
-  const from = `SELECT ${mode}${table.columns.map(selected).join(", ")} FROM ${table.sql}`;
+  // mysql2 rejects a result with a column named like `__proto__`.
+  const values = table.columns.map((one, i) => selected(one) + (one.name.startsWith("__") ? ` AS mqb_${i}` : ""));
+  const from = `SELECT ${mode}${values.join(", ")} FROM ${table.sql}`;
   const isThere = `${quoteName(column.name)} IS NOT NULL`;
   const spare = new SparePages();
   return {

@@ -1,6 +1,6 @@
 import { Message, systemClock } from "@mqb/core/plugin";
 import standard from "@mqb/standard";
-import { type Address, type ConnectorFixture, fakeContext, TempDir } from "@mqb/testkit";
+import { type Address, type ConnectorFixture, type EnvironmentFault, fakeContext, TempDir } from "@mqb/testkit";
 import { cdcSchema } from "../../src/cdc/config.ts";
 import { pinCdc } from "../../src/cdc/open.ts";
 import plugin from "../../src/index.ts";
@@ -35,10 +35,33 @@ export function pin(options: Readonly<Record<string, unknown>>): Promise<void> {
   return pinCdc(cdcSchema.parse(options), fakeContext({ clock: systemClock, plugins: [standard, plugin] }));
 }
 
+/** Each target has a user named like its table. */
+function faultsAt(server: string): EnvironmentFault[] {
+  const faults = [
+    ["replication privilege revoked", "REVOKE REPLICATION SLAVE ON *.* FROM $", "GRANT REPLICATION SLAVE ON *.* TO $"],
+    ["account locked", "ALTER USER $ ACCOUNT LOCK", "ALTER USER $ ACCOUNT UNLOCK"],
+    ["missing table", "RENAME TABLE $ TO $_moved", "RENAME TABLE $_moved TO $"],
+  ] as const;
+  return faults.map(([name, inject, repair]) => ({
+    name,
+    side: "input",
+    async inject({ input }) {
+      const { cursor_id: user } = input as { cursor_id: string };
+      const run = (statement: string) => sql(statement.replaceAll("$", user), server);
+      await run(inject);
+      // A connection may end by itself in the meantime.
+      for (const [id] of await run("SELECT id FROM information_schema.PROCESSLIST WHERE user = '$'"))
+        await run(`KILL ${id}`).catch(() => {});
+      return () => run(repair);
+    },
+  }));
+}
+
 /** Tables of a server whose changes are captured. */
 export function fixtureAt(server: string, more: Partial<ConnectorFixture> = {}): ConnectorFixture {
-  const { hostname, port } = new URL(server);
+  const { hostname, port, password } = new URL(server);
   return {
+    environmentFaults: faultsAt(server),
     invalidConfigs: bad,
     server: { host: hostname, port: Number(port) },
     detectsDeadPeer: true,
@@ -47,10 +70,10 @@ export function fixtureAt(server: string, more: Partial<ConnectorFixture> = {}):
     identify: (message) => (message.json() as { id: number }).id,
     async fresh() {
       const table = freshName("cdc");
-      await sql(`CREATE TABLE ${table} (id BIGINT PRIMARY KEY, text TEXT)`, server);
+      await sql(`CREATE TABLE ${table} (id BIGINT PRIMARY KEY, text TEXT); CREATE USER ${table} IDENTIFIED BY '${password}'; GRANT SELECT, REPLICATION SLAVE, REPLICATION CLIENT ON *.* TO ${table}`, server);
       const dir = await TempDir.make();
       const config = (url: string) => ({
-        input: { url, tables: [table], cursor_id: table, checkpoint_store: dir.file("state.json"), heartbeat_ms: 200 },
+        input: { url: at(url, (one) => void (one.username = table)), tables: [table], cursor_id: table, checkpoint_store: dir.file("state.json"), heartbeat_ms: 200 },
       });
       // Read from here on, whenever it is opened first.
       await pin(config(server).input);
@@ -71,7 +94,7 @@ export function fixtureAt(server: string, more: Partial<ConnectorFixture> = {}):
           await sql(`INSERT INTO ${table} VALUES ${values.join(", ")}`, server);
         },
         async cleanup() {
-          await sql(`DROP TABLE ${table}`, server);
+          await sql(`DROP TABLE ${table}; DROP USER ${table}`, server);
           await dir.remove();
         },
       };

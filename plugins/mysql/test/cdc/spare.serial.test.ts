@@ -3,6 +3,7 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { TempDir, testConnector } from "@mqb/testkit";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { send } from "../ends.ts";
 import { freshDatabase, SPARE, sql } from "../server.ts";
 import { Capture } from "./capture.ts";
 import { fixtureAt, pin, withFiles } from "./fixture.ts";
@@ -50,7 +51,7 @@ describe("settings of the server", () => {
   const options = () => ({ url: database.url, cursor_id: "c", checkpoint_store: dir.file("state.json") });
   const restore = () =>
     sql(
-      "SET GLOBAL binlog_format = ROW, GLOBAL binlog_row_image = FULL, GLOBAL binlog_row_metadata = FULL, GLOBAL log_bin_compress = OFF, GLOBAL binlog_checksum = CRC32",
+      "SET GLOBAL binlog_format = ROW, GLOBAL binlog_row_image = FULL, GLOBAL binlog_row_metadata = FULL, GLOBAL log_bin_compress = OFF, GLOBAL binlog_checksum = CRC32, GLOBAL sql_select_limit = DEFAULT, GLOBAL sql_mode = DEFAULT",
       SPARE,
     );
   beforeEach(async () => {
@@ -101,6 +102,15 @@ describe("settings of the server", () => {
     await rows("SET binlog_format = STATEMENT; UPDATE t SET v = 'z'");
     await expect(statement.receive()).rejects.toMatchObject({ code: "MQB_MYSQL_UNSEEN", kind: "config" });
     await statement.close();
+  });
+
+  it("sql_select_limit and EMPTY_STRING_IS_NULL hide no table and change no value", async () => {
+    await rows("CREATE TABLE u (id INT PRIMARY KEY); INSERT INTO u VALUES (1)");
+    await sql("SET GLOBAL sql_select_limit = 1, GLOBAL sql_mode = 'EMPTY_STRING_IS_NULL'", SPARE);
+    await send({ url: database.url, table: "t", columns: "auto" }, ['{"id":1,"v":""}']);
+    const source = await Capture.open({ ...options(), consume: "capture_all" });
+    expect((await source.take(2)).map((message) => message.text())).toEqual(['{"id":1,"v":""}', '{"id":1}']);
+    await source.close();
   });
 
   it("for compression and checksums change nothing", async () => {

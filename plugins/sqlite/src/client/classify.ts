@@ -5,11 +5,11 @@ const BUSY = 5;
 const LOCKED = 6;
 /** Out of memory, a disk that is full or fails: it may go on later. */
 const LATER = [7, 10, 13];
-/** The file may not be written, cannot be opened or is damaged: no fault of a row. */
-const UNUSABLE = [3, 8, 11, 14, 15, 17, 22, 23, 26];
+/** The file is read-only, missing or corrupt, or the statement was interrupted. No row causes these. */
+const UNUSABLE = [2, 3, 4, 8, 9, 11, 14, 15, 17, 22, 23, 26];
 /** SQLite reports schema mismatches with the same generic code as errors in a value, such as malformed JSON. */
 const SCHEMA_MISMATCH =
-  /^(?:no such |table .* has (?:no column|\d+ (?:columns|values))|ON CONFLICT clause does not match|cannot (?:modify|INSERT|UPDATE|UPSERT)|foreign key mismatch|ambiguous column|malformed database schema|database schema has changed|unknown (?:function|database))/;
+  /^(?:no such |table .* has (?:no column|\d+ (?:columns|values))|ON CONFLICT clause does not match|cannot (?:modify|INSERT|UPDATE|UPSERT|start a transaction|commit|rollback)|unsafe use of|foreign key mismatch|ambiguous column|malformed database schema|database schema has changed|unknown (?:function|database))/;
 const MISUSE = 21;
 /** What SQLite says where the provider leaves the number out, as `@photostructure/sqlite` does of `all`. */
 const BY_TEXT: readonly (readonly [RegExp, number])[] = [

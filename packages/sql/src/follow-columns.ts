@@ -1,0 +1,29 @@
+import type { PreparedPages } from "./contract.ts";
+
+/**
+ * Prepares the pages again after a migration, so that a running cursor does not omit a new column.
+ *
+ * @param signature Returns a string that changes with the table's columns. It runs after every non-empty page.
+ */
+export async function followColumns(
+  signature: (signal?: AbortSignal) => Promise<string>,
+  prepare: () => Promise<PreparedPages>,
+): Promise<PreparedPages> {
+  let known = await signature();
+  let pages = await prepare();
+  return {
+    ...pages,
+    giveBack: (slab) => pages.giveBack?.(slab),
+    async read(after, limit, signal, upTo) {
+      for (;;) {
+        const preparedFor = known;
+        const slab = await pages.read(after, limit, signal, upTo);
+        if (slab.starts.length === 0) return slab;
+        const current = await signature(signal);
+        if (current === preparedFor) return slab;
+        pages = await prepare();
+        known = current;
+      }
+    },
+  };
+}
