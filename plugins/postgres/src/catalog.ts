@@ -1,3 +1,4 @@
+import { randomBytes } from "node:crypto";
 import type { Coercion, ColumnInfo, TableInfo, TableName } from "@mqb/sql";
 import { quoteIdentifier } from "@mqb/sql";
 import type pg from "pg";
@@ -65,9 +66,13 @@ function coercionOf(declared: string): Coercion | undefined {
   const scale = /(-?\d+)\)/.exec(declared)?.[1];
   if (/^numeric\(.*\)$/.test(declared)) return { type: "decimal", scale: Number(scale) };
   if (declared.endsWith(" time zone"))
-    return { type: "time", scale: Number(scale ?? 6), dropsZone: declared.includes("without") };
+    return { type: "time", scale: Number(scale ?? 6), dropsZone: declared.includes("without"), dropsDate: !declared.startsWith("timestamp") };
   if (/^jsonb?$/.test(declared)) return { type: "json", strings: "keep" };
+  if (/^character(?: varying)?\(\d+\)$/.test(declared))
+    return { type: "string", length: Number(scale), padded: !declared.includes("varying") };
+  if (declared === "name") return { type: "string", length: 63, padded: false };
   if (declared === "real") return { type: "float32" };
+  if (declared === "double precision") return { type: "float64" };
   return declared === "date" ? { type: "date" } : undefined;
 }
 
@@ -86,7 +91,8 @@ async function resolve(client: pg.ClientBase, { schema, table }: TableName): Pro
 
 /** The types of the parameters of a statement, as the server finds them. */
 export async function parameterTypes(client: pg.ClientBase, sql: string): Promise<PgType[]> {
-  const name = "mqb_types";
+  // Behind a pooler, a statement left by a failed call stays on the server connection.
+  const name = `mqb_types_${randomBytes(8).toString("hex")}`;
   await client.query(`PREPARE ${name} AS ${sql}`);
   try {
     const rows = await rawRows(

@@ -1,4 +1,4 @@
-import { type OwnValue, quoteIdentifier, type SqlDatabase, sqlErrors, type TableInfo, type TableName } from "@mqb/sql";
+import { followColumns, type OwnValue, quoteIdentifier, type SqlDatabase, sqlErrors, type TableInfo, type TableName } from "@mqb/sql";
 import type pg from "pg";
 import { describe as describeTable } from "./catalog.ts";
 import type { PostgresPool } from "./client/pool.ts";
@@ -44,7 +44,13 @@ export function postgresDatabase(pool: PostgresPool): SqlDatabase {
     },
     prepareLookup: (query, signal) => prepareLookup(pool, query, signal),
     keyedTable: (table, key) => keyedTable(pool, table, key),
-    preparePages: async (source) => preparePages(pool, source, await existing(source.table)),
+    async preparePages(source) {
+      const empty = `SELECT * FROM ${(await existing(source.table)).sql} LIMIT 0`;
+      return followColumns(
+        async (signal) => JSON.stringify((await pool.use((client) => raw(client, empty), signal)).fields),
+        async () => preparePages(pool, source, await existing(source.table)),
+      );
+    },
     async queue(table, select) {
       const info = await existing(table);
       return select === undefined ? openQueue(pool, info) : openSelectedQueue(pool, info, select);

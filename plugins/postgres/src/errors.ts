@@ -14,8 +14,8 @@ export const errors = defineErrors("MQB_POSTGRES", {
   }),
   POOLER: errorRow<{ target: string; reason: string }>({
     kind: "config",
-    message: (p) => `${p.target} does not keep the settings or prepared statements of a session: ${p.reason}`,
-    hint: "connect to the server itself, not to a pooler such as PgBouncer",
+    message: (p) => `the connection pooler at ${p.target} does not support this session: ${p.reason}`,
+    hint: "connect to the server directly for change capture, and for a URL with the options parameter",
   }),
   IDENTITY: errorRow<{ column: string }>({
     kind: "permanent",
@@ -73,14 +73,14 @@ export const errors = defineErrors("MQB_POSTGRES", {
   SLOT_GONE: errorRow<OfSlot>({
     kind: "permanent",
     message: (p) =>
-      `the replication slot "${p.slot}" of ${p.target} is gone: somebody has dropped it while it was read`,
-    hint: "changes since then are missed; start again with consume: capture_all",
+      `the replication slot "${p.slot}" of ${p.target} was dropped or lost in a failover; a new slot would skip the changes since then`,
+    hint: "connect to a server that has the slot, or accept the gap: run mqb checkpoint reset if there is a checkpoint_store, empty the target, and restart with consume: capture_all",
   }),
   SLOT_LOST: errorRow<OfSlot>({
     kind: "permanent",
     message: (p) =>
       `the replication slot "${p.slot}" of ${p.target} was invalidated: the server has removed changes that were not read`,
-    hint: "raise max_slot_wal_keep_size, drop the slot, and start again with consume: capture_all",
+    hint: "raise max_slot_wal_keep_size, drop the slot, run mqb checkpoint reset, and start again with consume: capture_all",
   }),
   PUBLICATION_LATE: errorRow<OfSlot & { readonly reason: string }>({
     kind: "config",

@@ -7,7 +7,16 @@ export interface RawResult {
   readonly fields: readonly { readonly name: string; readonly dataTypeID: number }[];
 }
 
-/** Runs a statement and gives its values as the server's texts. With a name it is prepared once per connection. */
+/** A client that knows whether a pooler such as PgBouncer shares its server connection with other clients. */
+export interface PoolerAware {
+  readonly isBehindPooler: boolean;
+}
+
+export function isBehindPooler(client: pg.ClientBase): boolean {
+  return (client as Partial<PoolerAware>).isBehindPooler === true;
+}
+
+/** Runs a statement and returns its values as text. A named statement is prepared once per direct connection. */
 export async function raw(
   client: pg.ClientBase,
   text: string,
@@ -19,7 +28,7 @@ export async function raw(
     values: [...values],
     rowMode: "array",
     types: TEXTS,
-    ...(name === undefined ? {} : { name }),
+    ...(name === undefined || isBehindPooler(client) ? {} : { name }),
   } as const;
   const result = await client.query<(string | null)[]>(query);
   return { rows: result.rows, fields: result.fields };

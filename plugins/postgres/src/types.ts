@@ -62,6 +62,7 @@ export function tokenEncoder(type: PgType): Encoder {
 function valueEncoder(type: PgType, what: string): Encoder {
   const isInteger = readingOf(type) === "integer";
   const takesArray = isArray(type);
+  const holdsJson = /\._jsonb?$/.test(type.base);
   return (kind, bytes, start, end) => {
     switch (kind) {
       case FieldKind.string:
@@ -69,7 +70,7 @@ function valueEncoder(type: PgType, what: string): Encoder {
       case FieldKind.number:
         return isInteger ? wholeText(numberText(bytes, start, end)) : numberText(bytes, start, end);
       case FieldKind.array:
-        if (takesArray) return checked(arrayText(parseJson(bytes.subarray(start, end))), what);
+        if (takesArray) return checked(arrayText(parseJson(bytes.subarray(start, end)), holdsJson), what);
         return bytes.toString("utf8", start, end);
       case FieldKind.object:
         return bytes.toString("utf8", start, end);
@@ -108,13 +109,13 @@ function wholeText(text: string): string {
   return whole === undefined ? text : String(whole);
 }
 
-/** A JSON array as the text of an array. */
-export function arrayText(value: JsonValue): string {
-  if (isJsonArray(value)) return `{${value.map(arrayText).join(",")}}`;
+/** Converts a JSON array to an array literal. With `holdsJson`, a string element stays a JSON string. */
+export function arrayText(value: JsonValue, holdsJson = false): string {
+  if (isJsonArray(value)) return `{${value.map((item) => arrayText(item, holdsJson)).join(",")}}`;
   if (value === null) return "NULL";
   if (value instanceof JsonNumber) return value.text;
   if (typeof value === "boolean") return String(value);
-  return quoteElement(isJsonObject(value) ? writeJson(value).toString() : value);
+  return quoteElement(holdsJson || isJsonObject(value) ? writeJson(value).toString() : value);
 }
 
 export function quoteElement(text: string): string {

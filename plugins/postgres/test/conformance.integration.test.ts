@@ -4,9 +4,11 @@ import plugin from "../src/index.ts";
 import { connectorOn, kinds } from "./connectors.ts";
 import { freshDatabase, SERVER } from "./server.ts";
 
-for (const kind of kinds) {
+for (const [i, kind] of kinds.entries()) {
+  // The queue and the cursor are the implementations; the other kinds are variants of the cursor.
+  const isFull = i < 2 || process.env["MQB_TEST_NIGHTLY"] === "1";
   const named = { describe: (title: string, body: () => void) => describe(`${title}, ${kind.name}`, body), it };
-  testConnector(named, connectorOn(SERVER, kind));
+  testConnector(named, { ...connectorOn(SERVER, kind), ...(!isFull && { subset: "smoke" }) });
 }
 
 testStateStore(

@@ -1,4 +1,6 @@
+import { readFileSync } from "node:fs";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
+import { TLSSocket } from "node:tls";
 import { createBridge, createRegistry } from "@mqb/core";
 import { silentLogger } from "@mqb/core/plugin";
 import { eventually, isPending, testCertificates } from "@mqb/testkit";
@@ -106,6 +108,71 @@ describe("TLS", () => {
     await expect(
       isEncrypted({ url: at("localhost", "sslmode=verify-ca"), tls: authority(otherCa) }),
     ).rejects.toMatchObject({ code: "MQB_TLS_UNTRUSTED" });
+  });
+});
+
+describe("libpq parameters", () => {
+  const { host, password } = new URL(SERVER);
+
+  it("password, connect_timeout and channel_binding are applied", async () => {
+    const query = `password=${password}&connect_timeout=30&channel_binding=require`;
+    expect(await isEncrypted({ url: at("127.0.0.1", query).replace(`:${password}@`, "@") })).toBe("t");
+  });
+
+  it.runIf(CA)("sslrootcert verifies the server, also with sslmode=require", async () => {
+    for (const mode of ["require", "verify-full"]) {
+      const url = (ca: string) => at("localhost", `sslmode=${mode}&sslrootcert=${ca}`);
+      expect(await isEncrypted({ url: url(CA!) })).toBe("t");
+      await expect(isEncrypted({ url: url(testCertificates().otherCa) })).rejects.toMatchObject({
+        code: "MQB_TLS_UNTRUSTED",
+      });
+    }
+  });
+
+  it("channel_binding=require sends no password to a server that requests it in plaintext", async () => {
+    const { cert, key } = testCertificates().server;
+    const material = { isServer: true, cert: readFileSync(cert), key: readFileSync(key) };
+    let received = "";
+    const impostor = createServer((socket) =>
+      socket.once("data", () => {
+        socket.write("S");
+        const secure = new TLSSocket(socket, material).on("error", () => {});
+        secure.once("data", () => secure.write("R\0\0\0\x08\0\0\0\x03"));
+        secure.on("data", (bytes) => (received += String(bytes)));
+      }),
+    );
+    await new Promise<void>((resolve) => impostor.listen(0, "127.0.0.1", resolve));
+    const url = `postgres://u:hunter2@127.0.0.1:${(impostor.address() as AddressInfo).port}/d?channel_binding=require`;
+    await expect(isEncrypted({ url })).rejects.toMatchObject({ message: expect.stringContaining("SCRAM-SHA-256-PLUS") });
+    await new Promise((resolve) => impostor.close(resolve));
+    expect(received).toContain("database");
+    expect(received).not.toContain("hunter2");
+  });
+
+  it("a list of hosts skips those that are down or have the wrong role", async () => {
+    const url = (attributes: string) => `${SERVER.replace(host, `127.0.0.1:1,${host}`)}?target_session_attrs=${attributes}`;
+    for (const attributes of ["read-write", "prefer-standby"]) expect(await isEncrypted({ url: url(attributes) })).toBe("f");
+    await expect(isEncrypted({ url: url("standby") })).rejects.toMatchObject({
+      kind: "connection",
+      message: expect.stringMatching(/ECONNREFUSED.*target_session_attrs=standby/),
+    });
+  });
+
+  it("an open pool moves to the next host when its host goes down", async () => {
+    const { hostname, port } = new URL(SERVER);
+    const first = createServer((client) => {
+      const server = connect(Number(port), hostname);
+      client.pipe(server).pipe(client);
+      for (const socket of [client, server]) socket.on("error", () => {});
+    });
+    await new Promise<void>((resolve) => first.listen(0, "127.0.0.1", resolve));
+    const url = SERVER.replace(host, `127.0.0.1:${(first.address() as AddressInfo).port},${host}`);
+    await withPool({ url, testBeforeAcquire: true }, async (pool) => {
+      const pid = await one(pool, "SELECT pg_backend_pid()");
+      first.close();
+      await sql(`SELECT pg_terminate_backend(${pid}, 10000)`);
+      expect(await one(pool, "SELECT 1")).toBe("1");
+    });
   });
 });
 

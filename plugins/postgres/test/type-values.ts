@@ -58,9 +58,7 @@ export const MADE = `CREATE TYPE mood AS ENUM ('sad', 'happy'); CREATE TYPE pair
    CREATE DOMAIN posint AS int CHECK (value > 0); CREATE DOMAIN posint2 AS posint CHECK (value < 10);
    CREATE DOMAIN ints AS int[]; CREATE DOMAIN ints2 AS ints; CREATE DOMAIN doc AS jsonb; CREATE DOMAIN stamp AS timestamptz`;
 
-/** NULL at the sink: JSON has no word for these, or has no other word for NULL. */
+/** NULL at the sink: a payload cannot tell a JSON null from SQL NULL. */
 export const WITHOUT_A_WORD: Readonly<Record<string, readonly string[]>> = {
-  real: ["NaN", "Infinity", "-Infinity"],
-  "double precision": ["NaN", "Infinity", "-Infinity"],
   json: ["null"],
 };

@@ -13,7 +13,9 @@ import { expect, onTestFinished } from "vitest";
 
 export const registry = createRegistry([standard, postgresPlugin, mysqlPlugin, sqlitePlugin]);
 
-export type Server = "postgres" | "mariadb" | "mysql8" | "mysql9" | "sqlite";
+export type Server = "postgres" | "postgres18" | "postgres_primary" | "mariadb" | "mysql8" | "mysql9" | "sqlite";
+
+export const isPostgres = (server: Server): boolean => server.startsWith("postgres");
 
 /** An empty database, accessed with the vendor's client. */
 export interface Database {
@@ -29,15 +31,15 @@ const format = (rows: unknown[][]): string[] => rows.map((row) => row.map((value
 /** Creates a database that is dropped when the test ends, and runs `statements` in it. */
 export async function createDatabase(server: Server, ...statements: string[]): Promise<Database> {
   const name = `mqb_test_${randomUUID().slice(-12)}`;
-  const create = server === "sqlite" ? createSqlite : server === "postgres" ? createPostgres : createMysql;
+  const create = server === "sqlite" ? createSqlite : isPostgres(server) ? createPostgres : createMysql;
   const database = { server, name, ...(await create(name, server)) };
   for (const sql of statements) await database.query(sql);
   return database;
 }
 
-function serverUrl(server: Server, database?: string): string {
+export function serverUrl(server: string, database?: string): string {
   const url = process.env[`MQB_TEST_${server.toUpperCase()}_URL`];
-  if (!url) throw new Error(`${server} is not running: scripts/services up ${server}`);
+  if (!url) throw new Error(`${server} is not running; start it with scripts/services up`);
   return database ? new URL(`/${database}`, url).href : url;
 }
 
@@ -141,7 +143,7 @@ export function cdcInput({ server, url, name }: Database, dir: TempDir, id = "c"
     checkpoint_store: `file://${dir.file(`${id}.json`)}`,
     ...options,
   };
-  return server === "postgres"
+  return isPostgres(server)
     ? { postgres_cdc: { ...common, publication: "p", slot_name: `${name}_${id}` } }
     : { mysql_cdc: { ...common, tables: ["t"] } };
 }

@@ -1,3 +1,3 @@
-import { testSink } from "./sink-suite.ts";
+import { testMysql } from "./mysql-suite.ts";
 
-testSink("mariadb");
+testMysql("mariadb");

@@ -1,7 +1,7 @@
 import { fileURLToPath } from "node:url";
 import { integer, pick, type Random, randomFrom, runProcess, TempDir } from "@mqb/testkit";
 import { expect } from "vitest";
-import { cdcInput, createDatabase, type Database, type Server } from "./databases.ts";
+import { cdcInput, createDatabase, type Database, isPostgres, type Server } from "./databases.ts";
 
 const TABLE =
   "CREATE TABLE t (tenant varchar(9), id int, code int NOT NULL UNIQUE, n int, big text NOT NULL, PRIMARY KEY (tenant, id))";
@@ -24,7 +24,7 @@ export async function checkMirror(run: MirrorRun): Promise<void> {
   const random = randomFrom(run.seed);
   const source = await createDatabase(run.source, TABLE);
   const targets = await Promise.all(run.targets.map((server) => createDatabase(server, TABLE)));
-  if (run.source === "postgres") {
+  if (isPostgres(run.source)) {
     await source.query(
       `ALTER TABLE t ALTER big SET STORAGE EXTERNAL, REPLICA IDENTITY ${run.replicaIdentity ?? "DEFAULT"}`,
     );
@@ -75,7 +75,10 @@ async function mutate(source: Database, random: Random, truncates: boolean): Pro
       );
     }
   };
-  if (truncates) await source.query("TRUNCATE t");
+  if (truncates) {
+    await run(5);
+    await source.query("TRUNCATE t");
+  }
   await run(STATEMENTS);
   await source.query("BEGIN");
   await run(5);

@@ -8,6 +8,8 @@ it.each([
   { source: "postgres", replicaIdentity: "FULL" },
   { source: "postgres", replicaIdentity: "USING INDEX t_code_key" },
   { source: "postgres", splitKeyChange: true },
+  { source: "postgres18" },
+  { source: "mariadb" },
   { source: "mariadb", splitKeyChange: true },
   { source: "mysql8" },
   { source: "mysql9" },

@@ -1,8 +1,9 @@
 import { describe, expect, it } from "vitest";
 import { createDatabase, openSink } from "./databases.ts";
-import { rejected, testSink } from "./sink-suite.ts";
+import { testMysql } from "./mysql-suite.ts";
+import { rejected } from "./sink-suite.ts";
 
-describe.each(["mysql8", "mysql9"] as const)("%s", testSink);
+describe.each(["mysql8", "mysql9"] as const)("%s", testMysql);
 
 it("writes arrays to a vector column and rejects only invalid rows", async () => {
   const db = await createDatabase("mysql9", "CREATE TABLE t (id int PRIMARY KEY, e vector(3))");

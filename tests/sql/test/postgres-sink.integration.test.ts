@@ -1,8 +1,11 @@
+import { TempDir } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { createDatabase, openSink } from "./databases.ts";
-import { ALL, change, ENVIRONMENT_FAULT, move, rejected, TABLE, testSink } from "./sink-suite.ts";
+import { testCursor } from "./cursor-suite.ts";
+import { cdcInput, createDatabase, drain, openSink } from "./databases.ts";
+import { ALL, change, ENVIRONMENT_FAULT, INSERT, move, rejected, TABLE, testSink } from "./sink-suite.ts";
 
 testSink("postgres");
+testCursor("postgres");
 
 const IDENTITY =
   "CREATE TABLE t (id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY, v int UNIQUE, twice int GENERATED ALWAYS AS (v * 2) STORED)";
@@ -48,6 +51,10 @@ it("discards a read-only connection", async () => {
 it.each([
   ["a missing partition", ["CREATE TABLE t (id int) PARTITION BY RANGE (id)"]],
   ["an exhausted sequence", ["CREATE TABLE t (id int, n smallserial)", "SELECT setval('t_n_seq', 32767)"]],
+  [
+    "an integer key that outgrew its type",
+    ["CREATE SEQUENCE s START 2147483648", "CREATE TABLE t (id int, n int DEFAULT nextval('s'))"],
+  ],
 ])("does not blame the message for %s", async (_, statements) => {
   const sink = await openSink(await createDatabase("postgres", ...statements), { columns: "auto" });
   expect(await sink.send('{"id":1}')).toEqual([ENVIRONMENT_FAULT]);
@@ -83,4 +90,34 @@ it("follows a widened column in a lookup", async () => {
   const sink = await openSink(db, { lookup_query: "SELECT v FROM t WHERE id = ${payload:id}" });
   await db.query("ALTER TABLE t ALTER id TYPE bigint");
   expect(await sink.send('{"id":5000000000}', '{"id":"x"}')).toEqual(["ok", rejected()]);
+});
+
+it.each([{ columns: "auto" }, INSERT])("does not truncate a string to the length of a domain: %j", async (options) => {
+  const db = await createDatabase("postgres", "CREATE DOMAIN code AS varchar(3)", "CREATE TABLE t (id int, v code)");
+  const sink = await openSink(db, options);
+  expect(await sink.send('{"id":1,"v":"abc"}', '{"id":2,"v":"abcd"}')).toEqual(["ok", rejected()]);
+  expect(await db.query(ALL)).toEqual(["1|abc"]);
+});
+
+it("keeps strings in an array of JSON values", async () => {
+  const db = await createDatabase("postgres", "CREATE TABLE t (id int, v jsonb[])");
+  await (await openSink(db, INSERT)).send('{"id":1,"v":["1",1]}');
+  expect(await db.query("SELECT jsonb_typeof(v[1]), jsonb_typeof(v[2]) FROM t")).toEqual(["string|number"]);
+});
+
+it.each(["cursor", "cdc"])("a copy by %s keeps the bounds of arrays", async (mode) => {
+  await using dir = await TempDir.make();
+  const table = "CREATE TABLE t (id int PRIMARY KEY, v int[])";
+  const source = await createDatabase(
+    "postgres",
+    table,
+    "CREATE PUBLICATION p FOR TABLE t",
+    "INSERT INTO t VALUES (1, '[0:1]={1,2}'), (2, '[1:1][10:11]={{1,2}}'), (3, '{1}'), (4, '{}'), (5, NULL)",
+  );
+  const target = await createDatabase("postgres", table);
+  await drain({
+    input: mode === "cdc" ? cdcInput(source, dir) : { sqlx: { url: source.url, table: "t", cursor_column: "id" } },
+    output: { sqlx: { url: target.url, table: "t", columns: "auto", key: "id" } },
+  });
+  expect(await target.query(ALL)).toEqual(await source.query(ALL));
 });

@@ -1,6 +1,6 @@
 import { type ChangeOperation, Message, writeChangeEvent } from "@mqb/sdk";
 import { describe, expect, it } from "vitest";
-import { createDatabase, openSink, type Server } from "./databases.ts";
+import { createDatabase, isPostgres, openSink, type Server } from "./databases.ts";
 
 export const rejected = (reason = "") => expect.stringMatching(new RegExp(`^permanent: .*${reason}`));
 export const ENVIRONMENT_FAULT = expect.stringMatching(/^connection: /);
@@ -58,7 +58,7 @@ function testEnvironmentFaults(server: Server): void {
 }
 
 function testValues(server: Server): void {
-  it.each([{ key: "id" }, {}, ...(server === "postgres" ? [{ bulk_copy: true }] : [])])(
+  it.each([{ key: "id" }, {}, ...(isPostgres(server) ? [{ bulk_copy: true }] : [])])(
     "writes to a column added while running: %j",
     async (options) => {
       const db = await createDatabase(server, "CREATE TABLE t (id int PRIMARY KEY)");
@@ -105,6 +105,21 @@ function testValues(server: Server): void {
     expect(await db.query(ALL)).toEqual(["2|🚀"]);
   });
 
+  it("reports numbers that a double-precision column rounds", async () => {
+    const sink = await openSink(await createDatabase(server, "CREATE TABLE t (id int UNIQUE, v double precision)"));
+    const exact = ["0.30000000000000004", "9007199254740992", "123456789012345680", "1.7976931348623157e308"];
+    const values = [...exact, "9007199254740993", "0.1234567890123456789"];
+    expect(await sink.send(...values.map((v, id) => `{"id":${id},"v":${v}}`))).toEqual(values.map(() => "ok"));
+    expect(sink.details()).toMatchObject({ rounded_values: 2 });
+  });
+
+  it("keeps a field named __proto__", async () => {
+    const db = await createDatabase(server, "CREATE TABLE t (id int PRIMARY KEY, __proto__ text, extra text)");
+    const sink = await openSink(db, { columns: "auto", key: "id", extra_column: "extra" });
+    await sink.send('{"id":1,"__proto__":"a","constructor":"b"}');
+    expect(await db.query("SELECT id, __proto__ AS p, extra FROM t")).toEqual(['1|a|{"constructor":"b"}']);
+  });
+
   it("rejects a record whose own value for extra_column would displace other fields", async () => {
     const sink = await openSink(await createDatabase(server, TABLE), { columns: "auto", extra_column: "v" });
     expect(await sink.send('{"id":1,"v":"own","other":1}')).toEqual([rejected("extra_column")]);
@@ -112,7 +127,7 @@ function testValues(server: Server): void {
 }
 
 function testTypedColumns(server: Server): void {
-  const timestamp = server === "postgres" ? "timestamp(3)" : "datetime(3)";
+  const timestamp = isPostgres(server) ? "timestamp(3)" : "datetime(3)";
   const withColumn = (type: string) => createDatabase(server, `CREATE TABLE t (id int UNIQUE, v ${type})`);
 
   it("rejects an object for an integer and a payload that is not JSON", async () => {
@@ -127,7 +142,7 @@ function testTypedColumns(server: Server): void {
     const db = await withColumn("int");
     const sink = await openSink(db, options);
     await sink.send('{"id":1,"v":1}');
-    await db.query(`ALTER TABLE t ${server === "postgres" ? "ALTER v TYPE" : "MODIFY v"} decimal(20,1)`);
+    await db.query(`ALTER TABLE t ${isPostgres(server) ? "ALTER v TYPE" : "MODIFY v"} decimal(20,1)`);
     expect(await sink.send('{"id":2,"v":5000000000.5}', '{"id":3,"v":"x"}')).toEqual(["ok", rejected()]);
     expect(await db.query(ALL)).toEqual(["1|1.0", "2|5000000000.5"]);
   });
@@ -155,6 +170,8 @@ function testTypedColumns(server: Server): void {
 
   it.each([
     ["decimal(10,2)", ["1.230", '"1.2"', "123e-2", "1200e-4", "0.000"], ["1.234", '"0.001"', "1e-3"]],
+    ["varchar(3)", ['"abc"', '"🚀é🚀"', "123"], ['"abcd"', '"abc "', "1234", "[1,2]"]],
+    ["time", ['"06:07:08"'], ['"2031-04-05 06:07:08"']],
     ["date", ['"2031-04-05"', '"2031-04-05T00:00:00Z"'], ['"2031-04-05 06:07:08"']],
   ])("rejects values that %s would round or truncate", async (type, exact, inexact) => {
     const sink = await openSink(await withColumn(type));

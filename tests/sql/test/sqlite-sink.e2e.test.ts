@@ -1,8 +1,10 @@
 import { expect, it } from "vitest";
+import { testCursor } from "./cursor-suite.ts";
 import { createDatabase, openSink } from "./databases.ts";
 import { change, TABLE, testSink } from "./sink-suite.ts";
 
 testSink("sqlite");
+testCursor("sqlite");
 
 it("prunes the journal of applied changes", async () => {
   const db = await createDatabase("sqlite", TABLE);

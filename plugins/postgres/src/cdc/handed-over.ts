@@ -1,6 +1,5 @@
 import type { Diagnostic } from "@mqb/core/plugin";
 import type { ChangeCapture, ChangeSettings } from "@mqb/sql";
-import { readAddress } from "../client/url.ts";
 import { errors } from "../errors.ts";
 import { checkCdc } from "./check.ts";
 import { checkpointCdc } from "./checkpoint.ts";
@@ -43,11 +42,13 @@ function written(settings: ChangeSettings): Readonly<Record<string, unknown>> {
 
 /** Name and password win over those of the URL. */
 function withLogin({ url, username, password }: ChangeSettings): string {
-  if ((username === undefined && password === undefined) || typeof readAddress(url) === "string") return url;
-  const parsed = new URL(url.replace(/^postgresql:/i, "postgres:"));
-  if (username !== undefined) parsed.username = encodeURIComponent(username);
-  if (password !== undefined) parsed.password = encodeURIComponent(password);
-  return parsed.href;
+  const login = Object.entries({ user: username, password }).flatMap(([name, value]) =>
+    value === undefined ? [] : `${name}=${encodeURIComponent(value)}`,
+  );
+  if (login.length === 0) return url;
+  const [head, query = ""] = url.split(/\?(.*)/s);
+  const others = query.split("&").filter((one) => one && !login.some((own) => own.startsWith(`${one.split("=")[0]}=`)));
+  return `${head}?${[...others, ...login].join("&")}`;
 }
 
 /** That field has another name there. */

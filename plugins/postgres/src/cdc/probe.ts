@@ -5,7 +5,7 @@ import { type CdcConfig, consumeOf, slotOf } from "./config.ts";
 import { findPublication, findSlot } from "./server/catalog.ts";
 import { connect, disconnect } from "./server/connection.ts";
 import { checkTables } from "./server/publication.ts";
-import { checkServer } from "./server/server.ts";
+import { CURRENT_LSN, checkServer } from "./server/server.ts";
 import { checkSlot } from "./server/slot.ts";
 
 /** Connects, and looks at the server's settings, the rights, the publication and the slot. */
@@ -112,7 +112,7 @@ async function probeSlot(
     await checkSlot(client, slot, config, target);
     const [row] = await rawRows(
       client,
-      "SELECT pg_wal_lsn_diff(pg_current_wal_lsn(), confirmed_flush_lsn)::text FROM pg_replication_slots WHERE slot_name = $1",
+      `SELECT pg_wal_lsn_diff(${CURRENT_LSN}, confirmed_flush_lsn)::text FROM pg_replication_slots WHERE slot_name = $1`,
       [name],
     );
     const reader = slot.activePid === undefined ? "nobody reads it now" : `process ${slot.activePid} reads it now`;

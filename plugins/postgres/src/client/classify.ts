@@ -58,5 +58,5 @@ export function shown(error: unknown): { readonly reason: string; readonly cause
   const { code, message } = error as { readonly code?: unknown; readonly message?: unknown };
   if (!isSqlState(code)) return { reason: typeof message === "string" ? message : String(error), cause: error };
   const reason = serverWords(error as ServerFault);
-  return { reason, cause: Object.assign(new Error(reason), { code }) };
+  return { reason, cause: Object.assign(new Error(reason), { code, routine: (error as ServerFault).routine }) };
 }

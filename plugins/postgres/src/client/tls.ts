@@ -1,43 +1,42 @@
+import { isIP } from "node:net";
 import type { ConnectionOptions } from "node:tls";
 import { isLoopback, readTls } from "@mqb/net";
 import type { ConnectContext, ConnectSettings } from "@mqb/sql";
-import type { Address } from "./url.ts";
+import type { Host, Parameters } from "./url.ts";
 
-/** How to speak to the server: with these TLS options, or in plain text. */
-export type Way = ConnectionOptions | false;
+/** TLS options, or `false` for plaintext. */
+export type Transport = ConnectionOptions | false;
 
 /**
- * The ways to try, in their order. A `tls` block wins over `sslmode`; without both, TLS is taken where the server has it, except
- * on this machine, where it is tried last.
+ * Returns the transports to try, in order. A `tls` block with `required` overrides `sslmode`. Without either, TLS is
+ * preferred, except on loopback.
  */
-export async function waysTo(
-  address: Address,
-  settings: Pick<ConnectSettings, "tls">,
+export async function transportsTo(
+  { host, hostaddr }: Host,
+  parameters: Parameters,
+  { tls }: Pick<ConnectSettings, "tls">,
   context: Pick<ConnectContext, "baseDir" | "path">,
-): Promise<readonly Way[]> {
-  const { host, sslMode } = address;
-  const place = { baseDir: context.baseDir, path: `${context.path}.tls`, role: "client" } as const;
-  const named = isAddress(host) ? {} : { servername: host };
-  const material = await readTls(settings.tls, place);
-  if (material) return [{ ...material, ...named }];
-  const unchecked: Way = { rejectUnauthorized: false, ...named };
-  switch (sslMode) {
-    case "disable":
-      return [false];
-    case "allow":
-      return [false, unchecked];
-    case "require":
-      return [unchecked];
-    case "verify-ca":
-    case "verify-full": {
-      const checked = { ...(await readTls({ ...settings.tls, required: true }, place)), ...named };
-      return [sslMode === "verify-full" ? checked : { ...checked, checkServerIdentity: () => undefined }];
-    }
-    default:
-      return isLoopback(host) && sslMode === undefined ? [false, unchecked] : [unchecked, false];
-  }
-}
-
-function isAddress(host: string): boolean {
-  return /^[\d.]+$/.test(host) || host.includes(":");
+): Promise<readonly Transport[]> {
+  const { sslrootcert, sslcert, sslkey, sslpassword, channel_binding } = parameters;
+  const mode = sslrootcert === "system" ? "verify-full" : parameters.sslmode;
+  if (!tls?.required && (mode === "disable" || host.startsWith("/"))) return [false];
+  const files = {
+    ...tls,
+    ...(sslrootcert !== "system" && !tls?.ca_file && { ca_file: sslrootcert }),
+    ...(sslcert && !tls?.cert_file && { cert_file: sslcert, key_file: sslkey, cert_password: sslpassword }),
+    required: true,
+  };
+  const load = async (more: object = {}): Promise<ConnectionOptions> => ({
+    ...(await readTls({ ...files, ...more }, { baseDir: context.baseDir, path: `${context.path}.tls`, role: "client" })),
+    ...(isIP(host) ? { host } : { servername: host }),
+  });
+  if (tls?.required || mode === "verify-full") return [await load()];
+  // As in libpq, a root certificate is checked in every mode.
+  const encrypted =
+    mode === "verify-ca" || sslrootcert
+      ? { ...(await load()), checkServerIdentity: () => undefined }
+      : await load({ accept_invalid_certs: true });
+  if (mode === "require" || mode === "verify-ca" || channel_binding === "require") return [encrypted];
+  const isLocal = mode === undefined && !sslrootcert && !sslcert && isLoopback(hostaddr ?? host);
+  return mode === "allow" || isLocal ? [false, encrypted] : [encrypted, false];
 }

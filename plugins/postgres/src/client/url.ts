@@ -1,69 +1,147 @@
-/** What a URL of PostgreSQL says. */
-export interface Address {
+/** One server of a connection URL. */
+export interface Host {
+  /** A host name, an IP address or the directory of a Unix socket. */
   readonly host: string;
+  /** Connect here instead of resolving `host`. */
+  readonly hostaddr: string | undefined;
   readonly port: number;
+}
+
+/** A parsed libpq connection URL. */
+export interface Address {
+  readonly hosts: readonly Host[];
   readonly database: string;
   readonly username: string | undefined;
   readonly password: string | undefined;
-  readonly sslMode: SslMode | undefined;
   readonly applicationName: string;
-  readonly options: string | undefined;
+  /** All parameters, including the validated ones that have no property here. */
+  readonly parameters: Parameters;
 }
 
-export type SslMode = (typeof SSL_MODES)[number];
+const TEXT = /^/;
+const INTEGER = /^\d{1,6}$/;
 
-const SSL_MODES = ["disable", "allow", "prefer", "require", "verify-ca", "verify-full"] as const;
-const UNENCODED = "user and password hold signs that must be percent-encoded (/ ? # @): there is an @ behind the host";
-const PARAMETERS = ["sslmode", "ssl-mode", "application_name", "options"];
+/** https://www.postgresql.org/docs/current/libpq-connect.html#LIBPQ-PARAMKEYWORDS */
+const PARAMETERS = {
+  host: TEXT,
+  hostaddr: TEXT,
+  port: TEXT,
+  dbname: TEXT,
+  user: TEXT,
+  password: TEXT,
+  application_name: TEXT,
+  fallback_application_name: TEXT,
+  options: TEXT,
+  connect_timeout: INTEGER,
+  keepalives: INTEGER,
+  keepalives_idle: INTEGER,
+  sslmode: ["disable", "allow", "prefer", "require", "verify-ca", "verify-full"],
+  sslrootcert: TEXT,
+  sslcert: TEXT,
+  sslkey: TEXT,
+  sslpassword: TEXT,
+  channel_binding: ["disable", "prefer", "require"],
+  target_session_attrs: ["any", "read-write", "read-only", "primary", "standby", "prefer-standby"],
+  gssencmode: ["disable", "prefer"],
+  client_encoding: ["UTF8", "utf8", "UTF-8", "utf-8"],
+} as const;
 
-/** Reads `postgres://user:password@host:port/database?sslmode=…`; gives words instead when something is wrong with it. */
+type Name = keyof typeof PARAMETERS;
+export type Parameters = {
+  [N in Name]?: (typeof PARAMETERS)[N] extends readonly (infer Value)[] ? Value : string;
+};
+
+/** Spellings that mq-bridge accepts. */
+const ALIASES: ReadonlyMap<string, Name> = new Map([
+  ["ssl-mode", "sslmode"],
+  ["ssl-root-cert", "sslrootcert"],
+  ["ssl-ca", "sslrootcert"],
+  ["ssl-cert", "sslcert"],
+  ["ssl-key", "sslkey"],
+]);
+
+/** The WHATWG parser rejects a list of hosts and credentials without a host. */
+const URL_PARTS =
+  /^[a-z]+:\/\/(?:(?<user>[^:/?#]*)(?::(?<password>[^/?#]*))?@)?(?<hosts>[^/?#@]*)(?<rest>(?:\/(?<path>[^?#]*))?(?:\?(?<query>[^#]*))?(?:#.*)?)$/is;
+const EXAMPLE = "write postgres://user@host:port/database";
+
+/** Parses `postgres://user:password@host:port,host2:port/database?name=value`. Returns the reason if it is invalid. */
 export function readAddress(url: string): Address | string {
-  let parsed: URL;
-  try {
-    parsed = new URL(url.replace(/^postgresql:/i, "postgres:"));
-  } catch {
-    return "it is no URL; write postgres://user@host:port/database";
-  }
-  if (isCutByPassword(parsed)) return UNENCODED;
-  if (parsed.hostname === "") return "it names no host; write postgres://user@host:port/database";
-  for (const name of parsed.searchParams.keys()) {
-    if (!PARAMETERS.includes(name))
-      return `PostgreSQL has no parameter "${name}" here; there are ${PARAMETERS.join(", ")}`;
-  }
-  const written = parsed.searchParams.get("sslmode") ?? parsed.searchParams.get("ssl-mode") ?? undefined;
-  const sslMode = SSL_MODES.find((mode) => mode === written);
-  if (written !== undefined && sslMode === undefined)
-    return `sslmode is "${written}"; there are ${SSL_MODES.join(", ")}`;
-  const path = decoded(parsed.pathname.slice(1));
-  if (path.includes("/")) return `it names the database "${path}"; a name has no slash`;
-  const username = parsed.username === "" ? undefined : decoded(parsed.username);
+  const parts = URL_PARTS.exec(url.trim())?.groups;
+  if (!parts) return `it is not a URL; ${EXAMPLE}`;
+  // The password probably contains a delimiter, so no part of the URL may be shown.
+  if (parts["rest"]!.includes("@")) return "it has an @ after the host; / ? # @ in a value must be percent-encoded";
+  const parameters = readParameters(parts["query"]);
+  if (typeof parameters === "string") return parameters;
+  const hosts = readHosts(parts["hosts"]!, parameters);
+  if (typeof hosts === "string") return hosts;
+  const path = decoded(parts["path"]);
+  if (path?.includes("/")) return `the database name "${path}" contains a slash`;
+  const username = parameters.user ?? decoded(parts["user"]);
   return {
-    host: parsed.hostname.replace(/^\[(.*)\]$/, "$1"),
-    port: parsed.port === "" ? 5432 : Number(parsed.port),
-    database: path === "" ? (username ?? "postgres") : path,
+    hosts,
+    database: parameters.dbname ?? path ?? username ?? "postgres",
     username,
-    password: parsed.password === "" ? undefined : decoded(parsed.password),
-    sslMode,
-    applicationName: parsed.searchParams.get("application_name") ?? "mqb",
-    options: parsed.searchParams.get("options") ?? undefined,
+    password: parameters.password ?? decoded(parts["password"]),
+    applicationName: parameters.application_name ?? parameters.fallback_application_name ?? "mqb",
+    parameters,
   };
 }
 
-/** Without credentials. */
+/** The servers and the database, without credentials. */
 export function target(url: string): string {
   const address = readAddress(url);
   if (typeof address === "string") return "postgres";
-  return `postgres://${address.host}:${address.port}/${address.database}`;
+  return `postgres://${address.hosts.map(({ host, port }) => `${host}:${port}`).join(",")}/${address.database}`;
 }
 
-/** An `@` behind the host: a sign of the password has ended what stands before it. Nothing of such a URL may be shown. */
-function isCutByPassword({ pathname, search, hash }: URL): boolean {
-  return `${pathname}${search}${hash}`.includes("@");
+function readParameters(query = ""): Parameters | string {
+  const values: Record<string, string> = {};
+  for (const [written, value] of new URLSearchParams(query)) {
+    const name = ALIASES.get(written) ?? written;
+    if (!Object.hasOwn(PARAMETERS, name))
+      return `the parameter "${name}" is not supported; use ${Object.keys(PARAMETERS).join(", ")}`;
+    if (value === "") continue;
+    const allowed: RegExp | readonly string[] = PARAMETERS[name as Name];
+    if (allowed instanceof RegExp ? !allowed.test(value) : !allowed.includes(value))
+      return `${name} is "${value}"; expected ${allowed instanceof RegExp ? "an integer" : allowed.join(", ")}`;
+    // libpq does not read + as a space, and passwords often contain it.
+    values[name] = name.endsWith("password") ? new URLSearchParams(query.replaceAll("+", "%2B")).get(name)! : value;
+  }
+  const parameters = values as Parameters;
+  const { sslcert, sslkey, sslrootcert, sslmode, channel_binding } = parameters;
+  if (!sslcert !== !sslkey) return "sslcert and sslkey must be given together";
+  if (sslrootcert === "system" && (sslmode ?? "verify-full") !== "verify-full")
+    return "sslrootcert=system requires sslmode=verify-full";
+  if (channel_binding === "require" && sslmode === "disable") return "channel_binding=require needs TLS";
+  return parameters;
 }
 
-function decoded(text: string): string {
+function readHosts(authority: string, parameters: Parameters): Host[] | string {
+  const written = authority.split(",").map((one) => /^(?:\[(.*)\]|([^:]*))(?::(\d*))?$/.exec(one));
+  if (written.includes(null)) return `it has an invalid host or port; ${EXAMPLE}`;
+  const addresses = parameters.hostaddr?.split(",");
+  const names = parameters.host?.split(",") ?? written.map((match) => decoded(match![1] ?? match![2]));
+  const ports = parameters.port?.split(",") ?? written.map((match) => match![3]);
+  const hosts = (authority === "" && !parameters.host ? addresses : undefined) ?? names;
+  if (ports.length > 1 && ports.length !== hosts.length) return "the numbers of hosts and ports differ";
+  if (addresses && addresses.length !== hosts.length) return "the numbers of host and hostaddr values differ";
+  const result: Host[] = [];
+  for (const [i, name] of hosts.entries()) {
+    const hostaddr = addresses?.[i] || undefined;
+    const host = name || hostaddr;
+    const port = Number(ports[ports.length > 1 ? i : 0] || 5432);
+    if (!host) return `it names no host; ${EXAMPLE}`;
+    if (!Number.isInteger(port) || port < 1 || port > 65_535) return `it has an invalid port; ${EXAMPLE}`;
+    result.push({ host, hostaddr, port });
+  }
+  return result;
+}
+
+/** An empty part counts as absent. */
+function decoded(text = ""): string | undefined {
   try {
-    return decodeURIComponent(text);
+    return decodeURIComponent(text) || undefined;
   } catch {
     return text;
   }

@@ -59,7 +59,8 @@ function valueText(value: string | null, type: number): string {
     case BPCHAR:
       return JSON.stringify(value.replace(/ +$/, ""));
     default:
-      return Object.hasOwn(ARRAYS, type) ? arrayJson(value, ARRAYS[type]!) : JSON.stringify(value);
+      // An array with explicit bounds, such as `[0:1]={1,2}`, stays a string.
+      return Object.hasOwn(ARRAYS, type) && value.startsWith("{") ? arrayJson(value, ARRAYS[type]!) : JSON.stringify(value);
   }
 }
 
@@ -72,7 +73,7 @@ function floatText(value: string, isSingle: boolean): string {
 
 /** `{1,NULL,"a\"b",{…}}` as a JSON array. */
 function arrayJson(text: string, type: number): string {
-  let at = text.indexOf("{");
+  let at = 0;
   const read = (): string => {
     const items: string[] = [];
     at++;

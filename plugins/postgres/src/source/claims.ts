@@ -7,7 +7,7 @@ import type { PostgresPool } from "../client/pool.ts";
 const TRIES = 5;
 const PAUSE_MS = 50;
 
-/** Begins a transaction and claims rows in it. */
+/** Claims rows in an open transaction. */
 type Take = (client: pg.PoolClient, max: number, leaseMs: number) => Promise<Claim>;
 
 /** The part of a queue that claims. */
@@ -15,22 +15,17 @@ export function claiming(pool: PostgresPool, take: Take): Pick<SqlQueue, "claim"
   const unsure: Claim[] = [];
   return {
     async claim(max, leaseMs, signal) {
-      // Committed when the rows are here: those that were lost on the way are free again at once.
-      return patiently(() =>
-        pool.use(async (client) => {
-          let claim: Claim | undefined;
-          try {
-            claim = await take(client, max, leaseMs);
-            await client.query("COMMIT");
-            return claim;
-          } catch (error) {
-            // Nobody knows whether the server has taken the COMMIT.
-            if (claim && claim.ids.length > 0) unsure.push(claim);
-            await client.query("ROLLBACK").catch(() => {});
-            throw error;
-          }
-        }, signal),
-      );
+      // Commits only after the rows have arrived, so that rows lost in transit are free again immediately.
+      return patiently(async () => {
+        let claim: Claim | undefined;
+        try {
+          return await pool.transaction(async (client) => (claim = await take(client, max, leaseMs)), signal);
+        } catch (error) {
+          // The server may have committed.
+          if (claim && claim.ids.length > 0) unsure.push(claim);
+          throw error;
+        }
+      });
     },
     takeUnsure: () => unsure.splice(0),
   };

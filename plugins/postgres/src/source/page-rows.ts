@@ -194,17 +194,15 @@ export class PageRows implements RowTaker {
     return at;
   }
 
-  /** With a point or an exponent, so that it stays a real; what JSON does not have is null. */
+  /** Keeps a decimal point or an exponent. NaN and the infinities, which JSON lacks, become strings. */
   private float(bytes: Buffer, from: number, end: number): number {
     const mark = this.length;
     const stop = this.copy(bytes, from, end);
     const { out, length } = this;
     const first = out[mark] === 0x2d ? mark + 1 : mark;
-    // NaN, Infinity
     if (out[first]! > 0x39) {
       this.length = mark;
-      this.put(NULL);
-      return stop;
+      return this.text(bytes, from, stop);
     }
     let isWhole = true;
     for (let i = first; i < length && isWhole; i++) isWhole = out[i]! >= 0x30 && out[i]! <= 0x39;

@@ -22,7 +22,7 @@ export function openQueue(pool: PostgresPool, { sql, columns }: TableInfo): SqlQ
   const bytes = typeOf("payload") === "pg_catalog.bytea" ? "t.payload" : "convert_to(t.payload::text, 'UTF8')";
   const free = "locked_until IS NULL OR locked_until < now()";
   const claimSql = (max: number, leaseMs: number): string =>
-    `BEGIN; WITH picked AS (SELECT id FROM ${sql} WHERE ${free} ORDER BY id LIMIT ${max} FOR UPDATE SKIP LOCKED) UPDATE ${sql} AS t SET locked_until = now() + interval '${leaseMs} milliseconds' FROM picked WHERE t.id = picked.id RETURNING t.id, encode(${bytes}, 'base64'), t.locked_until::text`;
+    `WITH picked AS (SELECT id FROM ${sql} WHERE ${free} ORDER BY id LIMIT ${max} FOR UPDATE SKIP LOCKED) UPDATE ${sql} AS t SET locked_until = now() + interval '${leaseMs} milliseconds' FROM picked WHERE t.id = picked.id RETURNING t.id, encode(${bytes}, 'base64'), t.locked_until::text`;
   const ours = "id = ANY($1::text::int8[]) AND locked_until::text = $2";
   const run = (statement: string, values: readonly unknown[]): Promise<Awaited<ReturnType<typeof raw>>> =>
     patiently(() => pool.use((client) => raw(client, statement, values)));

@@ -20,7 +20,7 @@ export function pageColumns(
     const user = userTypes.get(name);
     // `to_jsonb` alone would make objects of composite elements, which no array takes back.
     if (user?.kind === "array")
-      return column("json", `to_jsonb(${c}${OF_JSON.has(user.element) ? "" : "::text[]"})::text`);
+      return column("json", arrayJson(c, OF_JSON.has(user.element) ? c : `${c}::text[]`));
     if (user?.kind === "json") return column("json", `translate(${c}::text, E'\\n\\r', '  ')`);
     switch (plain) {
       case "pg_catalog.int2":
@@ -53,9 +53,15 @@ export function pageColumns(
         return column("text", c);
       default:
         // As a text it may be another one than COPY writes: without the padding of char(n).
-        return /^pg_catalog\._/.test(plain) ? column("json", `to_jsonb(${c})::text`) : column("text", `${c}::text`);
+        return /^pg_catalog\._/.test(plain) ? column("json", arrayJson(c, c)) : column("text", `${c}::text`);
     }
   });
+}
+
+/** A JSON array has no lower bounds, so an array that does not start at 1 becomes its literal, such as `[0:1]={1,2}`. */
+function arrayJson(c: string, elements: string): string {
+  const hasBounds = `strpos(replace(array_dims(${c}), '[1:', ''), '[') > 0`;
+  return `CASE WHEN ${hasBounds} THEN to_json(${c}::text)::text ELSE to_jsonb(${elements})::text END`;
 }
 
 /** A text between quotes; `standard_conforming_strings` is on. */

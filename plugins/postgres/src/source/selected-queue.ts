@@ -29,7 +29,6 @@ export async function openSelectedQueue(
   return {
     repeats: true,
     ...claiming(pool, async (client, max) => {
-      await client.query("BEGIN");
       const rows = rowsOf(await raw(client, select, [max]));
       const [left] = hasLeases && rows.ids.length > 0 ? await rawRows(client, leases, [arrayOf(rows.ids)]) : [];
       return { ...rows, token: left?.[0] ?? "" };

@@ -2,7 +2,7 @@ import { execFile } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { Message } from "@mqb/core/plugin";
-import { type Address, type ConnectorFixture, eventually, testConnector } from "@mqb/testkit";
+import { type Address, type ConnectorFixture, type EnvironmentFault, eventually, testConnector } from "@mqb/testkit";
 import { describe, it } from "vitest";
 import plugin from "../../src/index.ts";
 import { freshName, SERVER, SPARE, sql } from "../server.ts";
@@ -39,9 +39,30 @@ const bad: NonNullable<ConnectorFixture["invalidConfigs"]> = [
   ["a temporary slot behind rows", { url: SERVER, publication: "p", consume: "capture_all", temporary_slot: true }],
 ].map(([name, config]) => ({ name: name as string, side: "input" as const, config }));
 
+/** Each target has a role, a publication and a slot of the same name. */
+function faultsAt(server: string): EnvironmentFault[] {
+  const faults = [
+    ["replication privilege revoked", "ALTER ROLE $ NOREPLICATION", "ALTER ROLE $ REPLICATION"],
+    ["login disabled", "ALTER ROLE $ NOLOGIN", "ALTER ROLE $ LOGIN"],
+    ["missing publication", "ALTER PUBLICATION $ RENAME TO $_moved", "ALTER PUBLICATION $_moved RENAME TO $"],
+  ] as const;
+  return faults.map(([name, inject, repair]) => ({
+    name,
+    side: "input",
+    async inject({ input }) {
+      const { publication } = input as { publication: string };
+      const run = (statement: string) => sql(statement.replaceAll("$", publication), server);
+      await run(inject);
+      await run("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '$'");
+      return () => run(repair);
+    },
+  }));
+}
+
 function fixtureAt(server: string, more: Partial<ConnectorFixture>): ConnectorFixture {
-  const { hostname, port } = new URL(server);
+  const { hostname, port, password } = new URL(server);
   return {
+    environmentFaults: faultsAt(server),
     invalidConfigs: bad,
     server: { host: hostname, port: Number(port) },
     detectsDeadPeer: true,
@@ -51,12 +72,12 @@ function fixtureAt(server: string, more: Partial<ConnectorFixture>): ConnectorFi
     async fresh() {
       const name = freshName("cdc");
       await sql(
-        `CREATE TABLE ${name} (id bigint PRIMARY KEY, text text); CREATE PUBLICATION ${name} FOR TABLE ${name}`,
+        `CREATE TABLE ${name} (id bigint PRIMARY KEY, text text); CREATE PUBLICATION ${name} FOR TABLE ${name}; CREATE ROLE ${name} LOGIN REPLICATION PASSWORD '${password}'`,
         server,
       );
       await sql(`SELECT pg_create_logical_replication_slot('${name}', 'pgoutput')`, server);
       const config = (url: string) => ({
-        input: { url, publication: name, slot_name: name, create_slot: false, status_interval_ms: 500 },
+        input: { url: Object.assign(new URL(url), { username: name }).href, publication: name, slot_name: name, create_slot: false, status_interval_ms: 500 },
       });
       return {
         ...config(server),
@@ -74,7 +95,7 @@ function fixtureAt(server: string, more: Partial<ConnectorFixture>): ConnectorFi
             );
             return (await sql(`SELECT count(*) ${of}`, server))[0]![0] === "0";
           }, "the end of the slot");
-          await sql(`DROP PUBLICATION ${name}; DROP TABLE ${name}`, server);
+          await sql(`DROP PUBLICATION ${name}; DROP TABLE ${name}; DROP ROLE ${name}`, server);
         },
       };
     },
@@ -100,8 +121,8 @@ testConnector(
   {
     plugin,
     endpoint: "postgres_cdc",
-    subset: "restart",
     config: { input: { url: SPARE, publication: "p" } },
+    subset: "restart",
     fixture: fixtureAt(SPARE, {
       waitTimeoutMs: 30_000,
       restart: service("restart"),

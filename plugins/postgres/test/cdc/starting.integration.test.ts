@@ -1,8 +1,9 @@
 import { createBridge, createRegistry } from "@mqb/core";
-import type { Message } from "@mqb/core/plugin";
+import { type Message, systemClock } from "@mqb/core/plugin";
 import standard from "@mqb/standard";
-import { TempDir } from "@mqb/testkit";
+import { fakeContext, TempDir } from "@mqb/testkit";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { cdcSchema } from "../../src/cdc/config.ts";
 import plugin from "../../src/index.ts";
 import { freshName, sql } from "../server.ts";
 import { Capture } from "./capture.ts";
@@ -132,6 +133,7 @@ describe("a start is refused with what to do about it, and makes nothing,", () =
   it("with a stored position of another server", async () => {
     await using dir = await TempDir.make();
     await lab.sql("CREATE PUBLICATION p FOR TABLE t");
+    await open();
     const stored = { mqb_checkpoint: 1, source: `postgres_cdc:${lab.slot}`, value: "FFFF/0", updated_at_ms: 1 };
     await dir.write("cp.json", JSON.stringify({ [`postgres_cdc:${lab.slot}`]: JSON.stringify(stored) }));
     await expect(open({ checkpoint_store: `file://${dir.file("cp.json")}` })).rejects.toMatchObject({
@@ -200,17 +202,22 @@ describe("a slot that is gone", () => {
     });
   });
 
-  it("lets capture_all read the tables again", async () => {
+  it.each(["capture_all", "capture_new"])("prevents a start with %s until the checkpoint is reset", async (consume) => {
     await using dir = await TempDir.make();
-    await lab.sql("CREATE PUBLICATION p FOR TABLE t; INSERT INTO t VALUES (1, 'a')");
-    const kept = config({ consume: "capture_all", checkpoint_store: `file://${dir.file("cp.json")}` });
-    const first = await Capture.open(kept, { draining: true });
-    expect(await first.drain()).toHaveLength(1);
-    await first.close();
+    await lab.sql("CREATE PUBLICATION p FOR TABLE t");
+    const kept = config({ consume, checkpoint_store: `file://${dir.file("cp.json")}` });
+    await (await Capture.open(kept)).close();
     await dropSlots(lab.url);
-    const second = await Capture.open(kept, { draining: true });
-    expect(await second.drain()).toHaveLength(1);
-    expect(second.log.text()).toContain("read again");
+    const gone = { code: "MQB_POSTGRES_SLOT_GONE", hint: expect.stringContaining("mqb checkpoint reset") };
+    await expect(Capture.open(kept)).rejects.toMatchObject(gone);
+    const { pin, checkpoint } = plugin.endpoints!["postgres_cdc"]!;
+    const context = fakeContext({ clock: systemClock, plugins: [standard, plugin] });
+    await expect(pin!(cdcSchema.parse(kept), context)).rejects.toMatchObject(gone);
+    const stored = checkpoint!(cdcSchema.parse(kept), context)!;
+    await stored.clear();
+    await stored.close?.();
+    const second = await Capture.open(kept);
+    expect(second.log.text()).toMatch(/created the replication slot.*create_slot: false/);
     await second.close();
   });
 });

@@ -12,6 +12,7 @@ import {
   Turns,
 } from "@mqb/sql";
 import type pg from "pg";
+import { cut } from "../../client/connect.ts";
 import { errors } from "../../errors.ts";
 import { literal } from "../../source/row-json.ts";
 import { arrayText } from "../../types.ts";
@@ -22,7 +23,7 @@ import { RowWriter } from "../decode/row-writer.ts";
 import { NAMES } from "../names.ts";
 import type { Progress } from "../position/positions.ts";
 import { type PublishedTable, tableSql } from "../server/catalog.ts";
-import { cut, disconnect } from "../server/connection.ts";
+import { disconnect } from "../server/connection.ts";
 import { formatLsn } from "../server/lsn.ts";
 import { refused } from "../server/refused.ts";
 import { CopyText } from "./copy-text.ts";

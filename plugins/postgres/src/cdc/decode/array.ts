@@ -1,18 +1,15 @@
 import type { Column } from "./column.ts";
-import { KIND, writeByte, writeNull, writeScalar } from "./column.ts";
+import { KIND, writeByte, writeNull, writeScalar, writeString } from "./column.ts";
 import { StreamFault } from "./fault.ts";
 
-const [OPEN, CLOSE, QUOTE, BACKSLASH, EQUALS] = [123, 125, 34, 92, 61];
+const [OPEN, CLOSE, QUOTE, BACKSLASH] = [123, 125, 34, 92];
 const [SQUARE, SQUARE_END] = [91, 93];
 const COMMA = 44;
 
-/** An array as the server prints it, `{1,NULL,"a b"}` or `[0:1]={{1},{2}}`, as a JSON array; nested ones too. */
+/** Converts `{1,NULL,"a b"}` to a JSON array. One with explicit bounds, `[0:1]={1,2}`, stays a string to keep them. */
 export function writeArray(column: Column, bytes: Buffer, from: number, to: number, out: Buffer, at: number): number {
+  if (bytes[from] === SQUARE) return writeString(bytes, from, to, out, at);
   let i = from;
-  if (bytes[i] === SQUARE) {
-    i = bytes.indexOf(EQUALS, i) + 1;
-    if (i === 0 || i > to) throw malformed();
-  }
   let depth = 0;
   for (; i < to; ) {
     const byte = bytes[i]!;

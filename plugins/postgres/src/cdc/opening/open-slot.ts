@@ -1,12 +1,12 @@
 import type pg from "pg";
 import { errors } from "../../errors.ts";
 import { rawRows } from "../../raw.ts";
-import type { Progress } from "../position/positions.ts";
 import type { SlotState } from "../server/catalog.ts";
 import { formatLsn, parseLsn } from "../server/lsn.ts";
-import { createSlot, existingSlot } from "../server/slot.ts";
+import { serverOf } from "../server/server.ts";
+import { createSlot } from "../server/slot.ts";
 import type { Opening } from "./opening.ts";
-import { ACKED, PART, PINNED, PROCESS, PROGRESS } from "./session.ts";
+import { PINNED, PROCESS } from "./session.ts";
 
 export interface FreshSlot {
   /** Keeps the snapshot, as long as it does nothing else. */
@@ -16,43 +16,37 @@ export interface FreshSlot {
   readonly lsn: bigint;
 }
 
-/** `exports`: gives what the tables were like there. */
+/** Creates the slot, unless it replaces one whose changes were needed. With `exports`, returns its snapshot. */
 export async function makeSlot(opening: Opening, exports: boolean): Promise<FreshSlot | undefined> {
-  const { slot, target, config, context } = opening;
+  const { slot, target, config, context, positions } = opening;
+  if (!config.temporary_slot) await rejectGap(opening);
   const client = await opening.connected(true);
+  // Any later command on this connection would end the exported snapshot.
+  const server = await serverOf(client, target);
   const made = await createSlot(client, config, exports, target, context);
-  if (made !== "exists" && made.snapshot !== undefined && exports)
-    return { client, snapshot: made.snapshot, lsn: parseLsn(made.consistentPoint)! };
+  if (made === "exists") throw errors.SLOT_IN_USE({ slot, target, reason: "another process is creating it" });
+  const lsn = parseLsn(made.consistentPoint)!;
+  logCreation(opening, lsn, !server.endsWith("/1"));
+  // Lets a later start detect the loss of the slot, even if no change is ever acknowledged.
+  if (!config.temporary_slot) await positions?.writeLsn(lsn, server);
+  if (exports && made.snapshot !== undefined) return { client, snapshot: made.snapshot, lsn };
   await opening.ended(client);
-  if (made === "exists") throw errors.SLOT_IN_USE({ slot, target, reason: "somebody else makes it" });
   return undefined;
 }
 
-/** How far the tables were read means nothing without the slot that keeps what has changed since. */
-export async function unlessGone(
-  { config, context, target, slot, positions }: Opening,
-  admin: pg.Client,
-  progress: Progress,
-): Promise<Progress | undefined> {
-  if (await existingSlot(admin, config, target)) return progress;
-  context.log.warn(`the replication slot "${slot}" of ${target} is gone: the tables are read again`);
-  // None of it is of the new one: neither where it begins, nor that its rows are read.
-  context.session.delete(ACKED);
-  context.session.delete(PART);
-  context.session.delete(PROGRESS);
-  await positions?.clear();
-  return undefined;
+/** A new snapshot does not close the gap either: it contains no deletes. */
+async function rejectGap(opening: Opening): Promise<void> {
+  const { context, target, slot, positions } = opening;
+  if (context.session.has(PROCESS) || context.session.has(PINNED)) throw errors.SLOT_GONE({ slot, target });
+  if ((await positions?.readLsn()) || (await opening.progress())) throw errors.SLOT_GONE({ slot, target });
 }
 
-/** A new slot where an older one was read: what has changed in between is nowhere. */
-export async function sayMissed({ config, context, target, slot, positions }: Opening): Promise<void> {
-  const stored = await positions?.readLsn();
-  const wasThere = context.session.has(PROCESS) || context.session.has(PINNED);
-  if (config.temporary_slot || (!stored && !wasThere)) return;
-  if (wasThere) throw errors.SLOT_GONE({ slot, target });
-  context.log.warn(
-    `the replication slot "${slot}" of ${target} is gone, and a new one is made: what has changed since ${formatLsn(stored!.lsn)} is missed`,
-  );
+function logCreation({ config, context, slot, target }: Opening, lsn: bigint, wasPromoted: boolean): void {
+  const created = `created the replication slot "${slot}" of ${target} at ${formatLsn(lsn)}; earlier changes are not captured`;
+  const advice = "set create_slot: false so that a lost slot is an error";
+  if (config.temporary_slot) context.log.info(created);
+  else if (!wasPromoted) context.log.info(`${created}; ${advice}`);
+  else context.log.warn(`${created}. This server was promoted or restored, which can lose a slot; ${advice}`);
 }
 
 /** Where a stream of this process was before: its end may be known to us sooner than to the server. */

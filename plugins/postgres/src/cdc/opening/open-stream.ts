@@ -7,7 +7,7 @@ import { currentPosition, endOfLog, senderTimeout, serverOf } from "../server/se
 import { existingSlot } from "../server/slot.ts";
 import { paceOf } from "../stream/pace.ts";
 import { StreamConsumer } from "../stream/stream-consumer.ts";
-import { endOwn, makeSlot, sayMissed } from "./open-slot.ts";
+import { endOwn, makeSlot } from "./open-slot.ts";
 import type { Opening } from "./opening.ts";
 import { ACKED, PART, SERVER } from "./session.ts";
 
@@ -16,7 +16,6 @@ export async function openStream(opening: Opening, admin: pg.Client, behindRows:
   const { config, context, target, slot, positions } = opening;
   const found = await existingSlot(admin, config, target);
   if (!found && behindRows) throw errors.SLOT_GONE({ slot, target });
-  if (!found) await sayMissed(opening);
   if (found) await endOwn(opening, admin, found);
   else await makeSlot(opening, false);
   const client = await opening.connected(true);

@@ -1,11 +1,12 @@
 import type { Consumer } from "@mqb/core/plugin";
 import { LatestWriter, PhasedConsumer } from "@mqb/sql";
 import type pg from "pg";
+import { setStatements } from "../../client/connect.ts";
 import { errors } from "../../errors.ts";
 import { BackfillConsumer } from "../backfill/backfill-consumer.ts";
 import type { Progress } from "../position/positions.ts";
 import type { PublishedTable } from "../server/catalog.ts";
-import { connect, disconnect } from "../server/connection.ts";
+import { CDC_SETTINGS, connect, disconnect } from "../server/connection.ts";
 import { parseLsn } from "../server/lsn.ts";
 import { refused } from "../server/refused.ts";
 import { currentPosition } from "../server/server.ts";
@@ -32,8 +33,7 @@ export async function readThenStream(
   if (made) await opening.ended(made.client);
   // Never behind a change that the stream brings: a sink may take the newest position of a row.
   const lsn = made?.lsn ?? parseLsn(progress?.lsn ?? found!.confirmed!)!;
-  // A slot that is new knows nothing of rows that were read before it.
-  return new PhasedConsumer(reader(opening, client, tables, made ? undefined : progress, lsn), {
+  return new PhasedConsumer(reader(opening, client, tables, progress, lsn), {
     finished: () => opening.save({ done: true }),
     next: async () => {
       const again = await connect(config, context, false);
@@ -111,6 +111,8 @@ async function beginSnapshot(client: pg.Client, snapshot: string | undefined): P
     if (snapshot !== undefined) await client.query(`SET TRANSACTION SNAPSHOT '${snapshot.replaceAll("'", "''")}'`);
     // The first statement decides what is seen.
     else await client.query("SELECT 1");
+    // A pooler may have ignored the startup options.
+    await client.query(setStatements("LOCAL", CDC_SETTINGS));
   } catch (error) {
     throw refused(error, "the tables' transaction");
   }

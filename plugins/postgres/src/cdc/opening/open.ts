@@ -1,12 +1,12 @@
 import type { Consumer, OpenContext } from "@mqb/core/plugin";
 import type pg from "pg";
-import { errors } from "../../errors.ts";
+import { cut } from "../../client/connect.ts";
 import { type CdcConfig, consumeOf } from "../config.ts";
-import { connect, cut, disconnect } from "../server/connection.ts";
+import { connect, disconnect } from "../server/connection.ts";
 import { checkTables, preparePublication, warnOfIdentity, warnOfOthers } from "../server/publication.ts";
 import { checkServer } from "../server/server.ts";
 import { existingSlot } from "../server/slot.ts";
-import { makeSlot, unlessGone } from "./open-slot.ts";
+import { makeSlot } from "./open-slot.ts";
 import { openStream } from "./open-stream.ts";
 import { readSnapshot, readThenStream } from "./open-tables.ts";
 import { Opening } from "./opening.ts";
@@ -64,8 +64,7 @@ async function open(opening: Opening, admin: pg.Client, table: string | undefine
   );
   if (consume !== "capture_new") checkTables(publication, config);
   await opening.openPositions();
-  const known = consume === "capture_new" ? ({ done: true } as const) : await opening.progress();
-  const progress = consume === "capture_all" && known ? await unlessGone(opening, admin, known) : known;
+  const progress = consume === "capture_new" ? ({ done: true } as const) : await opening.progress();
   if (consume === "snapshot") {
     const from = progress && "done" in progress ? undefined : progress;
     return readSnapshot(opening, admin, publication.tables, from);
@@ -75,13 +74,11 @@ async function open(opening: Opening, admin: pg.Client, table: string | undefine
 }
 
 async function pin(opening: Opening, admin: pg.Client): Promise<void> {
-  const { config, target, slot, context } = opening;
-  const { session } = context;
+  const { config, target, context } = opening;
   await checkServer(admin, target);
   await preparePublication(admin, config, target);
-  if (!(await existingSlot(admin, config, target))) {
-    if (session.has(PINNED)) throw errors.SLOT_GONE({ slot, target });
-    await makeSlot(opening, false);
-  }
-  session.set(PINNED, true);
+  await opening.openPositions();
+  if (!(await existingSlot(admin, config, target))) await makeSlot(opening, false);
+  context.session.set(PINNED, true);
+  await opening.giveUp();
 }

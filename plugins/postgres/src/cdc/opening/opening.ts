@@ -1,10 +1,11 @@
 import type { OpenContext } from "@mqb/core/plugin";
 import type pg from "pg";
+import { cut } from "../../client/connect.ts";
 import { target as targetOf } from "../../client/url.ts";
 import { UserTypes } from "../../user-types.ts";
 import { type CdcConfig, slotOf } from "../config.ts";
 import { Positions, type Progress, storeUrl } from "../position/positions.ts";
-import { connect, cut, disconnect } from "../server/connection.ts";
+import { connect, disconnect } from "../server/connection.ts";
 import { refused } from "../server/refused.ts";
 import { PROGRESS } from "./session.ts";
 

@@ -34,7 +34,10 @@ export async function findPublication(client: pg.ClientBase, name: string): Prom
     [name],
   );
   if (!found) return undefined;
-  const hasLists = (await versionOf(client)) >= 150_000;
+  const version = await versionOf(client);
+  const hasLists = version >= 150_000;
+  // From version 18, attnames lists a generated column exactly if it is published.
+  const generated = version >= 180_000 ? "" : " AND a.attgenerated = ''";
   const [names, filter] = hasLists ? ["p.attnames", "p.rowfilter"] : ["NULL::name[]", "NULL::text"];
   const rows = await rawRows(
     client,
@@ -43,7 +46,7 @@ export async function findPublication(client: pg.ClientBase, name: string): Prom
      FROM pg_publication_tables p
      JOIN pg_namespace n ON n.nspname = p.schemaname
      JOIN pg_class c ON c.relnamespace = n.oid AND c.relname = p.tablename
-     JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped AND a.attgenerated = ''
+     JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped${generated}
      LEFT JOIN LATERAL (
        SELECT bool_or(x.indisprimary) AS is_primary,
          bool_or(CASE c.relreplident WHEN 'd' THEN x.indisprimary WHEN 'i' THEN x.indisreplident ELSE false END) AS is_identity

@@ -20,6 +20,8 @@ export function refused(error: unknown, target: string, slot = ""): Error {
         ? errors.PUBLICATION_LATE({ slot, target, reason }, options)
         : errors.STREAM({ target, reason }, options);
     case "55000":
+      if ((error as { readonly routine?: unknown }).routine === "LoadPublications")
+        return errors.PUBLICATION_LATE({ slot, target, reason }, options);
       return /can no longer|invalidated|obsolete/.test(reason)
         ? errors.SLOT_LOST({ slot, target }, options)
         : errors.STREAM({ target, reason }, options);

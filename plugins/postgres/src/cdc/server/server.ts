@@ -22,8 +22,12 @@ export async function serverOf(replication: pg.Client, target: string): Promise<
   }
 }
 
+/** An SQL expression for the end of the write-ahead log. A standby can decode only what it has replayed. */
+export const CURRENT_LSN =
+  "CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_insert_lsn() END";
+
 export async function currentPosition(client: pg.ClientBase): Promise<bigint> {
-  const [row] = await rawRows(client, "SELECT pg_current_wal_insert_lsn()");
+  const [row] = await rawRows(client, `SELECT ${CURRENT_LSN}`);
   return parseLsn(row![0]!)!;
 }
 

@@ -44,7 +44,7 @@ export async function createSlot(
   const slot = slotOf(config);
   const cancel = clock.timer(SLOW_MS, () =>
     log.warn(
-      `the replication slot "${slot}" of ${target} is being made: that waits for the transactions that are open now (pg_stat_activity)`,
+      `the replication slot "${slot}" of ${target} is being made: that waits for the transactions that are open now (pg_stat_activity); on a standby, run SELECT pg_log_standby_snapshot() on the primary`,
     ),
   );
   const command = `CREATE_REPLICATION_SLOT ${quoteIdentifier(slot)} LOGICAL pgoutput ${exports ? "EXPORT_SNAPSHOT" : "NOEXPORT_SNAPSHOT"}`;

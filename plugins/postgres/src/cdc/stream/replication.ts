@@ -1,14 +1,16 @@
 import type { Clock } from "@mqb/core/plugin";
 import { sleep } from "@mqb/core/plugin";
 import type pg from "pg";
+import { cut, socketOf } from "../../client/connect.ts";
 import { StreamFault } from "../decode/fault.ts";
-import { cut, disconnect, socketOf } from "../server/connection.ts";
+import { disconnect } from "../server/connection.ts";
 import { Frames } from "./frames.ts";
 
 const COPY_DATA = 100; // d
 const COPY_DONE = 99; // c
 const COPY_BOTH = 87; // W
 const ERROR = 69; // E
+const NOTICE = 78; // N
 const READY = 90; // Z
 const COMPLETE = 67; // C
 /** Notices, parameters and notifications may come at any time. */
@@ -21,10 +23,12 @@ const CLOSE_MS = 1000;
 /** What the server says when it refuses something. */
 export class ServerError extends Error {
   readonly code: string;
+  readonly routine: string | undefined;
 
-  constructor(code: string, message: string) {
+  constructor(code: string, message: string, routine?: string) {
     super(message);
     this.code = code;
+    this.routine = routine;
   }
 }
 
@@ -63,7 +67,7 @@ export class Replication {
     this.host = host;
     this.heard = clock.monotonic();
     this.processId = (client as unknown as { readonly processID?: number }).processID ?? 0;
-    this.socket = socketOf(client)!;
+    this.socket = socketOf(client);
     this.update[0] = COPY_DATA;
     this.update.writeUInt32BE(38, 1);
     this.update[5] = 114; // r
@@ -102,6 +106,11 @@ export class Replication {
       if (frames.kind === COPY_DATA) {
         if (frames.end - frames.start < 18) throw new StreamFault("a data message that is too short");
         return true;
+      }
+      if (frames.kind === NOTICE) {
+        // PostgreSQL 18 only warns about a missing publication, and then skips its changes.
+        const notice = this.errorOf(frames);
+        if (notice.routine === "LoadPublications") throw notice;
       }
       if (ASIDE.has(frames.kind)) continue;
       if (frames.kind === ERROR) throw this.errorOf(frames);
@@ -245,15 +254,13 @@ export class Replication {
   }
 
   private errorOf({ bytes, start, end }: Frames): ServerError {
-    let [code, message] = ["XX000", "it gave no reason"];
+    const fields = new Map<string, string>();
     for (let at = start; at < end && bytes[at] !== 0; ) {
       const zero = bytes.indexOf(0, at + 1);
       if (zero < 0 || zero >= end) break;
-      const text = bytes.toString("utf8", at + 1, zero);
-      if (bytes[at] === 67) code = text;
-      if (bytes[at] === 77) message = text;
+      fields.set(String.fromCharCode(bytes[at]!), bytes.toString("utf8", at + 1, zero));
       at = zero + 1;
     }
-    return new ServerError(code, message);
+    return new ServerError(fields.get("C") ?? "XX000", fields.get("M") ?? "it gave no reason", fields.get("R"));
   }
 }

@@ -1,0 +1,58 @@
+import { createBridge } from "@mqb/core";
+import { recordingLogger, TempDir } from "@mqb/testkit";
+import { expect, it } from "vitest";
+import { testCursor } from "./cursor-suite.ts";
+import { cdcInput, createDatabase, drain, openSink, registry, type Server } from "./databases.ts";
+import { ALL, ENVIRONMENT_FAULT, INSERT, rejected, TABLE, testSink } from "./sink-suite.ts";
+
+/** The behavior that MariaDB and all MySQL versions share. */
+export function testMysql(server: Server): void {
+  testSink(server);
+  testCursor(server);
+
+  it.each([undefined, INSERT])("writes a number or boolean to an enum as its label: %j", async (options) => {
+    const db = await createDatabase(server, "CREATE TABLE t (id int PRIMARY KEY, v enum('0', '1', 'true', 'other'))");
+    const sink = await openSink(db, options);
+    const results = await sink.send(...["1", "true", "4", '"4"'].map((v, id) => `{"id":${id},"v":${v}}`));
+    expect(results).toEqual(["ok", "ok", rejected("labels"), rejected("labels")]);
+    expect(await db.query(ALL)).toEqual(["0|1", "1|true"]);
+  });
+
+  it.each([{ columns: "auto" }, { columns: "auto", key: "v" }, { insert_query: "INSERT INTO t (v) VALUES (${payload:v})" }])(
+    "does not blame the message for an exhausted AUTO_INCREMENT column: %j",
+    async (options) => {
+      const db = await createDatabase(
+        server,
+        "CREATE TABLE t (id tinyint AUTO_INCREMENT PRIMARY KEY, v int UNIQUE)",
+        "INSERT INTO t VALUES (127, 1)",
+      );
+      expect(await (await openSink(db, options)).send('{"v":2}')).toEqual([ENVIRONMENT_FAULT]);
+      expect(await (await openSink(db, { columns: "auto" })).send('{"id":127,"v":3}')).toEqual([rejected()]);
+      expect(await db.query(ALL)).toEqual(["127|1"]);
+    },
+  );
+
+  it("mysql_cdc warns exactly if the server does not log cascaded deletes", async () => {
+    await using dir = await TempDir.make();
+    const source = await createDatabase(
+      server,
+      "CREATE TABLE parent (id int PRIMARY KEY)",
+      "CREATE TABLE t (id int PRIMARY KEY, v int, FOREIGN KEY (v) REFERENCES parent (id) ON DELETE CASCADE)",
+      "INSERT INTO parent VALUES (1)",
+      "INSERT INTO t VALUES (1, 1)",
+    );
+    const target = await createDatabase("sqlite", TABLE);
+    const input = cdcInput(source, dir);
+    const route = { input, output: { sqlx: { url: target.url, table: "t", columns: "auto", key: "id" } } };
+    await drain(route);
+    await source.query("DELETE FROM parent");
+    await drain(route);
+    const log = recordingLogger();
+    await (await createBridge({ registry, log }).openConsumer(input)).close();
+    const isLogged = server === "mysql9";
+    expect(await target.query(ALL)).toEqual(isLogged ? [] : ["1|1"]);
+    expect(log.entries.filter(({ level }) => level === "warn").map(({ message }) => message)).toEqual(
+      isLogged ? [] : [expect.stringContaining(`not captured for ${source.name}.t;`)],
+    );
+  });
+}
