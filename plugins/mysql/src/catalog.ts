@@ -41,7 +41,8 @@ function coercionOf(base: string, declared: string): Coercion | undefined {
   const scale = Number(/(\d+)\)/.exec(declared)?.[1] ?? 0);
   if (/^(?:tiny|small|medium|big)?int$/.test(base)) return { type: "decimal", scale: 0 };
   if (base === "decimal") return { type: "decimal", scale };
-  if (/^(?:datetime|timestamp|time)$/.test(base)) return { type: "time", scale, dropsZone: true, dropsDate: base === "time" };
+  if (/^(?:datetime|timestamp|time)$/.test(base))
+    return { type: "time", scale, dropsZone: true, dropsDate: base === "time" };
   if (base === "json") return { type: "json", strings: "parse" };
   if (base === "varchar") return { type: "string", length: scale, padded: false };
   if (base === "enum" || base === "set")

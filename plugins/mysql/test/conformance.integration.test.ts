@@ -8,7 +8,10 @@ for (const [i, kind] of kinds.entries()) {
   // The queue and the cursor are the implementations; the other kinds are variants of the cursor.
   const isFull = i < 2 || process.env["MQB_TEST_NIGHTLY"] === "1";
   const named = (title: string, body: () => void) => describe(`${title}, ${kind.name}`, body);
-  testConnector({ describe: named, it }, { ...connectorOn(SERVER, kind, { invalidConfigs: bad }), ...(!isFull && { subset: "smoke" }) });
+  testConnector(
+    { describe: named, it },
+    { ...connectorOn(SERVER, kind, { invalidConfigs: bad }), ...(!isFull && { subset: "smoke" }) },
+  );
 }
 
 testStateStore(

@@ -66,7 +66,12 @@ function coercionOf(declared: string): Coercion | undefined {
   const scale = /(-?\d+)\)/.exec(declared)?.[1];
   if (/^numeric\(.*\)$/.test(declared)) return { type: "decimal", scale: Number(scale) };
   if (declared.endsWith(" time zone"))
-    return { type: "time", scale: Number(scale ?? 6), dropsZone: declared.includes("without"), dropsDate: !declared.startsWith("timestamp") };
+    return {
+      type: "time",
+      scale: Number(scale ?? 6),
+      dropsZone: declared.includes("without"),
+      dropsDate: !declared.startsWith("timestamp"),
+    };
   if (/^jsonb?$/.test(declared)) return { type: "json", strings: "keep" };
   if (/^character(?: varying)?\(\d+\)$/.test(declared))
     return { type: "string", length: Number(scale), padded: !declared.includes("varying") };

@@ -1,4 +1,12 @@
-import { followColumns, type OwnValue, quoteIdentifier, type SqlDatabase, sqlErrors, type TableInfo, type TableName } from "@mqb/sql";
+import {
+  followColumns,
+  type OwnValue,
+  quoteIdentifier,
+  type SqlDatabase,
+  sqlErrors,
+  type TableInfo,
+  type TableName,
+} from "@mqb/sql";
 import type pg from "pg";
 import { describe as describeTable } from "./catalog.ts";
 import type { PostgresPool } from "./client/pool.ts";

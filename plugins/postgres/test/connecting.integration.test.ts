@@ -143,15 +143,19 @@ describe("libpq parameters", () => {
     );
     await new Promise<void>((resolve) => impostor.listen(0, "127.0.0.1", resolve));
     const url = `postgres://u:hunter2@127.0.0.1:${(impostor.address() as AddressInfo).port}/d?channel_binding=require`;
-    await expect(isEncrypted({ url })).rejects.toMatchObject({ message: expect.stringContaining("SCRAM-SHA-256-PLUS") });
+    await expect(isEncrypted({ url })).rejects.toMatchObject({
+      message: expect.stringContaining("SCRAM-SHA-256-PLUS"),
+    });
     await new Promise((resolve) => impostor.close(resolve));
     expect(received).toContain("database");
     expect(received).not.toContain("hunter2");
   });
 
   it("a list of hosts skips those that are down or have the wrong role", async () => {
-    const url = (attributes: string) => `${SERVER.replace(host, `127.0.0.1:1,${host}`)}?target_session_attrs=${attributes}`;
-    for (const attributes of ["read-write", "prefer-standby"]) expect(await isEncrypted({ url: url(attributes) })).toBe("f");
+    const url = (attributes: string) =>
+      `${SERVER.replace(host, `127.0.0.1:1,${host}`)}?target_session_attrs=${attributes}`;
+    for (const attributes of ["read-write", "prefer-standby"])
+      expect(await isEncrypted({ url: url(attributes) })).toBe("f");
     await expect(isEncrypted({ url: url("standby") })).rejects.toMatchObject({
       kind: "connection",
       message: expect.stringMatching(/ECONNREFUSED.*target_session_attrs=standby/),

@@ -32,7 +32,10 @@ describe("a libpq URL", () => {
   ])("%s names its hosts", (url, expected) => expect(target(url)).toBe(expected));
 
   it("prefers parameters to the credentials before the host", () => {
-    expect(readAddress("postgres://a:b@h/db?user=u&password=p+w%26")).toMatchObject({ username: "u", password: "p+w&" });
+    expect(readAddress("postgres://a:b@h/db?user=u&password=p+w%26")).toMatchObject({
+      username: "u",
+      password: "p+w&",
+    });
   });
 
   it.each([

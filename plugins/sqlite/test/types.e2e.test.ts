@@ -30,9 +30,6 @@ const TYPES: Readonly<Record<string, readonly string[]>> = {
   JSON: [`'{"a": [1.50]}'`],
 };
 
-/** JSON has no infinity. */
-const WITHOUT_A_WORD = ["9e999"];
-
 it("a value of each declared type comes out of a table as JSON and goes into another one as the same value", async () => {
   const types = Object.entries(TYPES);
   const list = types.map(([type], i) => `c${i} ${type}`).join(", ");
@@ -55,11 +52,10 @@ it("a value of each declared type comes out of a table as JSON and goes into ano
       finder.find(line, 0, line.length);
       const json = line.toString("utf8", finder.starts[0], finder.ends[0]);
       const [kind, value, kindBack, back] = found[id] as [string, string, string, string];
-      const hasNoWord = WITHOUT_A_WORD.includes(values[id]!);
-      expect([kindBack, back], `${type}: ${value}`).toEqual(hasNoWord ? ["null", "NULL"] : [kind, value]);
+      expect([kindBack, back], `${type}: ${value}`).toEqual([kind, value]);
       const written = values[id] ?? "NULL";
       lines.push(
-        `| ${type || "(none)"} | \`${written.replaceAll("|", "\\|")}\` | ${kind} | \`${json.replaceAll("|", "\\|")}\` | ${hasNoWord ? "NULL" : "the same"} |`,
+        `| ${type || "(none)"} | \`${written.replaceAll("|", "\\|")}\` | ${kind} | \`${json.replaceAll("|", "\\|")}\` | the same |`,
       );
     }
   }

@@ -18,19 +18,20 @@ export function testMysql(server: Server): void {
     expect(await db.query(ALL)).toEqual(["0|1", "1|true"]);
   });
 
-  it.each([{ columns: "auto" }, { columns: "auto", key: "v" }, { insert_query: "INSERT INTO t (v) VALUES (${payload:v})" }])(
-    "does not blame the message for an exhausted AUTO_INCREMENT column: %j",
-    async (options) => {
-      const db = await createDatabase(
-        server,
-        "CREATE TABLE t (id tinyint AUTO_INCREMENT PRIMARY KEY, v int UNIQUE)",
-        "INSERT INTO t VALUES (127, 1)",
-      );
-      expect(await (await openSink(db, options)).send('{"v":2}')).toEqual([ENVIRONMENT_FAULT]);
-      expect(await (await openSink(db, { columns: "auto" })).send('{"id":127,"v":3}')).toEqual([rejected()]);
-      expect(await db.query(ALL)).toEqual(["127|1"]);
-    },
-  );
+  it.each([
+    { columns: "auto" },
+    { columns: "auto", key: "v" },
+    { insert_query: "INSERT INTO t (v) VALUES (${payload:v})" },
+  ])("does not blame the message for an exhausted AUTO_INCREMENT column: %j", async (options) => {
+    const db = await createDatabase(
+      server,
+      "CREATE TABLE t (id tinyint AUTO_INCREMENT PRIMARY KEY, v int UNIQUE)",
+      "INSERT INTO t VALUES (127, 1)",
+    );
+    expect(await (await openSink(db, options)).send('{"v":2}')).toEqual([ENVIRONMENT_FAULT]);
+    expect(await (await openSink(db, { columns: "auto" })).send('{"id":127,"v":3}')).toEqual([rejected()]);
+    expect(await db.query(ALL)).toEqual(["127|1"]);
+  });
 
   it("mysql_cdc warns exactly if the server does not log cascaded deletes", async () => {
     await using dir = await TempDir.make();

@@ -6,7 +6,12 @@ import { ALL, change, INSERT, rejected, TABLE } from "./sink-suite.ts";
 /** Defaults under which a session without mqb's settings reads or writes other values. */
 async function withOtherDefaults(...statements: string[]): Promise<Database> {
   const db = await createDatabase("postgres", ...statements);
-  const settings = ["timezone = 'Europe/Berlin'", "datestyle = 'SQL, DMY'", "bytea_output = escape", "extra_float_digits = -3"];
+  const settings = [
+    "timezone = 'Europe/Berlin'",
+    "datestyle = 'SQL, DMY'",
+    "bytea_output = escape",
+    "extra_float_digits = -3",
+  ];
   for (const setting of settings) await db.query(`ALTER DATABASE ${db.name} SET ${setting}`);
   return db;
 }

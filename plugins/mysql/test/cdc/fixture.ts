@@ -70,10 +70,19 @@ export function fixtureAt(server: string, more: Partial<ConnectorFixture> = {}):
     identify: (message) => (message.json() as { id: number }).id,
     async fresh() {
       const table = freshName("cdc");
-      await sql(`CREATE TABLE ${table} (id BIGINT PRIMARY KEY, text TEXT); CREATE USER ${table} IDENTIFIED BY '${password}'; GRANT SELECT, REPLICATION SLAVE, REPLICATION CLIENT ON *.* TO ${table}`, server);
+      await sql(
+        `CREATE TABLE ${table} (id BIGINT PRIMARY KEY, text TEXT); CREATE USER ${table} IDENTIFIED BY '${password}'; GRANT SELECT, REPLICATION SLAVE, REPLICATION CLIENT ON *.* TO ${table}`,
+        server,
+      );
       const dir = await TempDir.make();
       const config = (url: string) => ({
-        input: { url: at(url, (one) => void (one.username = table)), tables: [table], cursor_id: table, checkpoint_store: dir.file("state.json"), heartbeat_ms: 200 },
+        input: {
+          url: at(url, (one) => void (one.username = table)),
+          tables: [table],
+          cursor_id: table,
+          checkpoint_store: dir.file("state.json"),
+          heartbeat_ms: 200,
+        },
       });
       // Read from here on, whenever it is opened first.
       await pin(config(server).input);

@@ -35,7 +35,11 @@ export const cdcSchema = z
         default: "mq_bridge_slot",
         description: "The replication slot, which keeps the position. Each route needs one of its own.",
       }),
-    create_slot: flag.meta({ default: true, description: "Create the slot if it is missing. Set it to `false` in production, so that a slot lost in a failover is an error even without a `checkpoint_store`." }),
+    create_slot: flag.meta({
+      default: true,
+      description:
+        "Create the slot if it is missing. Set it to `false` in production, so that a slot lost in a failover is an error even without a `checkpoint_store`.",
+    }),
     create_publication: flag.meta({
       default: false,
       description: "Make the publication when it is not there, and add the tables that it lacks.",

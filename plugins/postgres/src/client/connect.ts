@@ -111,7 +111,11 @@ export async function tryCandidates<T>(
 }
 
 /** Runs `connect` and checks the server's role, within the candidate's timeout. Closes the socket on failure. */
-export async function establish(client: pg.Client, candidate: Candidate, connect: () => Promise<unknown>): Promise<void> {
+export async function establish(
+  client: pg.Client,
+  candidate: Candidate,
+  connect: () => Promise<unknown>,
+): Promise<void> {
   const { timeoutMs, role } = candidate;
   // Queries report a lost connection; an unhandled error event would end the process.
   client.on("error", () => {});

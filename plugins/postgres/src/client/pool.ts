@@ -73,7 +73,11 @@ export class PostgresPool {
     return (this.closing ??= this.end());
   }
 
-  private async run<T>(work: (client: pg.PoolClient) => Promise<T>, isAtomic: boolean, signal?: AbortSignal): Promise<T> {
+  private async run<T>(
+    work: (client: pg.PoolClient) => Promise<T>,
+    isAtomic: boolean,
+    signal?: AbortSignal,
+  ): Promise<T> {
     if (this.closing) throw sqlErrors.CLOSED({ target: this.target });
     const client = await this.acquire(signal);
     const begin = isBehindPooler(client) ? BEGIN_BEHIND_POOLER : isAtomic && "BEGIN";

@@ -27,7 +27,10 @@ export async function transportsTo(
     required: true,
   };
   const load = async (more: object = {}): Promise<ConnectionOptions> => ({
-    ...(await readTls({ ...files, ...more }, { baseDir: context.baseDir, path: `${context.path}.tls`, role: "client" })),
+    ...(await readTls(
+      { ...files, ...more },
+      { baseDir: context.baseDir, path: `${context.path}.tls`, role: "client" },
+    )),
     ...(isIP(host) ? { host } : { servername: host }),
   });
   if (tls?.required || mode === "verify-full") return [await load()];

@@ -60,7 +60,9 @@ function valueText(value: string | null, type: number): string {
       return JSON.stringify(value.replace(/ +$/, ""));
     default:
       // An array with explicit bounds, such as `[0:1]={1,2}`, stays a string.
-      return Object.hasOwn(ARRAYS, type) && value.startsWith("{") ? arrayJson(value, ARRAYS[type]!) : JSON.stringify(value);
+      return Object.hasOwn(ARRAYS, type) && value.startsWith("{")
+        ? arrayJson(value, ARRAYS[type]!)
+        : JSON.stringify(value);
   }
 }
 

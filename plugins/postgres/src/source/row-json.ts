@@ -19,8 +19,7 @@ export function pageColumns(
     const plain = withoutQuotes(type);
     const user = userTypes.get(name);
     // `to_jsonb` alone would make objects of composite elements, which no array takes back.
-    if (user?.kind === "array")
-      return column("json", arrayJson(c, OF_JSON.has(user.element) ? c : `${c}::text[]`));
+    if (user?.kind === "array") return column("json", arrayJson(c, OF_JSON.has(user.element) ? c : `${c}::text[]`));
     if (user?.kind === "json") return column("json", `translate(${c}::text, E'\\n\\r', '  ')`);
     switch (plain) {
       case "pg_catalog.int2":

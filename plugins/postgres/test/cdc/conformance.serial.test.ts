@@ -77,7 +77,13 @@ function fixtureAt(server: string, more: Partial<ConnectorFixture>): ConnectorFi
       );
       await sql(`SELECT pg_create_logical_replication_slot('${name}', 'pgoutput')`, server);
       const config = (url: string) => ({
-        input: { url: Object.assign(new URL(url), { username: name }).href, publication: name, slot_name: name, create_slot: false, status_interval_ms: 500 },
+        input: {
+          url: Object.assign(new URL(url), { username: name }).href,
+          publication: name,
+          slot_name: name,
+          create_slot: false,
+          status_interval_ms: 500,
+        },
       });
       return {
         ...config(server),
