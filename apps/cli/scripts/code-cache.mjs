@@ -30,4 +30,4 @@ const { exit } = process;
 process.exit = (code) => code === 0 || exit(code);
 await exports.runProcess(["run", "--config", "mqb.yaml", "--no-ui", "--no-metrics"]);
 process.exit = exit;
-await exports.runProcess(["copy", "rows.csv?format=csv", "rows.jsonl?format=raw", "--drain"]);
+await exports.runProcess(["copy", "rows.csv", "rows.jsonl"]);

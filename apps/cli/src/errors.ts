@@ -22,6 +22,16 @@ export const cliErrors = defineErrors("MQB_CLI", {
     kind: "config",
     message: (p) => `the copy cannot start: ${p.problems.join("\n  ")}`,
   }),
+  TARGET_EXISTS: errorRow<{ path: string }>({
+    kind: "config",
+    message: (p) => `${p.path} already exists and is not empty`,
+    hint: "pass --overwrite to replace it, or --append to add to it",
+  }),
+  SOURCE_HAS_ENVELOPES: errorRow<{ path: string }>({
+    kind: "config",
+    message: (p) => `${p.path} contains message envelopes (id, payload and metadata), not plain records`,
+    hint: (p) => `read the messages with "file:${p.path}" and --drain, or the lines unchanged with "${p.path}?format=raw"`,
+  }),
   FILTER_MISSING: errorRow<Record<string, never>>({
     kind: "config",
     message: () => "--filter needs the expression language, which is not installed",
@@ -179,6 +189,11 @@ export const cliErrors = defineErrors("MQB_CLI", {
     message: (p) =>
       `the plugin ${p.plugin} says in its package.json that it brings the ${p.what} "${p.name}", but it does not`,
     hint: "this is a fault of the plugin",
+  }),
+  PLUGIN_UNDECLARED: errorRow<{ plugin: string; what: string; name: string; list: string }>({
+    kind: "config",
+    message: (p) => `the plugin ${p.plugin} provides the ${p.what} "${p.name}", but its manifest does not list it`,
+    hint: (p) => `add "${p.name}" to "mqb.${p.list}" in the plugin's package.json`,
   }),
   BAD_VARIABLE: errorRow<{ name: string; value: string; wanted: string }>({
     kind: "config",

@@ -75,6 +75,10 @@ async function dispatch(
     output.result(`mqb ${version()}\n`);
     return EXIT.ok;
   }
+  if (process.argv.length === 0 && !(await import("./run/sources.ts")).isConfigured(process.cwd, process.environment)) {
+    output.result(helpFor(""));
+    throw cliErrors.USAGE({ message: "no configuration found", hint: "create one with mqb init, or use mqb copy" });
+  }
   const run = await command.load!();
   return await run(args, commandContext(output, process));
 }

@@ -29,6 +29,7 @@ describe("the route of a copy", () => {
       exit_on_empty: true,
       concurrency: 4,
       batch_size: 7,
+      startup_timeout_ms: 15_000,
     });
     expect([draining, toStdout]).toEqual([true, false]);
   });

@@ -13,6 +13,12 @@ export const fileErrors = defineErrors("MQB_FILE", {
     message: (p) => `${p.path} is a directory, not a file`,
     hint: "name a file; for a directory of part files set name_by: source_position on an output",
   }),
+  UNKNOWN_EXTENSION: errorRow<{ path: string; extension: string; supported: readonly string[] }>({
+    kind: "config",
+    message: (p) =>
+      `cannot infer the format of ${p.path}: ${p.extension === "" ? "it has no extension" : `"${p.extension}" is not supported`}`,
+    hint: (p) => `use one of ${p.supported.join(", ")}, or append ?format=csv, or ?format=raw for one payload per line`,
+  }),
   NOT_READABLE: errorRow<OnPath>({
     kind: "connection",
     message: (p) => `${p.path} cannot be read: ${p.reason}`,

@@ -1,21 +1,22 @@
-import { CODEC_SUFFIX } from "@mqb/codecs";
 import type { EndpointUri, SchemeDefinition } from "@mqb/core/plugin";
 import { fileErrors } from "./errors.ts";
+import { codecOfPath, formatOfPath } from "./extensions.ts";
 
-/** `file:name`, `file:/abs/name`, `file:///abs/name`. A name that ends like a codec's files sets `compression`. */
+/** `file:name`, `file:/abs/name`, `file:///abs/name`. The extension sets `compression`, and for a bare path also `format`. */
 export const fileScheme: SchemeDefinition = {
   endpoint: "file",
   config(uri) {
     const path = pathOf(uri);
-    const given = uri.params.some(([name]) => name === "compression");
-    const codec = given ? undefined : codecOf(path);
-    return codec === undefined ? { path } : { path, compression: codec };
+    const given = (param: string): boolean => uri.params.some(([name]) => name === param);
+    const compression = given("compression") ? undefined : codecOfPath(path);
+    const format = uri.bare && !given("format") ? formatOfPath(path) : {};
+    return { path, ...format, ...(compression === undefined ? {} : { compression }) };
   },
   uri(config) {
     const { path, compression } = config as { readonly path?: unknown; readonly compression?: unknown };
     if (typeof path !== "string") return undefined;
     // The name would set a codec that the configuration does not have.
-    const isPlain = compression === undefined && codecOf(path) !== undefined;
+    const isPlain = compression === undefined && codecOfPath(path) !== undefined;
     const body = path.replace(/[%?#]/g, encodeURIComponent);
     return {
       scheme: "file",
@@ -24,10 +25,6 @@ export const fileScheme: SchemeDefinition = {
     };
   },
 };
-
-function codecOf(path: string): string | undefined {
-  return Object.entries(CODEC_SUFFIX).find(([, suffix]) => path.endsWith(suffix))?.[0];
-}
 
 function pathOf(uri: EndpointUri): string {
   let body = uri.body;

@@ -28,7 +28,7 @@ export const CONFIGURATION: readonly FlagDeclaration[] = [
     name: "config",
     short: "c",
     value: "PATH",
-    default: "config.yml if it exists",
+    default: "config.yml or mqb.yaml, if it exists",
     env: "CONFIG_FILE",
     file: true,
     help: "The configuration, YAML or JSON",
@@ -82,7 +82,7 @@ export const DOTENV_FILE: Explained = {
 };
 
 export const CONFIGURATION_FILES: readonly Explained[] = [
-  { name: "config.yml", help: "the configuration, where no other one is named" },
+  { name: "config.yml, mqb.yaml", help: "the default configuration; the first that exists is used" },
   DOTENV_FILE,
 ];
 

@@ -1,12 +1,13 @@
 import { secretsOfPlan } from "@mqb/config/uri";
-import { type Bridge, createBridge, type Route, type RouteResult } from "@mqb/core";
-import { type Clock, describeError, type Logger, sleep } from "@mqb/core/plugin";
+import { type Bridge, coreErrors, createBridge, type Route, type RouteResult } from "@mqb/core";
+import { type Clock, codeOf, describeError, type Logger, sleep } from "@mqb/core/plugin";
 import type { ParsedArgs } from "../args/parse.ts";
 import type { CommandContext } from "../context.ts";
 import { cliErrors } from "../errors.ts";
 import { EXIT } from "../exit.ts";
 import { commandLogger, everyModule } from "../log/setup.ts";
 import type { Output } from "../output.ts";
+import { overwriting } from "./files.ts";
 import { COPY_ROUTE, type PreparedCopy, prepareCopy } from "./prepare.ts";
 import { showProgress } from "./progress.ts";
 import { type CopyCounts, countsOf, progressLine, rowsPhrase, summaryLine } from "./summary.ts";
@@ -44,7 +45,7 @@ export async function copy(args: ParsedArgs, context: CommandContext): Promise<n
       : () => {};
   let result: RouteResult;
   try {
-    result = await run.once();
+    result = await run.once(prepared.overwrites);
     const deadline = started + (wait ?? 0) * 1000;
     // Only a clean end without a message is a source that is still empty.
     while (isEmptyEnd(result) && clock.monotonic() < deadline && (await sleep(clock, pause(clock, deadline), stop))) {
@@ -71,23 +72,30 @@ class CopyRun {
     this.stop = context.stop;
     this.bridge = createBridge({
       registry: prepared.registry,
-      // The last line says why the route has failed.
-      log: { ...log, error: log.info },
+      log: {
+        ...log,
+        // A failure of the route is reported once, in the last line.
+        error: (message, fields) => log[message.startsWith(`route ${COPY_ROUTE} failed`) ? "info" : "error"](message, fields),
+      },
       clock: context.clock,
       baseDir: context.cwd,
       ...context.drainIdle,
     });
   }
 
-  async once(): Promise<RouteResult> {
+  /** Runs the route to its end, after emptying the file `overwrites`. */
+  async once(overwrites?: string): Promise<RouteResult> {
     const route = this.bridge.route(COPY_ROUTE, this.config, this.limit === undefined ? {} : { limit: this.limit });
     this.route = route;
     const stopRoute = (): void => void route.stop({ graceMs: GRACE_MS });
     this.stop.addEventListener("abort", stopRoute, { once: true });
     if (this.stop.aborted) stopRoute();
     try {
-      // The result tells why a start failed as well.
-      await route.start().catch(() => {});
+      const start = () => route.start();
+      await (overwrites === undefined ? start() : overwriting(overwrites, start)).catch((error: unknown) => {
+        // A failure to start is part of the route's result.
+        if (!route.hasEnded) throw error;
+      });
       return await route.done;
     } finally {
       this.stop.removeEventListener("abort", stopRoute);
@@ -126,6 +134,8 @@ function report(
   if (result.outcome === "failed") {
     const what = `copy failed after ${rowsPhrase(counts)}: ${describeError(result.error)}`;
     output.error(new Error(what, { cause: result.error }));
+    if (codeOf(result.error) === coreErrors.START_TIMEOUT.code)
+      output.notice("for mqb copy, the startup timeout is set with --startup-timeout SECS\n");
     return EXIT.failed;
   }
   const tolerated = result.drops.reduce((sum, drop) => sum + (drop.tolerated ? drop.count : 0), 0);

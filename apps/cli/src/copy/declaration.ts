@@ -1,12 +1,14 @@
 import type { CommandDeclaration } from "../args/declare.ts";
 import { COLOR, DOTENV_FILE, HELP, PLUGIN, RUN_VARIABLES } from "../args/flags.ts";
 
+export const STARTUP_TIMEOUT_SECS = 15;
+
 export const COPY: CommandDeclaration = {
   name: "copy",
   summary: "Copy messages from one endpoint to another",
   positionals: [
-    { name: "SOURCE", help: "Endpoint URI to read from; - is standard input", file: true },
-    { name: "TARGET", help: "Endpoint URI to write to; - is standard output", file: true },
+    { name: "SOURCE", help: "File or endpoint URI to read from; - is standard input", file: true },
+    { name: "TARGET", help: "File or endpoint URI to write to; - is standard output", file: true },
   ],
   flags: [
     { name: "from", value: "SOURCE", help: "The source, instead of the argument" },
@@ -20,7 +22,10 @@ export const COPY: CommandDeclaration = {
       conflicts: ["resume"],
       help: "Stop after N delivered messages",
     },
-    { name: "drain", help: "Stop when the source is empty; otherwise the copy goes on until a signal" },
+    { name: "drain", help: "Stop when the source is empty; the default for a path, while URIs run until a signal" },
+    { name: "follow", conflicts: ["drain", "wait"], help: "Keep reading a path as it grows, like tail -f" },
+    { name: "overwrite", conflicts: ["append", "resume"], help: "Replace the target file" },
+    { name: "append", help: "Add to the target file; the default for a file: URI" },
     {
       name: "wait",
       value: "SECS",
@@ -52,6 +57,15 @@ export const COPY: CommandDeclaration = {
       help: "Go on where the last copy of this source to this target ended",
     },
     { name: "no-resume", help: "Neither read nor keep a position that the source would keep of its own accord" },
+    {
+      name: "startup-timeout",
+      value: "SECS",
+      type: "integer",
+      min: 1,
+      max: 86_400,
+      default: String(STARTUP_TIMEOUT_SECS),
+      help: "How long to wait for both endpoints to connect",
+    },
     { name: "verbose", short: "v", help: "Log what the copy does" },
     PLUGIN,
     COLOR,
@@ -59,7 +73,8 @@ export const COPY: CommandDeclaration = {
   ],
   notes: [
     "Endpoint URIs: scheme:rest[?field=value&...][|middleware[?field=value&...]]...",
-    "A path without a scheme is a file; - is standard input or output.",
+    "A path without a scheme is a file whose extension selects the format, such as .csv, .tsv or .jsonl, optionally followed by .gz, .zst or .lz4. A target path that has content needs --overwrite or --append. - is standard input or output, with one payload per line.",
+    "A file: URI has the defaults of a configuration: it reads and writes message envelopes, follows the file and appends.",
     'A member of an object field is written with a dot, or the field as a JSON literal: csv={"separator":";"}. An endpoint inside a URI is a URI itself, with & written %26, # %23 and | %7C: fanout:?to=file:a.jsonl&to=file:b.txt%3Fformat=raw.',
     "$VAR and ${VAR} in a URI stand for environment variables; write %24 for a literal $, %7C for |, %26 for &.",
     "A file that dead letters go to is made when the copy starts: whether it can be written shows before the first failure.",
@@ -71,16 +86,16 @@ export const COPY: CommandDeclaration = {
   files: [DOTENV_FILE],
   examples: [
     {
-      command: "mqb copy 'orders.csv?format=csv' 'orders.jsonl?format=raw' --drain",
-      help: "A file, in another format:",
+      command: "mqb copy orders.csv orders.jsonl",
+      help: "Convert a file:",
     },
     {
-      command: "mqb copy 'in.csv?format=csv&csv.separator=auto' 'out.jsonl?format=raw' --drain",
+      command: "mqb copy 'in.csv?csv.separator=auto' out.jsonl.gz",
       help: "With a member of an object field:",
     },
     {
       command:
-        "producer | mqb copy '-?format=raw' 'file:log.txt|retry?max_attempts=5|dlq?endpoint=file:rejected.jsonl'",
+        "producer | mqb copy - 'log.txt|retry?max_attempts=5|dlq?endpoint=file:rejected.jsonl'",
       help: "From a pipe, with middlewares on the target:",
     },
   ],

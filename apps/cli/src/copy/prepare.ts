@@ -13,7 +13,9 @@ import type { ParsedArgs } from "../args/parse.ts";
 import { cliErrors } from "../errors.ts";
 import { discoverPlugins } from "../plugins/discover.ts";
 import { loadRegistry } from "../plugins/load.ts";
+import { STARTUP_TIMEOUT_SECS } from "./declaration.ts";
 import { copyEnds } from "./ends.ts";
+import { checkFiles, endsAtEof } from "./files.ts";
 import { copyIdentity, type ResumeKind, resumeInput, withoutPosition } from "./resume.ts";
 
 /** A copy that is ready to run: everything checked, nothing opened. */
@@ -31,6 +33,8 @@ export interface PreparedCopy {
   /** Rows go to standard output, so nothing else may. */
   readonly toStdout: boolean;
   readonly draining: boolean;
+  /** The file to empty before the copy starts. */
+  readonly overwrites: string | undefined;
 }
 
 type Endpoint = Record<string, unknown>;
@@ -56,7 +60,7 @@ export async function prepareCopy(
   const output = endpointFromUri(ends.target, "output", registry, environment);
   const plainInput = { ...input };
   if (filter !== undefined) addFilter(input, filter, registry);
-  const draining = args.has("drain") || args.has("wait");
+  const draining = args.has("drain") || args.has("wait") || (endsAtEof(source) && !args.has("follow"));
   const check = (from: Readonly<Endpoint>): ReturnType<typeof checked> =>
     checked(registry, {
       input: from,
@@ -64,6 +68,7 @@ export async function prepareCopy(
       exit_on_empty: draining,
       concurrency: args.integer("concurrency"),
       batch_size: args.integer("batch-size"),
+      startup_timeout_ms: (args.integer("startup-timeout") ?? STARTUP_TIMEOUT_SECS) * 1000,
     });
   let found = check(draftOf(input, args, registry));
   let resume: ResumeKind = "off";
@@ -81,6 +86,7 @@ export async function prepareCopy(
     warnings: warningsOf(found.plan),
     toStdout: exactJson(output).includes('"/dev/stdout"'),
     draining,
+    overwrites: checkFiles({ source, target }, found.plan, args, cwd),
   };
 }
 

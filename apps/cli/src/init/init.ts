@@ -6,6 +6,7 @@ import { endpointFromUri, type Names, namesInUri, parseUri, withReferences } fro
 import { isMqbError, type Registry } from "@mqb/core";
 import type { ParsedArgs } from "../args/parse.ts";
 import type { CommandContext } from "../context.ts";
+import { endsAtEof } from "../copy/files.ts";
 import { cliErrors, systemReason } from "../errors.ts";
 import { EXIT } from "../exit.ts";
 import { discoverPlugins } from "../plugins/discover.ts";
@@ -30,7 +31,8 @@ export async function init(args: ParsedArgs, context: CommandContext): Promise<n
     throw cliErrors.INIT_EXISTS({ path: file });
   const answers = await ask(args, context, file);
   const { registry, input, output: target, names } = await endsOf(answers, args, context, file);
-  const text = configurationText(answers.name, input, target, file === STDOUT ? DEFAULT_FILE : file, registry);
+  const exitOnEmpty = endsAtEof(parseUri(answers.from, "input", REFERENCES));
+  const text = configurationText(answers.name, input, target, file === STDOUT ? DEFAULT_FILE : file, registry, exitOnEmpty);
   if (file === STDOUT) output.result(text);
   else {
     await write(resolve(cwd, file), file, text, args.has("force"));
@@ -62,7 +64,7 @@ async function ask(args: ParsedArgs, context: CommandContext, file: string): Pro
   if (missing.length === 0) return { from: given.from!, to: given.to!, name };
   if (!question) {
     const flags = missing.map((flag) => `--${flag}`).join(" and ");
-    const hint = "mqb init --from file:in.jsonl --to file:out.jsonl; on a terminal, mqb asks";
+    const hint = "mqb init --from orders.csv --to orders.jsonl; on a terminal, mqb asks";
     throw cliErrors.USAGE({ message: `${flags} ${missing.length === 1 ? "is" : "are"} missing`, hint });
   }
   const checked = async (flag: string | undefined, text: string, check: (uri: string) => Promise<unknown>) => {
@@ -129,7 +131,7 @@ async function endsOf(answers: Answers, args: ParsedArgs, context: CommandContex
   const registry = await registryFor(answers, args, context);
   const input = endpointFromUri(from, "input", registry, REFERENCES);
   const output = endpointFromUri(to, "output", registry, REFERENCES);
-  const text = configurationText(name, input, output, file, registry);
+  const text = configurationText(name, input, output, file, registry, false);
   const source = { name: file, text, format: "yaml" } as const;
   const checked = checkConfiguration(loadConfiguration([source], context.environment), registry, RUN_DEFAULTS);
   const errors = checked.problems.filter((problem) => problem.level === "error");

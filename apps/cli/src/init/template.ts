@@ -11,6 +11,7 @@ export function configurationText(
   output: Endpoint,
   file: string,
   registry: Registry,
+  exitOnEmpty: boolean,
 ): string {
   const types = [...new Set([typeOf(input), typeOf(output)])];
   const side = (key: string, endpoint: Endpoint | null): string =>
@@ -28,7 +29,7 @@ export function configurationText(
 
 routes:
   ${JSON.stringify(name)}:
-    # exit_on_empty: true       # end when the source is empty; without it, the route goes on
+    ${exitOnEmpty ? "exit_on_empty: true  " : "# exit_on_empty: true"}       # end when the source is empty; without it, the route goes on
     # concurrency: 1            # batches at a time; with more, one may overtake another
     # batch_size: 512           # most messages of a batch
     # required_delivery: at_least_once   # refuse to start when less is promised

@@ -24,7 +24,13 @@ export async function loadRegistry(found: readonly FoundPlugin[], names: Names):
   // What the user listed takes a name away from whoever else brings it.
   const taken = loaded.filter((one) => one.found.origin === "listed").map((one) => one.plugin);
   const plugins = loaded.map((one) => (taken.includes(one.plugin) ? one.plugin : without(one.plugin, taken)));
-  const registry = createRegistry(plugins, { packageFor });
+  const registry = createRegistry(plugins, {
+    // Installing a package again would not help, so only packages that are absent are suggested.
+    packageFor(what, name) {
+      const provider = packageFor(what, name);
+      return found.some((plugin) => plugin.name === provider) ? undefined : provider;
+    },
+  });
   return { ...registry, names: (what) => [...new Set([...registry.names(what), ...offered(found, what)])].sort() };
 }
 
@@ -42,8 +48,15 @@ async function importPlugin(found: FoundPlugin): Promise<Plugin> {
   return value;
 }
 
-/** A manifest that promises too much would make the name unknown in the end, which is not the user's fault. */
-function checkManifest(found: FoundPlugin, plugin: Plugin): void {
+/**
+ * Plugins are selected by their manifests, so a mismatch would surface as a misleading "not installed" error. A plugin
+ * that the user listed is always imported and may have a manifest without any names.
+ */
+export function checkManifest(found: FoundPlugin, plugin: Plugin): void {
+  const { manifest } = found;
+  if (!manifest) return;
+  const isEmpty = (Object.keys(KINDS) as Kind[]).every((kind) => manifest[kind].length === 0);
+  if (isEmpty && found.origin === "listed") return;
   for (const [kind, what] of Object.entries(KINDS) as [Kind, string][]) {
     const brought = new Set(
       Object.entries(plugin[kind] ?? {}).flatMap(([name, one]) => [
@@ -51,8 +64,11 @@ function checkManifest(found: FoundPlugin, plugin: Plugin): void {
         ...((one as { aliases?: readonly string[] }).aliases ?? []),
       ]),
     );
-    const missing = found.manifest?.[kind].find((name) => !brought.has(name));
+    const missing = manifest[kind].find((name) => !brought.has(name));
     if (missing !== undefined) throw cliErrors.PLUGIN_MANIFEST({ plugin: found.name, what, name: missing });
+    const undeclared = [...brought].find((name) => !manifest[kind].includes(name));
+    if (undeclared !== undefined)
+      throw cliErrors.PLUGIN_UNDECLARED({ plugin: found.name, what, name: undeclared, list: kind });
   }
 }
 

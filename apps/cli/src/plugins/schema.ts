@@ -4,6 +4,7 @@ import { isPlugin, type Plugin } from "@mqb/core";
 import { type ConfigSchema, type JsonSchema, jsonSchemaOf } from "@mqb/core/plugin";
 import { cliErrors } from "../errors.ts";
 import type { FoundPlugin } from "./discover.ts";
+import { checkManifest } from "./load.ts";
 
 /** An endpoint or a middleware. */
 export interface PartSchema {
@@ -49,6 +50,7 @@ async function importedSchema(found: FoundPlugin): Promise<PluginSchema> {
     throw cliErrors.PLUGIN_LOAD({ plugin: found.name }, { cause });
   }
   if (!isPlugin(plugin)) throw cliErrors.PLUGIN_LOAD({ plugin: found.name }, { cause: new Error("it is no plugin") });
+  checkManifest(found, plugin);
   return describe(plugin);
 }
 

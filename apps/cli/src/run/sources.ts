@@ -6,6 +6,7 @@ import { cliErrors } from "../errors.ts";
 import { CONFIG_MODULES, isModule, readConfigModule } from "./config-module.ts";
 
 const DEFAULT_FILE = "config.yml";
+const DEFAULT_FILES = [DEFAULT_FILE, "mqb.yaml", "mqb.yml", ...CONFIG_MODULES];
 
 /** A configuration with what it was read from. */
 export interface ReadConfiguration {
@@ -20,8 +21,8 @@ export interface ReadConfiguration {
 
 /**
  * Reads the configuration that the flags or their variables ask for: a file, or while it does not exist what stands in for
- * it, and a text over it. A file that was asked for must be there, unless there is something else; without one, `config.yml`
- * or else `mqb.config.ts` or `.js` is read when it is there. Throws a `config` error when a file cannot be read.
+ * it, and a text over it. A file that was asked for must be there, unless there is something else; without one, the first
+ * of `DEFAULT_FILES` that exists is read. Throws a `config` error when a file cannot be read.
  */
 export async function readConfiguration(
   args: ParsedArgs,
@@ -31,7 +32,7 @@ export async function readConfiguration(
   if (args.text("config") === "") throw cliErrors.USAGE({ message: "--config is empty: it takes the name of a file" });
   const asked = args.text("config") ?? nonEmpty(environment["CONFIG_FILE"]);
   const over = textOf(args, "config-str", environment, "CONFIG_STRING");
-  const file = asked ?? [DEFAULT_FILE, ...CONFIG_MODULES].find((one) => existsSync(resolve(cwd, one))) ?? DEFAULT_FILE;
+  const file = asked ?? DEFAULT_FILES.find((one) => existsSync(resolve(cwd, one))) ?? DEFAULT_FILE;
   const sources: (SourceText | SourceValue)[] = [];
   let folder = cwd;
   if (existsSync(resolve(cwd, file))) {
@@ -50,6 +51,13 @@ export async function readConfiguration(
   if (over) sources.push(over);
   const name = sources[0]?.name ?? "the configuration";
   return { configuration: loadConfiguration(sources, environment), folder, name, files: [resolve(cwd, file)] };
+}
+
+/** Whether a default file or an environment variable provides a configuration. */
+export function isConfigured(cwd: string, environment: NodeJS.ProcessEnv): boolean {
+  const isSource = (name: string): boolean => /^(?:MQB__|(?:INIT_)?CONFIG_(?:FILE|STRING)$)/.test(name);
+  const inEnvironment = Object.entries(environment).some(([name, value]) => isSource(name) && value);
+  return inEnvironment || DEFAULT_FILES.some((file) => existsSync(resolve(cwd, file)));
 }
 
 async function readFile(file: string, cwd: string): Promise<SourceText | SourceValue> {

@@ -1,5 +1,5 @@
 import { nearest, type Registry } from "@mqb/core";
-import type { ConfigSchema, EndpointDefinition, MiddlewareDefinition, SchemeDefinition, Side } from "@mqb/core/plugin";
+import { type ConfigSchema, type EndpointDefinition, isMap, type MiddlewareDefinition, type SchemeDefinition, type Side } from "@mqb/core/plugin";
 import type { Environment } from "../environment.ts";
 import { configErrors } from "../errors.ts";
 import type { UriShape } from "./fields.ts";
@@ -40,7 +40,7 @@ export class UriReader extends UriNesting {
     const config = scheme.ownParams
       ? scheme.config(uri, side)
       : withParams(scheme.config(uri, side), uri, scheme, this.shapes.of(found.definition.schema), found.name);
-    return { type: found.name, config: this.nested(found.definition, config, side) };
+    return { type: found.name, config: this.nested(found.definition, config, side, true) };
   }
 
   private middleware({ name, params, query }: UriMiddleware, side: Side): Config {
@@ -48,7 +48,8 @@ export class UriReader extends UriNesting {
     const found = this.registry.middleware(custom ?? name);
     if (!found) throw unknownMiddleware(custom ?? name, this.registry);
     const { definition } = found;
-    const wrap = (config: unknown): Config => ({ [found.name]: this.nested(definition, config, side) });
+    // A bare path keeps the envelope format here: a dead letter without its id and metadata would lose the failure reason.
+    const wrap = (config: unknown): Config => ({ [found.name]: this.nested(definition, config, side, false) });
     const shape = this.shapes.of(definition.schema);
     const own = custom === undefined ? params : params.filter(([key]) => key !== "name");
     if (shape.text && !(own.length > 0 && own.every(([key]) => shape.fields.has(key)))) {
@@ -62,9 +63,10 @@ export class UriReader extends UriNesting {
     definition: { readonly schema: ConfigSchema } & Pick<EndpointDefinition | MiddlewareDefinition, "children">,
     config: unknown,
     side: Side,
+    inferFormats: boolean,
   ): unknown {
     return nestEndpoints(definition, config, side, this.registry, (uri, childSide) => {
-      const parsed = parseUri(uri, childSide);
+      const parsed = { ...parseUri(uri, childSide), ...(inferFormats ? {} : { bare: false }) };
       if (this.depth >= MAX_DEPTH) throw configErrors.URI_DEPTH({ max: MAX_DEPTH });
       return new UriReader(this.registry, this.shapes, this.depth + 1).endpoint(parsed, childSide);
     });
@@ -89,7 +91,12 @@ function withParams(
   if (uri.params.length === 0) return { ...derived };
   const urlField = scheme.driverParams;
   const { fields, left } = matchParams(uri.params, shape, { name: owner, driver: urlField !== undefined });
-  const config: Config = { ...derived, ...fields };
+  const config: Config = { ...derived };
+  for (const [name, value] of Object.entries(fields)) {
+    // Setting one member, such as `csv.header`, keeps the derived members of the same object.
+    const base = config[name];
+    config[name] = isMap(base) && isMap(value) ? { ...base, ...value } : value;
+  }
   if (left.length === 0) return config;
   const names = [...shape.fields.keys()];
   // A slip in a field's name must not become a parameter of the driver, which may ignore it.

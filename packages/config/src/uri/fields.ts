@@ -1,4 +1,4 @@
-import { type ConfigSchema, type JsonSchema, jsonSchemaOf } from "@mqb/core/plugin";
+import { type ConfigSchema, isMap, type JsonSchema, jsonSchemaOf } from "@mqb/core/plugin";
 import { alternatives, typesOf } from "../json-schema.ts";
 
 /** What a field of a configuration takes, as far as a URI parameter is concerned. */
@@ -11,6 +11,8 @@ export interface UriField {
   readonly members: ReadonlyMap<string, UriField>;
   /** Members of any name. */
   readonly anyMember?: UriField;
+  /** Hints for invalid values that users commonly write, from `x-mqb-elsewhere`. */
+  readonly valueHints?: Readonly<Record<string, unknown>>;
   /** A value that fits, for messages. */
   readonly example?: unknown;
 }
@@ -65,10 +67,12 @@ function fieldOf(schema: JsonSchema, root: JsonSchema, depth: number): UriField 
     if (typeof others === "object" && others !== null) anyMember ??= fieldOf(others as JsonSchema, root, depth + 1);
   }
   const example = exampleOf(schema);
+  const valueHints = schema["x-mqb-elsewhere"];
   return {
     types: isAnything ? new Set() : types,
     choices: isFree || isAnything ? [] : choices,
     members,
+    ...(isMap(valueHints) ? { valueHints } : {}),
     ...(anyMember ? { anyMember } : {}),
     ...(example === undefined ? {} : { example }),
   };

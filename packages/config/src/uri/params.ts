@@ -97,7 +97,9 @@ function misfit(
   }
   const near = nearest(value, converted.choices);
   const list = `it takes: ${converted.choices.join(", ")}`;
-  const hint = near === undefined ? list : `did you mean "${near}"? ${list}`;
+  const specific = field.valueHints?.[value];
+  const suggestion = near === undefined ? "" : `did you mean "${near}"? `;
+  const hint = `${typeof specific === "string" ? `${specific}; ` : suggestion}${list}`;
   return configErrors.URI_CHOICE({ name, owner, value, hint });
 }
 

@@ -54,6 +54,7 @@ function takeApart(text: string, shown: string, side: "input" | "output"): Parse
     scheme: scheme.toLowerCase(),
     body,
     params: parseQuery(query),
+    ...(endpoint === first ? {} : { bare: true }),
     middlewares: chain.map((one) => parseMiddleware(one, shown)),
     shown,
     text,

@@ -8,6 +8,8 @@ export interface EndpointUri {
   readonly body: string;
   /** Decoded parameters in their order; names may repeat. */
   readonly params: readonly (readonly [name: string, value: string])[];
+  /** Whether a `file:` URI was written as a path without a scheme, or as `-`. */
+  readonly bare?: boolean;
 }
 
 /** How a URI scheme becomes an endpoint configuration. */

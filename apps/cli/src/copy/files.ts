@@ -1,0 +1,101 @@
+import { chmodSync, closeSync, openSync, readSync, realpathSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { basename, dirname, join, resolve } from "node:path";
+import type { ParsedUri } from "@mqb/config/uri";
+import type { ResolvedEndpoint, RoutePlan } from "@mqb/core";
+import type { ParsedArgs } from "../args/parse.ts";
+import { cliErrors, systemReason } from "../errors.ts";
+
+/** The beginning of a record in the formats `normal`, `json` and `text`. */
+const ENVELOPE = /^\{"message_id":"[\da-f-]{36}","payload(?:_base64)?":/;
+const SNIFF_BYTES = 128;
+
+/** Whether a source is read once by default: a bare path, unless its `mode` parameter selects other behavior. */
+export function endsAtEof(source: ParsedUri): boolean {
+  return source.bare === true && !source.body.startsWith("///dev/std") && !hasParam(source, "mode");
+}
+
+/**
+ * Rejects the mistakes that bare paths invite, before anything is opened: appending to the result of an earlier copy,
+ * and reading message envelopes, such as dead letters, as if they were payloads.
+ * @returns The absolute path of the file that `--overwrite` replaces, if it has content.
+ * @throws A `config` error.
+ */
+export function checkFiles(
+  { source, target }: { readonly source: ParsedUri; readonly target: ParsedUri },
+  plan: RoutePlan,
+  args: ParsedArgs,
+  cwd: string,
+): string | undefined {
+  const from = pathOf(plan.input);
+  if (from !== undefined && source.bare && !hasParam(source, "format") && startsWithEnvelope(resolve(cwd, from)))
+    throw cliErrors.SOURCE_HAS_ENVELOPES({ path: from });
+
+  const to = pathOf(plan.output);
+  const flag = ["overwrite", "append"].find((name) => args.has(name));
+  if (flag !== undefined && (to === undefined || plan.output.output?.requiresPositions !== undefined))
+    throw cliErrors.USAGE({ message: `--${flag} requires a target that is a single file` });
+  if (to === undefined || !hasContent(resolve(cwd, to))) return undefined;
+  if (flag === "overwrite") return resolve(cwd, to);
+  if (target.bare && flag === undefined && !args.has("resume")) throw cliErrors.TARGET_EXISTS({ path: to });
+  return undefined;
+}
+
+/**
+ * Empties the file at `path` and runs `start`. The previous content is restored if `start` rejects, so that a source
+ * that cannot be opened does not destroy the target.
+ */
+export async function overwriting(path: string, start: () => Promise<unknown>): Promise<void> {
+  const file = realpathSync(path);
+  const backup = join(dirname(file), `.${basename(file)}.${process.pid}.old`);
+  try {
+    const { mode } = statSync(file);
+    renameSync(file, backup);
+    writeFileSync(file, "", { mode });
+    chmodSync(file, mode);
+  } catch (cause) {
+    if (hasContent(backup)) renameSync(backup, file);
+    throw cliErrors.CANNOT_WRITE({ path, reason: systemReason(cause) });
+  }
+  try {
+    await start();
+  } catch (error) {
+    renameSync(backup, file);
+    throw error;
+  }
+  rmSync(backup);
+}
+
+function hasParam(uri: ParsedUri, name: string): boolean {
+  return uri.params.some(([key]) => key === name);
+}
+
+/** The path of a file endpoint. Standard streams are excluded, because the shell may have redirected them to a file. */
+function pathOf({ type, config }: ResolvedEndpoint): string | undefined {
+  const path = type === "file" ? (config as { readonly path: string }).path : undefined;
+  return path === undefined || /^(?:-$|\/dev\/(?:std|fd\/))/.test(path) ? undefined : path;
+}
+
+function hasContent(path: string): boolean {
+  try {
+    const stats = statSync(path);
+    return stats.isFile() && stats.size > 0;
+  } catch {
+    // The file endpoint reports why a path cannot be opened.
+    return false;
+  }
+}
+
+function startsWithEnvelope(path: string): boolean {
+  if (!hasContent(path)) return false;
+  const head = Buffer.alloc(SNIFF_BYTES);
+  let descriptor: number | undefined;
+  try {
+    descriptor = openSync(path, "r");
+    readSync(descriptor, head);
+    return ENVELOPE.test(head.toString("latin1"));
+  } catch {
+    return false;
+  } finally {
+    if (descriptor !== undefined) closeSync(descriptor);
+  }
+}
