@@ -1,11 +1,12 @@
-// `pnpm generate` renews what follows from the sources: TypeScript references, the manifest and schema.json of each
-// plugin, the options tables of the READMEs, docs/reference with the configuration's JSON Schema, the code shown in docs/guides. `--check` changes nothing, names what is stale and fails.
+// `pnpm generate` updates the files derived from the sources: TypeScript references, each plugin's manifest and schema.json,
+// option tables, the README's connector table, docs/reference and the code shown in guides. `--check` only lists stale files.
 import { existsSync, readdirSync } from "node:fs";
 import { basename, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
 import { bootstrap, buildPackages, run } from "./bootstrap.mjs";
 import { configurationPage } from "./generate/configuration-page.mjs";
+import { withConnectors } from "./generate/connector-table.mjs";
 import { errorPage } from "./generate/error-page.mjs";
 import { errorTables, problemCodes } from "./generate/error-tables.mjs";
 import { expressionSections } from "./generate/expression-page.mjs";
@@ -60,6 +61,7 @@ async function documents() {
   await reference(outputs, plugins.filter(isPublic), configuration);
   outputs.file("docs/reference/mqb.schema.json", `${JSON.stringify(configuration, undefined, 2)}\n`);
   for (const page of markdownFiles("docs/guides")) outputs.file(page, withSnippets(page));
+  outputs.file("README.md", withConnectors(withSnippets("README.md"), plugins.filter(isPublic)));
   return outputs;
 }
 

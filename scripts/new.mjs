@@ -1,11 +1,10 @@
-// `npm run new connector foo`, `pnpm new middleware bar`: a package in plugins/ that builds and passes its tests, made from
-// templates/. Its names are filled in, its references, manifest, reference page and a changeset are made.
+// `npm run new connector NAME` and `npm run new middleware NAME` copy a template to plugins/NAME and run the generators.
 import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { bootstrap, run } from "./bootstrap.mjs";
 import { root, workspacePackages } from "./workspace.mjs";
 
-/** What the template calls itself: a word that occurs in it for nothing else. */
+/** The name of each template; the word has no other use in it. */
 const TEMPLATE_NAMES = { connector: "pigeonhole", middleware: "postmark" };
 const PARTS = { connector: "endpoints", middleware: "middlewares" };
 const LEFT_OUT = new Set(["node_modules", "dist", ".turbo"]);
@@ -20,24 +19,24 @@ try {
 
 function make() {
   if ((kind !== "connector" && kind !== "middleware") || rest.length > 0) {
-    throw new Error("say `npm run new connector NAME` or `npm run new middleware NAME`");
+    throw new Error("usage: `npm run new connector NAME` or `npm run new middleware NAME`");
   }
   if (!/^[a-z][a-z0-9]*(-[a-z0-9]+)*$/.test(name)) {
-    throw new Error(`"${name}" is no name for a package: lower-case words of letters and digits, joined by hyphens`);
+    throw new Error(`"${name}" is not a valid package name: use lowercase letters, digits and hyphens`);
   }
   const folder = `plugins/${name}`;
   const packages = workspacePackages();
   const taken = packages.find((found) => found.folder === folder || found.name === `@mqb/${name}`);
-  if (taken || existsSync(join(root, folder))) throw new Error(`there is ${taken?.folder ?? folder} already`);
+  if (taken || existsSync(join(root, folder))) throw new Error(`${taken?.folder ?? folder} already exists`);
   const rival = packages.find(({ manifest }) => manifest.mqb?.[PARTS[kind]]?.includes(keyOf(name)));
-  if (rival) throw new Error(`${rival.name} brings \`${keyOf(name)}\` already`);
+  if (rival) throw new Error(`${rival.name} already provides \`${keyOf(name)}\``);
 
   const env = bootstrap({ build: false });
   const rename = renamer(TEMPLATE_NAMES[kind], name);
   const template = `templates/${kind}`;
   for (const file of filesIn(template)) {
     const text = rename(readFileSync(join(root, template, file), "utf8").replaceAll(template, folder));
-    write(`${folder}/${rename(file)}`, file === "package.json" ? published(text) : text);
+    write(`${folder}/${file}`, file === "package.json" ? published(text) : text);
   }
   write(`.changeset/new-${name}.md`, `---\n"@mqb/${name}": minor\n---\n\nThe ${kind} \`${keyOf(name)}\`.\n`);
 
@@ -45,14 +44,14 @@ function make() {
   run(process.execPath, ["scripts/generate.mjs"], env);
   run("biome", ["check", "--write", "--log-level=error", folder], env);
   const steps = [
-    "src/config.ts: what a user writes",
+    "src/config.ts: the options",
     kind === "connector"
-      ? "src/client.ts and src/convert.ts, then src/consumer.ts and src/publisher.ts"
-      : `src/${name}.ts: what it does to a batch`,
+      ? "src/client.ts, src/errors.ts and src/convert.ts, then src/source.ts and src/sink.ts"
+      : "src/middleware.ts: the logic",
     `the tests: npx vitest run ${folder}`,
-    "README.md by hand, the rest by `npm run generate`; `npm run check` before you commit",
+    "README.md and package.json; then run `npm run generate` and `npm run check`",
   ];
-  process.stdout.write(`\n${folder} builds and passes its tests. Now make it yours:\n`);
+  process.stdout.write(`\nCreated ${folder}. Edit, in this order:\n`);
   for (const [i, step] of steps.entries()) process.stdout.write(`  ${i + 1}. ${step}\n`);
   process.stdout.write(`The guide: docs/guides/writing-a-${kind}.md\n`);
 }
@@ -70,9 +69,7 @@ function renamer(from, to) {
   const camelInside = new RegExp(`\\b${from}(?=[A-Z])`, "g");
   return (text) =>
     text
-      .replaceAll(`@mqb/${from}`, `@mqb/${to}`)
-      .replaceAll(`/${from}.ts`, `/${to}.ts`)
-      .replace(new RegExp(`^(src|test)/${from}\\b`), `$1/${to}`)
+      .replaceAll(`mqb-plugin-${from}`, `@mqb/${to}`)
       .replaceAll(from.toUpperCase(), words.join("_").toUpperCase())
       .replaceAll(title, pascal)
       .replace(camelInside, pascal.charAt(0).toLowerCase() + pascal.slice(1))

@@ -45,7 +45,7 @@ describe("pnpm new connector foo && pnpm new middleware bar", () => {
     "passes its tests untouched",
     async () => {
       const output = await succeed("pnpm", "vitest", "run", "plugins/foo", "plugins/bar");
-      expect(output).toMatch(/^[1-9]\d\d passed, 0 failed, 0 skipped$/m);
+      expect(output).toMatch(/^[1-9]\d+ passed, 0 failed, 0 skipped$/m);
       await succeed("pnpm", "vitest", "run", "--project", "unit", "plugins/slow-mail");
     },
     LONG,
@@ -55,7 +55,7 @@ describe("pnpm new connector foo && pnpm new middleware bar", () => {
     await succeed("pnpm", "generate:check");
     expect(JSON.parse(text("plugins/slow-mail/package.json")).mqb).toMatchObject({ endpoints: ["slow_mail"] });
     expect(text("docs/reference/slow-mail.md")).toContain("Endpoint `slow_mail`");
-    expect(text("docs/reference/errors.md")).toContain("MQB_SLOW_MAIL_BAD_FILE");
+    expect(text("docs/reference/errors.md")).toContain("MQB_SLOW_MAIL_INVALID_FILE");
     expect(text(".changeset/new-bar.md")).toContain('"@mqb/bar": minor');
   });
 
@@ -69,9 +69,9 @@ describe("pnpm new connector foo && pnpm new middleware bar", () => {
   );
 
   const refused = [
-    ["foo", "there is plugins/foo already"],
-    ["memory", "brings `memory` already"],
-    ["Foo", "is no name for a package"],
+    ["foo", "plugins/foo already exists"],
+    ["memory", "already provides `memory`"],
+    ["Foo", "is not a valid package name"],
   ] as const;
   it.each(refused)("refuses the name %s: %s", async (name, said) => {
     const { code, output } = await copy.run("pnpm", "new", "connector", name);

@@ -2,7 +2,6 @@ import {
   cpSync,
   mkdirSync,
   mkdtempSync,
-  readdirSync,
   readFileSync,
   realpathSync,
   rmSync,
@@ -10,29 +9,25 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { bootstrap } from "../bootstrap.mjs";
-import { root, workspacePackages } from "../workspace.mjs";
+import { root } from "../workspace.mjs";
 import { type Ran, ran } from "./workspace-copy.ts";
 
-/** A user's folder outside of the workspace: what is packed from here is installed there by npm, as from a registry. */
+/** A project outside the workspace that installs packed packages with npm, as a user does. */
 export class ThirdPartyApp implements Disposable {
   readonly folder = realpathSync(mkdtempSync(join(tmpdir(), "mqb-third-party-")));
-  private readonly env = bootstrap();
 
-  /** Packs the packages with all that they need of the workspace, and installs them beside the plugin. */
-  async install(names: readonly string[], plugin: string): Promise<void> {
-    const tarballs = join(this.folder, "tarballs");
-    mkdirSync(tarballs);
-    const folders = [...closure(names).map((folder) => join(root, folder)), plugin];
-    for (const folder of folders) await this.must("pnpm", ["pack", "--pack-destination", tarballs], folder);
-    const packed = readdirSync(tarballs).map((file) => [nameOf(file), `file:tarballs/${file}`]);
-    this.write("package.json", {
-      name: "app",
-      private: true,
-      type: "module",
-      dependencies: Object.fromEntries(packed),
-    });
-    await this.must("npm", ["install", "--prefer-offline", "--no-audit", "--no-fund"], this.folder);
+  /** Writes the code blocks of a guide that name a file. */
+  writeGuide(guide: string): void {
+    const text = readFileSync(join(root, "docs/guides", guide), "utf8");
+    for (const [, path, code] of text.matchAll(/^```\w+ (?:templates\/\w+\/)?(\S+)\n(.*?)^```$/gms)) this.write(path!, code!);
+  }
+
+  /** Runs a shell command and returns its output. Throws if it fails. */
+  async sh(command: string): Promise<string> {
+    const npm = { npm_config_prefer_offline: "true", npm_config_audit: "false", npm_config_fund: "false" };
+    const { code, output } = await ran("sh", ["-ec", command], this.folder, { ...process.env, ...npm, NO_COLOR: "1" });
+    if (code !== 0) throw new Error(`${command} exited with ${code}:\n${output}`);
+    return output;
   }
 
   /** A package that stands in node_modules and among the dependencies, without a registry. */
@@ -84,29 +79,4 @@ export class ThirdPartyApp implements Disposable {
   [Symbol.dispose](): void {
     rmSync(this.folder, { recursive: true });
   }
-
-  private async must(command: string, args: readonly string[], cwd: string): Promise<void> {
-    const { code, output } = await ran(command, args, cwd, this.env);
-    if (code !== 0) throw new Error(`${command} ${args.join(" ")} in ${cwd} ended with ${code}:\n${output}`);
-  }
-}
-
-/** The folders of packages and of what they depend on in the workspace. */
-function closure(names: readonly string[]): string[] {
-  const packages = new Map(workspacePackages().map((found) => [found.name, found]));
-  const needed = new Set<string>();
-  const add = (name: string): void => {
-    const found = packages.get(name);
-    if (!found || needed.has(found.folder)) return;
-    needed.add(found.folder);
-    for (const other of Object.keys({ ...found.manifest.dependencies, ...found.manifest.peerDependencies })) add(other);
-  };
-  for (const name of names) add(name);
-  return [...needed];
-}
-
-/** `mqb-core-0.1.0.tgz` is @mqb/core. */
-function nameOf(tarball: string): string {
-  const name = tarball.replace(/-\d+\.\d+\.\d+.*\.tgz$/, "");
-  return name.startsWith("mqb-plugin-") ? name : name.replace(/^mqb-/, "@mqb/");
 }

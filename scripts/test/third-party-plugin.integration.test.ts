@@ -1,5 +1,7 @@
+import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { root } from "../workspace.mjs";
 import { ThirdPartyApp } from "./third-party-app.ts";
 
 const plugin = fileURLToPath(new URL("./fixtures/mqb-plugin-example", import.meta.url));
@@ -19,15 +21,55 @@ import { definePlugin } from "@mqb/core/plugin";
 export default definePlugin(${definition});
 `;
 
-describe("a plugin of a third party, outside of the workspace", () => {
-  let app: ThirdPartyApp;
-  beforeAll(async () => {
-    app = new ThirdPartyApp();
-    await app.install(["@mqb/cli", "@mqb/testkit"], plugin);
-    app.write("mqb.yaml", CONFIG);
-  }, 240_000);
-  afterAll(() => app[Symbol.dispose]());
+let connector: ThirdPartyApp;
+let middleware: ThirdPartyApp;
+let app: ThirdPartyApp;
 
+beforeAll(async () => {
+  [connector, middleware, app] = [new ThirdPartyApp(), new ThirdPartyApp(), new ThirdPartyApp()];
+  const tarballs = join(app.folder, "tarballs");
+  await app.sh(`node "${root}/scripts/pack.mjs" "${tarballs}"`);
+
+  connector.writeGuide("writing-a-connector.md");
+  await connector.sh(`npm install --no-save "${tarballs}"/*.tgz; npm pack`);
+  // Both guides have the same dependencies, so one installation is enough.
+  middleware.writeGuide("writing-a-middleware.md");
+  await middleware.sh(`ln -s "${connector.folder}/node_modules" .; npm pack`);
+
+  await app.sh(`npm init -y; npm pack "${plugin}"`);
+  await app.sh(`npm install tarballs/*.tgz *.tgz "${connector.folder}"/*.tgz "${middleware.folder}"/*.tgz`);
+  app.write("mqb.yaml", CONFIG);
+}, 480_000);
+
+afterAll(() => {
+  for (const project of [connector, middleware, app]) project[Symbol.dispose]();
+});
+
+describe("plugins built outside the repository from the code blocks of the guides", () => {
+  it("the connector passes the conformance suite", async () => {
+    expect(await connector.sh("npm test")).toMatch(/Tests +[1-9]\d+ passed/);
+  }, 300_000);
+
+  it("the middleware passes the conformance suite", async () => {
+    expect(await middleware.sh("npm test")).toMatch(/Tests +[1-9]\d+ passed/);
+  });
+
+  it("the CLI discovers both without --plugin", async () => {
+    await app.sh("mkdir inbox; echo hello | npx mqb copy - pigeonhole:inbox");
+    const output = await app.sh("npx mqb copy pigeonhole:inbox '-?format=text|postmark?mark=berlin' --drain");
+    expect(output).toContain('"payload":"hello","metadata":{"postmark":"berlin"}');
+    expect(await app.sh("ls inbox")).toBe("");
+  });
+
+  it("the CLI discovers a plugin next to it in the layout of npm install -g", async () => {
+    using prefix = new ThirdPartyApp();
+    await prefix.sh(`mkdir lib work work/inbox; cp -R "${app.folder}/node_modules" lib/`);
+    const mqb = "node ../lib/node_modules/@mqb/cli/dist/mqb.cjs";
+    expect(await prefix.sh(`cd work; echo hello | ${mqb} copy - pigeonhole:inbox`)).toContain("copied 1 row");
+  });
+});
+
+describe("a plugin of a third party, outside of the workspace", () => {
   it("is found through the dependencies and listed with what it brings", async () => {
     const { code, output } = await app.mqb("plugins");
     expect({ code, output }).toMatchObject({ code: 0, output: expect.stringContaining("mqb-plugin-example") });

@@ -32,7 +32,7 @@ interface Example {
 /** Every example of a page that is a configuration, or one or both sides of a route. */
 function examplesIn(file: string): Example[] {
   const text = textOf(file);
-  return [...text.matchAll(/^```yaml\n(.*?)^```/gms)].flatMap(({ 1: yaml = "", index }) => {
+  return [...text.matchAll(/^```yaml[^\n]*\n(.*?)^```/gms)].flatMap(({ 1: yaml = "", index }) => {
     const name = `${file}:${text.slice(0, index).split("\n").length + 1}`;
     if (/^routes:/m.test(yaml)) return [{ name, yaml }];
     const sides = ["input", "output"].filter((side) => new RegExp(`^${side}:`, "m").test(yaml));

@@ -1,53 +1,47 @@
-import { join, resolve } from "node:path";
-import type { OpenContext } from "@mqb/core/plugin";
-import type { PigeonholeConfig } from "./config.ts";
-import { fromFileSystem } from "./errors.ts";
+import { open, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
 
-/** The folder, as both sides use it. */
-export interface Pigeonhole {
-  readonly path: string;
-  /** The names of the messages that lie there, oldest first. */
-  list(): Promise<string[]>;
-  /** `undefined` when somebody else has removed it. */
-  read(name: string): Promise<Uint8Array | undefined>;
-  /** Resolves when the file is complete under its name: a reader never sees a part of it. */
-  put(name: string, bytes: Uint8Array): Promise<void>;
-  /** An absent file is no error. */
-  remove(name: string): Promise<void>;
+/** One message on disk. */
+export interface Entry {
+  readonly name: string;
+  readonly bytes: Uint8Array;
 }
 
-const ENDING = ".msg";
+const EXTENSION = ".msg";
 
-/** Connects. The client is imported here and not at the top: who does not open this endpoint does not load it. */
-export async function openPigeonhole(config: PigeonholeConfig, context: OpenContext): Promise<Pigeonhole> {
-  const { mkdir, readdir, readFile, rename, rm, writeFile } = await import("node:fs/promises");
-  const path = resolve(context.baseDir, config.path);
-  await attempt("open", () => mkdir(path, { recursive: true }));
+/** A queue in a directory. It stands in for the client library of a real system. */
+export class PigeonholeClient {
+  private readonly directory: string;
 
-  async function attempt<T>(work: string, call: () => Promise<T>): Promise<T> {
-    try {
-      return await call();
-    } catch (cause) {
-      throw fromFileSystem(cause, path, work);
-    }
+  private constructor(directory: string) {
+    this.directory = directory;
   }
 
-  return {
-    path,
-    list: () => attempt("list", async () => (await readdir(path)).filter((name) => name.endsWith(ENDING)).sort()),
-    read: (name) =>
-      attempt("read", () =>
-        readFile(join(path, name)).catch((cause: NodeJS.ErrnoException) => {
-          if (cause.code === "ENOENT") return undefined;
-          throw cause;
-        }),
-      ),
-    put: (name, bytes) =>
-      attempt("write to", async () => {
-        const part = join(path, `${name}.part`);
-        await writeFile(part, bytes, { flush: true });
-        await rename(part, join(path, name + ENDING));
-      }),
-    remove: (name) => attempt("remove from", () => rm(join(path, name), { force: true })),
-  };
+  /** Rejects if the directory cannot be read. */
+  static async connect(directory: string): Promise<PigeonholeClient> {
+    await readdir(directory);
+    return new PigeonholeClient(directory);
+  }
+
+  /** The names of all entries, oldest first. */
+  async list(): Promise<string[]> {
+    return (await readdir(this.directory)).filter((name) => name.endsWith(EXTENSION)).sort();
+  }
+
+  async read(name: string): Promise<Entry> {
+    return { name, bytes: await readFile(join(this.directory, name)) };
+  }
+
+  /** Resolves when the entries are on disk. A reader never sees a partial file. */
+  async write(entries: readonly Entry[]): Promise<void> {
+    const pathOf = ({ name }: Entry) => join(this.directory, name);
+    await Promise.all(entries.map((entry) => writeFile(pathOf(entry), entry.bytes, { flush: true })));
+    for (const entry of entries) await rename(pathOf(entry), pathOf(entry) + EXTENSION);
+    const directory = await open(this.directory);
+    await directory.sync().finally(() => directory.close());
+  }
+
+  async remove(name: string): Promise<void> {
+    await rm(join(this.directory, name), { force: true });
+  }
 }

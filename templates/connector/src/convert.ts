@@ -1,40 +1,23 @@
-import { asBuffer, idFromText, Message } from "@mqb/core/plugin";
+import { asBuffer, idFromText, Message, outgoingMetadata } from "@mqb/sdk";
+import * as z from "zod";
+import type { Entry } from "./client.ts";
 import { pigeonholeErrors } from "./errors.ts";
 
-/** A message as a file: one line of JSON with id and metadata, then the payload as it is. */
-export function toFile(message: Message): Uint8Array {
-  const head = JSON.stringify({ id: message.id, metadata: [...message.metadata] });
-  return Buffer.concat([Buffer.from(`${head}\n`), message.payload]);
+const headerSchema = z.object({ id: z.string(), metadata: z.array(z.tuple([z.string(), z.string()])) });
+
+/** Encodes a message as one line of JSON with the id and metadata, followed by the unchanged payload. */
+export function toBytes(message: Message): Uint8Array {
+  const header = JSON.stringify({ id: message.id, metadata: outgoingMetadata(message.metadata) });
+  return Buffer.concat([Buffer.from(`${header}\n`), message.payload]);
 }
 
-/** The message of a file. Throws `BAD_FILE`, which names the file, for anything that `toFile` did not make. */
-export function fromFile(name: string, bytes: Uint8Array): Message {
-  const end = bytes.indexOf(0x0a);
-  const { id, metadata } = readHead(name, asBuffer(bytes).toString("utf8", 0, Math.max(end, 0)));
-  return new Message(bytes.subarray(end + 1), new Map(metadata), idFromText(id));
-}
-
-interface Head {
-  readonly id: string;
-  readonly metadata: readonly (readonly [string, string])[];
-}
-
-function readHead(file: string, line: string): Head {
-  let head: unknown;
+/** The inverse of `toBytes`. */
+export function toMessage({ name, bytes }: Entry): Message {
+  const headerEnd = bytes.indexOf(0x0a) + 1;
   try {
-    head = JSON.parse(line);
+    const { id, metadata } = headerSchema.parse(JSON.parse(asBuffer(bytes).toString("utf8", 0, headerEnd)));
+    return new Message(bytes.subarray(headerEnd), new Map(metadata), idFromText(id));
   } catch (cause) {
-    throw pigeonholeErrors.BAD_FILE({ file }, { cause });
+    throw pigeonholeErrors.INVALID_FILE({ name }, { cause });
   }
-  if (isHead(head)) return head;
-  throw pigeonholeErrors.BAD_FILE({ file });
-}
-
-function isHead(value: unknown): value is Head {
-  const { id, metadata } = (value ?? {}) as { id?: unknown; metadata?: unknown };
-  return typeof id === "string" && Array.isArray(metadata) && metadata.every(isPair);
-}
-
-function isPair(value: unknown): value is [string, string] {
-  return Array.isArray(value) && value.length === 2 && value.every((part) => typeof part === "string");
 }

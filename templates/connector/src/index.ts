@@ -1,36 +1,29 @@
-import { API_VERSION, defineEndpoint, definePlugin } from "@mqb/core/plugin";
-import { pigeonholeSchema } from "./config.ts";
-import { openConsumer } from "./consumer.ts";
-import { openPublisher } from "./publisher.ts";
+import { resolve } from "node:path";
+import { API_VERSION, defineConnector, definePlugin } from "@mqb/sdk";
+import { PigeonholeClient } from "./client.ts";
+import { type PigeonholeConfig, pigeonholeSchema } from "./config.ts";
+import { classify } from "./errors.ts";
+import { sink } from "./sink.ts";
+import { source } from "./source.ts";
 
 export type { PigeonholeConfig } from "./config.ts";
 export { pigeonholeErrors } from "./errors.ts";
 
 export default definePlugin({
-  name: "@mqb/pigeonhole",
+  name: "mqb-plugin-pigeonhole",
   apiVersion: API_VERSION,
-  endpoints: {
-    pigeonhole: defineEndpoint({
-      description: "A folder with one file per message",
-      schema: pigeonholeSchema,
-      input: {
-        capabilities: () => ({
-          redelivery: "durable",
-          orderedCommit: false,
-          replies: false,
-          stableIds: true,
-          positions: "none",
-          bounded: true,
-        }),
-        open: openConsumer,
-      },
-      output: {
-        capabilities: () => ({ confirms: true, replies: false, ordered: false, idempotent: false }),
-        open: openPublisher,
-      },
-    }),
-  },
-  schemes: {
-    pigeonhole: { endpoint: "pigeonhole", config: ({ body }) => ({ path: body.replace(/^\/\//, "") }) },
-  },
+  ...defineConnector<PigeonholeConfig, PigeonholeClient>({
+    name: "pigeonhole",
+    description: "A queue in a directory, with one file per message",
+    schema: pigeonholeSchema,
+    uri: { schemes: ["pigeonhole"], config: ({ body }) => ({ path: decodeURIComponent(body.replace(/^\/\//, "")) }) },
+    target: (config) => `directory ${config.path}`,
+    client: {
+      connect: (config, context) => PigeonholeClient.connect(resolve(context.baseDir, config.path)),
+      close: () => {},
+    },
+    classify,
+    source,
+    sink,
+  }),
 });

@@ -1,18 +1,17 @@
-import { API_VERSION, defineMiddleware, definePlugin } from "@mqb/core/plugin";
+import { API_VERSION, defineMiddleware, definePlugin, flatMapBatch } from "@mqb/sdk";
 import { postmarkSchema } from "./config.ts";
-import { markReceived, markSent } from "./postmark.ts";
+import { createMarker } from "./middleware.ts";
 
 export type { PostmarkConfig } from "./config.ts";
 
 export default definePlugin({
-  name: "@mqb/postmark",
+  name: "mqb-plugin-postmark",
   apiVersion: API_VERSION,
   middlewares: {
     postmark: defineMiddleware({
-      description: "Marks messages in their metadata, and can drop those that carry the mark already",
+      description: "Adds a mark to the metadata, and optionally drops messages that already have it",
       schema: postmarkSchema,
-      input: markReceived,
-      output: markSent,
+      ...flatMapBatch(createMarker),
     }),
   },
 });

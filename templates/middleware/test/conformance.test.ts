@@ -1,7 +1,9 @@
-import { Message } from "@mqb/core/plugin";
-import { testMiddleware } from "@mqb/testkit";
+import { Message } from "@mqb/sdk";
+import { testManifest, testMiddleware } from "@mqb/testkit";
 import { describe, it } from "vitest";
 import plugin from "../src/index.ts";
+
+testManifest({ describe, it }, plugin, new URL("../package.json", import.meta.url));
 
 testMiddleware(
   { describe, it },
@@ -10,6 +12,7 @@ testMiddleware(
     middleware: "postmark",
     config: { mark: "berlin", once: true },
     transforms: true,
+    inspectsMessages: true,
     filteredMessage: (n) => new Message(`marked ${n}`, new Map([["postmark", "berlin"]])),
   },
 );

@@ -108,7 +108,9 @@ export function reportUnknown(what: Named, name: string, registry: Registry, pro
   const code = what === "endpoint" ? "MQB_CONFIG_UNKNOWN_ENDPOINT" : "MQB_CONFIG_UNKNOWN_MIDDLEWARE";
   const provider = registry.packageFor(what, name);
   if (provider) return problems.error(code, `the ${what} "${name}" is not installed`, `install ${provider}`);
-  return problems.error(code, `unknown ${what} "${name}"`, suggest(name, registry.names(what)));
+  const known = registry.names(what);
+  const noPlugin = `pass the plugin that provides it to createRegistry; the basic ${what}s are in @mqb/standard`;
+  return problems.error(code, `unknown ${what} "${name}"`, known.length === 0 ? noPlugin : suggest(name, known));
 }
 
 function quoted(keys: readonly string[]): string {
