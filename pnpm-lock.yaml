@@ -287,6 +287,9 @@ importers:
       '@mqb/nats':
         specifier: workspace:*
         version: link:../plugins/nats
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../packages/sdk
       '@mqb/standard':
         specifier: workspace:*
         version: link:../plugins/standard
@@ -1098,6 +1101,9 @@ importers:
 
   templates/connector:
     dependencies:
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../../packages/sdk
       zod:
         specifier: 'catalog:'
         version: 4.6.7
@@ -1111,6 +1117,9 @@ importers:
 
   templates/middleware:
     dependencies:
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../../packages/sdk
       zod:
         specifier: 'catalog:'
         version: 4.6.7
