@@ -18,7 +18,7 @@ const ROUTE = `routes:
 const SOURCE = "in.txt?format=raw&mode=group_subscribe&group_id=g";
 
 async function copied(): Promise<string> {
-  const { code } = await folder.mqb(["copy", SOURCE, "out.txt?format=raw", "--drain"]);
+  const { code } = await folder.mqb(["copy", SOURCE, "out.txt?format=raw", "--drain", "--append"]);
   expect(code).toBe(0);
   return readFileSync(join(folder.path, "out.txt"), "utf8");
 }
