@@ -1,12 +1,4 @@
-import {
-  cpSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  realpathSync,
-  rmSync,
-  writeFileSync,
-} from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { root } from "../workspace.mjs";
@@ -19,7 +11,8 @@ export class ThirdPartyApp implements Disposable {
   /** Writes the code blocks of a guide that name a file. */
   writeGuide(guide: string): void {
     const text = readFileSync(join(root, "docs/guides", guide), "utf8");
-    for (const [, path, code] of text.matchAll(/^```\w+ (?:templates\/\w+\/)?(\S+)\n(.*?)^```$/gms)) this.write(path!, code!);
+    for (const [, path, code] of text.matchAll(/^```\w+ (?:templates\/\w+\/)?(\S+)\n(.*?)^```$/gms))
+      this.write(path!, code!);
   }
 
   /** Runs a shell command and returns its output. Throws if it fails. */

@@ -30,7 +30,8 @@ export const cliErrors = defineErrors("MQB_CLI", {
   SOURCE_HAS_ENVELOPES: errorRow<{ path: string }>({
     kind: "config",
     message: (p) => `${p.path} contains message envelopes (id, payload and metadata), not plain records`,
-    hint: (p) => `read the messages with "file:${p.path}" and --drain, or the lines unchanged with "${p.path}?format=raw"`,
+    hint: (p) =>
+      `read the messages with "file:${p.path}" and --drain, or the lines unchanged with "${p.path}?format=raw"`,
   }),
   FILTER_MISSING: errorRow<Record<string, never>>({
     kind: "config",

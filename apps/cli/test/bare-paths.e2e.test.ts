@@ -62,7 +62,10 @@ describe("a bare path", () => {
     folder.write("in.txt", "not json\n");
     await copy("in.txt", "fanout:?to=out.csv|dlq?endpoint=dead.jsonl");
     expect(read("dead.jsonl")).toContain("mq_bridge.dlq.error");
-    expect(await copy("dead.jsonl", "-")).toMatchObject({ code: 1, stderr: expect.stringContaining("file:dead.jsonl") });
+    expect(await copy("dead.jsonl", "-")).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining("file:dead.jsonl"),
+    });
     expect((await copy("file:dead.jsonl", "-", "--drain")).stdout).toBe("not json\n");
   });
 

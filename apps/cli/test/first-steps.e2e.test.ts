@@ -46,7 +46,10 @@ describe("common first steps", () => {
   });
 
   it("plugins info reports a URI scheme that the manifest omits", async () => {
-    folder.write("p/package.json", JSON.stringify({ name: "p", type: "module", mqb: { apiVersion: 1, endpoints: ["e"] } }));
+    folder.write(
+      "p/package.json",
+      JSON.stringify({ name: "p", type: "module", mqb: { apiVersion: 1, endpoints: ["e"] } }),
+    );
     folder.write(
       "p/index.js",
       `export default { [Symbol.for("mqb.plugin")]: true, name: "p", apiVersion: 1,

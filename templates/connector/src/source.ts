@@ -12,12 +12,16 @@ export const source = pollSource<PigeonholeConfig, PigeonholeClient, Entry>({
   async open({ client, config }) {
     // A file stays in the directory until it is acked, so a crash loses nothing.
     const unacked = new Set<string>();
+    let listed: string[] = [];
     return {
       intervalMs: config.poll_ms,
       async poll(max) {
-        // Copied first, because an ack can remove a file while the directory is being listed.
-        const skipped = new Set(unacked);
-        const names = (await client.list()).filter((name) => !skipped.has(name)).slice(0, Math.min(max, MAX_READS));
+        if (listed.length === 0) {
+          // Copied first, because an ack can remove a file while the directory is being listed.
+          const skipped = new Set(unacked);
+          listed = (await client.list()).filter((name) => !skipped.has(name));
+        }
+        const names = listed.splice(0, Math.min(max, MAX_READS));
         for (const name of names) unacked.add(name);
         return await Promise.all(names.map((name) => client.read(name)));
       },

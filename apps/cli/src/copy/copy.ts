@@ -75,7 +75,8 @@ class CopyRun {
       log: {
         ...log,
         // A failure of the route is reported once, in the last line.
-        error: (message, fields) => log[message.startsWith(`route ${COPY_ROUTE} failed`) ? "info" : "error"](message, fields),
+        error: (message, fields) =>
+          log[message.startsWith(`route ${COPY_ROUTE} failed`) ? "info" : "error"](message, fields),
       },
       clock: context.clock,
       baseDir: context.cwd,

@@ -94,8 +94,7 @@ export const COPY: CommandDeclaration = {
       help: "With a member of an object field:",
     },
     {
-      command:
-        "producer | mqb copy - 'log.txt|retry?max_attempts=5|dlq?endpoint=file:rejected.jsonl'",
+      command: "producer | mqb copy - 'log.txt|retry?max_attempts=5|dlq?endpoint=file:rejected.jsonl'",
       help: "From a pipe, with middlewares on the target:",
     },
   ],

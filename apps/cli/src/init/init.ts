@@ -32,7 +32,14 @@ export async function init(args: ParsedArgs, context: CommandContext): Promise<n
   const answers = await ask(args, context, file);
   const { registry, input, output: target, names } = await endsOf(answers, args, context, file);
   const exitOnEmpty = endsAtEof(parseUri(answers.from, "input", REFERENCES));
-  const text = configurationText(answers.name, input, target, file === STDOUT ? DEFAULT_FILE : file, registry, exitOnEmpty);
+  const text = configurationText(
+    answers.name,
+    input,
+    target,
+    file === STDOUT ? DEFAULT_FILE : file,
+    registry,
+    exitOnEmpty,
+  );
   if (file === STDOUT) output.result(text);
   else {
     await write(resolve(cwd, file), file, text, args.has("force"));

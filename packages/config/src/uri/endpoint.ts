@@ -1,5 +1,12 @@
 import { nearest, type Registry } from "@mqb/core";
-import { type ConfigSchema, type EndpointDefinition, isMap, type MiddlewareDefinition, type SchemeDefinition, type Side } from "@mqb/core/plugin";
+import {
+  type ConfigSchema,
+  type EndpointDefinition,
+  isMap,
+  type MiddlewareDefinition,
+  type SchemeDefinition,
+  type Side,
+} from "@mqb/core/plugin";
 import type { Environment } from "../environment.ts";
 import { configErrors } from "../errors.ts";
 import type { UriShape } from "./fields.ts";
