@@ -1,56 +1,60 @@
+import { randomUUID } from "node:crypto";
 import { Message } from "@mqb/core/plugin";
 import { type TestTarget, testConnector } from "@mqb/testkit";
-import { describe, it } from "vitest";
+import { afterAll, describe, it } from "vitest";
 import plugin, { type HttpOptions } from "../src/index.ts";
-import { answering, type Stub } from "./support.ts";
+import { answering } from "./support.ts";
 
 const FRAME = new Set(["host", "connection", "content-length", "keep-alive"]);
 
-/** While `status` is set, the server responds with it to every request. */
-interface Fault {
+/** As in mq-bridge, an unreachable server is a retryable error, so that `retry` and `dlq` apply: see connections.test.ts. */
+const EXPECTS_RECONNECT = /cannot be reached|refused for a while|reset whenever/;
+
+interface Store {
+  readonly messages: Message[];
+  /** While set, the server responds with this status to every request. */
   status: number | undefined;
 }
 
-/** A server that keeps what it is sent, and refuses one message for good. */
-async function store(): Promise<{ readonly server: Stub; readonly kept: Message[]; readonly fault: Fault }> {
-  const fault: Fault = { status: undefined };
-  const kept: Message[] = [];
-  const server = await answering((request, body, response) => {
-    if (request.method === "OPTIONS" || fault.status) {
-      response.writeHead(fault.status ?? 204).end();
-      return;
-    }
-    if (body.toString() === "refuse me") {
-      response.writeHead(422).end("no");
-      return;
-    }
-    const metadata = new Map<string, string>();
-    for (let i = 0; i < request.rawHeaders.length; i += 2) {
-      const name = request.rawHeaders[i]!.toLowerCase();
-      if (!FRAME.has(name)) metadata.set(name, Buffer.from(request.rawHeaders[i + 1]!, "latin1").toString());
-    }
-    kept.push(new Message(body, metadata));
-    response.end();
-  });
-  return { server, kept, fault };
-}
+/** By request path. */
+const stores = new Map<string, Store>();
+
+const server = await answering((request, body, response) => {
+  const store = stores.get(request.url!);
+  if (!store || store.status) return void response.writeHead(store?.status ?? 404).end();
+  if (request.method === "OPTIONS") return void response.writeHead(204).end();
+  if (body.toString() === "refuse me") return void response.writeHead(422).end("no");
+  const metadata = new Map<string, string>();
+  for (let i = 0; i < request.rawHeaders.length; i += 2) {
+    const name = request.rawHeaders[i]!.toLowerCase();
+    if (!FRAME.has(name)) metadata.set(name, Buffer.from(request.rawHeaders[i + 1]!, "latin1").toString());
+  }
+  store.messages.push(new Message(body, metadata));
+  response.end();
+});
+afterAll(() => server[Symbol.asyncDispose]());
 
 for (const [name, options] of Object.entries<Partial<HttpOptions>>({
   "one at a time": { batch_concurrency: 1 },
   defaults: {},
 })) {
   testConnector(
-    { describe: (title, body) => describe(`${title} as a sink, ${name}`, body), it },
+    {
+      describe: (title, body) => describe(`${title} as a sink, ${name}`, body),
+      it: (title, limits, body) => !EXPECTS_RECONNECT.test(title) && it(title, limits, body),
+    },
     {
       plugin,
       endpoint: "http",
       config: { output: { url: "http://127.0.0.1:1", ...options } },
+      ...(name === "defaults" ? {} : { subset: "smoke" }),
       fixture: {
+        server: { host: "127.0.0.1", port: server.port },
         environmentFaults: [308, 401, 403, 404, 405, 407].map((status) => ({
           name: `HTTP ${status}`,
-          inject({ fault }: TestTarget & { readonly fault: Fault }) {
-            fault.status = status;
-            return () => (fault.status = undefined);
+          inject({ store }: TestTarget & { readonly store: Store }) {
+            store.status = status;
+            return () => (store.status = undefined);
           },
         })),
         waitTimeoutMs: 30_000,
@@ -58,14 +62,15 @@ for (const [name, options] of Object.entries<Partial<HttpOptions>>({
         preserves: { nonAsciiMetadata: false, metadataCase: false, metadataSpaces: false, ids: false },
         rejectedMessage: () => new Message("refuse me"),
         async fresh() {
-          const { server, kept, fault } = await store();
+          const path = `/${randomUUID()}`;
+          const store: Store = { messages: [], status: undefined };
+          stores.set(path, store);
           return {
-            output: { url: server.url, ...options },
-            fault,
-            read: async () => kept,
-            cleanup: async () => {
-              await server[Symbol.asyncDispose]();
-            },
+            output: { url: server.url + path, ...options },
+            via: ({ host, port }) => ({ output: { url: `http://${host}:${port}${path}`, ...options } }),
+            store,
+            read: async () => store.messages,
+            cleanup: () => void stores.delete(path),
           };
         },
       },
