@@ -79,7 +79,7 @@ describe("a row of SQLite as JSON", () => {
     ["0.00005", "0.00005"],
     ["1e9", "1000000000.0"],
     ["1e15", "1000000000000000.0"],
-    ["9e999", "null"],
+    ["9e999", '"Infinity"'],
     ["char(97, 0, 1, 10)", '"a\\u0000\\u0001\\n"'],
   ])("has %s as %s", async (value, text) => {
     expect(await pagesOf(['"id" INTEGER', '"x"'], [`1, ${value}`])).toEqual([[`{"id":1,"x":${text}}`]]);
