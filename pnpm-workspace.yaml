@@ -39,6 +39,7 @@ catalog:
   fs-native-extensions: 1.5.0 # 1.6.0 crashes on Node 20
   fzstd: 0.1.1
   esbuild: 0.28.2
+  ioredis: 6.0.0
   jiti: 2.7.0
   kafkajs: 2.2.4
   knip: 6.44.2

@@ -49,22 +49,12 @@ function common() {
 }
 
 /**
- * The append-only file keeps the data over a SIGKILL. No snapshots: Redis refuses to write after one has failed.
+ * The append-only file survives a SIGKILL. With `everysec`, a slow fsync would postpone writes that were already confirmed.
+ * Snapshots are off, because Redis rejects writes after one has failed.
  * @param {import("../services-frame/server.mjs").Means} means
  */
 function command(means) {
-  const files = [
-    "--dir",
-    means.data,
-    "--save",
-    "",
-    "--appendonly",
-    "yes",
-    "--appendfsync",
-    "everysec",
-    "--logfile",
-    "",
-  ];
+  const files = ["--dir", means.data, "--save", "", "--appendonly", "yes", "--appendfsync", "no", "--logfile", ""];
   return ["redis-server", "--bind", "127.0.0.1", "--daemonize", "no", "--enable-debug-command", "local", ...files];
 }
 

@@ -53,7 +53,7 @@ const PACKAGES: Readonly<Record<string, Brings>> = {
   "@mqb/redis": {
     endpoints: ["redis_streams", "redis"],
     stores: ["redis", "rediss"],
-    schemes: ["redis", "rediss", "redis_streams"],
+    schemes: ["redis", "rediss", "redis_streams", "redis+unix", "valkey", "valkeys", "valkey+unix"],
   },
   "@mqb/zeromq": { endpoints: ["zeromq"], schemes: ["zeromq", "zmq"] },
   "@mqb/aws": { endpoints: ["aws"], schemes: ["aws", "aws-sqs"] },

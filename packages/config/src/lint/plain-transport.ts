@@ -11,6 +11,7 @@ const PLAIN: Readonly<Record<string, string>> = {
   mqtt: "mqtts:// or tls.required",
   nats: "tls:// or tls.required",
   redis: "rediss:// or tls.required",
+  valkey: "valkeys:// or tls.required",
   http: "https://",
   ws: "wss://",
   grpc: "grpcs:// or tls.required",

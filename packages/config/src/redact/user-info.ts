@@ -16,7 +16,7 @@ export interface UserInfo {
 const LONGEST_SCHEME = 32;
 /** Where a user alone is a name. Elsewhere it may be a token, as for `nats:` and for `https:` to a git host. */
 const USER_ALONE =
-  /^(?:postgres(?:ql)?(?:-cdc)?|pgcdc|mysql|mariadb|mongodb(?:\+srv)?|rediss?|redis_streams|amqps?|rabbitmqs?|clickhouses?|sftp|ssh|abfss?)$/i;
+  /^(?:postgres(?:ql)?(?:-cdc)?|pgcdc|mysql|mariadb|mongodb(?:\+srv)?|rediss?|valkeys?|redis_streams|amqps?|rabbitmqs?|clickhouses?|sftp|ssh|abfss?)$/i;
 
 /**
  * The user infos of all URLs in a text, in order and without overlap. A password may hold any character, also `/`, `?`,

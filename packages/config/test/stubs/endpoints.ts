@@ -44,13 +44,6 @@ export const ENDPOINTS: Readonly<Record<string, EndpointStub>> = {
     fields: `url! topic@template ${LOGIN} tls:tls client_id queue_capacity:int max_inflight:int qos:int clean_session:flag
       keep_alive_seconds:int protocol:v5|v3 session_expiry_interval:int delayed_ack:flag`,
   },
-  redis_streams: {
-    from: "@mqb/redis",
-    sides: "both",
-    aliases: ["redis"],
-    fields: `url! stream group consumer_name subscriber_mode:flag block_ms:int read_from_start:flag redelivery_timeout_ms:int
-      maxlen:int approx_trim:flag ${LOGIN} internal_buffer_size:int reader_connections:int tls:tls`,
-  },
   zeromq: {
     from: "@mqb/zeromq",
     marks: { url: { listens: { when: "bind" } } },

@@ -5,12 +5,14 @@ import { fileToKafka, kafkaToKafka, kafkaToKafkaOnce } from "./kafka.ts";
 import { mysqlCdcToFile } from "./mysql-cdc.ts";
 import { kafkaToNats, natsToFile, natsToKafka } from "./nats.ts";
 import type { Pair } from "./pair.ts";
+import { redisToRedis } from "./redis.ts";
 import { fileToPostgres, postgresQueueToFile, postgresToKafka, sqliteToSqlite } from "./sql.ts";
 
 export const pairs: readonly Pair[] = [
   ...[fileToFile, fileToFileOnce],
   ...[fileToKafka, kafkaToKafka, kafkaToKafkaOnce],
   ...[kafkaToNats, natsToKafka, natsToFile],
+  redisToRedis,
   ...[httpToKafka, kafkaToHttp],
   ...[fileToPostgres, postgresQueueToFile, postgresToKafka, sqliteToSqlite],
   ...[postgresCdcToFile, postgresCdcToKafka, mysqlCdcToFile],

@@ -8,8 +8,8 @@
   yaml: '{input: {memory: {topic: a}, middlewares: [{deduplication: {store: "memory://"}}]}}'
   error: ["deduplication.ttl_seconds"]
 - what: "store with an unknown scheme"
-  yaml: '{input: {memory: {topic: a}, middlewares: [{deduplication: {store: "redis://localhost/0", ttl_seconds: 60}}]}}'
-  error: ["deduplication.store", "redis"]
+  yaml: '{input: {memory: {topic: a}, middlewares: [{deduplication: {store: "memcached://localhost/0", ttl_seconds: 60}}]}}'
+  error: ["deduplication.store", "memcached"]
 - what: "key that is a malformed template"
   yaml: '{input: {memory: {topic: a}, middlewares: [{deduplication: {store: "memory://", ttl_seconds: 60, key: "${payload:n"}}]}}'
   error: ["deduplication.key", "${payload:n"]

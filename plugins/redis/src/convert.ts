@@ -1,0 +1,161 @@
+import { isUtf8 } from "node:buffer";
+import { createHash } from "node:crypto";
+import {
+  asBuffer,
+  errors,
+  idFromBytes,
+  isMap,
+  Message,
+  type MessageBatch,
+  type MessageId,
+  outgoingMetadata,
+  SOURCE_PREFIX,
+} from "@mqb/sdk";
+
+/** A stream entry. `fields` alternates names and values. */
+export interface Entry {
+  readonly id: string;
+  readonly fields: readonly Buffer[];
+}
+
+/** A field name or value: a string if it is valid UTF-8. */
+type Value = string | Buffer;
+type Pair = readonly [name: Value, value: Value];
+
+const PAYLOAD = "payload";
+/** The id field that mq-bridge reads and writes. */
+const ID = "mqb_message_id";
+/** The id field that mq-bridge's documentation names. */
+const DOCUMENTED_ID = "mq_bridge.message_id";
+/** Metadata: the fields that other metadata cannot represent, as a JSON array of pairs. */
+const EXTRA_FIELDS = "mqb.redis.extra_fields";
+/** Metadata: `true` if the entry had no `payload` field, so that the payload is its fields as JSON. */
+const FIELDS_AS_PAYLOAD = "mqb.redis.fields_as_payload";
+/** Prepended to a metadata key that would collide with the payload or id field. */
+const ESCAPE = "mqb.redis.metadata.";
+
+/** Keys that look escaped are escaped again, so that the mapping is reversible. */
+const NEEDS_ESCAPE = /^(?:mqb\.redis\.metadata\.)*(?:payload|mqb_message_id)$/;
+
+const textOrBytes = (bytes: Buffer): Value => (isUtf8(bytes) ? bytes.toString() : bytes);
+
+/**
+ * Converts an entry without losing a field. Of repeated names, the last is the regular one.
+ * @param origin Identifies the stream, for the id of an entry that has none.
+ */
+export function toMessage(entry: Entry, origin: string, addEntryId: boolean): Message {
+  const { fields } = entry;
+  const names: Value[] = [];
+  const last = new Map<Value, number>();
+  for (let i = 0; i < fields.length; i += 2) last.set((names[i] = textOrBytes(fields[i]!)), i);
+  const lastValue = (name: string): Buffer | undefined => (last.has(name) ? fields[last.get(name)! + 1] : undefined);
+  const payload = lastValue(PAYLOAD);
+  const ownId = lastValue(ID)
+    ?.toString("latin1")
+    .match(/^[0-9a-f]{1,32}$/i)?.[0];
+  const documentedId = lastValue(DOCUMENTED_ID)?.toString("latin1");
+  const hexId = ownId ?? documentedId?.match(/^[0-9a-f]{32}$/i)?.[0];
+
+  const metadata = new Map<string, string>();
+  const preserved: Pair[] = [];
+  for (let i = 0; i < fields.length; i += 2) {
+    const name = names[i]!;
+    const isRegular = typeof name === "string" && last.get(name) === i;
+    if (typeof name === "string" && name.startsWith(SOURCE_PREFIX)) continue;
+    if (isRegular && (name === PAYLOAD || (name === ID && ownId))) continue;
+    if (isRegular && name === DOCUMENTED_ID && documentedId === hexId) continue;
+    const value = textOrBytes(fields[i + 1]!);
+    const fits = isRegular && typeof value === "string" && ![ID, EXTRA_FIELDS, FIELDS_AS_PAYLOAD].includes(name);
+    if (fits) metadata.set(metadataKey(name), value);
+    if (!fits || !payload) preserved.push([name, value]);
+  }
+  if (!payload) metadata.set(FIELDS_AS_PAYLOAD, "true");
+  else if (preserved.length > 0) metadata.set(EXTRA_FIELDS, pairsToJson(preserved));
+  if (addEntryId) metadata.set(`${SOURCE_PREFIX}redis_stream_id`, entry.id);
+  return new Message(payload ?? fieldsToJson(preserved), metadata, hexId ? idFromHex(hexId) : deriveId(entry, origin));
+}
+
+function metadataKey(name: string): string {
+  return name.startsWith(ESCAPE) && NEEDS_ESCAPE.test(name) ? name.slice(ESCAPE.length) : name;
+}
+
+function idFromHex(digits: string): MessageId {
+  const hex = digits.toLowerCase().padStart(32, "0");
+  return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-${hex.slice(12, 16)}-${hex.slice(16, 20)}-${hex.slice(20)}`;
+}
+
+/** Includes the content, because a stream that is deleted and created again can repeat entry ids. */
+function deriveId({ id, fields }: Entry, origin: string): MessageId {
+  const hash = createHash("sha256").update(`${origin}\n${id}\n`);
+  for (const bytes of fields) hash.update(bytes);
+  return idFromBytes(hash.digest().subarray(0, 16));
+}
+
+/**
+ * Returns the alternating field names and values for XADD.
+ * @throws `REJECTED` if the `mqb.redis.extra_fields` metadata is malformed.
+ */
+export function toFields(batch: MessageBatch, index: number, target: string): Value[] {
+  const payload = asBuffer(batch.payload(index));
+  const metadata = batch.metadata(index);
+  const id = batch.id(index).replaceAll("-", "");
+  if (metadata.size === 0) return [PAYLOAD, payload, ID, id, DOCUMENTED_ID, id];
+
+  const extraJson = metadata.get(EXTRA_FIELDS);
+  const extra = extraJson === undefined ? [] : parsePairs(extraJson);
+  if (!extra) {
+    throw errors.REJECTED({ target, reason: `metadata ${EXTRA_FIELDS} must be a JSON array of [name, value] pairs` });
+  }
+  // A payload that was transformed into anything other than a list of fields is written as an ordinary payload.
+  const parsed = metadata.has(FIELDS_AS_PAYLOAD) && isUtf8(payload) ? parsePairs(payload.toString()) : undefined;
+  const own = parsed?.some(([name]) => name === PAYLOAD) ? undefined : parsed;
+  const fields: Value[] = [...extra.flat(), ...(own?.flat() ?? [PAYLOAD, payload]), ID, id];
+  const written = new Set(own?.map(([name]) => name));
+  if (!metadata.has(DOCUMENTED_ID)) fields.push(DOCUMENTED_ID, id);
+  for (const [key, value] of outgoingMetadata(metadata)) {
+    const name = NEEDS_ESCAPE.test(key) ? ESCAPE + key : key;
+    if (key !== EXTRA_FIELDS && key !== FIELDS_AS_PAYLOAD && !written.has(name)) fields.push(name, value);
+  }
+  return fields;
+}
+
+function valueToJson(value: Value): string {
+  return JSON.stringify(typeof value === "string" ? value : { base64: value.toString("base64") });
+}
+
+function pairsToJson(pairs: readonly Pair[]): string {
+  return `[${pairs.map((pair) => `[${pair.map(valueToJson).join(",")}]`).join(",")}]`;
+}
+
+/** An object if the names allow it, otherwise an array of pairs. */
+function fieldsToJson(pairs: readonly Pair[]): string {
+  const names = new Set(pairs.map(([name]) => name).filter((name) => typeof name === "string"));
+  if (names.size < pairs.length) return pairsToJson(pairs);
+  return `{${pairs.map((pair) => pair.map(valueToJson).join(":")).join(",")}}`;
+}
+
+/** The inverse of `fieldsToJson`; `undefined` for any other text. */
+function parsePairs(text: string): Pair[] | undefined {
+  let json: unknown;
+  try {
+    json = JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+  const items: unknown = isMap(json) ? Object.entries(json) : json;
+  if (!Array.isArray(items)) return undefined;
+  const pairs: Pair[] = [];
+  for (const item of items) {
+    const [name, value] = Array.isArray(item) && item.length === 2 ? item.map(parseValue) : [];
+    if (name === undefined || value === undefined) return undefined;
+    pairs.push([name, value]);
+  }
+  return pairs;
+}
+
+function parseValue(json: unknown): Value | undefined {
+  if (typeof json === "string") return json;
+  const base64 = isMap(json) && Object.keys(json).length === 1 ? json["base64"] : undefined;
+  const bytes = typeof base64 === "string" ? Buffer.from(base64, "base64") : undefined;
+  return bytes?.toString("base64") === base64 ? bytes : undefined;
+}

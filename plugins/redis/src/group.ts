@@ -1,0 +1,241 @@
+import { randomBytes } from "node:crypto";
+import type { ConnectorContext, Poller } from "@mqb/sdk";
+import type { Redis } from "ioredis";
+import { groupInfo } from "./client.ts";
+import { type Config, groupOf, streamOf } from "./config.ts";
+import type { Entry } from "./convert.ts";
+import { ignore } from "./errors.ts";
+import { type RawEntry, Readers, read } from "./reader.ts";
+
+type Context = ConnectorContext<Config, Redis>;
+
+/** The state that survives reconnects. */
+interface Session {
+  readonly consumer: string;
+  lostTrimmed: number;
+}
+
+const SESSION_KEY = "redis group";
+const START = "0-0";
+const MIN_CLAIM_INTERVAL_MS = 1000;
+const DRAIN_POLL_MS = 100;
+const PAGE_SIZE = 1000;
+/** Ten years. Only released entries, whose delivery time is set to 1970, are idle for this long. */
+const RELEASED_IDLE_MS = 10 * 365 * 86_400_000;
+
+/** Atomic, because XGROUP DELCONSUMER discards the consumer's pending entries. */
+const DELETE_IDLE_CONSUMER = `
+if #redis.call('XPENDING', KEYS[1], ARGV[1], '-', '+', 1, ARGV[2]) == 0 then
+  redis.call('XGROUP', 'DELCONSUMER', KEYS[1], ARGV[1], ARGV[2])
+end`;
+
+/** Joins a consumer group, creating it if necessary. */
+export async function openGroup(context: Context): Promise<Poller<Entry>> {
+  const { config, session } = context;
+  await ensureGroup(context, session.has(SESSION_KEY));
+  if (!session.has(SESSION_KEY)) {
+    const consumer = config.consumer_name ?? `mq-bridge-${randomBytes(16).toString("hex")}`;
+    session.set(SESSION_KEY, { consumer, lostTrimmed: 0 } satisfies Session);
+  }
+  const readers = await Readers.open(context, config.reader_connections);
+  return new GroupConsumer(context, readers, session.get(SESSION_KEY) as Session);
+}
+
+async function ensureGroup(context: Context, existed: boolean): Promise<void> {
+  const { client, config, log, target } = context;
+  const [stream, group] = [streamOf(config, context), groupOf(config, context)];
+  // XGROUP CREATE fails on a full server or without permission even if the group exists.
+  if (await client.xpending(stream, group).catch(ignore("NOGROUP"))) return;
+  const fromStart = existed || config.read_from_start;
+  const created = await client
+    .xgroup("CREATE", stream, group, fromStart ? "0" : "$", "MKSTREAM")
+    .catch(ignore("BUSYGROUP"));
+  if (created && existed) {
+    log.warn(`the group "${group}" of ${target} was deleted; created it again at the oldest entry`);
+  } else if (created && !fromStart) {
+    const skipped = await client.xlen(stream).catch(ignore("NOPERM"));
+    if (!skipped) return;
+    const remedy = "to read them, set read_from_start: true and use a new group";
+    log.warn(`the new group "${group}" skips the ${skipped} existing entries of ${target}; ${remedy}`);
+  }
+}
+
+/** Reads this consumer's pending entries first, then new entries, and periodically claims abandoned ones. */
+class GroupConsumer implements Poller<Entry> {
+  readonly intervalMs: number;
+  readonly lease: Poller<Entry>["lease"];
+  private readonly context: Context;
+  private readonly client: Redis;
+  private readonly readers: Readers;
+  private readonly session: Session;
+  private readonly stream: string;
+  private readonly group: string;
+  private readonly timeoutMs: number;
+  private readonly claimIntervalMs: number;
+  /** The ids of entries that were returned by `poll` and not yet acknowledged. */
+  private readonly held = new Set<string>();
+  /** Held entries that were deleted from the stream. They are lost unless this consumer delivers them. */
+  private readonly lastCopies = new Set<string>();
+  /** The position in this consumer's pending list; `undefined` once it has been read. */
+  private pendingCursor: string | undefined = START;
+  private claimCursor = START;
+  /** The start of the latest pass over the group's pending list. */
+  private claimedAt = -Infinity;
+  /** When the entries that other consumers held at the end of a drain have timed out. */
+  private drainDeadline: number | undefined;
+  private hasBacklog = false;
+
+  constructor(context: Context, readers: Readers, session: Session) {
+    const { config } = context;
+    this.context = context;
+    this.client = context.client;
+    this.readers = readers;
+    this.session = session;
+    this.stream = streamOf(config, context);
+    this.group = groupOf(config, context);
+    this.timeoutMs = config.redelivery_timeout_ms;
+    this.claimIntervalMs = Math.max(MIN_CLAIM_INTERVAL_MS, Math.min(this.timeoutMs || Infinity, readers.blockMs));
+    this.intervalMs = context.draining ? DRAIN_POLL_MS : 0;
+    // Resetting the idle time keeps other consumers from claiming entries that a slow sink still holds.
+    this.lease = {
+      renewEveryMs: Math.ceil((this.timeoutMs || 60_000) / 3),
+      renew: (entries) => this.setDeliveryTime(idsOf(entries), "IDLE", 0),
+    };
+  }
+
+  async poll(max: number, signal: AbortSignal): Promise<readonly Entry[]> {
+    this.readers.interruptOn(signal);
+    const count = this.readers.count(max);
+    let entries: Entry[] = [];
+    while (entries.length === 0 && this.pendingCursor !== undefined) entries = await this.readPending(count);
+    while (entries.length === 0 && this.isClaimDue() && !signal.aborted) entries = await this.claim(count);
+    if (entries.length === 0) entries = await this.readNew(count);
+    for (const { id } of entries) this.held.add(id);
+    return entries;
+  }
+
+  async ack(entries: readonly Entry[]): Promise<void> {
+    const ids = idsOf(entries);
+    await this.client.call("xack", [this.stream, this.group, ...ids]);
+    for (const id of ids) {
+      this.held.delete(id);
+      this.lastCopies.delete(id);
+    }
+  }
+
+  /** Waits until the entries of other consumers are acknowledged, claimed, or known to be renewed. */
+  async isDrained(): Promise<boolean> {
+    if (this.timeoutMs === 0) return true;
+    const summary = await this.client.xpending(this.stream, this.group);
+    const others = (summary[3] as [string, string][] | null)?.filter(([name]) => name !== this.session.consumer);
+    if (!others?.length) return true;
+    if (this.drainDeadline === undefined) {
+      this.drainDeadline = this.context.clock.monotonic() + this.timeoutMs;
+      this.context.log.info(`waiting up to ${this.timeoutMs} ms for entries that are pending at other consumers`);
+    }
+    return this.claimedAt > this.drainDeadline;
+  }
+
+  async backlog(): Promise<number | undefined> {
+    const info = await groupInfo(this.client, this.stream, this.group);
+    return info?.lag === undefined ? undefined : info.lag + info.pending;
+  }
+
+  details(): Record<string, unknown> {
+    return { group: this.group, consumer: this.session.consumer, lost_trimmed: this.session.lostTrimmed };
+  }
+
+  /** Makes this consumer's pending entries claimable at once, including those of an interrupted read. */
+  async close(): Promise<void> {
+    const { client, stream, group } = this;
+    const { consumer } = this.session;
+    this.reportLost([...this.lastCopies]);
+    this.held.clear();
+    await this.readers.close();
+    for (let from = "-"; ; ) {
+      const page = (await client.xpending(stream, group, from, "+", PAGE_SIZE, consumer)) as [string][];
+      if (page.length === 0) break;
+      const ids = page.map(([id]) => id);
+      await this.setDeliveryTime(ids, "TIME", 1);
+      from = `(${ids.at(-1)}`;
+    }
+    if (!this.context.config.consumer_name) await client.eval(DELETE_IDLE_CONSUMER, 1, stream, group, consumer);
+  }
+
+  private readGroup(client: Redis, count: number, from: string, blockMs?: number): Promise<readonly RawEntry[]> {
+    const options = ["COUNT", count, ...(blockMs === undefined ? [] : ["BLOCK", blockMs])];
+    const args = ["GROUP", this.group, this.session.consumer, ...options, "STREAMS", this.stream, from];
+    return read(client, "xreadgroup", args);
+  }
+
+  private async readPending(count: number): Promise<Entry[]> {
+    const reply = await this.readGroup(this.client, count, this.pendingCursor!);
+    this.pendingCursor = reply.at(-1)?.[0].toString();
+    const deleted = reply.filter(([, fields]) => !fields).map(([id]) => id.toString());
+    this.onDeleted(deleted);
+    if (deleted.length > 0) await this.client.call("xack", [this.stream, this.group, ...deleted]);
+    return this.readers.toEntries(reply);
+  }
+
+  private isClaimDue(): boolean {
+    return this.claimCursor !== START || this.context.clock.monotonic() - this.claimedAt >= this.claimIntervalMs;
+  }
+
+  private async claim(count: number): Promise<Entry[]> {
+    const startedAt = this.context.clock.monotonic();
+    const minIdleMs = this.timeoutMs || RELEASED_IDLE_MS;
+    const args = [this.stream, this.group, this.session.consumer, minIdleMs, this.claimCursor, "COUNT", count];
+    // Redis 6.2 has no list of deleted ids and returns null entries instead.
+    type Reply = [cursor: Buffer, claimed: (RawEntry | null)[], deleted?: Buffer[]];
+    const [cursor, claimed, deleted = []] = (await this.client.callBuffer("xautoclaim", args)) as Reply;
+    if (this.claimCursor === START) this.claimedAt = startedAt;
+    this.claimCursor = cursor.toString();
+    this.onDeleted(deleted.map(String));
+    return this.readers.toEntries(claimed.filter((entry) => entry !== null)).filter(({ id }) => !this.held.has(id));
+  }
+
+  private async readNew(count: number): Promise<Entry[]> {
+    const { clients } = this.readers;
+    if (this.hasBacklog && clients.length > 1) {
+      const replies = await Promise.all(clients.map((client) => this.readGroup(client, count, ">")));
+      this.hasBacklog = replies.every((reply) => reply.length === count);
+      // Each reply is a contiguous range, but the server may have served the connections in any order.
+      const ranges = replies.filter((reply) => reply.length > 0).sort((a, b) => compareIds(a[0]![0], b[0]![0]));
+      return this.readers.toEntries(ranges.flat());
+    }
+    const blockMs = this.context.draining ? undefined : Math.min(this.readers.blockMs, this.claimIntervalMs);
+    const reply = await this.readGroup(clients[0]!, count, ">", blockMs);
+    this.hasBacklog = reply.length === count;
+    return this.readers.toEntries(reply);
+  }
+
+  /** JUSTID leaves the delivery count unchanged. XCLAIM removes deleted entries from the pending list. */
+  private async setDeliveryTime(ids: readonly string[], option: "IDLE" | "TIME", ms: number): Promise<void> {
+    const args = [this.stream, this.group, this.session.consumer, 0, ...ids, option, ms, "JUSTID"];
+    const existing = new Set((await this.client.call("xclaim", args)) as string[]);
+    this.onDeleted(ids.filter((id) => !existing.has(id)));
+  }
+
+  private onDeleted(ids: readonly string[]): void {
+    for (const id of ids) if (this.held.has(id)) this.lastCopies.add(id);
+    this.reportLost(ids.filter((id) => !this.held.has(id)));
+  }
+
+  private reportLost(ids: readonly string[]): void {
+    if (ids.length === 0) return;
+    this.session.lostTrimmed += ids.length;
+    const listed = ids.length > 10 ? `${ids[0]} to ${ids.at(-1)}` : ids.join(", ");
+    this.context.log.warn(
+      `${ids.length} entries of ${this.context.target} were trimmed or deleted before they were acknowledged and cannot be redelivered: ${listed}`,
+    );
+  }
+}
+
+function idsOf(entries: readonly Entry[]): string[] {
+  return entries.map(({ id }) => id);
+}
+
+function compareIds(a: Buffer, b: Buffer): number {
+  const rank = (id: Buffer) => String(id).replace(/\d+/g, (part) => part.padStart(20, "0"));
+  return rank(a) < rank(b) ? -1 : 1;
+}

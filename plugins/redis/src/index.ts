@@ -1,0 +1,46 @@
+import { API_VERSION, defineConnector, definePlugin, type Plugin } from "@mqb/sdk";
+import type { Redis } from "ioredis";
+import { close, connect } from "./client.ts";
+import { type Config, check, type RedisStreamsConfig, schema, streamOf } from "./config.ts";
+import { classify } from "./errors.ts";
+import { probe } from "./probe.ts";
+import { sink } from "./sink.ts";
+import { source } from "./source.ts";
+import { store } from "./store.ts";
+import { parseUrl } from "./url.ts";
+
+export type { RedisStreamsConfig };
+
+declare module "@mqb/core/plugin" {
+  interface EndpointConfigs {
+    redis_streams: RedisStreamsConfig;
+  }
+}
+
+/** The `redis_streams` endpoint and the `redis:` and `rediss:` state stores. */
+const plugin: Plugin = definePlugin({
+  name: "@mqb/redis",
+  apiVersion: API_VERSION,
+  ...defineConnector<Config, Redis>({
+    name: "redis_streams",
+    aliases: ["redis"],
+    description: "Redis Streams, with consumer groups",
+    schema,
+    nameField: "stream",
+    check,
+    uri: {
+      schemes: ["redis", "rediss", "redis_streams", "redis+unix", "valkey", "valkeys", "valkey+unix"],
+      driverParams: "url",
+      config: ({ scheme, body }) =>
+        /^\/*$/.test(body) ? {} : { url: `${scheme === "redis_streams" ? "redis" : scheme}:${body}` },
+    },
+    target: (config, context) => `Redis stream "${streamOf(config, context)}" at ${parseUrl(config.url).label}`,
+    client: { connect: (config, context) => connect(parseUrl(config.url), config, context), close },
+    classify,
+    source,
+    sink,
+    probe,
+  }),
+  stores: { redis: store, rediss: store },
+});
+export default plugin;

@@ -1,0 +1,49 @@
+import { type ConnectorContext, errors, type Poller, pollSource, type Source } from "@mqb/sdk";
+import type { Redis } from "ioredis";
+import { type Config, streamOf } from "./config.ts";
+import { type Entry, toMessage } from "./convert.ts";
+import { openGroup } from "./group.ts";
+import { Readers, read } from "./reader.ts";
+
+const POSITION_KEY = "redis position";
+
+export const source: Source<Config, Redis> = {
+  ...pollSource<Config, Redis, Entry>({
+    capabilities: ({ subscriber_mode }) => ({
+      redelivery: subscriber_mode ? "in-process" : "durable",
+      orderedCommit: false,
+      stableIds: true,
+      bounded: !subscriber_mode,
+    }),
+    hints: ({ subscriber_mode }) =>
+      subscriber_mode ? { durableSetting: "subscriber_mode: false", ephemeralSetting: "subscriber_mode: true" } : {},
+    open: (context) => (context.config.subscriber_mode ? openSubscriber(context) : openGroup(context)),
+    toMessage: (entry, { config, positions, target }) => toMessage(entry, target, config.source_metadata || positions),
+  }),
+  resume(written, id) {
+    if (id === undefined || written["subscriber_mode"] !== true) return written;
+    const reason = "a subscriber stores no position to resume from";
+    throw errors.INVALID_CONFIG({ target: "redis_streams", reason }, { hint: "remove subscriber_mode" });
+  },
+};
+
+/** Reads without a group. The position is an entry id rather than `$`, so that a reconnect skips nothing. */
+async function openSubscriber(context: ConnectorContext<Config, Redis>): Promise<Poller<Entry>> {
+  const { client, config, session } = context;
+  const stream = streamOf(config, context);
+  const [newest] = await client.xrevrange(stream, "+", "-", "COUNT", 1);
+  if (!session.has(POSITION_KEY)) session.set(POSITION_KEY, newest && !config.read_from_start ? newest[0] : "0-0");
+  const readers = await Readers.open(context, 1);
+  return {
+    intervalMs: 0,
+    async poll(max, signal) {
+      readers.interruptOn(signal);
+      const position = session.get(POSITION_KEY) as string;
+      const args = ["COUNT", readers.count(max), "BLOCK", readers.blockMs, "STREAMS", stream, position];
+      const entries = readers.toEntries(await read(readers.clients[0]!, "xread", args));
+      if (entries.length > 0) session.set(POSITION_KEY, entries.at(-1)!.id);
+      return entries;
+    },
+    close: () => readers.close(),
+  };
+}

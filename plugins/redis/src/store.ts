@@ -1,0 +1,197 @@
+import { randomBytes } from "node:crypto";
+import {
+  classifyError,
+  describeError,
+  errors,
+  once,
+  type StateEntry,
+  type StateStore,
+  type StateWrite,
+  type StoreContext,
+  type StoreDefinition,
+  type StoreOptions,
+  type WriteResult,
+} from "@mqb/sdk";
+import type { Redis } from "ioredis";
+import { close, connect, disconnect } from "./client.ts";
+import { classify } from "./errors.ts";
+import { probeWritable } from "./probe.ts";
+import { parseUrl, type RedisUrl } from "./url.ts";
+
+const TLS_PARAMS = ["ca_file", "cert_file", "key_file"];
+/** Limits how long one command blocks the server. */
+const KEYS_PER_COMMAND = 1000;
+/** A stored value is `mqb1:<version>:<expiresAt or nothing>:<bytes>`. */
+const HEADER = /^mqb1:([\w-]+):(\d*):/;
+const MAX_HEADER_BYTES = 64;
+const ANY_VERSION = "*";
+const ABSENT = "";
+
+/**
+ * ARGV is the caller's time, then the expected version, value and TTL of each key. Returns per key 1 if it was written,
+ * otherwise its current value or nil. Expiry follows the caller's clock; the TTL only frees the memory.
+ */
+const COMPARE_AND_SET = `
+local results = {}
+for i, key in ipairs(KEYS) do
+  local expected, value, ttl = ARGV[3 * i - 1], ARGV[3 * i], ARGV[3 * i + 1]
+  local current, version = false, '${ABSENT}'
+  if expected ~= '${ANY_VERSION}' then current = redis.call('GET', key) end
+  if current then
+    local stored, expiresAt = string.match(current, '^mqb1:([^:]+):(%d*):')
+    if stored and expiresAt ~= '' and tonumber(expiresAt) <= tonumber(ARGV[1]) then current = false else version = stored end
+  end
+  if expected == '${ANY_VERSION}' or expected == version then
+    if ttl == '' then redis.call('SET', key, value) else redis.call('SET', key, value, 'PX', ttl) end
+    results[i] = 1
+  else
+    results[i] = current
+  end
+end
+return results`;
+
+export const store: StoreDefinition = {
+  description: "Keys in Redis that several processes can share: redis://host[:port][/db][?prefix=…]",
+  durable: true,
+  async open(url, context, options) {
+    const opened = new RedisStore(parseStoreUrl(url), context, options);
+    const eviction = await opened.run(evictionRisk);
+    if (eviction) context.log.warn(`${eviction}; ${EVICTION_HINT}`);
+    return opened;
+  },
+  async probe(url, { baseDir }) {
+    let client: Redis | undefined;
+    let target = "Redis";
+    try {
+      const parsed = parseStoreUrl(url);
+      target = targetOf(parsed);
+      client = await connectStore(parsed, baseDir);
+      const eviction = await evictionRisk(client);
+      return [
+        { check: "reachable", ok: true, detail: `connected to ${target}` },
+        ...(await probeWritable(client)),
+        ...(eviction ? [{ check: "eviction", ok: false, detail: eviction, hint: EVICTION_HINT }] : []),
+      ];
+    } catch (cause) {
+      const error = classifyError(cause, target, classify, "CONNECT_FAILED");
+      return [{ check: "reachable", ok: false, detail: describeError(error), ...(error.hint && { hint: error.hint }) }];
+    } finally {
+      if (client) await close(client);
+    }
+  },
+};
+
+const EVICTION_HINT = "set maxmemory-policy to noeviction";
+const parseStoreUrl = (url: string): RedisUrl => parseUrl(url, ["prefix", ...TLS_PARAMS]);
+const targetOf = (url: RedisUrl): string => `the Redis store at ${url.label}`;
+
+function connectStore(url: RedisUrl, baseDir: string): Promise<Redis> {
+  const files = [...url.params].filter(([name]) => TLS_PARAMS.includes(name));
+  return connect(
+    url,
+    { tls: { ...Object.fromEntries(files), required: files.length > 0 } },
+    { baseDir, path: "store" },
+  );
+}
+
+async function evictionRisk(client: Redis): Promise<string | undefined> {
+  const info = (await client.info("memory").catch(() => undefined)) ?? "";
+  const policy = /^maxmemory_policy:(\S+)/m.exec(info)?.[1] ?? "noeviction";
+  if (policy === "noeviction" || /^maxmemory:0\b/m.test(info)) return undefined;
+  return `Redis may evict stored state when it is full, because its maxmemory-policy is ${policy}`;
+}
+
+class RedisStore implements StateStore {
+  private readonly url: RedisUrl;
+  private readonly context: StoreContext;
+  private readonly prefix: string;
+  private readonly versionPrefix = randomBytes(9).toString("base64url");
+  private writes = 0;
+  private connection: Promise<Redis> | undefined;
+  private closed = false;
+
+  constructor(url: RedisUrl, context: StoreContext, options: StoreOptions | undefined) {
+    this.url = url;
+    this.context = context;
+    const scope = options ? `${options.purpose}:${options.namespace.replace(/[%:]/g, encodeURIComponent)}` : "state";
+    this.prefix = url.params.get("prefix") ?? `mqb:${scope}:`;
+  }
+
+  getMany(keys: readonly string[]): Promise<(StateEntry | undefined)[]> {
+    return this.inChunks(keys, async (client, chunk) => {
+      const values = await client.mgetBuffer(chunk.map((key) => this.prefix + key));
+      const now = this.context.clock.now();
+      const entries = values.map((value, i) => (value ? this.decode(chunk[i]!, value) : undefined));
+      return entries.map((entry) => ((entry?.expiresAt ?? Infinity) > now ? entry : undefined));
+    });
+  }
+
+  putMany(writes: readonly StateWrite[]): Promise<WriteResult[]> {
+    return this.inChunks(writes, async (client, chunk) => {
+      const now = Math.floor(this.context.clock.now());
+      const versions = chunk.map(() => this.versionPrefix + (this.writes++).toString(36));
+      const args = chunk.flatMap(({ value, expectedVersion, expiresAt }, i) => {
+        const expiry = Number.isFinite(expiresAt) ? Math.min(Math.max(0, Math.ceil(expiresAt!)), 2 ** 53) : undefined;
+        return [
+          expectedVersion === undefined ? ANY_VERSION : (expectedVersion ?? ABSENT),
+          Buffer.concat([Buffer.from(`mqb1:${versions[i]}:${expiry ?? ""}:`), value]),
+          expiry === undefined ? "" : Math.max(1, expiry - now),
+        ];
+      });
+      const keys = chunk.map(({ key }) => this.prefix + key);
+      const reply = await client.callBuffer("eval", [COMPARE_AND_SET, keys.length, ...keys, now, ...args]);
+      return (reply as (1 | Buffer | null)[]).map((result, i): WriteResult => {
+        if (result === 1) return { type: "written", version: versions[i]! };
+        return result ? { type: "conflict", current: this.decode(chunk[i]!.key, result) } : { type: "conflict" };
+      });
+    });
+  }
+
+  async deleteMany(keys: readonly string[]): Promise<void> {
+    await this.inChunks(keys, async (client, chunk) => [await client.del(chunk.map((key) => this.prefix + key))]);
+  }
+
+  readonly close = once(async () => {
+    this.closed = true;
+    await this.connection?.then(close, () => {});
+  });
+
+  /** Runs commands on the connection. After a failure the next call reconnects, which also follows a failover. */
+  async run<T>(commands: (client: Redis) => Promise<T>): Promise<T> {
+    const target = targetOf(this.url);
+    if (this.closed) throw errors.CLOSED({ target });
+    const connection = (this.connection ??= connectStore(this.url, this.context.baseDir));
+    let client: Redis | undefined;
+    try {
+      client = await connection;
+      if (client.status !== "end") return await commands(client);
+    } catch (error) {
+      if (this.connection === connection) this.connection = undefined;
+      if (client) disconnect(client);
+      throw classifyError(error, target, classify, client ? "UNAVAILABLE" : "CONNECT_FAILED");
+    }
+    // The server closed the idle connection.
+    if (this.connection === connection) this.connection = undefined;
+    return this.run(commands);
+  }
+
+  private inChunks<T, R>(items: readonly T[], command: (client: Redis, chunk: T[]) => Promise<R[]>): Promise<R[]> {
+    return this.run(async (client) => {
+      const replies: Promise<R[]>[] = [];
+      for (let i = 0; i < items.length; i += KEYS_PER_COMMAND) {
+        replies.push(command(client, items.slice(i, i + KEYS_PER_COMMAND)));
+      }
+      return (await Promise.all(replies)).flat();
+    });
+  }
+
+  private decode(key: string, stored: Buffer): StateEntry {
+    const header = HEADER.exec(stored.toString("latin1", 0, MAX_HEADER_BYTES));
+    if (!header) {
+      const reason = `a key with the prefix "${this.prefix}" was not written by mqb`;
+      throw errors.UNAVAILABLE({ target: targetOf(this.url), reason }, { hint: "set another ?prefix= in the URL" });
+    }
+    const [{ length }, version = "", expiresAt] = header;
+    return { key, version, value: stored.subarray(length), ...(expiresAt && { expiresAt: Number(expiresAt) }) };
+  }
+}

@@ -1,0 +1,94 @@
+import { execFile } from "node:child_process";
+import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
+import { Message } from "@mqb/sdk";
+import { type Address, type EnvironmentFault, type TestTarget, testConnector } from "@mqb/testkit";
+import { describe, it } from "vitest";
+import plugin from "../src/index.ts";
+import { adminClient, SPARE_URL, uniqueName } from "./servers.ts";
+
+interface Target extends TestTarget {
+  readonly stream: string;
+}
+
+const admin = await adminClient(SPARE_URL);
+const { hostname: host, port } = new URL(SPARE_URL);
+const server = { host, port: Number(port) };
+
+async function services(...verbs: string[]): Promise<void> {
+  const script = fileURLToPath(new URL("../../../scripts/services", import.meta.url));
+  for (const verb of verbs) await promisify(execFile)(script, [verb, "redis-spare"]);
+}
+
+function target(input: object): Target {
+  const stream = uniqueName();
+  const via = (address: Address) => {
+    const common = { url: `redis://${address.host}:${address.port}`, stream };
+    return { input: { ...common, read_from_start: true, block_ms: 200, ...input }, output: common };
+  };
+  return { stream, via, ...via(server), cleanup: async () => void (await admin.del(stream)) };
+}
+
+function serverFault(name: string, side: "input" | "output", inject: string, repair: string): EnvironmentFault<Target> {
+  const run = (command: string) => admin.call(command.split(" ")[0]!, command.split(" ").slice(1));
+  return { name, side, inject: () => run(inject).then(() => () => run(repair)) };
+}
+
+function wrongType(side: "input" | "output"): EnvironmentFault<Target> {
+  return {
+    name: "WRONGTYPE",
+    side,
+    async inject({ stream }) {
+      await admin.multi().rename(stream, `${stream}:moved`).set(stream, "text").exec();
+      return () => admin.rename(`${stream}:moved`, stream);
+    },
+  };
+}
+
+describe("consumer group", () => {
+  const { input, output } = target({});
+  testConnector(
+    { describe, it },
+    {
+      plugin,
+      endpoint: "redis_streams",
+      config: { input, output },
+      fixture: {
+        fresh: async () => target({}),
+        server,
+        restart: () => services("restart"),
+        kill: () => services("kill", "up"),
+        reportsBacklog: true,
+        detectsDeadPeer: true,
+        waitTimeoutMs: 30_000,
+        rejectedMessage: () => new Message("invalid", new Map([["mqb.redis.extra_fields", "{"]])),
+        invalidConfigs: [
+          { name: "another scheme", side: "output", config: { url: "http://localhost" } },
+          { name: "a stream in the path", side: "input", config: { url: "redis://localhost/orders" } },
+          { name: "maxlen 0", side: "output", config: { url: SPARE_URL, maxlen: 0 } },
+        ],
+        environmentFaults: [
+          serverFault("OOM", "output", "CONFIG SET maxmemory 1", "CONFIG SET maxmemory 0"),
+          serverFault("READONLY", "output", "REPLICAOF 127.0.0.1 1", "REPLICAOF NO ONE"),
+          serverFault("READONLY", "input", "REPLICAOF 127.0.0.1 1", "REPLICAOF NO ONE"),
+          serverFault("NOPERM", "output", "ACL SETUSER default -xadd", "ACL SETUSER default +@all"),
+          serverFault("NOPERM", "input", "ACL SETUSER default -xreadgroup", "ACL SETUSER default +@all"),
+          wrongType("output"),
+          wrongType("input"),
+        ],
+      },
+    },
+  );
+});
+
+describe.each([
+  ["subscriber", { subscriber_mode: true }],
+  ["parallel readers", { reader_connections: 3, internal_buffer_size: 2 }],
+])("%s", (_name, options) => {
+  const { input, output } = target(options);
+  const fixture = { fresh: async () => target(options) };
+  testConnector(
+    { describe, it },
+    { plugin, endpoint: "redis_streams", config: { input, output }, fixture, subset: "smoke" },
+  );
+});
