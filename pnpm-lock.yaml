@@ -15,6 +15,9 @@ catalogs:
     '@changesets/cli':
       specifier: 2.31.1
       version: 2.31.1
+    '@cloudamqp/amqp-client':
+      specifier: 4.1.1
+      version: 4.1.1
     '@foxglove/wasm-zstd':
       specifier: 1.0.1
       version: 1.0.1
@@ -48,6 +51,9 @@ catalogs:
     '@types/ws':
       specifier: 8.18.2
       version: 8.18.2
+    amqplib:
+      specifier: 2.3.1
+      version: 2.3.1
     assemblyscript:
       specifier: 0.28.20
       version: 0.28.20
@@ -508,6 +514,40 @@ importers:
       '@mqb/expression':
         specifier: workspace:*
         version: link:../expression
+      '@mqb/file':
+        specifier: workspace:*
+        version: link:../file
+      '@mqb/standard':
+        specifier: workspace:*
+        version: link:../standard
+      '@mqb/testkit':
+        specifier: workspace:*
+        version: link:../../packages/testkit
+      yaml:
+        specifier: 'catalog:'
+        version: 2.9.1
+
+  plugins/amqp:
+    dependencies:
+      '@mqb/net':
+        specifier: workspace:*
+        version: link:../../packages/net
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../../packages/sdk
+      amqplib:
+        specifier: 'catalog:'
+        version: 2.3.1
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
+    devDependencies:
+      '@cloudamqp/amqp-client':
+        specifier: 'catalog:'
+        version: 4.1.1
+      '@mqb/core':
+        specifier: workspace:*
+        version: link:../../packages/core
       '@mqb/file':
         specifier: workspace:*
         version: link:../file
@@ -1497,6 +1537,10 @@ packages:
 
   '@changesets/write@0.4.0':
     resolution: {integrity: sha512-CdTLvIOPiCNuH71pyDu3rA+Q0n65cmAbXnwWH84rKGiFumFzkmHNT8KHTMEchcxN+Kl8I54xGUhJ7l3E7X396Q==}
+
+  '@cloudamqp/amqp-client@4.1.1':
+    resolution: {integrity: sha512-zbY31ErcOTnpbllb24gZ6PnteNCaFfpmxKAQErOtTJavwZSFXTBd+CLFkCno1IjGTR8r0hcsRH8XbsCcMhxkiQ==}
+    engines: {node: '>=18.0.0'}
 
   '@colors/colors@1.5.0':
     resolution: {integrity: sha512-ooWCrlZP11i8GImSjTHYHLkvFDP48nS4+204nGb1RiX/WXYHmJA2III9/e2DWVabCESdW7hBAEzHRqUn9OUVvQ==}
@@ -2712,6 +2756,10 @@ packages:
 
   ajv@8.20.0:
     resolution: {integrity: sha512-Thbli+OlOj+iMPYFBVBfJ3OmCAnaSyNn4M1vz9T6Gka5Jt9ba/HIR56joy65tY6kx/FCF5VXNB819Y7/GUrBGA==}
+
+  amqplib@2.3.1:
+    resolution: {integrity: sha512-0njHPLSE/xJUBeLWGgzniMuzTeyUt3o7WmAJobBlbSnvOTe9l5PxrlA+5iZW8spKteijDnkIZI81zAFV2Wzulw==}
+    engines: {node: '>=18'}
 
   ansi-colors@4.1.3:
     resolution: {integrity: sha512-/6w/C21Pm1A7aZitlI5Ni/2J6FFQN8i1Cvz3kHABAAbw93v/NlvKdVOqz7CCWz/3iv/JplRSEEZ83XION15ovw==}
@@ -4478,6 +4526,8 @@ snapshots:
       human-id: 4.2.2
       prettier: 2.8.8
 
+  '@cloudamqp/amqp-client@4.1.1': {}
+
   '@colors/colors@1.5.0':
     optional: true
 
@@ -5257,6 +5307,8 @@ snapshots:
       fast-uri: 3.1.9
       json-schema-traverse: 1.0.0
       require-from-string: 2.0.2
+
+  amqplib@2.3.1: {}
 
   ansi-colors@4.1.3: {}
 

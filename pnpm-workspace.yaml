@@ -22,6 +22,7 @@ catalog:
   "@arethetypeswrong/cli": 0.18.5
   "@biomejs/biome": 2.6.8
   "@changesets/cli": 2.31.1
+  "@cloudamqp/amqp-client": 4.1.1
   "@foxglove/wasm-zstd": 1.0.1
   "@gorules/zen-engine": 0.52.1
   "@noble/ciphers": 2.4.0
@@ -33,6 +34,7 @@ catalog:
   "@types/pg-copy-streams": 1.2.5
   "@types/node": 20.19.43
   "@types/ws": 8.18.2
+  amqplib: 2.3.1
   assemblyscript: 0.28.20
   autocannon: 9.0.0
   dependency-cruiser: 17.3.9

@@ -32,12 +32,6 @@ export const ENDPOINTS: Readonly<Record<string, EndpointStub>> = {
     fields:
       "queue_url topic_arn region endpoint_url access_key:secret secret_key:secret session_token:secret max_messages:int wait_time_seconds:int binary_payload_mode:flag",
   },
-  amqp: {
-    from: "@mqb/amqp",
-    sides: "both",
-    fields: `url! queue@template subscribe_mode:flag source_metadata:flag ${LOGIN} tls:tls exchange prefetch_count:int
-      no_persistence:flag no_declare_queue:flag delayed_ack:flag`,
-  },
   mqtt: {
     from: "@mqb/mqtt",
     sides: "both",

@@ -1,3 +1,4 @@
+import { amqpToAmqp } from "./amqp.ts";
 import { postgresCdcToFile, postgresCdcToKafka } from "./cdc.ts";
 import { fileToFile, fileToFileOnce } from "./file-to-file.ts";
 import { httpToKafka, kafkaToHttp } from "./http.ts";
@@ -13,6 +14,7 @@ export const pairs: readonly Pair[] = [
   ...[fileToKafka, kafkaToKafka, kafkaToKafkaOnce],
   ...[kafkaToNats, natsToKafka, natsToFile],
   redisToRedis,
+  amqpToAmqp,
   ...[httpToKafka, kafkaToHttp],
   ...[fileToPostgres, postgresQueueToFile, postgresToKafka, sqliteToSqlite],
   ...[postgresCdcToFile, postgresCdcToKafka, mysqlCdcToFile],

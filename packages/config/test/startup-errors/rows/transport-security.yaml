@@ -41,7 +41,6 @@
 - what: "tls.accept_invalid_certs: true on amqp"
   yaml: '{output: {amqp: {url: "amqps://localhost:5671", queue: q, tls: {required: true, accept_invalid_certs: true}}}}'
   warning: ["amqp", "tls.accept_invalid_certs", "ignored"]
-  needs: "@mqb/amqp"
 - what: "tls.accept_invalid_certs: true on a grpc client"
   yaml: '{output: {grpc: {url: "https://h:443", tls: {required: true, accept_invalid_certs: true}}}}'
   error: ["grpc", "tls.accept_invalid_certs"]

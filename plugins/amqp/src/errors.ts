@@ -1,0 +1,37 @@
+import { type Classifier, errors } from "@mqb/sdk";
+
+/** AMQP reply codes. */
+export const ACCESS_REFUSED = 403;
+export const NOT_FOUND = 404;
+const PRECONDITION_FAILED = 406;
+
+export function replyCode(error: unknown): unknown {
+  return (error as { code?: unknown } | undefined)?.code;
+}
+
+/** RabbitMQ closed the channel because a message exceeds `max_message_size`. */
+export function isTooLarge(error: unknown): boolean {
+  return replyCode(error) === PRECONDITION_FAILED && /message size \d+ is larger/.test(String(error));
+}
+
+/** RabbitMQ closed the channel because a message stayed unacknowledged for longer than `consumer_timeout`. */
+export function isAckTimeout(error: unknown): boolean {
+  return replyCode(error) === PRECONDITION_FAILED && /acknowledgement .*timed out/.test(String(error));
+}
+
+export const classify: Classifier = (error, target) => {
+  if (replyCode(error) === ACCESS_REFUSED) return "PERMISSION_DENIED";
+  if (replyCode(error) === NOT_FOUND) return "NOT_FOUND";
+  // amqplib reports handshake failures without a code.
+  const text = String(error);
+  if (/Handshake terminated by server: 403|SASL mechanism/.test(text)) return "AUTH_FAILED";
+  if (text.includes("Expected ConnectionOpenOk")) {
+    const reason = "the virtual host does not exist, or the user has no access to it";
+    return errors.PERMISSION_DENIED(
+      { target, reason },
+      { hint: "check the path of the URL, which is the virtual host" },
+    );
+  }
+  if (/IllegalOperationError|Channel ended/.test(text)) return "CONNECTION_LOST";
+  return undefined;
+};

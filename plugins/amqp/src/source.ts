@@ -1,0 +1,106 @@
+import { ACCEPTED, type ConnectorContext, errors, freshId, kindOf, type Message, pushSource } from "@mqb/sdk";
+import type { ConsumeMessage } from "amqplib";
+import type { Client } from "./client.ts";
+import type { Config } from "./config.ts";
+import { Encoder, type Publication, toMessage } from "./convert.ts";
+import { isAckTimeout } from "./errors.ts";
+import { Publisher } from "./publisher.ts";
+import { declareInput } from "./topology.ts";
+
+/** Has no `nack` handler: each requeue counts toward a quorum queue's delivery limit, which then drops the message. */
+export const source = pushSource<Config, Client, ConsumeMessage>({
+  capabilities: ({ subscribe_mode }) => ({
+    redelivery: subscribe_mode ? "in-process" : "durable",
+    orderedCommit: false,
+    replies: true,
+    bounded: !subscribe_mode,
+  }),
+  hints: ({ subscribe_mode }) =>
+    subscribe_mode ? { durableSetting: "subscribe_mode: false", ephemeralSetting: "subscribe_mode: true" } : {},
+  toMessage: (delivery, { config }) => toMessage(delivery, config.source_metadata),
+
+  async subscribe(context, inbox) {
+    const { client, config, target, log } = context;
+    const queue = await declareInput(context);
+    const channel = await client.connection.createChannel();
+    /** Delivery tags in ascending order. */
+    const unacked = new Set<number>();
+    let ackTimeout: Error | undefined;
+    channel.on("error", (error) => {
+      if (!isAckTimeout(error)) return inbox.fail(error);
+      // Consuming again during a sink outage would use up one delivery per timeout. Fail at the next ack instead.
+      ackTimeout = error;
+      log.warn(`${target} requeued ${unacked.size} messages after its consumer_timeout; they may be delivered twice`);
+    });
+    await channel.prefetch(config.prefetch_count);
+    const onDelivery = (delivery: ConsumeMessage | null): void => {
+      if (delivery) {
+        unacked.add(delivery.fields.deliveryTag);
+        inbox.push(delivery);
+      } else {
+        inbox.fail(errors.UNAVAILABLE({ target, reason: "the broker canceled the consumer" }));
+      }
+    };
+    const consumerTag = config.subscribe_mode ? `mq-bridge_sub_${freshId()}` : "mq-bridge_amqp_consumer";
+    await channel.consume(queue, onDelivery, { consumerTag });
+
+    async function isEmpty(): Promise<boolean> {
+      const { messageCount, consumerCount } = await channel.checkQueue(queue);
+      // A quorum queue that does not respond in time is reported with neither messages nor consumers.
+      return messageCount === 0 && consumerCount > 0;
+    }
+
+    return {
+      capacity: config.prefetch_count,
+      backlog: async () => (await channel.checkQueue(queue)).messageCount + unacked.size,
+      // Deliveries that were in transit during the first query arrive before the response to the second.
+      isDrained: async () => (await isEmpty()) && (await isEmpty()),
+      reply: replier(context),
+      ack(deliveries) {
+        if (ackTimeout) throw ackTimeout;
+        for (const { fields } of deliveries) unacked.delete(fields.deliveryTag);
+        const [oldest = Infinity] = unacked;
+        let cumulative: ConsumeMessage | undefined;
+        for (const delivery of deliveries) {
+          const tag = delivery.fields.deliveryTag;
+          if (tag > oldest) channel.ack(delivery);
+          else if (tag > (cumulative?.fields.deliveryTag ?? 0)) cumulative = delivery;
+        }
+        if (cumulative) channel.ack(cumulative, true);
+      },
+      // Closing only the connection could overtake acks that amqplib has not written yet.
+      close: () => channel.close(),
+    };
+  },
+});
+
+/** Returns the reply handler. The replies of one commit are published together, on one channel. */
+function replier({ client, target, log }: ConnectorContext<Config, Client>) {
+  const encoder = new Encoder({ mandatory: true }, client.username, log);
+  const publisher = new Publisher(client, "", target, (queue) => {
+    log.warn(`discarded a reply because its queue ${JSON.stringify(queue)} does not exist`);
+    return ACCEPTED;
+  });
+  let pending: { readonly replies: Publication[]; readonly sent: Promise<void> } | undefined;
+
+  async function publish(replies: readonly Publication[]): Promise<void> {
+    await Promise.resolve();
+    pending = undefined;
+    for (const outcome of await publisher.publish(replies)) {
+      if (outcome.type !== "failed") continue;
+      if (kindOf(outcome.error, "connection") !== "permanent") throw outcome.error;
+      // Redelivering the request would only produce the same reply.
+      log.error("discarded a reply that the broker does not accept", { error: outcome.error });
+    }
+  }
+
+  return ({ properties }: ConsumeMessage, message: Message): Promise<void> | undefined => {
+    if (!properties.replyTo) return undefined;
+    const correlationId = message.metadata.get("correlation_id") ?? properties.correlationId;
+    const reply = message.with({ metadata: { reply_to: undefined, correlation_id: correlationId } });
+    const replies = pending?.replies ?? [];
+    replies.push(encoder.encode(reply, properties.replyTo));
+    pending ??= { replies, sent: publish(replies) };
+    return pending.sent;
+  };
+}

@@ -1,0 +1,117 @@
+import { type ClientContext, errors, freshId, type ProbeContext, type ProbeResult, type Side } from "@mqb/sdk";
+import type { Channel, Replies } from "amqplib";
+import type { Client } from "./client.ts";
+import { type Config, isTemplate, parseUrl } from "./config.ts";
+import { ACCESS_REFUSED, NOT_FOUND, replyCode } from "./errors.ts";
+
+type Context = ClientContext<Config, Client> & { readonly route: string };
+
+/** The names that an endpoint uses, with defaults applied. */
+export function namesOf(config: Config, route: string): { queue: string; exchange: string; routingKey: string } {
+  const queue = config.queue ?? route;
+  if (!config.subscribe_mode) return { queue, exchange: config.exchange, routingKey: config.routing_key ?? queue };
+  return { queue, exchange: config.exchange || queue, routingKey: config.routing_key ?? "" };
+}
+
+export function describeTarget(config: Config, { route, side }: { route: string; side?: Side }): string {
+  const { queue, exchange, routingKey } = namesOf(config, route);
+  const url = parseUrl(config.url);
+  const usesExchange = config.subscribe_mode || (exchange !== "" && side !== "input");
+  const name = usesExchange ? `exchange "${exchange}"` : `queue "${side === "input" ? queue : routingKey}"`;
+  return url ? `${name} at ${url.protocol}//${url.host}${url.pathname}` : name;
+}
+
+/** Uses a temporary channel, because the broker closes a channel after a failed operation. */
+async function withChannel<T>({ connection }: Client, use: (channel: Channel) => Promise<T>): Promise<T> {
+  const channel = await connection.createChannel();
+  // The operation rejects with the same error.
+  channel.on("error", () => {});
+  const result = await use(channel);
+  await channel.close();
+  return result;
+}
+
+/** Existing queues and exchanges are never redeclared, which would fail unless all of their arguments match. */
+async function isMissing(client: Client, check: (channel: Channel) => Promise<unknown>): Promise<boolean> {
+  try {
+    await withChannel(client, check);
+    return false;
+  } catch (error) {
+    // A user may be allowed to publish or consume, but not to inspect.
+    if (replyCode(error) !== NOT_FOUND && replyCode(error) !== ACCESS_REFUSED) throw error;
+    return replyCode(error) === NOT_FOUND;
+  }
+}
+
+async function ensureQueue({ client, config, target }: Context, queue: string): Promise<void> {
+  if (!(await isMissing(client, (channel) => channel.checkQueue(queue)))) return;
+  if (config.no_declare_queue) throw errors.NOT_FOUND({ target, reason: "no_declare_queue is set" });
+  await withChannel(client, (channel) => channel.assertQueue(queue, { durable: !config.no_persistence }));
+}
+
+/** Resolves with whether the exchange was created. */
+async function ensureExchange({ client, config, target }: Context, exchange: string): Promise<boolean> {
+  if (!(await isMissing(client, (channel) => channel.checkExchange(exchange)))) return false;
+  if (config.no_declare_queue) throw errors.NOT_FOUND({ target, reason: "no_declare_queue is set" });
+  const type = config.subscribe_mode && config.routing_key == null ? "fanout" : "topic";
+  await withChannel(client, (channel) => channel.assertExchange(exchange, type, { durable: !config.no_persistence }));
+  return true;
+}
+
+/** Creates what an input needs, and returns the queue to consume. */
+export async function declareInput(context: Context): Promise<string> {
+  const { client, config } = context;
+  const { queue, exchange, routingKey } = namesOf(config, context.route);
+  if (config.subscribe_mode) {
+    await ensureExchange(context, exchange);
+    const temporary = `mq-bridge-${queue.slice(0, 64)}-${freshId()}`;
+    await withChannel(client, async (channel) => {
+      await channel.assertQueue(temporary, { durable: false, exclusive: true, autoDelete: true });
+      await channel.bindQueue(temporary, exchange, routingKey);
+    });
+    return temporary;
+  }
+  await ensureQueue(context, queue);
+  if (exchange && !config.no_declare_queue) {
+    await ensureExchange(context, exchange);
+    await withChannel(client, (channel) => channel.bindQueue(queue, exchange, routingKey));
+  }
+  return queue;
+}
+
+/** Whether an output addresses one queue by its name, and not by a routing key or template. */
+function namesQueue(config: Config): boolean {
+  return !config.subscribe_mode && config.routing_key == null && !isTemplate(config.queue);
+}
+
+/** Creates what an output needs. The bindings of an existing exchange are left to its consumers. */
+export async function declareOutput(context: Context): Promise<void> {
+  const { queue, exchange } = namesOf(context.config, context.route);
+  if (exchange && !(await ensureExchange(context, exchange))) return;
+  if (!namesQueue(context.config)) return;
+  await ensureQueue(context, queue);
+  if (exchange) await withChannel(context.client, (channel) => channel.bindQueue(queue, exchange, queue));
+}
+
+export async function probe({ client, config, route, side }: Context & ProbeContext): Promise<ProbeResult[]> {
+  const { queue, exchange } = namesOf(config, route);
+  const missing = (name: string): ProbeResult =>
+    config.no_declare_queue
+      ? { check: "exists", ok: false, detail: `${name} does not exist`, hint: "create it, or remove no_declare_queue" }
+      : { check: "exists", ok: true, detail: `${name} does not exist and will be created` };
+  const results: ProbeResult[] = [];
+  if (exchange) {
+    const name = `exchange "${exchange}"`;
+    const absent = await isMissing(client, (channel) => channel.checkExchange(exchange));
+    results.push(absent ? missing(name) : { check: "exists", ok: true, detail: `${name} exists` });
+  }
+  if (side === "input" ? !config.subscribe_mode : !exchange && namesQueue(config)) {
+    let state: Replies.AssertQueue | undefined;
+    const absent = await isMissing(client, async (channel) => (state = await channel.checkQueue(queue)));
+    const counts = state && `has ${state.messageCount} ready messages and ${state.consumerCount} consumers`;
+    const detail = `queue "${queue}" ${counts ?? "cannot be inspected by this user"}`;
+    const identity = describeTarget(config, { route, side: "input" });
+    results.push({ ...(absent ? missing(`queue "${queue}"`) : { check: "exists", ok: true, detail }), identity });
+  }
+  return results;
+}
