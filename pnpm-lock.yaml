@@ -1222,6 +1222,9 @@ importers:
 
   tests/chaos:
     dependencies:
+      '@cloudamqp/amqp-client':
+        specifier: 'catalog:'
+        version: 4.1.1
       '@mqb/core':
         specifier: workspace:*
         version: link:../../packages/core

@@ -178,7 +178,9 @@ function unmask<T>(value: T): T {
   if (typeof value === "string") return /^<[A-Z0-9]+>$/.test(value) ? expect.any(String) : value;
   if (Array.isArray(value)) return value.map(unmask) as T;
   if (!value || Object.getPrototypeOf(value) !== Object.prototype) return value;
-  const entries = Object.entries(value).filter(([key, one]) => key !== "headers" || Object.keys(one as object).length > 0);
+  const entries = Object.entries(value).filter(
+    ([key, one]) => key !== "headers" || Object.keys(one as object).length > 0,
+  );
   return Object.fromEntries(entries.map(([key, one]) => [key, unmask(one)])) as T;
 }
 
