@@ -53,6 +53,7 @@ catalog:
   publint: 0.3.25
   pg: 8.23.1
   pg-copy-streams: 7.0.0
+  mqtt: 5.16.0
   msgpackr: 2.1.4
   mysql2: 3.24.6
   nats: 2.29.3

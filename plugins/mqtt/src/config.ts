@@ -1,0 +1,145 @@
+import { createHash, randomUUID } from "node:crypto";
+import { type Address, checkTls, tlsSchema } from "@mqb/net";
+import { type CheckContext, type Diagnostic, errors, field, integer, type ProbeContext } from "@mqb/sdk";
+import * as z from "zod";
+import { filterProblem, stringProblem, topicProblem } from "./topic.ts";
+
+const MAX_UINT16 = 0xffff;
+/** The largest packet that the protocol can encode. */
+export const MAX_PACKET_BYTES = 268_435_455;
+
+export const schema = z.strictObject({
+  url: z.string().meta({
+    description: "The broker: `mqtt://` or `tcp://` (port 1883), or `mqtts://` or `ssl://` for TLS (port 8883).",
+    examples: ["mqtt://localhost:1883"],
+  }),
+  topic: z.string().nullish().meta({
+    description:
+      "Input: a topic filter, which may contain `+` and `#` or start with `$share/GROUP/`. Output: a topic or a template. Default: the route name.",
+    "x-mqb-template": true,
+  }),
+  username: z.string().nullish().meta({ description: "The user name. Overrides the one in `url`." }),
+  password: z.string().nullish().meta({ description: "The password. Overrides the one in `url`.", secret: true }),
+  tls: tlsSchema.nullish().meta({ description: "TLS settings." }),
+  client_id: z.string().min(1).nullish().meta({
+    description:
+      "Identifies the session; must be unique on the broker. Default: `mq-bridge-ROUTE` for an input, `mq-bridge-ROUTE-out` for an output, and a random id with `clean_session`.",
+  }),
+  protocol: field(z.enum(["v5", "v3"]), "v5", { description: "MQTT 5 or MQTT 3.1.1." }),
+  qos: field(integer(0, 255), 1, { description: "Quality of service: 0, 1 or 2. Other values act as 1." }),
+  clean_session: field(z.boolean(), false, {
+    description: "Discard the session on disconnect. Messages published while the route is offline are not received.",
+    "x-mqb-side": "input",
+  }),
+  session_expiry_interval: integer(0, 0xffff_ffff).nullish().meta({
+    description:
+      "MQTT 5: seconds for which the broker keeps the session and its messages after a disconnect. Default: 3600, or 0 with `clean_session`.",
+  }),
+  keep_alive_seconds: field(integer(0, MAX_UINT16), 20, { description: "The ping interval; 0 disables pings." }),
+  queue_capacity: field(integer(1), 100, {
+    description: "The number of received messages to buffer, and the default of `max_inflight`.",
+  }),
+  max_inflight: integer(1, MAX_UINT16).nullish().meta({
+    description:
+      "The maximum number of unacknowledged messages. With MQTT 3.1.1 the broker sets this limit for an input. Default: `queue_capacity`.",
+  }),
+  delayed_ack: field(z.boolean(), false, {
+    description: "Acknowledge on receipt instead of after the output. A crash then loses the buffered messages.",
+    "x-mqb-side": "input",
+  }),
+  source_metadata: field(z.boolean(), false, {
+    description: "Copy the `mqb.src.mqtt_*` metadata, such as the topic, to `mqb.mqtt.*`, which outputs write.",
+    "x-mqb-side": "input",
+  }),
+  retain: field(z.union([z.boolean(), z.literal("preserve")]), false, {
+    description: "Publish retained messages. `preserve` copies the flag of a message from an MQTT input.",
+    "x-mqb-side": "output",
+  }),
+  max_packet_size: integer(1, MAX_PACKET_BYTES).nullish().meta({
+    description: "Reject messages whose packet has more bytes. Default: the limit that an MQTT 5 broker announces.",
+    "x-mqb-side": "output",
+  }),
+});
+
+/** The configuration of the `mqtt` endpoint. */
+export type MqttConfig = z.input<typeof schema>;
+export type Config = z.output<typeof schema>;
+
+interface Broker extends Address {
+  readonly secure: boolean;
+  readonly username: string | undefined;
+  readonly password: string | undefined;
+}
+
+/** Returns the address and credentials, or `undefined` if the URL is invalid. */
+export function brokerOf(config: Config): Broker | undefined {
+  try {
+    const url = new URL(config.url.includes("://") ? config.url : `mqtt://${config.url}`);
+    const tlsScheme = url.protocol === "mqtts:" || url.protocol === "ssl:";
+    if (!tlsScheme && url.protocol !== "mqtt:" && url.protocol !== "tcp:") return undefined;
+    if (!/^[^,]+$/.test(url.hostname) || url.pathname.length > 1 || url.search || url.hash) return undefined;
+    const secure = tlsScheme || config.tls?.required === true;
+    return {
+      host: url.hostname.replace(/^\[|\]$/g, ""),
+      port: Number(url.port || (secure ? 8883 : 1883)),
+      secure,
+      username: config.username ?? (decodeURIComponent(url.username) || undefined),
+      password: config.password ?? (decodeURIComponent(url.password) || undefined),
+    };
+  } catch {
+    return undefined;
+  }
+}
+
+export function qosOf({ qos }: Config): 0 | 1 | 2 {
+  return qos === 0 || qos === 2 ? qos : 1;
+}
+
+export function topicOf(config: Config, context: Pick<ProbeContext, "route">): string {
+  return config.topic ?? context.route;
+}
+
+export function maxInflight(config: Config): number {
+  return config.max_inflight ?? Math.min(config.queue_capacity, MAX_UINT16);
+}
+
+/** Returns the setting that makes the broker discard the session on disconnect, if any. */
+export function ephemeralSetting(config: Config): string | undefined {
+  if (config.clean_session) return "clean_session: true";
+  return config.protocol === "v5" && config.session_expiry_interval === 0 ? "session_expiry_interval: 0" : undefined;
+}
+
+function randomClientId(): string {
+  return `mq-bridge-${randomUUID()}`;
+}
+
+export function clientIdOf(config: Config, { route, side, path }: ProbeContext): string {
+  if (config.client_id) return config.client_id;
+  if (config.clean_session) return randomClientId();
+  const id = `mq-bridge-${route.replace(/[^\p{L}\p{N}]/gu, "-")}${side === "output" ? "-out" : ""}`;
+  // A broker disconnects a client when another one connects with its id, so nested endpoints need their own.
+  return path === side ? id : `${id}-${createHash("sha256").update(path).digest("hex").slice(0, 8)}`;
+}
+
+export function check(config: Config, context: CheckContext): Diagnostic[] {
+  const diagnostics = [...checkTls(config.tls, ["tls"], "client")];
+  const report = (level: Diagnostic["level"], name: keyof Config, message: string, hint: string): void => {
+    diagnostics.push({ level, path: [name], code: errors.INVALID_CONFIG.code, message, hint });
+  };
+  const broker = brokerOf(config);
+  if (!broker) report("error", "url", "invalid MQTT URL", "use mqtt://host:port or mqtts://host:port, without a path");
+  if (broker?.password !== undefined && broker.username === undefined)
+    report("error", "password", "a password requires a user name", "set username");
+  const topic = topicOf(config, context);
+  const isTemplate = context.side === "output" && topic.includes("${");
+  const problem = context.side === "input" ? filterProblem(topic) : isTemplate ? undefined : topicProblem(topic);
+  if (problem) report("error", "topic", `invalid topic: ${problem}`, "use a topic such as sensors/1/temperature");
+  const idProblem = stringProblem(config.client_id ?? "");
+  if (idProblem) report("error", "client_id", `invalid client_id: ${idProblem}`, "use letters, digits and hyphens");
+  if (config.qos > 2) report("warning", "qos", `qos ${config.qos} acts as 1`, "use 0, 1 or 2");
+  if (config.protocol === "v3" && typeof config.session_expiry_interval === "number") {
+    const message = "session_expiry_interval has no effect with MQTT 3.1.1";
+    report("warning", "session_expiry_interval", message, "remove it, or use protocol: v5");
+  }
+  return diagnostics;
+}

@@ -1,0 +1,110 @@
+import { type ConnectorContext, errors, kindOf, type Message, type OpenContext, pushSource } from "@mqb/sdk";
+import type { IPublishPacket } from "mqtt";
+import { Client } from "./client.ts";
+import { type Config, ephemeralSetting, maxInflight, qosOf, topicOf } from "./config.ts";
+import { CORRELATION_DATA, CORRELATION_ID, packetSize, REPLY_TO, toContent, toMessage } from "./convert.ts";
+import { filterPattern, topicProblem } from "./topic.ts";
+
+type Context = ConnectorContext<Config, Client>;
+
+const SUBSCRIBED = "mqtt subscribed";
+
+export const source = pushSource<Config, Client, IPublishPacket>({
+  capabilities: (config) => ({
+    redelivery: defersAcks(config) ? (ephemeralSetting(config) ? "in-process" : "durable") : "none",
+    replies: true,
+  }),
+  hints: (config) => ({
+    durableSetting: config.qos === 0 ? "qos: 1" : config.delayed_ack ? "delayed_ack: false" : "clean_session: false",
+    ephemeralSetting: config.qos === 0 ? "qos: 0" : ephemeralSetting(config),
+  }),
+  toMessage: (packet, { config }) => toMessage(packet, config),
+  async subscribe(context, inbox) {
+    const { client, config, session, log, target } = context;
+    const filter = topicOf(config, context);
+    const checkTopic = staleSubscriptionCheck(filter, context);
+    const deferred = defersAcks(config);
+    /** The unacknowledged messages in order of receipt, and whether each was committed. */
+    const unacked = new Map<IPublishPacket, boolean>();
+
+    if (session.has(SUBSCRIBED) && !client.sessionPresent && !ephemeralSetting(config))
+      log.warn(`the broker no longer has the session for ${target}; messages queued in it may be lost`);
+    await client.subscribe(filter, qosOf(config), (packet) => {
+      checkTopic(packet.topic);
+      if (!deferred) client.ack(packet);
+      else if (packet.qos > 0) unacked.set(packet, false);
+      inbox.push(packet);
+    });
+    session.set(SUBSCRIBED, true);
+
+    // MQTT requires acks in order of receipt (section 4.6), so those after a nacked message wait for its redelivery.
+    const ack = (packets: readonly IPublishPacket[]): void => {
+      for (const packet of packets) if (unacked.has(packet)) unacked.set(packet, true);
+      for (const [packet, committed] of unacked) {
+        if (!committed) break;
+        client.ack(packet);
+        unacked.delete(packet);
+      }
+    };
+    return {
+      ...(deferred && { ack }),
+      reply: (request, message) => reply(toMessage(request, config), message, context),
+      // The receive maximum applies neither to QoS 0 messages nor to MQTT 3.1.1.
+      flow: {
+        pause: () => client.pause(),
+        resume: () => client.resume(),
+        maxMessages: Math.max(config.queue_capacity, maxInflight(config)),
+      },
+      capacity: maxInflight(config),
+      details: () => ({ client_id: client.mqtt.options.clientId }),
+      close: () => client.pause(),
+    };
+  },
+});
+
+/** Creates the session and its subscription without consuming, so that the broker queues messages from now on. */
+export async function pin(config: Config, context: OpenContext & { readonly target: string }): Promise<void> {
+  if (config.qos === 0 || ephemeralSetting(config)) return;
+  const client = await Client.connect(config, { ...context, fail: () => {} });
+  try {
+    await client.subscribe(topicOf(config, context), qosOf(config), () => {});
+  } finally {
+    client.destroy();
+  }
+}
+
+function defersAcks(config: Config): boolean {
+  return config.qos !== 0 && !config.delayed_ack;
+}
+
+/** A session keeps the subscriptions of earlier configurations. Their messages are delivered, with one warning. */
+function staleSubscriptionCheck(filter: string, { client, log }: Context): (topic: string) => void {
+  let pattern = client.sessionPresent ? filterPattern(filter) : undefined;
+  return (topic) => {
+    if (!pattern || pattern.test(topic)) return;
+    pattern = undefined;
+    log.warn(
+      `received a message on "${topic}", which does not match "${filter}": the session of client ` +
+        `"${client.mqtt.options.clientId}" has an earlier subscription; use another client_id to start a new session`,
+    );
+  };
+}
+
+async function reply(request: Message, response: Message, { client, config, log, target }: Context): Promise<void> {
+  const topic = request.metadata.get(REPLY_TO);
+  if (topic === undefined) return;
+  try {
+    const problem = topic.startsWith("$") ? "it is a reserved topic" : topicProblem(topic);
+    if (problem) throw errors.REJECTED({ target, reason: `invalid response topic: ${problem}` });
+    const metadata = [CORRELATION_ID, CORRELATION_DATA].map((name) => [name, request.metadata.get(name)] as const);
+    const content = toContent(response.with({ metadata }), config, target);
+    if (packetSize(topic, content) > client.maxPacketBytes) throw errors.MESSAGE_TOO_LARGE({ target });
+    const [outcome] = await client.publish([{ ...content, topic, qos: 1, retain: false, dynamicTopic: true }]);
+    if (outcome?.type === "failed") throw outcome.error as Error;
+  } catch (error) {
+    // The requester chooses the topic. Failing the source would let one request block the route permanently.
+    const denied = (error as { code?: unknown }).code === errors.PERMISSION_DENIED.code;
+    if (!denied && kindOf(error, "connection") !== "permanent") throw error;
+    log.error(`cannot send the reply to ${JSON.stringify(topic.slice(0, 200))}`, { error });
+  }
+}
