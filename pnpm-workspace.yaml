@@ -54,6 +54,7 @@ catalog:
   pg: 8.23.1
   pg-copy-streams: 7.0.0
   mqtt: 5.16.0
+  mqtt-packet: 9.0.2
   msgpackr: 2.1.4
   mysql2: 3.24.6
   nats: 2.29.3

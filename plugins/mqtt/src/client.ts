@@ -1,3 +1,4 @@
+import { randomUUID } from "node:crypto";
 import { connect as connectTcp, isIP } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { readTls, tlsFailure } from "@mqb/net";
@@ -216,11 +217,12 @@ export class Client {
 }
 
 function sessionOptions(config: Config, context: ConnectContext): IClientOptions {
+  const clientId = clientIdOf(config, context);
   // A resumed session remembers unfinished QoS 2 packet ids, and the broker would discard a new message that reuses one.
-  const clean = config.clean_session || (context.side === "output" && qosOf(config) === 2);
+  const clean = !clientId || config.clean_session || (context.side === "output" && qosOf(config) === 2);
   const sessionExpiryInterval = config.session_expiry_interval ?? (clean ? 0 : DEFAULT_SESSION_EXPIRY_SECONDS);
   return {
-    clientId: clientIdOf(config, context),
+    clientId: clientId ?? `mq-bridge-${randomUUID()}`,
     clean,
     keepalive: config.keep_alive_seconds,
     protocolVersion: config.protocol === "v5" ? 5 : 4,

@@ -1,10 +1,12 @@
-import { createHash, randomUUID } from "node:crypto";
+import { createHash } from "node:crypto";
 import { type Address, checkTls, tlsSchema } from "@mqb/net";
 import { type CheckContext, type Diagnostic, errors, field, integer, type ProbeContext } from "@mqb/sdk";
 import * as z from "zod";
 import { filterProblem, stringProblem, topicProblem } from "./topic.ts";
 
 const MAX_UINT16 = 0xffff;
+/** Every `mqb copy` has this route name, so the name alone must not identify a session. */
+const COPY_ROUTE = "copy";
 /** The largest packet that the protocol can encode. */
 export const MAX_PACKET_BYTES = 268_435_455;
 
@@ -109,16 +111,16 @@ export function ephemeralSetting(config: Config): string | undefined {
   return config.protocol === "v5" && config.session_expiry_interval === 0 ? "session_expiry_interval: 0" : undefined;
 }
 
-function randomClientId(): string {
-  return `mq-bridge-${randomUUID()}`;
-}
-
-export function clientIdOf(config: Config, { route, side, path }: ProbeContext): string {
+/** Returns the client id, or `undefined` if the client has no identity across connections. */
+export function clientIdOf(config: Config, context: ProbeContext): string | undefined {
+  const { route, side, path } = context;
   if (config.client_id) return config.client_id;
-  if (config.clean_session) return randomClientId();
+  if (config.clean_session || (route === COPY_ROUTE && side === "output")) return undefined;
   const id = `mq-bridge-${route.replace(/[^\p{L}\p{N}]/gu, "-")}${side === "output" ? "-out" : ""}`;
+  if (path === side && route !== COPY_ROUTE) return id;
   // A broker disconnects a client when another one connects with its id, so nested endpoints need their own.
-  return path === side ? id : `${id}-${createHash("sha256").update(path).digest("hex").slice(0, 8)}`;
+  const identity = route === COPY_ROUTE ? `${path} ${topicOf(config, context)}` : path;
+  return `${id}-${createHash("sha256").update(identity).digest("hex").slice(0, 8)}`;
 }
 
 export function check(config: Config, context: CheckContext): Diagnostic[] {
@@ -136,6 +138,10 @@ export function check(config: Config, context: CheckContext): Diagnostic[] {
   if (problem) report("error", "topic", `invalid topic: ${problem}`, "use a topic such as sensors/1/temperature");
   const idProblem = stringProblem(config.client_id ?? "");
   if (idProblem) report("error", "client_id", `invalid client_id: ${idProblem}`, "use letters, digits and hyphens");
+  if (topic.startsWith("$share/") && context.side === "input" && !config.client_id && !config.clean_session) {
+    const message = "replicas of this route have the same default client id and would disconnect each other";
+    report("warning", "topic", message, "set a different client_id for each member of the shared subscription");
+  }
   if (config.qos > 2) report("warning", "qos", `qos ${config.qos} acts as 1`, "use 0, 1 or 2");
   if (config.protocol === "v3" && typeof config.session_expiry_interval === "number") {
     const message = "session_expiry_interval has no effect with MQTT 3.1.1";

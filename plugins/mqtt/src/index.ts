@@ -1,5 +1,5 @@
 import { formatAddress } from "@mqb/net";
-import { API_VERSION, defineConnector, definePlugin, type EndpointDefinition, type ProbeContext } from "@mqb/sdk";
+import { API_VERSION, defineConnector, definePlugin, type EndpointDefinition, type Plugin, type ProbeContext } from "@mqb/sdk";
 import { Client } from "./client.ts";
 import { brokerOf, type Config, check, type MqttConfig, schema, topicOf } from "./config.ts";
 import { classify } from "./errors.ts";
@@ -46,4 +46,6 @@ const mqtt: EndpointDefinition<Config> = {
     endpoint.probe!({ ...config, client_id: null, clean_session: true, session_expiry_interval: 0 }, context),
 };
 
-export default definePlugin({ name: "@mqb/mqtt", apiVersion: API_VERSION, endpoints: { mqtt }, schemes });
+/** The `mqtt` endpoint. */
+const plugin: Plugin = definePlugin({ name: "@mqb/mqtt", apiVersion: API_VERSION, endpoints: { mqtt }, schemes });
+export default plugin;

@@ -11,7 +11,7 @@ const SUBSCRIBED = "mqtt subscribed";
 
 export const source = pushSource<Config, Client, IPublishPacket>({
   capabilities: (config) => ({
-    redelivery: defersAcks(config) ? (ephemeralSetting(config) ? "in-process" : "durable") : "none",
+    redelivery: defersAcks(config) && !ephemeralSetting(config) ? "durable" : "in-process",
     replies: true,
   }),
   hints: (config) => ({
