@@ -66,7 +66,10 @@ const spare = {
       `listener ${means.ports["main"]} 127.0.0.1`,
     ]),
   ready,
-  env: (means) => ({ MQB_TEST_MQTT_SPARE_URL: `mqtt://127.0.0.1:${means.ports["main"]}` }),
+  env: (means) => ({
+    MQB_TEST_MQTT_SPARE_URL: `mqtt://127.0.0.1:${means.ports["main"]}`,
+    MQB_TEST_MQTT_BIN: join(means.prefix, "bin"),
+  }),
 };
 
 export default [main, spare];

@@ -1,5 +1,12 @@
 import { formatAddress } from "@mqb/net";
-import { API_VERSION, defineConnector, definePlugin, type EndpointDefinition, type Plugin, type ProbeContext } from "@mqb/sdk";
+import {
+  API_VERSION,
+  defineConnector,
+  definePlugin,
+  type EndpointDefinition,
+  type Plugin,
+  type ProbeContext,
+} from "@mqb/sdk";
 import { Client } from "./client.ts";
 import { brokerOf, type Config, check, type MqttConfig, schema, topicOf } from "./config.ts";
 import { classify } from "./errors.ts";

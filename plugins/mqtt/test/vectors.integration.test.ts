@@ -114,7 +114,9 @@ async function publish(client: MqttClient, { topic, payload, qos = 1, retain = f
 function describePacket({ topic, qos, retain, payload, properties = {} }: IPublishPacket): unknown {
   const { userProperties = {}, responseTopic, correlationData } = properties;
   const pairs = Object.entries(userProperties).flatMap(([name, values]) =>
-    [values].flat().map((value) => [name, MASKS[name] ?? value.replace(/^(?!0190aaaa|f{32})[0-9a-f]{32}$/, "<HEX-UUID7>")]),
+    [values]
+      .flat()
+      .map((value) => [name, MASKS[name] ?? value.replace(/^(?!0190aaaa|f{32})[0-9a-f]{32}$/, "<HEX-UUID7>")]),
   );
   const correlation = correlationData && { b64: correlationData.toString("base64") };
   const user = pairs.map((pair) => pair.join("=")).sort();

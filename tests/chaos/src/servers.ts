@@ -90,7 +90,7 @@ export async function proxyTo(target: Address, { defer }: World, options: FaultP
 }
 
 async function portsOf(name: string): Promise<Record<string, number>> {
-  const file = new URL(`services.d/${name}.mjs`, SCRIPTS);
+  const file = new URL(`services.d/${name.replace(/-spare$/, "")}.mjs`, SCRIPTS);
   const module = (await import(file.href)) as { readonly default: ServerDefinition | readonly ServerDefinition[] };
   const definition = [module.default].flat().find((one) => one.name === name);
   const ports: Record<string, number> = {};

@@ -32,12 +32,6 @@ export const ENDPOINTS: Readonly<Record<string, EndpointStub>> = {
     fields:
       "queue_url topic_arn region endpoint_url access_key:secret secret_key:secret session_token:secret max_messages:int wait_time_seconds:int binary_payload_mode:flag",
   },
-  mqtt: {
-    from: "@mqb/mqtt",
-    sides: "both",
-    fields: `url! topic@template ${LOGIN} tls:tls client_id queue_capacity:int max_inflight:int qos:int clean_session:flag
-      keep_alive_seconds:int protocol:v5|v3 session_expiry_interval:int delayed_ack:flag`,
-  },
   zeromq: {
     from: "@mqb/zeromq",
     marks: { url: { listens: { when: "bind" } } },

@@ -3,6 +3,7 @@ import { postgresCdcToFile, postgresCdcToKafka } from "./cdc.ts";
 import { fileToFile, fileToFileOnce } from "./file-to-file.ts";
 import { httpToKafka, kafkaToHttp } from "./http.ts";
 import { fileToKafka, kafkaToKafka, kafkaToKafkaOnce } from "./kafka.ts";
+import { mqttPairs } from "./mqtt.ts";
 import { mysqlCdcToFile } from "./mysql-cdc.ts";
 import { kafkaToNats, natsToFile, natsToKafka } from "./nats.ts";
 import type { Pair } from "./pair.ts";
@@ -15,6 +16,7 @@ export const pairs: readonly Pair[] = [
   ...[kafkaToNats, natsToKafka, natsToFile],
   redisToRedis,
   amqpToAmqp,
+  ...mqttPairs,
   ...[httpToKafka, kafkaToHttp],
   ...[fileToPostgres, postgresQueueToFile, postgresToKafka, sqliteToSqlite],
   ...[postgresCdcToFile, postgresCdcToKafka, mysqlCdcToFile],

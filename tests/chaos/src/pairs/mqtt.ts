@@ -43,7 +43,7 @@ function mqttToFile(name: string, qos: 1 | 2): Pair {
         },
         sink,
         faults: { source, servers: [server] },
-        order: "total",
+        order: "all",
         mayDouble: true,
       };
     },
