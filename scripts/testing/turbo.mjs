@@ -10,7 +10,7 @@ import { resultsFile } from "./results.mjs";
 /** @import { WorkspacePackage } from "../workspace.mjs" */
 
 /** Packages tested at the same time. Each runs several test files at once (vitest.config.ts). */
-const UNIT_CONCURRENCY = 2;
+const UNIT_CONCURRENCY = 3;
 /** Higher, because integration tests spend much of their time waiting for servers. */
 const INTEGRATION_CONCURRENCY = 4;
 

@@ -35,7 +35,7 @@ const config = (store: string): string => `routes:
       middlewares: [{ delay: { delay_ms: 3 } }]
 `;
 
-it.each(["file:keys", "sled://keys?durable=true"])(
+it.each(["file:keys", ...(process.env["MQB_TEST_NIGHTLY"] ? ["sled://keys?durable=true"] : [])])(
   "keeps every key of what is known to have arrived when it is killed at any moment: %s",
   async (store) => {
     folder.write("config.yml", config(store));

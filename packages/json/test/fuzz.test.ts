@@ -7,7 +7,7 @@ test("finding, parsing, writing and splicing agree with JSON.parse on random doc
   // Both kinds must be well represented.
   expect(malformed).toBeGreaterThan(800);
   expect(malformed).toBeLessThan(4800);
-}, 60_000);
+});
 
 test("the fields of a whole batch are those that the walk over each of its documents finds", () => {
   const { documents, malformed, tight, plain } = fuzzBatches(4000, 20_261_130);
@@ -15,4 +15,4 @@ test("the fields of a whole batch are those that the walk over each of its docum
   expect(malformed).toBeLessThan(documents / 2);
   expect(tight).toBeGreaterThan(documents / 10);
   expect(plain).toBeGreaterThan(500);
-}, 60_000);
+});

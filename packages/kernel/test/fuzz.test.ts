@@ -12,5 +12,5 @@ describe("both twins", () => {
     expect(Math.min(text.texts, text.refused)).toBeGreaterThan(30);
     expect(Math.min(rows.rows, rows.refused)).toBeGreaterThan(60);
     expect(Math.min(field.found, field.odd)).toBeGreaterThan(10);
-  }, 60_000);
+  });
 });

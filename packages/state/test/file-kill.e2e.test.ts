@@ -6,6 +6,7 @@ import { openFile } from "../src/file/store.ts";
 
 const WRITER = fileURLToPath(new URL("counting-writer.ts", import.meta.url));
 const WORKSPACE = fileURLToPath(new URL("../../..", import.meta.url));
+const ROUNDS = process.env["MQB_TEST_NIGHTLY"] ? 16 : 4;
 const writer = (path: string, name: string) =>
   runProcess({ args: ["--conditions=@mqb/source", "--import", "tsx", WRITER, path, name], cwd: WORKSPACE });
 
@@ -23,7 +24,7 @@ async function stored(path: string, name: string): Promise<{ number: number; fil
 it("keeps every write that has resolved, whole, when its process is killed at any moment", async () => {
   await using dir = await TempDir.make();
   const path = dir.file("state.json");
-  for (let round = 0; round < 8; round++) {
+  for (let round = 0; round < ROUNDS; round++) {
     await using child = writer(path, "one");
     await child.line(/^\d+$/);
     await child.killSomewhere(200);
@@ -39,7 +40,7 @@ it("lets two processes share a file, and the one goes on when the other is kille
   const path = dir.file("state.json");
   await using survivor = writer(path, "survivor");
   await survivor.line(/^1$/);
-  for (let round = 0; round < 4; round++) {
+  for (let round = 0; round < ROUNDS / 2; round++) {
     await using child = writer(path, "killed");
     await child.line(/^\d+$/);
     await child.killSomewhere(200);

@@ -34,7 +34,7 @@ const FAULTS: Faults = {
 
 describe("the suite of connectors finds", () => {
   for (const [name, broken] of Object.entries(FAULTS)) {
-    it(`one that ${name}`, { timeout: 20_000 }, async () => {
+    it(`one that ${name}`, async () => {
       const runner = new CapturedRunner();
       register(runner, broken);
       const names = runner.named(broken.scenario);

@@ -84,7 +84,7 @@ testConnector(
 
 describe("the suite of connectors finds, over a bad connection,", () => {
   for (const [name, { scenario, fault, fixture: more }] of Object.entries({ ...wireFaults, ...networkFaults })) {
-    it(`one that ${name}`, { timeout: 20_000 }, async () => {
+    it(`one that ${name}`, async () => {
       const captured = new CapturedRunner();
       const tested = { plugin: wirePlugin(fault), endpoint: "wire", config: sides };
       testConnector(captured, { ...tested, fixture: fixture({ waitTimeoutMs: 500, ...more }) });

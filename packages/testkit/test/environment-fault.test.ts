@@ -50,7 +50,7 @@ function run(side: Side, behavior: Behavior, waitTimeoutMs = 10_000): Promise<un
   return runner.failure(runner.named(`environment fault at the ${side}`)[0]!);
 }
 
-describe("the environment fault scenario", { timeout: 30_000 }, () => {
+describe("the environment fault scenario", () => {
   it.each(["input", "output"] as const)("passes an %s that reports a connection error", async (side) => {
     expect(await run(side, { onUse: "connection" })).toBeUndefined();
   });

@@ -22,7 +22,7 @@ test("6,000 random expressions give what the original's engine gives, errors inc
   const errors = answers.filter((answer) => "error" in answer).length;
   expect(errors).toBeGreaterThan(300);
   expect(errors).toBeLessThan(2000);
-}, 60_000);
+});
 
 test("unary tests hold for the same values", async () => {
   const values = [5, 1, 7, 101, "a", "abc", null, true];

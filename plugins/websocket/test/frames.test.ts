@@ -31,7 +31,7 @@ describe("frames of a batch", () => {
     await publisher.close();
   });
 
-  it("stand whole beside the driver's own frames", { timeout: 30_000 }, async () => {
+  it("stand whole beside the driver's own frames", async () => {
     await using hub = await Hub.start();
     const publisher = await openOutput({ url: hub.url }, fakeContext<Clock>({}));
     const server = await hub.first();

@@ -26,7 +26,7 @@ describe("a client that sends too much", () => {
     await consumer.close();
   });
 
-  it("is not read from while the queue is full, and loses nothing", { timeout: 30_000 }, async () => {
+  it("is not read from while the queue is full, and loses nothing", async () => {
     const { consumer, url } = await listening({ routed_queue_capacity: 10 });
     const client = await Talker.connect(url);
     const count = 10_000;
@@ -46,7 +46,7 @@ describe("a client that sends too much", () => {
     await consumer.close();
   });
 
-  it("is not read from while it does not read its answers", { timeout: 30_000 }, async () => {
+  it("is not read from while it does not read its answers", async () => {
     const { consumer, url } = await listening();
     const client = await Talker.connect(url);
     client.socket.pause();

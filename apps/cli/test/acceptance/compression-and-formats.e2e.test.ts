@@ -8,20 +8,21 @@ const folder = folderPerTest();
 
 const MAGIC: Readonly<Record<string, string>> = { none: "", gzip: "1f8b", zstd: "28b52ffd", lz4: "04224d18" };
 const FORMATS = ["normal", "json", "text", "raw"];
+/** Every codec and every format once; the nightly tier runs all combinations. */
+const PAIRS = Object.keys(MAGIC).flatMap((codec, i) =>
+  FORMATS.filter((_, j) => i === j || process.env["MQB_TEST_NIGHTLY"]).map((format) => [codec, format] as const),
+);
 
 describe("every row survives a file", () => {
-  it.each(Object.keys(MAGIC).flatMap((codec) => FORMATS.map((format) => [codec, format] as const)))(
-    "with the compression %s in the format %s",
-    async (codec, format) => {
-      const rows = jsonRows(300);
-      folder.write("in.jsonl", asText(rows));
-      const stored = `stored?format=${format}&compression=${codec}`;
-      expect((await folder.mqb(["copy", "in.jsonl?format=raw", `file:${stored}`, "--drain"])).stderr).toBe("");
-      expect(readFileSync(join(folder.path, "stored")).toString("hex").startsWith(MAGIC[codec]!)).toBe(true);
-      expect((await folder.mqb(["copy", `file:${stored}`, "file:out?format=raw", "--drain"])).stderr).toBe("");
-      expect(linesOf(folder.path, "out")).toEqual(rows);
-    },
-  );
+  it.each(PAIRS)("with the compression %s in the format %s", async (codec, format) => {
+    const rows = jsonRows(300);
+    folder.write("in.jsonl", asText(rows));
+    const stored = `stored?format=${format}&compression=${codec}`;
+    expect((await folder.mqb(["copy", "in.jsonl?format=raw", `file:${stored}`, "--drain"])).stderr).toBe("");
+    expect(readFileSync(join(folder.path, "stored")).toString("hex").startsWith(MAGIC[codec]!)).toBe(true);
+    expect((await folder.mqb(["copy", `file:${stored}`, "file:out?format=raw", "--drain"])).stderr).toBe("");
+    expect(linesOf(folder.path, "out")).toEqual(rows);
+  });
 
   it.each([
     [".gz", "1f8b"],

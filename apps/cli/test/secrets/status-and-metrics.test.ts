@@ -74,7 +74,7 @@ it("neither the status nor the metrics of routes that fail hold a part of a secr
     await done;
   }
   expect(leaks(text)).toEqual([]);
-}, 60_000);
+});
 
 function fetched(url: string): Promise<string> {
   return new Promise((resolve, reject) => {

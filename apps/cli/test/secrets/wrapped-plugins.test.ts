@@ -12,8 +12,6 @@ const scratch = scratchFolder();
 afterAll(() => scratch.remove());
 afterEach(() => vi.unstubAllEnvs());
 
-const LONG = { timeout: 60_000 };
-
 type Side = "input" | "output";
 
 /** Every secret that these endpoints have: passwords, tokens, keys, logins in URLs and in SASL. */
@@ -94,23 +92,18 @@ async function said(argv: readonly string[], cwd: string): Promise<string> {
 }
 
 describe.each(ENDS)("an end of %s as %s that quotes its secrets", (name, side) => {
-  it.each(FAILS_ON[side].map((place, turn) => [place, turn] as const))(
-    "when it fails: %s",
-    LONG,
-    async (place, turn) => {
-      vi.stubEnv("WRAPPED_FAILS", place);
-      for (const secret of some(turn)) {
-        const text = await said(["run", "--drain", "--no-metrics"], folderWith(name, side, secret));
-        // It has come to that point: what the failure is about is told.
-        if (place !== "status") expect(text).toContain(`a failing ${place}`);
-        expect(leaks(text), JSON.stringify(secret)).toEqual([]);
-      }
-    },
-  );
+  it.each(FAILS_ON[side].map((place, turn) => [place, turn] as const))("when it fails: %s", async (place, turn) => {
+    vi.stubEnv("WRAPPED_FAILS", place);
+    for (const secret of some(turn)) {
+      const text = await said(["run", "--drain", "--no-metrics"], folderWith(name, side, secret));
+      // It has come to that point: what the failure is about is told.
+      if (place !== "status") expect(text).toContain(`a failing ${place}`);
+      expect(leaks(text), JSON.stringify(secret)).toEqual([]);
+    }
+  });
 
   it.each(COMMANDS.map((command, turn) => [command.join(" "), command, turn] as const))(
     "in `%s`",
-    LONG,
     async (_, command, turn) => {
       vi.stubEnv("WRAPPED_FAILS", "probe");
       for (const secret of some(turn)) {

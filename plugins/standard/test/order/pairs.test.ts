@@ -70,15 +70,11 @@ describe("a message passes a list from the bottom up", () => {
   });
 
   for (const side of SIDES) {
-    it.each(on(side))(
-      `on an ${side}: %s with every other one, above and below it`,
-      { timeout: 30_000 },
-      async (name) => {
-        for (const other of on(side)) {
-          if (other !== name) expect(await orders[side]([name, other]), `[${name}, ${other}]`).toEqual([other, name]);
-        }
-      },
-    );
+    it.each(on(side))(`on an ${side}: %s with every other one, above and below it`, async (name) => {
+      for (const other of on(side)) {
+        if (other !== name) expect(await orders[side]([name, other]), `[${name}, ${other}]`).toEqual([other, name]);
+      }
+    });
   }
 
   it.each(SIDES)("on an %s: three of them", async (side) => {

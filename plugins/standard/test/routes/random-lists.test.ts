@@ -184,25 +184,21 @@ const group = ({ metadata }: Message) => metadata.get("g");
 describe("random lists, faults and stops: every message has a fate that can be told, and the counts add up", () => {
   const RUNS = Number(process.env["MQB_TEST_RANDOM_RUNS"] ?? 100);
   const PER_TEST = 20;
-  it.each(Array.from({ length: RUNS / PER_TEST }, (_, i) => i * PER_TEST))(
-    "seeds from %d",
-    { timeout: 60_000 },
-    async (first) => {
-      for (let seed = first; seed < first + PER_TEST; seed++) {
-        const { config, sent, result, sink, dead, refused, violations, left, clock } = await run(seed);
-        const told = `seed ${seed}: ${JSON.stringify(config)}`;
-        const { received, inFlight, ...endings } = result.accounting;
-        const ended = Object.values(endings).reduce((sum, one) => sum + one, 0);
-        expect({ inFlight, ended }, told).toEqual({ inFlight: 0, ended: received });
-        const arrived = new Set([...sink.messages, ...dead.messages, ...left].flatMap(members));
-        const lists = [...config.input.middlewares, ...config.output.middlewares];
-        const lost = sent.filter((one, n) => !arrived.has(n) && !refused.has(n) && !takenOut(one, sent, lists));
-        expect(
-          lost.map((one) => one.text()),
-          told,
-        ).toEqual([]);
-        expect([violations, clock.pending], told).toEqual([[], 0]);
-      }
-    },
-  );
+  it.each(Array.from({ length: RUNS / PER_TEST }, (_, i) => i * PER_TEST))("seeds from %d", async (first) => {
+    for (let seed = first; seed < first + PER_TEST; seed++) {
+      const { config, sent, result, sink, dead, refused, violations, left, clock } = await run(seed);
+      const told = `seed ${seed}: ${JSON.stringify(config)}`;
+      const { received, inFlight, ...endings } = result.accounting;
+      const ended = Object.values(endings).reduce((sum, one) => sum + one, 0);
+      expect({ inFlight, ended }, told).toEqual({ inFlight: 0, ended: received });
+      const arrived = new Set([...sink.messages, ...dead.messages, ...left].flatMap(members));
+      const lists = [...config.input.middlewares, ...config.output.middlewares];
+      const lost = sent.filter((one, n) => !arrived.has(n) && !refused.has(n) && !takenOut(one, sent, lists));
+      expect(
+        lost.map((one) => one.text()),
+        told,
+      ).toEqual([]);
+      expect([violations, clock.pending], told).toEqual([[], 0]);
+    }
+  });
 });
