@@ -4,6 +4,18 @@ import { FORMAT_NAMES, type FormatName } from "./format.ts";
 
 export const MAX_FIELD_BYTES = 16 * 1024 * 1024;
 
+/** Apart from UTF-8, only single-byte encodings: the parser relies on ASCII separators and on byte offsets. */
+export const CSV_ENCODINGS = [
+  "utf-8",
+  "latin1",
+  "iso-8859-1",
+  "iso-8859-2",
+  "iso-8859-15",
+  "windows-1250",
+  "windows-1251",
+  "windows-1252",
+] as const;
+
 /** The `csv` block of `file` and `object_store`. */
 export const csvConfig = z
   .strictObject({
@@ -45,18 +57,30 @@ export const csvConfig = z
           "Column names. Source: instead of the header's; needed without a header. Sink: exactly these columns, in this order.",
         examples: [["id", "name"]],
       }),
-    nested: z.enum(["flatten", "json"]).default("flatten").meta({
+    null: z
+      .string()
+      .regex(/^[ -~]{0,16}$/, { error: "it must have at most 16 printable ASCII characters" })
+      .nullish()
+      .meta({
+        description:
+          "The unquoted cell that represents null; a string with the same text is quoted. A sink writes an empty cell by default. A source reads every cell as a string unless this is set, for example to an empty string.",
+        examples: ["", "\\N", "null"],
+      }),
+    encoding: z.enum(CSV_ENCODINGS).nullish().meta({
       description:
-        "Sink: a nested object becomes one `parent.child` column per leaf, or its JSON text in one cell. Arrays are always JSON text.",
+        "Source: the character encoding. With `utf-8`, invalid bytes fail the route. If unset, the file is read as UTF-8 and invalid bytes become U+FFFD, with a warning that names the line.",
+    }),
+    nested: z.enum(["flatten", "json"]).nullish().meta({
+      description:
+        "Sink: a nested object becomes one `parent.child` column per leaf, or JSON text in one cell. If unset, objects are flattened unless their keys vary within the first batch. Arrays are always JSON text.",
     }),
     on_mismatch: z.enum(["warn", "fail"]).nullish().meta({
       description:
-        "Sink: a record whose keys differ from the columns is written with what fits and warned about once, or refused for good.",
-      default: "warn",
+        "Sink: what happens to a record whose keys differ from the columns. `warn` omits extra fields, and logs and counts the record; `fail` rejects it. If unset, missing fields are null, and a field without a column stops the output, so that the record stays at the source.",
     }),
     on_ragged: z.enum(["warn", "fail"]).nullish().meta({
       description:
-        "Source: a row with too few or too many fields is read as far as it goes and warned about once, or ends the route with its line and offset.",
+        "Source: a row with too few or too many fields is padded or truncated, logged and counted, or fails the route with its line and offset.",
       default: "warn",
     }),
     max_field_bytes: z
@@ -70,7 +94,7 @@ export const csvConfig = z
   })
   .meta({
     description:
-      "How CSV is written; used with `format: csv` only. Every value is read as text. A sink writes null as `null`, an empty text as nothing.",
+      "How CSV is written; used with `format: csv` only.",
   });
 
 export type CsvConfig = z.input<typeof csvConfig>;

@@ -12,8 +12,10 @@ export interface CsvSettings {
   readonly header: boolean;
   /** Empty = from the header or the first record. */
   readonly columns: readonly string[];
-  readonly nested: "flatten" | "json";
-  readonly onMismatch: "warn" | "fail";
+  readonly nullMarker: string | undefined;
+  readonly encoding: NonNullable<CsvConfig["encoding"]> | undefined;
+  readonly nested: "flatten" | "json" | undefined;
+  readonly onMismatch: "warn" | "fail" | undefined;
   readonly onRagged: "warn" | "fail";
   readonly maxFieldBytes: number;
 }
@@ -48,8 +50,10 @@ export function csvSettings(csv: CsvConfig | undefined): CsvSettings {
     escape: csv?.escape == null ? undefined : byteOf("csv.escape", csv.escape),
     header: csv?.header ?? true,
     columns: csv?.columns ?? [],
-    nested: csv?.nested ?? "flatten",
-    onMismatch: csv?.on_mismatch ?? "warn",
+    nullMarker: csv?.null ?? undefined,
+    encoding: csv?.encoding ?? undefined,
+    nested: csv?.nested ?? undefined,
+    onMismatch: csv?.on_mismatch ?? undefined,
     onRagged: csv?.on_ragged ?? "warn",
     maxFieldBytes: csv?.max_field_bytes ?? MAX_FIELD_BYTES,
   };
@@ -110,6 +114,10 @@ export function checkCsv(csv: CsvConfig | undefined, delimiter: string | null | 
     });
   }
 
+  const reserved = [quote, ...(bytes ?? []), ...(csv?.separator === "auto" ? Buffer.from(",;|") : [separator])];
+  if (Buffer.from(csv?.null ?? "").some((one) => reserved.includes(one)))
+    refuse("null", "csv.null contains the separator, the quote or a byte of the delimiter");
+
   const columns = csv?.columns ?? [];
   const seen = new Set<string>();
   const twice = columns.find((name) => seen.size === seen.add(name).size);
@@ -138,6 +146,8 @@ export function checkCsv(csv: CsvConfig | undefined, delimiter: string | null | 
         "csv.escape is for sources only",
         "a sink quotes by doubling; a reader of it needs no csv.escape",
       );
+    if (csv?.encoding != null && csv.encoding !== "utf-8")
+      refuse("encoding", "csv.encoding is for sources only", "a sink always writes UTF-8");
     if (csv?.on_ragged === "warn") unused("on_ragged", "sources");
     if (csv?.max_field_bytes !== undefined && csv.max_field_bytes !== MAX_FIELD_BYTES)
       unused("max_field_bytes", "sources");

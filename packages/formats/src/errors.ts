@@ -39,6 +39,16 @@ export const formatErrors = defineErrors("MQB_FORMATS", {
     message: (p) => `${at(p)}${inLine(p.line)}: the row has ${p.fields} fields, the header ${p.columns}`,
     hint: "correct the row, check csv.separator, or read such rows with csv.on_ragged: warn",
   }),
+  INVALID_UTF8: errorRow<Place & { line: number | undefined }>({
+    kind: "permanent",
+    message: (p) => `${at(p)}${inLine(p.line)}: the line is not valid UTF-8`,
+    hint: "set csv.encoding to the encoding of the file, for example windows-1252",
+  }),
+  BARE_CR: errorRow<Place>({
+    kind: "permanent",
+    message: (p) => `${p.source}: the header ends with a carriage return that no line feed follows`,
+    hint: 'set delimiter: "\\r", or delimiter=0x0d in a URI',
+  }),
   COMPRESSED: errorRow<{ source: string; codec: string }>({
     kind: "config",
     message: (p) => `${p.source} holds ${p.codec} data, but no compression is set`,
@@ -55,7 +65,7 @@ export const formatErrors = defineErrors("MQB_FORMATS", {
     hint: "install @mqb/encryption",
   }),
   HEADER_UNREADABLE: errorRow<{ source: string; reason: string }>({
-    kind: "retryable",
+    kind: "connection",
     message: (p) => `the CSV header of ${p.source} cannot be read: ${p.reason}`,
     hint: "rows are appended only below a header that is known",
   }),
@@ -88,9 +98,18 @@ export const formatErrors = defineErrors("MQB_FORMATS", {
     kind: "permanent",
     message: (p) => `the payload has the key "${p.key}", which is not a column (on_mismatch: fail)`,
   }),
+  CSV_NEW_COLUMN: errorRow<{ key: string; columns: readonly string[] }>({
+    kind: "connection",
+    message: (p) => `the CSV output has no column for the field ${some([p.key])} (columns: ${some(p.columns)})`,
+    hint: "write a new file with csv.nested: json or csv.columns, or set csv.on_mismatch to warn (omit the field) or fail (reject the record)",
+  }),
+  CSV_COLUMN_NAME: errorRow<Record<string, never>>({
+    kind: "config",
+    message: () => "a name in csv.columns contains the separator, the delimiter or a line break, and csv.quote is none",
+  }),
   CSV_NEEDS_QUOTE: errorRow<{ what: string }>({
     kind: "permanent",
-    message: (p) => `${p.what} holds the separator, the delimiter or a line break, and csv.quote is none`,
+    message: (p) => `${p.what} contains the separator, the delimiter or a line break, or equals csv.null, and csv.quote is none`,
     hint: "set csv.quote, or another csv.separator",
   }),
   LONE_SURROGATE: errorRow<{ what: string }>({

@@ -29,7 +29,7 @@ export type {
 export { createDecoder } from "./decode/index.ts";
 export { describeDelimiter, parseDelimiter } from "./delimiter.ts";
 export { CsvEncoder, type CsvEncoderOptions, type CsvTarget, type EncodedRows } from "./encode/csv.ts";
-export type { EncodedBatch, RecordEncoder, Refused } from "./encode/encoder.ts";
+export type { EncodedBatch, OnLoss, RecordEncoder, Refused } from "./encode/encoder.ts";
 export { createEncoder } from "./encode/index.ts";
 export { payloadsOf } from "./encode/payloads.ts";
 export type { Foreign } from "./envelope/parse.ts";

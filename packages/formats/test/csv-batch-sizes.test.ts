@@ -7,11 +7,11 @@ const RECORDS = ['{"id":1,"a":"x"}', '{"id":2,"b":"y"}', '{"id":3,"a":"z","b":"w
 
 /** The file that batches of one size make, what was told of, and which records were refused. */
 function write(size: number, onMismatch: "warn" | "fail") {
-  const told: unknown[] = [];
+  let told = 0;
   const encoder = new CsvEncoder({
     csv: csvSettings({ on_mismatch: onMismatch }),
     delimiter: Buffer.from("\n"),
-    onMismatch: (mismatch) => told.push(mismatch),
+    onLoss: (kind, count) => void (told += kind === "dropped_fields" ? count : 0),
   });
   let target: CsvTarget = { columns: undefined, empty: true };
   let text = "";
@@ -23,12 +23,12 @@ function write(size: number, onMismatch: "warn" | "fail") {
     refused.push(...encoded.refused.map(({ index }) => from + index));
     target = { columns: encoded.columns ?? target.columns, empty: false };
   }
-  return { text, refused, told: told.length };
+  return { text, refused, told };
 }
 
 describe.each([1, 2, 100])("CSV of records with other fields, in batches of %i", (size) => {
   it("is the same file as in any other, and says that something did not fit", () => {
-    expect(write(size, "warn")).toEqual({ text: "id,a\n1,x\n2,\n3,z\n", refused: [], told: 1 });
+    expect(write(size, "warn")).toEqual({ text: "id,a\n1,x\n2,\n3,z\n", refused: [], told: 2 });
   });
 
   it("has the same records refused when that is asked for", () => {

@@ -41,7 +41,7 @@ describe("CSV rows", () => {
     expect(csv('a\n"he said \\"hi\\""\n', { csv: { escape: "\\" } })).toEqual(['{"a":"he said \\"hi\\""}']);
   });
 
-  it("with too few or too many fields are told of once per kind", () => {
+  it("with too few or too many fields are reported", () => {
     const told: string[] = [];
     const rows = csv("a;b\n1\n2\n3;4;5\n", { csv: { separator: ";" }, onRagged: ({ kind }) => told.push(kind) });
     expect(rows).toEqual(['{"a":"1","b":""}', '{"a":"2","b":""}', '{"a":"3","b":"4"}']);

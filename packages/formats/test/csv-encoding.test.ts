@@ -7,7 +7,7 @@ const LF = Buffer.from("\n");
 const NEW: CsvTarget = { columns: undefined, empty: true };
 
 function encode(objects: readonly unknown[], csv: CsvConfig = {}, target: CsvTarget = NEW, told: unknown[] = []) {
-  const encoder = new CsvEncoder({ csv: csvSettings(csv), delimiter: LF, onMismatch: (key) => told.push(key) });
+  const encoder = new CsvEncoder({ csv: csvSettings(csv), delimiter: LF, onLoss: (kind, count) => told.push([kind, count]) });
   const result = encoder.encode(
     batchOf(objects.map((one) => new Message(typeof one === "string" ? one : JSON.stringify(one)))),
     target,
@@ -38,7 +38,8 @@ describe("CSV rows", () => {
     ["a header with another separator", [{ id: 1, name: "x" }], {}, ["id;name"]],
     ["columns as configured", [{ x: 1 }], { columns: ["a", "b"] }, ["a", "b"]],
     ["no quote", [{ x: "", y: { z: 1 } }], { quote: "none" }, ["a"]],
-  ])("never drop everything that a record holds: %s", (_, objects, csv, columns) => {
+  ])("never drop everything that a record holds: %s", (_, objects, options, columns) => {
+    const csv: CsvConfig = { ...options, on_mismatch: "warn" };
     const target = { columns, empty: false };
     expect(encode(objects, csv, target)).toMatchObject({ text: "", refused: [[0, "MQB_FORMATS_CSV_NO_COLUMN"]] });
     const kept = { [columns[0]!]: "" };
@@ -80,10 +81,10 @@ describe("CSV rows", () => {
     expect(encode([object], { nested: "json" }).text).toBe('o,arr\n"{""x"":1,""y"":{""z"":""q""}}","[1,""a,b""]"\n');
   });
 
-  it("of records with other keys are written with what fits, and told of once", () => {
+  it("of records with other keys omit the extra fields and are reported with on_mismatch: warn", () => {
     const told: unknown[] = [];
-    expect(encode([{ a: 1, b: 2 }, { a: 3 }, { b: 4, c: 5 }], {}, NEW, told).text).toBe("a,b\n1,2\n3,\n,4\n");
-    expect(told).toHaveLength(1);
+    expect(encode([{ a: 1, b: 2 }, { a: 3 }, { b: 4, c: 5 }], { on_mismatch: "warn" }, NEW, told).text).toBe("a,b\n1,2\n3,\n,4\n");
+    expect(told).toEqual([["missing_fields", 2], ["dropped_fields", 1]]);
   });
 
   it("of records with other keys are refused when that is asked for", () => {
@@ -113,7 +114,7 @@ describe("CSV rows", () => {
   });
 
   it("call what is no JSON object just that, whether it is JSON or not", () => {
-    const encoder = new CsvEncoder({ csv: csvSettings({}), delimiter: LF, onMismatch: () => {} });
+    const encoder = new CsvEncoder({ csv: csvSettings({}), delimiter: LF });
     const payloads = ["nojson", "[1]", "1", '"text"'].map((text) => new Message(text));
     const { refused } = encoder.encode(batchOf(payloads), { columns: ["a"], empty: false });
     expect(refused.map(({ error }) => String(error))).toEqual(

@@ -6,7 +6,7 @@ import { decodeAll, payloads, written } from "./support.ts";
 const read = (text: string) => payloads(decodeAll(text, { format: "csv" }));
 
 function write(...records: string[]): string {
-  const encoder = new CsvEncoder({ csv: csvSettings(undefined), delimiter: Buffer.from("\n"), onMismatch: () => {} });
+  const encoder = new CsvEncoder({ csv: csvSettings(undefined), delimiter: Buffer.from("\n") });
   return written(encoder.encode(batchOf(records.map((one) => new Message(one))), { columns: undefined, empty: true }));
 }
 
@@ -14,12 +14,6 @@ describe("CSV has no types", () => {
   it("a column of 4999 numbers may hold text in row 5000: every value is read as text", () => {
     const rows = Array.from({ length: 5000 }, (_, i) => (i === 4999 ? "A7" : `${i}`));
     expect(read(`k\n${rows.join("\n")}\n`)).toEqual(rows.map((value) => `{"k":"${value}"}`));
-  });
-
-  it("null is written as the word, the empty string as nothing, so that they stay different", () => {
-    const text = write('{"a":"","b":null,"c":1}');
-    expect(text).toBe("a,b,c\n,null,1\n");
-    expect(read(text)).toEqual(['{"a":"","b":"null","c":"1"}']);
   });
 });
 

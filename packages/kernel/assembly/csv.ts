@@ -9,6 +9,7 @@ import {
   CFG_KEYS,
   CFG_MAX_FIELD,
   CFG_MAX_RECORD,
+  CFG_NULL_LENGTH,
   CFG_OUT_BASE,
   CFG_QUOTE,
   CFG_RAGGED,
@@ -20,6 +21,7 @@ import {
   FLAG_FILL_SHORT,
   FLAG_LIST_RAGGED,
   LF,
+  NULL_MARKER,
   QUOTE,
   RES_CONSUMED,
   RES_FAULT,
@@ -49,6 +51,11 @@ const FIELD_LONG: u32 = 4;
 function delimited(p: usize, inEnd: usize, length: u32): bool {
   if (p < inEnd && p + length > inEnd) return false;
   for (let i: u32 = 1; i < length; i++) if (load<u8>(p + i) != load<u8>(DELIMITER + i)) return false;
+  return true;
+}
+
+function isMarker(p: usize, length: usize): bool {
+  for (let i: usize = 0; i < length; i++) if (load<u8>(p + i) != load<u8>(NULL_MARKER + i)) return false;
   return true;
 }
 
@@ -96,6 +103,7 @@ function convert(
   const length: u32 = lines ? 1 : load<u32>(CFG_DELIMITER_LENGTH);
   const first: u32 = lines ? LF : load<u8>(DELIMITER);
   const dropCr = lines || (flags & FLAG_DROP_CR) != 0;
+  const nullLength: usize = load<u32>(CFG_NULL_LENGTH);
   const ragged0: usize = load<u32>(CFG_RAGGED);
   const raggedEnd: usize = load<u32>(CFG_RAGGED_END);
   let ragged = ragged0;
@@ -153,6 +161,8 @@ function convert(
     let fieldStart = p;
     let stop: u32 = 0;
     let cr: usize = 0;
+    // The next fragment begins with a closing quote. After a null, that byte becomes its last letter.
+    let nullEnd: usize = 0;
     while (true) {
       fieldStart = p;
       const fieldOut = o;
@@ -165,6 +175,7 @@ function convert(
         o = copyKey(key, o);
         key += 8;
       } else surplus = true;
+      const valueOut = o;
       if (<u32>load<u8>(p) == quote) {
         p++;
         while (true) {
@@ -260,6 +271,11 @@ function convert(
         break;
       }
       if (surplus) o = fieldOut;
+      else if (p - cr - fieldStart == nullLength && isMarker(fieldStart, nullLength)) {
+        if (nullEnd) store<u8>(nullEnd, 108);
+        store<u32>(valueOut - 1, 0x6c6c756e); // null
+        o = nullEnd = valueOut + 2;
+      }
       if (stop) break;
       p++;
     }
@@ -288,6 +304,7 @@ function convert(
     }
     store<u32>(o, 0x000a7d22); // "} LF
     o += 3;
+    if (nullEnd) store<u8>(nullEnd, 108);
     if (surplus || key != keysEnd) {
       if (surplus) long++;
       else short++;

@@ -1,6 +1,18 @@
 // One value of a CSV row. Part of rows.ts, whose twin is src/loops/rows.ts.
 import { escapeEnd, mask, readEscape, writeUtf8 } from "./bytes";
-import { BACKSLASH, CFG_DELIMITER_LENGTH, CFG_QUOTE, CFG_SEPARATOR, CR, DELIMITER, LF, QUOTE } from "./layout";
+import {
+  BACKSLASH,
+  CFG_DELIMITER_LENGTH,
+  CFG_NULL_LENGTH,
+  CFG_QUOTE,
+  CFG_SEPARATOR,
+  CR,
+  DELIMITER,
+  LF,
+  NO_MARKER,
+  NULL_MARKER,
+  QUOTE,
+} from "./layout";
 
 export const LONE_SURROGATE: u32 = 4;
 export const UNQUOTABLE: u32 = 7;
@@ -13,6 +25,7 @@ export const FULL: usize = 1;
 export let separator: u32 = 0;
 export let quote: u32 = 0;
 export let delimiterLength: usize = 0;
+export let nullLength: usize = 0;
 export let plainLines = true;
 export let outLimit: usize = 0;
 // Why a value was refused.
@@ -22,6 +35,7 @@ export function setDialect(limit: usize): void {
   separator = load<u32>(CFG_SEPARATOR);
   quote = load<u32>(CFG_QUOTE);
   delimiterLength = load<u32>(CFG_DELIMITER_LENGTH);
+  nullLength = load<u32>(CFG_NULL_LENGTH);
   plainLines = true;
   for (let i: usize = 0; i < delimiterLength; i++) {
     const c: u32 = load<u8>(DELIMITER + i);
@@ -51,8 +65,23 @@ function meetsDelimiter(start: usize, o: usize): bool {
   return false;
 }
 
+export function writeNull(o: usize): usize {
+  if (nullLength == NO_MARKER) return o;
+  v128.store(o, v128.load(NULL_MARKER));
+  o += nullLength;
+  return o > outLimit ? FULL : o;
+}
+
+// Whether the unquoted field in [start, o) would be read as null. Without quotes, an empty string has no other form.
+function looksNull(start: usize, o: usize): bool {
+  if (o - start != nullLength || (nullLength == 0 && quote == NO_BYTE)) return false;
+  for (let i: usize = 0; i < nullLength; i++) if (load<u8>(start + i) != load<u8>(NULL_MARKER + i)) return false;
+  return true;
+}
+
 // Writes one value, quoted when it has to be. The address behind it, or REFUSE or FULL.
 export function writeValue(p: usize, end: usize, o: usize): usize {
+  if (<u32>load<u8>(p) == 110 && nullLength != NO_MARKER) return writeNull(o);
   const start = o;
   const isText = <u32>load<u8>(p) == QUOTE;
   let quoted = false;
@@ -107,11 +136,11 @@ export function writeValue(p: usize, end: usize, o: usize): usize {
     store<u8>(o++, <u8>c);
     if (o > outLimit) return FULL;
   }
-  if (!quoted && !plainLines && meetsDelimiter(start, o)) {
+  if (!quoted && (looksNull(start, o) || (!plainLines && meetsDelimiter(start, o)))) {
     o = openQuote(start, o);
     if (o == REFUSE) return REFUSE;
     quoted = true;
   }
   if (quoted) store<u8>(o++, <u8>quote);
-  return o;
+  return o > outLimit ? FULL : o;
 }

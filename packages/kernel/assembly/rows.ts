@@ -29,6 +29,7 @@ import {
   FULL,
   LONE_SURROGATE,
   NO_BYTE,
+  nullLength,
   outLimit,
   plainLines,
   quote,
@@ -36,6 +37,7 @@ import {
   separator,
   setDialect,
   valueReason,
+  writeNull,
   writeValue,
 } from "./row-value";
 import { REFUSED } from "./text";
@@ -208,8 +210,7 @@ function write(o: usize): usize {
   for (let column: u32 = 0; column < columnCount; column++) {
     if (column > 0) store<u8>(o++, <u8>separator);
     const at = scratch + <usize>column * COLUMN_SCRATCH;
-    if (load<u32>(at, 12) != stamp) continue;
-    o = writeValue(load<u32>(at), load<u32>(at, 4), o);
+    o = load<u32>(at, 12) == stamp ? writeValue(load<u32>(at), load<u32>(at, 4), o) : writeNull(o);
     if (o == REFUSE) reason = valueReason;
     if (o == REFUSE || o == FULL) return o;
   }
@@ -266,6 +267,7 @@ function writeOrdered(p: usize, end: usize, o: usize): usize {
       if (<u32>load<u8>(p) == QUOTE) {
         p++;
         if (o > outLimit) return FULL;
+        if (o - valueOut == nullLength) o = writeValue(value, p, valueOut);
       } else {
         p = scanString(p, end);
         if (p == MALFORMED) return MISS;

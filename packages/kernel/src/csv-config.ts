@@ -1,5 +1,5 @@
 import { type Arena, privateArena } from "./arena.ts";
-import type { ResolvedDialect } from "./csv-dialect.ts";
+import { configureNullMarker, type ResolvedDialect } from "./csv-dialect.ts";
 import type { CsvKeys } from "./csv-keys.ts";
 import { CFG, DELIMITER, FLAG, Layout, RES, STATUS } from "./layout.ts";
 
@@ -32,6 +32,7 @@ export function configureCsv(arena: Arena, config: CsvLoopConfig): void {
   words[CFG.maxRecord] = Math.min(config.maxRecordBytes, NO_LIMIT);
   words[CFG.delimiterLength] = dialect.delimiter.length;
   dialect.delimiter.copy(memory, DELIMITER);
+  configureNullMarker(arena, dialect);
   words[CFG.raggedEnd] = layout.ragged + layout.raggedSize;
 }
 

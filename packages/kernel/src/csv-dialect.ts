@@ -1,3 +1,6 @@
+import type { Arena } from "./arena.ts";
+import { CFG, NO_MARKER, NULL_MARKER } from "./layout.ts";
+
 /** How fields and records are told apart. Bytes are given as numbers. */
 export interface CsvDialect {
   /** Separator byte; default 44 (`,`). Not LF, CR, a byte above 127 or the quote. */
@@ -14,6 +17,11 @@ export interface CsvDialect {
    * and LF and CR are then ordinary bytes.
    */
   readonly delimiter?: Uint8Array;
+  /**
+   * The unquoted field that represents JSON `null`: at most 16 bytes that need no quoting. A string with the same text is
+   * quoted. Without a marker, every field is read as a string and `null` is written literally.
+   */
+  readonly nullMarker?: string;
 }
 
 /** A dialect with every default filled in and checked. */
@@ -26,6 +34,7 @@ export interface ResolvedDialect {
   readonly delimiter: Buffer;
   /** The delimiter is LF: CR before it is dropped. */
   readonly lines: boolean;
+  readonly nullMarker: Buffer | undefined;
 }
 
 export const NO_BYTE = 256;
@@ -50,7 +59,16 @@ export function resolveDialect(dialect: CsvDialect): ResolvedDialect {
   }
   // An escape equal to the quote is the ordinary doubling.
   const ownEscape = escapeByte === quote ? NO_BYTE : escapeByte;
-  return { separator, quote, escape: ownEscape, delimiter, lines: delimiter.length === 1 && delimiter[0] === LF };
+  const nullMarker = dialect.nullMarker === undefined ? undefined : Buffer.from(dialect.nullMarker);
+  if (nullMarker && nullMarker.length > MAX_DELIMITER) throw new RangeError("nullMarker must have at most 16 bytes");
+  const lines = delimiter.length === 1 && delimiter[0] === LF;
+  return { separator, quote, escape: ownEscape, delimiter, lines, nullMarker };
+}
+
+/** Writes a dialect's null marker into an arena. */
+export function configureNullMarker({ memory, words }: Arena, { nullMarker }: ResolvedDialect): void {
+  words[CFG.nullLength] = nullMarker?.length ?? NO_MARKER;
+  nullMarker?.copy(memory, NULL_MARKER);
 }
 
 function plainByte(name: string, value: number): number {

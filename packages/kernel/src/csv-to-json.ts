@@ -1,4 +1,4 @@
-import { isUtf8 } from "node:buffer";
+import { isAscii, isUtf8 } from "node:buffer";
 import { type Arena, privateArena } from "./arena.ts";
 import { detectBom } from "./bom.ts";
 import { type CsvLoopConfig, configureCsv, convertRecord, NO_LIMIT } from "./csv-config.ts";
@@ -7,7 +7,7 @@ import { FirstRecord, SeparatorScan, splitFields, uniqueNames } from "./csv-head
 import { CsvInput } from "./csv-input.ts";
 import { CsvKeys } from "./csv-keys.ts";
 import { CsvScanner, countLines, withoutDelimiter } from "./csv-scan.ts";
-import { type CsvSlab, SlabBuilder } from "./csv-slab.ts";
+import { type CsvSlab, type InvalidRow, SlabBuilder } from "./csv-slab.ts";
 import { arenaOf, type Engine } from "./engine.ts";
 import { CFG, FLAG, Layout, MAX_SLOTS, RES, SLOT_STRIDE, STATUS } from "./layout.ts";
 import { isRecordFault, RecordFault, type RecordReader } from "./records.ts";
@@ -34,6 +34,8 @@ export interface CsvToJsonOptions extends Omit<CsvDialect, "separator"> {
   readonly offset?: number;
   /** Line number of that byte; default 1 at offset 0, otherwise unknown and left out of faults and ragged rows. */
   readonly line?: number;
+  /** Decodes an ASCII-compatible single-byte encoding. Default: the input is UTF-8. */
+  readonly decode?: (bytes: Buffer) => string;
   readonly engine?: Engine;
   /** Where slabs come from; default `Buffer.allocUnsafeSlow`. Must return a buffer of exactly that size. */
   readonly allocate?: (size: number) => Buffer;
@@ -43,8 +45,8 @@ export interface CsvToJsonOptions extends Omit<CsvDialect, "separator"> {
 const RAGGED_WORDS = 5;
 
 /**
- * CSV bytes to one JSON object per record, every value a string, keys in column order, LF behind each. Blank records are
- * passed over. Ill-formed UTF-8 is replaced by U+FFFD. See `RecordReader` for how it is driven.
+ * CSV bytes to one JSON object per record, every value a string or null, keys in column order, LF behind each. Blank records are
+ * passed over. Ill-formed UTF-8 is replaced by U+FFFD and reported in the slab. See `RecordReader` for how it is driven.
  */
 export class CsvToJson implements RecordReader<CsvSlab> {
   readonly #options: CsvToJsonOptions;
@@ -63,6 +65,8 @@ export class CsvToJson implements RecordReader<CsvSlab> {
   /** Set while a record that does not fit the arena is being put together. */
   #scanner: CsvScanner | undefined;
   #fault: RecordFault | undefined;
+  /** Reported with the first slab. */
+  #invalidHeader: InvalidRow | undefined;
 
   /** `arena` is for the tests, which need small ones. */
   constructor(options: CsvToJsonOptions = {}, arena: Arena = arenaOf(options.engine)) {
@@ -149,7 +153,9 @@ export class CsvToJson implements RecordReader<CsvSlab> {
       if (record === undefined && input.ended) input.consume(bytes.length, countLines(bytes, 0, bytes.length));
       if (record === undefined || !this.#separatorKnown) return false;
       if (this.#options.header !== false) {
-        this.#columns ??= uniqueNames(splitFields(bytes.subarray(record.start, record.end), this.#dialect));
+        const header = bytes.subarray(record.start, record.end);
+        if (!this.#columns && this.#isInvalid(header)) this.#invalidHeader = this.#locateInvalid(0, bytes);
+        this.#columns ??= uniqueNames(splitFields(this.#toUtf8(header), this.#dialect));
         input.consume(record.end, countLines(bytes, 0, record.end));
       }
     }
@@ -185,7 +191,7 @@ export class CsvToJson implements RecordReader<CsvSlab> {
     const { layout, loops, words } = arena;
     const input = this.#input;
     const outLimit = layout.output + layout.outputSize - this.#loop!.keys.slack;
-    const slab = new SlabBuilder(input.offset);
+    const slab = this.#newSlab();
     this.#claim();
     for (;;) {
       words[CFG.inBase] = input.from - (input.offset - slab.base);
@@ -199,7 +205,7 @@ export class CsvToJson implements RecordReader<CsvSlab> {
       let consumed = words[RES.consumed]!;
       const fault = words[RES.fault]!;
       this.#listRagged(slab);
-      if (!isUtf8(arena.memory.subarray(input.from, input.from + consumed))) {
+      if (!this.#isReady(arena.memory.subarray(input.from, input.from + consumed))) {
         const repaired = this.#convertRepaired(slab, got, consumed, outLimit);
         if (repaired < got) {
           status = STATUS.outputFull;
@@ -224,7 +230,41 @@ export class CsvToJson implements RecordReader<CsvSlab> {
         break;
       }
     }
-    return slab.count === 0 ? undefined : slab.finish(arena, this.#allocate);
+    if (slab.count === 0) return undefined;
+    this.#invalidHeader = undefined;
+    return slab.finish(arena, this.#allocate);
+  }
+
+  #newSlab(): SlabBuilder {
+    const slab = new SlabBuilder(this.#input.offset);
+    slab.firstInvalid = this.#invalidHeader;
+    if (slab.firstInvalid) slab.invalid = 1;
+    return slab;
+  }
+
+  /** Whether the loop can convert these bytes without transcoding. */
+  #isReady(bytes: Buffer): boolean {
+    return this.#options.decode ? isAscii(bytes) : isUtf8(bytes);
+  }
+
+  #isInvalid(bytes: Buffer): boolean {
+    return !this.#options.decode && !isUtf8(bytes);
+  }
+
+  #toUtf8(bytes: Buffer): Buffer {
+    return this.#isReady(bytes) ? bytes : Buffer.from(this.#options.decode?.(bytes) ?? bytes.toString("utf8"));
+  }
+
+  /** Finds the first invalid line of `bytes`, which begin at the input's offset and contain one. */
+  #locateInvalid(index: number, bytes: Buffer): InvalidRow {
+    const { offset, line } = this.#input;
+    let start = 0;
+    let lines = 0;
+    for (let end = bytes.indexOf(10); end >= 0 && isUtf8(bytes.subarray(start, end)); end = bytes.indexOf(10, start)) {
+      start = end + 1;
+      lines++;
+    }
+    return { index, offset: offset + start, line: line === undefined ? undefined : line + lines };
   }
 
   /** Makes the arena this reader's own: configuration, keys, and the first piece of input. */
@@ -258,7 +298,7 @@ export class CsvToJson implements RecordReader<CsvSlab> {
   }
 
   /**
-   * The last run met ill-formed UTF-8: converts its records once more from repaired text, in the same place. Where
+   * The last run met bytes that are not UTF-8: converts its records once more from repaired text, in the same place. Where
    * records end in the input stays as the first run saw it. Returns how many fitted; the arena must be claimed anew.
    */
   #convertRepaired(slab: SlabBuilder, got: number, consumed: number, outLimit: number): number {
@@ -274,7 +314,8 @@ export class CsvToJson implements RecordReader<CsvSlab> {
     let some = got;
     while (some > 0 && (after[some - 1]! - before) * 3 > layout.inputSize) some--;
     const size = some === got ? consumed : some === 0 ? 0 : after[some - 1]! - before;
-    const text = Buffer.from(memory.toString("utf8", input.from, input.from + size));
+    const original = Buffer.from(memory.subarray(input.from, input.from + size));
+    const text = this.#toUtf8(original);
     text.copy(memory, layout.input);
     arena.owner = undefined;
     words[CFG.flags]! &= ~FLAG.listRagged;
@@ -288,6 +329,11 @@ export class CsvToJson implements RecordReader<CsvSlab> {
     }
     words.set(after.subarray(0, fitted), afterAt);
     while ((slab.ragged.at(-1)?.index ?? -1) >= slab.count + fitted) slab.ragged.pop();
+    for (let i = 0; i < fitted && !this.#options.decode; i++) {
+      if (isUtf8(original.subarray(i === 0 ? 0 : after[i - 1]! - before, after[i]! - before))) continue;
+      slab.invalid += 1;
+      slab.firstInvalid ??= this.#locateInvalid(slab.count + i, original);
+    }
     return fitted;
   }
 
@@ -310,8 +356,13 @@ export class CsvToJson implements RecordReader<CsvSlab> {
     }
     if (end <= 0) return undefined;
     const raw = bytes.subarray(0, end);
-    const record = convertRecord(isUtf8(raw) ? raw : Buffer.from(raw.toString("utf8")), this.#loop!);
-    const slab = new SlabBuilder(input.offset);
+    const record = convertRecord(this.#toUtf8(raw), this.#loop!);
+    const slab = this.#newSlab();
+    this.#invalidHeader = undefined;
+    if (this.#isInvalid(raw)) {
+      slab.invalid += 1;
+      slab.firstInvalid ??= this.#locateInvalid(0, raw);
+    }
     slab.add(1, record.json.length, record.short, record.long);
     if (this.#options.listRagged === true && record.short + record.long > 0) {
       const { offset, line } = input;
@@ -361,12 +412,13 @@ export class CsvToJson implements RecordReader<CsvSlab> {
 }
 
 function dialectOf(options: CsvToJsonOptions, separator: number | undefined): ResolvedDialect {
-  const { quote, escape: escapeByte, delimiter } = options;
+  const { quote, escape: escapeByte, delimiter, nullMarker } = options;
   return resolveDialect({
     ...(separator === undefined ? {} : { separator }),
     ...(quote === undefined ? {} : { quote }),
     ...(escapeByte === undefined ? {} : { escape: escapeByte }),
     ...(delimiter === undefined ? {} : { delimiter }),
+    ...(nullMarker === undefined ? {} : { nullMarker }),
   });
 }
 

@@ -6,12 +6,13 @@ const NONE: ReadonlySet<string> = new Set();
 /**
  * The column names of one JSON object: its keys in the order they are written, each once; with `flatten`, those of a
  * nested object as `a.b` (an empty one counts as a value, and so does one whose name is in `known`). `undefined` when it is not a well-made JSON object with at least one key, or
- * a key holds half a surrogate pair. Slow and plain: for a first record.
+ * a key holds half a surrogate pair. With `nulls: "omit"`, keys whose value is null are not listed. Slow: not for every record.
  */
 export function jsonColumns(
   record: Buffer,
   nested: "flatten" | "json",
   known: ReadonlySet<string> = NONE,
+  nulls: "list" | "omit" = "list",
 ): string[] | undefined {
   const stack = new Uint8Array(MAX_DEPTH);
   const end = record.length;
@@ -37,7 +38,7 @@ export function jsonColumns(
       p = inside;
       continue;
     }
-    names.add(name);
+    if (nulls === "list" || record[p] !== 110) names.add(name);
     p = skipBlank(record, scanValue(record, p, end, stack), end);
     while (record[p] === 125) {
       const outer = prefixes.pop();

@@ -1,5 +1,5 @@
 import { type Arena, privateArena } from "./arena.ts";
-import { type CsvDialect, type ResolvedDialect, resolveDialect } from "./csv-dialect.ts";
+import { type CsvDialect, configureNullMarker, type ResolvedDialect, resolveDialect } from "./csv-dialect.ts";
 import { arenaOf, type Engine } from "./engine.ts";
 import { type Allocate, Gathered } from "./gathered.ts";
 import { illFormed } from "./ill-formed.ts";
@@ -67,8 +67,8 @@ const STRIDE = SLOT_STRIDE / 4;
 const SLACK = 64;
 
 /**
- * JSON objects to CSV rows for fixed columns. Text is unescaped; numbers, `true`, `false` and `null` are written as they
- * are spelled; arrays and empty objects as the JSON text they have. Quoted is a field with the separator, the quote, CR, LF or
+ * JSON objects to CSV rows for fixed columns. Text is unescaped; null and missing values become `nullMarker`;
+ * numbers and booleans are written as they are spelled; arrays and empty objects as the JSON text they have. Quoted is a field with the separator, the quote, CR, LF or
  * the delimiter, and an empty field that is the whole row.
  */
 export class JsonToCsv {
@@ -180,6 +180,7 @@ export class JsonToCsv {
     words[CFG.scratch] = layout.scratch;
     words[CFG.outBase] = layout.output;
     delimiter.copy(memory, DELIMITER);
+    configureNullMarker(arena, this.#dialect);
     const table = layout.keys / 4 + this.#names.length * 2;
     words.fill(0, table, table + this.#tableSize);
     let address = (table + this.#tableSize) * 4;
@@ -293,7 +294,8 @@ const REASONS: readonly (CsvRefusalReason | undefined)[] = Object.entries({
  * the dialect has none.
  */
 export function csvHeaderRow(columns: readonly string[], dialect: Omit<CsvDialect, "escape"> = {}): Buffer {
-  const writer = new JsonToCsv({ ...dialect, columns: columns.map((_, index) => String(index)), engine: "js" });
+  const { nullMarker: _, ...plain } = dialect;
+  const writer = new JsonToCsv({ ...plain, columns: columns.map((_, index) => String(index)), engine: "js" });
   const object = Buffer.from(`{${columns.map((name, index) => `"${index}":${JSON.stringify(name)}`).join(",")}}`);
   const rows = writer.encode({
     bytes: object,

@@ -46,6 +46,8 @@ export const CFG = {
   /** 16 bytes a text, whose 36 characters as a UUID are written over the bytes before it, at `idAt`; 0 = none. */
   ids: 51,
   idAt: 52,
+  /** CSV: the length of the marker at `NULL_MARKER`, or `NO_MARKER`. */
+  nullLength: 53,
 } as const;
 
 /** Bits of `CFG.flags`. */
@@ -68,6 +70,10 @@ export const FLAG = {
 
 /** The delimiter's bytes (at most 16) lie here. */
 export const DELIMITER = 256;
+
+/** Address of the CSV null marker (at most 16 bytes). */
+export const NULL_MARKER = 288;
+export const NO_MARKER = 0xffff_ffff;
 
 /** The powers of ten from 0 to 14, as doubles; for the SIMD twin. */
 export const POWERS = 512;

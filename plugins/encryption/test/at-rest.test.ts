@@ -122,6 +122,14 @@ describe("an encrypted file", () => {
     expect(result).toMatchObject({ outcome: "failed", error: { code, kind: "permanent" } });
   });
 
+  it("is not appended to with a different key under the same key_id", async () => {
+    await using dir = await TempDir.make();
+    const before = await write(dir, settings);
+    const copying = copy(dir, { path: "rows", format: "raw" }, { ...settings, encryption: { key: OTHER_KEY } });
+    await expect(copying).rejects.toMatchObject({ code: "MQB_FILE_OTHER_KEY" });
+    expect(await readFile(dir.file(settings.path))).toEqual(before);
+  });
+
   it("that others have cut off is warned of when it is appended to", async () => {
     await using dir = await TempDir.make();
     const settings = { path: "out.enc", format: "raw", encryption: { ...encryption, cipher: CIPHERS[0], key_id: "k" } };

@@ -39,6 +39,11 @@ export const fileErrors = defineErrors("MQB_FILE", {
       `${p.path} holds ${p.found}, and ${p.wanted} would be appended: nothing could read both as one file`,
     hint: "set compression and encryption to what the file was written with, or write to another file",
   }),
+  OTHER_KEY: errorRow<{ path: string }>({
+    kind: "config",
+    message: (p) => `${p.path} was encrypted with a different key under the same key_id`,
+    hint: "correct encryption.key, or give the new key its own key_id",
+  }),
   OTHER_RECORDS: errorRow<{ path: string }>({
     kind: "config",
     message: (p) =>
@@ -51,20 +56,25 @@ export const fileErrors = defineErrors("MQB_FILE", {
     hint: "give each its own group_id",
   }),
   PART_NAME_TOO_LONG: errorRow<{ path: string; part: string }>({
-    kind: "permanent",
+    kind: "config",
     message: (p) => `the part ${p.part} has a longer name than the file system of ${p.path} takes`,
+  }),
+  OVERSIZE_SKIPPED: errorRow<{ path: string; offset: number; size: number }>({
+    kind: "permanent",
+    message: (p) => `${p.path}: skipped a record of ${p.size} bytes at byte ${p.offset}`,
+    hint: "raise max_message_bytes",
   }),
   READ_FAILED: errorRow<OnPath>({
     kind: "connection",
     message: (p) => `reading ${p.path} failed: ${p.reason}`,
   }),
   WRITE_FAILED: errorRow<OnPath & { partial: boolean }>({
-    kind: "retryable",
+    kind: "connection",
     message: (p) =>
       `writing to ${p.path} failed: ${p.reason}${p.partial ? "; part of the batch stands in the file, which another program has appended to since" : ""}`,
   }),
   SYNC_FAILED: errorRow<OnPath>({
-    kind: "retryable",
+    kind: "connection",
     message: (p) => `forcing ${p.path} to the disk failed: ${p.reason}`,
     hint: "data written since the last successful sync may be missing after a power failure",
   }),
@@ -90,7 +100,7 @@ export const fileErrors = defineErrors("MQB_FILE", {
     hint: "with name_by: source_position, path is the directory of the part files",
   }),
   PART_FAILED: errorRow<{ path: string; part: string; reason: string }>({
-    kind: "retryable",
+    kind: "connection",
     message: (p) => `the part ${p.part} could not be written to ${p.path}: ${p.reason}`,
   }),
   POSITION_UNREADABLE: errorRow<OnPath>({

@@ -64,7 +64,7 @@ describe("a sink that appends", () => {
       calls.write("ENOSPC", 4);
       await expect(sink.send(message("second"))).rejects.toMatchObject({
         code: "MQB_FILE_WRITE_FAILED",
-        kind: "retryable",
+        kind: "connection",
       });
     }
     expect(await bench.dir.read("out.txt")).toBe("first\n");
@@ -135,7 +135,7 @@ describe("a sink that appends", () => {
     for (let n = 0; n < 2; n++)
       await expect(sink.send(message("two"))).rejects.toMatchObject({
         code: "MQB_FILE_WRITE_FAILED",
-        kind: "retryable",
+        kind: "connection",
       });
     await rmdir(path);
     await sink.send(message("two"));
@@ -179,7 +179,7 @@ describe("a CSV sink", () => {
     const context = bench.context();
     const second = await bench.sink(csv, context);
     await second.send(message('{"name":"b","id":2}'));
-    await second.send(message('{"id":3,"city":"c"}'));
+    await second.send(message('{"id":3}'));
     expect(await bench.dir.read("out.csv")).toBe("id,name\n1,a\n2,b\n3,\n");
     expect(context.log.entries.filter(({ level }) => level === "warn")).toHaveLength(1);
   });
@@ -231,7 +231,7 @@ describe("a CSV sink", () => {
     await bench.dir.write("out.csv", gzipSync("a,b\n").fill(0xff, 10, 16));
     await expect(bench.sink({ ...csv, compression: "gzip" })).rejects.toMatchObject({
       code: "MQB_FORMATS_HEADER_UNREADABLE",
-      kind: "retryable",
+      kind: "connection",
     });
   });
 });

@@ -1,5 +1,7 @@
+import { mkdir, rename, rmdir } from "node:fs/promises";
+import { join } from "node:path";
 import { Message } from "@mqb/core/plugin";
-import { type ConnectorFixture, type Preserves, TempDir, testConnector } from "@mqb/testkit";
+import { type ConnectorFixture, type EnvironmentFault, type Preserves, TempDir, testConnector } from "@mqb/testkit";
 import { describe, it } from "vitest";
 import type { FileOptions } from "../src/index.ts";
 import plugin from "../src/index.ts";
@@ -19,6 +21,22 @@ const row: Partial<ConnectorFixture> = {
   rejectedMessage: () => new Message("no object"),
 };
 const halfPair: Partial<ConnectorFixture> = { rejectedMessage: () => new Message("x", new Map([["k", "\ud800"]])) };
+
+/** These work for root too, unlike a change of permissions. */
+const faults: readonly EnvironmentFault[] = [
+  {
+    name: "a directory has taken the file's name",
+    async inject({ folder }) {
+      const path = join(folder!, "records");
+      await rename(path, `${path}.aside`);
+      await mkdir(path);
+      return async () => {
+        await rmdir(path);
+        await rename(`${path}.aside`, path);
+      };
+    },
+  },
+];
 
 const kinds: readonly Kind[] = [
   { name: "normal", fixture: halfPair },
@@ -48,7 +66,7 @@ for (const { name, input, both, fixture } of kinds) {
       endpoint: "file",
       config: { input: { path: "x", ...both, ...input }, output: { path: "x", ...both } },
       fixture: {
-        environmentFaults: { none: "pending" },
+        environmentFaults: both ? { none: "tested with the default format" } : faults,
         invalidConfigs: bad,
         ...fixture,
         async fresh() {

@@ -1,4 +1,4 @@
-import { chmod, chown, readdir, rename, stat, symlink } from "node:fs/promises";
+import { chmod, chown, mkdir, readdir, rename, stat, symlink } from "node:fs/promises";
 import { ACK, Message, NACK } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
 import { FailingCalls } from "./failing-calls.ts";
@@ -130,12 +130,45 @@ describe("a source that deletes what is acked", () => {
     expect(await readdir(bench.dir.path)).toEqual(["q.txt"]);
   });
 
+  it("joins a record that begins in the old file and ends in the new one", async () => {
+    await using bench = await Workbench.make();
+    const path = await bench.dir.write("q.txt", "1 a b\n");
+    const source = await bench.source(config, bench.context());
+    using before = new OpenToAppend(path);
+    expect(await source.take()).toEqual(["1 a b"]);
+    before.append("2 a");
+    await bench.append("q.txt", " b\n3 a b\n");
+    expect(await source.take(1)).toEqual(["2 a b"]);
+    await source.close();
+    expect(await bench.dir.read("q.txt")).toBe("3 a b\n");
+    expect(await readdir(bench.dir.path)).toEqual(["q.txt"]);
+  });
+
+  it.each(["stop", "crash"])("keeps a record that spans both files intact after a %s", async (how) => {
+    await using bench = await Workbench.make();
+    const path = await bench.dir.write("q.txt", "1 a b\n2");
+    const source = await bench.source(config, bench.context());
+    using before = new OpenToAppend(path);
+    expect(await source.take()).toEqual(["1 a b"]);
+    before.append(" a");
+    await bench.append("q.txt", " b\n3 a b\n");
+    if (how === "stop") await source.close();
+    else {
+      // Moves the files as they are to another directory, under the id of a process that has exited.
+      await mkdir(bench.dir.file("crashed"));
+      for (const name of (await readdir(bench.dir.path)).filter((one) => one.includes("q.txt")))
+        await rename(bench.dir.file(name), bench.dir.file(`crashed/${name.replace(`-${process.pid}-`, "-999999999-")}`));
+    }
+    const restarted = await bench.source({ ...config, path: how === "stop" ? "q.txt" : "crashed/q.txt" });
+    expect(await restarted.drain()).toEqual(["2 a b", "3 a b"]);
+  });
+
   it("takes up what a killed process has left, and removes it", async () => {
     await using bench = await Workbench.make();
     const gone = "999999999-1700000000000-00000000-0000-4000-8000-000000000000";
     await bench.dir.write("q.txt", "a\n");
     await bench.dir.write(`.q.txt.mqb-cut-${gone}`, "half made");
-    await bench.dir.write(`.q.txt.mqb-cut-${gone}-6`, "acked\nleft\n");
+    await bench.dir.write(`.q.txt.mqb-cut-${gone}-6-0-1`, "acked\nleft\n");
     const source = await bench.source(config);
     expect(await source.drain()).toEqual(["a", "left"]);
     await source.close();

@@ -8,8 +8,11 @@ type Callback = (error: NodeJS.ErrnoException | null, ...rest: unknown[]) => voi
 export class FailingCalls implements Disposable {
   private readonly restores: (() => void)[] = [];
 
-  /** `rename` of `node:fs/promises` rejects. */
+  /** `renameSync` throws and `rename` of `node:fs/promises` rejects. */
   rename(code: string): this {
+    this.replace(fs, "renameSync", () => {
+      throw systemError(code);
+    });
     return this.replace(fsPromises, "rename", () => Promise.reject(systemError(code)));
   }
 

@@ -3,6 +3,7 @@ import { isKernelBuffer } from "@mqb/formats";
 import { emptyAtEnd, fakeContext } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { fileConfig, recordSettings } from "../src/config.ts";
+import { Losses } from "../src/losses.ts";
 import { FileConsumer } from "../src/source/consumer.ts";
 import { decoderOptions } from "../src/source/decoder-options.ts";
 import type { ByteInput, Chunk } from "../src/source/input.ts";
@@ -137,6 +138,9 @@ function options(input: ByteInput): ConstructorParameters<typeof FileConsumer>[0
     draining: true,
     log: context.log,
     decoder: decoderOptions(config, recordSettings(config, context), context),
+    clock: context.clock,
+    accounting: context.accounting,
+    losses: new Losses("in", context),
     records: 0,
     stamp: undefined,
     open: async () => undefined,

@@ -1,4 +1,4 @@
-import { readdir, readFile } from "node:fs/promises";
+import { readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { Message } from "@mqb/core/plugin";
 import { TempDir, testConnector } from "@mqb/testkit";
 import { describe, it } from "vitest";
@@ -12,7 +12,20 @@ testConnector(
     endpoint: "file",
     config: { output: { path: "x", format: "raw", name_by: "source_position" } },
     fixture: {
-      environmentFaults: { none: "pending" },
+      environmentFaults: [
+        {
+          name: "a file has taken the directory's name",
+          async inject({ output }) {
+            const { path } = output as { path: string };
+            await rename(path, `${path}.aside`);
+            await writeFile(path, "");
+            return async () => {
+              await rm(path);
+              await rename(`${path}.aside`, path);
+            };
+          },
+        },
+      ],
       preserves: { empty: false, bytes: false, specialCharacters: false, large: false, metadata: false, ids: false },
       message: (n) =>
         new Message(

@@ -58,7 +58,7 @@ describe("a sink of part files", () => {
     expect(warnings.map(({ message }) => message)).toEqual([expect.stringContaining("not written again")]);
   });
 
-  it("refuses for good what has too long a name for the file system", async () => {
+  it("fails the route if a name is too long for the file system", async () => {
     await using bench = await Workbench.make();
     const sink = await bench.sink(config);
     const metadata = new Map([
@@ -69,7 +69,7 @@ describe("a sink of part files", () => {
     const [outcome] = (await sink.send(new Message("a", metadata)))!;
     expect(outcome).toMatchObject({
       type: "failed",
-      error: { code: "MQB_FILE_PART_NAME_TOO_LONG", kind: "permanent" },
+      error: { code: "MQB_FILE_PART_NAME_TOO_LONG", kind: "config" },
     });
   });
 

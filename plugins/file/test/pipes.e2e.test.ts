@@ -164,7 +164,7 @@ it.skipIf(process.platform !== "linux")(
     const sink = await bench.sink({ path: "/dev/full", format: "raw" });
     await expect(sink.send(new Message("x"))).rejects.toMatchObject({
       code: "MQB_FILE_WRITE_FAILED",
-      kind: "retryable",
+      kind: "connection",
     });
   },
 );

@@ -42,7 +42,7 @@ describe("fsync", () => {
     const sink = await bench.sink({ path: "out.txt", fsync: "batch" });
     using calls = new FailingCalls();
     calls.sync("EIO");
-    await expect(sink.send(message)).rejects.toMatchObject({ code: "MQB_FILE_SYNC_FAILED", kind: "retryable" });
+    await expect(sink.send(message)).rejects.toMatchObject({ code: "MQB_FILE_SYNC_FAILED", kind: "connection" });
   });
 
   it("periodic syncs once per interval in which something was written", async () => {

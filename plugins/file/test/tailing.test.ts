@@ -17,6 +17,20 @@ describe("a source that follows its file", () => {
     expect(await source.take()).toEqual(["bb", "c"]);
   });
 
+  it("warns about a last record that remains without a delimiter", async () => {
+    await using bench = await Workbench.make();
+    await bench.dir.write("in.txt", "a\nb");
+    const context = bench.context();
+    const source = await bench.source(raw, context);
+    expect(await source.take()).toEqual(["a"]);
+    const receiving = source.take();
+    await eventually(() => context.log.at("warn").length > 0, "the warning");
+    expect(source.consumer.status!().details).toMatchObject({ unterminatedBytes: 1 });
+    await bench.append("in.txt", "\n");
+    expect(await receiving).toEqual(["b"]);
+    expect(context.log.at("warn")).toEqual([expect.stringContaining("the last 1 bytes, from byte 2, are not delivered")]);
+  });
+
   it("puts a character together that was split between two writes", async () => {
     await using bench = await Workbench.make();
     const bytes = Buffer.from("ä\n");

@@ -2,6 +2,7 @@ import { batchOf } from "@mqb/core/plugin";
 import { slabBatch } from "@mqb/core/unstable";
 import { type CsvSlab, CsvToJson, parseCsvHeader } from "@mqb/kernel";
 import { type CsvSettings, kernelDialect } from "../csv-dialect.ts";
+import { LINE_FEED } from "../delimiter.ts";
 import { OutputPool } from "../encode/output-pool.ts";
 import { formatErrors } from "../errors.ts";
 import type { CsvStreamHeader, DecodedBatch, DecoderOptions, RecordDecoder, Stamp } from "./decoder.ts";
@@ -18,17 +19,17 @@ export class CsvDecoder implements RecordDecoder {
   private readonly pool = new OutputPool(SLABS);
   private readonly reader: CsvToJson;
   private readonly options: DecoderOptions;
-  private readonly strict: boolean;
-  private readonly reported = new Set<string>();
+  private readonly bareCr: BareCrDetector | undefined;
   /** A fault to throw once the rows before it have been handed out. */
   private fault: unknown;
 
   constructor(options: DecoderOptions) {
     this.options = options;
-    this.strict = options.csv.onRagged === "fail";
+    const { csv, delimiter, offset } = options;
+    if (csv.header && offset === 0 && LINE_FEED.equals(delimiter)) this.bareCr = new BareCrDetector(csv.quote);
     this.reader = new CsvToJson({
       ...readerOptions(options.csv, options.delimiter, options.header),
-      listRagged: this.strict,
+      listRagged: csv.onRagged === "fail",
       maxFieldBytes: Math.min(options.csv.maxFieldBytes, options.maxMessageBytes),
       maxRecordBytes: options.maxMessageBytes,
       offset: options.offset,
@@ -50,7 +51,10 @@ export class CsvDecoder implements RecordDecoder {
     return this.reader.pending;
   }
 
-  feed(bytes: Buffer, start?: number, end?: number): void {
+  feed(bytes: Buffer, start = 0, end = bytes.length): void {
+    // A UTF-16 file has a more specific error.
+    if (bytes[start]! < 0xfe && this.bareCr?.detects(bytes, start, end))
+      this.fault ??= formatErrors.BARE_CR({ source: this.options.source });
     this.reader.feed(bytes, start, end);
   }
 
@@ -67,34 +71,70 @@ export class CsvDecoder implements RecordDecoder {
       throw readingError(error, this.options.source);
     }
     if (slab === undefined) return undefined;
-    if (this.strict && slab.ragged.length > 0) return this.upToRagged(slab, stamp);
-    if (slab.short > 0) this.report("short", slab);
-    if (slab.long > 0) this.report("long", slab);
+    const fatal = this.firstFatalRow(slab);
+    if (fatal) return this.upTo(fatal, slab, stamp);
+    const { onRagged, onInvalidUtf8 } = this.options;
+    for (const kind of ["short", "long"] as const) {
+      if (slab[kind] > 0) onRagged?.({ kind, count: slab[kind], columns: this.reader.columns!.length, before: slab.offset });
+    }
+    if (slab.firstInvalid) onInvalidUtf8?.(slab.invalid, slab.firstInvalid);
     const { bytes } = slab;
     return { ...wrap(slab, stamp), release: () => this.pool.release([bytes]) };
   }
 
-  /** The rows before the first ragged one; the call after that throws. */
-  private upToRagged(slab: CsvSlab, stamp: Stamp | undefined): DecodedBatch {
-    const row = slab.ragged[0]!;
-    this.fault = formatErrors.RAGGED_ROW({
-      source: this.options.source,
-      offset: row.offset,
-      line: row.line,
-      fields: row.fields,
-      columns: this.reader.columns!.length,
-    });
-    if (row.index === 0) throw this.fault;
-    const whole = wrap(slab, stamp);
-    const before = whole.batch.select(Uint32Array.from({ length: row.index }, (_, index) => index));
-    return { batch: before, offset: whole.offsetAfter(row.index - 1), offsetAfter: whole.offsetAfter };
+  private firstFatalRow({ ragged: [ragged], firstInvalid }: CsvSlab): FatalRow | undefined {
+    const { source, csv } = this.options;
+    if (firstInvalid && csv.encoding === "utf-8" && !(ragged && ragged.index < firstInvalid.index))
+      return { index: firstInvalid.index, error: formatErrors.INVALID_UTF8({ source, ...firstInvalid }) };
+    if (!ragged) return undefined;
+    const columns = this.reader.columns!.length;
+    return { index: ragged.index, error: formatErrors.RAGGED_ROW({ source, columns, ...ragged }) };
   }
 
-  private report(kind: "short" | "long", slab: CsvSlab): void {
-    if (this.reported.has(kind)) return;
-    this.reported.add(kind);
-    this.options.onRagged?.({ kind, columns: this.reader.columns!.length, before: slab.offset });
+  /** Returns the rows before the fatal one; the next call throws. */
+  private upTo({ index, error }: FatalRow, slab: CsvSlab, stamp: Stamp | undefined): DecodedBatch {
+    this.fault = error;
+    if (index === 0) throw error;
+    const whole = wrap(slab, stamp);
+    const before = whole.batch.select(Uint32Array.from({ length: index }, (_, at) => at));
+    return { batch: before, offset: whole.offsetAfter(index - 1), offsetAfter: whole.offsetAfter };
   }
+}
+
+interface FatalRow {
+  readonly index: number;
+  readonly error: Error;
+}
+
+/** Detects bare CR line endings, which would turn a whole file into its header. */
+class BareCrDetector {
+  private readonly quote: number | null;
+  private state: "blank" | "header" | "quoted" | "cr" | "done" = "blank";
+
+  constructor(quote: number | null) {
+    this.quote = quote;
+  }
+
+  /** Inspects the next bytes of the stream, up to the end of the header. */
+  detects(bytes: Buffer, start: number, end: number): boolean {
+    for (let at = start; at < end && this.state !== "done"; at++) {
+      const byte = bytes[at]!;
+      if (this.state === "quoted") this.state = byte === this.quote ? "header" : "quoted";
+      else if (byte === 10) this.state = this.state === "blank" ? "blank" : "done";
+      else if (byte === 13) this.state = this.state === "blank" ? "blank" : "cr";
+      else if (this.state === "cr") return true;
+      else this.state = byte === this.quote ? "quoted" : "header";
+    }
+    return false;
+  }
+}
+
+function decoderOf(encoding: CsvSettings["encoding"]): ((bytes: Buffer) => string) | undefined {
+  if (encoding === undefined || encoding === "utf-8") return undefined;
+  if (encoding === "latin1" || encoding === "iso-8859-1") return (bytes) => bytes.toString("latin1");
+  const decoder = new TextDecoder(encoding);
+  // Without `stream`, some Node.js versions decode windows-1252 as Latin-1.
+  return (bytes) => decoder.decode(bytes, { stream: true });
 }
 
 /**
@@ -139,7 +179,10 @@ export function parseHeader(csv: CsvSettings, delimiter: Uint8Array, head: Buffe
 
 function readerOptions(csv: CsvSettings, delimiter: Uint8Array, header: CsvStreamHeader | undefined) {
   const columns = header?.columns ?? (csv.columns.length > 0 ? csv.columns : undefined);
+  const decode = decoderOf(csv.encoding);
   return {
+    ...(decode ? { decode } : {}),
+    ...(csv.nullMarker === undefined ? {} : { nullMarker: csv.nullMarker }),
     separator: header?.separator ?? csv.separator,
     quote: csv.quote,
     delimiter,

@@ -54,8 +54,10 @@ export interface DecoderOptions {
   readonly onOversize: "fail" | "skip";
   /** A record is no envelope: its whole text becomes the payload. Told once per kind. */
   readonly onForeign?: (kind: Foreign, offset: number) => void;
-  /** A CSV row has too few or too many fields. Told once per kind. */
-  readonly onRagged?: (row: RaggedReport) => void;
+  /** Called per batch and kind for CSV rows that have too few or too many fields. */
+  readonly onRagged?: (rows: RaggedReport) => void;
+  /** Called per batch in which invalid UTF-8 was replaced, with the location of the first such row. */
+  readonly onInvalidUtf8?: (count: number, first: { readonly offset: number; readonly line: number | undefined }) => void;
 }
 
 export interface CsvStreamHeader {
@@ -65,6 +67,7 @@ export interface CsvStreamHeader {
 
 export interface RaggedReport {
   readonly kind: "short" | "long";
+  readonly count: number;
   readonly columns: number;
   /** The row stands before this offset, among the rows that were read together. */
   readonly before: number;

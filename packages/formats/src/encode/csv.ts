@@ -1,11 +1,12 @@
 import type { Payloads } from "@mqb/codecs";
 import type { MessageBatch } from "@mqb/core/plugin";
-import { type CsvRefusal, csvHeaderRow, JsonToCsv, jsonColumns } from "@mqb/kernel";
+import { type CsvRefusal, type CsvRows, csvHeaderRow, JsonToCsv, jsonColumns } from "@mqb/kernel";
 import { type CsvSettings, kernelDialect } from "../csv-dialect.ts";
 import { formatErrors } from "../errors.ts";
-import { type EncodedBatch, NONE_REFUSED, type Refused } from "./encoder.ts";
+import { widenColumns } from "./csv-columns.ts";
+import { type EncodedBatch, NONE_REFUSED, type OnLoss, type Refused } from "./encoder.ts";
 import { OutputPool } from "./output-pool.ts";
-import { payloadsOf } from "./payloads.ts";
+import { payloadAt, payloadsOf } from "./payloads.ts";
 
 const BOM = Buffer.from("\ufeff");
 
@@ -25,43 +26,53 @@ export interface EncodedRows extends EncodedBatch {
 export interface CsvEncoderOptions {
   readonly csv: CsvSettings;
   readonly delimiter: Uint8Array;
-  /** A record was written although its keys differ from the columns. Told once. */
-  readonly onMismatch?: (key: string | undefined) => void;
+  readonly onLoss?: OnLoss;
 }
 
-/** `csv`: a row per JSON object. The columns are those of the target, those configured, or those of the first record. */
+interface Rows {
+  readonly chunk: Buffer | undefined;
+  readonly refused: readonly Refused[];
+}
+
+/** `csv`: a row per JSON object. The columns are those of the target, those configured, or those of the first batch. */
 export class CsvEncoder {
   private readonly csv: CsvSettings;
-  private readonly dialect: { separator: number; quote: number | null; delimiter: Uint8Array };
-  private readonly onMismatch: CsvEncoderOptions["onMismatch"];
+  private readonly nested: "flatten" | "json";
+  /** Fields without a column are not dropped unless the configuration says so. */
+  private readonly keepsFields: boolean;
+  private readonly dialect: { separator: number; quote: number | null; delimiter: Uint8Array; nullMarker: string };
+  private readonly onLoss: OnLoss | undefined;
   private readonly pool = new OutputPool();
   private rows: JsonToCsv | undefined;
-  private told = false;
 
-  constructor(options: CsvEncoderOptions) {
-    this.csv = options.csv;
-    const { separator = 44, quote = 34 } = kernelDialect(options.csv, options.delimiter);
-    this.dialect = { separator, quote, delimiter: options.delimiter };
-    this.onMismatch = options.onMismatch;
+  constructor({ csv, delimiter, onLoss }: CsvEncoderOptions) {
+    this.csv = csv;
+    this.nested = csv.nested ?? "flatten";
+    this.keepsFields = csv.onMismatch === undefined && csv.columns.length === 0;
+    const { separator = 44, quote = 34 } = kernelDialect(csv, delimiter);
+    this.dialect = { separator, quote, delimiter, nullMarker: csv.nullMarker ?? "" };
+    this.onLoss = onLoss;
   }
 
+  /** @throws A `config` error if the configured columns cannot be written. */
   encode(batch: MessageBatch, target: CsvTarget): EncodedRows {
     const payloads = payloadsOf(batch);
-    const columns = target.columns ?? this.chooseColumns(payloads);
+    let columns = target.columns ?? this.chooseColumns(payloads);
     if (columns === undefined) return { chunks: [], refused: this.refuseAll(payloads), columns: undefined };
-    let header: Buffer | undefined;
-    if (target.empty && this.csv.header) {
-      try {
-        header = csvHeaderRow(columns, this.dialect);
-      } catch (cause) {
-        const error = formatErrors.CSV_NEEDS_QUOTE({ what: "a column name" }, { cause });
-        return { chunks: [], refused: Array.from(batch, (_, index) => ({ index, error })), columns: undefined };
-      }
+    let result = this.writer(columns).encode(payloads);
+    if (this.keepsFields && target.columns === undefined && result.unknown > 0) {
+      columns = widenColumns(columns, payloads, this.csv.nested, (names) => this.headerOf(names) !== undefined);
+      result = this.writer(columns).encode(payloads);
     }
-    const { chunk, refused } = this.encodeRows(payloads, columns);
+    const { chunk, refused } = this.finishRows(payloads, columns, result);
     if (chunk === undefined) return { chunks: [], refused, columns: undefined };
-    const chunks = header ? [header, chunk] : [chunk];
-    // A reader drops the mark that a file begins with: one that belongs to the first name or value needs another before it.
+    const chunks = [chunk];
+    if (target.empty && this.csv.header) {
+      const header = this.headerOf(columns);
+      if (!header) throw formatErrors.CSV_COLUMN_NAME({});
+      chunks.unshift(header);
+    }
+    // A reader drops a leading byte-order mark, so one that belongs to the first name or value needs another before it.
     if (target.empty && chunks[0]!.indexOf(BOM) === 0) chunks.unshift(BOM);
     return { chunks, refused, columns };
   }
@@ -71,28 +82,66 @@ export class CsvEncoder {
     this.pool.release(chunks);
   }
 
-  private encodeRows(
-    payloads: Payloads,
-    columns: readonly string[],
-  ): { chunk: Buffer | undefined; refused: readonly Refused[] } {
-    const result = this.writer(columns).encode(payloads);
-    const missing =
-      this.csv.onMismatch === "fail" && result.missing > 0 ? this.incomplete(payloads, columns) : NONE_REFUSED;
-    if (missing.length > 0) return this.encodeWithout(payloads, columns, missing);
-    const foreign =
-      result.missing > 0 && this.hasEmptyRow(result.bytes, columns) ? this.foreign(payloads, columns) : [];
-    if (foreign.length > 0) return this.encodeWithout(payloads, columns, foreign);
-    if (result.firstMismatch && this.csv.onMismatch === "warn" && !this.told && this.counts(result)) {
-      this.told = true;
-      this.onMismatch?.(result.firstMismatch.key);
+  /** Returns `undefined` if a name needs quotes and the dialect has none. */
+  private headerOf(columns: readonly string[]): Buffer | undefined {
+    try {
+      return csvHeaderRow(columns, this.dialect);
+    } catch {
+      return undefined;
     }
-    const refused = result.refused.length === 0 ? NONE_REFUSED : result.refused.map((one) => refusal(one, columns));
+  }
+
+  /** Applies the mismatch policy to a first encoding of the batch. */
+  private finishRows(payloads: Payloads, columns: readonly string[], first: CsvRows): Rows {
+    const excluded = this.excluded(payloads, columns, first);
+    const out = new Set(excluded.map((one) => one.index));
+    const kept = out.size > 0 ? payloads.starts.map((_, index) => index).filter((index) => !out.has(index)) : undefined;
+    const written = kept ? selectPayloads(payloads, kept) : payloads;
+    const result = kept ? this.writer(columns).encode(written) : first;
+    this.reportLosses(written, columns, result);
+    const others = result.refused.map((one) => refusal({ ...one, index: kept?.[one.index] ?? one.index }, columns));
+    const refused = [...excluded, ...others].sort((a, b) => a.index - b.index);
     return { chunk: result.count === 0 ? undefined : result.bytes, refused };
   }
 
-  /** With configured columns further keys are dropped on purpose. */
-  private counts(result: { readonly missing: number; readonly unknown: number }): boolean {
-    return this.csv.columns.length === 0 || result.missing > 0;
+  /** The records that the kernel encoded but that must not be written. */
+  private excluded(payloads: Payloads, columns: readonly string[], result: CsvRows): readonly Refused[] {
+    if (this.keepsFields) return result.unknown > 0 ? this.fromNewField(payloads, columns) : NONE_REFUSED;
+    if (result.missing === 0) return NONE_REFUSED;
+    if (this.csv.onMismatch === "fail") return this.incomplete(payloads, columns);
+    return this.hasEmptyRow(result.bytes, columns) ? this.foreign(payloads, columns) : NONE_REFUSED;
+  }
+
+  /** Fails the first record with a value that has no column, and all later ones, so that a retry keeps their order. */
+  private fromNewField(payloads: Payloads, columns: readonly string[]): readonly Refused[] {
+    const known = new Set(columns);
+    for (let index = 0; index < payloads.count; index++) {
+      const key = jsonColumns(payloadAt(payloads, index), this.nested, known, "omit")?.find((name) => !known.has(name));
+      if (key === undefined) continue;
+      const error = formatErrors.CSV_NEW_COLUMN({ key, columns });
+      return Array.from({ length: payloads.count - index }, (_, offset) => ({ index: index + offset, error }));
+    }
+    return NONE_REFUSED;
+  }
+
+  private reportLosses(payloads: Payloads, columns: readonly string[], result: CsvRows): void {
+    const { onLoss, csv } = this;
+    if (!onLoss) return;
+    if (result.missing > 0) onLoss("missing_fields", result.missing, () => "lack columns, which are written as null");
+    if (result.unknown > 0 && csv.onMismatch === "warn" && csv.columns.length === 0) {
+      const key = result.firstMismatch?.key;
+      const example = key === undefined ? "" : `, such as ${JSON.stringify(key.slice(0, 60))}`;
+      onLoss("dropped_fields", result.unknown, () => `have fields without a column${example}, which are dropped`);
+    }
+    // An empty line is not a record, so the only cell of a row is always quoted.
+    if (columns.length > 1 || this.dialect.nullMarker !== "" || !this.hasEmptyRow(result.bytes, columns)) return;
+    let nulls = 0;
+    for (let index = 0; index < payloads.count; index++) {
+      const present = jsonColumns(payloadAt(payloads, index), this.nested, new Set(columns), "omit");
+      if (present?.includes(columns[0]!) === false) nulls++;
+    }
+    if (nulls > 0)
+      onLoss("null_as_empty", nulls, () => "have null in the only column, which is written as an empty string; set csv.null");
   }
 
   /** With configured columns and `on_mismatch: fail`, further keys are dropped but a missing one refuses the record. */
@@ -100,8 +149,7 @@ export class CsvEncoder {
     const refused: Refused[] = [];
     const known = new Set(columns);
     for (let index = 0; index < payloads.count; index++) {
-      const object = payloads.bytes.subarray(payloads.starts[index]!, payloads.ends[index]!);
-      const keys = jsonColumns(object, this.csv.nested, known);
+      const keys = jsonColumns(payloadAt(payloads, index), this.nested, known);
       if (keys === undefined) continue;
       // Its keys come once each.
       const supplied = keys.filter((key) => known.has(key)).length;
@@ -113,10 +161,9 @@ export class CsvEncoder {
 
   /** Whether there may be a row without any value: one that would drop everything that its record holds. */
   private hasEmptyRow(rows: Buffer, columns: readonly string[]): boolean {
-    const { separator, quote, delimiter } = this.dialect;
-    const only =
-      columns.length === 1 && quote !== null ? [quote, quote] : new Array<number>(columns.length - 1).fill(separator);
-    const row = Buffer.concat([Buffer.from(only), delimiter]);
+    const { separator, quote, delimiter, nullMarker } = this.dialect;
+    const cells = columns.map(() => nullMarker).join(String.fromCharCode(separator));
+    const row = Buffer.concat([cells === "" && quote !== null ? Buffer.of(quote, quote) : Buffer.from(cells), delimiter]);
     return rows.indexOf(row) === 0 || rows.indexOf(Buffer.concat([delimiter, row])) >= 0;
   }
 
@@ -125,30 +172,11 @@ export class CsvEncoder {
     const refused: Refused[] = [];
     const known = new Set(columns);
     for (let index = 0; index < payloads.count; index++) {
-      const object = payloads.bytes.subarray(payloads.starts[index]!, payloads.ends[index]!);
-      const keys = jsonColumns(object, this.csv.nested, known);
+      const keys = jsonColumns(payloadAt(payloads, index), this.nested, known);
       if (keys === undefined || keys.some((key) => known.has(key))) continue;
       refused.push({ index, error: formatErrors.CSV_NO_COLUMN({ keys, columns }) });
     }
     return refused;
-  }
-
-  private encodeWithout(
-    payloads: Payloads,
-    columns: readonly string[],
-    without: readonly Refused[],
-  ): { chunk: Buffer | undefined; refused: readonly Refused[] } {
-    const out = new Set(without.map((one) => one.index));
-    const kept = Uint32Array.from({ length: payloads.count }, (_, index) => index).filter((index) => !out.has(index));
-    const result = this.writer(columns).encode({
-      bytes: payloads.bytes,
-      starts: kept.map((index) => payloads.starts[index]!),
-      ends: kept.map((index) => payloads.ends[index]!),
-      count: kept.length,
-    });
-    const others = result.refused.map((one) => refusal({ ...one, index: kept[one.index]! }, columns));
-    const refused = [...without, ...others].sort((a, b) => a.index - b.index);
-    return { chunk: result.count === 0 ? undefined : result.bytes, refused };
   }
 
   private writer(columns: readonly string[]): JsonToCsv {
@@ -158,7 +186,7 @@ export class CsvEncoder {
         columns,
         allocate: this.pool.take,
         positions: false,
-        nested: this.csv.nested,
+        nested: this.nested,
         mismatch: this.csv.onMismatch === "fail" && this.csv.columns.length === 0 ? "refuse" : "write",
       });
     }
@@ -168,8 +196,8 @@ export class CsvEncoder {
   private chooseColumns(payloads: Payloads): readonly string[] | undefined {
     if (this.csv.columns.length > 0) return this.csv.columns;
     for (let i = 0; i < payloads.count; i++) {
-      const columns = jsonColumns(payloads.bytes.subarray(payloads.starts[i]!, payloads.ends[i]!), this.csv.nested);
-      if (columns !== undefined) return columns;
+      const columns = jsonColumns(payloadAt(payloads, i), this.nested);
+      if (columns !== undefined && (!this.csv.header || this.headerOf(columns))) return columns;
     }
     return undefined;
   }
@@ -178,12 +206,23 @@ export class CsvEncoder {
     const columns = ["_"];
     const refused = new JsonToCsv({ ...this.dialect, columns }).encode(payloads).refused;
     const reasons = new Map(refused.map((one) => [one.index, refusalError(one, columns)]));
-    // An object that names no columns and yet was not refused has a key that is half a surrogate pair.
     return Array.from({ length: payloads.count }, (_, index) => ({
       index,
-      error: reasons.get(index) ?? formatErrors.LONE_SURROGATE({ what: "a key of the payload" }),
+      error: reasons.get(index) ?? keyError(payloadAt(payloads, index)),
     }));
   }
+}
+
+/** Why the keys of a valid JSON object cannot become a header. */
+function keyError(object: Buffer): Error {
+  return jsonColumns(object, "flatten")
+    ? formatErrors.CSV_NEEDS_QUOTE({ what: "a column name" })
+    : formatErrors.LONE_SURROGATE({ what: "a key of the payload" });
+}
+
+function selectPayloads({ bytes, starts, ends }: Payloads, indices: Uint32Array): Payloads {
+  const pick = (from: Uint32Array): Uint32Array => indices.map((index) => from[index]!);
+  return { bytes, starts: pick(starts), ends: pick(ends), count: indices.length };
 }
 
 function refusal(one: CsvRefusal, columns: readonly string[]): Refused {

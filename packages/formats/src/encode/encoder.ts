@@ -2,7 +2,7 @@ import type { MessageBatch } from "@mqb/core/plugin";
 
 export interface Refused {
   readonly index: number;
-  /** A `permanent` error. */
+  /** A `permanent` error, or a `connection` error if the target cannot take a valid message. */
   readonly error: unknown;
 }
 
@@ -20,5 +20,11 @@ export interface RecordEncoder {
   /** The chunks of a batch have been written and nobody looks at them any more. Not calling it costs memory only. */
   release(chunks: readonly Buffer[]): void;
 }
+
+/**
+ * Called per batch for records that were written but will not be read back unchanged.
+ * @param describe Completes the sentence "N records ...".
+ */
+export type OnLoss = (kind: string, count: number, describe: () => string) => void;
 
 export const NONE_REFUSED: readonly Refused[] = [];

@@ -20,3 +20,7 @@ export function payloadsOf(batch: MessageBatch): Payloads {
   }
   return { bytes, starts, ends, count };
 }
+
+export function payloadAt({ bytes, starts, ends }: Payloads, index: number): Buffer {
+  return bytes.subarray(starts[index]!, ends[index]!);
+}

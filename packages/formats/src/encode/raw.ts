@@ -3,7 +3,7 @@ import type { Slab } from "@mqb/core/unstable";
 import { joinRanges } from "@mqb/kernel";
 import { cutsElsewhere, describeDelimiter } from "../delimiter.ts";
 import { formatErrors } from "../errors.ts";
-import { type EncodedBatch, NONE_REFUSED, type RecordEncoder, type Refused } from "./encoder.ts";
+import { type EncodedBatch, NONE_REFUSED, type OnLoss, type RecordEncoder, type Refused } from "./encoder.ts";
 import { OutputPool } from "./output-pool.ts";
 
 /** With more runs than this, or shorter ones, one copy costs less than many pieces. */
@@ -14,8 +14,10 @@ const MIN_RUN_BYTES = 4096;
 export class RawEncoder implements RecordEncoder {
   private readonly delimiter: Buffer;
   private readonly pool = new OutputPool();
+  private readonly onLoss: OnLoss | undefined;
 
-  constructor(delimiter: Uint8Array) {
+  constructor(delimiter: Uint8Array, onLoss?: OnLoss) {
+    this.onLoss = onLoss;
     this.delimiter = Buffer.from(delimiter);
   }
 
@@ -25,7 +27,12 @@ export class RawEncoder implements RecordEncoder {
     const runs =
       slab?.terminator && this.delimiter.equals(slab.terminator) ? runsOf(slab, this.delimiter.length) : undefined;
     if (runs) return { chunks: runs, refused: NONE_REFUSED };
-    const refused = this.delimiter.length > 1 ? this.cutElsewhere(batch) : NONE_REFUSED;
+    if (this.delimiter.length === 1) {
+      const chunk = this.copy(batch);
+      this.reportSplit(batch, chunk);
+      return { chunks: [chunk], refused: NONE_REFUSED };
+    }
+    const refused = this.cutElsewhere(batch);
     if (refused.length === 0) return { chunks: [this.copy(batch)], refused };
     if (refused.length === batch.length) return { chunks: [], refused };
     const out = new Set(refused.map(({ index }) => index));
@@ -33,10 +40,22 @@ export class RawEncoder implements RecordEncoder {
     return { chunks: [this.copy(batch.select(kept))], refused };
   }
 
-  /**
-   * Payloads that would come back as others. A delimiter of one byte is not looked for, as in the original: a payload of
-   * several lines is several records.
-   */
+  /** mq-bridge writes a payload that contains a one-byte delimiter, and text output relies on that. */
+  private reportSplit(batch: MessageBatch, chunk: Buffer): void {
+    const { unsafeSlab: slab } = batch;
+    if (!this.onLoss || (slab?.terminator && this.delimiter.equals(slab.terminator))) return;
+    let count = 0;
+    for (let index = 0, start = 0; index < batch.length; index++) {
+      const end = start + (slab ? slab.ends[index]! - slab.starts[index]! : batch.payload(index).length);
+      if (chunk.indexOf(this.delimiter[0]!, start) < end) count++;
+      start = end + 1;
+    }
+    if (count === 0) return;
+    const delimiter = describeDelimiter(this.delimiter);
+    this.onLoss("split_records", count, () => `contain the delimiter ${delimiter} and will be read back as several records; use another delimiter or format: normal`);
+  }
+
+  /** Rejects payloads that would be read back as different records. */
   private cutElsewhere(batch: MessageBatch): Refused[] {
     const refused: Refused[] = [];
     for (let index = 0; index < batch.length; index++) {

@@ -1,9 +1,10 @@
-import { CFG, DELIMITER, FLAG, RES, SLOT_STRIDE, STATUS } from "../layout.ts";
+import { CFG, DELIMITER, FLAG, NULL_MARKER, RES, SLOT_STRIDE, STATUS } from "../layout.ts";
 import { ESCAPES, writeEscape } from "./escape.ts";
 
 const LF = 10;
 const CR = 13;
 const QUOTE = 34;
+const LETTER_L = 108;
 
 const PLAIN = 0;
 const ESCAPED = 1;
@@ -40,6 +41,11 @@ export function createCsvLoop(memory: Buffer, words: Uint32Array) {
     return true;
   }
 
+  function isMarker(p: number, length: number): boolean {
+    for (let i = 0; i < length; i++) if (memory[p + i] !== memory[NULL_MARKER + i]) return false;
+    return true;
+  }
+
   return function csv(
     inp: number,
     inEnd: number,
@@ -60,6 +66,7 @@ export function createCsvLoop(memory: Buffer, words: Uint32Array) {
     const inBase = words[CFG.inBase]!;
     const outBase = words[CFG.outBase]!;
     const delimiterLength = words[CFG.delimiterLength]!;
+    const nullLength = words[CFG.nullLength]!;
     const first = memory[DELIMITER]!;
     const raggedEnd = words[CFG.raggedEnd]!;
     const dropCr = (flags & FLAG.dropCr) !== 0;
@@ -114,6 +121,8 @@ export function createCsvLoop(memory: Buffer, words: Uint32Array) {
       let full = false;
       let open = false;
       let cr = 0;
+      // The next fragment begins with a closing quote. After a null, that byte becomes its last letter.
+      let nullEnd = 0;
       for (;;) {
         fieldStart = p;
         const fieldOut = o;
@@ -128,6 +137,7 @@ export function createCsvLoop(memory: Buffer, words: Uint32Array) {
           while (from < to) memory[o++] = memory[from++]!;
           key += 8;
         } else surplus = true;
+        const valueOut = o;
         if (memory[p] === quote) {
           p++;
           for (;;) {
@@ -196,6 +206,10 @@ export function createCsvLoop(memory: Buffer, words: Uint32Array) {
           break;
         }
         if (surplus) o = fieldOut;
+        else if (p - cr - fieldStart === nullLength && isMarker(fieldStart, nullLength)) {
+          if (nullEnd !== 0) memory[nullEnd] = LETTER_L;
+          o = nullEnd = valueOut - 1 + memory.write("nul", valueOut - 1, "latin1");
+        }
         if (ended) break;
         p++;
       }
@@ -231,6 +245,7 @@ export function createCsvLoop(memory: Buffer, words: Uint32Array) {
       memory[o + 1] = 125;
       memory[o + 2] = LF;
       o += 3;
+      if (nullEnd !== 0) memory[nullEnd] = LETTER_L;
       if (surplus || key !== keysEnd) {
         if (surplus) long++;
         else short++;

@@ -1,4 +1,4 @@
-import { CFG, DELIMITER, FLAG, RES, SLOT_STRIDE, STATUS } from "../layout.ts";
+import { CFG, DELIMITER, FLAG, NO_MARKER, NULL_MARKER, RES, SLOT_STRIDE, STATUS } from "../layout.ts";
 import { ESCAPES } from "./escape.ts";
 import { MAX_DEPTH, scanValue, skipBlank, TOO_DEEP } from "./json-walk.ts";
 import { type EscapeCursor, LONE, REFUSED, readEscape, writeUtf8 } from "./text.ts";
@@ -28,6 +28,7 @@ const LF = 10;
 const CR = 13;
 const COMMA = 44;
 const COLON = 58;
+const LETTER_N = 110;
 const OPEN = 123;
 const CLOSE = 125;
 const NO_BYTE = 256;
@@ -65,6 +66,7 @@ export function createRowsLoop(memory: Buffer, words: Uint32Array) {
   let separator = 0;
   let quote = 0;
   let delimiterLength = 0;
+  let nullLength = 0;
   let plainLines = true;
   let flatten = false;
   let outLimit = 0;
@@ -203,8 +205,7 @@ export function createRowsLoop(memory: Buffer, words: Uint32Array) {
     for (let column = 0; column < columnCount; column++) {
       if (column > 0) memory[o++] = separator;
       const at = (scratch + column * COLUMN_SCRATCH) / 4;
-      if (words[at + 3] !== stamp) continue;
-      o = writeValue(words[at]!, words[at + 1]!, o);
+      o = words[at + 3] === stamp ? writeValue(words[at]!, words[at + 1]!, o) : writeNull(o);
       if (o < 0) return o;
     }
     if (columnCount === 1 && o === rowOut && quote !== NO_BYTE) {
@@ -215,8 +216,22 @@ export function createRowsLoop(memory: Buffer, words: Uint32Array) {
     return o;
   }
 
+  function writeNull(o: number): number {
+    if (nullLength === NO_MARKER) return o;
+    for (let i = 0; i < nullLength; i++) memory[o++] = memory[NULL_MARKER + i]!;
+    return o > outLimit ? FULL : o;
+  }
+
+  /** Whether the unquoted field in [start, o) would be read as null. Without quotes, an empty string has no other form. */
+  function looksNull(start: number, o: number): boolean {
+    if (o - start !== nullLength || (nullLength === 0 && quote === NO_BYTE)) return false;
+    for (let i = 0; i < nullLength; i++) if (memory[start + i] !== memory[NULL_MARKER + i]) return false;
+    return true;
+  }
+
   /** Writes one value, quoted when it has to be; position behind it, REFUSE or FULL. */
   function writeValue(p: number, end: number, o: number): number {
+    if (memory[p] === LETTER_N && nullLength !== NO_MARKER) return writeNull(o);
     const start = o;
     const text = memory[p] === QUOTE;
     let quoted = false;
@@ -250,13 +265,13 @@ export function createRowsLoop(memory: Buffer, words: Uint32Array) {
       memory[o++] = c;
       if (o > outLimit) return FULL;
     }
-    if (!quoted && !plainLines && meetsDelimiter(start, o)) {
+    if (!quoted && (looksNull(start, o) || (!plainLines && meetsDelimiter(start, o)))) {
       o = openQuote(start, o);
       if (o < 0) return o;
       quoted = true;
     }
     if (quoted) memory[o++] = quote;
-    return o;
+    return o > outLimit ? FULL : o;
   }
 
   /** Puts a quote before what stands from `start` to `o`; position behind it, or REFUSE when there is no quote byte. */
@@ -298,6 +313,7 @@ export function createRowsLoop(memory: Buffer, words: Uint32Array) {
     separator = words[CFG.separator]!;
     quote = words[CFG.quote]!;
     delimiterLength = words[CFG.delimiterLength]!;
+    nullLength = words[CFG.nullLength]!;
     plainLines = true;
     for (let i = 0; i < delimiterLength; i++) {
       const c = memory[DELIMITER + i]!;

@@ -80,7 +80,7 @@ export class AppendFile {
   /**
    * Appends what `encode` makes, with one write call, while nobody else of this bridge writes. After a failed write the
    * file has its old length again, unless another program has appended meanwhile. Resolves when the system has taken
-   * all of it. Rejects with `retryable` errors.
+   * all of it. Rejects with `connection` errors.
    */
   append(encode: (state: FileState) => Promise<readonly Buffer[]> | readonly Buffer[]): Promise<void> {
     return this.lock.run(async () => {

@@ -1,5 +1,5 @@
 import { type Compressor, sniffCodec } from "@mqb/codecs";
-import type { EndpointStatus, MessageBatch, OpenContext, Outcome, Publisher, Shared } from "@mqb/core/plugin";
+import { codeOf, type EndpointStatus, type MessageBatch, type OpenContext, type Outcome, type Publisher, type Shared } from "@mqb/core/plugin";
 import {
   CsvEncoder,
   createEncoder,
@@ -14,10 +14,11 @@ import {
 import { type FileConfig, type RecordSettings, recordSettings } from "../config.ts";
 import { fileErrors } from "../errors.ts";
 import { close, fstat, open, readAt } from "../fs-calls.ts";
+import { Losses } from "../losses.ts";
 import { AppendFile, type FileState } from "./append-file.ts";
-import { readHeader } from "./csv-header.ts";
+import { readHead, readHeader } from "./csv-header.ts";
 import { endsCut } from "./cut-member.ts";
-import { compressed, outcomesOf, warnMismatch } from "./encode.ts";
+import { compressed, outcomesOf } from "./encode.ts";
 import { PeriodicSync } from "./periodic-sync.ts";
 
 /** Opens a regular file to append to. */
@@ -50,7 +51,8 @@ class AppendPublisher implements Publisher {
   private readonly encoder: RecordEncoder | undefined;
   private readonly rows: CsvEncoder | undefined;
   private readonly periodic: PeriodicSync | undefined;
-  private readonly log: OpenContext["log"];
+  private readonly context: OpenContext;
+  private readonly losses: Losses;
   private closed = false;
   private failure: string | undefined;
 
@@ -68,11 +70,12 @@ class AppendPublisher implements Publisher {
     this.compressor = compressor;
     this.shared = shared;
     this.file = shared.value;
-    this.log = context.log;
+    this.context = context;
+    this.losses = new Losses(config.path, context);
     const { format, delimiter, csv } = settings;
     if (format === "csv") {
-      this.rows = new CsvEncoder({ csv, delimiter, onMismatch: (key) => warnMismatch(config, context, key) });
-    } else this.encoder = createEncoder(format, delimiter);
+      this.rows = new CsvEncoder({ csv, delimiter, onLoss: this.losses.add });
+    } else this.encoder = createEncoder(format, delimiter, this.losses.add);
     if (config.fsync === "periodic") {
       this.periodic = new PeriodicSync(context.clock, config.fsync_interval_ms ?? 1000, () => this.file.sync());
     }
@@ -81,6 +84,7 @@ class AppendPublisher implements Publisher {
   /** Finds out at start what could make every batch fail. */
   async prepare(): Promise<void> {
     await refuseOtherCodec(this.config, this.path, this.settings);
+    await refuseOtherKey(this.config, this.path, this.settings);
     if (this.rows) await this.file.learn((state) => this.learnColumns(state));
     await this.file.learn((state) => this.lookAtEnd(state));
     if (this.config.fsync === "batch" || this.config.fsync === "periodic") await this.file.syncName();
@@ -93,7 +97,7 @@ class AppendPublisher implements Publisher {
       if (this.config.fsync === "batch") await this.file.sync();
       this.periodic?.written();
       this.failure = undefined;
-      return outcomesOf(batch, refused);
+      return outcomesOf(batch, refused, this.context.draining);
     } catch (error) {
       this.failure = error instanceof Error ? error.message : String(error);
       throw error;
@@ -118,6 +122,7 @@ class AppendPublisher implements Publisher {
     return {
       healthy: this.failure === undefined,
       target: this.config.path,
+      details: { ...this.losses.counts },
       ...(this.failure === undefined ? {} : { error: this.failure }),
     };
   }
@@ -143,6 +148,7 @@ class AppendPublisher implements Publisher {
         state.columns = encoded.columns ?? state.columns;
         return compressed(encoded.chunks, this.compressor);
       });
+      if (encoded?.columns) this.context.session.set("columns", encoded.columns);
       return encoded?.refused ?? [];
     } finally {
       if (encoded) rows.release(encoded.chunks);
@@ -166,7 +172,7 @@ class AppendPublisher implements Publisher {
     } finally {
       await close(fd);
     }
-    this.log.warn(
+    this.context.log.warn(
       `${this.config.path} does not end with the delimiter: the first record becomes part of its last one; append ${describeDelimiter(delimiter)} to the file before the route starts`,
     );
   }
@@ -176,14 +182,17 @@ class AppendPublisher implements Publisher {
     const { packing } = this.settings;
     if (!(await endsCut(fd, size, packing))) return;
     const what = packing.cipher ? "an encrypted frame" : `${packing.compression} data`;
-    this.log.warn(
+    this.context.log.warn(
       `${this.config.path} was cut off within ${what}: what is appended cannot be read behind it; write to another file, or cut this one back to its last whole batch`,
     );
   }
 
   private async learnColumns(state: FileState): Promise<void> {
-    if (state.columns !== undefined || state.size === 0 || !this.settings.csv.header) return;
-    state.columns = await readHeader(this.path, this.settings);
+    if (state.columns !== undefined || state.size === 0) return;
+    // A file without a header keeps the columns that this route used before it reconnected.
+    state.columns = this.settings.csv.header
+      ? await readHeader(this.path, this.settings)
+      : (this.context.session.get("columns") as readonly string[] | undefined);
   }
 }
 
@@ -220,6 +229,15 @@ async function refuseOtherCodec(config: FileConfig, path: string, settings: Reco
     path: config.path,
     found: found ? `${found} data` : "data that is not compressed",
     wanted: compression ? `${compression} data` : `${format} records`,
+  });
+}
+
+/** Two keys under one `key_id` would make the file unreadable as a whole. A different `key_id` is a rotation. */
+async function refuseOtherKey(config: FileConfig, path: string, settings: RecordSettings): Promise<void> {
+  const { cipher } = settings.packing;
+  if (!cipher) return;
+  await readHead(path, { cipher, compression: undefined }).catch((cause: unknown) => {
+    if (codeOf(cause) === "MQB_ENCRYPTION_NOT_AUTHENTIC") throw fileErrors.OTHER_KEY({ path: config.path }, { cause });
   });
 }
 

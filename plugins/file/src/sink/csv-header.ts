@@ -1,17 +1,17 @@
-import { formatErrors, openUnpacker, parseHeader } from "@mqb/formats";
+import { formatErrors, openUnpacker, type Packing, parseHeader } from "@mqb/formats";
 import { HEADER_MAX, type RecordSettings } from "../config.ts";
 import { reasonOf } from "../errors.ts";
 import { close, open, readAt } from "../fs-calls.ts";
 
 /**
- * The columns that a file's header names. Rejects with a `retryable` error when there is something that cannot be read:
+ * The columns that a file's header names. Rejects with a `connection` error when there is something that cannot be read:
  * a second header, or rows below the wrong one, could not be told from data later.
  */
 export async function readHeader(path: string, settings: RecordSettings): Promise<readonly string[]> {
   const { csv, delimiter } = settings;
   let head: Buffer;
   try {
-    head = await readHead(path, settings);
+    head = await readHead(path, settings.packing);
   } catch (cause) {
     throw formatErrors.HEADER_UNREADABLE({ source: path, reason: reasonOf(cause) }, { cause });
   }
@@ -23,10 +23,11 @@ export async function readHeader(path: string, settings: RecordSettings): Promis
   throw formatErrors.HEADER_DIFFERS({ source: path, found: columns, wanted: csv.columns });
 }
 
-async function readHead(path: string, settings: RecordSettings): Promise<Buffer> {
+/** Returns the first decoded bytes of a file. */
+export async function readHead(path: string, packing: Packing): Promise<Buffer> {
   const fd = await open(path, "r");
   try {
-    const unpacker = await openUnpacker(settings.packing, path);
+    const unpacker = await openUnpacker(packing, path);
     if (!unpacker) return await readAt(fd, 0, HEADER_MAX);
     try {
       // A frame can only be decrypted as a whole, and the first one may be longer.
@@ -34,7 +35,7 @@ async function readHead(path: string, settings: RecordSettings): Promise<Buffer>
         const bytes = await readAt(fd, at, HEADER_MAX);
         unpacker.push(bytes);
         const piece = await unpacker.pull();
-        if (piece || bytes.length < HEADER_MAX || !settings.packing.cipher) return piece ?? Buffer.alloc(0);
+        if (piece || bytes.length < HEADER_MAX || !packing.cipher) return piece ?? Buffer.alloc(0);
       }
     } finally {
       unpacker.close();

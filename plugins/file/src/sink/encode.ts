@@ -1,13 +1,12 @@
 import type { Compressor } from "@mqb/codecs";
-import { ACCEPTED, failed, type MessageBatch, type OpenContext, type Outcome } from "@mqb/core/plugin";
+import { ACCEPTED, failed, isMqbError, type MessageBatch, MqbError, type Outcome } from "@mqb/core/plugin";
 import type { Refused } from "@mqb/formats";
-import type { FileConfig } from "../config.ts";
 
 /** One outcome per message, or undefined when none was refused. */
-export function outcomesOf(batch: MessageBatch, refused: readonly Refused[]): readonly Outcome[] | undefined {
+export function outcomesOf(batch: MessageBatch, refused: readonly Refused[], draining: boolean): readonly Outcome[] | undefined {
   if (refused.length === 0) return undefined;
   const outcomes = new Array<Outcome>(batch.length).fill(ACCEPTED);
-  for (const { index, error } of refused) outcomes[index] = failed(error);
+  for (const { index, error } of refused) outcomes[index] = failed(draining ? fatalInDrain(error) : error);
   return outcomes;
 }
 
@@ -21,11 +20,8 @@ export async function compressed(
   return members as readonly Buffer[];
 }
 
-/** Told once, when a record's keys are not the columns; `key` is the first that is none. */
-export function warnMismatch(config: FileConfig, context: OpenContext, key: string | undefined): void {
-  const what =
-    key === undefined
-      ? "lacks columns, which stay empty"
-      : `has keys that are no columns, first "${key}", which are dropped`;
-  context.log.warn(`${config.path}: a record ${what}; further ones are not reported`);
+/** Fails a drain at once on an error that reopening the same file cannot fix. */
+function fatalInDrain(error: unknown): unknown {
+  if (!isMqbError(error) || error.kind !== "connection") return error;
+  return new MqbError(error.code, "config", error.message, error.hint === undefined ? {} : { hint: error.hint });
 }

@@ -26,6 +26,7 @@ import {
 import { type FileConfig, recordSettings } from "../config.ts";
 import { codeOfSystem, fileErrors, reasonOf } from "../errors.ts";
 import { close, open, statIfThere, sync, syncDirectory, writeAll } from "../fs-calls.ts";
+import { Losses } from "../losses.ts";
 import { compressed } from "./encode.ts";
 
 const STAGE = ".stage-";
@@ -47,7 +48,7 @@ export async function openPartPublisher(config: FileConfig, path: string, contex
     config.path,
     path,
     partExtension(format, packing),
-    createEncoder(format, delimiter),
+    createEncoder(format, delimiter, new Losses(config.path, context).add),
     await openPacker(packing),
     context,
   );
@@ -114,7 +115,8 @@ class PartPublisher implements Publisher {
   }
 
   status(): EndpointStatus {
-    return { healthy: !this.closed, target: this.target, details: { recognised: this.recognised } };
+    const details = { recognised: this.recognised, ...new Losses(this.target, this.context).counts };
+    return { healthy: !this.closed, target: this.target, details };
   }
 
   /** A repetition is wanted; a source that counts other records by the same numbers is not, and looks the same from here. */

@@ -14,7 +14,8 @@ import { CsvEncoder, createEncoder, openPacker, type RecordEncoder } from "@mqb/
 import { type FileConfig, type RecordSettings, recordSettings } from "../config.ts";
 import { codeOfSystem, fileErrors, reasonOf } from "../errors.ts";
 import { close, open, statIfThere, writeAll } from "../fs-calls.ts";
-import { compressed, outcomesOf, warnMismatch } from "./encode.ts";
+import { Losses } from "../losses.ts";
+import { compressed, outcomesOf } from "./encode.ts";
 
 const STDOUT = new Set(["/dev/stdout", "/dev/fd/1", "/proc/self/fd/1"]);
 const WAIT_FOR_READER_MS = 100;
@@ -45,6 +46,8 @@ class StreamPublisher implements Publisher {
   private readonly compressor: Compressor | undefined;
   private readonly encoder: RecordEncoder | undefined;
   private readonly rows: CsvEncoder | undefined;
+  private readonly context: OpenContext;
+  private readonly losses: Losses;
   private columns: readonly string[] | undefined;
   private closed = false;
 
@@ -58,24 +61,28 @@ class StreamPublisher implements Publisher {
     this.config = config;
     this.target = target;
     this.compressor = compressor;
+    this.context = context;
+    this.losses = new Losses(config.path, context);
+    // Standard output keeps its reader when the route reconnects, so the header is not repeated.
+    if (isStdout(config.path)) this.columns = context.session.get("columns") as readonly string[] | undefined;
     const { format, delimiter, csv } = settings;
     if (format === "csv") {
-      this.rows = new CsvEncoder({ csv, delimiter, onMismatch: (key) => warnMismatch(config, context, key) });
-    } else this.encoder = createEncoder(format, delimiter);
+      this.rows = new CsvEncoder({ csv, delimiter, onLoss: this.losses.add });
+    } else this.encoder = createEncoder(format, delimiter, this.losses.add);
   }
 
   async send(batch: MessageBatch): Promise<readonly Outcome[] | undefined> {
     if (this.closed) throw fileErrors.CLOSED({ path: this.config.path });
-    let encoded: ReturnType<RecordEncoder["encode"]>;
-    if (this.rows) {
-      const rows = this.rows.encode(batch, { columns: this.columns, empty: this.columns === undefined });
-      this.columns = rows.columns ?? this.columns;
-      encoded = rows;
-    } else encoded = this.encoder!.encode(batch);
+    const rows = this.rows?.encode(batch, { columns: this.columns, empty: this.columns === undefined });
+    const encoded = rows ?? this.encoder!.encode(batch);
     try {
       const chunks = await compressed(encoded.chunks, this.compressor);
       if (chunks.length > 0) await this.target.write(chunks);
-      return outcomesOf(batch, encoded.refused);
+      if (rows?.columns) {
+        this.columns = rows.columns;
+        this.context.session.set("columns", rows.columns);
+      }
+      return outcomesOf(batch, encoded.refused, this.context.draining);
     } finally {
       (this.rows ?? this.encoder!).release(encoded.chunks);
     }
@@ -88,7 +95,7 @@ class StreamPublisher implements Publisher {
   }
 
   status(): EndpointStatus {
-    return { healthy: !this.closed, target: this.config.path };
+    return { healthy: !this.closed, target: this.config.path, details: { ...this.losses.counts } };
   }
 }
 

@@ -1,4 +1,4 @@
-import { batchOf, type Consumer, type Delivery, type EndpointStatus, endOfInput, type Logger } from "@mqb/core/plugin";
+import { type Accounting, batchOf, type Clock, type Consumer, type Delivery, type EndpointStatus, endOfInput, freshId, type Logger } from "@mqb/core/plugin";
 import {
   type CsvStreamHeader,
   createDecoder,
@@ -8,6 +8,7 @@ import {
   type Stamp,
 } from "@mqb/formats";
 import { fileErrors } from "../errors.ts";
+import type { Losses } from "../losses.ts";
 import { FedChunk } from "./fed-chunk.ts";
 import type { ByteInput, Chunk } from "./input.ts";
 import { type Acked, Ledger } from "./ledger.ts";
@@ -26,6 +27,9 @@ export interface ConsumerOptions {
   readonly path: string;
   readonly draining: boolean;
   readonly log: Logger;
+  readonly clock: Clock;
+  readonly accounting: Accounting;
+  readonly losses: Losses;
   readonly decoder: Omit<DecoderOptions, "offset" | "header">;
   /** Records of earlier connections of this run. */
   readonly records: number;
@@ -43,6 +47,7 @@ export interface ConsumerOptions {
   closed(): Promise<void>;
 }
 
+const UNTERMINATED_MS = 10_000;
 const NOTHING: Delivery = { batch: batchOf([]), commit: async () => {} };
 
 /** Reads records from a file or a stream, one chunk ahead. */
@@ -66,6 +71,8 @@ export class FileConsumer implements Consumer {
   private ended = false;
   private isClosed = false;
   private failure: unknown;
+  /** Since when the file has ended within a record. */
+  private idle: { readonly since: number; warned: boolean } | undefined;
   private preparing = false;
   private lastMax = 0;
   /** Ends the present wait. */
@@ -124,6 +131,8 @@ export class FileConsumer implements Consumer {
       target: this.options.path,
       ...(progress ? { progress } : {}),
       details: {
+        ...this.options.losses.counts,
+        ...(this.idle ? { unterminatedBytes: this.decoder!.pending } : {}),
         ...(this.decoder ? { offset: this.decoder.offset } : {}),
         ...(regular ? { pendingBytes: regular.pending } : {}),
         ...(this.opened ? {} : { waiting: "the file does not exist yet" }),
@@ -194,10 +203,11 @@ export class FileConsumer implements Consumer {
     const { oversize } = decoded;
     if (oversize) {
       const { offset, size } = oversize;
-      this.options.log.warn(`${this.options.path}: passed over a record of ${size} bytes at byte ${offset}`, {
-        offset,
-        size,
-      });
+      const { accounting, log, path } = this.options;
+      const error = fileErrors.OVERSIZE_SKIPPED({ path, offset, size });
+      log.warn(error.message, { offset, size });
+      accounting.receive(1);
+      accounting.reject(1, freshId(), error, { log: false, tolerated: true });
       this.records += 1;
       await this.ledger.pass(decoded.offset, this.generation, this.records);
       return;
@@ -253,11 +263,13 @@ export class FileConsumer implements Consumer {
         return true;
       case "nothing":
         if (this.options.draining && !(await this.finishInput())) this.end();
+        else this.warnIfUnterminated();
         return this.goesOn(signal);
     }
   }
 
   private feed(chunk: Chunk): void {
+    this.idle = undefined;
     this.fed?.usedUp();
     this.fed = new FedChunk(chunk.bytes, this.input!);
     this.decoder!.feed(chunk.bytes, chunk.start, chunk.end);
@@ -294,7 +306,6 @@ export class FileConsumer implements Consumer {
 
   /** What was read of a stream may come back still; only when it is settled the source is finished. */
   private async afterEnd(signal: AbortSignal): Promise<boolean> {
-    if (!this.sawHeader) this.lookForLoneCr();
     if (this.options.draining) throw endOfInput();
     if (this.opened!.regular) return false;
     if (this.ledger.empty) throw fileErrors.STREAM_ENDED({ path: this.options.path });
@@ -303,13 +314,15 @@ export class FileConsumer implements Consumer {
     return this.goesOn(signal);
   }
 
-  /** A file with the line breaks of old Macs is one long header to a reader of CSV. */
-  private lookForLoneCr(): void {
-    this.sawHeader = true;
-    if (!this.header()?.columns.some((name) => name.includes("\r"))) return;
-    this.options.log.warn(
-      `${this.options.path}: no row follows the header, which holds carriage returns; if they end the records, set delimiter: "\\r"`,
-    );
+  /** A record without its delimiter may still be growing, so it is withheld; the operator should know. */
+  private warnIfUnterminated(): void {
+    const { clock, log, path } = this.options;
+    const { pending, offset } = this.decoder!;
+    if (pending === 0) return;
+    const idle = (this.idle ??= { since: clock.monotonic(), warned: false });
+    if (idle.warned || clock.monotonic() - idle.since < UNTERMINATED_MS) return;
+    idle.warned = true;
+    log.warn(`${path}: the last ${pending} bytes, from byte ${offset}, are not delivered until a delimiter follows or the route drains`);
   }
 
   /** After each commit: what came back is not to wait for more of the source, nor the end of a stream. */

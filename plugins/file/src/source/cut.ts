@@ -4,7 +4,7 @@ import { reasonOf } from "../errors.ts";
 import { fstat, statIfThere } from "../fs-calls.ts";
 import type { PathLock } from "../path-lock.ts";
 import type { Generation, RegularInput } from "./regular-input.ts";
-import { type FileRange, Succession } from "./succession.ts";
+import { type FileRange, QUIET_MS, Succession } from "./succession.ts";
 
 /** One consumer that cuts what it has acked off the front of a file. */
 export interface CuttingReader {
@@ -17,8 +17,6 @@ export interface CuttingReader {
   headerLength(fd: number): Promise<number | undefined>;
 }
 
-/** Who opens a file for one write has written by then: only after that readers leave the old file for the new one. */
-const QUIET_MS = 50;
 const LOOK_AGAIN_MAX = 1000;
 /** Who was held up between opening and writing for longer than that is not heard of any more. */
 const LATE_MS = 2000;
@@ -129,10 +127,10 @@ export class FrontCutter {
   }
 
   /** `from` and `to`: what is left out of the readers' present file. */
-  private async replace(from: number, to: number, parts: readonly FileRange[]): Promise<void> {
+  private async replace(from: number, to: number, parts: readonly FileRange[], onRenamed = (): void => {}): Promise<void> {
     const ino = (await fstat(parts.at(-1)!.fd)).ino;
     const { path, clock, log } = this;
-    const files = await Succession.begin({ path, ino, parts, readers: this.readers.size, clock, log });
+    const files = await Succession.begin({ path, ino, parts, readers: this.readers.size, clock, log, onRenamed });
     if (!files) return;
     this.lock.version += 1;
     this.succession = { files, from, to };
@@ -143,24 +141,47 @@ export class FrontCutter {
   /** Lets the readers go on in the new file, once the old one is read to its end and has been quiet. */
   private async leaveOld(isQuiet: boolean): Promise<void> {
     if (!this.succession) return;
-    const { files, from, to } = this.succession;
+    const { files } = this.succession;
     const size = await files.look();
     if (!isQuiet && files.quiet < QUIET_MS) return;
     const here = this.onOld(files);
     if (here.some(({ input }) => input.position < size)) return;
-    // What came late is in the old file alone: it has to be settled before the old one is left.
-    if (size > files.accounted && here.some((reader) => ackedPosition(reader) < size)) return;
-    for (const reader of here) {
+    await this.moveOn(here, size, here.length > 0 && size > files.accounted);
+  }
+
+  /**
+   * Moves readers from the end of the old file to the new one. With `rewrite`, the new file is replaced again, by one
+   * with the unacked bytes of the old file in their place. A record may continue in the new file, so late bytes can
+   * neither wait for their ack nor be appended.
+   */
+  private async moveOn(readers: readonly CuttingReader[], size: number, rewrite: boolean): Promise<void> {
+    const { files, from, to } = this.succession!;
+    const shift = size - files.base;
+    const acked = Math.max(to, Math.min(...readers.map(ackedPosition)));
+    const fd = files.fresh.at(-1)!;
+    const parts = [
+      { fd, from: 0, to: from },
+      { fd, from: from + acked - to, to: files.base },
+      { fd: files.fd, from: Math.max(acked, files.accounted), to: size },
+      { fd, from: files.base },
+    ];
+    const left = this.succession;
+    // If this throws, the readers stay in the old file and the next check tries again.
+    if (rewrite) await this.replace(from, acked - shift, parts, () => files.account(size));
+    if (this.succession === left) {
+      this.succession = undefined;
+      // Another file has taken the path, so unacked bytes are appended to it.
+      if (rewrite) files.account(Math.max(acked, files.accounted));
+    }
+    this.late.push(files);
+    for (const reader of readers) {
       const length = lengthBefore(reader);
-      await reader.input.moveTo(files.fresh.pop()!, size - files.base);
+      await reader.input.moveTo(files.fresh.pop()!, shift);
       const { generation } = reader.input;
       reader.before = { generation, length: length <= from ? length : Math.max(from, length - (to - from)) };
-      reader.input.stay = undefined;
+      reader.input.stay = this.succession && (() => this.hurry());
       reader.input.wake();
     }
-    if (here.length > 0) files.accounted = size;
-    this.late.push(files);
-    this.succession = undefined;
   }
 
   private onOld(files: Succession): CuttingReader[] {
@@ -183,9 +204,11 @@ export class FrontCutter {
     do {
       if (this.succession || this.late.length > 0) await this.untilQuiet();
       await this.whileAllIdle(async () => {
+        // A succession that `leaveOld` starts needs its own quiet period.
+        const before = this.succession;
         await this.leaveOld(true);
-        if (this.succession) await this.putBack();
-        await this.cut(true);
+        if (before && this.succession === before) await this.putBack();
+        if (!this.succession) await this.cut(true);
       });
     } while (this.succession);
     await this.untilQuiet();
@@ -209,30 +232,11 @@ export class FrontCutter {
 
   /** Puts what was not acked of the old file before what others have written to the new one. */
   private async putBack(): Promise<void> {
-    const { files, from, to } = this.succession!;
-    this.succession = undefined;
-    this.late.push(files);
-    const [reader] = this.onOld(files);
-    if (!reader) return;
-    const acked = ackedPosition(reader);
-    // The new file begins with exactly what is left already.
-    if (acked <= to) return reader.input.moveTo(files.fresh.pop()!, to - from);
+    const { files, to } = this.succession!;
     const size = await files.look();
-    const fd = files.fresh[0]!;
-    await this.replace(from, acked, [
-      { fd, from: 0, to: from },
-      { fd: files.fd, from: acked, to: size },
-      { fd, from: files.base },
-    ]);
-    const next = this.succession as { readonly files: Succession } | undefined;
-    this.succession = undefined;
-    // Another file has the path by now: what is left is appended to that.
-    if (!next) files.accounted = Math.min(files.accounted, acked);
-    else {
-      files.accounted = size;
-      this.late.push(next.files);
-      await reader.input.moveTo(next.files.fresh.pop()!, acked - from);
-    }
+    const here = this.onOld(files);
+    const isCurrent = size === files.accounted && here.every((reader) => ackedPosition(reader) <= to);
+    await this.moveOn(here, size, here.length > 0 && !isCurrent);
   }
 
   /** Takes over what was written to an old file although it had been quiet. */

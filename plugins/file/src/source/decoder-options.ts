@@ -1,15 +1,17 @@
-import type { Logger } from "@mqb/core/plugin";
+import type { OpenContext } from "@mqb/core/plugin";
 import type { DecoderOptions } from "@mqb/formats";
 import type { FileConfig, RecordSettings } from "../config.ts";
+import { Losses } from "../losses.ts";
 
 /** How a configuration's records are decoded, and what is said about odd ones. */
 export function decoderOptions(
   config: FileConfig,
   settings: RecordSettings,
-  context: { readonly log: Logger },
+  context: Pick<OpenContext, "log" | "session">,
 ): Omit<DecoderOptions, "offset" | "header"> {
   const { log } = context;
   const { path } = config;
+  const losses = new Losses(path, context);
   return {
     format: settings.format,
     delimiter: settings.delimiter,
@@ -21,10 +23,14 @@ export function decoderOptions(
       const what = kind === "not_json" ? "not JSON" : "JSON but not an envelope (its own metadata is lost)";
       log.warn(`${path}: the record before byte ${offset} is ${what}; its whole text becomes the payload`, { offset });
     },
-    onRagged: ({ kind, columns, before }) => {
+    onRagged: ({ kind, count, columns, before }) => {
       const what =
         kind === "short" ? "too few fields; the missing ones are empty" : "too many fields; the extra ones are dropped";
-      log.warn(`${path}: a row before byte ${before} has ${what} (${columns} columns; is csv.separator right?)`);
+      losses.add(`${kind}_rows`, count, () => `before byte ${before} have ${what} (${columns} columns; is csv.separator right?)`);
+    },
+    onInvalidUtf8: (count, { offset, line }) => {
+      const where = line === undefined ? `byte ${offset}` : `line ${line}`;
+      losses.add("invalid_utf8", count, () => `contain invalid UTF-8 (see ${where}), which is replaced by U+FFFD; set csv.encoding, for example to windows-1252`);
     },
   };
 }

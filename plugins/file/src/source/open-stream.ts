@@ -2,6 +2,7 @@ import type { Consumer, OpenContext } from "@mqb/core/plugin";
 import { openUnpacker, SNIFF_BYTES } from "@mqb/formats";
 import { deletes, type FileConfig, modeOf, recordSettings } from "../config.ts";
 import { fileErrors } from "../errors.ts";
+import { Losses } from "../losses.ts";
 import { FileConsumer } from "./consumer.ts";
 import { decoderOptions } from "./decoder-options.ts";
 import { DecompressedInput } from "./decompressed-input.ts";
@@ -50,7 +51,10 @@ async function makeConsumer(config: FileConfig, stream: StreamInput, context: Op
       path: config.path,
       draining: context.draining,
       log: context.log,
-      decoder: decoderOptions(config, settings, context),
+      clock: context.clock,
+ accounting: context.accounting,
+ losses: new Losses(config.path, context),
+ decoder: decoderOptions(config, settings, context),
       records: 0,
       stamp: makeStamp({
         path: config.path,

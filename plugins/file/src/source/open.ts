@@ -13,6 +13,7 @@ import {
 } from "../config.ts";
 import { codeOfSystem, fileErrors } from "../errors.ts";
 import { readAt, statIfThere } from "../fs-calls.ts";
+import { Losses } from "../losses.ts";
 import { pathLock } from "../path-lock.ts";
 import { FileConsumer, type OpenInput } from "./consumer.ts";
 import { type CuttingReader, FrontCutter } from "./cut.ts";
@@ -91,7 +92,10 @@ class FileSource {
         path: config.path,
         draining: context.draining,
         log: context.log,
-        decoder: decoderOptions(config, settings, context),
+        clock: context.clock,
+ accounting: context.accounting,
+ losses: new Losses(config.path, context),
+ decoder: decoderOptions(config, settings, context),
         records: session.acked?.records ?? 0,
         stamp: makeStamp({
           path: config.path,
@@ -131,6 +135,7 @@ class FileSource {
   /** Undefined when a live source has to wait for the file; a drain fails with the reason. */
   private async openInput(): Promise<OpenInput | undefined> {
     const { path, settings, context } = this;
+    if (deletes(this.config)) await this.recover();
     const start = await this.start();
     let file: Awaited<ReturnType<typeof openRegular>>;
     try {
@@ -159,6 +164,12 @@ class FileSource {
       await regular.close();
       throw error;
     }
+  }
+
+  private async recover(): Promise<void> {
+    const { context } = this;
+    const real = await realpath(this.path).catch(() => undefined);
+    if (real !== undefined) await pathLock(context, real).run(() => recover(real, context.clock, context.log));
   }
 
   private async start(): Promise<Start> {
@@ -201,10 +212,7 @@ class FileSource {
     const lock = pathLock(context, real);
     this.cutter = await context.share(
       `file:cutter:${real}`,
-      async () => {
-        await recover(real, context.log);
-        return new FrontCutter(real, lock, context.clock, context.log);
-      },
+      async () => new FrontCutter(real, lock, context.clock, context.log),
       async () => {},
     );
     const { generation } = regular;

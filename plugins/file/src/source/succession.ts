@@ -1,7 +1,8 @@
 import { randomUUID } from "node:crypto";
-import { constants } from "node:fs";
-import { link, readdir, rename, unlink } from "node:fs/promises";
+import { constants, linkSync, readSync, renameSync, rmSync, statSync, writeSync } from "node:fs";
+import { readdir, unlink } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import type { Clock, Logger } from "@mqb/core/plugin";
 import { reasonOf } from "../errors.ts";
 import { close, fstat, open, readAt, statIfThere, sync, syncDirectory, takeOver, writeAll } from "../fs-calls.ts";
@@ -26,9 +27,14 @@ export interface Replacement {
   readonly readers: number;
   readonly clock: Clock;
   readonly log: Logger;
+  /** Called synchronously after the rename. */
+  readonly onRenamed?: () => void;
 }
 
 const COPY = 1024 * 1024;
+const TAIL = 256 * 1024;
+/** How long a writer may take between opening the file and writing to it before its bytes count as late. */
+export const QUIET_MS = 50;
 
 /**
  * A file that has taken the place of another one. Whoever opened the old one before may write to it still: it is kept,
@@ -43,12 +49,12 @@ export class Succession {
   readonly newIno: bigint;
   /** Size of the new file before anybody else has written to it. */
   readonly base: number;
-  /** Up to here the old file's bytes are in the new one, were acked, or are known to have been read. */
+  /** The old file's bytes up to here are in the new one or were acked. Later bytes belong at `base` of the new file. */
   accounted: number;
   /** Descriptors of the new file that nobody has taken yet. */
   readonly fresh: number[];
   private readonly clock: Clock;
-  private readonly hiddenName: string | undefined;
+  private hiddenName: string | undefined;
   private size: number;
   private changed: number;
 
@@ -76,9 +82,13 @@ export class Succession {
       const stats = await fstat(fd);
       if (stats.ino === of.ino) {
         made = await makeFile(of, stats);
-        kept = await hide(path, made.copied);
-        if ((await statIfThere(path))?.ino === of.ino) {
-          await rename(made.name, path);
+        // No awaits from the last copy to the rename, so that writers rarely get in between.
+        const tail = copyTailSync(fd, made);
+        kept = hide(path, made);
+        if (statSync(path, { bigint: true, throwIfNoEntry: false })?.ino === of.ino) {
+          renameSync(made.name, path);
+          of.onRenamed?.();
+          if (tail > 0) await sync(made.out);
           await syncDirectory(dirname(path));
           return new Succession(of, fd, made, kept);
         }
@@ -86,6 +96,8 @@ export class Succession {
     } catch (error) {
       await discard(fd, made, kept);
       throw error;
+    } finally {
+      if (made) await close(made.out);
     }
     await discard(fd, made, kept);
     return undefined;
@@ -109,8 +121,21 @@ export class Succession {
     const size = await this.look();
     if (size <= this.accounted) return 0;
     const count = await appendTo(this.path, { fd: this.fd, from: this.accounted });
-    this.accounted += count;
+    this.account(this.accounted + count);
     return count;
+  }
+
+  /** Records, also for a recovery after a crash, that the old file's bytes up to `size` need no rescue. */
+  account(size: number): void {
+    this.accounted = size;
+    if (this.hiddenName === undefined) return;
+    const name = this.hiddenName.replace(/-\d+(-\d+-\d+)$/, `-${size}$1`);
+    try {
+      renameSync(this.hiddenName, name);
+      this.hiddenName = name;
+    } catch {
+      // A recovery would repeat these bytes, which at-least-once delivery allows.
+    }
   }
 
   /** Lets go of the old file. */
@@ -122,21 +147,26 @@ export class Succession {
 }
 
 /**
- * Takes up what killed processes have left behind: new files that they were making are removed, and what was written to
- * an old file in the last moment is appended to the path.
+ * Cleans up after killed processes: removes unfinished new files, and restores bytes that were written to an old file
+ * during a cut. It may replace the file, so call it before opening the file for reading.
  */
-export async function recover(path: string, log: Logger): Promise<void> {
+export async function recover(path: string, clock: Clock, log: Logger): Promise<void> {
   const directory = dirname(path);
   const prefix = hiddenPrefix(path);
   for (const name of await readdir(directory).catch(() => [])) {
-    const rest = name.startsWith(prefix) ? HIDDEN.exec(name.slice(prefix.length)) : null;
-    if (!rest || isAlive({ pid: Number(rest[1]), began: Number(rest[2]) })) continue;
+    const [, pid, began, accounted, base, newIno] = (name.startsWith(prefix) && HIDDEN.exec(name.slice(prefix.length))) || [];
+    if (pid === undefined || isAlive({ pid: Number(pid), began: Number(began) })) continue;
     const left = join(directory, name);
-    if (rest[3] !== undefined) {
+    if (accounted !== undefined) {
       const fd = await open(left, "r");
       try {
-        const count = await appendTo(path, { fd, from: Number(rest[3]) });
-        if (count > 0) log.warn(`${path}: took up ${count} bytes that a killed process had not taken over`);
+        const late = { fd, from: Number(accounted) };
+        const count = Number((await fstat(fd)).size) - late.from;
+        if (count > 0) {
+          const target = { path, ino: BigInt(newIno!), clock, log, onRenamed: () => rmSync(left, { force: true }) };
+          if (!(await splice(target, Number(base), late))) await appendTo(path, late);
+          log.warn(`${path}: recovered ${count} bytes after an unclean shutdown`);
+        }
       } finally {
         await close(fd);
       }
@@ -145,13 +175,33 @@ export async function recover(path: string, log: Logger): Promise<void> {
   }
 }
 
+/** Inserts `late` at offset `at`. Returns false if the path names a different file by now. */
+async function splice(target: Omit<Replacement, "parts" | "readers">, at: number, late: FileRange): Promise<boolean> {
+  if ((await statIfThere(target.path))?.ino !== target.ino) return false;
+  const fd = await open(target.path, "r");
+  const parts = [{ fd, from: 0, to: at }, late, { fd, from: at }];
+  const files = await Succession.begin({ ...target, parts, readers: 0 }).finally(() => close(fd));
+  if (!files) return false;
+  await delay(QUIET_MS);
+  const size = await files.look();
+  if (size > files.accounted) {
+    const next = { ...target, ino: files.newIno, onRenamed: () => files.account(size) };
+    await splice(next, files.base, { fd: files.fd, from: files.accounted, to: size });
+  }
+  await files.rescue();
+  await files.end();
+  return true;
+}
+
 interface Made {
   readonly name: string;
   readonly ino: bigint;
-  readonly size: number;
+  /** Open for writing. */
+  readonly out: number;
+  size: number;
   readonly fresh: number[];
-  /** Position in the present file behind what was copied. */
-  readonly copied: number;
+  /** The offset in the present file up to which it was copied. */
+  copied: number;
 }
 
 async function makeFile(of: Replacement, stats: Awaited<ReturnType<typeof fstat>>): Promise<Made> {
@@ -167,14 +217,23 @@ async function makeFile(of: Replacement, stats: Awaited<ReturnType<typeof fstat>
     const { size, ino } = await fstat(out);
     if (size > 0n) await sync(out);
     for (let i = 0; i < of.readers; i++) fresh.push(await open(name, "r"));
-    return { name, ino, size: Number(size), fresh, copied };
+    return { name, ino, out, size: Number(size), fresh, copied };
   } catch (error) {
+    await close(out);
     for (const fd of fresh) await close(fd);
     await unlink(name).catch(() => {});
     throw error;
-  } finally {
-    await close(out);
   }
+}
+
+/** Copies what was appended while the new file was being synced, up to one buffer. Returns the number of bytes. */
+function copyTailSync(fd: number, made: Made): number {
+  const buffer = Buffer.allocUnsafe(TAIL);
+  const count = readSync(fd, buffer, 0, TAIL, made.copied);
+  const written = count > 0 ? writeSync(made.out, buffer, 0, count) : 0;
+  made.copied += written;
+  made.size += written;
+  return written;
 }
 
 async function discard(fd: number, made: Made | undefined, kept: string | undefined): Promise<void> {
@@ -185,17 +244,18 @@ async function discard(fd: number, made: Made | undefined, kept: string | undefi
 }
 
 /** A second name for the old file; undefined on file systems without hard links, where a kill may lose its last bytes. */
-async function hide(path: string, accounted: number): Promise<string | undefined> {
-  const name = join(dirname(path), `${hiddenPrefix(path)}${ownMark()}-${randomUUID()}-${accounted}`);
+function hide(path: string, { copied, size, ino }: Made): string | undefined {
+  const name = join(dirname(path), `${hiddenPrefix(path)}${ownMark()}-${randomUUID()}-${copied}-${size}-${ino}`);
   try {
-    await link(path, name);
+    linkSync(path, name);
     return name;
   } catch {
     return undefined;
   }
 }
 
-const HIDDEN = /^(\d+)-(\d+)-[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}(?:-(\d+))?$/;
+/** Process id, start time and a UUID; for an old file also `accounted`, `base` and `newIno`. */
+const HIDDEN = /^(\d+)-(\d+)-[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}(?:-(\d+)-(\d+)-(\d+))?$/;
 
 function hiddenPrefix(path: string): string {
   return `.${basename(path)}.mqb-cut-`;

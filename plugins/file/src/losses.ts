@@ -1,0 +1,25 @@
+import type { OpenContext } from "@mqb/core/plugin";
+import type { OnLoss } from "@mqb/formats";
+
+/** Counts records that a format could not represent exactly. The counts survive reconnects. */
+export class Losses {
+  /** By kind, for `status().details`. */
+  readonly counts: Record<string, number>;
+  private readonly path: string;
+  private readonly log: OpenContext["log"];
+
+  constructor(path: string, { session, log }: Pick<OpenContext, "session" | "log">) {
+    if (!session.has("losses")) session.set("losses", {});
+    this.counts = session.get("losses") as Record<string, number>;
+    this.path = path;
+    this.log = log;
+  }
+
+  /** Warns at the first record of a kind and whenever the total reaches another power of ten. */
+  readonly add: OnLoss = (kind, count, describe) => {
+    const before = this.counts[kind] ?? 0;
+    const total = (this.counts[kind] = before + count);
+    if (before === 0 || String(total).length > String(before).length)
+      this.log.warn(`${this.path}: ${total} record(s) ${describe()}`, { kind });
+  };
+}

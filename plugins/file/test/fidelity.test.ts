@@ -1,0 +1,175 @@
+import { readFile } from "node:fs/promises";
+import { createBridge, createRegistry } from "@mqb/core";
+import { Message } from "@mqb/core/plugin";
+import { recordingLogger, TempDir } from "@mqb/testkit";
+import { describe, expect, it } from "vitest";
+import plugin, { type FileOptions } from "../src/index.ts";
+import { Workbench } from "./support.ts";
+
+type Options = Omit<FileOptions, "path">;
+
+const RAW = { format: "raw" } as const;
+const CSV = { format: "csv" } as const;
+
+/** Drains a file with this content into a new file. */
+async function copy(content: string | Buffer, input: Options, output: Options, batch_size = 100) {
+  await using dir = await TempDir.make();
+  await dir.write("in", content);
+  const log = recordingLogger();
+  const route = createBridge({ registry: createRegistry([plugin]), baseDir: dir.path, log }).route("r", {
+    input: { file: { path: "in", ...input } },
+    output: { file: { path: "out", ...output } },
+    exit_on_empty: true,
+    batch_size,
+  });
+  await route.start();
+  const result = await route.done;
+  const bytes = await readFile(dir.file("out"));
+  return { ...result, bytes, text: bytes.toString(), warnings: log.at("warn") };
+}
+
+const jsonl = (...values: unknown[]): string => values.map((value) => `${JSON.stringify(value)}\n`).join("");
+
+describe("null in CSV", () => {
+  const rows = jsonl({ a: null, b: "", c: "null" }, { a: "\\N", b: null, c: null });
+
+  it("is an empty cell by default, and an empty string is quoted", async () => {
+    expect((await copy(rows, RAW, CSV)).text).toBe('a,b,c\n,"",null\n\\N,,\n');
+  });
+
+  it.each(["", "\\N", "null"])("survives a round trip with the marker %j", async (marker) => {
+    const options = { ...CSV, csv: { null: marker } };
+    const { text } = await copy(rows, RAW, options);
+    expect((await copy(text, options, RAW)).text).toBe(rows);
+    expect((await copy(text, options, options)).text).toBe(text);
+  });
+
+  it("is reported if it is the only cell of a row and has no marker", async () => {
+    const { text, warnings } = await copy(jsonl({ a: null }, { a: "" }), RAW, CSV);
+    expect(text).toBe('a\n""\n""\n');
+    expect(warnings).toEqual([expect.stringContaining("1 record(s) have null in the only column")]);
+  });
+});
+
+describe("a field that the first row lacks", () => {
+  const objects = jsonl({ id: 1, j: { a: 1 }, z: 1 }, { id: 2, j: { b: 2 }, z: 2 });
+
+  it("makes an object with varying keys a JSON column", async () => {
+    expect((await copy(objects, RAW, CSV)).text).toBe('id,j,z\n1,"{""a"":1}",1\n2,"{""b"":2}",2\n');
+  });
+
+  it("adds a column within the first batch", async () => {
+    expect((await copy(jsonl({ a: 1 }, { b: 2 }), RAW, CSV)).text).toBe("a,b\n1,\n,2\n");
+    const flattened = await copy(objects, RAW, { ...CSV, csv: { nested: "flatten" } });
+    expect(flattened.text).toBe("id,j.a,z,j.b\n1,1,1,\n2,,2,2\n");
+  });
+
+  it("fails a drain in a later batch without dropping anything", async () => {
+    const result = await copy(objects, RAW, CSV, 1);
+    expect(result).toMatchObject({
+      text: "id,j.a,z\n1,1,1\n",
+      outcome: "failed",
+      error: { code: "MQB_FORMATS_CSV_NEW_COLUMN", message: expect.stringContaining('"j.b"') },
+      accounting: { delivered: 1, dropped: 0 },
+    });
+  });
+
+  it("is an environment fault of a running route, from that record on", async () => {
+    await using bench = await Workbench.make();
+    await bench.dir.write("out", "a\n");
+    const sink = await bench.sink({ path: "out", ...CSV });
+    const outcomes = await sink.send(...['{"a":1,"b":null}', '{"a":2,"b":2}', '{"a":3}'].map((text) => new Message(text)));
+    const kept = { error: { kind: "connection" } };
+    expect(outcomes).toMatchObject([{ type: "accepted" }, kept, kept]);
+    expect(await bench.dir.read("out")).toBe("a\n1\n");
+  });
+
+  it("is dropped, logged and counted with on_mismatch: warn", async () => {
+    await using bench = await Workbench.make();
+    const context = bench.context({ side: "output" });
+    const sink = await bench.sink({ path: "out", ...CSV, csv: { on_mismatch: "warn" } }, context);
+    await sink.send(new Message('{"a":1}'));
+    for (let n = 0; n < 12; n++) await sink.send(new Message('{"a":1,"b":2}'));
+    expect(context.log.at("warn").map((text) => /\d+ record/.exec(text)?.[0])).toEqual(["1 record", "10 record"]);
+    expect(sink.publisher.status!().details).toEqual({ dropped_fields: 12 });
+  });
+});
+
+it("keeps the columns of a CSV file without a header across a reconnect", async () => {
+  await using bench = await Workbench.make();
+  const context = bench.context({ side: "output" });
+  for (const payload of ['{"a":1,"b":2}', '{"b":4,"a":3}']) {
+    const sink = await bench.sink({ path: "out", ...CSV, csv: { header: false } }, context);
+    await sink.send(new Message(payload));
+    await sink.close();
+  }
+  expect(await bench.dir.read("out")).toBe("1,2\n3,4\n");
+});
+
+describe("a CSV file that is not UTF-8", () => {
+  const latin1 = (text: string): Buffer => Buffer.from(text, "latin1");
+  const content = latin1('id,name\n0,"two\nlines"\n1,M\xfcller\n2,\x80\n');
+
+  it.each([
+    ["latin1", "\x80"],
+    ["windows-1252", "€"],
+  ] as const)("is decoded as %s", async (encoding, last) => {
+    const { text, warnings } = await copy(latin1("id,gr\xf6\xdfe\n1,M\xfcller\n2,\x80"), { ...CSV, csv: { encoding } }, RAW);
+    expect(text).toBe(jsonl({ id: "1", größe: "Müller" }, { id: "2", größe: last }));
+    expect(warnings).toEqual([]);
+  });
+
+  it("is reported with its line by default", async () => {
+    expect((await copy(content, CSV, RAW)).warnings).toEqual([expect.stringMatching(/2 record.*line 4.*csv.encoding/)]);
+    expect((await copy(latin1("\xe4\n1\n"), CSV, RAW)).warnings).toEqual([expect.stringContaining("line 1")]);
+  });
+
+  it("fails at that line with encoding: utf-8", async () => {
+    expect(await copy(content, { ...CSV, csv: { encoding: "utf-8" } }, RAW)).toMatchObject({
+      text: jsonl({ id: "0", name: "two\nlines" }),
+      outcome: "failed",
+      error: { message: "in, byte 22 (line 4): the line is not valid UTF-8" },
+    });
+  });
+});
+
+it("fails on bare CR line endings in CSV, and reads them with that delimiter", async () => {
+  const content = "a,b\r1,2\r";
+  expect(await copy(content, CSV, RAW)).toMatchObject({ outcome: "failed", error: { code: "MQB_FORMATS_BARE_CR" } });
+  expect((await copy(content, { ...CSV, delimiter: "0x0d" }, RAW)).text).toBe(jsonl({ a: "1", b: "2" }));
+  expect((await copy('\r\n"a\rb"\r\n1\r\n', CSV, RAW)).text).toBe(jsonl({ "a\rb": "1" }));
+});
+
+it("logs and counts raw payloads that contain the delimiter", async () => {
+  await using bench = await Workbench.make();
+  const context = bench.context({ side: "output" });
+  const sink = await bench.sink({ path: "out", ...RAW }, context);
+  await sink.send(...["a", "", "b\nc", "d\n", "e"].map((text) => new Message(text)));
+  expect(context.log.at("warn")).toEqual([expect.stringContaining("2 record(s) contain the delimiter")]);
+  expect(sink.publisher.status!().details).toEqual({ split_records: 2 });
+});
+
+it("counts a record skipped by on_oversize as rejected", async () => {
+  const result = await copy("a\ntoo long\nb\n", { ...RAW, max_message_bytes: 3, on_oversize: "skip" }, RAW);
+  expect(result).toMatchObject({ text: "a\nb\n", accounting: { received: 3, delivered: 2, rejected: 1 } });
+});
+
+describe("a copy between files", () => {
+  it.each(["normal", "json", "text"] as const)("preserves ids, metadata and bytes in format %s", async (format) => {
+    await using bench = await Workbench.make();
+    const payloads = ["", "a\r\nb", "[1,2]", '{"n":12345678901234567890.10}', "null", Buffer.of(0xff, 0, 10)];
+    const messages = payloads.map((payload, n) => new Message(payload, new Map([["__proto__", `ä\n${n}`]])));
+    await (await bench.sink({ path: "a", format })).send(...messages);
+    const original = await readFile(bench.dir.file("a"));
+    expect((await copy(original, { format }, { format })).bytes).toEqual(original);
+    const { batch } = await (await bench.source({ path: "a", format })).receive();
+    const parts = ({ id, metadata, payload }: Message) => [id, [...metadata], Buffer.from(payload)];
+    expect(Array.from(batch, parts)).toEqual(messages.map(parts));
+  });
+
+  it.each(["raw", "csv", "normal"] as const)("gives equal %s records distinct ids", async (format) => {
+    const { text } = await copy('{}\n'.repeat(1001), { format }, {});
+    const ids = text.trimEnd().split("\n").map((line) => (JSON.parse(line) as { message_id: string }).message_id);
+    expect(new Set(ids).size).toBe(format === "csv" ? 1000 : 1001);
+  });
+});
