@@ -1,5 +1,6 @@
 import { Message, type MessageId, type Metadata } from "@mqb/core/plugin";
 import { errors } from "./errors.ts";
+import { stringify } from "./json.ts";
 
 /** What code gives in the place of a message: the message, its payload as text or bytes, or a value to write as JSON. */
 export type Body = Message | Uint8Array | string | number | boolean | object;
@@ -12,7 +13,10 @@ export interface JsonMessageOptions {
   readonly id?: MessageId;
 }
 
-/** A message with a value as JSON. The value is written as `JSON.stringify` writes it. */
+/**
+ * Creates a message with a JSON payload. A `bigint` is written as a number.
+ * @throws A `permanent` error for a value that JSON cannot represent, including NaN and the infinities.
+ */
 export function jsonMessage(value: unknown, options: JsonMessageOptions = {}): Message {
   const { kind, metadata = [], id } = options;
   const pairs = new Map(Symbol.iterator in metadata ? metadata : Object.entries(metadata));
@@ -41,7 +45,7 @@ export function isMessage(value: unknown): value is Message {
 function jsonOf(value: unknown, where: string): Buffer {
   let text: string | undefined;
   try {
-    text = JSON.stringify(value);
+    text = stringify(value);
   } catch (cause) {
     throw errors.NO_MESSAGE({ what: describe(value), where }, { cause });
   }

@@ -1,6 +1,7 @@
 import type { ConfigSchema, Handler, MaybePromise, Message, SchemaIssue } from "@mqb/core/plugin";
 import { type Body, messageOf } from "./body.ts";
 import { errors } from "./errors.ts";
+import { parsePayload } from "./json.ts";
 
 // biome-ignore lint/suspicious/noConfusingVoidType: an async function without a return has a promise of void
 type Nothing = undefined | null | void;
@@ -9,7 +10,7 @@ type Nothing = undefined | null | void;
 export type CommandResult = Body | Nothing;
 
 export interface TypedOptions {
-  /** Payload to value, before the schema sees it [JSON, by `JSON.parse`]. A throw fails the message for good. */
+  /** Payload to value, before the schema sees it. Default: JSON, with a `bigint` for each integer that a `number` would round. */
   readonly parse?: (message: Message) => unknown;
 }
 
@@ -70,7 +71,7 @@ function withValue<Value, Result>(
 
 function parseJson(message: Message): unknown {
   try {
-    return message.json();
+    return parsePayload(message);
   } catch (cause) {
     throw errors.NOT_JSON({ id: message.id, reason: (cause as Error).message });
   }

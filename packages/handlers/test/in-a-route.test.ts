@@ -2,7 +2,7 @@ import { Message } from "@mqb/core/plugin";
 import { expect, it } from "vitest";
 import * as z from "zod";
 import { command, event, handlerByKind, jsonMessage } from "../src/index.ts";
-import { through } from "./setup.ts";
+import { contents, through } from "./setup.ts";
 
 it("a command publishes, an event acknowledges, and what does not fit is dropped and counted", async () => {
   const seen: number[] = [];
@@ -22,4 +22,37 @@ it("a command publishes, an event acknowledges, and what does not fit is dropped
   expect(seen).toEqual([2]);
   expect(result.accounting).toMatchObject({ received: 5, delivered: 3, dropped: 2 });
   expect(result.drops.map(({ code }) => code).sort()).toEqual(["MQB_HANDLERS_INVALID", "MQB_HANDLERS_NOT_JSON"]);
+});
+
+it("dead-letters the original of an invalid message and of one whose handler keeps failing", async () => {
+  const calls: number[] = [];
+  const handler = command(z.object({ amount: z.number() }), ({ amount }) => {
+    calls.push(amount);
+    if (amount === 2) throw new Error("always fails");
+    return { paid: amount };
+  });
+  const deadLetter = { memory: { topic: "letters" } };
+  const sent = [1, "oops", 2, 3].map((amount) => jsonMessage({ amount }));
+  const { bridge, result, out } = await through({ handler, onHandlerError: { deadLetter, backoffMs: 1 }, limit: 2 }, sent);
+  expect(out.map((message) => message.text())).toEqual(['{"paid":1}', '{"paid":3}']);
+  expect(calls).toEqual([1, 2, 2, 2, 3]);
+  expect(result.accounting).toMatchObject({ deadLettered: 2, dropped: 0 });
+  const letters = await contents(bridge, deadLetter);
+  expect(letters.map(({ id, payload }) => [id, payload])).toEqual(sent.slice(1, 3).map(({ id, payload }) => [id, payload]));
+  expect(letters[1]!.metadata.get("mq_bridge.dlq.error")).toContain("always fails");
+});
+
+it("passes large integers through a typed command unchanged", async () => {
+  const payload = '{"id":-9007199254740993,"s":"\\"9007199254740993","n":[100000000000000000000,0.1234567890123456]}';
+  const result = await command(z.unknown(), (value) => value as object)(new Message(payload));
+  expect(result?.text()).toBe(payload);
+});
+
+it.each([
+  ["a rounded integer", z.object({ n: z.number() }), '{"n":9007199254740993}', 1],
+  ["invalid UTF-8", z.unknown(), '"\xff"', 1],
+  ["NaN written as null", z.unknown(), "1", Number.NaN],
+])("fails the message instead of producing %s", (_, schema, payload, n) => {
+  const handler = command<unknown>(schema, () => ({ n }));
+  expect(() => handler(new Message(Buffer.from(payload, "latin1")))).toThrow(expect.objectContaining({ kind: "permanent" }));
 });

@@ -21,7 +21,7 @@ export async function through(run: RouteRunOptions, messages: readonly Message[]
   );
   await route.start();
   const result = await route.done;
-  return { result, out: await contents(bridge, { memory: { topic: "out" } }) };
+  return { bridge, result, out: await contents(bridge, { memory: { topic: "out" } }) };
 }
 
 /** What waits in a topic. */

@@ -36,7 +36,8 @@ export function decryptReceived(
       pendingError = stop?.error;
       const end = stop?.index ?? length;
       const kept = opened.kept.filter((index) => index < end);
-      if (kept.length < end) accounting.drop(end - kept.length, delivery.batch.id(firstFailed), opened.failure);
+      if (kept.length < end)
+        accounting.reject(end - kept.length, delivery.batch.id(firstFailed), opened.failure, { tolerated: onError === "drop" });
       return {
         ...(stop ? {} : recycle),
         batch: stop ? opened.batch.select(kept.map((_, position) => position)) : opened.batch,

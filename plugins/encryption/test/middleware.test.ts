@@ -15,7 +15,7 @@ async function received(messages: readonly Message[], more: Partial<EncryptionCo
   source.push(messages);
   const context = fakeContext();
   context.accounting.receive(messages.length);
-  const drop = vi.spyOn(context.accounting, "drop");
+  const drop = vi.spyOn(context.accounting, "reject");
   const consumer = await encryption.input!(source, settings(more), context);
   return { source, consumer, context, drop, delivery: consumer.receive(100, never) };
 }
@@ -28,8 +28,8 @@ describe("on an input", () => {
     const { source, context, drop, delivery } = await received(all);
     const { batch, commit } = await delivery;
     expect(texts(batch)).toEqual(["a", "b"]);
-    expect(drop.mock.calls).toEqual([[1, all[1]!.id, expect.objectContaining({ code: "MQB_ENCRYPTION_NOT_SEALED" })]]);
-    expect(context.accounting.get("dropped")).toBe(1);
+    expect(drop.mock.calls).toEqual([[1, all[1]!.id, expect.objectContaining({ code: "MQB_ENCRYPTION_NOT_SEALED" }), { tolerated: false }]]);
+    expect(context.accounting.get("rejected")).toBe(1);
     await commit([ACK, NACK]);
     expect(source.commits.map((one) => one.dispositions)).toEqual([[ACK, ACK, NACK]]);
   });
@@ -42,7 +42,7 @@ describe("on an input", () => {
     const { source, context, delivery } = await received(messages(), more);
     await expect(delivery).rejects.toMatchObject({ code: "MQB_ENCRYPTION_KEY_MISMATCH", kind: "connection" });
     expect(source.commits).toEqual([]);
-    expect(context.accounting.get("dropped")).toBe(0);
+    expect(context.accounting.get("rejected")).toBe(0);
   });
 
   it.each([
@@ -65,7 +65,7 @@ describe("on an input", () => {
     source.push([new Message(sealOne("forged", { key: OTHER_KEY }))]);
     const reopened = await encryption.input!(source, settings(), context);
     expect((await reopened.receive(100, never)).batch.length).toBe(0);
-    expect(context.accounting.get("dropped")).toBe(1);
+    expect(context.accounting.get("rejected")).toBe(1);
   });
 
   it("with on_error: drop, a wrong key drops and acks the whole batch", async () => {

@@ -14,7 +14,7 @@ import {
 } from "@mqb/json";
 import type { Fields } from "./compile/fields.ts";
 import type { Source } from "./compile/frame.ts";
-import { expressionErrors } from "./errors.ts";
+import { cannot, expressionErrors } from "./errors.ts";
 import { readNumberText } from "./number/text.ts";
 import { fromJson, type Value } from "./value.ts";
 
@@ -104,8 +104,11 @@ export class MessageSource implements Source {
     switch (this.kind(slot)) {
       case FieldKind.number:
         return this.plainNumber(slot) ?? readNumberText(numberText(bytes, start, end));
-      case FieldKind.string:
-        return readString(bytes, start, end);
+      case FieldKind.string: {
+        const text = readString(bytes, start, end);
+        if (text.includes("\ufffd")) checkUtf8(bytes.subarray(start, end));
+        return text;
+      }
       case FieldKind.true:
         return true;
       case FieldKind.false:
@@ -113,7 +116,7 @@ export class MessageSource implements Source {
       case FieldKind.object:
       case FieldKind.array:
         // A loop may ask for it once for each of its elements.
-        return (this.#parsed[slot] ??= fromJson(parseJson(bytes.subarray(start, end))));
+        return (this.#parsed[slot] ??= fromJson(parseJson(checkUtf8(bytes.subarray(start, end)))));
       default:
         return null;
     }
@@ -153,6 +156,11 @@ export class MessageSource implements Source {
     this.#root ??= fromJson(parseObject(this.#batch.payload(this.#index)));
     return this.#root;
   }
+}
+
+function checkUtf8(bytes: Uint8Array): Uint8Array {
+  if (isUtf8(bytes)) return bytes;
+  throw cannot("a field is not valid UTF-8");
 }
 
 function parseObject(payload: Uint8Array): JsonObject {

@@ -1,3 +1,4 @@
+import { Message } from "@mqb/core/plugin";
 import { slabBatch } from "@mqb/core/unstable";
 import expression from "@mqb/expression";
 import { expect, test } from "vitest";
@@ -93,14 +94,27 @@ test.each(SOURCES)("%s is written into a buffer as it is made for each message",
   }
 });
 
-test("payloads that are no UTF-8 are written as they are read", () => {
+test("a field that is not UTF-8 fails instead of being replaced", () => {
   const bytes = Buffer.from('{"a":"\xff"}', "latin1");
   const broken = slabBatch({ bytes, starts: Uint32Array.of(0), ends: Uint32Array.of(bytes.length) });
   const one = evaluator("{ a: a }");
   one.begin!(broken);
   const into = new Bytes();
-  one.write!(0, into);
-  expect(into.text).toBe('{"a":"\ufffd"}');
+  expect(() => one.write!(0, into)).toThrow("not valid UTF-8");
+});
+
+test.each([
+  ["d + 0.01", "12345678901234567.89", "12345678901234567.9"],
+  ["d * 2", "1234567890.123456789012345678", "2469135780.246913578024691356"],
+  ["-d / 2", "12345678901234567.89", "-6172839450617283.945"],
+  ["d / 3", "1", "0.3333333333333333"],
+  ["d / 3 + 1", "1", "1.3333333333333333"],
+  ["d / 3", "100000000000000000", "33333333333333333.333333333333"],
+  ["d", "1e-400", "failed"],
+  ["d", "1.2345678901234567890123e100", "failed"],
+])("%s with d = %s is %s", (source, d, expected) => {
+  const result = said(() => Buffer.from(evaluator(source).evaluate(new Message(`{"d":${d}}`))).toString());
+  expect(result.split(":")[0]).toBe(expected);
 });
 
 test("numbers are written as JavaScript writes them", () => {

@@ -27,7 +27,7 @@ export const NOTHING: Answer = { found: false, json: NULL };
 /** Set by endpoints that hand the status of a response over. */
 export const HTTP_STATUS = "http_status_code";
 /** Not the message's fault: whoever asks may be let in, or be answered, later. */
-const FOR_NOW: readonly number[] = [401, 403, 408, 429];
+const FOR_NOW: readonly number[] = [401, 403, 405, 407, 408, 429];
 
 /** What the outcomes of requests say. One for each place that asks. */
 export class Outcomes {
@@ -50,6 +50,8 @@ export class Outcomes {
         return NOTHING;
       case "failed":
         return { error: outcome.error };
+      case "dead_lettered":
+        return { error: errors.DEAD_LETTERED({ path: this.path }) };
       default:
         return this.onTrial ? NOTHING : { error: errors.NO_ANSWER({ path: this.path }) };
     }
@@ -61,15 +63,16 @@ export class Outcomes {
     const status = written !== undefined && /^\d{3}$/.test(written) ? Number(written) : undefined;
     if (status === 404) return NOTHING;
     if (status !== undefined && (status < 200 || status > 299)) {
-      const row = status >= 500 || FOR_NOW.includes(status) ? errors.BUSY : errors.REFUSED;
+      const row = status < 400 || status >= 500 || FOR_NOW.includes(status) ? errors.BUSY : errors.REFUSED;
       return { error: row({ path, status }) };
     }
     return this.payload(payload);
   }
 
   /** JSON stays JSON, everything else becomes a JSON string; nothing, and null, is nothing. */
-  private payload(payload: Uint8Array): Answer {
+  private payload(payload: Uint8Array): Answered {
     if (payload.length === 0) return NOTHING;
+    if (!isUtf8(payload)) return { error: errors.BINARY_RESPONSE({ path: this.path }) };
     if (!this.isJson(payload)) {
       return { found: true, json: Buffer.from(JSON.stringify(asBuffer(payload).toString("utf8"))) };
     }
@@ -80,6 +83,6 @@ export class Outcomes {
   private isJson(bytes: Uint8Array): boolean {
     const { length } = bytes;
     const behind = scanJsonValue(bytes, skipJsonBlank(bytes, 0, length), length, this.stack);
-    return behind >= 0 && skipJsonBlank(bytes, behind, length) === length && isUtf8(bytes);
+    return behind >= 0 && skipJsonBlank(bytes, behind, length) === length;
   }
 }

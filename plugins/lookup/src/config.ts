@@ -94,7 +94,7 @@ export const lookupSchema = z
     }),
     on_error: field(z.enum(["fail", "write_null", "leave_out", "drop"]), "fail", {
       description:
-        "When a lookup failed: fail the message, go on with null or without the field and the reason in the metadata key `lookup.error`, or drop it. Payloads that cannot hold an answer always fail",
+        "When a lookup failed: fail the message, go on with null or without the field and the reason in the metadata key `lookup.error`, or drop it (only if the failure is permanent). Payloads that cannot hold an answer always fail",
     }),
   })
   .meta({

@@ -70,7 +70,7 @@ async function lookUp(delivery: Delivery, enricher: Enricher, stops: Stops): Pro
 }
 
 function settled({ delivery, enriched }: LookedUp, { accounting }: LookupContext): Delivery {
-  const { batch, kept, failed, dropped } = enriched;
+  const { batch, kept, failed, rejected, dropped } = enriched;
   const { length } = delivery.batch;
   const forNow = failed.filter(({ error }) => kindOf(error, "retryable") !== "permanent");
   if (forNow.length > 0) {
@@ -80,6 +80,7 @@ function settled({ delivery, enriched }: LookedUp, { accounting }: LookupContext
   }
   if (!kept) return { batch, commit: (dispositions) => delivery.commit(dispositions) };
   for (const { index, error } of failed) accounting.drop(1, delivery.batch.id(index), error);
+  for (const { index, error } of rejected) accounting.reject(1, delivery.batch.id(index), error, { tolerated: true });
   accounting.settle("filtered", dropped);
   return {
     batch,

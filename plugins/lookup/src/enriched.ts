@@ -10,6 +10,9 @@ export interface Enriched {
   readonly kept: Uint32Array | undefined;
   /** In ascending order. */
   readonly failed: readonly { readonly index: number; readonly error: unknown }[];
+  /** Removed by `on_error: drop`. */
+  readonly rejected: Enriched["failed"];
+  /** The number of messages removed by `on_missing: drop`. */
   readonly dropped: number;
 }
 
@@ -34,6 +37,7 @@ export class EnrichedBatch {
   /** Of what was kept last, in `out`. */
   private end = 0;
   private readonly failed: { readonly index: number; readonly error: unknown }[] = [];
+  private readonly rejected: { readonly index: number; readonly error: unknown }[] = [];
   private reasons: Map<number, string> | undefined;
   private dropped = 0;
 
@@ -73,12 +77,16 @@ export class EnrichedBatch {
     this.failed.push({ index, error });
   }
 
+  reject(index: number, error: unknown): void {
+    this.rejected.push({ index, error });
+  }
+
   drop(): void {
     this.dropped++;
   }
 
   finish(): Enriched {
-    const { whole, failed, dropped, count, terminator } = this;
+    const { whole, failed, rejected, dropped, count, terminator } = this;
     const kept = count < whole.length ? this.places.slice(0, count) : undefined;
     failed.sort((a, b) => a.index - b.index);
     const slab: Slab = {
@@ -87,7 +95,7 @@ export class EnrichedBatch {
       ends: kept ? this.ends.slice(0, count) : this.ends,
       ...(terminator ? { terminator } : {}),
     };
-    return { batch: slabBatch(slab, this.fields(), whole.shared), kept, failed, dropped };
+    return { batch: slabBatch(slab, this.fields(), whole.shared), kept, failed, rejected, dropped };
   }
 
   private fields(): SlabFields {

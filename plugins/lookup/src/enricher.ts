@@ -79,10 +79,14 @@ export class Enricher {
     const failed = answers.some(isFailure);
     const missing = answers.findIndex((answer) => !isFailure(answer) && !answer.found);
     const error = failed ? worst(answers) : undefined;
-    if (failed && (on_error === "fail" || kindOf(error, "retryable") === "config")) enriched.fail(index, error);
+    const kind = failed ? kindOf(error, "retryable") : undefined;
+    // An outage would fail any message, so `drop` does not apply to it.
+    const fails = on_error === "fail" || kind === "config" || (on_error === "drop" && kind !== "permanent");
+    if (failed && fails) enriched.fail(index, error);
     else if (missing >= 0 && on_missing === "fail") {
       enriched.fail(index, errors.MISSING({ into: formatPath(this.lookups[missing]!.into) }));
-    } else if ((failed && on_error === "drop") || (missing >= 0 && on_missing === "drop")) enriched.drop();
+    } else if (failed && on_error === "drop") enriched.reject(index, error);
+    else if (missing >= 0 && on_missing === "drop") enriched.drop();
     else {
       const values = answers.map((answer) => this.valueOf(answer));
       if (places) places.write(index, values, enriched.out);

@@ -57,8 +57,16 @@ export const errors = defineErrors("MQB_LOOKUP", {
     kind: "permanent",
     message: (p) => `no answer can be written into "${p.into}": ${p.at} of the payload is not a JSON object`,
   }),
-  NO_ANSWER: errorRow<{ path: string }>({
+  BINARY_RESPONSE: errorRow<{ path: string }>({
     kind: "permanent",
+    message: (p) => `the response of ${p.path} is not valid UTF-8 and cannot be written as JSON`,
+  }),
+  DEAD_LETTERED: errorRow<{ path: string }>({
+    kind: "permanent",
+    message: (p) => `${p.path} dead-lettered the request`,
+  }),
+  NO_ANSWER: errorRow<{ path: string }>({
+    kind: "connection",
     message: (p) => `${p.path} took the request and gave no answer`,
     hint: "ask an endpoint that answers: http, static, memory with `request_reply: true`, …",
   }),

@@ -9,12 +9,13 @@ export function lookupSent(inner: Publisher, enricher: Enricher, lookups: readon
   return {
     async send(batch, signal) {
       const asking = stops.begin(signal);
-      const { batch: enriched, kept, failed: failures } = await enricher.run(batch, asking.signal);
+      const { batch: enriched, kept, failed: failures, rejected } = await enricher.run(batch, asking.signal);
       asking.end();
       if (!kept) return inner.send(enriched, signal);
       const sent = kept.length > 0 ? await inner.send(enriched, signal) : undefined;
       const outcomes = scatter<Outcome>(batch.length, kept, sent, ACCEPTED, FILTERED);
       for (const { index, error } of failures) outcomes[index] = failed(error);
+      for (const { index, error } of rejected) outcomes[index] = { type: "filtered", error };
       return outcomes;
     },
     flush: () => flushAll(inner, lookups),

@@ -38,7 +38,8 @@ export class Requests {
 
   /** One request for each of these positions, in their order. No payload is copied, unless there is a template for it. */
   make(batch: MessageBatch, positions: Uint32Array): MessageBatch {
-    if (this.payload || !batch.unsafeSlab) {
+    // Templates are rendered now, because rendering can fail.
+    if (this.payload || this.metadata.length > 0 || !batch.unsafeSlab) {
       return batchOf(Array.from(positions, (at) => this.request(batch, at)));
     }
     const fields: SlabFields = {

@@ -146,7 +146,11 @@ export class Source {
     try {
       requests = this.setup.requests.make(batch, positions);
     } catch (error) {
-      return new Array<Answered>(positions.length).fill({ error });
+      if (positions.length === 1) return [{ error }];
+      // Isolate the messages whose request cannot be rendered.
+      const half = positions.length >> 1;
+      const first = await this.request(batch, positions.subarray(0, half), signal);
+      return [...first, ...(await this.request(batch, positions.subarray(half), signal))];
     }
     return this.setup.batchedReplies ? this.send(requests, signal) : this.sendEach(requests, signal);
   }

@@ -41,11 +41,6 @@ describe("an answer", () => {
     expect(await enriched(ASKED, new Asked(() => answer), '{"id":1}')).toEqual([`{"id":1,"user":${written}}`]);
   });
 
-  it("that is not UTF-8 is written as a text with replacement characters", async () => {
-    const bytes = new Message(Buffer.from([0x22, 0xff, 0x22]));
-    expect(await enriched(ASKED, new Asked(() => bytes), "{}")).toEqual(['{"user":"\\"\ufffd\\""}']);
-  });
-
   it.each([
     ["{}", "true"],
     ["0", "true"],

@@ -1,4 +1,4 @@
-import { failed, Message, MqbError, type Outcome } from "@mqb/core/plugin";
+import { batchOf, failed, Message, MqbError, type Outcome } from "@mqb/core/plugin";
 import { CollectingPublisher, fakeContext, fakePlugin } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { lookupSchema } from "../src/config.ts";
@@ -50,11 +50,29 @@ describe("on_error", () => {
 
   it.each([
     ["fail", ["accepted", "failed", "accepted"], ['{"n":0,"user":"x"}', '{"n":2,"user":"x"}']],
-    ["drop", ["accepted", "filtered", "accepted"], ['{"n":0,"user":"x"}', '{"n":2,"user":"x"}']],
+    ["drop", ["accepted", "failed", "accepted"], ['{"n":0,"user":"x"}', '{"n":2,"user":"x"}']],
     ["write_null", [], ['{"n":0,"user":"x"}', '{"n":1,"user":null}', '{"n":2,"user":"x"}']],
     ["leave_out", [], ['{"n":0,"user":"x"}', '{"n":1,"user":9}', '{"n":2,"user":"x"}']],
   ] as const)("%s", async (on_error, types, texts) => {
     expect(await settle({ on_error }, broken())).toMatchObject({ types, texts });
+  });
+
+  it("drop rejects a message whose lookup failed permanently", async () => {
+    const error = new MqbError("MQB_TEST", "permanent", "invalid id");
+    const { publisher } = await openOutput({ ...ASKED, on_error: "drop" }, { asked: second(() => failed(error)) });
+    expect((await publisher.send(batch(...PAYLOADS), never))![1]).toEqual({ type: "filtered", error });
+  });
+
+  it("fails only the message whose request cannot be rendered", async () => {
+    const { publisher } = await openOutput({ ...ASKED, payload: "${payload:n}" }, { asked: new Asked(() => '"x"') });
+    const messages = ['{"n":0}', '{"n":"\xff"}', '{"n":2}'].map((text) => new Message(Buffer.from(text, "latin1")));
+    const outcomes = await publisher.send(batchOf(messages), never);
+    expect(outcomes).toMatchObject([{ type: "accepted" }, { error: { kind: "permanent" } }, { type: "accepted" }]);
+  });
+
+  it("fails a message whose response is not UTF-8", async () => {
+    const { publisher } = await openOutput(ASKED, { asked: new Asked(() => new Message(Buffer.of(0xff))) });
+    expect(await publisher.send(batch("{}"), never)).toMatchObject([{ error: { code: "MQB_LOOKUP_BINARY_RESPONSE" } }]);
   });
 
   it("says why in `lookup.error`, of that message only and until the next lookup", async () => {

@@ -209,6 +209,15 @@ export const errors = defineErrors("MQB_STANDARD", {
       `the filter "${p.expression}" could not be evaluated for ${p.failed} of ${p.length} messages: ${p.reason}`,
     hint: "`on_error: drop` drops such messages instead of stopping the route",
   }),
+  JOIN_INCOMPLETE: errorRow<None>({
+    kind: "permanent",
+    message: () => "weak_join discarded a group that was incomplete at its timeout",
+    hint: "raise timeout_ms, or set on_timeout: fire",
+  }),
+  JOIN_SUPERSEDED: errorRow<None>({
+    kind: "permanent",
+    message: () => "weak_join keeps only the last message of a branch, and this group had several",
+  }),
   PART_GIVEN_UP: errorRow<{ path: string }>({
     kind: "retryable",
     message: (p) => `stopped waiting for ${p.path}, which did not say in time whether it took the messages`,

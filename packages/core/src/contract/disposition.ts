@@ -19,12 +19,12 @@ export function reply(message: Message): Disposition {
 
 /**
  * The result of sending one message. `filtered` and `dead_lettered` mean that a middleware diverted it; the source is
- * acked.
+ * acked. A `filtered` outcome with an `error` counts as rejected: the message failed, and `on_error: drop` removed it.
  */
 export type Outcome =
   | { readonly type: "accepted" }
   | { readonly type: "replied"; readonly message: Message }
-  | { readonly type: "filtered" }
+  | { readonly type: "filtered"; readonly error?: unknown }
   | { readonly type: "dead_lettered" }
   | { readonly type: "failed"; readonly error: unknown };
 

@@ -48,7 +48,9 @@ export function classifyOutcomes(
     counts.filtered += filtered;
     if (accepted + filtered > 0) continue;
     let disposition = ACK;
-    if (outcome.type !== "failed") {
+    if (outcome.type === "filtered" && outcome.error !== undefined) {
+      accounting.reject(1, batch.id(i), outcome.error, { tolerated: true });
+    } else if (outcome.type !== "failed") {
       const settlement = SETTLEMENTS[outcome.type];
       if (!settlement) throw new TypeError(`an outcome of an unknown type: ${String(outcome.type)}`);
       counts[settlement] += 1;

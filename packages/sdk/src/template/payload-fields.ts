@@ -61,6 +61,12 @@ export class PayloadFields {
     return kind === FieldKind.string ? readString(bytes, start, end) : bytes.toString("utf8", start, end);
   }
 
+  /** Whether the field exists but is not valid UTF-8. */
+  isBinary(field: number): boolean {
+    const at = this.bytes ? this.spanIndex(field) : -1;
+    return at >= 0 && !isText(this.bytes!, this.found!.starts[at]!, this.found!.ends[at]!);
+  }
+
   /** The buffer that `spans` points into. Undefined if the selected payload is not JSON. */
   get json(): Buffer | undefined {
     return this.bytes;

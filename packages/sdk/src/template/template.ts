@@ -1,4 +1,6 @@
+import { isUtf8 } from "node:buffer";
 import { asBuffer, type Clock, freshId, type MessageBatch } from "@mqb/core/plugin";
+import { templateErrors } from "./errors.ts";
 import { PayloadFields } from "./payload-fields.ts";
 import { parseTemplate, type Segment, type Token } from "./token.ts";
 
@@ -58,13 +60,18 @@ export class Template {
     );
   }
 
-  /** Renders the message at `index`. Missing and null values become empty strings. */
+  /**
+   * Renders the message at `index`. Missing and null values become empty strings.
+   * @throws A `permanent` error if an inserted part of the payload is not valid UTF-8.
+   */
   render(batch?: MessageBatch, index = 0): string {
     if (batch) this.fields?.select(batch, index);
     let text = "";
     for (let i = 0; i < this.segments.length; i++) {
       const segment = this.segments[i]!;
-      text += typeof segment === "string" ? segment : (this.value(segment, i, batch, index) ?? "");
+      const part = typeof segment === "string" ? segment : this.value(segment, i, batch, index);
+      if (part === undefined && batch && this.isBinary(segment as Token, i, batch, index)) throw templateErrors.INVALID_UTF8({});
+      text += part ?? "";
     }
     return text;
   }
@@ -90,6 +97,7 @@ export class Template {
       if (typeof segment === "string") continue;
       const { source } = segment;
       if (source.from === "payload" && !this.fields!.has(this.fieldOf[i]!)) return false;
+      if (source.from === "body" && this.isBinary(segment, i, batch, index)) return false;
       if (source.from === "metadata" && !batch.metadata(index).has(source.key)) return false;
       const isEncoded = this.options.encode && (source.from === "payload" || source.from === "metadata");
       if (isEncoded && this.value(segment, i, batch, index) === undefined) return false;
@@ -97,7 +105,12 @@ export class Template {
     return true;
   }
 
-  /** Returns undefined for a missing value and null for a JSON null. */
+  private isBinary({ source, filter }: Token, segment: number, batch: MessageBatch, index: number): boolean {
+    if (source.from === "body") return filter !== "base64" && !isUtf8(batch.payload(index));
+    return source.from === "payload" && this.fields!.isBinary(this.fieldOf[segment]!);
+  }
+
+  /** Returns undefined for a missing or binary value and null for a JSON null. */
   private value(
     { source, filter }: Token,
     segment: number,
@@ -120,7 +133,7 @@ export class Template {
         if (!batch) return undefined;
         const payload = asBuffer(batch.payload(index));
         if (filter === "base64") return this.fromMessage(payload.toString("base64"), undefined);
-        return this.fromMessage(payload.toString("utf8"), filter);
+        return isUtf8(payload) ? this.fromMessage(payload.toString("utf8"), filter) : undefined;
       }
       case "uuid":
         return generated(freshId(), filter);

@@ -59,8 +59,14 @@ it("escapes what comes from messages for JSON, unless the token says raw", () =>
 it("encodes as base64 what the token asks for, binary payloads as they are", () => {
   const binary = batchOf([new Message(Buffer.from([0xff, 0x00]))]);
   expect(new Template("${message:payload | base64}", options()).render(binary, 0)).toBe("/wA=");
-  expect(new Template("${message:payload}", options()).render(binary, 0)).toBe("\ufffd\0");
   expect(render("${payload:s | base64}")).toBe(Buffer.from('q"q').toString("base64"));
+});
+
+it.each(["${message:payload}", "${payload:a}"])("does not replace invalid UTF-8 in %s", (text) => {
+  const binary = batchOf([new Message(Buffer.from('{"a":"\xff"}', "latin1"))]);
+  const template = new Template(text, options());
+  expect(() => template.render(binary, 0)).toThrow("not valid UTF-8");
+  expect([template.resolve(binary, 0), template.resolves(binary, 0)]).toEqual([undefined, false]);
 });
 
 it("generates values", () => {

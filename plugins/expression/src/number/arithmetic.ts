@@ -14,7 +14,7 @@ export function add(a: ZenNumber, b: ZenNumber): ZenNumber {
   }
   const [x, y] = [exact(a, "Add"), exact(b, "Add")];
   const scale = Math.max(x.scale, y.scale);
-  return made(raised(x, scale) + raised(y, scale), scale, "Add");
+  return made(raised(x, scale) + raised(y, scale), scale, "Add", a, b);
 }
 
 export function subtract(a: ZenNumber, b: ZenNumber): ZenNumber {
@@ -33,7 +33,7 @@ export function multiply(a: ZenNumber, b: ZenNumber): ZenNumber {
     }
   }
   const [x, y] = [exact(a, "Multiply"), exact(b, "Multiply")];
-  return made(x.coefficient * y.coefficient, x.scale + y.scale, "Multiply");
+  return made(x.coefficient * y.coefficient, x.scale + y.scale, "Multiply", a, b);
 }
 
 /** Null for a division by zero. */
@@ -47,7 +47,7 @@ export function divide(a: ZenNumber, b: ZenNumber): ZenNumber | null {
   const shift = Math.max(0, 40 - digitsOf(x.coefficient) + digitsOf(y.coefficient));
   const quotient = divideRounded(x.coefficient * powerOfTen(shift), y.coefficient);
   const scale = x.scale + shift - y.scale;
-  return scale < 0 ? made(quotient * powerOfTen(-scale), 0, "Divide") : made(quotient, scale, "Divide");
+  return scale < 0 ? made(quotient * powerOfTen(-scale), 0, "Divide", a, b) : made(quotient, scale, "Divide", a, b);
 }
 
 /** The rest has the sign of the first number. Null for a division by zero. */
@@ -58,7 +58,7 @@ export function modulo(a: ZenNumber, b: ZenNumber): ZenNumber | null {
   }
   const [x, y] = [exact(a, "Modulo"), exact(b, "Modulo")];
   const scale = Math.max(x.scale, y.scale);
-  return made(raised(x, scale) % raised(y, scale), scale, "Modulo");
+  return made(raised(x, scale) % raised(y, scale), scale, "Modulo", a, b);
 }
 
 export function power(a: ZenNumber, b: ZenNumber): ZenNumber {
@@ -69,7 +69,7 @@ export function power(a: ZenNumber, b: ZenNumber): ZenNumber {
     const times = Math.abs(exponent);
     // 0 and ±1 stay what they are; every other one is too large long before.
     if (magnitude(coefficient) > 1n && digitsOf(coefficient) * times > 400) throw failed();
-    const raisedUp = makeNumber(coefficient ** BigInt(times), scale * times);
+    const raisedUp = makeNumber(coefficient ** BigInt(times), scale * times, isApproximate(a));
     if (raisedUp === undefined) throw failed();
     return exponent < 0 ? (divide(1, raisedUp) ?? raise(failed())) : raisedUp;
   }
@@ -79,7 +79,7 @@ export function power(a: ZenNumber, b: ZenNumber): ZenNumber {
 }
 
 export function negate(a: ZenNumber): ZenNumber {
-  return typeof a === "number" ? 0 - a : new Decimal(-a.coefficient, a.scale);
+  return typeof a === "number" ? 0 - a : new Decimal(-a.coefficient, a.scale, undefined, a.approximate);
 }
 
 export function compare(a: ZenNumber, b: ZenNumber): number {
@@ -124,8 +124,12 @@ function exact(a: ZenNumber, what: string): Parts {
   return parts ?? raise(cannot(`${what}: the number is too large to compute with`));
 }
 
-function made(coefficient: bigint, scale: number, what: string): ZenNumber {
-  return makeNumber(coefficient, scale) ?? raise(cannot(`${what}: the result is too large`));
+function made(coefficient: bigint, scale: number, what: string, a: ZenNumber = 0, b: ZenNumber = 0): ZenNumber {
+  return makeNumber(coefficient, scale, isApproximate(a) || isApproximate(b)) ?? raise(cannot(`${what}: the result is too large`));
+}
+
+function isApproximate(a: ZenNumber): boolean {
+  return typeof a !== "number" && a.approximate;
 }
 
 function raised({ coefficient, scale }: Parts, to: number): bigint {

@@ -8,8 +8,11 @@ export class Decimal {
   readonly scale: number;
   /** The text in the payload, for one that was read and not computed; it is written as it was. */
   readonly text: string | undefined;
+  /** It results from a computation that had to round, such as 1 / 3. */
+  readonly approximate: boolean;
 
-  constructor(coefficient: bigint, scale: number, text?: string) {
+  constructor(coefficient: bigint, scale: number, text?: string, approximate = false) {
+    this.approximate = approximate;
     this.coefficient = coefficient;
     this.scale = scale;
     this.text = text;
@@ -29,7 +32,7 @@ export function powerOfTen(exponent: number): bigint {
 }
 
 /** The plainest form of a value. Rounds, half to even, what has too many digits behind the point; undefined = too large. */
-export function makeNumber(coefficient: bigint, scale: number): ZenNumber | undefined {
+export function makeNumber(coefficient: bigint, scale: number, approximate = false): ZenNumber | undefined {
   let [value, digits] = [coefficient, scale];
   const tooMany = Math.max(digits - MAX_SCALE, 0);
   if (tooMany > 0) [value, digits] = [divideRounded(value, powerOfTen(tooMany)), MAX_SCALE];
@@ -41,7 +44,7 @@ export function makeNumber(coefficient: bigint, scale: number): ZenNumber | unde
   while (digits > 0 && value % 10n === 0n) [value, digits] = [value / 10n, digits - 1];
   if (digits === 0 && magnitude(value) <= Number.MAX_SAFE_INTEGER) return Number(value);
   if (magnitude(value) < 1_000_000_000_000_000n) return Number(`${value}e-${digits}`);
-  return new Decimal(value, digits);
+  return new Decimal(value, digits, undefined, approximate || value * powerOfTen(scale - digits) !== coefficient);
 }
 
 export function divideRounded(value: bigint, divisor: bigint): bigint {
@@ -70,7 +73,7 @@ export function decimalOf(text: string): { readonly coefficient: bigint; readonl
   if (whole === undefined) return undefined;
   const scale = fraction.length - Number(exponent);
   if (scale < -60) return undefined;
-  if (scale > 400) return { coefficient: 0n, scale: 0 };
+  if (scale > 400) return undefined;
   const digits = BigInt(whole + fraction) * (scale < 0 ? powerOfTen(-scale) : 1n);
   return { coefficient: sign === "-" ? -digits : digits, scale: Math.max(scale, 0) };
 }

@@ -1,4 +1,4 @@
-import { doubleText } from "@mqb/json";
+import { doubleText, JsonNumber } from "@mqb/json";
 import { cannot } from "../errors.ts";
 import { Decimal, decimalOf, makeNumber, powerOfTen, type ZenNumber } from "./decimal.ts";
 
@@ -6,22 +6,27 @@ const SHORT = 15;
 const LONG = 400;
 
 /**
- * A number from its text in a payload or expression, JSON's grammar. Nothing is rounded; what lies beyond 10^±60 and has
- * more than 15 digits is a double. Throws a `permanent` error for more than 400 characters, and beyond all doubles.
+ * A number from its text in a payload or expression, JSON's grammar. Nothing is rounded.
+ * @throws A `permanent` error for more than 400 characters, or a very large or small value that no double represents.
  */
 export function readNumberText(text: string): ZenNumber {
-  if (text.length <= SHORT) return finite(Number(text));
+  if (text.length <= SHORT) return exactDouble(text);
   if (text.length > LONG) throw cannot(`a number has more than ${LONG} characters`);
   const decimal = decimalOf(text);
-  if (!decimal) return finite(Number(text));
+  if (!decimal) return exactDouble(text);
   const number = makeNumber(decimal.coefficient, decimal.scale);
   if (typeof number === "number" && isSame(number, decimal)) return number;
   return new Decimal(decimal.coefficient, decimal.scale, text);
 }
 
-function finite(number: number): number {
-  if (Number.isFinite(number)) return number + 0;
-  throw cannot("a number is too large");
+function exactDouble(text: string): number {
+  const number = Number(text);
+  if (!Number.isFinite(number)) throw cannot("a number is too large");
+  // Up to 15 digits survive in a double, unless it is subnormal.
+  if (text.length <= SHORT && Math.abs(number) > 1e-300) return number;
+  const exact = number === 0 ? !/^[^eE]*[1-9]/.test(text) : JsonNumber.of(number).equals(new JsonNumber(text.replace(/^(-?)0+(?=\d)/, "$1")));
+  if (!exact) throw cannot("a number is too large or too small to keep its digits");
+  return number + 0;
 }
 
 /** What makes a number of a text, as the original's `number()`: blanks around are no harm. Undefined = no number. */
@@ -60,8 +65,8 @@ export function numberText(value: ZenNumber): string {
 }
 
 /**
- * How a number is written to JSON: what was only passed on keeps its digits; what was computed and is not whole is
- * the shortest text of the nearest double.
+ * How a number is written to JSON: an exact value keeps all digits. An approximate one, such as 1 / 3, is the
+ * nearest double, as in mq-bridge, unless that would lose digits before the point.
  */
 export function jsonNumberText(value: ZenNumber): string {
   if (typeof value === "number") return String(value);
@@ -72,7 +77,9 @@ export function jsonNumberText(value: ZenNumber): string {
       ? String(double)
       : String(value.coefficient);
   }
-  const double = Number(numberText(value));
+  const text = numberText(value);
+  const double = Number(text);
+  if (value.approximate ? Math.abs(double) >= 1e15 : !isSame(double, value)) return text;
   // A fraction that a double has no room for still shows that it was there.
   return Number.isInteger(double) ? doubleText(double) : String(double);
 }

@@ -13,7 +13,7 @@ import type {} from "@mqb/core/unstable";
 import { wrapConsumer } from "@mqb/sdk";
 import { Ahead } from "../batch/ahead.ts";
 import { joinDeliveries } from "../batch/join-deliveries.ts";
-import { type Sieve, settleFiltered } from "./sieve.ts";
+import type { Sieve } from "./sieve.ts";
 
 export type FilterContext = Pick<MiddlewareContext<InputCapabilities>, "accounting" | "clock" | "below" | "draining">;
 
@@ -35,9 +35,11 @@ export function filterConsumer(inner: Consumer, sieve: Sieve, context: FilterCon
 
   const sift = (delivery: Delivery): Part => {
     const { batch } = delivery;
-    const kept = batch.length > 0 ? sieve.keep(batch) : undefined;
+    const { kept, rejected = [] } = batch.length > 0 ? sieve.keep(batch) : {};
     if (!kept) return { delivery, batch, kept };
-    settleFiltered(accounting, batch.length - kept.length);
+    const [first] = rejected;
+    if (first) accounting.reject(rejected.length, batch.id(first.index), first.error, { log: false, tolerated: true });
+    accounting.settle("filtered", batch.length - kept.length - rejected.length);
     return { delivery, batch: batch.select(kept), kept };
   };
 

@@ -1,5 +1,4 @@
 import {
-  type Accounting,
   describeError,
   type ExpressionCompiler,
   type Logger,
@@ -9,6 +8,13 @@ import {
 import { errors } from "../errors.ts";
 import { NeverTrue } from "../expressions/never-true.ts";
 import type { FilterSettings } from "./config.ts";
+
+export interface Sifted {
+  /** The indices to keep; `undefined` keeps all. */
+  readonly kept: Uint32Array | undefined;
+  /** The messages that `on_error: drop` removed. */
+  readonly rejected: readonly { readonly index: number; readonly error: unknown }[];
+}
 
 /** The compiled expression of a filter, with what happens to messages that it cannot be evaluated for. */
 export class Sieve {
@@ -28,8 +34,8 @@ export class Sieve {
     this.route = route;
   }
 
-  /** Positions to keep; undefined = all. Throws FILTER_FAILED, which ends the route, with `on_error: fail`. */
-  keep(batch: MessageBatch): Uint32Array | undefined {
+  /** @throws FILTER_FAILED, which fails the route, with `on_error: fail`. */
+  keep(batch: MessageBatch): Sifted {
     const { matched, failed } = this.predicate.test(batch);
     this.never.note(batch, matched.length);
     if (failed && failed.length > 0) {
@@ -45,7 +51,7 @@ export class Sieve {
         expression,
       });
     }
-    return matched.length === batch.length ? undefined : matched;
+    return { kept: matched.length === batch.length ? undefined : matched, rejected: failed ?? [] };
   }
 
   /** At the end of everything that there was: says so when nothing was kept because a field is nowhere. */
@@ -56,9 +62,4 @@ export class Sieve {
     const { route, settings } = this;
     this.log.warn(`the filter has kept ${why}; is a name misspelt?`, { route, expression: settings.expression });
   }
-}
-
-/** Tells the accounting that messages of a received batch end here. */
-export function settleFiltered(accounting: Accounting, count: number): void {
-  if (count > 0) accounting.settle("filtered", count);
 }

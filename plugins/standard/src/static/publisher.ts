@@ -1,4 +1,4 @@
-import { Message, type Outcome, type Publisher, replied } from "@mqb/core/plugin";
+import { failed, Message, type Outcome, type Publisher, replied } from "@mqb/core/plugin";
 import type { Template } from "@mqb/sdk";
 import type { StaticSettings } from "./config.ts";
 
@@ -11,8 +11,11 @@ export function staticPublisher(template: Template, { raw, metadata }: StaticSet
     async send(batch) {
       const outcomes = new Array<Outcome>(batch.length);
       for (let i = 0; i < batch.length; i++) {
-        const payload = constant ?? encode(template.render(batch, i));
-        outcomes[i] = replied(new Message(payload, pairs, batch.id(i)));
+        try {
+          outcomes[i] = replied(new Message(constant ?? encode(template.render(batch, i)), pairs, batch.id(i)));
+        } catch (error) {
+          outcomes[i] = failed(error);
+        }
       }
       return outcomes;
     },

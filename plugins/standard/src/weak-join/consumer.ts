@@ -10,6 +10,7 @@ import {
   type MiddlewareContext,
 } from "@mqb/core/plugin";
 import { Ahead } from "../batch/ahead.ts";
+import { errors } from "../errors.ts";
 import { Pauses } from "../pause.ts";
 import type { WeakJoinSettings } from "./config.ts";
 import type { Group, Groups, Joined, JoinMemory } from "./groups.ts";
@@ -21,6 +22,7 @@ export type JoinContext = Pick<
   "accounting" | "clock" | "draining" | "below" | "log" | "route"
 >;
 
+const TOLERATED = { log: false, tolerated: true };
 const NOTHING_CAME: Delivery = { batch: batchOf([]), commit: async () => {} };
 
 /**
@@ -41,6 +43,7 @@ export class JoinConsumer implements Consumer {
   /** A drain has come to its end: what is not whole will not become it. */
   private ended = false;
   private told = false;
+  private warnedOfUtf8 = false;
   private closed = false;
 
   constructor(
@@ -97,7 +100,9 @@ export class JoinConsumer implements Consumer {
   status(): EndpointStatus {
     const inner = this.inner.status?.() ?? { healthy: true, target: "" };
     const { size: open_groups, messages: open_messages } = this.groups;
-    return { ...inner, details: { ...inner.details, open_groups, open_messages, joined_messages: this.ready.length } };
+    const { invalidUtf8: invalid_utf8 } = this.joiner;
+    const own = { open_groups, open_messages, joined_messages: this.ready.length, ...(invalid_utf8 > 0 && { invalid_utf8 }) };
+    return { ...inner, details: { ...inner.details, ...own } };
   }
 
   /** Undefined when the time of the oldest group is over first. */
@@ -161,7 +166,8 @@ export class JoinConsumer implements Consumer {
       else {
         discarded += 1;
         this.settle(group, ACK);
-        this.context.accounting.settle("filtered", group.members.length);
+        const { members } = group;
+        this.context.accounting.reject(members.length, members[0]!.message.id, errors.JOIN_INCOMPLETE({}), TOLERATED);
       }
     }
     if (discarded > 0)
@@ -175,8 +181,15 @@ export class JoinConsumer implements Consumer {
     const { branch_by } = this.settings;
     const message = branch_by == null ? this.joiner.byCount(group) : this.joiner.byBranch(group, isWhole);
     this.ready.push({ message, group });
-    // One message goes on in the place of all of them.
-    this.context.accounting.settle("filtered", group.members.length - 1);
+    const { accounting, log, route } = this.context;
+    const { members } = group;
+    const superseded = branch_by == null ? 0 : members.length - new Set(members.map(({ branch }) => branch)).size;
+    if (superseded > 0) accounting.reject(superseded, members[0]!.message.id, errors.JOIN_SUPERSEDED({}), { tolerated: true });
+    // The joined message takes the place of its members.
+    accounting.settle("filtered", members.length - 1 - superseded);
+    if (this.joiner.invalidUtf8 === 0 || this.warnedOfUtf8) return;
+    this.warnedOfUtf8 = true;
+    log.warn("weak_join: a payload is not valid UTF-8; its invalid bytes are replaced by U+FFFD", { route });
   }
 
   private handOn(max: number): Delivery {

@@ -8,6 +8,8 @@ const CARRIAGE_RETURN = 0x0d;
 
 /** Makes one message of a group: its payload is JSON in one line, with the metadata of the first member and a fresh id. */
 export class Joiner {
+  /** The number of payloads in which bytes were replaced by U+FFFD. */
+  invalidUtf8 = 0;
   private readonly document = compileFields([]);
 
   /** An array of the payloads, in the order in which they came. */
@@ -31,7 +33,8 @@ export class Joiner {
 
   /** JSON as it is, unless it has several lines; what is no JSON, or nested too deeply, as a JSON text. */
   private jsonOf(payload: Uint8Array): Uint8Array {
-    if (isUtf8(payload) && this.document.find(payload, 0, payload.length)) {
+    if (!isUtf8(payload)) this.invalidUtf8 += 1;
+    else if (this.document.find(payload, 0, payload.length)) {
       const hasLines = payload.includes(LINE_FEED) || payload.includes(CARRIAGE_RETURN);
       const value = hasLines ? inOneLine(payload) : payload;
       if (value) return value;

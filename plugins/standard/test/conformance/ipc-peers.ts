@@ -86,6 +86,15 @@ export class Relay {
     return relay;
   }
 
+  /** Stops listening, waits until the publishers have disconnected, and returns the function that listens again. */
+  async interrupt(): Promise<() => Promise<unknown>> {
+    const path = this.server.address() as string;
+    const closed = once(this.server.close(), "close");
+    for (const socket of this.sockets) socket.end();
+    await closed;
+    return () => once(this.server.listen(path), "listening");
+  }
+
   stop(): void {
     this.server.close();
     for (const socket of this.sockets) socket.destroy();

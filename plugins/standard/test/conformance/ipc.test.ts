@@ -15,7 +15,7 @@ for (const enable_nack of [true, false]) {
         ...(!enable_nack && !process.env["MQB_TEST_NIGHTLY"] && { subset: "smoke" as const }),
         config: { input: { url, enable_nack }, output: { url } },
         fixture: {
-          environmentFaults: { none: "an open socket has no permissions, and the protocol cannot reject a frame" },
+          environmentFaults: [{ name: "the consumer is down", inject: ({ relay }) => relay.interrupt() }],
           // A socket keeps nothing while nobody listens; the relay does.
           async fresh() {
             const dir = await TempDir.make();
@@ -23,6 +23,7 @@ for (const enable_nack of [true, false]) {
             return {
               input: { url: `ipc://${dir.file("in.sock")}`, enable_nack },
               output: { url: `unix://${dir.file("out.sock")}` },
+              relay,
               async cleanup() {
                 relay.stop();
                 await dir.remove();

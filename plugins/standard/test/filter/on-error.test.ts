@@ -1,4 +1,4 @@
-import { batchOf, FILTERED, Message } from "@mqb/core/plugin";
+import { batchOf, Message } from "@mqb/core/plugin";
 import { texts } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { NEVER } from "../opened.ts";
@@ -32,7 +32,7 @@ it("drops on an input what cannot be evaluated, with one warning per batch", asy
   const delivery = await consumer.receive(10, NEVER);
   expect(texts(delivery.batch)).toEqual(["a"]);
   expect(context.log.at("warn")).toEqual([expect.stringMatching(/dropped 2 message\(s\).*cannot read broken 1/)]);
-  expect(context.accounting.get("filtered")).toBe(3);
+  expect(context.accounting.snapshot()).toMatchObject({ filtered: 1, rejected: 2 });
 });
 
 it("stops the route on an output, and sends nothing of the batch", async () => {
@@ -44,6 +44,6 @@ it("stops the route on an output, and sends nothing of the batch", async () => {
 it("drops on an output what cannot be evaluated", async () => {
   const { sink, publisher } = await filteredSink(DROP);
   const outcomes = await publisher.send(some("a", "broken"), NEVER);
-  expect(outcomes).toEqual([{ type: "accepted" }, FILTERED]);
+  expect(outcomes).toEqual([{ type: "accepted" }, { type: "filtered", error: expect.anything() as unknown }]);
   expect(texts(sink.messages)).toEqual(["a"]);
 });

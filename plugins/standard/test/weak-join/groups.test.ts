@@ -13,7 +13,7 @@ it("joins messages of a group as an array in the order in which they came, with 
 });
 
 it("keeps every digit, and takes what is no JSON as a text", async () => {
-  const { source, receive } = await setUp({ expected_count: 6 });
+  const { source, receive, context, consumer } = await setUp({ expected_count: 6 });
   source.push([
     message("x", "1.0"),
     message("x", '{ "n" : 12345678901234567890.10 }\n'),
@@ -25,6 +25,15 @@ it("keeps every digit, and takes what is no JSON as a text", async () => {
   expect(payloads((await receive()).batch)).toEqual([
     '[1.0,{"n":12345678901234567890.10},"text \\"quoted\\"","\ufffd","",{"__proto__":1}]',
   ]);
+  expect(context.log.at("warn")).toEqual([expect.stringContaining("not valid UTF-8")]);
+  expect(consumer.status!().details).toMatchObject({ invalid_utf8: 1 });
+});
+
+it("counts a message that a later one of its branch replaces as rejected", async () => {
+  const { source, receive, context } = await setUp({ branch_by: "b", required: ["l", "r"] });
+  source.push([message("x", "1", { b: "l" }), message("x", "2", { b: "l" }), message("x", "3", { b: "r" })]);
+  expect(payloads((await receive()).batch)).toEqual(['{"l":2,"r":3}']);
+  expect(context.accounting.snapshot()).toMatchObject({ rejected: 1, filtered: 1 });
 });
 
 it("takes what is nested too deeply as a text, and does not fail", async () => {

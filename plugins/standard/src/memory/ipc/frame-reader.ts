@@ -1,3 +1,4 @@
+import { isUtf8 } from "node:buffer";
 import { idFromText, type MessageBatch, type Metadata } from "@mqb/core/plugin";
 import { slabBatch } from "@mqb/core/unstable";
 
@@ -164,7 +165,11 @@ export class FrameReader {
   private map(index: number): void {
     const from = this.at;
     const count = this.mapLength("the metadata");
-    for (let left = 2 * count; left > 0; left--) this.skipText("the metadata");
+    for (let left = 2 * count; left > 0; left--) {
+      const start = this.at;
+      this.skipText("the metadata");
+      if (!isUtf8Text(this.bytes, start, this.at)) throw this.fault("the metadata is not valid UTF-8");
+    }
     if (count > 0) this.maps[index] = from;
   }
 
@@ -297,6 +302,13 @@ function textLength(bytes: Buffer, at: number): number {
   if ((type & 0xe0) === 0xa0) return type & 0x1f;
   if (type === 0xd9) return bytes[at + 1]!;
   return type === 0xda ? bytes.readUInt16BE(at + 1) : bytes.readUInt32BE(at + 1);
+}
+
+/** Whether the string whose header is at `at` is valid UTF-8. Most are ASCII, which needs no native call. */
+function isUtf8Text(bytes: Buffer, at: number, end: number): boolean {
+  const from = at + textHeader(bytes[at]!);
+  for (let i = from; i < end; i++) if (bytes[i]! > 0x7f) return isUtf8(bytes.subarray(from, end));
+  return true;
 }
 
 function textAt(bytes: Buffer, at: number): string {
