@@ -93,8 +93,7 @@ export const csvConfig = z
       }),
   })
   .meta({
-    description:
-      "How CSV is written; used with `format: csv` only.",
+    description: "How CSV is written; used with `format: csv` only.",
   });
 
 export type CsvConfig = z.input<typeof csvConfig>;

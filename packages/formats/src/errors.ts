@@ -109,7 +109,8 @@ export const formatErrors = defineErrors("MQB_FORMATS", {
   }),
   CSV_NEEDS_QUOTE: errorRow<{ what: string }>({
     kind: "permanent",
-    message: (p) => `${p.what} contains the separator, the delimiter or a line break, or equals csv.null, and csv.quote is none`,
+    message: (p) =>
+      `${p.what} contains the separator, the delimiter or a line break, or equals csv.null, and csv.quote is none`,
     hint: "set csv.quote, or another csv.separator",
   }),
   LONE_SURROGATE: errorRow<{ what: string }>({

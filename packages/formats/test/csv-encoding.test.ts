@@ -7,7 +7,11 @@ const LF = Buffer.from("\n");
 const NEW: CsvTarget = { columns: undefined, empty: true };
 
 function encode(objects: readonly unknown[], csv: CsvConfig = {}, target: CsvTarget = NEW, told: unknown[] = []) {
-  const encoder = new CsvEncoder({ csv: csvSettings(csv), delimiter: LF, onLoss: (kind, count) => told.push([kind, count]) });
+  const encoder = new CsvEncoder({
+    csv: csvSettings(csv),
+    delimiter: LF,
+    onLoss: (kind, count) => told.push([kind, count]),
+  });
   const result = encoder.encode(
     batchOf(objects.map((one) => new Message(typeof one === "string" ? one : JSON.stringify(one)))),
     target,
@@ -83,8 +87,13 @@ describe("CSV rows", () => {
 
   it("of records with other keys omit the extra fields and are reported with on_mismatch: warn", () => {
     const told: unknown[] = [];
-    expect(encode([{ a: 1, b: 2 }, { a: 3 }, { b: 4, c: 5 }], { on_mismatch: "warn" }, NEW, told).text).toBe("a,b\n1,2\n3,\n,4\n");
-    expect(told).toEqual([["missing_fields", 2], ["dropped_fields", 1]]);
+    expect(encode([{ a: 1, b: 2 }, { a: 3 }, { b: 4, c: 5 }], { on_mismatch: "warn" }, NEW, told).text).toBe(
+      "a,b\n1,2\n3,\n,4\n",
+    );
+    expect(told).toEqual([
+      ["missing_fields", 2],
+      ["dropped_fields", 1],
+    ]);
   });
 
   it("of records with other keys are refused when that is asked for", () => {

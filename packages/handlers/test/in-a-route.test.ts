@@ -33,12 +33,17 @@ it("dead-letters the original of an invalid message and of one whose handler kee
   });
   const deadLetter = { memory: { topic: "letters" } };
   const sent = [1, "oops", 2, 3].map((amount) => jsonMessage({ amount }));
-  const { bridge, result, out } = await through({ handler, onHandlerError: { deadLetter, backoffMs: 1 }, limit: 2 }, sent);
+  const { bridge, result, out } = await through(
+    { handler, onHandlerError: { deadLetter, backoffMs: 1 }, limit: 2 },
+    sent,
+  );
   expect(out.map((message) => message.text())).toEqual(['{"paid":1}', '{"paid":3}']);
   expect(calls).toEqual([1, 2, 2, 2, 3]);
   expect(result.accounting).toMatchObject({ deadLettered: 2, dropped: 0 });
   const letters = await contents(bridge, deadLetter);
-  expect(letters.map(({ id, payload }) => [id, payload])).toEqual(sent.slice(1, 3).map(({ id, payload }) => [id, payload]));
+  expect(letters.map(({ id, payload }) => [id, payload])).toEqual(
+    sent.slice(1, 3).map(({ id, payload }) => [id, payload]),
+  );
   expect(letters[1]!.metadata.get("mq_bridge.dlq.error")).toContain("always fails");
 });
 
@@ -54,5 +59,7 @@ it.each([
   ["NaN written as null", z.unknown(), "1", Number.NaN],
 ])("fails the message instead of producing %s", (_, schema, payload, n) => {
   const handler = command<unknown>(schema, () => ({ n }));
-  expect(() => handler(new Message(Buffer.from(payload, "latin1")))).toThrow(expect.objectContaining({ kind: "permanent" }));
+  expect(() => handler(new Message(Buffer.from(payload, "latin1")))).toThrow(
+    expect.objectContaining({ kind: "permanent" }),
+  );
 });

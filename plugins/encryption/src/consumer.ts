@@ -37,7 +37,9 @@ export function decryptReceived(
       const end = stop?.index ?? length;
       const kept = opened.kept.filter((index) => index < end);
       if (kept.length < end)
-        accounting.reject(end - kept.length, delivery.batch.id(firstFailed), opened.failure, { tolerated: onError === "drop" });
+        accounting.reject(end - kept.length, delivery.batch.id(firstFailed), opened.failure, {
+          tolerated: onError === "drop",
+        });
       return {
         ...(stop ? {} : recycle),
         batch: stop ? opened.batch.select(kept.map((_, position) => position)) : opened.batch,

@@ -28,7 +28,9 @@ describe("on an input", () => {
     const { source, context, drop, delivery } = await received(all);
     const { batch, commit } = await delivery;
     expect(texts(batch)).toEqual(["a", "b"]);
-    expect(drop.mock.calls).toEqual([[1, all[1]!.id, expect.objectContaining({ code: "MQB_ENCRYPTION_NOT_SEALED" }), { tolerated: false }]]);
+    expect(drop.mock.calls).toEqual([
+      [1, all[1]!.id, expect.objectContaining({ code: "MQB_ENCRYPTION_NOT_SEALED" }), { tolerated: false }],
+    ]);
     expect(context.accounting.get("rejected")).toBe(1);
     await commit([ACK, NACK]);
     expect(source.commits.map((one) => one.dispositions)).toEqual([[ACK, ACK, NACK]]);

@@ -30,7 +30,7 @@ describe("a computation with values beside the message", () => {
     const compiled = computation("state + 0.1", ["state"]);
     const state = compiled.read(Buffer.from("9007199254740993"));
     const sum = compiled.compute(batch, 0, [state]);
-    expect(compiled.write(sum)).toBe("9007199254740994.0");
+    expect(compiled.write(sum)).toBe("9007199254740993.1");
     expect(compiled.write(sum, true)).toBe("9007199254740993.1");
     const again = compiled.compute(batch, 0, [compiled.read(Buffer.from(compiled.write(sum, true)))]);
     expect(compiled.write(again, true)).toBe("9007199254740993.2");

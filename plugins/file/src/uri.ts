@@ -2,15 +2,21 @@ import type { EndpointUri, SchemeDefinition } from "@mqb/core/plugin";
 import { fileErrors } from "./errors.ts";
 import { codecOfPath, formatOfPath } from "./extensions.ts";
 
+/** Bare paths are not bound to the defaults of mq-bridge, so nulls and nested objects survive a round trip. */
+const LOSSLESS_CSV = { input: { null: "" }, output: { nested: "json" } } as const;
+
 /** `file:name`, `file:/abs/name`, `file:///abs/name`. The extension sets `compression`, and for a bare path also `format`. */
 export const fileScheme: SchemeDefinition = {
   endpoint: "file",
-  config(uri) {
+  config(uri, side) {
     const path = pathOf(uri);
     const given = (param: string): boolean => uri.params.some(([name]) => name === param);
     const compression = given("compression") ? undefined : codecOfPath(path);
     const format = uri.bare && !given("format") ? formatOfPath(path) : {};
-    return { path, ...format, ...(compression === undefined ? {} : { compression }) };
+    const isCsv =
+      uri.bare && (format.format === "csv" || uri.params.some(([name, value]) => name === "format" && value === "csv"));
+    const csv = isCsv ? { csv: { ...format.csv, ...LOSSLESS_CSV[side] } } : {};
+    return { path, ...format, ...csv, ...(compression === undefined ? {} : { compression }) };
   },
   uri(config) {
     const { path, compression } = config as { readonly path?: unknown; readonly compression?: unknown };

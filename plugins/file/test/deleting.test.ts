@@ -157,7 +157,10 @@ describe("a source that deletes what is acked", () => {
       // Moves the files as they are to another directory, under the id of a process that has exited.
       await mkdir(bench.dir.file("crashed"));
       for (const name of (await readdir(bench.dir.path)).filter((one) => one.includes("q.txt")))
-        await rename(bench.dir.file(name), bench.dir.file(`crashed/${name.replace(`-${process.pid}-`, "-999999999-")}`));
+        await rename(
+          bench.dir.file(name),
+          bench.dir.file(`crashed/${name.replace(`-${process.pid}-`, "-999999999-")}`),
+        );
     }
     const restarted = await bench.source({ ...config, path: how === "stop" ? "q.txt" : "crashed/q.txt" });
     expect(await restarted.drain()).toEqual(["2 a b", "3 a b"]);

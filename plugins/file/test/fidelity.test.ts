@@ -78,7 +78,9 @@ describe("a field that the first row lacks", () => {
     await using bench = await Workbench.make();
     await bench.dir.write("out", "a\n");
     const sink = await bench.sink({ path: "out", ...CSV });
-    const outcomes = await sink.send(...['{"a":1,"b":null}', '{"a":2,"b":2}', '{"a":3}'].map((text) => new Message(text)));
+    const outcomes = await sink.send(
+      ...['{"a":1,"b":null}', '{"a":2,"b":2}', '{"a":3}'].map((text) => new Message(text)),
+    );
     const kept = { error: { kind: "connection" } };
     expect(outcomes).toMatchObject([{ type: "accepted" }, kept, kept]);
     expect(await bench.dir.read("out")).toBe("a\n1\n");
@@ -114,7 +116,11 @@ describe("a CSV file that is not UTF-8", () => {
     ["latin1", "\x80"],
     ["windows-1252", "€"],
   ] as const)("is decoded as %s", async (encoding, last) => {
-    const { text, warnings } = await copy(latin1("id,gr\xf6\xdfe\n1,M\xfcller\n2,\x80"), { ...CSV, csv: { encoding } }, RAW);
+    const { text, warnings } = await copy(
+      latin1("id,gr\xf6\xdfe\n1,M\xfcller\n2,\x80"),
+      { ...CSV, csv: { encoding } },
+      RAW,
+    );
     expect(text).toBe(jsonl({ id: "1", größe: "Müller" }, { id: "2", größe: last }));
     expect(warnings).toEqual([]);
   });
@@ -168,8 +174,11 @@ describe("a copy between files", () => {
   });
 
   it.each(["raw", "csv", "normal"] as const)("gives equal %s records distinct ids", async (format) => {
-    const { text } = await copy('{}\n'.repeat(1001), { format }, {});
-    const ids = text.trimEnd().split("\n").map((line) => (JSON.parse(line) as { message_id: string }).message_id);
+    const { text } = await copy("{}\n".repeat(1001), { format }, {});
+    const ids = text
+      .trimEnd()
+      .split("\n")
+      .map((line) => (JSON.parse(line) as { message_id: string }).message_id);
     expect(new Set(ids).size).toBe(format === "csv" ? 1000 : 1001);
   });
 });

@@ -93,7 +93,7 @@ describe.skipIf(process.platform === "win32")("a FIFO as a source", () => {
     const after = await bench.source(raw, context);
     expect(await after.take()).toEqual(["written meanwhile"]);
     await after.close();
-    for (const held of context.session.values()) await (held as AsyncDisposable)[Symbol.asyncDispose]();
+    for (const held of context.session.values()) await (held as Partial<AsyncDisposable>)[Symbol.asyncDispose]?.();
     const broken = (): Promise<boolean> =>
       writer.write("too late\n").then(
         () => false,
@@ -157,17 +157,14 @@ describe.skipIf(process.platform === "win32")("a FIFO as a sink", () => {
   });
 });
 
-it.skipIf(process.platform !== "linux")(
-  "a device that is full fails the batch, which may go through later",
-  async () => {
-    await using bench = await Workbench.make();
-    const sink = await bench.sink({ path: "/dev/full", format: "raw" });
-    await expect(sink.send(new Message("x"))).rejects.toMatchObject({
-      code: "MQB_FILE_WRITE_FAILED",
-      kind: "connection",
-    });
-  },
-);
+it.skipIf(process.platform !== "linux")("a device that is full is an environment fault", async () => {
+  await using bench = await Workbench.make();
+  const sink = await bench.sink({ path: "/dev/full", format: "raw" });
+  await expect(sink.send(new Message("x"))).rejects.toMatchObject({
+    code: "MQB_FILE_WRITE_FAILED",
+    kind: "connection",
+  });
+});
 
 describe.skipIf(process.platform !== "linux")("a character device as a source", () => {
   it("is read", async () => {

@@ -28,7 +28,9 @@ describe("a source that follows its file", () => {
     expect(source.consumer.status!().details).toMatchObject({ unterminatedBytes: 1 });
     await bench.append("in.txt", "\n");
     expect(await receiving).toEqual(["b"]);
-    expect(context.log.at("warn")).toEqual([expect.stringContaining("the last 1 bytes, from byte 2, are not delivered")]);
+    expect(context.log.at("warn")).toEqual([
+      expect.stringContaining("the last 1 bytes, from byte 2, are not delivered"),
+    ]);
   });
 
   it("puts a character together that was split between two writes", async () => {

@@ -39,3 +39,12 @@ describe("a file URI", () => {
     },
   );
 });
+
+it.each([
+  ["t.csv", []],
+  ["t.dat", [["format", "csv"]]],
+] as const)("the bare CSV path %s keeps nulls and nested objects", (body, params) => {
+  const uri = { scheme: "file", body, params, bare: true } as unknown as Parameters<typeof fileScheme.config>[0];
+  expect(fileScheme.config(uri, "input")).toMatchObject({ csv: { null: "" } });
+  expect(fileScheme.config(uri, "output")).toMatchObject({ csv: { nested: "json" } });
+});

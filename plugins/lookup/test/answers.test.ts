@@ -77,7 +77,8 @@ describe("the HTTP status of an answer", () => {
     [500, "retryable"],
     [503, "retryable"],
     [504, "retryable"],
-    [301, "permanent"],
+    [301, "retryable"],
+    [407, "retryable"],
     [400, "permanent"],
     [409, "permanent"],
     [410, "permanent"],
@@ -94,11 +95,11 @@ describe("the HTTP status of an answer", () => {
 });
 
 describe("an endpoint that gives no answer", () => {
-  it.each<[string, Outcome]>([
-    ["acknowledges only", ACCEPTED],
-    ["sends it to its dead letters", DEAD_LETTERED],
-  ])("%s: the message fails for good", async (_, outcome) => {
-    expect(codesOf(await outcomesFor(outcome))).toEqual(["MQB_LOOKUP_NO_ANSWER"]);
+  it.each<[string, Outcome, string, string]>([
+    ["acknowledges only", ACCEPTED, "MQB_LOOKUP_NO_ANSWER", "connection"],
+    ["dead-letters the request", DEAD_LETTERED, "MQB_LOOKUP_DEAD_LETTERED", "permanent"],
+  ])("%s: the message fails", async (_, outcome, code, kind) => {
+    expect(await outcomesFor(outcome)).toMatchObject([{ error: { code, kind } }]);
   });
 
   it("only takes note of the request in a dry run: nothing was found", async () => {

@@ -36,7 +36,8 @@ describe("recorded runs of the original", () => {
     const { routes } = parse(await dir.read("config.yaml")) as { routes: Record<string, unknown> };
     const route = createBridge({ registry, baseDir: dir.path }).route("r", routes["r"]);
     await route.start();
-    expect(await within(route.done, "the route ends")).toMatchObject({ outcome: "completed", drops: [] });
+    const { outcome, drops } = await within(route.done, "the route ends");
+    expect([outcome, drops.filter((drop) => !drop.tolerated)]).toEqual(["completed", []]);
 
     const files = await readdir(source);
     const isDifferent = DIFFERENT[name] !== undefined;

@@ -5,13 +5,13 @@ import { linesOf } from "./rows.ts";
 const folder = folderPerTest();
 
 describe("CSV", () => {
-  it("has its header as keys and all values as texts, also quoted, empty and with umlauts", async () => {
+  it("has its header as keys, its values as strings and an empty cell as null", async () => {
     folder.write("in.csv", 'id,näme,note\n1,"Müller, Jörg","he said ""hi"""\n2,,"two\nlines"\n');
     const { code } = await folder.mqb(["copy", "in.csv?format=csv", "file:out?format=raw", "--drain"]);
     expect(code).toBe(0);
     expect(linesOf(folder.path, "out").map((line) => JSON.parse(line) as unknown)).toEqual([
       { id: "1", näme: "Müller, Jörg", note: 'he said "hi"' },
-      { id: "2", näme: "", note: "two\nlines" },
+      { id: "2", näme: null, note: "two\nlines" },
     ]);
   });
 

@@ -75,7 +75,8 @@ export class CsvDecoder implements RecordDecoder {
     if (fatal) return this.upTo(fatal, slab, stamp);
     const { onRagged, onInvalidUtf8 } = this.options;
     for (const kind of ["short", "long"] as const) {
-      if (slab[kind] > 0) onRagged?.({ kind, count: slab[kind], columns: this.reader.columns!.length, before: slab.offset });
+      if (slab[kind] > 0)
+        onRagged?.({ kind, count: slab[kind], columns: this.reader.columns!.length, before: slab.offset });
     }
     if (slab.firstInvalid) onInvalidUtf8?.(slab.invalid, slab.firstInvalid);
     const { bytes } = slab;

@@ -57,7 +57,10 @@ export interface DecoderOptions {
   /** Called per batch and kind for CSV rows that have too few or too many fields. */
   readonly onRagged?: (rows: RaggedReport) => void;
   /** Called per batch in which invalid UTF-8 was replaced, with the location of the first such row. */
-  readonly onInvalidUtf8?: (count: number, first: { readonly offset: number; readonly line: number | undefined }) => void;
+  readonly onInvalidUtf8?: (
+    count: number,
+    first: { readonly offset: number; readonly line: number | undefined },
+  ) => void;
 }
 
 export interface CsvStreamHeader {

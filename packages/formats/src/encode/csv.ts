@@ -141,7 +141,11 @@ export class CsvEncoder {
       if (present?.includes(columns[0]!) === false) nulls++;
     }
     if (nulls > 0)
-      onLoss("null_as_empty", nulls, () => "have null in the only column, which is written as an empty string; set csv.null");
+      onLoss(
+        "null_as_empty",
+        nulls,
+        () => "have null in the only column, which is written as an empty string; set csv.null",
+      );
   }
 
   /** With configured columns and `on_mismatch: fail`, further keys are dropped but a missing one refuses the record. */
@@ -163,7 +167,10 @@ export class CsvEncoder {
   private hasEmptyRow(rows: Buffer, columns: readonly string[]): boolean {
     const { separator, quote, delimiter, nullMarker } = this.dialect;
     const cells = columns.map(() => nullMarker).join(String.fromCharCode(separator));
-    const row = Buffer.concat([cells === "" && quote !== null ? Buffer.of(quote, quote) : Buffer.from(cells), delimiter]);
+    const row = Buffer.concat([
+      cells === "" && quote !== null ? Buffer.of(quote, quote) : Buffer.from(cells),
+      delimiter,
+    ]);
     return rows.indexOf(row) === 0 || rows.indexOf(Buffer.concat([delimiter, row])) >= 0;
   }
 

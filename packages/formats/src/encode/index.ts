@@ -4,6 +4,10 @@ import { EnvelopeEncoder } from "./envelope.ts";
 import { RawEncoder } from "./raw.ts";
 
 /** An encoder of a format whose records do not depend on each other. For `csv` see `CsvEncoder`. */
-export function createEncoder(format: Exclude<RecordFormat, "csv">, delimiter: Uint8Array, onLoss?: OnLoss): RecordEncoder {
+export function createEncoder(
+  format: Exclude<RecordFormat, "csv">,
+  delimiter: Uint8Array,
+  onLoss?: OnLoss,
+): RecordEncoder {
   return format === "raw" ? new RawEncoder(delimiter, onLoss) : new EnvelopeEncoder(format, delimiter);
 }

@@ -52,7 +52,12 @@ export class RawEncoder implements RecordEncoder {
     }
     if (count === 0) return;
     const delimiter = describeDelimiter(this.delimiter);
-    this.onLoss("split_records", count, () => `contain the delimiter ${delimiter} and will be read back as several records; use another delimiter or format: normal`);
+    this.onLoss(
+      "split_records",
+      count,
+      () =>
+        `contain the delimiter ${delimiter} and will be read back as several records; use another delimiter or format: normal`,
+    );
   }
 
   /** Rejects payloads that would be read back as different records. */

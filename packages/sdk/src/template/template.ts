@@ -70,7 +70,8 @@ export class Template {
     for (let i = 0; i < this.segments.length; i++) {
       const segment = this.segments[i]!;
       const part = typeof segment === "string" ? segment : this.value(segment, i, batch, index);
-      if (part === undefined && batch && this.isBinary(segment as Token, i, batch, index)) throw templateErrors.INVALID_UTF8({});
+      if (part === undefined && batch && this.isBinary(segment as Token, i, batch, index))
+        throw templateErrors.INVALID_UTF8({});
       text += part ?? "";
     }
     return text;

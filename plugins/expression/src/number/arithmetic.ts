@@ -125,7 +125,10 @@ function exact(a: ZenNumber, what: string): Parts {
 }
 
 function made(coefficient: bigint, scale: number, what: string, a: ZenNumber = 0, b: ZenNumber = 0): ZenNumber {
-  return makeNumber(coefficient, scale, isApproximate(a) || isApproximate(b)) ?? raise(cannot(`${what}: the result is too large`));
+  return (
+    makeNumber(coefficient, scale, isApproximate(a) || isApproximate(b)) ??
+    raise(cannot(`${what}: the result is too large`))
+  );
 }
 
 function isApproximate(a: ZenNumber): boolean {

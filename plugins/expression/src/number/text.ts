@@ -24,7 +24,10 @@ function exactDouble(text: string): number {
   if (!Number.isFinite(number)) throw cannot("a number is too large");
   // Up to 15 digits survive in a double, unless it is subnormal.
   if (text.length <= SHORT && Math.abs(number) > 1e-300) return number;
-  const exact = number === 0 ? !/^[^eE]*[1-9]/.test(text) : JsonNumber.of(number).equals(new JsonNumber(text.replace(/^(-?)0+(?=\d)/, "$1")));
+  const exact =
+    number === 0
+      ? !/^[^eE]*[1-9]/.test(text)
+      : JsonNumber.of(number).equals(new JsonNumber(text.replace(/^(-?)0+(?=\d)/, "$1")));
   if (!exact) throw cannot("a number is too large or too small to keep its digits");
   return number + 0;
 }

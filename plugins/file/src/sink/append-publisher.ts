@@ -1,5 +1,13 @@
 import { type Compressor, sniffCodec } from "@mqb/codecs";
-import { codeOf, type EndpointStatus, type MessageBatch, type OpenContext, type Outcome, type Publisher, type Shared } from "@mqb/core/plugin";
+import {
+  codeOf,
+  type EndpointStatus,
+  type MessageBatch,
+  type OpenContext,
+  type Outcome,
+  type Publisher,
+  type Shared,
+} from "@mqb/core/plugin";
 import {
   CsvEncoder,
   createEncoder,

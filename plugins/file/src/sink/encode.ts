@@ -3,7 +3,11 @@ import { ACCEPTED, failed, isMqbError, type MessageBatch, MqbError, type Outcome
 import type { Refused } from "@mqb/formats";
 
 /** One outcome per message, or undefined when none was refused. */
-export function outcomesOf(batch: MessageBatch, refused: readonly Refused[], draining: boolean): readonly Outcome[] | undefined {
+export function outcomesOf(
+  batch: MessageBatch,
+  refused: readonly Refused[],
+  draining: boolean,
+): readonly Outcome[] | undefined {
   if (refused.length === 0) return undefined;
   const outcomes = new Array<Outcome>(batch.length).fill(ACCEPTED);
   for (const { index, error } of refused) outcomes[index] = failed(draining ? fatalInDrain(error) : error);

@@ -1,4 +1,14 @@
-import { type Accounting, batchOf, type Clock, type Consumer, type Delivery, type EndpointStatus, endOfInput, freshId, type Logger } from "@mqb/core/plugin";
+import {
+  type Accounting,
+  batchOf,
+  type Clock,
+  type Consumer,
+  type Delivery,
+  type EndpointStatus,
+  endOfInput,
+  freshId,
+  type Logger,
+} from "@mqb/core/plugin";
 import {
   type CsvStreamHeader,
   createDecoder,
@@ -322,7 +332,9 @@ export class FileConsumer implements Consumer {
     const idle = (this.idle ??= { since: clock.monotonic(), warned: false });
     if (idle.warned || clock.monotonic() - idle.since < UNTERMINATED_MS) return;
     idle.warned = true;
-    log.warn(`${path}: the last ${pending} bytes, from byte ${offset}, are not delivered until a delimiter follows or the route drains`);
+    log.warn(
+      `${path}: the last ${pending} bytes, from byte ${offset}, are not delivered until a delimiter follows or the route drains`,
+    );
   }
 
   /** After each commit: what came back is not to wait for more of the source, nor the end of a stream. */

@@ -127,7 +127,12 @@ export class FrontCutter {
   }
 
   /** `from` and `to`: what is left out of the readers' present file. */
-  private async replace(from: number, to: number, parts: readonly FileRange[], onRenamed = (): void => {}): Promise<void> {
+  private async replace(
+    from: number,
+    to: number,
+    parts: readonly FileRange[],
+    onRenamed = (): void => {},
+  ): Promise<void> {
     const ino = (await fstat(parts.at(-1)!.fd)).ino;
     const { path, clock, log } = this;
     const files = await Succession.begin({ path, ino, parts, readers: this.readers.size, clock, log, onRenamed });

@@ -26,11 +26,20 @@ export function decoderOptions(
     onRagged: ({ kind, count, columns, before }) => {
       const what =
         kind === "short" ? "too few fields; the missing ones are empty" : "too many fields; the extra ones are dropped";
-      losses.add(`${kind}_rows`, count, () => `before byte ${before} have ${what} (${columns} columns; is csv.separator right?)`);
+      losses.add(
+        `${kind}_rows`,
+        count,
+        () => `before byte ${before} have ${what} (${columns} columns; is csv.separator right?)`,
+      );
     },
     onInvalidUtf8: (count, { offset, line }) => {
       const where = line === undefined ? `byte ${offset}` : `line ${line}`;
-      losses.add("invalid_utf8", count, () => `contain invalid UTF-8 (see ${where}), which is replaced by U+FFFD; set csv.encoding, for example to windows-1252`);
+      losses.add(
+        "invalid_utf8",
+        count,
+        () =>
+          `contain invalid UTF-8 (see ${where}), which is replaced by U+FFFD; set csv.encoding, for example to windows-1252`,
+      );
     },
   };
 }

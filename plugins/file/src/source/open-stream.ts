@@ -52,9 +52,9 @@ async function makeConsumer(config: FileConfig, stream: StreamInput, context: Op
       draining: context.draining,
       log: context.log,
       clock: context.clock,
- accounting: context.accounting,
- losses: new Losses(config.path, context),
- decoder: decoderOptions(config, settings, context),
+      accounting: context.accounting,
+      losses: new Losses(config.path, context),
+      decoder: decoderOptions(config, settings, context),
       records: 0,
       stamp: makeStamp({
         path: config.path,

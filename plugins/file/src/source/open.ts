@@ -93,9 +93,9 @@ class FileSource {
         draining: context.draining,
         log: context.log,
         clock: context.clock,
- accounting: context.accounting,
- losses: new Losses(config.path, context),
- decoder: decoderOptions(config, settings, context),
+        accounting: context.accounting,
+        losses: new Losses(config.path, context),
+        decoder: decoderOptions(config, settings, context),
         records: session.acked?.records ?? 0,
         stamp: makeStamp({
           path: config.path,

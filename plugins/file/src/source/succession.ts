@@ -154,7 +154,8 @@ export async function recover(path: string, clock: Clock, log: Logger): Promise<
   const directory = dirname(path);
   const prefix = hiddenPrefix(path);
   for (const name of await readdir(directory).catch(() => [])) {
-    const [, pid, began, accounted, base, newIno] = (name.startsWith(prefix) && HIDDEN.exec(name.slice(prefix.length))) || [];
+    const [, pid, began, accounted, base, newIno] =
+      (name.startsWith(prefix) && HIDDEN.exec(name.slice(prefix.length))) || [];
     if (pid === undefined || isAlive({ pid: Number(pid), began: Number(began) })) continue;
     const left = join(directory, name);
     if (accounted !== undefined) {

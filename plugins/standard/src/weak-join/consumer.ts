@@ -101,7 +101,12 @@ export class JoinConsumer implements Consumer {
     const inner = this.inner.status?.() ?? { healthy: true, target: "" };
     const { size: open_groups, messages: open_messages } = this.groups;
     const { invalidUtf8: invalid_utf8 } = this.joiner;
-    const own = { open_groups, open_messages, joined_messages: this.ready.length, ...(invalid_utf8 > 0 && { invalid_utf8 }) };
+    const own = {
+      open_groups,
+      open_messages,
+      joined_messages: this.ready.length,
+      ...(invalid_utf8 > 0 && { invalid_utf8 }),
+    };
     return { ...inner, details: { ...inner.details, ...own } };
   }
 
@@ -184,7 +189,8 @@ export class JoinConsumer implements Consumer {
     const { accounting, log, route } = this.context;
     const { members } = group;
     const superseded = branch_by == null ? 0 : members.length - new Set(members.map(({ branch }) => branch)).size;
-    if (superseded > 0) accounting.reject(superseded, members[0]!.message.id, errors.JOIN_SUPERSEDED({}), { tolerated: true });
+    if (superseded > 0)
+      accounting.reject(superseded, members[0]!.message.id, errors.JOIN_SUPERSEDED({}), { tolerated: true });
     // The joined message takes the place of its members.
     accounting.settle("filtered", members.length - 1 - superseded);
     if (this.joiner.invalidUtf8 === 0 || this.warnedOfUtf8) return;

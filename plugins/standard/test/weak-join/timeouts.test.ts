@@ -58,7 +58,13 @@ it("discards a group that is not whole in time, acknowledges its members and acc
   context.accounting.settle("delivered", 1);
   await joined.commit();
   expect(source.commits.map((one) => one.commits)).toEqual([1]);
-  expect(context.accounting.snapshot()).toMatchObject({ received: 3, delivered: 1, filtered: 1, rejected: 1, inFlight: 0 });
+  expect(context.accounting.snapshot()).toMatchObject({
+    received: 3,
+    delivered: 1,
+    filtered: 1,
+    rejected: 1,
+    inFlight: 0,
+  });
   expect(context.log.at("warn")).toEqual([expect.stringContaining("1 group(s) were not whole in time")]);
 });
 
