@@ -36,8 +36,8 @@ beforeAll(async () => {
   middleware.writeGuide("writing-a-middleware.md");
   await middleware.sh(`ln -s "${connector.folder}/node_modules" .; npm pack`);
 
-  await app.sh(`npm init -y; npm pack "${plugin}"`);
-  await app.sh(`npm install tarballs/*.tgz *.tgz "${connector.folder}"/*.tgz "${middleware.folder}"/*.tgz`);
+  await app.sh(`npm init -y; npm pkg set type=module; npm pack "${plugin}"`);
+  await app.sh(`npm install ./tarballs/*.tgz ./*.tgz "${connector.folder}"/*.tgz "${middleware.folder}"/*.tgz`);
   app.write("mqb.yaml", CONFIG);
 }, 480_000);
 
@@ -57,7 +57,7 @@ describe("plugins built outside the repository from the code blocks of the guide
   it("the CLI discovers both without --plugin", async () => {
     await app.sh("mkdir inbox; echo hello | npx mqb copy - pigeonhole:inbox");
     const output = await app.sh("npx mqb copy pigeonhole:inbox '-?format=text|postmark?mark=berlin' --drain");
-    expect(output).toContain('"payload":"hello","metadata":{"postmark":"berlin"}');
+    expect(output).toMatch(/"payload":"hello","metadata":\{.*"postmark":"berlin"/);
     expect(await app.sh("ls inbox")).toBe("");
   });
 

@@ -43,6 +43,11 @@ describe("the route of a copy", () => {
     });
   });
 
+  it("takes the startup timeout from --startup-timeout", async () => {
+    const { config } = await prepare("memory://a", "null:", "--startup-timeout", "60");
+    expect(config).toMatchObject({ startup_timeout_ms: 60_000 });
+  });
+
   it("drains with --wait", async () => {
     expect((await prepare("memory://a", "null:", "--wait", "3")).draining).toBe(true);
   });

@@ -167,6 +167,12 @@ describe("only what a configuration names is imported", () => {
     expect(registry.packageFor("endpoint", "kafka")).toBe("@mqb/kafka");
   });
 
+  it("and a package that is installed is never suggested", async () => {
+    install("@mqb/kafka", { apiVersion: 1 }, "");
+    write("package.json", { dependencies: { "@mqb/kafka": "1" } });
+    expect((await loadRegistry(discover(), names())).packageFor("endpoint", "kafka")).toBeUndefined();
+  });
+
   it("besides what the user listed", async () => {
     write("lone.mjs", source("lone", { endpoints: ["mine"] }));
     expect((await loadRegistry(discover(["./lone.mjs"]), names())).endpoint("mine")).toMatchObject({ plugin: "lone" });
