@@ -8,8 +8,9 @@ import { contents, masked } from "./contents.ts";
 const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
 const folder = new URL("./command/vectors/", import.meta.url);
 
-/** Commands whose words are our own; what they leave behind is the same. */
+/** Commands whose output differs on purpose; the files that they write are the same. */
 const OWN_WORDS: Readonly<Record<string, string>> = {
+  "265-copy-sqlite-to-csv": 'id,a,r\n1,x,1.0\n2,"y,z",\n',
   "283-cli-checkpoint-set": "value:   int:3\nsource:  sqlx:t:id\nupdated: <TIME>\n",
   "295-cli-checkpoint-reset": "value:   int:3\nsource:  sqlx:t:id\n",
 };
