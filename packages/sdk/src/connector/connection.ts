@@ -52,11 +52,15 @@ export async function connectClient<Config, Client>(
     return { client, state, listeners, close: once(() => close(client)) };
   } catch (error) {
     connecting.then(close).catch(() => {});
+    context.signal.throwIfAborted();
     throw classifyError(error, target, classify, "CONNECT_FAILED");
   }
 }
 
-/** Acquires the shared or private client of an endpoint. */
+/**
+ * Acquires the shared or private client of an endpoint. `defineConnector` calls it; use it directly to open an adapter
+ * from an endpoint that is defined without `defineConnector`.
+ */
 export async function acquireClient<Config, Client>(
   definition: ClientDefinition<Config, Client>,
   config: Config,
@@ -122,6 +126,7 @@ export async function openWith<Config, Client, T>(
     opening.then(discard).catch(() => {});
     const classified = connection.classify(error);
     await connection.release();
+    context.signal.throwIfAborted();
     throw classified;
   }
 }

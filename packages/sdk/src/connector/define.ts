@@ -69,7 +69,7 @@ export function defineConnector<Config, Client>(options: ConnectorOptions<Config
     ...(sink && { output: side(sink) }),
     ...(source?.resume && { resume: source.resume }),
     ...(source?.checkpoint && { checkpoint: (config, context) => checkpoint(options, config, context) }),
-    probe: (config, context) => probe(options, config, context),
+    probe: (config, context) => probeClient(options, config, context),
   });
   return { endpoints: { [name]: endpoint }, schemes: uri ? defineSchemes(name, uri) : {} };
 }
@@ -92,8 +92,9 @@ function checkpoint<Config, Client>(
   return { ...stored, close: () => Promise.resolve(stored.close?.()).finally(() => closeClient?.()) };
 }
 
-async function probe<Config, Client>(
-  options: ConnectorOptions<Config, Client>,
+/** The default `doctor` probe: connects, runs the connector's own checks if it has any, and disconnects. */
+export async function probeClient<Config, Client>(
+  options: ClientDefinition<Config, Client> & Pick<ConnectorOptions<Config, Client>, "probe">,
   config: Config,
   context: ProbeContext,
 ): Promise<readonly ProbeResult[]> {

@@ -125,8 +125,7 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.disconnect();
-    // Without acks the server cannot redeliver what is still buffered.
-    const lost = this.buffer.take(Infinity);
+    const lost = this.takeUnrecoverable();
     if (lost.length === 0) return;
     const reason = `${lost.length} received messages were not delivered, and the source cannot redeliver them`;
     const error = errors.CLOSED({ target: this.connection.target, reason });
@@ -144,14 +143,18 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
       await Promise.all([this.quiesce(), this.renewal]);
       await this.handlers.close?.(this.handlers.ack ? this.buffer.take(Infinity).map(({ item }) => item) : []);
     });
-    if (this.handlers.ack) this.buffer.take(Infinity);
     await this.connection.release();
   });
 
   /** Takes over the messages that a failed source without acks had already received. */
   private inherit(previous: BufferedSource<Item>): void {
     const newer = this.buffer.take(Infinity);
-    for (const { item, message } of [...previous.buffer.take(Infinity), ...newer]) this.buffer.push(item, message);
+    for (const { item, message } of [...previous.takeUnrecoverable(), ...newer]) this.buffer.push(item, message);
+  }
+
+  /** Removes the buffered messages that the server cannot redeliver, because it does not use acks. */
+  private takeUnrecoverable(): Entry<Item>[] {
+    return this.handlers.ack ? [] : this.buffer.take(Infinity);
   }
 
   private attach(context: OpenContext): Consumer {
@@ -160,7 +163,11 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
     let closed = false;
     return {
       receive: (max, signal) => this.receive(max, signal, () => closed),
-      status: (): EndpointStatus => this.reporter!.status(this.failure),
+      status: (): EndpointStatus => ({
+        // Without acks, the buffer is the whole backlog.
+        ...(!this.handlers.ack && { pending: this.buffer.length }),
+        ...this.reporter!.status(this.failure),
+      }),
       close: once(async () => {
         closed = true;
         this.changed.notify();
@@ -253,6 +260,8 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
       throw connection.classify(error);
     }
     if (this.endIsTentative) this.context.accounting.source.rereads += 1;
+    // A commit can make more items available to a poll.
+    this.changed.notify();
   }
 
   private scheduleRenewal(): void {

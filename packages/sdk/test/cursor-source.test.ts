@@ -1,0 +1,146 @@
+import { isPending, texts } from "@mqb/testkit";
+import { describe, expect, it } from "vitest";
+import {
+  batchOf,
+  type CursorReader,
+  checkpointKey,
+  cursorSource,
+  errors,
+  isEndOfInput,
+  Message,
+  NACK,
+  parseTypedPosition,
+  storedCheckpoint,
+} from "../src/index.ts";
+import { CONFIG, type Config, type FakeClient, fakeConnector, never } from "./support.ts";
+
+/** A log of the numbers 1 to 3, read one at a time. */
+function setup(reader: Partial<CursorReader> = {}, draining = true) {
+  const storage: { value?: string | undefined; error?: Error | undefined } = {};
+  const open = async () => ({
+    read: async () => storage.value,
+    async write(_: string, value: string) {
+      if (storage.error) throw storage.error;
+      storage.value = value;
+    },
+    clear: async () => {},
+    close: async () => {},
+  });
+  const source = cursorSource<Config, FakeClient>({
+    capabilities: () => ({}),
+    checkpoint: () => storedCheckpoint({ key: "k", source: "fake:log", open }, () => 5),
+    open: async () => ({
+      async read(after = "0") {
+        const position = String(Number(after) + 1);
+        return position > "3" ? undefined : { batch: batchOf([new Message(position)]), position };
+      },
+      ...reader,
+    }),
+  });
+  const fake = fakeConnector({ source }, { draining });
+  return { ...fake, storage, checkpoint: fake.endpoint.checkpoint!(CONFIG, fake.context)! };
+}
+
+describe("cursorSource", () => {
+  it("stores the acked position in mq-bridge's format and resumes from it", async () => {
+    const { openSource, storage, context } = setup();
+    const first = await openSource();
+    await (await first.receive(1, never)).commit();
+    await first.receive(1, never);
+    await first.close();
+    expect(storage.value).toBe('{"mqb_checkpoint":1,"source":"fake:log","value":"1","updated_at_ms":5}');
+    context.session.clear();
+    expect(texts((await (await openSource()).receive(1, never)).batch)).toEqual(["2"]);
+  });
+
+  it("rewinds on a nack and ignores the acks of later pages", async () => {
+    const { openSource, storage } = setup();
+    const consumer = await openSource();
+    const [first, second] = [await consumer.receive(1, never), await consumer.receive(1, never)];
+    await first.commit([NACK]);
+    await second.commit();
+    expect(storage.value).toBeUndefined();
+    expect(texts((await consumer.receive(1, never)).batch)).toEqual(["1"]);
+  });
+
+  it("ends a drain after an empty read", async () => {
+    const consumer = await setup({ read: async () => undefined }).openSource();
+    expect(await consumer.receive(1, never).catch(isEndOfInput)).toBe(true);
+  });
+
+  it("finishes only when everything is acked", async () => {
+    const { openSource, storage, clock } = setup({ isFinished: () => true }, false);
+    storage.value = "2";
+    const consumer = await openSource();
+    const last = await consumer.receive(1, never);
+    const receiving = consumer.receive(1, never).catch((error: unknown) => error);
+    await clock.advance(500);
+    expect(await isPending(receiving)).toBe(true);
+    await last.commit();
+    await clock.advance(100);
+    expect(await receiving).toMatchObject({ kind: "end" });
+  });
+
+  it("retries a failed checkpoint write while the commit waits", async () => {
+    const { openSource, storage, clock, checkpoint, context } = setup();
+    storage.error = new Error("the store is down");
+    const committing = (await (await openSource()).receive(1, never)).commit();
+    await clock.advance(2000);
+    expect(await isPending(committing)).toBe(true);
+    storage.error = undefined;
+    await clock.advance(250);
+    await committing;
+    expect([await checkpoint.read(), context.log.entries]).toEqual([{ value: "1", updatedAt: 5 }, []]);
+  });
+
+  it("logs a checkpoint that cannot be written for ten seconds, and writes it after a reconnect", async () => {
+    const { openSource, storage, clock, checkpoint, context } = setup();
+    storage.error = new Error("the store is down");
+    const consumer = await openSource();
+    const committing = (await consumer.receive(1, never)).commit();
+    await clock.advance(10_000);
+    await committing;
+    await (await consumer.receive(1, never)).commit();
+    expect(context.log.at("warn")).toHaveLength(2);
+    await consumer.close();
+    storage.error = undefined;
+    await openSource();
+    expect((await checkpoint.read())?.value).toBe("2");
+  });
+
+  it("does not retry a permanent checkpoint error", async () => {
+    const { openSource, storage, context } = setup();
+    storage.error = errors.INVALID_CONFIG({ target: "the store" });
+    await (await (await openSource()).receive(1, never)).commit();
+    expect(context.log.at("warn")).toHaveLength(1);
+  });
+
+  it.each([
+    ["{", "MQB_CHECKPOINT_INVALID"],
+    ['{"mqb_checkpoint":2}', "MQB_CHECKPOINT_INVALID"],
+    ['{"mqb_checkpoint":1,"source":"other","value":"1"}', "MQB_CHECKPOINT_WRONG_SOURCE"],
+  ])("rejects the checkpoint %s and releases the client", async (value, code) => {
+    const { openSource, storage, clients } = setup();
+    storage.value = value;
+    await expect(openSource()).rejects.toMatchObject({ code });
+    expect(clients[0]!.closed).toBe(true);
+  });
+
+  it("implements --resume with cursor_id", () => {
+    const { endpoint } = setup();
+    expect(endpoint.resume!({ url: "u" }, "id")).toEqual({ url: "u", cursor_id: "id" });
+    expect(endpoint.resume!({ url: "u", cursor_id: "c", checkpoint_store: "s" }, undefined)).toEqual({ url: "u" });
+  });
+});
+
+describe("positions and keys", () => {
+  it("match mq-bridge", () => {
+    expect(checkpointKey("a.b", "C 1")).toBe("a_b:C 1");
+    expect(parseTypedPosition("str:a:b", "k")).toEqual({ type: "str", value: "a:b" });
+    expect(parseTypedPosition("uint:18446744073709551615", "k").value).toBe("18446744073709551615");
+  });
+
+  it.each(["garbage", "5", "int:x"])("reject %s", (text) => {
+    expect(() => parseTypedPosition(text, "t:c")).toThrow(/t:c/);
+  });
+});

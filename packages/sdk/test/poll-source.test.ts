@@ -1,0 +1,78 @@
+import { isPending, texts } from "@mqb/testkit";
+import { describe, expect, it, vi } from "vitest";
+import { ACK, isEndOfInput, Message, NACK, type Poller, pollSource } from "../src/index.ts";
+import { type Config, type FakeClient, fakeConnector, never } from "./support.ts";
+
+function setup(poller: Poller<string>, draining = false) {
+  const source = pollSource<Config, FakeClient, string>({
+    capabilities: () => ({ redelivery: "durable", bounded: true }),
+    toMessage: (text) => new Message(text),
+    open: async () => ({ ack() {}, ...poller }),
+  });
+  return fakeConnector({ source }, { draining });
+}
+
+describe("pollSource", () => {
+  it("doubles the interval after empty polls up to the maximum", async () => {
+    const times: number[] = [];
+    const poll = async () => (times.push(clock.monotonic()) < 5 ? [] : ["a"]);
+    const { openSource, clock } = setup({ poll, intervalMs: 100, maxIntervalMs: 350 });
+    const receiving = (await openSource()).receive(1, never);
+    await clock.advance(1000);
+    expect(texts((await receiving).batch)).toEqual(["a"]);
+    expect(times).toEqual([0, 100, 300, 650, 1000]);
+  });
+
+  it("keeps the result of a poll that outlasts its receive", async () => {
+    let respond!: (items: string[]) => void;
+    const poll = vi.fn(() => new Promise<string[]>((resolve) => (respond = resolve)));
+    const consumer = await setup({ poll }).openSource();
+    const abort = new AbortController();
+    const first = consumer.receive(1, abort.signal);
+    abort.abort();
+    expect((await first).batch.length).toBe(0);
+    const second = consumer.receive(1, never);
+    expect(await isPending(second)).toBe(true);
+    respond(["a"]);
+    expect(texts((await second).batch)).toEqual(["a"]);
+    expect(poll).toHaveBeenCalledTimes(1);
+  });
+
+  it("passes nacked items to nack, and unsettled and buffered ones to close", async () => {
+    const [ack, nack, close] = [vi.fn(), vi.fn(), vi.fn()];
+    const consumer = await setup({ poll: async () => ["a", "b", "c", "d"], ack, nack, close }).openSource();
+    await (await consumer.receive(2, never)).commit([ACK, NACK]);
+    await consumer.receive(1, never);
+    await consumer.close();
+    expect([ack.mock.calls, nack.mock.calls, close.mock.calls]).toEqual([[[["a"]]], [[["b"]]], [[["c", "d"]]]]);
+  });
+
+  it("renews the lease of unsettled items, and survives a failed renewal", async () => {
+    const renew = vi.fn(async (_: readonly string[]) => {}).mockRejectedValueOnce(new Error("busy"));
+    const { openSource, clock, context } = setup({ poll: async () => ["a"], lease: { renewEveryMs: 10, renew } });
+    const consumer = await openSource();
+    const { commit } = await consumer.receive(1, never);
+    await clock.advance(20);
+    await commit();
+    await clock.advance(20);
+    expect(renew.mock.calls).toEqual([[["a"]], [["a"]]]);
+    expect(context.log.at("warn")).toHaveLength(1);
+    await consumer.close();
+    expect(clock.pending).toBe(0);
+  });
+
+  it("ends a drain after an empty poll", async () => {
+    const consumer = await setup({ poll: async () => [] }, true).openSource();
+    expect(await consumer.receive(1, never).catch(isEndOfInput)).toBe(true);
+  });
+
+  it("reports the last known backlog and queries it at most once a second", async () => {
+    const backlog = vi.fn(async () => 7);
+    const { openSource, clock } = setup({ poll: async () => [], backlog });
+    const consumer = await openSource();
+    consumer.status!();
+    await clock.advance(999);
+    expect(consumer.status!().pending).toBe(7);
+    expect(backlog).toHaveBeenCalledTimes(1);
+  });
+});

@@ -1,0 +1,175 @@
+import { isPending, texts } from "@mqb/testkit";
+import { describe, expect, it, vi } from "vitest";
+import {
+  ACK,
+  type Inbox,
+  type InputCapabilities,
+  isEndOfInput,
+  Message,
+  NACK,
+  type OpenContext,
+  pushSource,
+  reply,
+  type Subscription,
+} from "../src/index.ts";
+import { type Config, type FakeClient, fakeConnector, never } from "./support.ts";
+
+function setup(
+  subscription: Subscription<string>,
+  context: Partial<OpenContext> = {},
+  capabilities: Partial<InputCapabilities> = { redelivery: "durable", bounded: true },
+) {
+  const inboxes: Inbox<string>[] = [];
+  const source = pushSource<Config, FakeClient, string>({
+    capabilities: () => capabilities,
+    toMessage(text) {
+      if (text === "unreadable") throw new Error("cannot decode");
+      return new Message(text);
+    },
+    async subscribe(_, inbox) {
+      inboxes.push(inbox);
+      return subscription;
+    },
+  });
+  const push = (...items: string[]): void => items.forEach(inboxes.at(-1)!.push);
+  return { ...fakeConnector({ source }, context), inboxes, push };
+}
+
+const reconnecting = { willReconnect: () => true };
+
+describe("pushSource", () => {
+  it("fills a batch from everything buffered, and acks after the commit", async () => {
+    const ack = vi.fn();
+    const { openSource, push } = setup({ ack });
+    const consumer = await openSource();
+    const receiving = consumer.receive(2, never);
+    push("a", "b", "c");
+    const delivery = await receiving;
+    expect(texts(delivery.batch)).toEqual(["a", "b"]);
+    expect(ack).not.toHaveBeenCalled();
+    await delivery.commit();
+    expect(ack.mock.calls).toEqual([[["a", "b"]]]);
+  });
+
+  it("redelivers nacked messages in their original order, ahead of newer ones", async () => {
+    const { openSource, push } = setup({ ack() {} });
+    const consumer = await openSource();
+    push("a", "b", "c", "d");
+    const [first, second] = [await consumer.receive(2, never), await consumer.receive(1, never)];
+    await first.commit([ACK, NACK]);
+    await second.commit([NACK]);
+    expect(texts((await consumer.receive(10, never)).batch)).toEqual(["b", "c", "d"]);
+  });
+
+  it("does not ack a message whose reply failed", async () => {
+    const ack = vi.fn();
+    const { openSource, push } = setup({ ack, reply: () => Promise.reject(new Error("no route")) });
+    const consumer = await openSource();
+    push("a");
+    const { commit } = await consumer.receive(1, never);
+    await expect(commit([reply(new Message("b"))])).rejects.toMatchObject({ kind: "connection" });
+    expect(ack).not.toHaveBeenCalled();
+  });
+
+  it("stays subscribed while the route reconnects, and closes when the session ends", async () => {
+    const close = vi.fn();
+    const { openSource, push, inboxes, clients, context } = setup({ ack() {}, close }, reconnecting);
+    const first = await openSource();
+    push("a", "b");
+    const abandoned = await first.receive(1, never);
+    await first.close();
+    await expect(abandoned.commit()).rejects.toMatchObject({ code: "MQB_CLOSED" });
+    const second = await openSource();
+    expect(texts((await second.receive(10, never)).batch)).toEqual(["a", "b"]);
+    await second.close();
+    expect([inboxes.length, close.mock.calls.length, clients[0]!.closed]).toEqual([1, 0, false]);
+    for (const value of context.session.values()) await (value as AsyncDisposable)[Symbol.asyncDispose]();
+    expect(close.mock.calls).toEqual([[["a", "b"]]]);
+    expect(clients[0]!.closed).toBe(true);
+  });
+
+  it("never acks with the handles of a failed connection", async () => {
+    const ack = vi.fn();
+    const { openSource, push, clients } = setup({ ack }, reconnecting);
+    const first = await openSource();
+    push("a", "b");
+    const { commit } = await first.receive(1, never);
+    clients[0]!.fail(new Error("reset"));
+    await expect(commit()).rejects.toMatchObject({ code: "MQB_CONNECTION_LOST" });
+    await expect(first.receive(1, never)).rejects.toMatchObject({ code: "MQB_CONNECTION_LOST" });
+    expect(first.status!()).toMatchObject({ healthy: false, error: expect.stringContaining("reset") });
+    await first.close();
+    const second = await openSource();
+    push("redelivered");
+    expect(texts((await second.receive(10, never)).batch)).toEqual(["redelivered"]);
+    expect(ack).not.toHaveBeenCalled();
+  });
+
+  it("keeps the messages of a source without acks across a lost connection, and counts them at the end", async () => {
+    const state = { reconnects: true };
+    const { openSource, push, inboxes, context } = setup({}, { willReconnect: () => state.reconnects }, {});
+    const first = await openSource();
+    push("a", "b", "c");
+    inboxes[0]!.fail(new Error("reset"));
+    await (await first.receive(1, never)).commit();
+    await first.close();
+    const second = await openSource();
+    expect(texts((await second.receive(1, never)).batch)).toEqual(["b"]);
+    state.reconnects = false;
+    await second.close();
+    expect(context.accounting.get("dropped")).toBe(1);
+  });
+
+  it("fails instead of skipping an item that cannot be converted", async () => {
+    const { openSource, push } = setup({ ack() {} });
+    const consumer = await openSource();
+    push("unreadable");
+    await expect(consumer.receive(1, never)).rejects.toMatchObject({ cause: { message: "cannot decode" } });
+  });
+
+  it("pauses when the buffer is full and resumes when it is half empty", async () => {
+    const events: string[] = [];
+    const flow = { maxBytes: 4, pause: () => events.push("pause"), resume: () => events.push("resume") };
+    const { openSource, push } = setup({ flow });
+    const consumer = await openSource();
+    push("a", "b", "c", "d");
+    await consumer.receive(1, never);
+    expect(events).toEqual(["pause"]);
+    await consumer.receive(1, never);
+    expect(events).toEqual(["pause", "resume"]);
+  });
+
+  it("ends a waiting receive on abort and on close", async () => {
+    const consumer = await setup({}).openSource();
+    const abort = new AbortController();
+    const aborted = consumer.receive(1, abort.signal);
+    abort.abort();
+    expect((await aborted).batch.length).toBe(0);
+    const closed = consumer.receive(1, never);
+    await consumer.close();
+    expect((await closed).batch.length).toBe(0);
+  });
+
+  it("ends a drain only when the server is drained", async () => {
+    let drained = false;
+    const { openSource, clock } = setup({ ack() {}, isDrained: () => drained }, { draining: true });
+    const receiving = (await openSource()).receive(1, never).catch(isEndOfInput);
+    await clock.advance(5000);
+    expect(await isPending(receiving)).toBe(true);
+    drained = true;
+    await clock.advance(50);
+    expect(await receiving).toBe(true);
+  });
+
+  it("reports a tentative end while unacked messages block the window, and requests another read", async () => {
+    const { openSource, push, clock, context } = setup({ ack() {}, isDrained: () => false }, { draining: true });
+    const consumer = await openSource();
+    push("a");
+    const held = await consumer.receive(1, never);
+    const receiving = consumer.receive(1, never).catch(isEndOfInput);
+    await clock.advance(1100);
+    expect(await receiving).toBe(true);
+    await held.commit();
+    expect(context.accounting.source.rereads).toBe(1);
+  });
+});
