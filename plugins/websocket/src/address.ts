@@ -1,4 +1,5 @@
-import { websocketErrors } from "./errors.ts";
+import { errors } from "@mqb/sdk";
+import type { WebSocketSettings } from "./config.ts";
 
 /** Where an input listens. */
 export interface ListenAddress {
@@ -20,7 +21,10 @@ const ANY_HOST = new Set(["", "*", "[]"]);
 export function listenAddress(url: string): ListenAddress {
   const [, scheme, host, digits, path] = LISTEN.exec(url) ?? [];
   const port = Number(digits);
-  if (host === undefined || port > 65_535) throw websocketErrors.ADDRESS({ url: withoutLogin(url), reason: why(url) });
+  if (host === undefined || port > 65_535) {
+    const target = `the websocket listener "${withoutLogin(url)}"`;
+    throw errors.INVALID_URL({ target, reason: why(url) }, { hint: "write host:port, such as 0.0.0.0:9000" });
+  }
   return {
     host: ANY_HOST.has(host) ? "" : host.replace(/^\[(.*)\]$/, "$1"),
     port,
@@ -43,6 +47,19 @@ export function addressText({ host, port }: { readonly host: string; readonly po
   return `${host.includes(":") ? `[${host}]` : host || "*"}:${port}`;
 }
 
+type Location = Pick<WebSocketSettings, "url" | "path">;
+
+/** The path that a source serves, with a leading slash; undefined for every path. */
+export function listenPath({ url, path }: Location): string | undefined {
+  const written = path || listenAddress(url).path;
+  return written === undefined || written.startsWith("/") ? written : `/${written}`;
+}
+
+/** The configured address and path of a source. */
+export function listenTarget(settings: Location): string {
+  return `${addressText(listenAddress(settings.url))}${listenPath(settings) ?? ""}`;
+}
+
 /** The server that an output connects to. */
 export interface Target {
   readonly url: string;
@@ -55,7 +72,11 @@ export interface Target {
 
 /** Throws a `config` error for what is no URL of a WebSocket server. */
 export function targetOf(url: string): Target {
-  const refuse = (reason: string): Error => websocketErrors.URL({ url: withoutLogin(url), reason });
+  const refuse = (reason: string): Error =>
+    errors.INVALID_URL(
+      { target: `the websocket server "${withoutLogin(url)}"`, reason },
+      { hint: "write ws://host:port/path, or wss:// for TLS" },
+    );
   if (!/^[a-z][a-z0-9+.-]*:\/\//i.test(url)) throw refuse("it does not begin with ws:// or wss://");
   if (!URL.canParse(url)) throw refuse("it is no URL");
   const { protocol, host, port, hostname, pathname, hash } = new URL(url);

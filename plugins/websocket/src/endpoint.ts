@@ -1,37 +1,20 @@
-import { type CheckContext, type Diagnostic, defineEndpoint, isMqbError } from "@mqb/core/plugin";
-import type {} from "@mqb/core/unstable";
 import { checkTls } from "@mqb/net";
+import { acquireClient, type CheckContext, type Diagnostic, defineEndpoint, isMqbError } from "@mqb/sdk";
 import { listenAddress, targetOf } from "./address.ts";
-import { openConsumer } from "./consumer/consumer.ts";
+import { serverClient } from "./client.ts";
+import { type WebSocketSettings, websocketSchema } from "./config.ts";
 import { probe } from "./probe.ts";
-import { openPublisher } from "./publisher/publisher.ts";
-import { type WebSocketSettings, websocketSchema } from "./schema.ts";
+import { sink } from "./sink.ts";
+import { openSource, source } from "./source/source.ts";
 
-export const websocketEndpoint = defineEndpoint({
-  description: "WebSockets: the input listens, and answers its clients; the output is a client",
+// The source is a server and the sink is a client, so they have no common client for `defineConnector`.
+export const websocketEndpoint = defineEndpoint<WebSocketSettings>({
+  description: "WebSocket: the input is a server that can reply to its clients, and the output is a client",
   schema: websocketSchema,
-  input: {
-    capabilities: () => ({
-      // A client is told of nothing: what was received and not settled is lost with the process, and kept until then.
-      redelivery: "in-process",
-      orderedCommit: false,
-      replies: true,
-      stableIds: false,
-      positions: "none",
-      bounded: false,
-    }),
-    open: openConsumer,
-  },
+  input: { ...source, open: openSource },
   output: {
-    capabilities: () => ({
-      // The system takes what the server has not read yet, and may never read.
-      confirms: false,
-      replies: false,
-      ordered: false,
-      idempotent: false,
-      unsafeBufferReuse: true,
-    }),
-    open: openPublisher,
+    ...sink,
+    open: (config, context) => sink.open(config, context, () => acquireClient(serverClient, config, context)),
   },
   check,
   probe,
@@ -59,8 +42,8 @@ function checkAddress({ url, tls, path }: WebSocketSettings): readonly Diagnosti
     level: "error",
     path: ["path"],
     code: "MQB_WEBSOCKET_PATH_TWICE",
-    message: `the address "${url}" has a path of its own beside \`path: ${path}\``,
-    hint: "leave one of them out",
+    message: `the address "${url}" has a path of its own in addition to \`path: ${path}\``,
+    hint: "remove one of them",
   };
   return [...found, twice];
 }

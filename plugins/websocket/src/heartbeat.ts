@@ -1,5 +1,5 @@
 import type { Duplex } from "node:stream";
-import type { Clock } from "@mqb/core/plugin";
+import type { Clock } from "@mqb/sdk";
 
 /** Our own ping is no sign of life, with what TLS adds to it. */
 const PING_BYTES = 256;

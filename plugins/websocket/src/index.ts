@@ -1,9 +1,9 @@
-import { API_VERSION, definePlugin } from "@mqb/core/plugin";
+import { API_VERSION, definePlugin } from "@mqb/sdk";
 import { websocketEndpoint } from "./endpoint.ts";
 import { wsScheme, wssScheme } from "./uri.ts";
 
 export { websocketErrors } from "./errors.ts";
-export type { WebSocketConfig } from "./schema.ts";
+export type { WebSocketConfig } from "./config.ts";
 
 export default definePlugin({
   name: "@mqb/websocket",

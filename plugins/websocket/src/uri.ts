@@ -1,4 +1,4 @@
-import type { EndpointUri, SchemeDefinition, Side } from "@mqb/core/plugin";
+import type { EndpointUri, SchemeDefinition, Side } from "@mqb/sdk";
 import { addressText, listenAddress } from "./address.ts";
 
 /** `ws://host:port/path`: the server of an output, the address and path that an input listens on. */

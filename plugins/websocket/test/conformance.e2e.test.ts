@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { Message } from "@mqb/core/plugin";
-import { testCertificates, testConnector, within } from "@mqb/testkit";
+import { type TestTarget, testCertificates, testConnector, within } from "@mqb/testkit";
 import { afterAll, describe, it } from "vitest";
 import plugin from "../src/index.ts";
 import { Relay } from "./relay.ts";
@@ -20,6 +20,10 @@ for (const scheme of ["ws", "wss"]) {
   const variant = secure && !process.env["MQB_TEST_NIGHTLY"] ? { subset: "smoke" as const } : {};
   afterAll(() => relay.stop());
   let places = 0;
+  const environmentFaults = [403, 404].map((status) => ({
+    name: `the server responds with ${status}`,
+    inject: ({ output }: TestTarget) => relay.deny(new URL((output as { url: string }).url).pathname, status),
+  }));
 
   describe(`an input that listens and an output at a server that passes everything on to it, ${scheme}://`, () => {
     testConnector(
@@ -30,7 +34,7 @@ for (const scheme of ["ws", "wss"]) {
         ...variant,
         config: { input: { url: "127.0.0.1:9" }, output: { url: "ws://127.0.0.1:9" } },
         fixture: {
-          environmentFaults: { none: "pending" },
+          environmentFaults,
           preserves: holds,
           async fresh() {
             const port = await freePort();
@@ -61,7 +65,7 @@ for (const scheme of ["ws", "wss"]) {
         ...variant,
         config: { output: { url: "ws://127.0.0.1:9" } },
         fixture: {
-          environmentFaults: { none: "pending" },
+          environmentFaults,
           preserves: holds,
           server: relay.address,
           async fresh() {

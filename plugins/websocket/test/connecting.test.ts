@@ -4,8 +4,8 @@ import { createServer as createNetServer } from "node:net";
 import { batchOf, type Clock, Message } from "@mqb/core/plugin";
 import { fakeContext, testCertificates, within } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import type { WebSocketConfig } from "../src/schema.ts";
-import { freePort, Hub, listening, never, openOutput } from "./support.ts";
+import type { WebSocketConfig } from "../src/config.ts";
+import { freePort, Hub, listening, never, openOutput, sendError } from "./support.ts";
 
 const files = testCertificates();
 
@@ -30,12 +30,12 @@ async function answering(answer: RequestListener): Promise<{ url: string; stop: 
 
 describe("an output that cannot connect", () => {
   const answers: readonly [status: number, code: string, kind: string][] = [
-    [401, "MQB_WEBSOCKET_CREDENTIALS", "config"],
-    [403, "MQB_WEBSOCKET_CREDENTIALS", "config"],
-    [302, "MQB_WEBSOCKET_REDIRECT", "config"],
-    [200, "MQB_WEBSOCKET_NO_UPGRADE", "connection"],
-    [404, "MQB_WEBSOCKET_NO_UPGRADE", "connection"],
-    [503, "MQB_WEBSOCKET_NO_UPGRADE", "connection"],
+    [401, "MQB_AUTH_FAILED", "connection"],
+    [403, "MQB_AUTH_FAILED", "connection"],
+    [302, "MQB_INVALID_URL", "config"],
+    [200, "MQB_CONNECT_FAILED", "connection"],
+    [404, "MQB_CONNECT_FAILED", "connection"],
+    [503, "MQB_CONNECT_FAILED", "connection"],
   ];
 
   it.each(answers)("says what a server meant with HTTP %i, and shows no password", async (status, code, kind) => {
@@ -73,9 +73,9 @@ describe("an output that cannot connect", () => {
   it("says that nobody listens", async () => {
     const url = `ws://127.0.0.1:${await freePort()}`;
     expect(await failure({ url })).toMatchObject({
-      code: "MQB_WEBSOCKET_UNREACHABLE",
+      code: "MQB_CONNECT_FAILED",
       kind: "connection",
-      message: expect.stringContaining("ECONNREFUSED"),
+      cause: { code: "ECONNREFUSED" },
     });
   });
 
@@ -168,14 +168,14 @@ describe("TLS of an output", () => {
   it("is refused where the address says that there is none, on both sides", async () => {
     const tls = { required: true, ca_file: ca };
     expect(await failure({ url: "ws://user:geheim@localhost:1/feed", tls })).toMatchObject({
-      code: "MQB_WEBSOCKET_URL",
+      code: "MQB_INVALID_URL",
       kind: "config",
       message: expect.stringMatching(/^(?!.*geheim).*tls\.required is set, and ws:\/\/ is not TLS/),
       hint: "write wss://",
     });
     const opening = listening({ url: "ws://127.0.0.1:0", tls: { ...listener, required: true } });
     await expect(opening).rejects.toMatchObject({
-      code: "MQB_WEBSOCKET_ADDRESS",
+      code: "MQB_INVALID_URL",
       kind: "config",
       hint: "write wss://",
     });
@@ -201,7 +201,7 @@ describe("an output that is connected", () => {
     server.socket.ping();
     await within(once(server.socket, "pong"), "a pong");
     expect(publisher.status!().details).toMatchObject({ ignored: 2 });
-    expect(JSON.stringify(context.log).split("a websocket output reads none")).toHaveLength(2);
+    expect(JSON.stringify(context.log).split("a websocket output ignores")).toHaveLength(2);
     await publisher.close();
   });
 
@@ -212,8 +212,8 @@ describe("an output that is connected", () => {
     server.socket.close(1013, "come back later");
     await within(server.closed, "the close");
     for (let i = 0; i < 2; i++) {
-      await expect(publisher.send(batchOf([new Message("x")]), never())).rejects.toMatchObject({
-        code: "MQB_WEBSOCKET_CUT",
+      expect(await sendError(publisher)).toMatchObject({
+        code: "MQB_CONNECTION_LOST",
         kind: "connection",
         message: expect.stringMatching(/1013 \(come back later\)/),
       });
@@ -230,6 +230,6 @@ describe("an output that is connected", () => {
     await publisher.close();
     expect(await within(server.closed, "the close")).toMatchObject({ code: 1000 });
     expect(await server.texts(1)).toEqual(["the last words"]);
-    await expect(publisher.send(batchOf([new Message("x")]), never())).rejects.toMatchObject({ kind: "connection" });
+    expect(await sendError(publisher)).toMatchObject({ kind: "connection" });
   });
 });

@@ -109,7 +109,7 @@ describe("where an input listens", () => {
     await expect(listening({ url: url.replace("ws://", "") })).rejects.toMatchObject({
       code: "MQB_WEBSOCKET_LISTEN",
       kind: "connection",
-      message: expect.stringContaining("somebody listens there already"),
+      message: expect.stringContaining("the address is in use"),
     });
     await consumer.close();
   });

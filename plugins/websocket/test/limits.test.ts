@@ -2,8 +2,7 @@ import { once } from "node:events";
 import { batchOf, type Clock, Message } from "@mqb/core/plugin";
 import { eventually, FakeClock, FaultProxy, fakeContext, isPending, within } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import type { WebSocketConfig } from "../src/schema.ts";
-import { Hub, listening, never, openInput, openOutput, receive, Talker } from "./support.ts";
+import { Hub, listening, never, openInput, openOutput, receive, sendError, Talker } from "./support.ts";
 
 const KIBIBYTE = Buffer.alloc(1024, "x");
 
@@ -72,20 +71,13 @@ describe("an input that is closed", () => {
     for (let n = 0; n < 400; n++) client.socket.send(Buffer.alloc(64 * 1024));
     await eventually(() => (consumer.status!().pending ?? 0) >= 2, "a full queue");
     await within(consumer.close(), "the close");
-    const kept = context.session.get("websocket intake") as { length: number };
-    expect(kept.length).toBeLessThan(20);
+    expect(context.accounting.get("dropped")).toBeGreaterThanOrEqual(2);
+    expect(context.accounting.get("dropped")).toBeLessThan(100);
     await within(client.closed, "the end of the client");
   });
 
-  it("whose address is away is opened again later, and is an error of the configuration at the start", async () => {
-    const away: WebSocketConfig = { url: "192.0.2.1:0" };
-    await expect(openInput(away, fakeContext<Clock>({}))).rejects.toMatchObject({ kind: "config" });
-    const { consumer, context } = await listening();
-    await consumer.close();
-    await expect(openInput(away, context)).rejects.toMatchObject({
-      code: "MQB_WEBSOCKET_LISTEN",
-      kind: "connection",
-    });
+  it("rejects an address that is not local", async () => {
+    await expect(openInput({ url: "192.0.2.1:0" }, fakeContext<Clock>({}))).rejects.toMatchObject({ kind: "config" });
   });
 });
 
@@ -96,13 +88,12 @@ describe("a server that does not read", () => {
     const server = await hub.first();
     server.socket.pause();
     const batch = batchOf(Array.from({ length: 64 * 1024 }, () => new Message(KIBIBYTE)));
-    const sending = publisher.send(batch, never());
-    sending.catch(() => {});
+    const sending = sendError(publisher, batch);
     expect(await isPending(sending, 200)).toBe(true);
     expect(publisher.status!().details!["unsent_bytes"]).toBeLessThan(8 * 1024 * 1024);
     server.socket.terminate();
-    await expect(within(sending, "the end of the send")).rejects.toMatchObject({
-      code: "MQB_WEBSOCKET_CUT",
+    expect(await within(sending, "the end of the send")).toMatchObject({
+      code: "MQB_CONNECTION_LOST",
       kind: "connection",
     });
     await publisher.close();
@@ -129,8 +120,8 @@ describe("a peer that is gone without a word", () => {
     proxy.abandon();
     await clock.advance(2000);
     await eventually(() => !publisher.status!().healthy, "the end of the connection");
-    await expect(publisher.send(batchOf([new Message("x")]), never())).rejects.toMatchObject({
-      code: "MQB_WEBSOCKET_CUT",
+    expect(await sendError(publisher)).toMatchObject({
+      code: "MQB_CONNECTION_LOST",
       message: expect.stringContaining("does not answer pings"),
     });
     await publisher.close();

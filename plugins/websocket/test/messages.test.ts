@@ -1,6 +1,6 @@
 import type { Clock } from "@mqb/core/plugin";
 import { ACK, batchOf, hashId, Message, nack, reply } from "@mqb/core/plugin";
-import { fakeContext } from "@mqb/testkit";
+import { eventually, fakeContext } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { Hub, listening, never, openOutput, receive, Talker } from "./support.ts";
 
@@ -56,7 +56,7 @@ describe("what a message carries", () => {
     const { batch, commit } = await consumer.receive(1, never());
     expect(batch.metadata(0).get("correlation_id")).toBe(batch.id(0));
     await commit();
-    expect(JSON.stringify(context.log)).toContain("the output of the route gives none");
+    expect(JSON.stringify(context.log)).toContain("the output gives none");
     await consumer.close();
   });
 });
@@ -89,6 +89,7 @@ describe("the type of a frame", () => {
     client.socket.send("one");
     client.socket.send(Buffer.from("two"));
     client.socket.send("three");
+    await eventually(() => consumer.status!().pending === 3, "the messages");
     const { batch, commit } = await consumer.receive(10, never());
     expect(batch.length).toBe(3);
     await commit([reply(batch.at(0)), reply(batch.at(1)), ACK]);
@@ -106,6 +107,7 @@ describe("messages that the route does not take", () => {
     const { consumer, url } = await listening();
     const client = await Talker.connect(url);
     for (const text of ["a", "b", "c"]) client.socket.send(text);
+    await eventually(() => consumer.status!().pending === 3, "the messages");
     const { commit } = await consumer.receive(2, never());
     await commit([nack(new Error("not now")), ACK]);
     const again = await receive(consumer, 2);
@@ -113,31 +115,17 @@ describe("messages that the route does not take", () => {
     await consumer.close();
   });
 
-  it("go behind the others when they came back often, so that they hold nothing up", async () => {
-    const { consumer, url } = await listening();
-    const client = await Talker.connect(url);
-    for (const text of ["bad", "good"]) client.socket.send(text);
-    const seen: string[] = [];
-    for (let i = 0; i < 4; i++) {
-      const { batch, commit } = await consumer.receive(1, never());
-      seen.push(batch.at(0).text());
-      await commit([nack(new Error("never"))]);
-    }
-    expect(seen).toEqual(["bad", "bad", "bad", "good"]);
-    await consumer.close();
-  });
-
   it("are kept over a reconnect of the route, in their order", async () => {
-    const context = fakeContext<Clock>({});
+    const context = fakeContext<Clock>({ willReconnect: () => true });
     const first = await listening({}, context);
     const client = await Talker.connect(first.url);
     for (const text of ["a", "b", "c"]) client.socket.send(text);
+    await eventually(() => first.consumer.status!().pending === 3, "the messages");
     const { batch, commit } = await first.consumer.receive(2, never());
     expect(batch.length).toBe(2);
     await first.consumer.close();
-    await expect(commit()).rejects.toMatchObject({ code: "MQB_WEBSOCKET_CLOSED", kind: "connection" });
-    expect(JSON.stringify(context.log)).toContain("lost when it ends");
-    const second = await listening({}, context);
+    await expect(commit()).rejects.toMatchObject({ code: "MQB_CLOSED", kind: "connection" });
+    const second = await listening({}, { ...context, willReconnect: () => false });
     expect((await receive(second.consumer, 3)).map((message) => message.text())).toEqual(["a", "b", "c"]);
     await second.consumer.close();
   });

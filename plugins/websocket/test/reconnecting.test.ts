@@ -35,22 +35,15 @@ describe("a route from WebSocket clients", () => {
     const route = bridge.route("r", { input, output: { sink: {} }, batch_size: 3, concurrency: 2, ...SOON });
     await route.start();
     const wanted: string[] = [];
+    const client = await Talker.connect(`ws://${url}`);
     for (let round = 0; round < 5; round++) {
-      const client = await eventually(() => Talker.connect(`ws://${url}`).catch(() => undefined), "a connection");
+      failures.push(cut());
       const texts = Array.from({ length: 20 }, (_, n) => `${round}.${n}`);
       for (const text of texts) client.socket.send(text);
       wanted.push(...texts);
-      // All of them are received before the sink goes away.
-      await eventually(
-        () => accepted.length + (route.status().input?.pending ?? 0) >= wanted.length - 6,
-        "the messages",
-      );
-      failures.push(cut());
-      client.socket.send(`${round} last`);
-      wanted.push(`${round} last`);
-      await within(client.closed, "the end of the connection, when the route closes both ends");
-      await eventually(() => route.status().state === "running", "the next connection");
+      await eventually(() => new Set(accepted).size === wanted.length, "the messages");
     }
+    expect(client.socket.readyState, "clients stay connected").toBe(client.socket.OPEN);
     await eventually(() => new Set(accepted).size === wanted.length, "every message");
     expect([...new Set(accepted)].sort()).toEqual([...wanted].sort());
     expect(route.status().accounting.dropped).toBe(0);

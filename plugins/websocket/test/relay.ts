@@ -84,12 +84,19 @@ export class Relay {
   private readonly frames = new Map<string, Frame[]>();
   private readonly feeders = new Map<string, Feeder>();
 
+  private readonly denied = new Map<string, number>();
+  private readonly paths = new WeakMap<WebSocket, string>();
+
   private constructor(server: Server, scheme: string) {
     this.server = server;
     this.scheme = scheme;
     this.address = { host: "127.0.0.1", port: (server.address() as { port: number }).port };
-    this.sockets = new WebSocketServer({ server });
+    this.sockets = new WebSocketServer({
+      server,
+      verifyClient: ({ req }, done) => done(!this.denied.has(req.url ?? ""), this.denied.get(req.url ?? "")),
+    });
     this.sockets.on("connection", (socket, { url = "" }) => {
+      this.paths.set(socket, url);
       socket.on("error", () => {});
       socket.on("message", (data: Buffer, binary) => this.take(url, { data, binary }));
     });
@@ -110,6 +117,17 @@ export class Relay {
     this.feeders.set(path, feeder);
     for (const frame of this.at(path)) feeder.give(frame);
     return feeder;
+  }
+
+  /** Disconnects the clients of a path and rejects new ones with `status`. Returns the function that undoes it. */
+  async deny(path: string, status: number): Promise<() => void> {
+    this.denied.set(path, status);
+    for (const socket of this.sockets.clients) {
+      if (this.paths.get(socket) !== path) continue;
+      socket.close(1008);
+      await once(socket, "close");
+    }
+    return () => void this.denied.delete(path);
   }
 
   at(path: string): readonly Frame[] {

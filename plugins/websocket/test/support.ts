@@ -1,10 +1,10 @@
 import { once } from "node:events";
 import { createServer } from "node:net";
-import type { Clock, Consumer, Message, Publisher } from "@mqb/core/plugin";
+import { batchOf, type Clock, type Consumer, Message, type Publisher } from "@mqb/core/plugin";
 import { eventually, type FakeContext, fakeContext, within } from "@mqb/testkit";
 import { type ClientOptions, WebSocket, WebSocketServer } from "ws";
 import plugin from "../src/index.ts";
-import { type WebSocketConfig, websocketSchema } from "../src/schema.ts";
+import { type WebSocketConfig, websocketSchema } from "../src/config.ts";
 
 const definition = plugin.endpoints!["websocket"]!;
 
@@ -43,6 +43,12 @@ export async function receive(consumer: Consumer, count: number, max = 1024): Pr
     messages.push(...batch);
   }
   return messages;
+}
+
+/** Sends a batch and returns the error of its last message. */
+export async function sendError(publisher: Publisher, batch = batchOf([new Message("x")])): Promise<unknown> {
+  const outcome = (await publisher.send(batch, never()))?.at(-1);
+  return outcome?.type === "failed" ? outcome.error : undefined;
 }
 
 export function never(): AbortSignal {

@@ -28,7 +28,7 @@ describe("a WebSocket URI", () => {
 
   it("without a port is no address", () => {
     expect(() => config("ws://localhost/feed", "input")).toThrow(
-      expect.objectContaining({ code: "MQB_WEBSOCKET_ADDRESS", message: expect.stringContaining("it has no port") }),
+      expect.objectContaining({ code: "MQB_INVALID_URL", message: expect.stringContaining("it has no port") }),
     );
   });
 

@@ -1,9 +1,6 @@
 import { createHash, timingSafeEqual } from "node:crypto";
 
-/** What an `authorization` header is worth; `malformed` is a header that no client with a password sends. */
-export type Verdict = "welcome" | "unknown" | "malformed";
-
-/** Compares in a time that does not depend on what was given. Without a login everybody is welcome. */
+/** Verifies HTTP basic credentials in constant time. Without a login every request is valid. */
 export class BasicAuth {
   private readonly expected: Buffer | undefined;
 
@@ -11,12 +8,12 @@ export class BasicAuth {
     this.expected = login ? digest(Buffer.from(login.join(":"))) : undefined;
   }
 
-  judge(header: string | undefined): Verdict {
-    if (!this.expected) return "welcome";
-    if (header === undefined) return "unknown";
+  check(header: string | undefined): "valid" | "invalid" | "malformed" {
+    if (!this.expected) return "valid";
+    if (header === undefined) return "invalid";
     const [, encoded] = /^basic +([a-z0-9+/]+={0,2})$/i.exec(header.trim()) ?? [];
-    if (encoded === undefined) return /^basic\b/i.test(header.trim()) ? "malformed" : "unknown";
-    return timingSafeEqual(digest(Buffer.from(encoded, "base64")), this.expected) ? "welcome" : "unknown";
+    if (encoded === undefined) return /^basic\b/i.test(header.trim()) ? "malformed" : "invalid";
+    return timingSafeEqual(digest(Buffer.from(encoded, "base64")), this.expected) ? "valid" : "invalid";
   }
 }
 

@@ -2,7 +2,7 @@ import { createServer as createPlainServer, type IncomingMessage, type Server, t
 import { createServer as createTlsServer } from "node:https";
 import type { AddressInfo, Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import type { Clock } from "@mqb/core/plugin";
+import { type Clock, errors } from "@mqb/sdk";
 import type { TlsMaterial } from "@mqb/net";
 import { addressText } from "../address.ts";
 import { websocketErrors } from "../errors.ts";
@@ -151,7 +151,8 @@ function notListening(settings: ListenerSettings, cause: NodeJS.ErrnoException):
   const address = addressText(settings);
   const code = cause.code ?? cause.message;
   const never = NEVER[code];
-  if (never !== undefined) return websocketErrors.LISTEN_NEVER({ address, reason: never }, { cause });
-  const reason = code === "EADDRINUSE" ? "somebody listens there already" : code;
+  if (never !== undefined)
+    return errors.INVALID_CONFIG({ target: `the websocket listener ${address}`, reason: never }, { cause });
+  const reason = code === "EADDRINUSE" ? "the address is in use" : code;
   return websocketErrors.LISTEN({ address, reason }, { cause });
 }

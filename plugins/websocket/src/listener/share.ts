@@ -1,11 +1,9 @@
-import type { OpenContext, Shared } from "@mqb/core/plugin";
+import { errors, type OpenContext, type Shared } from "@mqb/sdk";
 import { readTls } from "@mqb/net";
-import { addressText, type ListenAddress } from "../address.ts";
+import { addressText, listenAddress } from "../address.ts";
 import { websocketErrors } from "../errors.ts";
-import type { WebSocketSettings } from "../schema.ts";
+import type { WebSocketSettings } from "../config.ts";
 import { Listener } from "./listener.ts";
-
-type Listening = Pick<WebSocketSettings, "tls" | "backlog">;
 
 interface Held {
   readonly listener: Listener;
@@ -15,10 +13,14 @@ interface Held {
 
 /** The listener of an address, opened by whoever comes first. Throws a `config` error when it was opened otherwise. */
 export async function shareListener(
-  address: ListenAddress,
-  { tls, backlog }: Listening,
+  { url, tls, backlog }: WebSocketSettings,
   { share, clock, baseDir, path, route }: OpenContext,
 ): Promise<Shared<Listener>> {
+  const address = listenAddress(url);
+  if (address.plain && tls?.required) {
+    const reason = "tls.required is set, and ws:// is not TLS";
+    throw errors.INVALID_URL({ target: `the websocket listener "${url}"`, reason }, { hint: "write wss://" });
+  }
   const text = addressText(address);
   const wanted = { ...tls, required: address.secure || tls?.required === true };
   const settings = { tls: JSON.stringify(Object.entries(wanted).sort()), backlog: String(backlog) };

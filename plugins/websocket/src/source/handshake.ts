@@ -1,6 +1,6 @@
 import type { IncomingMessage } from "node:http";
-import { hashId, idFromText, type MessageId, type Metadata } from "@mqb/core/plugin";
-import { MESSAGE_TYPE } from "../frame-type.ts";
+import { hashId, idFromText, type MessageId, type Metadata } from "@mqb/sdk";
+import { MESSAGE_TYPE } from "../convert.ts";
 import { pathOf } from "../listener/listener.ts";
 
 /** Credentials of a client, by the names of their headers. */
