@@ -881,6 +881,9 @@ importers:
       '@mqb/net':
         specifier: workspace:*
         version: link:../../packages/net
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../../packages/sdk
       '@mqb/sql':
         specifier: workspace:*
         version: link:../../packages/sql
@@ -1187,6 +1190,9 @@ importers:
       '@mqb/net':
         specifier: workspace:*
         version: link:../../packages/net
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../../packages/sdk
       ws:
         specifier: 'catalog:'
         version: 8.23.0

@@ -2,7 +2,7 @@ import type { CheckContext, Diagnostic } from "@mqb/core/plugin";
 import { isMqbError } from "@mqb/core/plugin";
 import { checkTls } from "@mqb/net";
 import { captureOf, settingsOf } from "./changes.ts";
-import { cursorPlace } from "./checkpoint/open.ts";
+import { checkpointLocation } from "./checkpoint/checkpoint.ts";
 import type { SqlxConfig } from "./config.ts";
 import type { SqlDriver } from "./contract.ts";
 import { driverFor } from "./driver.ts";
@@ -194,7 +194,7 @@ function checkInput(
       throw errors.NEEDS({ field: "checkpoint_store", needs: "cursor_id, the name of the position" });
     });
   }
-  refuse("checkpoint_store", () => void cursorPlace(config));
+  refuse("checkpoint_store", () => void checkpointLocation(config));
   checkSafety(config, driver, refuse, findings, draining && config.cursor_id == null);
   if (config.cursor_id == null) {
     findings.push({

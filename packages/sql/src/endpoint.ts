@@ -2,11 +2,10 @@ import { defineEndpoint, type InputCapabilities, type OutputCapabilities } from 
 import type {} from "@mqb/core/unstable";
 import { CHANGES, changesOf, slotFor } from "./changes.ts";
 import { check } from "./check.ts";
-import { checkpoint } from "./checkpoint/checkpoint.ts";
 import { type SqlxConfig, sqlxSchema } from "./config.ts";
 import { errors } from "./errors.ts";
 import { keyNames } from "./key.ts";
-import { openInput } from "./open-input.ts";
+import { openCheckpoint, openInput } from "./open-input.ts";
 import { openOutput } from "./open-output.ts";
 import { probe } from "./probe.ts";
 import { tailOf } from "./statement/insert.ts";
@@ -33,7 +32,7 @@ export const sqlx = defineEndpoint<SqlxConfig>({
   check,
   checkpoint(config, context) {
     const changes = changesOf(config, context.service);
-    return changes ? changes.capture.checkpoint(changes.settings, context) : checkpoint(config, context);
+    return changes ? changes.capture.checkpoint(changes.settings, context) : openCheckpoint(config, context);
   },
   async pin(config, context) {
     const changes = changesOf(config, context.service);

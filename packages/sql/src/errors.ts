@@ -79,16 +79,6 @@ export const errors = defineErrors("MQB_SQL", {
     message: (p) =>
       `${p.column} of ${p.target} is no position: source_metadata needs whole numbers from 0 up, each once`,
   }),
-  CHECKPOINT_OTHER: errorRow<{ id: string; stored: string; source: string }>({
-    kind: "config",
-    message: (p) => `the checkpoint "${p.id}" is of ${p.stored}, not of ${p.source}`,
-    hint: "take another cursor_id, or forget the old position with mqb checkpoint reset",
-  }),
-  CHECKPOINT_VALUE: errorRow<{ id: string; reason: string }>({
-    kind: "config",
-    message: (p) => `the checkpoint "${p.id}" cannot be read: ${p.reason}`,
-    hint: "look at it with mqb checkpoint show, forget it with mqb checkpoint reset",
-  }),
   RESUME: errorRow<{ reason: string }>({
     kind: "config",
     message: (p) => `this input cannot resume: ${p.reason}`,

@@ -8,7 +8,6 @@ export { PhasedConsumer, type Phases, type TablesConsumer } from "./changes/phas
 export { RowEnds, rareOf } from "./changes/row-ends.ts";
 export { Turns } from "./changes/turns.ts";
 export { CHANGES, slotFor } from "./changes.ts";
-export type { Positions } from "./checkpoint/checkpoint-table.ts";
 export type { SqlxConfig, SqlxOptions } from "./config.ts";
 export type * from "./contract.ts";
 export { sqlx } from "./endpoint.ts";

@@ -1,117 +1,63 @@
-import type { Consumer, OpenContext } from "@mqb/core/plugin";
-import { cursorPlace, openPositions } from "./checkpoint/open.ts";
-import { readStored } from "./checkpoint/position.ts";
+import {
+  acquireClient,
+  type Checkpoint,
+  type CheckpointContext,
+  type Consumer,
+  type OpenContext,
+  once,
+} from "@mqb/sdk";
+import { cursorCheckpoint } from "./checkpoint/checkpoint.ts";
 import type { SqlxConfig } from "./config.ts";
-import type { PreparedPages, SqlDatabase } from "./contract.ts";
-import { openDatabase } from "./database.ts";
+import type { SqlDatabase } from "./contract.ts";
+import { settingsOf } from "./database.ts";
 import { driverFor } from "./driver.ts";
-import { errors } from "./errors.ts";
-import { CursorConsumer } from "./source/cursor-consumer.ts";
-import { Horizon, lagFence, writersFence } from "./source/horizon.ts";
-import { Pauses } from "./source/pause.ts";
-import { QueueConsumer, releaseLeft } from "./source/queue-consumer.ts";
-import { Saver, SESSION } from "./source/saver.ts";
-import { parseTableName, type TableName } from "./table-name.ts";
-import { isUnique } from "./unique.ts";
+import { tableCursorSource } from "./source/cursor.ts";
+import { queueSource } from "./source/queue.ts";
+import { parseTableName } from "./table-name.ts";
 
-export async function openInput(config: SqlxConfig, context: OpenContext): Promise<Consumer> {
+const POOL_FIELDS = [
+  "url",
+  "username",
+  "password",
+  "tls",
+  "max_connections",
+  "min_connections",
+  "acquire_timeout_ms",
+  "idle_timeout_ms",
+  "max_lifetime_ms",
+  "test_before_acquire",
+] as const;
+
+/** Opens a table as a cursor source if `cursor_column` is set, otherwise as a queue. */
+export function openInput(config: SqlxConfig, context: OpenContext): Promise<Consumer> {
   const driver = driverFor(config.url, context.service);
-  const table = parseTableName(config.table, "table");
-  const target = `${driver.target(config.url)} ${table.written}`;
-  const shared = await openDatabase(driver, config, context);
-  let stored: StoredPosition | undefined;
-  try {
-    const { clock, log, draining } = context;
-    const pauses = new Pauses(clock, config.polling_interval_ms ?? 100, config.max_polling_interval_ms ?? undefined);
-    const common = { pauses, log, draining, target, release: () => shared.release() };
-    if (config.cursor_column == null) {
-      const queue = await shared.value.queue(table, config.select_query ?? undefined);
-      await releaseLeft(queue, context.session);
-      const details = { driver: driver.dialect, mode: "queue" };
-      return new QueueConsumer({
-        ...common,
-        queue,
-        clock,
-        session: context.session,
-        remove: config.delete_after_read ?? false,
-        details,
-      });
-    }
-    const column = config.cursor_column;
-    const pages = await shared.value.preparePages({ table, cursor: column, rfc3339: config.timestamps === "rfc3339" });
-    stored = await storedPosition(config, context, shared.value);
-    const acked = (context.session.get(SESSION) as string | undefined) ?? stored?.value;
-    if (stored?.kind !== undefined && stored.kind !== pages.kind) {
-      throw errors.CHECKPOINT_VALUE({
-        id: config.cursor_id!,
-        reason: `it holds ${stored.kind}:, and ${column} is ${pages.kind}:`,
-      });
-    }
-    const saver = new Saver({ kind: pages.kind, acked, session: context.session, stored: stored?.place, clock, log });
-    // The last connection could not store it, and no further row may come that would.
-    if (acked !== undefined && acked !== stored?.value) await saver.save(acked);
-    if (!draining || config.cursor_id != null) await warnOfTies(shared.value, table, column, { ...context, target });
-    const horizon = horizonOf(config, pages, { ...context, target });
-    // Where it cannot be, it is said now.
-    if (config.cursor_safety === "snapshot") await pages.writers?.(context.signal);
-    const stamp = context.positions || config.source_metadata === true;
-    const details = { driver: driver.dialect, mode: "cursor_column", cursor_column: column };
-    const from = { pages, column, table: table.written, after: acked, horizon };
-    return new CursorConsumer({ ...common, ...from, saver, stamp, details });
-  } catch (error) {
-    await stored?.place?.positions.close().catch(() => {});
-    await shared.release();
-    throw error;
-  }
+  const target = `${driver.target(config.url)} ${parseTableName(config.table, "table").written}`;
+  const connect = () =>
+    acquireClient<SqlxConfig, SqlDatabase>(
+      {
+        name: "sqlx",
+        target: () => target,
+        client: {
+          shareBy: () => (config.shared === false ? undefined : POOL_FIELDS),
+          connect: () => driver.connect(settingsOf(config, "input"), context),
+          close: (database) => database.close(),
+        },
+      },
+      config,
+      context,
+    );
+  return (config.cursor_column == null ? queueSource : tableCursorSource).open(config, context, connect);
 }
 
-type Telling = Pick<OpenContext, "clock" | "draining" | "log" | "session"> & { readonly target: string };
-
-function horizonOf(
-  config: SqlxConfig,
-  pages: PreparedPages,
-  { clock, draining, log, target }: Telling,
-): Horizon | undefined {
-  const { cursor_safety: safety, cursor_lag_ms: lag } = config;
-  if (safety == null || safety === "none") return undefined;
-  const fence = safety === "lag" ? lagFence(clock, lag!) : writersFence(pages);
-  return new Horizon({ pages, fence, once: draining, clock, log, target });
-}
-
-/** A value that comes again after it was read is behind the position. Said once in the life of a route. */
-async function warnOfTies(database: SqlDatabase, table: TableName, column: string, context: Telling): Promise<void> {
-  const { log, session, target } = context;
-  if (session.has(TIES)) return;
-  session.set(TIES, true);
-  const info = await database.describe(table);
-  if (!info || isUnique(info, column)) return;
-  log.warn(
-    `${column} of ${target} has no unique index: a row that comes later with a value that was read already is passed over`,
-  );
-}
-
-const TIES = "sqlx ties";
-
-interface StoredPosition {
-  readonly value?: string;
-  readonly kind?: "int" | "str";
-  readonly place: ConstructorParameters<typeof Saver>[0]["stored"];
-}
-
-async function storedPosition(
-  config: SqlxConfig,
-  context: OpenContext,
-  database: SqlDatabase,
-): Promise<StoredPosition | undefined> {
-  const place = cursorPlace(config);
-  if (!place) return undefined;
-  const positions = await openPositions(place, () => database, context.openStore);
-  try {
-    const text = await positions.read(place.key);
-    const found = text === undefined ? undefined : readStored(text, place.key, place.source).position;
-    return { ...found, place: { place, positions } };
-  } catch (error) {
-    await positions.close();
-    throw error;
-  }
+/** Returns the cursor's checkpoint for `mqb checkpoint`. It connects to the database only if the position is there. */
+export function openCheckpoint(config: SqlxConfig, context: CheckpointContext): Checkpoint | undefined {
+  let database: SqlDatabase | undefined;
+  const connect = once(async () => {
+    const settings = { ...settingsOf(config, "input"), maxConnections: 1, minConnections: 0 };
+    const { signal } = new AbortController();
+    const driver = driverFor(config.url, context.service);
+    return (database = await driver.connect(settings, { ...context, path: "input.sqlx", signal }));
+  });
+  const checkpoint = cursorCheckpoint(config, context, connect);
+  return checkpoint && { ...checkpoint, close: () => checkpoint.close!().finally(() => database?.close()) };
 }

@@ -1,5 +1,5 @@
 import type { Clock } from "@mqb/core/plugin";
-import type { Positions } from "./checkpoint/checkpoint-table.ts";
+import type { CheckpointStorage } from "@mqb/sdk";
 import type { TableStore } from "./state/table-store.ts";
 
 /** What is kept in a table of ours. */
@@ -11,6 +11,6 @@ export type Kept = "positions" | "dedup" | "aggregate" | "entries";
  */
 export interface OwnTables {
   /** Positions of sources, in a table that is made at the first write. */
-  positions(table: string): Positions;
+  positions(table: string): CheckpointStorage;
   store(kept: Kept, table: string, clock: Clock): TableStore;
 }

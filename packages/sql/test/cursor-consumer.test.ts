@@ -1,12 +1,9 @@
-import { type Delivery, nack } from "@mqb/core/plugin";
+import { type Consumer, type Delivery, nack } from "@mqb/core/plugin";
 import type { Slab } from "@mqb/core/unstable";
-import { FakeClock, isPending, recordingLogger, texts } from "@mqb/testkit";
+import { isPending, texts } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import type { PreparedPages } from "../src/contract.ts";
-import { CursorConsumer } from "../src/source/cursor-consumer.ts";
-import { Horizon, writersFence } from "../src/source/horizon.ts";
-import { Pauses } from "../src/source/pause.ts";
-import { Saver } from "../src/source/saver.ts";
+import { openFake } from "./fake-database.ts";
 
 const never = new AbortController().signal;
 
@@ -57,24 +54,9 @@ function slab(lines: readonly string[]): Slab {
   return { bytes: Buffer.from(lines.join("")), starts, ends };
 }
 
-function opened(pages: Pages, draining: boolean): CursorConsumer {
-  const [clock, log] = [new FakeClock(), recordingLogger()];
-  const fence = writersFence(pages);
-  return new CursorConsumer({
-    pages,
-    column: "id",
-    table: "t",
-    target: "t",
-    after: undefined,
-    saver: new Saver({ kind: "int", acked: undefined, session: new Map(), stored: undefined, clock, log }),
-    horizon: new Horizon({ pages, fence, once: draining, clock, log, target: "t" }),
-    stamp: false,
-    pauses: new Pauses(clock, 100, undefined),
-    draining,
-    log,
-    details: {},
-    release: async () => {},
-  });
+async function opened(pages: Pages, draining: boolean): Promise<Consumer> {
+  const database = { preparePages: async () => pages, describe: async () => undefined };
+  return (await openFake(database, { cursor_column: "id", cursor_safety: "snapshot" }, draining)).consumer;
 }
 
 describe("rows that are nacked while the next page is being read", () => {
@@ -82,7 +64,7 @@ describe("rows that are nacked while the next page is being read", () => {
     "are handed out again, although that page was the last one (draining: %s)",
     async (draining) => {
       const pages = new Pages(4);
-      const consumer = opened(pages, draining);
+      const consumer = await opened(pages, draining);
       const first = await consumer.receive(2, never);
       const next = consumer.receive(2, never);
       expect(await isPending(next)).toBe(true);
@@ -101,7 +83,7 @@ describe("the memory of a page", () => {
   const open = async () => {
     const pages = new Pages(8);
     pages.go();
-    const consumer = opened(pages, true);
+    const consumer = await opened(pages, true);
     // Of a page of five rows four are handed out: the run of the last one may go on in the next.
     const pageOfFive = await consumer.receive(4, never);
     return { pages, consumer, pageOfFive };
@@ -127,7 +109,7 @@ describe("the memory of a page", () => {
   it("is kept while rows of it are still to be handed out", async () => {
     const pages = new Pages(8);
     pages.go();
-    const consumer = opened(pages, true);
+    const consumer = await opened(pages, true);
     const whole = await consumer.receive(4, never);
     await whole.commit(undefined);
     whole.unsafeRecycle?.();
@@ -158,7 +140,7 @@ describe("the ids of a batch", () => {
   it("lie in the memory of one that was released, and in no other's", async () => {
     const pages = new Pages(8);
     pages.go();
-    const consumer = opened(pages, true);
+    const consumer = await opened(pages, true);
     const first = await consumer.receive(2, never);
     const second = await consumer.receive(2, never);
     expect(idsOf(second).buffer).not.toBe(idsOf(first).buffer);

@@ -19,7 +19,7 @@ it("a store of positions is closed when the input cannot be opened after all", a
   const context = fakeContext({ service: () => driver as never, openStore: async () => store as never });
   const config = { url: "postgres://h/d", table: "t", cursor_column: "id", cursor_id: "c", shared: false };
   const opening = openInput({ ...config, checkpoint_store: "file:positions.json" } as SqlxConfig, context);
-  await expect(opening).rejects.toMatchObject({ code: "MQB_SQL_CHECKPOINT_VALUE" });
+  await expect(opening).rejects.toMatchObject({ code: "MQB_CHECKPOINT_INVALID" });
   expect(closed).toEqual(["store", "database"]);
 });
 

@@ -1,16 +1,15 @@
-import { emptyAtEnd, FakeClock, isPending, recordingLogger, texts } from "@mqb/testkit";
+import { ACK, NACK } from "@mqb/core/plugin";
+import { emptyAtEnd, isPending, texts } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import type { Claim, SqlQueue } from "../src/contract.ts";
-import { Pauses } from "../src/source/pause.ts";
-import { QueueConsumer } from "../src/source/queue-consumer.ts";
+import { openFake } from "./fake-database.ts";
 
 const NOTHING: Claim = { ids: [], payloads: [], token: "" };
 const ROW: Claim = { ids: ["1"], payloads: [Buffer.from("a")], token: "t" };
 const never = new AbortController().signal;
 
 /** Claims as scripted, then nothing; `free` rows are there whether they can be claimed or not. */
-function opened(claims: readonly Claim[], free: () => number, draining: boolean) {
-  const clock = new FakeClock();
+function opened(claims: readonly Claim[], free: () => number, draining: boolean, overrides: Partial<SqlQueue> = {}) {
   const left = [...claims];
   const queue: SqlQueue = {
     claim: async () => left.shift() ?? NOTHING,
@@ -19,26 +18,15 @@ function opened(claims: readonly Claim[], free: () => number, draining: boolean)
     release: async () => {},
     renew: async (claim) => claim,
     pending: async () => free(),
+    ...overrides,
   };
-  const consumer = new QueueConsumer({
-    queue,
-    remove: true,
-    session: new Map(),
-    pauses: new Pauses(clock, 100, undefined),
-    clock,
-    log: recordingLogger(),
-    draining,
-    target: "t",
-    details: {},
-    release: async () => {},
-  });
-  return { consumer, clock };
+  return openFake({ queue: async () => queue }, { delete_after_read: !queue.repeats }, draining);
 }
 
 describe("a drain of a queue", () => {
   it("goes on while rows are free that nobody can claim now", async () => {
     let free = 1;
-    const { consumer, clock } = opened([NOTHING, ROW], () => free, true);
+    const { consumer, clock } = await opened([NOTHING, ROW], () => free, true);
     const receiving = consumer.receive(10, never).catch(emptyAtEnd);
     expect(await isPending(receiving)).toBe(true);
     await clock.advance(100);
@@ -51,7 +39,7 @@ describe("a drain of a queue", () => {
   });
 
   it("is over when no row is free", async () => {
-    const { consumer } = opened([], () => 0, true);
+    const { consumer } = await opened([], () => 0, true);
     expect((await consumer.receive(10, never).catch(emptyAtEnd)).batch.length).toBe(0);
     await consumer.close();
   });
@@ -61,10 +49,44 @@ it("a queue that is not drained is not counted", async () => {
   const count = () => {
     throw new Error("counted");
   };
-  const { consumer, clock } = opened([NOTHING, ROW], count, false);
+  const { consumer, clock } = await opened([NOTHING, ROW], count, false);
   const receiving = consumer.receive(10, never).catch(emptyAtEnd);
   expect(await isPending(receiving)).toBe(true);
   await clock.advance(100);
   expect(texts((await receiving).batch)).toEqual(["a"]);
+  await consumer.close();
+});
+
+it("releases rows with the token of their latest lease", async () => {
+  const released: string[] = [];
+  const { consumer, clock } = await opened([ROW], () => 0, false, {
+    renew: async (claim) => ({ ...claim, token: `${claim.token}+` }),
+    release: async ({ token }) => void released.push(token),
+  });
+  const delivery = await consumer.receive(10, never);
+  await clock.advance(40_000);
+  await delivery.commit([NACK]);
+  expect(released).toEqual(["t++"]);
+  await consumer.close();
+});
+
+it("of the rows that a select_query repeats during their commit, keeps the nacked and the changed ones", async () => {
+  const claimOf = (...payloads: string[]): Claim => ({
+    ids: payloads.map((_, i) => `${i}`),
+    payloads: payloads.map((text) => Buffer.from(text)),
+    token: "",
+  });
+  let commitFirst: (() => Promise<void>) | undefined;
+  const { consumer } = await opened([], () => 0, false, {
+    repeats: true,
+    async claim() {
+      if (!commitFirst) return claimOf("a", "b", "c");
+      await commitFirst();
+      return claimOf("a", "b", "other");
+    },
+  });
+  const first = await consumer.receive(10, never);
+  commitFirst = () => first.commit([ACK, NACK, ACK]);
+  expect(texts((await consumer.receive(10, never)).batch)).toEqual(["b", "other"]);
   await consumer.close();
 });

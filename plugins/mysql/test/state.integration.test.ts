@@ -114,7 +114,7 @@ describe("positions in MariaDB", () => {
     await rows(
       `CREATE TABLE mqb_cursors_t (cursor_id VARCHAR(255) PRIMARY KEY, \`last_value\` TEXT); INSERT INTO mqb_cursors_t VALUES ('t:c', '${stored}')`,
     );
-    await expect(read(input({ cursor_id: "c" }))).rejects.toMatchObject({ code: "MQB_SQL_CHECKPOINT_OTHER" });
+    await expect(read(input({ cursor_id: "c" }))).rejects.toMatchObject({ code: "MQB_CHECKPOINT_WRONG_SOURCE" });
     expect(await rows("SELECT `last_value` FROM mqb_cursors_t")).toEqual([[stored]]);
   });
 

@@ -1,16 +1,9 @@
+import type { CheckpointStorage } from "@mqb/sdk";
 import type { SqlDatabase } from "../contract.ts";
 import { quoteIdentifier } from "../table-name.ts";
 
-/** Positions by name, wherever they are kept. */
-export interface Positions {
-  read(key: string): Promise<string | undefined>;
-  write(key: string, value: string): Promise<void>;
-  clear(key: string): Promise<void>;
-  close(): Promise<void>;
-}
-
 /** A table of positions in the layout of the original: `cursor_id`, `last_value`. Made at the first write. */
-export class CheckpointTable implements Positions {
+export class CheckpointTable implements CheckpointStorage {
   private readonly database: SqlDatabase;
   private readonly name: string;
   private readonly table: string;

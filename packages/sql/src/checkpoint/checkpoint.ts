@@ -1,44 +1,56 @@
-import type { Checkpoint, CheckpointContext } from "@mqb/core/plugin";
+import {
+  type Checkpoint,
+  type CheckpointContext,
+  checkpointKey,
+  parseTypedPosition,
+  stateStorage,
+  storedCheckpoint,
+  storeScheme,
+} from "@mqb/sdk";
 import type { SqlxConfig } from "../config.ts";
 import type { SqlDatabase } from "../contract.ts";
-import { settingsOf } from "../database.ts";
-import { driverFor } from "../driver.ts";
-import type { Positions } from "./checkpoint-table.ts";
-import { cursorPlace, openPositions } from "./open.ts";
-import { formatPosition, parsePosition, readStored, writeStored } from "./position.ts";
+import { parseTableName } from "../table-name.ts";
+import { CheckpointTable } from "./checkpoint-table.ts";
+import { cursorTable } from "./names.ts";
 
-/** The stored position of a cursor; undefined when the configuration keeps none. */
-export function checkpoint(config: SqlxConfig, context: CheckpointContext): Checkpoint | undefined {
-  const place = cursorPlace(config);
-  if (!place) return undefined;
-  let database: SqlDatabase | undefined;
-  let opened: Promise<Positions> | undefined;
-  const connect = async (): Promise<SqlDatabase> => {
-    const driver = driverFor(config.url, context.service);
-    const settings = { ...settingsOf(config, "input"), maxConnections: 1, minConnections: 0 };
-    const { baseDir, log } = context;
-    const path = "input.sqlx";
-    return (database = await driver.connect(settings, { path, baseDir, log, signal: new AbortController().signal }));
-  };
-  const positions = (): Promise<Positions> => (opened ??= openPositions(place, connect, context.openStore));
-  return {
-    source: place.source,
-    async read() {
-      const text = await (await positions()).read(place.key);
-      if (text === undefined) return undefined;
-      const { position, updatedAt } = readStored(text, place.key, place.source);
-      return { value: formatPosition(position), ...(updatedAt === undefined ? {} : { updatedAt }) };
+/**
+ * Returns where `checkpoint_store` keeps positions: in a state store, or in a table of the source's own database.
+ * @throws A `config` error for an invalid table name.
+ */
+export function checkpointLocation({
+  table,
+  checkpoint_store: store,
+}: SqlxConfig): { url: string } | { table: string } {
+  if (store == null) return { table: cursorTable(table) };
+  if (storeScheme(store) !== undefined) return { url: store };
+  return { table: parseTableName(store.replace(/^\//, ""), "checkpoint_store").table };
+}
+
+/** Returns the stored position of a cursor, or undefined without `cursor_id`. The caller closes the database. */
+export function cursorCheckpoint(
+  config: SqlxConfig,
+  context: CheckpointContext,
+  connect: () => Promise<SqlDatabase>,
+): Checkpoint | undefined {
+  const { table, cursor_column: column, cursor_id: id } = config;
+  if (column == null || id == null) return undefined;
+  const location = checkpointLocation(config);
+  const key = checkpointKey(table, id);
+  return storedCheckpoint(
+    {
+      key,
+      source: `sqlx:${table}:${column}`,
+      parse(text) {
+        const { type, value } = parseTypedPosition(text, key);
+        return `${type === "str" ? "str" : "int"}:${value}`;
+      },
+      async open() {
+        if ("url" in location)
+          return stateStorage(await context.openStore(location.url, { purpose: "checkpoint", namespace: table }));
+        const database = await connect();
+        return database.own?.positions(location.table) ?? new CheckpointTable(database, location.table);
+      },
     },
-    async write(value) {
-      const text = writeStored(parsePosition(value, place.key), place.source, context.clock.now());
-      await (await positions()).write(place.key, text);
-    },
-    async clear() {
-      await (await positions()).clear(place.key);
-    },
-    async close() {
-      await (await opened)?.close();
-      await database?.close();
-    },
-  };
+    () => context.clock.now(),
+  );
 }

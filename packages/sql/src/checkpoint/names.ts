@@ -17,11 +17,6 @@ function withHash(name: string, source: string): string {
   return `${name.slice(0, LONGEST - hash.length - 1)}_${hash}`;
 }
 
-/** The key of a position: the source's name and the cursor's. */
-export function cursorKey(source: string, cursorId: string): string {
-  return `${sanitised(source)}:${cursorId}`;
-}
-
 function sanitised(source: string): string {
   return source.replace(/[^A-Za-z0-9_]/g, "_");
 }

@@ -1,4 +1,5 @@
-import { type Positions, sqlErrors } from "@mqb/sql";
+import type { CheckpointStorage } from "@mqb/sdk";
+import { sqlErrors } from "@mqb/sql";
 import { describe } from "../catalog.ts";
 import type { MysqlPool } from "../client/pool.ts";
 import { quoteName, textLiteral } from "../literal.ts";
@@ -19,7 +20,7 @@ export function upsertPosition(table: string, key: string, value: string): strin
 }
 
 /** A table of positions in the layout of the original. Made at the first write. */
-export class PositionTable implements Positions {
+export class PositionTable implements CheckpointStorage {
   private readonly pool: MysqlPool;
   private readonly name: string;
   private readonly table: string;

@@ -54,7 +54,12 @@ export const source = pushSource<WebSocketSettings, Shared<Listener>, Received>(
 
 export async function openSource(config: WebSocketSettings, context: OpenContext): Promise<Consumer> {
   const client = { connect: () => shareListener(config, context), close: (held: Shared<Listener>) => held.release() };
-  const connect = () => acquireClient<WebSocketSettings, Shared<Listener>>({ name: "websocket", target: listenTarget, client }, config, context);
+  const connect = () =>
+    acquireClient<WebSocketSettings, Shared<Listener>>(
+      { name: "websocket", target: listenTarget, client },
+      config,
+      context,
+    );
   const consumer = await source.open(config, context, connect);
   return config.execution_mode === "direct_only" ? warnWithoutReplies(consumer, context) : consumer;
 }

@@ -1,0 +1,48 @@
+import type { ConnectorContext } from "@mqb/sdk";
+import type { SqlxConfig } from "../config.ts";
+import type { PreparedPages, SqlDatabase, TableInfo } from "../contract.ts";
+import { driverFor } from "../driver.ts";
+import { lateRows } from "../late-rows.ts";
+import { quoteIdentifier, type TableName } from "../table-name.ts";
+import { isUnique } from "../unique.ts";
+
+const SESSION_KEY = "sqlx cursor warnings";
+/** Any UUID except versions 6 and 7, which begin with a timestamp. */
+const UNORDERED_UUID = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-58-9a-f][0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{12}$/i;
+
+/** Logs each way in which this cursor skips or repeats rows, once per route. */
+export async function warnAboutCursor(
+  context: ConnectorContext<SqlxConfig, SqlDatabase>,
+  table: TableName,
+  pages: PreparedPages,
+): Promise<void> {
+  const { config, client, session, log, target, draining, route } = context;
+  if (session.has(SESSION_KEY)) return;
+  const column = config.cursor_column!;
+  const driver = driverFor(config.url, context.service);
+  const warn = (problem: string): void => log.warn(`cursor_column ${column} of ${target} ${problem}`, { route });
+  const info = await client.describe(table);
+  if (info && (await hasNulls(client, info, column, driver.dialect)))
+    warn("contains NULL, and those rows are skipped; use a NOT NULL column");
+  // The other problems affect only rows that are inserted after the first pass.
+  if (!draining || config.cursor_id != null) {
+    if (info && !isUnique(info, column))
+      warn("has no unique index: a new row with a value that was already read is skipped");
+    if (pages.kind === "str" && UNORDERED_UUID.test((await pages.last(context.signal)) ?? ""))
+      warn("contains random UUIDs: most new rows sort before the position and are skipped; use an increasing column");
+    const late = lateRows(config, driver);
+    if (late) warn(`is not safe with concurrent writers: ${late.message}; ${late.hint}`);
+    if (config.cursor_id == null) warn("has no cursor_id: the position is not stored, and a restart repeats all rows");
+  }
+  session.set(SESSION_KEY, true);
+}
+
+async function hasNulls(database: SqlDatabase, info: TableInfo, column: string, dialect: string): Promise<boolean> {
+  const { name } =
+    info.columns.find(({ name }) => name === column) ??
+    info.columns.find(({ name }) => name.toLowerCase() === column.toLowerCase()) ??
+    {};
+  if (name === undefined) return false;
+  const quoted = dialect === "mysql" ? `\`${name.replaceAll("`", "``")}\`` : quoteIdentifier(name);
+  return (await database.execute(`SELECT 1 FROM ${info.sql} WHERE ${quoted} IS NULL LIMIT 1`, [])).length > 0;
+}

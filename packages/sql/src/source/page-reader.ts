@@ -1,0 +1,152 @@
+import { type Slab, type SlabFields, slabBatch } from "@mqb/core/unstable";
+import type { Page } from "@mqb/sdk";
+import type { PreparedPages } from "../contract.ts";
+import { errors } from "../errors.ts";
+import { CursorValues } from "./cursor-values.ts";
+import type { Horizon } from "./horizon.ts";
+
+export interface PageReaderOptions {
+  readonly pages: PreparedPages;
+  readonly column: string;
+  readonly table: string;
+  readonly target: string;
+  /** Limits reads to values that no open transaction can precede. */
+  readonly horizon: Horizon | undefined;
+  /** Adds `mqb.src.*` metadata. */
+  readonly addPositions: boolean;
+}
+
+/** The result of one query, which is delivered in one or more batches. */
+interface Rows {
+  readonly slab: Slab;
+  /** The first row that has not been delivered. */
+  next: number;
+  /** The end of the deliverable rows. A full result omits its last value, whose rows may continue in the next one. */
+  readonly end: number;
+  readonly isFull: boolean;
+  /** Batches that still reference `slab`. */
+  references: number;
+}
+
+/** The target size of a query result, which bounds the prefetch. */
+const QUERY_BYTES = 2 * 1024 * 1024;
+const MAX_QUERY_ROWS = 20_000;
+const MAX_POOLED_ID_BUFFERS = 4;
+const EMPTY: Slab = { bytes: Buffer.alloc(0), starts: new Uint32Array(0), ends: new Uint32Array(0) };
+
+/** Reads a table in the order of a column and prefetches one query. Rows with equal values stay in one batch. */
+export class PageReader {
+  private readonly options: PageReaderOptions;
+  private readonly values: CursorValues;
+  private readonly idBuffers: Uint8Array[] = [];
+  private rows: Rows | undefined;
+  /** The value of the last delivered row. */
+  private after: string | undefined;
+  private prefetched: Promise<Rows> | undefined;
+  private averageRowBytes = 0;
+  private rewinds = 0;
+
+  constructor(options: PageReaderOptions) {
+    this.options = options;
+    this.values = new CursorValues(options.column);
+  }
+
+  /** Returns the next batch after a cursor value. The page's position is `int:VALUE` or `str:VALUE`. */
+  async read(after: string | undefined, max: number, signal: AbortSignal): Promise<Page | undefined> {
+    if (after !== this.after) this.rewind(after);
+    if (!this.rows || this.rows.next === this.rows.end) {
+      const { prefetched } = this;
+      this.prefetched = undefined;
+      const rows = (this.rows = await (prefetched ?? this.query(after, max, signal)));
+      if (rows.isFull) this.prefetch(this.valueAt(rows.slab, rows.end - 1), max, signal);
+    }
+    const { rows } = this;
+    const { slab, next: start } = rows;
+    const end = start + max >= rows.end ? rows.end : this.startOfRun(slab, start, start + max, max);
+    if (end === start) return undefined;
+    rows.next = end;
+    this.after = this.valueAt(slab, end - 1);
+    return this.page(rows, { ...slab, starts: slab.starts.subarray(start, end), ends: slab.ends.subarray(start, end) });
+  }
+
+  async close(): Promise<void> {
+    await this.prefetched?.catch(() => {});
+  }
+
+  private rewind(after: string | undefined): void {
+    this.rewinds += 1;
+    this.after = after;
+    this.rows = this.prefetched = undefined;
+    this.options.horizon?.reopen();
+  }
+
+  /** Returns the first row after `from` that has the value of `row`. */
+  private startOfRun(slab: Slab, from: number, row: number, max: number): number {
+    const value = this.valueAt(slab, row);
+    let start = row;
+    while (start > from && this.valueAt(slab, start - 1) === value) start--;
+    if (start === from) throw errors.CURSOR_RUN({ column: this.options.column, target: this.options.target, max });
+    return start;
+  }
+
+  private prefetch(after: string, max: number, signal: AbortSignal): void {
+    this.prefetched = this.query(after, max, signal);
+    // The next read reports the error.
+    this.prefetched.catch(() => {});
+  }
+
+  private async query(after: string | undefined, max: number, signal: AbortSignal): Promise<Rows> {
+    const { rewinds } = this;
+    const { pages, horizon } = this.options;
+    const fitting = this.averageRowBytes > 0 ? Math.floor(QUERY_BYTES / this.averageRowBytes) : 0;
+    // One row more than a batch shows whether the batch's last value continues.
+    const limit = Math.max(max + 1, Math.min(fitting, MAX_QUERY_ROWS));
+    const upTo = await horizon?.next(signal);
+    if (horizon && upTo === undefined) return { slab: EMPTY, next: 0, end: 0, isFull: false, references: 0 };
+    const slab = await pages.read(after, limit, signal, upTo);
+    const count = slab.starts.length;
+    if (count > 0) this.averageRowBytes = Math.max(1, (slab.ends[count - 1]! - slab.starts[0]!) / count);
+    const isFull = count >= limit;
+    // After a rewind there are unread rows before the horizon again.
+    if (!isFull && this.rewinds === rewinds) horizon?.spend();
+    return { slab, next: 0, end: isFull ? this.startOfRun(slab, 0, count - 1, max) : count, isFull, references: 0 };
+  }
+
+  private page(rows: Rows, part: Slab): Page {
+    const { pages, addPositions } = this.options;
+    const idBytes = 16 * part.starts.length;
+    const pooled = this.idBuffers.pop();
+    const idMemory = pooled && pooled.length >= idBytes ? pooled : new Uint8Array(idBytes);
+    rows.references += 1;
+    return {
+      batch: slabBatch({ ...part, idMemory }, addPositions ? this.positions(part) : undefined),
+      position: `${pages.kind}:${this.after}`,
+      unsafeRecycle: () => {
+        if (this.idBuffers.length < MAX_POOLED_ID_BUFFERS) this.idBuffers.push(idMemory);
+        rows.references -= 1;
+        if (rows.references === 0 && rows.next === rows.end) pages.giveBack?.(rows.slab);
+      },
+    };
+  }
+
+  private positions(slab: Slab): SlabFields {
+    const { column, target, table } = this.options;
+    const values = Array.from(slab.starts, (_, row) => this.valueAt(slab, row));
+    if (values.some((value, i) => !/^\d+$/.test(value) || value === values[i - 1]))
+      throw errors.CURSOR_POSITION({ column, target });
+    return {
+      metadata: (index) =>
+        new Map([
+          ["mqb.src.sqlx_table", table],
+          ["mqb.src.sqlx_cursor", values[index]!],
+        ]),
+    };
+  }
+
+  private valueAt(slab: Slab, row: number): string {
+    const { pages, column, target } = this.options;
+    const value = this.values.of(slab, row);
+    if (value !== undefined && (pages.kind === "str" || /^-?\d+$/.test(value))) return value;
+    throw errors.ROW({ target, reason: `its ${column} is not a valid cursor value` });
+  }
+}

@@ -1,0 +1,137 @@
+import { type ConnectorContext, Message, type Poller, pollSource } from "@mqb/sdk";
+import type { SqlxConfig } from "../config.ts";
+import type { Claim, SqlDatabase, SqlQueue } from "../contract.ts";
+import { driverFor } from "../driver.ts";
+import { parseTableName } from "../table-name.ts";
+
+const LEASE_MS = 60_000;
+const RENEW_EVERY_MS = 20_000;
+const SESSION_KEY = "sqlx unreleased";
+
+/** A claimed row. */
+interface Row {
+  readonly id: string;
+  readonly payload: Uint8Array;
+  /** Identifies the current lease; it changes with each renewal. */
+  token: string;
+  nacked?: boolean;
+}
+
+/** Reads a table as a queue. Rows are leased for 60 s, and the lease is renewed until they are settled. */
+export const queueSource = pollSource<SqlxConfig, SqlDatabase, Row>({
+  capabilities: () => ({ redelivery: "durable", orderedCommit: false, bounded: true }),
+  toMessage: (row) => new Message(row.payload),
+  open: openQueue,
+});
+
+async function openQueue(context: ConnectorContext<SqlxConfig, SqlDatabase>): Promise<Poller<Row>> {
+  const { config, client, session } = context;
+  const queue = await client.queue(parseTableName(config.table, "table"), config.select_query ?? undefined);
+  const deletes = config.delete_after_read ?? false;
+  const repeats = queue.repeats && new RepeatFilter(deletes);
+  const details = { driver: driverFor(config.url, context.service).dialect, mode: "queue" };
+
+  // Claims that a broken connection could not release. The next one does, so that they need not wait for expiry.
+  const unreleased = (session.get(SESSION_KEY) as Set<Claim> | undefined) ?? new Set<Claim>();
+  session.set(SESSION_KEY, unreleased);
+  await releasePending(queue, unreleased);
+
+  return {
+    intervalMs: config.polling_interval_ms ?? undefined,
+    maxIntervalMs: config.max_polling_interval_ms ?? undefined,
+    details: () => details,
+    async poll(max, signal) {
+      const claimRows = async (): Promise<Row[]> => {
+        const { ids, payloads, token } = await queue.claim(max, LEASE_MS, signal);
+        return ids.map((id, i) => ({ id, payload: payloads[i]!, token }));
+      };
+      try {
+        return await (repeats ? repeats.filter(claimRows) : claimRows());
+      } catch (error) {
+        for (const claim of queue.takeUnsure()) unreleased.add(claim);
+        throw error;
+      }
+    },
+    // An empty claim is not enough: it skips locked rows, and MariaDB locks every row of a small table to delete one.
+    isDrained: async () => !repeats?.sawRepeats && (await queue.pending()) === 0,
+    async ack(rows) {
+      if (deletes) for (const { claim } of byLease(rows)) await queue.remove(claim, claim.ids);
+      repeats?.settled(rows);
+    },
+    async nack(rows) {
+      for (const row of rows) row.nacked = true;
+      for (const { claim } of byLease(rows)) await queue.release(claim, claim.ids);
+      repeats?.settled(rows);
+    },
+    lease: {
+      renewEveryMs: RENEW_EVERY_MS,
+      async renew(unsettled) {
+        for (const { claim, rows } of byLease(unsettled)) {
+          const { token } = await queue.renew(claim, claim.ids, LEASE_MS);
+          for (const row of rows) if (row.token === claim.token) row.token = token;
+        }
+      },
+    },
+    async close(unsettled) {
+      for (const { claim } of byLease(unsettled)) unreleased.add(claim);
+      await releasePending(queue, unreleased);
+    },
+  };
+}
+
+async function releasePending(queue: SqlQueue, claims: Set<Claim>): Promise<void> {
+  for (const claim of claims) {
+    await queue.release(claim, claim.ids);
+    claims.delete(claim);
+  }
+}
+
+function byLease(rows: readonly Row[]): { readonly claim: Claim; readonly rows: readonly Row[] }[] {
+  return Array.from(
+    groupBy(rows, (row) => row.token),
+    ([token, rows]) => ({ rows, claim: { token, ids: rows.map(({ id }) => id), payloads: [] } }),
+  );
+}
+
+function groupBy(rows: Iterable<Row>, keyOf: (row: Row) => string): Map<string, Row[]> {
+  const groups = new Map<string, Row[]>();
+  for (const row of rows) {
+    const group = groups.get(keyOf(row));
+    if (group) group.push(row);
+    else groups.set(keyOf(row), [row]);
+  }
+  return groups;
+}
+
+/** Removes rows that are still in flight from the result of a `select_query`, which may return them again. */
+class RepeatFilter {
+  /** The latest claim contained rows in flight, so more rows may follow once they are settled. */
+  sawRepeats = false;
+  private readonly inFlight = new Set<Row>();
+  private readonly deletes: boolean;
+
+  /** @param deletes An ack deletes the row with that id. Otherwise an id with a new payload is a new message. */
+  constructor(deletes: boolean) {
+    this.deletes = deletes;
+  }
+
+  async filter(claim: () => Promise<Row[]>): Promise<Row[]> {
+    // Taken before the query, because its result may include rows that are deleted while it runs.
+    const before = groupBy(this.inFlight, (row) => row.id);
+    const claimed = await claim();
+    const fresh = claimed.filter(({ id, payload, token }) => {
+      const earlier = before
+        .get(id)
+        ?.find((row) => !row.nacked && (this.deletes || Buffer.compare(row.payload, payload) === 0));
+      if (earlier) earlier.token = token;
+      return !earlier;
+    });
+    this.sawRepeats = fresh.length < claimed.length;
+    for (const row of fresh) this.inFlight.add(row);
+    return fresh;
+  }
+
+  settled(rows: readonly Row[]): void {
+    for (const row of rows) this.inFlight.delete(row);
+  }
+}
