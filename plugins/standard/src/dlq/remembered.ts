@@ -4,6 +4,8 @@ import { asBuffer, type MessageBatch } from "@mqb/core/plugin";
 /** How many dead letters are remembered. */
 const LIMIT = 10_000;
 const SOURCE_POSITION = "mqb.src.";
+/** Source metadata that many messages share: request credentials and the subject. */
+const NOT_A_POSITION = /^mqb\.src\.(?:http_|nats_subject$)/;
 const DEAD_LETTERED_AT = "mq_bridge.dlq.timestamp_ms";
 
 /**
@@ -31,7 +33,7 @@ export class Remembered {
  */
 export function redeliveryKey(batch: MessageBatch, index: number): string {
   const metadata = batch.metadata(index);
-  const position = [...metadata].filter(([name]) => name.startsWith(SOURCE_POSITION));
+  const position = [...metadata].filter(([name]) => name.startsWith(SOURCE_POSITION) && !NOT_A_POSITION.test(name));
   const identity = position.length > 0 ? JSON.stringify(position.sort()) : batch.id(index);
   const payload = createHash("sha1")
     .update(asBuffer(batch.payload(index)))

@@ -1,4 +1,4 @@
-import { batchOf, DEAD_LETTERED, failed, type Message } from "@mqb/core/plugin";
+import { batchOf, DEAD_LETTERED, failed, Message } from "@mqb/core/plugin";
 import { messageBatch, messages } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { busy, rejected } from "../failures.ts";
@@ -44,6 +44,13 @@ it("knows a message without an id of its own by its position in the source", asy
   await publisher.send(read("0"), NEVER);
   expect(letters.messages).toHaveLength(1);
   await publisher.send(read("17"), NEVER);
+  expect(letters.messages).toHaveLength(2);
+});
+
+it.each(["mqb.src.http_authorization", "mqb.src.nats_subject"])("does not take %s for a position", async (name) => {
+  const { sink, letters, publisher } = await setUp();
+  sink.failAt([0], rejected);
+  for (let i = 0; i < 2; i++) await publisher.send(batchOf([new Message("same", new Map([[name, "x"]]))]), NEVER);
   expect(letters.messages).toHaveLength(2);
 });
 
