@@ -10,6 +10,7 @@ describe("what is hidden in a URI", () => {
     ["amqp://u:p@ss/w?rd#1@h/v", "amqp://u:***@h/v"],
     ["kafka://u:p@ss/w?rd#1@h:9092/t|retry", "kafka://u:***@h:9092/t|retry"],
     ["redis://:pass/word@h/0", "redis://:***@h/0"],
+    ["redis+unix:///run/r.sock?db=1&pass=hunter2", "redis+unix:///run/r.sock?db=1&pass=***"],
     ["nats://s3cr3t-token@h:4222/orders", "nats://***@h:4222/orders"],
     ["https://ghp_abcdef@git.example/x?mail=a@b", "https://***@git.example/x?mail=a@b"],
     ["http://h/p?token=abcd&x=1", "http://h/p?token=***&x=1"],

@@ -58,7 +58,8 @@ function redactPairs(text: string): string {
 
 /** A dotted name reaches into an object: `encryption.key`, `custom_headers.x-api-key`. */
 function isSecretParam(name: string): boolean {
-  return name.split(".").some(isSecretName) || /\.key$/.test(name);
+  // Redis socket URLs carry the password as `pass`.
+  return name === "pass" || name.split(".").some(isSecretName) || /\.key$/.test(name);
 }
 
 function redactNested(inner: string, value: string): string {
