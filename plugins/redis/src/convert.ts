@@ -22,6 +22,7 @@ export interface Entry {
 type Value = string | Buffer;
 type Pair = readonly [name: Value, value: Value];
 
+const MAX_STRING_BYTES = 4096;
 const PAYLOAD = "payload";
 /** The id field that mq-bridge reads and writes. */
 const ID = "mqb_message_id";
@@ -96,7 +97,9 @@ function deriveId({ id, fields }: Entry, origin: string): MessageId {
  * @throws `REJECTED` if the `mqb.redis.extra_fields` metadata is malformed.
  */
 export function toFields(batch: MessageBatch, index: number, target: string): Value[] {
-  const payload = asBuffer(batch.payload(index));
+  const bytes = asBuffer(batch.payload(index));
+  // ioredis encodes a command much faster if all of its arguments are strings.
+  const payload = bytes.length <= MAX_STRING_BYTES ? textOrBytes(bytes) : bytes;
   const metadata = batch.metadata(index);
   const id = batch.id(index).replaceAll("-", "");
   if (metadata.size === 0) return [PAYLOAD, payload, ID, id, DOCUMENTED_ID, id];
@@ -107,7 +110,7 @@ export function toFields(batch: MessageBatch, index: number, target: string): Va
     throw errors.REJECTED({ target, reason: `metadata ${EXTRA_FIELDS} must be a JSON array of [name, value] pairs` });
   }
   // A payload that was transformed into anything other than a list of fields is written as an ordinary payload.
-  const parsed = metadata.has(FIELDS_AS_PAYLOAD) && isUtf8(payload) ? parsePairs(payload.toString()) : undefined;
+  const parsed = metadata.has(FIELDS_AS_PAYLOAD) && isUtf8(bytes) ? parsePairs(bytes.toString()) : undefined;
   const own = parsed?.some(([name]) => name === PAYLOAD) ? undefined : parsed;
   const fields: Value[] = [...extra.flat(), ...(own?.flat() ?? [PAYLOAD, payload]), ID, id];
   const written = new Set(own?.map(([name]) => name));

@@ -68,6 +68,7 @@ describe("entries of other clients", () => {
 
   it.each([
     [["a", "1", "image", BINARY]],
+    [["payload", "\uFEFFbyte order mark"]],
     [["k", "1", "k", "2", BINARY, "v"]],
     [["payload", "first", "payload", "second", "k", "1", "k", BINARY]],
     [["payload", BINARY, "mqb_message_id", "not hex", "mqb.redis.extra_fields", "{"]],
