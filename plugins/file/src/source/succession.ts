@@ -181,7 +181,12 @@ async function splice(target: Omit<Replacement, "parts" | "readers">, at: number
   if ((await statIfThere(target.path))?.ino !== target.ino) return false;
   const fd = await open(target.path, "r");
   const parts = [{ fd, from: 0, to: at }, late, { fd, from: at }];
-  const files = await Succession.begin({ ...target, parts, readers: 0 }).finally(() => close(fd));
+  let files: Succession | undefined;
+  try {
+    files = await Succession.begin({ ...target, parts, readers: 0 });
+  } finally {
+    await close(fd);
+  }
   if (!files) return false;
   await delay(QUIET_MS);
   const size = await files.look();
