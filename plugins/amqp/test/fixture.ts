@@ -41,7 +41,8 @@ export function fixture(url: string, queueArguments = {}): ConnectorFixture<Targ
       const queue = uniqueName();
       await create(queue);
       const configs = (url: string) => ({
-        input: { url, queue, no_declare_queue: true },
+        // The default window of 100 large messages would exceed the memory bound of the backpressure scenarios.
+        input: { url, queue, no_declare_queue: true, prefetch_count: 50 },
         output: { url, queue, exchange: queue, no_declare_queue: true },
       });
       return {

@@ -175,10 +175,17 @@ export class ConnectorLab implements AsyncDisposable {
       );
     }
     const reader = this.reader();
-    const taken = await reader.take(count);
-    await reader.commit(taken);
+    const messages: Message[] = [];
+    const numbers = new Set<number>();
+    // Commits each delivery, because a prefetch window may be smaller than `count`.
+    while (numbers.size < count) {
+      const taken = await reader.take(1);
+      await reader.commit(taken);
+      messages.push(...taken.messages);
+      for (const n of taken.numbers) numbers.add(n);
+    }
     await reader.close();
-    return taken.messages;
+    return messages;
   }
 
   /** The numbers of everything that the sink has put into the place, duplicates included, in ascending order. */
