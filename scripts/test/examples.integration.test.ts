@@ -1,3 +1,4 @@
+import { randomUUID } from "node:crypto";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
@@ -9,21 +10,31 @@ const examples = readdirSync(join(root, "examples")).filter((name) =>
   existsSync(join(root, "examples", name, "run.sh")),
 );
 
-/** Examples that need a server, and how they are told of the one that tests have. */
-const NEEDS: Readonly<Record<string, readonly [server: string, ours: string, theirs: string]>> = {
-  "mysql-changes": ["mariadb", "MQB_TEST_MARIADB_URL", "MYSQL_URL"],
-  "nats-orders": ["nats", "MQB_TEST_NATS_URL", "NATS_URL"],
+type Need = readonly [server: string, testVariable: string, exampleVariable: string];
+
+/** The servers that examples need, and the variables that hold their URLs. */
+const NEEDS: Readonly<Record<string, readonly Need[]>> = {
+  "mysql-changes": [["mariadb", "MQB_TEST_MARIADB_URL", "MYSQL_URL"]],
+  "nats-orders": [["nats", "MQB_TEST_NATS_URL", "NATS_URL"]],
+  "orders-through-brokers": [
+    ["rabbitmq", "MQB_TEST_RABBITMQ_URL", "AMQP_URL"],
+    ["mosquitto", "MQB_TEST_MQTT_URL", "MQTT_URL"],
+    ["redis", "MQB_TEST_REDIS_URL", "REDIS_URL"],
+  ],
 };
 
-/** What an example needs beside the clone; undefined = there is no such server here. */
+/** Returns the environment of an example, or `undefined` if one of its servers is not running. */
 function needed(name: string): NodeJS.ProcessEnv | undefined {
-  const [server, ours, theirs] = NEEDS[name] ?? [];
-  if (server === undefined) return {};
-  const url = process.env[ours!];
-  if (url !== undefined) return { [theirs!]: url };
-  const required = (process.env["MQB_TEST_REQUIRE"] ?? "").split(/[\s,]+/).includes(server);
-  if (required) throw new Error(`${name} needs ${server}: scripts/services up ${server}`);
-  return undefined;
+  const env: NodeJS.ProcessEnv = { ORDERS_NAME: `orders-${randomUUID()}` };
+  const required = (process.env["MQB_TEST_REQUIRE"] ?? "").split(/[\s,]+/);
+  for (const [server, testVariable, exampleVariable] of NEEDS[name] ?? []) {
+    const url = process.env[testVariable];
+    if (!url && required.includes(server)) throw new Error(`${name} needs ${server}: scripts/services up ${server}`);
+    if (!url) return undefined;
+    const login = `//${process.env["MQB_TEST_MQTT_USERNAME"]}:${process.env["MQB_TEST_MQTT_PASSWORD"]}@`;
+    env[exampleVariable] = server === "mosquitto" ? url.replace("//", login) : url;
+  }
+  return env;
 }
 
 describe("the examples", () => {
@@ -35,7 +46,7 @@ describe("the examples", () => {
 
   it.for(examples)("%s gives what it promises", async (name, context) => {
     const more = needed(name);
-    if (!more) return context.skip(`needs ${NEEDS[name]![0]}`);
+    if (!more) return context.skip(`needs ${NEEDS[name]!.map(([server]) => server).join(", ")}`);
     const folder = join(root, "examples", name);
     const { code, output } = await ran("sh", ["run.sh"], folder, { ...env, ...more });
     if (code !== 0) throw new Error(`run.sh ended with ${code}:\n${output}`);
