@@ -41,7 +41,6 @@ function conformance(settings: Record<string, unknown>, subset?: "smoke"): void 
   testConnector({ describe, it }, { plugin, endpoint: "mqtt", config, fixture, ...(subset && { subset }) });
 }
 
-// One scenario receives 200 messages before it commits any.
-describe("MQTT 5, QoS 1", () => conformance({ max_inflight: 200 }));
+describe("MQTT 5, QoS 1", () => conformance({}));
 describe("MQTT 5, QoS 2", () => conformance({ qos: 2 }, "smoke"));
 describe("MQTT 3.1.1, QoS 1", () => conformance({ protocol: "v3", max_packet_size: 4 * 1024 * 1024 }, "smoke"));

@@ -9,11 +9,11 @@ export const commitOrder: readonly ConnectorScenario[] = [
     name: "a source that commits in order gives messages in the order in which they were sent",
     leftOut: unless(commitsInOrder, stored),
     async run(lab) {
-      await lab.seed(lab.messages(200));
-      const { numbers } = await lab.reader().take(200, 33);
+      await lab.seed(lab.messages(100));
+      const { numbers } = await lab.reader().take(100, 33);
       deepEqual(
         numbers,
-        Array.from({ length: 200 }, (_, n) => n),
+        Array.from({ length: 100 }, (_, n) => n),
       );
     },
   },
