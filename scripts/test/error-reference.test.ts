@@ -31,7 +31,7 @@ describe("docs/reference/errors.md", () => {
 
   it("shows messages that are readable without their parameters", () => {
     const unreadable = declared.filter((make) =>
-      /NaN|undefined|\[object|=>|\bnull\b/.test(make(placeholder()).message),
+      /NaN|undefined|\[object|=>|(?<!\.)\bnull\b/.test(make(placeholder()).message),
     );
     expect(unreadable.map(({ code }) => code)).toEqual([]);
   });

@@ -33,6 +33,7 @@ describe("a secret of a configuration", () => {
   it("is in nothing that is printed about any of the examples, whole or broken", async () => {
     const registry = await registryWithStubs();
     let secrets = 0;
+    let turn = 0;
     for (const document of readExamples().flatMap(documentsOf)) {
       const { routes, count } = withSecrets(document, registry, (number) => `${MARKER}${number}`);
       const text = JSON.stringify({ routes }, null, 1);
@@ -50,13 +51,15 @@ describe("a secret of a configuration", () => {
       ];
       for (const one of broken)
         for (const format of ["yaml", "json"] as const) {
+          // A third of the combinations, rotating from one document to the next; all of them in the nightly tier.
+          if (!process.env["MQB_TEST_NIGHTLY"] && turn++ % 3 !== 0) continue;
           const lines = printed([{ name: "c", text: one, format }], registry);
           expect(lines.filter((line) => line.includes(MARKER))).toEqual([]);
         }
     }
     // The examples hold secrets, or this would show nothing.
     expect(secrets).toBeGreaterThan(30);
-  }, 120_000);
+  });
 
   it.each([
     `password: ${MARKER}`,

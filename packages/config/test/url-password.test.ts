@@ -15,11 +15,11 @@ const message = (uri: string): string => {
 
 describe("a password with characters that end it in a URL", () => {
   it.each([RAW, "a/b", "a?b", "a#b", "a/b?c=d&e", "p@ss/w?rd#1"])("is refused in a configuration: %s", (password) => {
-    const url = JSON.stringify(`amqp://svc:${password}@localhost/%2Fteam`);
-    const lines = routeLines(`input: {memory: {topic: a}}, output: {amqp: {url: ${url}}}`);
+    const url = JSON.stringify(`mongodb://svc:${password}@localhost/%2Fteam`);
+    const lines = routeLines(`input: {memory: {topic: a}}, output: {mongodb: {url: ${url}, database: d}}`);
     expect(lines).toContainEqual(
       expect.stringMatching(
-        /^error MQB_LINT_URL_PASSWORD .*the password in "url" of "amqp".*percent-encode.*"password"/,
+        /^error MQB_LINT_URL_PASSWORD .*the password in "url" of "mongodb".*percent-encode.*"password"/,
       ),
     );
     expect(lines.join()).not.toContain(password);
@@ -48,7 +48,15 @@ describe("a password with characters that end it in a URL", () => {
   });
 
   it("is seen in what a variable gives, which nobody has encoded", () => {
-    const lines = routeLines('input: {memory: {topic: a}}, output: {amqp: {url: "amqp://u:${PW}@h"}}', { PW: "a/b" });
+    const lines = routeLines(
+      'input: {memory: {topic: a}}, output: {mongodb: {url: "mongodb://u:${PW}@h", database: d}}',
+      { PW: "a/b" },
+    );
     expect(lines).toContainEqual(expect.stringContaining("MQB_LINT_URL_PASSWORD"));
+  });
+
+  it("is explained by a connector that rejects the URL before the lint runs", () => {
+    const lines = routeLines('input: {memory: {topic: a}}, output: {amqp: {url: "amqp://u:a/b@h"}}');
+    expect(lines).toEqual([expect.stringMatching(/^error .*percent-encode/)]);
   });
 });

@@ -84,7 +84,10 @@ export function check(config: Config, { side }: CheckContext): Diagnostic[] {
     diagnostics.push({ level, path: path.split("."), code: errors.INVALID_CONFIG.code, message });
   };
   const url = parseUrl(config.url);
-  if (!url) report("error", "url", "expected one broker, such as amqp://host:5672/vhost or amqps://host");
+  if (!url) {
+    const remedy = config.url.includes("@") ? "; percent-encode any /, ? or # in the password" : "";
+    report("error", "url", `expected one broker, such as amqp://host:5672/vhost or amqps://host${remedy}`);
+  }
   for (const [name, value] of url?.searchParams ?? []) {
     if (!URL_PARAMETERS.includes(name)) report("warning", "url", `the URL parameter "${name}" is unknown and ignored`);
     else if (!(name === "auth_mechanism" ? /^(plain|external)$/i : /^\d{1,9}$/).test(value))
