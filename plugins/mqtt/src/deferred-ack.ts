@@ -6,7 +6,7 @@ interface Internals {
 }
 
 /** Receives a message. The client reads no further packets until `next` is called. */
-export type PublishHandler = (packet: IPublishPacket, next: () => void) => void;
+type PublishHandler = (packet: IPublishPacket, next: () => void) => void;
 
 const NO_MATCHING_SUBSCRIBERS = 0x10;
 
