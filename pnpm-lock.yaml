@@ -854,9 +854,6 @@ importers:
         specifier: 'catalog:'
         version: 4.6.7
     devDependencies:
-      '@mqb/config':
-        specifier: workspace:*
-        version: link:../../packages/config
       '@mqb/core':
         specifier: workspace:*
         version: link:../../packages/core
