@@ -83,7 +83,8 @@ export function check(config: Config, { side }: CheckContext): Diagnostic[] {
   const report = (level: Diagnostic["level"], path: string, message: string): void => {
     diagnostics.push({ level, path: path.split("."), code: errors.INVALID_CONFIG.code, message });
   };
-  const url = parseUrl(config.url);
+  // An unencoded password can parse as a port and parameters, whose names would then appear in a warning.
+  const url = /^amqps?:\/\/[^/?#@]*:[^/?#@]*[/?#].*@/s.test(config.url) ? undefined : parseUrl(config.url);
   if (!url) {
     const remedy = config.url.includes("@") ? "; percent-encode any /, ? or # in the password" : "";
     report("error", "url", `expected one broker, such as amqp://host:5672/vhost or amqps://host${remedy}`);

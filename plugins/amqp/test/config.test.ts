@@ -12,6 +12,7 @@ describe("check", () => {
     ["input", { url: "amqp://a,b" }, "error url"],
     ["input", { url: "amqp://h?heartbeat=soon" }, "error url"],
     ["input", { url: "amqp://h?hearbeat=5" }, "warning url"],
+    ["input", { url: "amqp://user:1?secret@h" }, "error url"],
     ["input", { queue: "${metadata:to}" }, "error queue"],
     ["input", { routing_key: "k" }, "error routing_key"],
     ["output", { exchange: "${metadata:to}" }, "error exchange"],
