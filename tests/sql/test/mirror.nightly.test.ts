@@ -2,6 +2,7 @@ import { it } from "vitest";
 import { checkMirror } from "./mirror-property.ts";
 
 const seed = Number(process.env["MQB_TEST_SEED"] ?? Date.now() % 1e9);
+const rounds = Number(process.env["MQB_TEST_ROUNDS"] ?? 10);
 
 it.each([
   { source: "postgres" },
@@ -14,5 +15,5 @@ it.each([
   { source: "mysql8" },
   { source: "mysql9" },
 ] as const)(`a mirror equals the source after random DML and kills: %j, MQB_TEST_SEED=${seed}`, (run) =>
-  checkMirror({ ...run, targets: ["postgres", "mariadb", "mysql9", "sqlite"], seed, rounds: 10 }),
+  checkMirror({ ...run, targets: ["postgres", "mariadb", "mysql9", "sqlite"], seed, rounds }),
 );
