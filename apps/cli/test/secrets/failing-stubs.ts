@@ -1,5 +1,6 @@
-import { isMap, type SchemeDefinition } from "@mqb/core/plugin";
+import { type EndpointDefinition, isMap, type Plugin, type SchemeDefinition } from "@mqb/core/plugin";
 import { type Opened, stubsPlugin } from "../../../../packages/config/test/stubs/registry.ts";
+import { workspacePlugins } from "../../../../packages/config/test/stubs/workspace.ts";
 
 /** Fails with everything that it was given, as a driver may that quotes its options, and logs it before. */
 const opened: Opened = (config, { log }) => {
@@ -45,5 +46,24 @@ const SCHEMES: Readonly<Record<string, SchemeDefinition>> = {
   https: { endpoint: "http", config: ({ body }) => ({ url: `https:${body}` }), driverParams: "url" },
 };
 
-/** Stubs for every plugin that the workspace does not have, as a plugin that can be given by its path. */
-export default { ...stubsPlugin({ opened }), schemes: SCHEMES };
+/** Connectors that the tests use with their real schemas. Like the stubs, they fail when they are opened or probed. */
+const REAL = ["@mqb/amqp"];
+
+const stubs = stubsPlugin({ opened });
+const endpoints: Record<string, EndpointDefinition> = { ...stubs.endpoints };
+for (const { folder } of workspacePlugins().filter(({ name }) => REAL.includes(name))) {
+  const { default: plugin } = (await import(new URL("src/index.ts", folder).href)) as { default: Plugin };
+  for (const [name, { input, output, ...definition }] of Object.entries(plugin.endpoints ?? {})) {
+    endpoints[name] = {
+      ...definition,
+      ...(input && { input: { ...input, open: opened } }),
+      ...(output && { output: { ...output, open: opened } }),
+      // The generated documents have the same URL scheme for every endpoint.
+      check: () => [],
+      probe: opened,
+    };
+  }
+}
+
+/** The failing endpoints, as a plugin that can be loaded by its path. */
+export default { ...stubs, endpoints, schemes: SCHEMES };
