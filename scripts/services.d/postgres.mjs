@@ -77,7 +77,7 @@ function url(means, role = "main") {
 
 /** @param {Means} means */
 async function startSingle(means) {
-  await spawnServer(means, await createCluster(means), "main");
+  await spawnServer(means, await createCluster(means), "main", await tlsSettings(means));
 }
 
 /** @param {Means} means */
@@ -91,8 +91,16 @@ async function startPair(means) {
     await means.run(["touch", join(`${standby}.new`, "standby.signal")]);
     await means.run(["mv", `${standby}.new`, standby]);
   }
-  await spawnServer(means, primary, "main");
-  await spawnServer(means, standby, "standby", { primary_conninfo: url(means), hot_standby_feedback: "on" });
+  // Requesting the certificates again would rewrite them while the primary reads them.
+  const tls = await tlsSettings(means);
+  await spawnServer(means, primary, "main", tls);
+  await spawnServer(means, standby, "standby", { ...tls, primary_conninfo: url(means), hot_standby_feedback: "on" });
+}
+
+/** @param {Means} means */
+async function tlsSettings(means) {
+  const { ca, certificate, key } = await means.certificates();
+  return { ssl: "on", ssl_ca_file: ca, ssl_cert_file: certificate, ssl_key_file: key };
 }
 
 /** @param {Means} means */
@@ -112,12 +120,11 @@ async function createCluster(means) {
  * @param {Means} means
  * @param {string} cluster
  * @param {string} role
- * @param {Record<string, string>} [more]
+ * @param {Record<string, string>} more
  */
 async function spawnServer(means, cluster, role, more) {
   // After a SIGKILL, the pid in this file may belong to another process.
   rmSync(join(cluster, "postmaster.pid"), { force: true });
-  const { ca, certificate, key } = await means.certificates();
   const settings = {
     port: means.ports[role],
     listen_addresses: "127.0.0.1",
@@ -134,10 +141,6 @@ async function spawnServer(means, cluster, role, more) {
     max_wal_size: "256MB",
     wal_sender_timeout: "10s",
     timezone: "UTC",
-    ssl: "on",
-    ssl_ca_file: ca,
-    ssl_cert_file: certificate,
-    ssl_key_file: key,
     ...more,
   };
   const options = Object.entries(settings).flatMap(([name, value]) => ["-c", `${name}=${value}`]);
