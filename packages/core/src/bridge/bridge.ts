@@ -171,6 +171,7 @@ async function openDirect<E extends Closable>(bridge: BridgeScope, opening: (sco
     draining: false,
     allowFaultInjection: false,
     willReconnect: () => false,
+    reachedEnd: () => false,
     positions: false,
   };
   try {

@@ -33,7 +33,14 @@ export interface BridgeScope extends StoreContext {
 export interface OpenScope
   extends Pick<
     OpenContext,
-    "route" | "signal" | "draining" | "allowFaultInjection" | "positions" | "accounting" | "willReconnect"
+    | "route"
+    | "signal"
+    | "draining"
+    | "allowFaultInjection"
+    | "positions"
+    | "accounting"
+    | "willReconnect"
+    | "reachedEnd"
   > {
   readonly bridge: BridgeScope;
   /** By path; outlives reconnects. */

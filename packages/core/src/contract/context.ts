@@ -42,6 +42,11 @@ export interface OpenContext {
    * in `session` instead of requeuing its messages. The route may still be stopped first, which disposes the session.
    */
   willReconnect(): boolean;
+  /**
+   * Returns `true` while the route is closing this endpoint after it reached the end of its input and flushed its output.
+   * It is `false` after a stop, a failure or a message limit.
+   */
+  reachedEnd(): boolean;
   /** Returns the bridge-wide value for `key`, creating it on first use. */
   local<T>(key: string, create: () => T): T;
   /**

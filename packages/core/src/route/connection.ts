@@ -35,6 +35,7 @@ export class Connection {
   private readonly lifetime = new AbortController();
   private readonly aborting = new AbortController();
   private willReconnect = (): boolean => false;
+  private reachedEnd = false;
   private pump: Pump | undefined;
   private consumer: Consumer | undefined;
   private publisher: Publisher | undefined;
@@ -58,6 +59,7 @@ export class Connection {
       accounting,
       sessions,
       willReconnect: () => this.willReconnect(),
+      reachedEnd: () => this.reachedEnd,
     };
   }
 
@@ -119,6 +121,7 @@ export class Connection {
     try {
       const flushed = Promise.all([this.publisher, this.deadLetter].map(async (sink) => await sink?.flush?.()));
       await orAborted(flushed, this.aborting.signal);
+      this.reachedEnd = end.reason === "drained" || end.reason === "end";
       return end;
     } catch (cause) {
       return { reason: "failed", error: coreErrors.FLUSH_FAILED({ route: this.settings.plan.name }, { cause }) };

@@ -89,3 +89,21 @@ it("willReconnect is true only when the route closes an endpoint to reopen it", 
   await h.clock.run(h.route.stop());
   expect(seen).toEqual([true, false]);
 });
+
+it.each([
+  ["the input has ended", true],
+  ["the route is stopped", false],
+])("reachedEnd during close when %s is %s", async (_name, ends) => {
+  const seen: boolean[] = [];
+  const h = harness({
+    route: { exit_on_empty: ends },
+    consumer: (context) => {
+      const consumer = new FakeConsumer([["a"]], { ends });
+      consumer.onClose = () => void seen.push(context.reachedEnd());
+      return consumer;
+    },
+  });
+  await h.route.start();
+  await h.clock.run(ends ? h.route.done : h.route.stop());
+  expect(seen).toEqual([ends]);
+});

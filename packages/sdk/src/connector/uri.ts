@@ -9,11 +9,13 @@ export interface UriOptions extends Partial<Pick<FieldScheme, "config" | "uri" |
    * mapping.
    */
   readonly path?: string;
+  /** For an endpoint without a server: the field that receives the path of `scheme:relative` or `scheme:///absolute`. */
+  readonly localPath?: string;
 }
 
 /** Creates the scheme definitions of an endpoint. */
 export function defineSchemes(endpoint: string, options: UriOptions): Record<string, SchemeDefinition> {
-  const { schemes, path, ...overrides } = options;
+  const { schemes, path, localPath, ...overrides } = options;
   const definition: FieldScheme = {
     endpoint,
     config({ scheme, body }) {
@@ -31,9 +33,25 @@ export function defineSchemes(endpoint: string, options: UriOptions): Record<str
       if (schemes.includes(scheme)) return { scheme, body: body + suffix, params: [] };
       return { scheme: schemes[0]!, body: `//${suffix}`, params: [["url", url]] };
     },
+    ...(localPath !== undefined && localPathMapping(schemes[0]!, localPath)),
     ...overrides,
   };
   return Object.fromEntries(schemes.map((scheme) => [scheme, definition]));
+}
+
+function localPathMapping(scheme: string, field: string): Pick<FieldScheme, "config" | "uri"> {
+  return {
+    config({ body }) {
+      const path = percentDecode(body.replace(/^\/\//, ""));
+      return path === "" ? {} : { [field]: path };
+    },
+    uri(config) {
+      const path = (config as Readonly<Record<string, unknown>>)[field];
+      if (typeof path !== "string") return undefined;
+      const body = path.replace(/[%?#|]/g, encodeURIComponent);
+      return { scheme, body: path.startsWith("/") ? `//${body}` : body, params: [] };
+    },
+  };
 }
 
 const WHOLE_URL = /^([^:]+):([^?#|]+)$/;

@@ -72,6 +72,7 @@ export function fakeContext<C extends Clock = FakeClock, L extends Logger = Reco
     positions: false,
     session: new Map(),
     willReconnect: () => false,
+    reachedEnd: () => false,
     local: (key, make) => scope.local(key, make),
     share: (key, make, dispose) => scope.share(key, make, dispose),
     openConsumer: (endpoint, path, { draining = false } = {}) => {
