@@ -626,6 +626,37 @@ importers:
         specifier: 'catalog:'
         version: 2.9.1
 
+  plugins/dir-spool:
+    dependencies:
+      '@mqb/json':
+        specifier: workspace:*
+        version: link:../../packages/json
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../../packages/sdk
+      '@mqb/state':
+        specifier: workspace:*
+        version: link:../../packages/state
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
+    devDependencies:
+      '@mqb/core':
+        specifier: workspace:*
+        version: link:../../packages/core
+      '@mqb/file':
+        specifier: workspace:*
+        version: link:../file
+      '@mqb/standard':
+        specifier: workspace:*
+        version: link:../standard
+      '@mqb/testkit':
+        specifier: workspace:*
+        version: link:../../packages/testkit
+      yaml:
+        specifier: 'catalog:'
+        version: 2.9.1
+
   plugins/encryption:
     dependencies:
       '@mqb/codecs':
@@ -1075,6 +1106,29 @@ importers:
       '@mqb/testkit':
         specifier: workspace:*
         version: link:../../packages/testkit
+      '@photostructure/sqlite':
+        specifier: 'catalog:'
+        version: 1.2.1
+
+  plugins/sled:
+    dependencies:
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../../packages/sdk
+      '@mqb/state':
+        specifier: workspace:*
+        version: link:../../packages/state
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
+    devDependencies:
+      '@mqb/core':
+        specifier: workspace:*
+        version: link:../../packages/core
+      '@mqb/testkit':
+        specifier: workspace:*
+        version: link:../../packages/testkit
+    optionalDependencies:
       '@photostructure/sqlite':
         specifier: 'catalog:'
         version: 1.2.1

@@ -46,6 +46,7 @@ const PACKAGES: Readonly<Record<string, Brings>> = {
   },
   "@mqb/file": { endpoints: ["file"], schemes: ["file"] },
   "@mqb/dir-spool": { endpoints: ["dir_spool", "spool", "dirspool"], schemes: ["spool", "dir-spool", "dirspool"] },
+  "@mqb/sled": { endpoints: ["sled"], schemes: ["sled"] },
   "@mqb/kafka": { endpoints: ["kafka"], schemes: ["kafka"] },
   "@mqb/nats": { endpoints: ["nats"], schemes: ["nats"] },
   "@mqb/amqp": { endpoints: ["amqp"], schemes: ["amqp", "amqps", "rabbitmq", "rabbitmqs"] },

@@ -1,7 +1,6 @@
 import { describe, expect, it, vi } from "vitest";
 import { checkConfiguration, type DocumentProblem, loadConfiguration, renderProblem } from "../../src/index.ts";
 import { registryWithStubs } from "../stubs/registry.ts";
-import { isHere, workspacePlugins } from "../stubs/workspace.ts";
 import { documentsOf, readExamples } from "./example.ts";
 
 /** What the message about a refused example must say, beside the place. */
@@ -24,13 +23,6 @@ const SAYS: Readonly<Record<string, readonly RegExp[]>> = {
   "delivery-12d-name-by-without-position.yaml": [/name_by: source_position/, /nats/, /replayable position/],
 };
 
-/** Refused by a check of what the workspace does not have yet. */
-const NEEDS: Readonly<Record<string, string>> = {
-  "configuration-09c-dir-spool-digit-after-seq.yaml": "@mqb/dir-spool",
-  "configuration-09d-dir-spool-timestamp-first.yaml": "@mqb/dir-spool",
-  "configuration-09f-dir-spool-control-file-like-a-shard.yaml": "@mqb/dir-spool",
-};
-
 /** Accepted by what the workspace does not have yet; until then the check says this. */
 const LATER: Readonly<Record<string, string>> = {
   "delivery-10-deduplication-shared-store.yaml": "install @mqb/mongodb",
@@ -49,7 +41,6 @@ const ENVIRONMENT = { MQB_KEY: KEY, MQB_ENC_KEY: KEY, HOSTNAME_LABEL: "here" };
 const DEFAULTS = { concurrency: 1, batch_size: 1024 };
 
 const registry = await registryWithStubs();
-const plugins = workspacePlugins();
 const examples = readExamples();
 
 function errorsOf(text: string): readonly DocumentProblem[] {
@@ -73,7 +64,7 @@ describe("the examples of the documentation", () => {
       expect(errorsOf(document).map((one) => renderProblem(one))).toEqual([]);
   });
 
-  const refused = examples.filter((one) => one.refused !== undefined && !(one.file in NEEDS));
+  const refused = examples.filter((one) => one.refused !== undefined);
   it.each(refused)("$file is refused: $refused", (example) => {
     for (const document of documentsOf(example)) {
       const lines = errorsOf(document).map((one) => renderProblem(one));
@@ -93,8 +84,4 @@ describe("the examples of the documentation", () => {
       for (const line of lines) expect(line).toContain(says);
     },
   );
-
-  it.each(Object.entries(NEEDS))("%s waits for %s: take it off the list when that is here", (_, needs) => {
-    expect(isHere(needs, plugins)).toBe(false);
-  });
 });

@@ -72,15 +72,6 @@ export const ENDPOINTS: Readonly<Record<string, EndpointStub>> = {
       on_decode_error:skip|fail date_partition:flag date_partition_style:nested|hive extension ${COMPRESSION}
       encryption:at_rest fsync:off|batch|periodic fsync_interval_ms:int`,
   },
-  dir_spool: {
-    from: "@mqb/dir-spool",
-    sides: "both",
-    aliases: ["spool", "dirspool"],
-    positions: true,
-    fields: `path! naming_pattern shard_depth:int shard_width:int payload_extension metadata_extension atomic:flag
-      fsync:chunk|off done_file emit_done:never|success|end producer_file consumer_file drain_on_read:flag
-      stop_on_done:flag poll_interval_ms:int source_metadata:flag claim:exclusive|warn|off`,
-  },
   http_bulk: {
     from: "@mqb/http",
     sides: "both",
@@ -125,10 +116,5 @@ export const ENDPOINTS: Readonly<Record<string, EndpointStub>> = {
       max_decoding_message_size:int max_encoding_message_size:int descriptor_set_path descriptor_set_bytes:[int]
       reflection:flag service_name method_name request:any server_streaming:flag metadata:{secret} binary_metadata:any
       bearer_token:secret api_key:secret api_key_name shared:flag`,
-  },
-  sled: {
-    from: "@mqb/sled",
-    sides: "both",
-    fields: "path! tree read_from_start:flag delete_after_read:flag",
   },
 };

@@ -1,5 +1,6 @@
 import { amqpToAmqp } from "./amqp.ts";
 import { postgresCdcToFile, postgresCdcToKafka } from "./cdc.ts";
+import { sledToSled, spoolToSpool } from "./embedded.ts";
 import { fileToFile, fileToFileOnce } from "./file-to-file.ts";
 import { httpToKafka, kafkaToHttp } from "./http.ts";
 import { fileToKafka, kafkaToKafka, kafkaToKafkaOnce } from "./kafka.ts";
@@ -15,6 +16,7 @@ export const pairs: readonly Pair[] = [
   ...[fileToKafka, kafkaToKafka, kafkaToKafkaOnce],
   ...[kafkaToNats, natsToKafka, natsToFile],
   redisToRedis,
+  ...[spoolToSpool, sledToSled],
   amqpToAmqp,
   ...mqttPairs,
   ...[httpToKafka, kafkaToHttp],

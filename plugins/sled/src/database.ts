@@ -1,0 +1,197 @@
+import { randomInt } from "node:crypto";
+import { statSync } from "node:fs";
+import { mkdir, realpath } from "node:fs/promises";
+import { join } from "node:path";
+import { type ConnectorContext, errors, Notifier, type Shared } from "@mqb/sdk";
+import { acquireFileLock } from "@mqb/state";
+import { type Connection, DATABASE_FILE, loadSqlite, rejectNativeSled, type Statement } from "./client.ts";
+import type { Config } from "./config.ts";
+
+export type Context = ConnectorContext<Config, string>;
+
+export interface NewRow {
+  readonly id: string;
+  /** A JSON array of name-value pairs. */
+  readonly metadata: string;
+  readonly payload: Uint8Array;
+}
+
+export interface Row extends NewRow {
+  readonly key: number;
+}
+
+/** A read position in a tree. The queue readers of a tree share one; each topic reader has its own. */
+export class Cursor {
+  /** Every row up to this key is in flight or acknowledged. */
+  after: number;
+  readonly inFlight = new Set<number>();
+
+  constructor(after: number) {
+    this.after = after;
+  }
+}
+
+/** Long enough for a previous holder to finish closing. */
+const HANDOVER_MS = 1000;
+
+// AUTOINCREMENT never reuses a key, so a cursor stays valid when the newest rows are deleted.
+const SCHEMA = `
+  PRAGMA busy_timeout = 1000;
+  PRAGMA auto_vacuum = FULL;
+  PRAGMA journal_mode = WAL;
+  PRAGMA synchronous = FULL;
+  CREATE TABLE IF NOT EXISTS messages (
+    key INTEGER PRIMARY KEY AUTOINCREMENT,
+    tree TEXT NOT NULL,
+    id TEXT NOT NULL,
+    metadata TEXT NOT NULL,
+    payload BLOB NOT NULL
+  ) STRICT;
+  CREATE INDEX IF NOT EXISTS messages_by_tree ON messages (tree, key);
+  CREATE TABLE IF NOT EXISTS instance (id INTEGER NOT NULL) STRICT;`;
+
+/** Opens the database of a directory. The endpoints of a bridge share it; other processes are locked out. */
+export async function openDatabase(context: Context): Promise<Shared<Database>> {
+  const { client: directory, target } = context;
+  rejectNativeSled(directory, target);
+  const Sqlite = await loadSqlite(target);
+  await mkdir(directory, { recursive: true });
+  const path = join(await realpath(directory), DATABASE_FILE);
+  const create = async (): Promise<Database> => {
+    const lock = await acquireFileLock(path, HANDOVER_MS);
+    if ("holder" in lock) {
+      const hint = "run all routes of this database in one process, or use dir_spool";
+      throw errors.UNAVAILABLE({ target, reason: `the database is in use by ${lock.holder}` }, { hint });
+    }
+    let connection: Connection | undefined;
+    try {
+      connection = new Sqlite(path);
+      return new Database(path, connection, new Notifier(context.clock), () => lock.release());
+    } catch (error) {
+      connection?.close();
+      await lock.release();
+      throw error;
+    }
+  };
+  return await context.share(`sled ${path}`, create, (database) => database.close());
+}
+
+export class Database {
+  /** Distinguishes this database from an earlier one at the same path. */
+  readonly id: number;
+  /** Notified when rows become available. */
+  readonly changed: Notifier;
+  private readonly path: string;
+  private readonly inode: bigint;
+  private readonly connection: Connection;
+  private readonly unlock: () => Promise<void>;
+  private readonly statements = new Map<string, Statement>();
+  private readonly queues = new Map<string, Cursor>();
+
+  constructor(path: string, connection: Connection, changed: Notifier, unlock: () => Promise<void>) {
+    this.path = path;
+    this.connection = connection;
+    this.changed = changed;
+    this.unlock = unlock;
+    connection.exec(SCHEMA);
+    this.sql("INSERT INTO instance SELECT ? WHERE NOT EXISTS (SELECT 1 FROM instance)").run(randomInt(2 ** 31));
+    this.id = this.number("SELECT id AS value FROM instance");
+    this.inode = statSync(path, { bigint: true }).ino;
+  }
+
+  queueCursor(tree: string): Cursor {
+    if (!this.queues.has(tree)) this.queues.set(tree, new Cursor(0));
+    return this.queues.get(tree)!;
+  }
+
+  /** Writes all rows or none, and returns when they are on disk. */
+  append(tree: string, rows: readonly NewRow[]): void {
+    // Some drivers bind an empty buffer as NULL.
+    const insert = this.sql("INSERT INTO messages (tree, id, metadata, payload) VALUES (?, ?, ?, coalesce(?, x''))");
+    this.transaction(() => {
+      for (const { id, metadata, payload } of rows) insert.run(tree, id, metadata, payload);
+    });
+    this.changed.notify();
+  }
+
+  /** Returns the next rows and marks them as in flight. Stops after the row that reaches `maxBytes`. */
+  take(tree: string, cursor: Cursor, max: number, maxBytes: number): Row[] {
+    this.assertInPlace();
+    const next = this.sql(
+      "SELECT key, id, metadata, payload FROM messages WHERE tree = ? AND key > ? ORDER BY key LIMIT 1",
+    );
+    const rows: Row[] = [];
+    let { after } = cursor;
+    for (let bytes = 0; rows.length < max && bytes < maxBytes; ) {
+      const row = next.get(tree, after) as Row | undefined;
+      if (!row) break;
+      after = row.key;
+      if (cursor.inFlight.has(row.key)) continue;
+      rows.push(row);
+      bytes += row.payload.length;
+    }
+    cursor.after = after;
+    for (const { key } of rows) cursor.inFlight.add(key);
+    return rows;
+  }
+
+  delete(rows: readonly Row[]): void {
+    const remove = this.sql("DELETE FROM messages WHERE key = ?");
+    this.transaction(() => {
+      for (const { key } of rows) remove.run(key);
+    });
+  }
+
+  count(tree: string, after = 0): number {
+    return this.number("SELECT count(*) AS value FROM messages WHERE tree = ? AND key > ?", tree, after);
+  }
+
+  lastKey(): number {
+    return this.number("SELECT coalesce(max(key), 0) AS value FROM messages");
+  }
+
+  async close(): Promise<void> {
+    this.statements.clear();
+    try {
+      // The fallback driver closes the file only when its statements are collected, so empty the log now.
+      this.connection.exec("PRAGMA wal_checkpoint(TRUNCATE)");
+    } catch {
+      // The log is replayed by the next open.
+    }
+    try {
+      this.connection.close();
+    } finally {
+      await this.unlock();
+    }
+  }
+
+  private transaction(body: () => void): void {
+    this.assertInPlace();
+    this.connection.exec("BEGIN IMMEDIATE");
+    try {
+      body();
+      this.connection.exec("COMMIT");
+    } catch (error) {
+      try {
+        this.connection.exec("ROLLBACK");
+      } catch {
+        // SQLite has already rolled back, as it does when the disk is full.
+      }
+      throw error;
+    }
+  }
+
+  /** SQLite would continue to write to a deleted file. */
+  private assertInPlace(): void {
+    if (statSync(this.path, { bigint: true }).ino !== this.inode) throw new Error(`${this.path} was replaced`);
+  }
+
+  private number(query: string, ...values: unknown[]): number {
+    return (this.sql(query).get(...values) as { value: number }).value;
+  }
+
+  private sql(text: string): Statement {
+    if (!this.statements.has(text)) this.statements.set(text, this.connection.prepare(text));
+    return this.statements.get(text)!;
+  }
+}

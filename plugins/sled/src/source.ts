@@ -1,0 +1,73 @@
+import { Message, pollSource } from "@mqb/sdk";
+import type { Config } from "./config.ts";
+import { type Context, Cursor, type Database, openDatabase, type Row } from "./database.ts";
+
+const POLL_BYTES = 16 * 1024 * 1024;
+/** Writes wake the reader; this interval only detects a database that was removed. */
+const IDLE_CHECK_MS = 500;
+const TOPIC_POSITION = "topic position";
+
+export const source = pollSource<Config, string, Row>({
+  capabilities: (config) => ({
+    redelivery: config.delete_after_read || config.read_from_start ? "durable" : "in-process",
+    orderedCommit: false,
+    stableIds: true,
+    bounded: true,
+  }),
+  hints: () => ({ durableSetting: "delete_after_read: true" }),
+  toMessage: ({ id, metadata, payload }) =>
+    new Message(payload, new Map(JSON.parse(metadata) as [string, string][]), id),
+  async open(context) {
+    const { tree, delete_after_read: isQueue } = context.config;
+    const shared = await openDatabase(context);
+    const database = shared.value;
+    let cursor: Cursor;
+    try {
+      cursor = isQueue ? database.queueCursor(tree) : topicCursor(context, database);
+    } catch (error) {
+      await shared.release();
+      throw error;
+    }
+    /** The keys that this reader has taken from the cursor and not acknowledged. */
+    const unsettled = new Set<number>();
+    return {
+      intervalMs: 0,
+      async poll(max, signal) {
+        let rows = database.take(tree, cursor, max, POLL_BYTES);
+        if (rows.length === 0 && !context.draining) {
+          await database.changed.wait(signal, IDLE_CHECK_MS);
+          if (!signal.aborted) rows = database.take(tree, cursor, max, POLL_BYTES);
+        }
+        for (const { key } of rows) unsettled.add(key);
+        return rows;
+      },
+      ack(rows) {
+        if (isQueue) database.delete(rows);
+        for (const { key } of rows) {
+          cursor.inFlight.delete(key);
+          unsettled.delete(key);
+        }
+      },
+      backlog: async () => (isQueue ? database.count(tree) : database.count(tree, cursor.after) + unsettled.size),
+      details: () => ({ inflight: cursor.inFlight.size }),
+      close() {
+        for (const key of unsettled) {
+          cursor.inFlight.delete(key);
+          cursor.after = Math.min(cursor.after, key - 1);
+        }
+        database.changed.notify();
+        return shared.release();
+      },
+    };
+  },
+});
+
+/** Returns the position of a topic reader, which survives reconnects but not the end of the route. */
+function topicCursor({ session, config }: Context, database: Database): Cursor {
+  const previous = session.get(TOPIC_POSITION) as { databaseId: number; cursor: Cursor } | undefined;
+  if (previous?.databaseId === database.id) return previous.cursor;
+  // Everything in a database that replaced the previous one is new.
+  const cursor = new Cursor(previous || config.read_from_start ? 0 : database.lastKey());
+  session.set(TOPIC_POSITION, { databaseId: database.id, cursor });
+  return cursor;
+}

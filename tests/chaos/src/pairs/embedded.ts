@@ -1,0 +1,84 @@
+import { execFileSync } from "node:child_process";
+import { mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { BROKER_SHARE, type Pair, pluginFolder } from "./pair.ts";
+
+export const spoolToSpool: Pair = {
+  name: "spool-spool",
+  needs: [],
+  async open(world) {
+    const [from, to] = [join(world.folder, "from"), join(world.folder, "to")];
+    for (const path of [from, to]) mkdirSync(path);
+    const chunks = () => readdirSync(to).filter((name) => name.endsWith(".bin"));
+    let sequence = 0;
+    return {
+      plugins: [pluginFolder("dir-spool")],
+      input: { dir_spool: { path: from } },
+      output: { dir_spool: { path: to } },
+      concurrency: 2,
+      share: BROKER_SHARE,
+      source: {
+        async append(rows) {
+          for (const row of rows) {
+            const path = join(from, `${String(sequence++).padStart(9, "0")}.bin`);
+            writeFileSync(`${path}.tmp`, row);
+            renameSync(`${path}.tmp`, path);
+          }
+        },
+      },
+      sink: {
+        progress: async () => chunks().length,
+        arrivals: async () =>
+          chunks()
+            .sort()
+            .map((name) => readFileSync(join(to, name), "utf8")),
+      },
+      faults: { servers: [] },
+      order: "all",
+      mayDouble: true,
+    };
+  },
+};
+
+/** Accesses the database of a `sled` endpoint with Python's SQLite client. */
+const SLED_CLIENT = `
+import sqlite3, sys, uuid
+db = sqlite3.connect(sys.argv[1] + "/queue.sqlite", timeout=60)
+db.execute("PRAGMA journal_mode = WAL")
+db.execute("CREATE TABLE IF NOT EXISTS messages (key INTEGER PRIMARY KEY AUTOINCREMENT, tree TEXT, id TEXT, metadata TEXT, payload BLOB)")
+if sys.argv[2] == "append":
+    rows = [(str(uuid.uuid4()), line) for line in sys.stdin.buffer.read().splitlines()]
+    db.executemany("INSERT INTO messages VALUES (NULL, 'default', ?, '[]', ?)", rows)
+elif sys.argv[2] == "count":
+    print(db.execute("SELECT count(*) FROM messages").fetchone()[0])
+else:
+    sys.stdout.buffer.write(b"\\n".join(row[0] for row in db.execute("SELECT payload FROM messages ORDER BY key")))
+db.commit()
+`;
+
+function sled(path: string, command: "append" | "count" | "read", input = ""): string {
+  return execFileSync("python3", ["-c", SLED_CLIENT, path, command], { input, encoding: "utf8", maxBuffer: 2 ** 30 });
+}
+
+export const sledToSled: Pair = {
+  name: "sled-sled",
+  needs: [],
+  async open(world) {
+    const [from, to] = [join(world.folder, "from"), join(world.folder, "to")];
+    for (const path of [from, to]) mkdirSync(path);
+    return {
+      plugins: [pluginFolder("sled")],
+      input: { sled: { path: from, delete_after_read: true } },
+      output: { sled: { path: to } },
+      concurrency: 2,
+      source: { append: async (rows) => void sled(from, "append", rows.join("\n")) },
+      sink: {
+        progress: async () => Number(sled(to, "count")),
+        arrivals: async () => sled(to, "read").split("\n"),
+      },
+      faults: { servers: [] },
+      order: "all",
+      mayDouble: true,
+    };
+  },
+};
