@@ -7,7 +7,7 @@ export const MAX_NAME_BYTES = 255;
 
 const URL_PARAMETERS = ["heartbeat", "frame_max", "channel_max", "connection_timeout", "auth_mechanism"];
 
-export const schema = z.strictObject({
+const options = z.strictObject({
   url: z.string().meta({
     description: `The broker, as \`amqp[s]://user:password@host:port/vhost\`. Parameters: ${URL_PARAMETERS.map((name) => `\`${name}\``).join(", ")}.`,
     examples: ["amqp://localhost:5672"],
@@ -58,6 +58,8 @@ export const schema = z.strictObject({
     "x-mqb-side": "output",
   }),
 });
+
+export const schema = options.meta({ "x-mqb-source": { named: ["url", "exchange", "queue", "routing_key"] } });
 
 /** The `amqp` endpoint as written in a configuration. */
 export type AmqpOptions = z.input<typeof schema>;

@@ -24,7 +24,8 @@ type WriteMode = Pick<Writer<Publication>, "write" | "flush" | "close">;
 export const sink = batchSink<Config, Client, Publication>({
   capabilities: (config) => ({
     confirms: !config.delayed_ack,
-    ordered: config.delayed_ack,
+    // Concurrent writes use separate channels, whose messages the broker interleaves.
+    ordered: !config.request_reply,
     replies: config.request_reply,
   }),
 

@@ -47,6 +47,17 @@ describe("routing", () => {
     expect((await takeAll(queue)).map(({ routingKey }) => routingKey)).toEqual(["eu.1", "eu.2"]);
   });
 
+  it("preserves the order of a concurrent route", async () => {
+    const [from, to] = [await createQueue(), await createQueue()];
+    const bodies = Array.from({ length: 1000 }, (_, i) => String(i));
+    await (await openOutput({ queue: from })).send(...bodies.map((body) => new Message(body)));
+    const input = amqp({ queue: from, prefetch_count: 1000 });
+    const { route } = createRoute({ input, output: amqp({ queue: to }), concurrency: 4, batch_size: 50, exit_on_empty: true });
+    await route.start();
+    await route.done;
+    expect(await takeBodies(to)).toEqual(bodies);
+  });
+
   it("creates a missing exchange with its queue and binding", async () => {
     const [queue, exchange] = [temporaryName(), temporaryName()];
     const { send } = await openOutput({ queue, exchange });
