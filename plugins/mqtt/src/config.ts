@@ -10,7 +10,7 @@ const COPY_ROUTE = "copy";
 /** The largest packet that the protocol can encode. */
 export const MAX_PACKET_BYTES = 268_435_455;
 
-export const schema = z.strictObject({
+const options = z.strictObject({
   url: z.string().meta({
     description: "The broker: `mqtt://` or `tcp://` (port 1883), or `mqtts://` or `ssl://` for TLS (port 8883).",
     examples: ["mqtt://localhost:1883"],
@@ -62,6 +62,8 @@ export const schema = z.strictObject({
     "x-mqb-side": "output",
   }),
 });
+
+export const schema = options.meta({ "x-mqb-source": { named: ["url", "topic"] } });
 
 /** The configuration of the `mqtt` endpoint. */
 export type MqttConfig = z.input<typeof schema>;

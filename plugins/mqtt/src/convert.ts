@@ -3,7 +3,7 @@ import { asBuffer, errors, idFromText, Message, type Metadata, outgoingMetadata,
 import type { IPublishPacket } from "mqtt";
 import * as z from "zod";
 import type { Config } from "./config.ts";
-import { MAX_FIELD_BYTES, stringProblem, topicProblem } from "./topic.ts";
+import { DISALLOWED, MAX_FIELD_BYTES, stringProblem, topicProblem } from "./topic.ts";
 
 type Properties = NonNullable<IPublishPacket["properties"]>;
 
@@ -18,6 +18,9 @@ const PAYLOAD_FORMAT = `${PREFIX}payload_format`;
 const MESSAGE_EXPIRY = `${PREFIX}message_expiry`;
 /** The user properties that metadata cannot represent, as JSON pairs of a name and all its values. */
 const USER_PROPERTIES = `${PREFIX}user_properties`;
+
+/** The user property that carries metadata with characters that MQTT forbids, as an ASCII-only JSON object. */
+const ESCAPED = "mqb.escaped_metadata";
 
 /** The variable parts of a PUBLISH packet. */
 export interface Content {
@@ -39,7 +42,7 @@ export function toMessage(packet: IPublishPacket, config: Config): Message {
 
 /**
  * Encodes a message. The payload is a copy, because the socket may write it after the batch was recycled.
- * @throws `REJECTED` if MQTT cannot represent the metadata.
+ * @throws `REJECTED` if a metadata entry is too long for MQTT.
  */
 export function toContent(message: Message, config: Config, target: string): Content {
   if (config.protocol === "v3") return { payload: toPayload(message) };
@@ -74,13 +77,18 @@ function fromProperties({ payload, properties = {} }: IPublishPacket): Decoded {
     .filter(([name]) => !name.startsWith(SOURCE_PREFIX))
     .map(([name, values]) => [name, asList(values)] as const);
   for (const [name, values] of received) metadata.set(name, values.at(-1)!);
+  const escaped = parseEscaped(metadata.get(ESCAPED));
+  if (escaped) metadata.delete(ESCAPED);
+  for (const [name, value] of escaped ?? []) if (!name.startsWith(SOURCE_PREFIX)) metadata.set(name, value);
   if (responseTopic !== undefined) metadata.set(REPLY_TO, responseTopic);
   if (correlationData) metadata.set(CORRELATION_ID, correlationData.toString());
   if (correlationData && !isUtf8(correlationData)) metadata.set(CORRELATION_DATA, correlationData.toString("base64"));
   if (contentType !== undefined) metadata.set(CONTENT_TYPE, contentType);
   if (properties.payloadFormatIndicator) metadata.set(PAYLOAD_FORMAT, "utf8");
   if (messageExpiryInterval !== undefined) metadata.set(MESSAGE_EXPIRY, String(messageExpiryInterval));
-  const hidden = received.filter(([name, values]) => values.length > 1 || values[0] !== metadata.get(name));
+  const hidden = received.filter(
+    ([name, values]) => name !== ESCAPED && (values.length > 1 || values[0] !== metadata.get(name)),
+  );
   if (hidden.length > 0) metadata.set(USER_PROPERTIES, JSON.stringify(hidden));
   // A writer sends the message's own id first. A second value is metadata that was inherited from another message.
   const [id = ""] = asList(userProperties[ID] ?? []);
@@ -108,6 +116,7 @@ function toProperties(message: Message, target: string): Properties {
     const wasShadowed = metadata.has(name) && (name === REPLY_TO || name === CORRELATION_ID);
     if (wasShadowed || values.at(-1) === metadata.get(name)) user[name] = values;
   }
+  escapeForbidden(user);
   const id = message.id.replaceAll("-", "");
   user[ID] = [id, ...asList(user[ID] ?? []).filter((value) => value !== id)];
 
@@ -118,6 +127,26 @@ function toProperties(message: Message, target: string): Properties {
     throw errors.REJECTED({ target, reason }, { hint: "remove or encode this metadata before the output" });
   }
   return properties;
+}
+
+/** Moves the properties that contain a forbidden character into the `ESCAPED` property. */
+function escapeForbidden(user: Record<string, string | string[]>): void {
+  const forbidden = Object.entries(user).filter(
+    ([name, value]) => typeof value === "string" && (name === ESCAPED || DISALLOWED.test(name) || DISALLOWED.test(value)),
+  );
+  if (forbidden.length === 0) return;
+  for (const [name] of forbidden) delete user[name];
+  const escapeUnit = (unit: string): string => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`;
+  user[ESCAPED] = JSON.stringify(Object.fromEntries(forbidden)).replace(/[^ -~]/g, escapeUnit);
+}
+
+function parseEscaped(text: string | undefined): [string, string][] | undefined {
+  try {
+    const pairs = text?.startsWith("{") ? Object.entries<string>(JSON.parse(text)) : undefined;
+    return pairs?.every(([, value]) => typeof value === "string") ? pairs : undefined;
+  } catch {
+    return undefined;
+  }
 }
 
 /** Returns the original bytes of binary correlation data, unless the route has changed `correlation_id`. */

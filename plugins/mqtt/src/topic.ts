@@ -4,7 +4,7 @@
 export const MAX_FIELD_BYTES = 0xffff;
 /** Mosquitto's limit. */
 const MAX_LEVELS = 200;
-const DISALLOWED = /[\p{Cc}\p{Cs}\p{Noncharacter_Code_Point}]/u;
+export const DISALLOWED = /[\p{Cc}\p{Cs}\p{Noncharacter_Code_Point}]/u;
 const SHARE_PREFIX = /^\$(?:share\/[^/+#]+|queue)\//;
 
 /** Validates a UTF-8 string field (MQTT 5, section 1.5.4). */

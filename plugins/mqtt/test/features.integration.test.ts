@@ -66,6 +66,17 @@ it("replies with the request's binary correlation data, and continues after an i
   expect(log.text()).toContain("cannot send the reply");
 });
 
+it("carries metadata with characters that MQTT forbids", async () => {
+  const topic = unique();
+  const { sink, start } = testBridge();
+  await start(unique(), { input: { mqtt: { ...main, topic } } });
+  const metadata = { trace: "Error\n\tat é\u0000\u0085\uffff", "a\nb": "c", "mqb.escaped_metadata": "{}", plain: "x" };
+  const { outcomes } = await send({ ...main, topic }, new Message("a", new Map(Object.entries(metadata))));
+  expect(outcomes).toBeUndefined();
+  await sink.collected(1);
+  expect(Object.fromEntries(sink.messages[0]!.metadata)).toMatchObject(metadata);
+});
+
 it("exports the actual topic with source_metadata", async () => {
   const topic = unique();
   const { sink, start } = testBridge();

@@ -42,7 +42,7 @@ const text = readFileSync(new URL("vectors.json", import.meta.url), "utf8")
 const vectors = JSON.parse(text) as Vector[];
 
 /** mq-bridge resends these batches forever. The value is the number of messages that must arrive. */
-const NEVER_ENDED: Record<string, number> = { "503": 2, "531": 3 };
+const NEVER_ENDED: Record<string, number> = { "503": 3, "531": 3 };
 
 const MASKS: Record<string, string> = {
   "mq_bridge.dlq.error": "<ERROR>",
