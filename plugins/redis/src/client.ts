@@ -79,11 +79,14 @@ export async function groupInfo(client: Redis, stream: string, group: string): P
   if (!fields) return undefined;
   const value = (name: string) => fields[fields.indexOf(name, 2) + 1];
   const lag = value("lag");
-  return { pending: Number(value("pending")), lag: typeof lag === "number" ? lag : undefined };
+  const startsLate = value("entries-read") === null && value("last-delivered-id") !== "0-0";
+  return { pending: Number(value("pending")), lag: typeof lag === "number" ? lag : undefined, startsLate };
 }
 
 interface GroupInfo {
   readonly pending: number;
   /** Unknown before Redis 7, and after entries were deleted ahead of the group. */
   readonly lag: number | undefined;
+  /** The group was positioned after the start of the stream and has read nothing since. Unknown before Redis 7. */
+  readonly startsLate: boolean;
 }

@@ -7,7 +7,7 @@ const INPUT = { "x-mqb-side": "input" } as const;
 const OUTPUT = { "x-mqb-side": "output" } as const;
 const name = z.string().min(1).nullish();
 
-export const schema = z.strictObject({
+const options = z.strictObject({
   url: z.string().meta({
     description: "`redis://[user:password@]host[:port][/db]`, `rediss://…` for TLS, or `redis+unix:///path[?db=1]`.",
     examples: ["redis://localhost:6379"],
@@ -64,6 +64,8 @@ export const schema = z.strictObject({
     description: "Trim with `MAXLEN ~`, which is faster and keeps slightly more than `maxlen`.",
   }),
 });
+
+export const schema = options.meta({ "x-mqb-source": { named: ["url", "stream"] } });
 
 /** The configuration of `redis_streams` as a user writes it. */
 export type RedisStreamsConfig = z.input<typeof schema>;

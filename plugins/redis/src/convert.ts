@@ -23,6 +23,7 @@ type Value = string | Buffer;
 type Pair = readonly [name: Value, value: Value];
 
 const MAX_STRING_BYTES = 4096;
+const MAX_REPEATED_FIELD_LENGTH = 1024;
 const PAYLOAD = "payload";
 /** The id field that mq-bridge reads and writes. */
 const ID = "mqb_message_id";
@@ -67,13 +68,18 @@ export function toMessage(entry: Entry, origin: string, addEntryId: boolean): Me
     if (isRegular && name === DOCUMENTED_ID && documentedId === hexId) continue;
     const value = textOrBytes(fields[i + 1]!);
     const fits = isRegular && typeof value === "string" && ![ID, EXTRA_FIELDS, FIELDS_AS_PAYLOAD].includes(name);
-    if (fits) metadata.set(metadataKey(name), value);
+    if (fits && (payload || isHeaderSafe(name, value))) metadata.set(metadataKey(name), value);
     if (!fits || !payload) preserved.push([name, value]);
   }
   if (!payload) metadata.set(FIELDS_AS_PAYLOAD, "true");
   else if (preserved.length > 0) metadata.set(EXTRA_FIELDS, pairsToJson(preserved));
   if (addEntryId) metadata.set(`${SOURCE_PREFIX}redis_stream_id`, entry.id);
   return new Message(payload ?? fieldsToJson(preserved), metadata, hexId ? idFromHex(hexId) : deriveId(entry, origin));
+}
+
+/** Whether to repeat a field of the payload as metadata. Brokers reject a message whose headers they cannot represent. */
+function isHeaderSafe(name: string, value: string): boolean {
+  return name.length + value.length <= MAX_REPEATED_FIELD_LENGTH && !/\p{Cc}/u.test(name + value);
 }
 
 function metadataKey(name: string): string {

@@ -45,7 +45,13 @@ async function ensureGroup(context: Context, existed: boolean): Promise<void> {
   const { client, config, log, target } = context;
   const [stream, group] = [streamOf(config, context), groupOf(config, context)];
   // XGROUP CREATE fails on a full server or without permission even if the group exists.
-  if (await client.xpending(stream, group).catch(ignore("NOGROUP"))) return;
+  if (await client.xpending(stream, group).catch(ignore("NOGROUP"))) {
+    if (existed || !config.read_from_start) return;
+    if (!(await groupInfo(client, stream, group).catch(ignore("NOPERM")))?.startsLate) return;
+    const remedy = "to read the older entries, set another group";
+    log.warn(`read_from_start has no effect, because the group "${group}" of ${target} already exists; ${remedy}`);
+    return;
+  }
   const fromStart = existed || config.read_from_start;
   const created = await client
     .xgroup("CREATE", stream, group, fromStart ? "0" : "$", "MKSTREAM")

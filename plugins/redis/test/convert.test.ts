@@ -97,3 +97,13 @@ describe("entries of other clients", () => {
     expect(new Set([read(x), read(y), read(x, "1-2"), read(x, "1-1", "t")].map(({ id }) => id)).size).toBe(4);
   });
 });
+
+describe("an entry without a payload field", () => {
+  it("does not repeat long or multi-line fields as metadata, which brokers would reject", () => {
+    const fields = { level: "error", trace: "a\n\tat b", body: "x".repeat(70_000) };
+    const message = read(Object.entries(fields).flat());
+    expect(message.json()).toEqual(fields);
+    expect([...message.metadata.keys()]).toEqual(["level", "mqb.redis.fields_as_payload"]);
+    expect(write(message).slice(0, 6).map(String)).toEqual(Object.entries(fields).flat());
+  });
+});

@@ -137,6 +137,14 @@ describe("starting position", () => {
     expect(log.at("warn")).toEqual([expect.stringContaining(`"mq-bridge-${stream}" skips the 1 existing`)]);
   });
 
+  it("warns that read_from_start does not rewind a group that skipped entries", async () => {
+    const { stream } = await createStream(["old"]);
+    await admin.xgroup("CREATE", stream, `mq-bridge-${stream}`, "$");
+    const { start, log } = testBridge();
+    await start({ input: { redis: { url: REDIS_URL, read_from_start: true } } }, stream);
+    expect(log.at("warn")).toEqual([expect.stringContaining("read_from_start has no effect")]);
+  });
+
   it("a deleted group is created again at the oldest entry", async () => {
     const { stream, input } = await createStream();
     const { start, sink, texts, log } = testBridge();
