@@ -67,6 +67,11 @@ export const fileConfig = z
     }),
     delimiter: delimiterConfig,
     format: formatConfig,
+    single_line_json: z.boolean().nullish().meta({
+      "x-mqb-side": "output",
+      description: "Sink with `format: raw`: remove the line breaks from JSON payloads, so that each is one line.",
+      default: false,
+    }),
     csv: csvConfig.nullish(),
     compression: compressionConfig.meta({ ...compressionConfig.meta(), "x-mqb-suffixes": CODEC_SUFFIX }),
     encryption: encryptionConfig.nullish().meta({ description: "Encryption of the file at rest." }),

@@ -1,6 +1,6 @@
 import type { EndpointUri, SchemeDefinition } from "@mqb/core/plugin";
 import { fileErrors } from "./errors.ts";
-import { codecOfPath, formatOfPath } from "./extensions.ts";
+import { codecOfPath, formatOfPath, isJsonLinesPath } from "./extensions.ts";
 
 /** Bare paths are not bound to the defaults of mq-bridge, so nulls and nested objects survive a round trip. */
 const LOSSLESS_CSV = { input: { null: "" }, output: { nested: "json" } } as const;
@@ -16,7 +16,8 @@ export const fileScheme: SchemeDefinition = {
     const isCsv =
       uri.bare && (format.format === "csv" || uri.params.some(([name, value]) => name === "format" && value === "csv"));
     const csv = isCsv ? { csv: { ...format.csv, ...LOSSLESS_CSV[side] } } : {};
-    return { path, ...format, ...csv, ...(compression === undefined ? {} : { compression }) };
+    const lines = side === "output" && format.format === "raw" && isJsonLinesPath(path) && { single_line_json: true };
+    return { path, ...format, ...csv, ...lines, ...(compression === undefined ? {} : { compression }) };
   },
   uri(config) {
     const { path, compression } = config as { readonly path?: unknown; readonly compression?: unknown };

@@ -8,6 +8,7 @@ export function createEncoder(
   format: Exclude<RecordFormat, "csv">,
   delimiter: Uint8Array,
   onLoss?: OnLoss,
+  singleLineJson = false,
 ): RecordEncoder {
-  return format === "raw" ? new RawEncoder(delimiter, onLoss) : new EnvelopeEncoder(format, delimiter);
+  return format === "raw" ? new RawEncoder(delimiter, onLoss, singleLineJson) : new EnvelopeEncoder(format, delimiter);
 }

@@ -1,4 +1,5 @@
-import type { MessageBatch } from "@mqb/core/plugin";
+import { isUtf8 } from "node:buffer";
+import { asBuffer, batchOf, type MessageBatch } from "@mqb/core/plugin";
 import type { Slab } from "@mqb/core/unstable";
 import { joinRanges } from "@mqb/kernel";
 import { cutsElsewhere, describeDelimiter } from "../delimiter.ts";
@@ -9,20 +10,25 @@ import { OutputPool } from "./output-pool.ts";
 /** With more runs than this, or shorter ones, one copy costs less than many pieces. */
 const MAX_RUNS = 256;
 const MIN_RUN_BYTES = 4096;
+const LF = 0x0a;
 
 /** `raw`: payloads as they are. A slab whose records end in the delimiter already is written without a look at it. */
 export class RawEncoder implements RecordEncoder {
   private readonly delimiter: Buffer;
   private readonly pool = new OutputPool();
   private readonly onLoss: OnLoss | undefined;
+  private readonly singleLineJson: boolean;
 
-  constructor(delimiter: Uint8Array, onLoss?: OnLoss) {
+  /** @param singleLineJson Remove the line breaks from payloads that are valid JSON. */
+  constructor(delimiter: Uint8Array, onLoss?: OnLoss, singleLineJson = false) {
+    this.singleLineJson = singleLineJson;
     this.onLoss = onLoss;
     this.delimiter = Buffer.from(delimiter);
   }
 
-  encode(batch: MessageBatch): EncodedBatch {
-    if (batch.length === 0) return { chunks: [], refused: NONE_REFUSED };
+  encode(original: MessageBatch): EncodedBatch {
+    if (original.length === 0) return { chunks: [], refused: NONE_REFUSED };
+    const batch = this.singleLineJson ? withSingleLineJson(original) : original;
     const { unsafeSlab: slab } = batch;
     const runs =
       slab?.terminator && this.delimiter.equals(slab.terminator) ? runsOf(slab, this.delimiter.length) : undefined;
@@ -90,6 +96,35 @@ export class RawEncoder implements RecordEncoder {
       for (let b = 0; b < delimiter.length; b++) out[to++] = delimiter[b]!;
     }
     return out;
+  }
+}
+
+function withSingleLineJson(batch: MessageBatch): MessageBatch {
+  if (!hasLineFeed(batch)) return batch;
+  return batchOf(
+    Array.from({ length: batch.length }, (_, index) => {
+      const message = batch.at(index);
+      const payload = asBuffer(message.payload);
+      if (!payload.includes(LF) || !isJson(payload)) return message;
+      // Valid JSON has line breaks only between tokens, so values remain byte for byte the same.
+      return message.with({ payload: Buffer.from(payload.toString().replace(/[\r\n][\r\n\t ]*/g, "")) });
+    }),
+  );
+}
+
+function hasLineFeed(batch: MessageBatch): boolean {
+  const { unsafeSlab: slab } = batch;
+  if (slab?.terminator?.length === 1 && slab.terminator[0] === LF) return false;
+  for (let index = 0; index < batch.length; index++) if (asBuffer(batch.payload(index)).includes(LF)) return true;
+  return false;
+}
+
+function isJson(payload: Buffer): boolean {
+  try {
+    JSON.parse(payload.toString());
+    return isUtf8(payload);
+  } catch {
+    return false;
   }
 }
 

@@ -83,7 +83,7 @@ class AppendPublisher implements Publisher {
     const { format, delimiter, csv } = settings;
     if (format === "csv") {
       this.rows = new CsvEncoder({ csv, delimiter, onLoss: this.losses.add });
-    } else this.encoder = createEncoder(format, delimiter, this.losses.add);
+    } else this.encoder = createEncoder(format, delimiter, this.losses.add, config.single_line_json === true);
     if (config.fsync === "periodic") {
       this.periodic = new PeriodicSync(context.clock, config.fsync_interval_ms ?? 1000, () => this.file.sync());
     }

@@ -48,7 +48,7 @@ export async function openPartPublisher(config: FileConfig, path: string, contex
     config.path,
     path,
     partExtension(format, packing),
-    createEncoder(format, delimiter, new Losses(config.path, context).add),
+    createEncoder(format, delimiter, new Losses(config.path, context).add, config.single_line_json === true),
     await openPacker(packing),
     context,
   );

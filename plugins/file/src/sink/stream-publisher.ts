@@ -68,7 +68,7 @@ class StreamPublisher implements Publisher {
     const { format, delimiter, csv } = settings;
     if (format === "csv") {
       this.rows = new CsvEncoder({ csv, delimiter, onLoss: this.losses.add });
-    } else this.encoder = createEncoder(format, delimiter, this.losses.add);
+    } else this.encoder = createEncoder(format, delimiter, this.losses.add, config.single_line_json === true);
   }
 
   async send(batch: MessageBatch): Promise<readonly Outcome[] | undefined> {
