@@ -34,6 +34,13 @@ describe("a bare path", () => {
     expect(await runCli(["copy", "-", "-"], { cwd: folder.path, stdin })).toMatchObject({ code: 0, stdout: stdin });
   });
 
+  it("writes multi-line JSON as one line of a .jsonl file, without changing its values", async () => {
+    folder.write("in.txt", '{\r\n  "n": 12345678901234567890,\n  "s": "a\\n  b"\n}\n;not\njson;1\n2;');
+    const { stderr } = await copy("in.txt?delimiter=;", "out.jsonl");
+    expect(read("out.jsonl")).toBe('{"n": 12345678901234567890,"s": "a\\n  b"}\nnot\njson\n1\n2\n');
+    expect(stderr).toContain("2 record(s) contain the delimiter");
+  });
+
   it("fails if the source does not exist", async () => {
     const { code, stderr } = await copy("ordres.csv", "orders.jsonl");
     expect(code).toBe(1);
@@ -77,6 +84,11 @@ describe("a bare path", () => {
   });
 });
 
+it("warns about a copy whose target is its source", async () => {
+  const { stderr } = await copy("memory:rows", "memory:rows", "--drain");
+  expect(stderr).toMatch(/WARN.*target.*which is what it reads/);
+});
+
 describe("a target that has content", () => {
   const prepare = () => {
     folder.write("orders.csv", CSV);
@@ -104,10 +116,13 @@ describe("a target that has content", () => {
     expect(readdirSync(folder.path).sort()).toEqual(["orders.csv", "out.jsonl"]);
   });
 
-  it.each(["missing.csv", "./out.jsonl"])("survives --overwrite if the source is %s", async (source) => {
-    prepare();
-    expect((await copy(source, "out.jsonl", "--overwrite")).code).toBe(1);
-    expect(read("out.jsonl")).toBe("old\n");
-    expect(readdirSync(folder.path).sort()).toEqual(["orders.csv", "out.jsonl"]);
-  });
+  it.each(["missing.csv", "./out.jsonl", "orders.csv?compression=gzip"])(
+    "survives --overwrite if the source is %s",
+    async (source) => {
+      prepare();
+      expect((await copy(source, "out.jsonl", "--overwrite")).code).toBe(1);
+      expect(read("out.jsonl")).toBe("old\n");
+      expect(readdirSync(folder.path).sort()).toEqual(["orders.csv", "out.jsonl"]);
+    },
+  );
 });

@@ -52,7 +52,13 @@ describe("routing", () => {
     const bodies = Array.from({ length: 1000 }, (_, i) => String(i));
     await (await openOutput({ queue: from })).send(...bodies.map((body) => new Message(body)));
     const input = amqp({ queue: from, prefetch_count: 1000 });
-    const { route } = createRoute({ input, output: amqp({ queue: to }), concurrency: 4, batch_size: 50, exit_on_empty: true });
+    const { route } = createRoute({
+      input,
+      output: amqp({ queue: to }),
+      concurrency: 4,
+      batch_size: 50,
+      exit_on_empty: true,
+    });
     await route.start();
     await route.done;
     expect(await takeBodies(to)).toEqual(bodies);

@@ -132,7 +132,8 @@ function toProperties(message: Message, target: string): Properties {
 /** Moves the properties that contain a forbidden character into the `ESCAPED` property. */
 function escapeForbidden(user: Record<string, string | string[]>): void {
   const forbidden = Object.entries(user).filter(
-    ([name, value]) => typeof value === "string" && (name === ESCAPED || DISALLOWED.test(name) || DISALLOWED.test(value)),
+    ([name, value]) =>
+      typeof value === "string" && (name === ESCAPED || DISALLOWED.test(name) || DISALLOWED.test(value)),
   );
   if (forbidden.length === 0) return;
   for (const [name] of forbidden) delete user[name];

@@ -64,12 +64,14 @@ class CopyRun {
   private readonly config: unknown;
   private readonly limit: number | undefined;
   private readonly stop: AbortSignal;
+  private readonly clock: Clock;
   private route: Route | undefined;
 
   constructor(prepared: PreparedCopy, limit: number | undefined, log: Logger, context: CommandContext) {
     this.config = prepared.config;
     this.limit = limit;
     this.stop = context.stop;
+    this.clock = context.clock;
     this.bridge = createBridge({
       registry: prepared.registry,
       log: {
@@ -92,8 +94,8 @@ class CopyRun {
     this.stop.addEventListener("abort", stopRoute, { once: true });
     if (this.stop.aborted) stopRoute();
     try {
-      const start = () => route.start();
-      await (overwrites === undefined ? start() : overwriting(overwrites, start)).catch((error: unknown) => {
+      const running = overwrites === undefined ? route.start() : overwriting(overwrites, route, this.clock);
+      await running.catch((error: unknown) => {
         // A failure to start is part of the route's result.
         if (!route.hasEnded) throw error;
       });

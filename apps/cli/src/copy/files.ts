@@ -11,13 +11,15 @@ import {
 } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import type { ParsedUri } from "@mqb/config/uri";
-import type { ResolvedEndpoint, RoutePlan } from "@mqb/core";
+import type { ResolvedEndpoint, Route, RoutePlan } from "@mqb/core";
+import { type Clock, sleep } from "@mqb/core/plugin";
 import type { ParsedArgs } from "../args/parse.ts";
 import { cliErrors, systemReason } from "../errors.ts";
 
 /** The beginning of a record in the formats `normal`, `json` and `text`. */
 const ENVELOPE = /^\{"message_id":"[\da-f-]{36}","payload(?:_base64)?":/;
 const SNIFF_BYTES = 128;
+const FIRST_ROW_POLL_MS = 100;
 
 /** Whether a source is read once by default: a bare path, unless its `mode` parameter selects other behavior. */
 export function endsAtEof(source: ParsedUri): boolean {
@@ -51,10 +53,10 @@ export function checkFiles(
 }
 
 /**
- * Empties the file at `path` and runs `start`. The previous content is restored if `start` rejects, so that a source
- * that cannot be opened does not destroy the target.
+ * Empties the file at `path` and starts `route`. The previous content is restored if the route does not start, or fails
+ * before it has delivered a message, so that a source that cannot be read does not destroy the target.
  */
-export async function overwriting(path: string, start: () => Promise<unknown>): Promise<void> {
+export async function overwriting(path: string, route: Route, clock: Clock): Promise<void> {
   const file = realpathSync(path);
   const backup = join(dirname(file), `.${basename(file)}.${process.pid}.old`);
   try {
@@ -67,12 +69,18 @@ export async function overwriting(path: string, start: () => Promise<unknown>): 
     throw cliErrors.CANNOT_WRITE({ path, reason: systemReason(cause) });
   }
   try {
-    await start();
+    await route.start();
   } catch (error) {
     renameSync(backup, file);
     throw error;
   }
-  rmSync(backup);
+  const isUnwritten = (): boolean => route.status().accounting.delivered === 0 && !hasContent(file);
+  const ended = new AbortController();
+  void route.done.then(() => ended.abort());
+  while (isUnwritten() && (await sleep(clock, FIRST_ROW_POLL_MS, ended.signal)));
+  const result = isUnwritten() ? await route.done : undefined;
+  if (result && (result.outcome === "failed" || result.drops.some((drop) => !drop.tolerated))) renameSync(backup, file);
+  else rmSync(backup);
 }
 
 function hasParam(uri: ParsedUri, name: string): boolean {

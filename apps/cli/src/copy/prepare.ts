@@ -83,7 +83,7 @@ export async function prepareCopy(
     ...found,
     shown: { from: source.shown, to: target.shown },
     resume,
-    warnings: warningsOf(found.plan),
+    warnings: [...found.warnings, ...warningsOf(found.plan)],
     toStdout: exactJson(output).includes('"/dev/stdout"'),
     draining,
     overwrites: checkFiles({ source, target }, found.plan, args, cwd),
@@ -96,12 +96,16 @@ function draftOf(input: Readonly<Endpoint>, args: ParsedArgs, registry: Registry
   return args.has("resume") ? resumeInput(input, COPY_ROUTE, registry).input : input;
 }
 
-function checked(registry: Registry, written: Record<string, unknown>): Pick<PreparedCopy, "config" | "plan"> {
+function checked(
+  registry: Registry,
+  written: Record<string, unknown>,
+): Pick<PreparedCopy, "config" | "plan" | "warnings"> {
   const { config, checked: route } = checkWithDefaults(registry, COPY_ROUTE, defined(written), DEFAULTS);
   const { plan } = route;
   const linted = plan ? lintRoute({ name: COPY_ROUTE, config, plan }) : [];
   const errors = [...route.problems, ...linted].filter((problem) => problem.level === "error");
-  if (plan && errors.length === 0) return { config, plan };
+  const warnings = linted.filter(({ code }) => code === "MQB_LINT_LOOP").map(problemText);
+  if (plan && errors.length === 0) return { config, plan, warnings };
   throw cliErrors.COPY_ROUTE({ problems: explainProblems(errors, config, registry).map(problemText) });
 }
 
