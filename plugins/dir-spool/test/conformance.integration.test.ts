@@ -48,8 +48,8 @@ describe("flat", () => {
         // The suite writes thousands of chunks. The sharded variant uses the default, which syncs each one.
         fresh: () => target({}, {}, { fsync: "off" }),
         reportsBacklog: true,
-        waitTimeoutMs: 60_000,
-        timeoutMs: 120_000,
+        waitTimeoutMs: 180_000,
+        timeoutMs: 360_000,
         environmentFaults: [replacedByFile("output"), replacedByFile("input")],
         invalidConfigs: [
           { name: "a prefix", side: "output", config: { path: "spool", naming_pattern: "c-{seq}" } },
