@@ -153,7 +153,10 @@ export interface ColumnInfo {
 export type Coercion =
   | { readonly type: "decimal"; readonly scale: number }
   | { readonly type: "time"; readonly scale: number; readonly dropsZone: boolean; readonly dropsDate: boolean }
-  | { readonly type: "date" | "float32" | "float64" }
+  | { readonly type: "date" }
+  /** Only MySQL's FLOAT(M,D) and DOUBLE(M,D) have a `scale`. */
+  | { readonly type: "float32" | "float64"; readonly scale?: number }
+  | { readonly type: "array"; readonly element: Coercion }
   /** `length` is in characters. Trailing spaces are not significant in a `padded` column. */
   | { readonly type: "string"; readonly length: number; readonly padded: boolean }
   /** MySQL's ENUM and SET read a number as the position of a label. */
@@ -273,11 +276,16 @@ export interface PageSource {
   readonly rfc3339: boolean;
 }
 
+export interface RowPage extends Slab {
+  /** The columns that hold the JSON value `null` rather than SQL NULL, by row index. */
+  readonly jsonNulls?: ReadonlyMap<number, readonly string[]>;
+}
+
 export interface PreparedPages {
   /** Whether positions are integers, or texts as the database casts them. */
   readonly kind: "int" | "str";
   /** At most `limit` rows as JSON objects in one slab, none behind `upTo`. `after` undefined = from the first one. */
-  read(after: string | undefined, limit: number, signal: AbortSignal, upTo?: string): Promise<Slab>;
+  read(after: string | undefined, limit: number, signal: AbortSignal, upTo?: string): Promise<RowPage>;
   /** Nobody looks at this slab of `read` any more: its memory may hold a later one. Absent where that is of no use. */
   giveBack?(slab: Slab): void;
   /** The greatest value that is there now; undefined = none. */

@@ -39,7 +39,7 @@ export async function describe(session: Session, name: TableName): Promise<Mysql
 
 function coercionOf(base: string, declared: string): Coercion | undefined {
   const scale = Number(/(\d+)\)/.exec(declared)?.[1] ?? 0);
-  if (/^(?:tiny|small|medium|big)?int$/.test(base)) return { type: "decimal", scale: 0 };
+  if (/^(?:(?:tiny|small|medium|big)?int|year)$/.test(base)) return { type: "decimal", scale: 0 };
   if (base === "decimal") return { type: "decimal", scale };
   if (/^(?:datetime|timestamp|time)$/.test(base))
     return { type: "time", scale, dropsZone: true, dropsDate: base === "time" };
@@ -47,8 +47,8 @@ function coercionOf(base: string, declared: string): Coercion | undefined {
   if (base === "varchar") return { type: "string", length: scale, padded: false };
   if (base === "enum" || base === "set")
     return { type: "label", labels: Array.from(declared.matchAll(/'((?:[^']|'')*)'/g), ([, label]) => label!) };
-  if (base === "float") return { type: "float32" };
-  if (base === "double") return { type: "float64" };
+  if (base === "float" || base === "double")
+    return { type: base === "float" ? "float32" : "float64", ...(declared.includes(",") && { scale }) };
   return base === "date" ? { type: "date" } : undefined;
 }
 

@@ -21,7 +21,7 @@ const BASE = `(
 
 const COLUMNS = `
 SELECT a.attname, ${TYPE("t", "tn")}, ${PLAIN("b", "bn")},
-  a.attgenerated <> '', a.attidentity = 'a', format_type(b.oid, greatest(a.atttypmod, t.typtypmod))
+  a.attgenerated <> '', a.attidentity = 'a', format_type(b.oid, greatest(a.atttypmod, t.typtypmod)), scale(0::money::numeric)
 FROM pg_attribute a
 JOIN pg_type t ON t.oid = a.atttypid
 JOIN pg_namespace tn ON tn.oid = t.typnamespace
@@ -46,13 +46,13 @@ export async function describe(client: pg.ClientBase, name: TableName): Promise<
   const sql = await resolve(client, name);
   if (sql === undefined) return undefined;
   const columns = (await rawRows(client, COLUMNS, [sql])).map(
-    ([column, type, base, generated, identity, declared]): ColumnInfo => ({
+    ([column, type, base, generated, identity, declared, moneyScale]): ColumnInfo => ({
       name: column!,
       type: type!,
       base: base!,
       generated: generated === "t",
       identity: identity === "t",
-      coercion: coercionOf(declared!),
+      coercion: coercionOf(declared!, Number(moneyScale)),
     }),
   );
   const keys = new Map<string, string[]>();
@@ -62,7 +62,12 @@ export async function describe(client: pg.ClientBase, name: TableName): Promise<
   return { sql, columns, uniqueKeys: [...keys.values()] };
 }
 
-function coercionOf(declared: string): Coercion | undefined {
+function coercionOf(declared: string, moneyScale: number): Coercion | undefined {
+  if (declared.endsWith("[]")) {
+    const element = coercionOf(declared.slice(0, -2), moneyScale);
+    return element && element.type !== "json" ? { type: "array", element } : undefined;
+  }
+  if (declared === "money") return { type: "decimal", scale: moneyScale };
   const scale = /(-?\d+)\)/.exec(declared)?.[1];
   if (/^numeric\(.*\)$/.test(declared)) return { type: "decimal", scale: Number(scale) };
   if (declared.endsWith(" time zone"))

@@ -37,8 +37,9 @@ export function isElement(type: PgType): boolean {
 /** What encoders make of scalars for a type: their own text, the same but `1.0` as `1`, or something else. */
 export type Reading = "plain" | "integer" | "encoded";
 
-export function readingOf({ base }: PgType): Reading {
-  if (/\.(?:jsonb?|bytea)$/.test(base)) return "encoded";
+export function readingOf(type: PgType): Reading {
+  const { base } = type;
+  if (isArray(type) || /\.(?:jsonb?|bytea)$/.test(base)) return "encoded";
   return /\.int[248]$/.test(base) ? "integer" : "plain";
 }
 
@@ -65,8 +66,10 @@ function valueEncoder(type: PgType, what: string): Encoder {
   const holdsJson = /\._jsonb?$/.test(type.base);
   return (kind, bytes, start, end) => {
     switch (kind) {
-      case FieldKind.string:
-        return checked(readString(bytes, start, end), what);
+      case FieldKind.string: {
+        const text = readString(bytes, start, end);
+        return checked(takesArray ? arrayLiteral(text, holdsJson) : text, what);
+      }
       case FieldKind.number:
         return isInteger ? wholeText(numberText(bytes, start, end)) : numberText(bytes, start, end);
       case FieldKind.array:
@@ -107,6 +110,17 @@ function wholeText(text: string): string {
   const number = new JsonNumber(text);
   const whole = number.toBigInt();
   return whole === undefined ? text : String(whole);
+}
+
+/** Accepts an array literal, or the JSON text of an array, as a CSV export contains it. */
+function arrayLiteral(text: string, holdsJson: boolean): string {
+  if (!text.startsWith("[") || !text.endsWith("]")) return text;
+  try {
+    return arrayText(parseJson(Buffer.from(wellFormed(text))), holdsJson);
+  } catch {
+    // The server rejects it with the name of the type.
+    return text;
+  }
 }
 
 /** Converts a JSON array to an array literal. With `holdsJson`, a string element stays a JSON string. */

@@ -18,7 +18,7 @@ export type UserType =
 /** Types with smaller numbers are built in, and have the same ones everywhere. */
 const FIRST = 10_000;
 const TEXT: UserType = { kind: "text" };
-const JSON_TYPES = new Set([114, 3802]);
+export const JSON_TYPES: ReadonlySet<number> = new Set([114, 3802]);
 
 /** The types and whatever they are made of: what a domain stands on, and the elements of an array. */
 const TYPES = `

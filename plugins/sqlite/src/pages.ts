@@ -9,7 +9,7 @@ import {
   type TableInfo,
 } from "@mqb/sql";
 import type { Session } from "./client/session.ts";
-import { quotingText, RowJson } from "./row-json.ts";
+import { quotingBytes, quotingText, RowJson } from "./row-json.ts";
 import { INEXACT, rowLine } from "./row-line.ts";
 import { RowPieces } from "./row-pieces.ts";
 import { affinityOf } from "./values.ts";
@@ -31,6 +31,7 @@ export async function preparePages(session: Session, source: PageSource, table: 
   const tail = `ORDER BY ${cursor} LIMIT ?`;
   const greatest = `SELECT ${name} ${from} ${name} IS NOT NULL ORDER BY ${cursor} DESC LIMIT 1`;
   const all = table.columns.map((one) => quotingText(quoteIdentifier(one.name))).join(", ");
+  const allAsBytes = table.columns.map((one) => quotingBytes(quoteIdentifier(one.name))).join(", ");
   const bound = (value: string): unknown => (kind === "int" ? BigInt(value) : value);
   const spare = new SparePages();
   return {
@@ -43,19 +44,26 @@ export async function preparePages(session: Session, source: PageSource, table: 
       const select = (what: string): string => `SELECT ${what} ${from} ${behind}${before} ${tail}`;
       const rows = (sql: string): Promise<unknown[][]> =>
         session.use(() => session.prepare(sql).all(...marks, BigInt(limit)) as unknown[][]);
+      // U+FFFD may be the driver's replacement for invalid UTF-8, so such a page is read again as bytes.
+      const exact = async (text: string): Promise<Slab> => {
+        if (!text.includes("\ufffd")) return slabOf(text, spare);
+        const lines = Buffer.concat((await rows(select(allAsBytes))).flatMap((row) => [values.bytes(row), NEWLINE]));
+        const bytes = spare.take(lines.length);
+        return splitLines(bytes.subarray(0, lines.copy(bytes)));
+      };
       if (way === "lines") {
         // A subquery with a limit is never merged into an aggregate: its order stays.
         const [page] = await rows(`SELECT group_concat(line, char(10)) FROM (${select(`${line} AS line`)})`);
         const text = (page![0] as string | null) ?? "";
-        if (!text.includes(INEXACT)) return slabOf(text, spare);
+        if (!text.includes(INEXACT)) return exact(text);
         way = "pieces";
       }
       if (way === "pieces") {
         const texts = textsOf(await rows(select(pieces.sql)), pieces);
-        if (texts) return slabOf(texts.join("\n"), spare);
+        if (texts) return exact(texts.join("\n"));
         way = "values";
       }
-      return slabOf((await rows(select(all))).map((row) => values.text(row)).join("\n"), spare);
+      return exact((await rows(select(all))).map((row) => values.text(row)).join("\n"));
     },
     async last() {
       const row = (await session.use(() => session.prepare(greatest).get())) as [unknown] | undefined;
@@ -105,6 +113,10 @@ function slabOf(lines: string, spare: SparePages): Slab {
   const size = lines === "" ? 0 : Buffer.byteLength(lines) + 1;
   const bytes = spare.take(size).subarray(0, size);
   if (size > 0) bytes[bytes.write(lines)] = 10;
+  return splitLines(bytes);
+}
+
+function splitLines(bytes: Buffer): Slab {
   const starts: number[] = [];
   const ends: number[] = [];
   for (let at = 0; at < bytes.length; at++) {

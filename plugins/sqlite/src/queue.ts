@@ -1,5 +1,6 @@
 import { type Claim, type SqlQueue, sqlErrors, type TableInfo } from "@mqb/sql";
 import type { Session } from "./client/session.ts";
+import { textAsBytes } from "./row-json.ts";
 import { affinityOf } from "./values.ts";
 
 const NOW = "strftime('%Y-%m-%d %H:%M:%f', 'now')";
@@ -45,7 +46,7 @@ export function openQueue(session: Session, { sql, columns }: TableInfo): SqlQue
         const [token] = session.prepare(`SELECT ${LATER}`).get(lease(leaseMs)) as [string];
         const rows = session
           .prepare(
-            `UPDATE ${sql} SET locked_until = ? WHERE id IN (SELECT id FROM ${sql} WHERE ${free} ORDER BY id LIMIT ?) RETURNING id, payload`,
+            `UPDATE ${sql} SET locked_until = ? WHERE id IN (SELECT id FROM ${sql} WHERE ${free} ORDER BY id LIMIT ?) RETURNING id, ${textAsBytes("payload")}`,
           )
           .all(token, BigInt(max)) as [bigint, unknown][];
         rows.sort(([a], [b]) => (a < b ? -1 : 1));

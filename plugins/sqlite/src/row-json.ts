@@ -25,14 +25,39 @@ export class RowJson {
 
   text(row: readonly unknown[]): string {
     let text = "{";
-    for (let i = 0; i < this.columns.length; i++) {
-      const { key, quotesNumbers } = this.columns[i]!;
-      const value = this.textsAreJson && typeof row[i] === "string" ? row[i] : valueText(row[i]);
-      const quoted = quotesNumbers && (typeof row[i] === "bigint" || Number.isFinite(row[i])) ? `"${value}"` : value;
-      text += `${i === 0 ? "" : ","}${key}:${quoted}`;
-    }
+    for (let i = 0; i < this.columns.length; i++) text += this.label(i) + this.value(i, row[i]);
     return `${text}}`;
   }
+
+  /** Writes a row that was selected with `quotingBytes`, and keeps the bytes of text that is not UTF-8. */
+  bytes(row: readonly unknown[]): Buffer {
+    const members = row.flatMap((value, i) => [
+      Buffer.from(this.label(i)),
+      value instanceof Uint8Array ? value : Buffer.from(this.value(i, value)),
+    ]);
+    return Buffer.concat([Buffer.from("{"), ...members, Buffer.from("}")]);
+  }
+
+  private label(index: number): string {
+    return `${index === 0 ? "" : ","}${this.columns[index]!.key}:`;
+  }
+
+  private value(index: number, value: unknown): string {
+    const text = this.textsAreJson && typeof value === "string" ? value : valueText(value);
+    const isNumber = typeof value === "bigint" || Number.isFinite(value);
+    return isNumber && this.columns[index]!.quotesNumbers ? `"${text}"` : text;
+  }
+}
+
+/** Selects text as bytes, because the driver replaces invalid UTF-8. Text in a UTF-16 database stays text. */
+export function textAsBytes(field: string): string {
+  return `CASE WHEN typeof(${field}) = 'text' AND hex('a') = '61' THEN CAST(${field} AS BLOB) ELSE ${field} END`;
+}
+
+/** Like `quotingText`, but selects the JSON form of text as bytes, and that of a blob as text. */
+export function quotingBytes(field: string): string {
+  const text = textAsBytes(`json_quote(${field})`);
+  return `CASE typeof(${field}) WHEN 'text' THEN ${text} WHEN 'blob' THEN '"' || lower(hex(${field})) || '"' ELSE ${field} END`;
 }
 
 /** A field that the database quotes itself where it is a text: sooner, and also one with a NUL character in it. */

@@ -10,6 +10,12 @@ export function testMysql(server: Server): void {
   testSink(server);
   testCursor(server);
 
+  it.each(["float(5,2)", "double(5,2)"])("reports numbers that %s rounds to its scale", async (type) => {
+    const sink = await openSink(await createDatabase(server, `CREATE TABLE t (id int PRIMARY KEY, v ${type})`));
+    await sink.send('{"id":1,"v":1.24}', '{"id":2,"v":1.239}');
+    expect(sink.details()).toMatchObject({ rounded_values: 1 });
+  });
+
   it.each([undefined, INSERT])("writes a number or boolean to an enum as its label: %j", async (options) => {
     const db = await createDatabase(server, "CREATE TABLE t (id int PRIMARY KEY, v enum('0', '1', 'true', 'other'))");
     const sink = await openSink(db, options);

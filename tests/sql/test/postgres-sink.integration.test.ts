@@ -121,3 +121,47 @@ it.each(["cursor", "cdc"])("a copy by %s keeps the bounds of arrays", async (mod
   });
   expect(await target.query(ALL)).toEqual(await source.query(ALL));
 });
+
+it.each(["cursor", "cdc"])("a copy by %s distinguishes JSON null from SQL NULL", async (mode) => {
+  await using dir = await TempDir.make();
+  const table = "CREATE TABLE t (id int PRIMARY KEY, b jsonb, j json, a jsonb[])";
+  const source = await createDatabase("postgres", table, "CREATE PUBLICATION p FOR TABLE t");
+  const target = await createDatabase("postgres", table);
+  const route = {
+    input: mode === "cdc" ? cdcInput(source, dir) : { sqlx: { url: source.url, table: "t", cursor_column: "id" } },
+    output: { sqlx: { url: target.url, table: "t", columns: "auto", key: "id" } },
+    batch_size: 2,
+  };
+  // With change data capture, the first rows come from the snapshot and the others from the log.
+  for (const id of [10, 20]) {
+    await source.query(
+      `INSERT INTO t VALUES (${id}, NULL, 'null', '{"null",NULL}'), (${id + 1}, NULL, NULL, '{[1],[2]}'),
+        (${id + 2}, 'null', NULL, '{1,NULL}'), (${id + 3}, '"null"', '[null]', NULL)`,
+    );
+    await drain(route);
+    expect(await target.query(ALL)).toEqual(await source.query(ALL));
+  }
+});
+
+it.each([
+  ["money", '"$1.23"', "1.239"],
+  ["numeric(4,1)[]", "[[1.2],[null]]", "[[1.2],[1.26]]"],
+  ["date[]", '["2031-04-05"]', '["2031-04-05 06:07"]'],
+])("rejects a value that %s would round or truncate", async (type, exact, inexact) => {
+  const sink = await openSink(await createDatabase("postgres", `CREATE TABLE t (id int PRIMARY KEY, v ${type})`));
+  expect(await sink.send(`{"id":1,"v":${exact}}`, `{"id":2,"v":${inexact}}`)).toEqual(["ok", rejected("column v")]);
+});
+
+it("converts the elements of a timestamp array to UTC and reports rounding", async () => {
+  const db = await createDatabase("postgres", "CREATE TABLE t (id int PRIMARY KEY, v timestamp(0)[])");
+  const sink = await openSink(db);
+  await sink.send('{"id":1,"v":["2031-04-05T08:00:00.1+02:00"]}');
+  expect(await db.query(ALL)).toEqual(['1|{"2031-04-05 06:00:00"}']);
+  expect(sink.details()).toMatchObject({ rounded_values: 1 });
+});
+
+it("reads the JSON text of an array, as a CSV export contains it", async () => {
+  const db = await createDatabase("postgres", "CREATE TABLE t (id int PRIMARY KEY, v int[])");
+  await (await openSink(db)).send(...["[1, null]", "{2}", "[0:0]={3}"].map((v, id) => JSON.stringify({ id, v })));
+  expect(await db.query(ALL)).toEqual(["0|{1,NULL}", "1|{2}", "2|[0:0]={3}"]);
+});

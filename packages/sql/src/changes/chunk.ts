@@ -26,6 +26,8 @@ export interface Rare {
   previousKey?: readonly string[];
   /** Columns that the server omitted because they did not change. */
   unchanged?: readonly string[];
+  /** Columns that hold the JSON value `null` rather than SQL NULL. */
+  jsonNulls?: readonly string[];
 }
 
 /** A row has about so many bytes; of large ones there are few. */

@@ -3,6 +3,7 @@ import { idFromBytes } from "@mqb/core/plugin";
 import type { SlabFields } from "@mqb/core/unstable";
 import { MAX_JSON_DEPTH, scanJsonValue, skipJsonBlank } from "@mqb/kernel";
 import { formatChangeKey, writeChangeEvent } from "@mqb/sdk";
+import { JSON_NULLS } from "../json-nulls.ts";
 import type { ChangeIds } from "./change-id.ts";
 import { type ChangeChunk, OPERATIONS } from "./chunk.ts";
 
@@ -110,6 +111,7 @@ export class ChangeFields implements SlabFields {
     const rare = chunk.rare?.get(row);
     if (rare?.oldKey !== undefined) metadata.set(names.oldKey, rare.oldKey);
     if (rare?.unchanged !== undefined) metadata.set(names.unchanged, rare.unchanged.join(","));
+    if (rare?.jsonNulls !== undefined) metadata.set(JSON_NULLS, JSON.stringify(rare.jsonNulls));
     writeChangeEvent(metadata, {
       operation: OPERATIONS[chunk.operations[row]!]!,
       table: `${relation.schema}.${relation.table}`,

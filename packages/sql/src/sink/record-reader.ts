@@ -3,6 +3,7 @@ import { FieldKind } from "@mqb/json";
 import type { MessageBatch } from "@mqb/sdk";
 import type { ColumnInfo, Kind } from "../contract.ts";
 import { errors } from "../errors.ts";
+import { isJsonNull } from "../json-nulls.ts";
 import { ColumnMap, type Mapping } from "./column-map.ts";
 import type { ValueTaker } from "./encoded-row.ts";
 import { Members } from "./members.ts";
@@ -13,6 +14,9 @@ import type { Warnings } from "./warnings.ts";
 const MAX_UNKNOWN_FIELDS = 10_000;
 /** No database allows a longer column name in practice; this bounds the memory used for hostile field names. */
 const MAX_NAME_LENGTH = 256;
+
+/** Encoders pass the bytes of an object through as JSON text. */
+const JSON_NULL: Field = { kind: FieldKind.object, bytes: Buffer.from("null") };
 
 export interface RecordSetup {
   readonly columns: readonly ColumnInfo[];
@@ -52,7 +56,7 @@ export class RecordReader {
   read(batch: MessageBatch, index: number, isText: boolean, json?: Buffer): Mapping {
     const mapping = this.parse(batch, index, isText, json);
     this.replacements = undefined;
-    if (mapping.coerced.length > 0) this.adapt(mapping, this.contextOf(batch, index));
+    if (mapping.coerced.length > 0) this.adapt(mapping, batch, index);
     if (mapping.unmapped.length === 0) return mapping;
     if (this.setup.extra !== undefined) this.collectExtra(mapping);
     else if (this.verified.has(mapping)) this.setup.warnings.count("omitted_fields", batch, index);
@@ -122,13 +126,19 @@ export class RecordReader {
     return this.map.of(this.members.shape);
   }
 
-  private adapt({ columns, members, coerced }: Mapping, context: ValueContext): void {
+  private adapt({ columns, members, coerced }: Mapping, batch: MessageBatch, index: number): void {
     const { bytes } = this;
+    const context = this.contextOf(batch, index);
     for (const i of coerced) {
       const start = this.members.starts[members[i]!]!;
       const end = this.members.ends[members[i]!]!;
       const kind = kindAt(bytes, start);
-      const replacement = adaptValue(columns[i]!, kind, bytes, start, end, context);
+      const column = columns[i]!;
+      const keepsNull =
+        kind === FieldKind.null &&
+        column.coercion?.type === "json" &&
+        isJsonNull(batch.metadata(index), this.members.shape.names[members[i]!]!);
+      const replacement = keepsNull ? JSON_NULL : adaptValue(column, kind, bytes, start, end, context);
       if (replacement) (this.replacements ??= new Map()).set(i, replacement);
     }
   }

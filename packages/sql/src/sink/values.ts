@@ -1,4 +1,4 @@
-import { FieldKind, readString } from "@mqb/json";
+import { FieldKind, isJsonArray, JsonNumber, type JsonValue, parseJson, readString, writeJson } from "@mqb/json";
 import type { Coercion, ColumnInfo, Kind } from "../contract.ts";
 import { errors } from "../errors.ts";
 import { isInteger } from "./row-text.ts";
@@ -47,10 +47,12 @@ export function adaptValue(
 ): Field | undefined {
   const { coercion, name } = column;
   if (kind === FieldKind.null) return undefined;
+  if (coercion?.type === "array")
+    return adaptArray({ ...column, coercion: coercion.element }, kind, bytes.subarray(start, end), context);
   if (coercion?.type === "string") return checkLength(name, coercion, kind, bytes, start, end);
   if (coercion?.type === "label") return adaptLabel(name, coercion.labels, kind, textOf(kind, bytes, start, end));
   if (kind !== FieldKind.string && kind !== FieldKind.number) return undefined;
-  if (coercion?.type === "float64" && end - start <= DOUBLE_DIGITS) return undefined;
+  if (coercion?.type === "float64" && coercion.scale === undefined && end - start <= DOUBLE_DIGITS) return undefined;
   if (coercion?.type === "decimal" && coercion.scale >= 0 && isInteger(bytes, start, end)) return undefined;
   const text = textOf(kind, bytes, start, end);
   switch (coercion?.type) {
@@ -58,10 +60,10 @@ export function adaptValue(
       if (digitsOf(text).scale <= coercion.scale) return undefined;
       throw errors.INEXACT({ column: name, reason: `it has more than ${coercion.scale} decimal places` });
     case "float32":
-      if (!fitsFloat32(text)) context.rounded(column);
+      if (!fitsFloat32(text) || exceedsScale(text, coercion.scale, Math.fround)) context.rounded(column);
       return undefined;
     case "float64":
-      if (!fitsFloat64(text)) context.rounded(column);
+      if (!fitsFloat64(text) || exceedsScale(text, coercion.scale, Number)) context.rounded(column);
       return undefined;
     case "date": {
       const [, date, time] = /^(\d{4}-\d\d-\d\d)[T ](\d\d:[\d:.]+)/i.exec(text) ?? [];
@@ -80,6 +82,29 @@ export function adaptValue(
     default:
       return undefined;
   }
+}
+
+/** Applies the checks and conversions of a scalar column to each element of a JSON array. */
+function adaptArray(element: ColumnInfo, kind: Kind, json: Buffer, context: ValueContext): Field | undefined {
+  if (kind !== FieldKind.array) return undefined;
+  let isChanged = false;
+  const adapt = (value: JsonValue): JsonValue => {
+    if (isJsonArray(value)) return value.map(adapt);
+    const isString = typeof value === "string";
+    if (!isString && !(value instanceof JsonNumber)) return value;
+    const bytes = Buffer.from(isString ? JSON.stringify(value) : value.text);
+    const field = adaptValue(element, isString ? FieldKind.string : FieldKind.number, bytes, 0, bytes.length, context);
+    isChanged ||= field !== undefined;
+    return field ? parseJson(field.bytes) : value;
+  };
+  const adapted = adapt(parseJson(json));
+  return isChanged ? { kind, bytes: Buffer.from(writeJson(adapted)) } : undefined;
+}
+
+/** Compares stored values, because a source emits 1.24 in a FLOAT(5,2) as 1.2400000095367432. */
+function exceedsScale(text: string, scale: number | undefined, store: (value: number) => number): boolean {
+  const value = Number(text);
+  return scale !== undefined && Number.isFinite(value) && store(Number(value.toFixed(scale))) !== store(value);
 }
 
 function textOf(kind: Kind, bytes: Buffer, start: number, end: number): string {

@@ -1,7 +1,8 @@
 import { type Slab, type SlabFields, slabBatch } from "@mqb/core/unstable";
-import type { Page } from "@mqb/sdk";
-import type { PreparedPages } from "../contract.ts";
+import type { Metadata, Page } from "@mqb/sdk";
+import type { PreparedPages, RowPage } from "../contract.ts";
 import { errors } from "../errors.ts";
+import { JSON_NULLS } from "../json-nulls.ts";
 import { CursorValues } from "./cursor-values.ts";
 import type { Horizon } from "./horizon.ts";
 
@@ -18,7 +19,7 @@ export interface PageReaderOptions {
 
 /** The result of one query, which is delivered in one or more batches. */
 interface Rows {
-  readonly slab: Slab;
+  readonly slab: RowPage;
   /** The first row that has not been delivered. */
   next: number;
   /** The end of the deliverable rows. A full result omits its last value, whose rows may continue in the next one. */
@@ -66,7 +67,7 @@ export class PageReader {
     if (end === start) return undefined;
     rows.next = end;
     this.after = this.valueAt(slab, end - 1);
-    return this.page(rows, { ...slab, starts: slab.starts.subarray(start, end), ends: slab.ends.subarray(start, end) });
+    return this.page(rows, start, end);
   }
 
   async close(): Promise<void> {
@@ -112,14 +113,22 @@ export class PageReader {
     return { slab, next: 0, end: isFull ? this.startOfRun(slab, 0, count - 1, max) : count, isFull, references: 0 };
   }
 
-  private page(rows: Rows, part: Slab): Page {
+  private page(rows: Rows, start: number, end: number): Page {
     const { pages, addPositions } = this.options;
+    const { jsonNulls, ...slab } = rows.slab;
+    const part = { ...slab, starts: slab.starts.subarray(start, end), ends: slab.ends.subarray(start, end) };
+    const positions = addPositions ? this.positions(part) : undefined;
+    const metadata = (index: number): Metadata | undefined => {
+      const names = jsonNulls?.get(start + index);
+      const position = positions?.metadata?.(index);
+      return names ? new Map(position).set(JSON_NULLS, JSON.stringify(names)) : position;
+    };
     const idBytes = 16 * part.starts.length;
     const pooled = this.idBuffers.pop();
     const idMemory = pooled && pooled.length >= idBytes ? pooled : new Uint8Array(idBytes);
     rows.references += 1;
     return {
-      batch: slabBatch({ ...part, idMemory }, addPositions ? this.positions(part) : undefined),
+      batch: slabBatch({ ...part, idMemory }, jsonNulls ? { metadata } : positions),
       position: `${pages.kind}:${this.after}`,
       unsafeRecycle: () => {
         if (this.idBuffers.length < MAX_POOLED_ID_BUFFERS) this.idBuffers.push(idMemory);

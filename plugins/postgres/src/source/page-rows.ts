@@ -1,5 +1,5 @@
 import type { Slab } from "@mqb/core/unstable";
-import { sqlErrors } from "@mqb/sql";
+import { type RowPage, sqlErrors } from "@mqb/sql";
 import type { RowTaker } from "./copy-out.ts";
 
 /** How the text of a value becomes JSON. */
@@ -69,6 +69,8 @@ export class PageRows implements RowTaker {
   private readonly hows: readonly How[];
   /** What stands before each value: `{"id":`, `,"name":`. */
   private readonly keys: readonly Buffer[];
+  private readonly names: readonly string[];
+  private readonly jsonNulls = new Map<number, string[]>();
   private readonly fixed: number;
   private readonly target: string;
   private out: Buffer;
@@ -83,6 +85,7 @@ export class PageRows implements RowTaker {
     this.starts = memory.starts;
     this.ends = memory.ends;
     this.hows = columns.map(({ how }) => how);
+    this.names = columns.map(({ name }) => name);
     this.keys = columns.map(({ name }, i) => Buffer.from(`${i === 0 ? "{" : ","}${JSON.stringify(name)}:`));
     this.fixed = this.keys.reduce((sum, key) => sum + key.length + AROUND, 2);
     this.target = target;
@@ -100,7 +103,11 @@ export class PageRows implements RowTaker {
       this.put(this.keys[i]!);
       if (bytes[at] === QUOTE) at = this.quoted(bytes, at, end, this.hows[i]!);
       else if (at === end || bytes[at] === DELIMITER) this.put(NULL);
-      else at = this.value(bytes, at, end, this.hows[i]!);
+      else {
+        if (this.hows[i] === "json" && bytes[at] === NULL[0])
+          this.jsonNulls.set(this.count, [...(this.jsonNulls.get(this.count) ?? []), this.names[i]!]);
+        at = this.value(bytes, at, end, this.hows[i]!);
+      }
     }
     if (at !== end) throw this.torn();
     this.out[this.length++] = 0x7d;
@@ -108,13 +115,14 @@ export class PageRows implements RowTaker {
     this.out[this.length++] = 0x0a;
   }
 
-  slab(): Slab {
-    const { out, length, starts, ends, count } = this;
+  slab(): RowPage {
+    const { out, length, starts, ends, count, jsonNulls } = this;
     return {
       bytes: out.subarray(0, length),
       starts: starts.subarray(0, count),
       ends: ends.subarray(0, count),
       terminator: NEWLINE,
+      ...(jsonNulls.size > 0 && { jsonNulls }),
     };
   }
 

@@ -1,7 +1,7 @@
 import type { ColumnInfo } from "@mqb/sql";
 import { quoteIdentifier } from "@mqb/sql";
 import { withoutQuotes } from "../types.ts";
-import type { UserType } from "../user-types.ts";
+import { JSON_TYPES, type UserType } from "../user-types.ts";
 import type { PageColumn } from "./page-rows.ts";
 
 /** Elements that JSON has a form for: truth values, numbers, JSON itself. */
@@ -19,7 +19,8 @@ export function pageColumns(
     const plain = withoutQuotes(type);
     const user = userTypes.get(name);
     // `to_jsonb` alone would make objects of composite elements, which no array takes back.
-    if (user?.kind === "array") return column("json", arrayJson(c, OF_JSON.has(user.element) ? c : `${c}::text[]`));
+    if (user?.kind === "array")
+      return column("json", arrayJson(c, OF_JSON.has(user.element) ? c : `${c}::text[]`, JSON_TYPES.has(user.element)));
     if (user?.kind === "json") return column("json", `translate(${c}::text, E'\\n\\r', '  ')`);
     switch (plain) {
       case "pg_catalog.int2":
@@ -50,6 +51,9 @@ export function pageColumns(
       case "pg_catalog.date":
       case "pg_catalog.uuid":
         return column("text", c);
+      case "pg_catalog._json":
+      case "pg_catalog._jsonb":
+        return column("json", arrayJson(c, c, true));
       default:
         // As a text it may be another one than COPY writes: without the padding of char(n).
         return /^pg_catalog\._/.test(plain) ? column("json", arrayJson(c, c)) : column("text", `${c}::text`);
@@ -57,10 +61,16 @@ export function pageColumns(
   });
 }
 
-/** A JSON array has no lower bounds, so an array that does not start at 1 becomes its literal, such as `[0:1]={1,2}`. */
-function arrayJson(c: string, elements: string): string {
+/**
+ * An array that a JSON array cannot represent becomes its literal: one that does not start at 1, such as `[0:1]={1,2}`,
+ * or one with a JSON element that would be read as SQL NULL or as another dimension.
+ */
+function arrayJson(c: string, elements: string, holdsJson = false): string {
+  const isAmbiguous = holdsJson
+    ? ` OR EXISTS (SELECT FROM unnest(${c}) mqb_element WHERE json_typeof(mqb_element::text::json) IN ('null', 'array'))`
+    : "";
   const hasBounds = `strpos(replace(array_dims(${c}), '[1:', ''), '[') > 0`;
-  return `CASE WHEN ${hasBounds} THEN to_json(${c}::text)::text ELSE to_jsonb(${elements})::text END`;
+  return `CASE WHEN ${hasBounds}${isAmbiguous} THEN to_json(${c}::text)::text ELSE to_jsonb(${elements})::text END`;
 }
 
 /** A text between quotes; `standard_conforming_strings` is on. */

@@ -5,14 +5,21 @@ import { StreamFault } from "./fault.ts";
 const [OPEN, CLOSE, QUOTE, BACKSLASH] = [123, 125, 34, 92];
 const [SQUARE, SQUARE_END] = [91, 93];
 const COMMA = 44;
+/** The first byte of an unquoted NULL. */
+const NULL_FIRST = 78;
 
-/** Converts `{1,NULL,"a b"}` to a JSON array. One with explicit bounds, `[0:1]={1,2}`, stays a string to keep them. */
+/**
+ * Converts `{1,NULL,"a b"}` to a JSON array. It stays a string if it has explicit bounds, as in `[0:1]={1,2}`, or
+ * a JSON element that would be read as SQL NULL or as another dimension.
+ */
 export function writeArray(column: Column, bytes: Buffer, from: number, to: number, out: Buffer, at: number): number {
   if (bytes[from] === SQUARE) return writeString(bytes, from, to, out, at);
   let i = from;
   let depth = 0;
+  const start = at;
   for (; i < to; ) {
     const byte = bytes[i]!;
+    const element = at;
     if (byte === OPEN) {
       depth++;
       out[at++] = SQUARE;
@@ -34,6 +41,9 @@ export function writeArray(column: Column, bytes: Buffer, from: number, to: numb
       at = isNull(bytes, i, end) ? writeNull(out, at) : writeScalar(elementKind(column), bytes, i, end, out, at);
       i = end;
     }
+    const isJsonElement = column.element === KIND.json && byte !== OPEN && byte !== CLOSE && byte !== NULL_FIRST;
+    if (isJsonElement && /^\s*[n[]/.test(out.toString("latin1", element, at)))
+      return writeString(bytes, from, to, out, start);
   }
   if (depth !== 0 || i !== to) throw malformed();
   return at;
@@ -45,7 +55,7 @@ function elementKind({ element }: Column): Column["element"] {
 }
 
 function isNull(bytes: Buffer, from: number, to: number): boolean {
-  return to - from === 4 && bytes[from] === 78 && bytes.toString("latin1", from, to) === "NULL";
+  return to - from === 4 && bytes[from] === NULL_FIRST && bytes.toString("latin1", from, to) === "NULL";
 }
 
 function endOfQuoted(bytes: Buffer, from: number, to: number): number {

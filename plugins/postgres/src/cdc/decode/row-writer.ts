@@ -1,5 +1,5 @@
 import { type ChangeChunk, type ChangeLog, DELETE, INSERT, RowEnds, rareOf, TRUNCATE, UPDATE } from "@mqb/sql";
-import { countEscapes, writeNull } from "./column.ts";
+import { countEscapes, KIND, writeNull } from "./column.ts";
 import { StreamFault } from "./fault.ts";
 import type { Relation } from "./relation.ts";
 import { writeValue } from "./value.ts";
@@ -8,7 +8,7 @@ import { writeValue } from "./value.ts";
 export const NULL_VALUE = 110;
 export const TEXT = 116;
 const UNCHANGED = 117;
-const [OPEN, CLOSE] = [123, 125];
+const [OPEN, CLOSE, LETTER_N] = [123, 125, 110];
 /** Of a message up to which the room is taken for the worst case, without counting. */
 const SMALL = 16 * 1024;
 
@@ -102,6 +102,7 @@ export class RowWriter {
     let at = chunk.front;
     let isFirst = true;
     let keys = 0;
+    let jsonNulls: string[] | undefined;
     if (this.unchanged.length > 0) this.unchanged.length = 0;
     out[at++] = OPEN;
     for (let i = 0, k = 0; i < columns.length; i++, k += 3) {
@@ -126,6 +127,8 @@ export class RowWriter {
       isFirst = false;
       const start = at;
       at = kind === NULL_VALUE ? writeNull(out, at) : writeValue(column, bytes, from, to, out, at);
+      // No other JSON value starts with the letter n.
+      if (column.kind === KIND.json && kind === TEXT && bytes[from] === LETTER_N) (jsonNulls ??= []).push(column.name);
       if (column.isKey) {
         keyRanges[keys++] = start;
         keyRanges[keys++] = at;
@@ -134,6 +137,7 @@ export class RowWriter {
     out[at++] = CLOSE;
     this.ends.finish(chunk, relation, operation, at, ordinal, keys);
     if (this.unchanged.length > 0) rareOf(chunk).unchanged = [...this.unchanged];
+    if (jsonNulls) rareOf(chunk).jsonNulls = jsonNulls;
     if (relation.isFull) rareOf(chunk).key = this.keyValues(relation, bytes, tuple, old);
     return chunk;
   }
