@@ -67,6 +67,11 @@ export const errors = defineErrors("MQB_HTTP", {
     message: answered,
     hint: (p) => (p.status === 415 ? CONTENT_TYPE_HINT : "check the url and method of the output"),
   }),
+  NOT_FORWARDED: errorRow<Answered>({
+    kind: "retryable",
+    message: answered,
+    hint: "the path and method of the incoming request replace those of the output; set pass_through_status to return the status to the caller",
+  }),
   CREDENTIALS: errorRow<Answered>({
     kind: "connection",
     message: (p) => `the server rejected the credentials: ${answered(p)}`,

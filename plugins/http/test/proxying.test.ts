@@ -35,6 +35,16 @@ describe("a route from http to http", () => {
     expect(await ask(proxy.url)).toMatchObject({ status: 200, text: "up" });
   });
 
+  it.each([404, 405, 308])("does not report success when the target responds with %i", async (status) => {
+    await using upstream = await answering((request, _, response) =>
+      response.writeHead(request.url === "/known" ? 200 : status).end(),
+    );
+    await using proxy = await listening({}, { http: { url: `${upstream.url}/orders` } });
+    expect(await ask(`${proxy.url}/hook`)).toMatchObject({ status: 500 });
+    expect(await ask(`${proxy.url}/known`)).toMatchObject({ status: 200 });
+    expect(proxy.route.status()).toMatchObject({ reconnects: 0, accounting: { dropped: 0 } });
+  });
+
   it("answers 502 with pass_through_status when nobody is there, and keeps the listener", async () => {
     const gone = await answering(() => {});
     await gone[Symbol.asyncDispose]();

@@ -191,11 +191,11 @@ export class BatchSend implements ExchangeEvents {
 
   private statusError(exchange: ClientExchange, body: Uint8Array): MqbError | undefined {
     const { status, headers, method } = exchange;
-    const { passThroughStatus, target } = this.publisher.settings;
+    const { passThroughStatus, target, hasWaitingCallers } = this.publisher.settings;
     if (status < 300 || passThroughStatus) return undefined;
     this.trouble = `${target.shown} responded with ${status}`;
     const response = { method, target: this.shown(exchange), status, headers, body };
-    return classifyStatus(response, this.overrides(exchange), this.publisher.clock.now());
+    return classifyStatus(response, this.overrides(exchange), hasWaitingCallers(), this.publisher.clock.now());
   }
 
   private overrides({ index, method, path }: ClientExchange): Overrides {

@@ -42,9 +42,15 @@ export interface HttpResponse {
 /**
  * Returns the error for a status other than 2xx. A status that every message would get is an environment fault; it is
  * marked `exhausted` because mq-bridge lets a `dlq` take the message.
+ * @param isCallerWaiting The message is a request to an HTTP input, whose caller would take a drop for success.
  * @param now Unix milliseconds.
  */
-export function classifyStatus(response: HttpResponse, overrides: Overrides, now: number): MqbError {
+export function classifyStatus(
+  response: HttpResponse,
+  overrides: Overrides,
+  isCallerWaiting: boolean,
+  now: number,
+): MqbError {
   const { status, headers } = response;
   const params = { ...response, body: shown(response) };
   if (UNAUTHORIZED.has(status)) {
@@ -55,6 +61,7 @@ export function classifyStatus(response: HttpResponse, overrides: Overrides, now
   // 304 is the response to a conditional header, not a redirect.
   const causes = status < 400 && status !== 304 ? (["path"] as const) : OVERRIDES.get(status);
   if (causes && !causes.some((part) => overrides[part])) return errors.WRONG_TARGET(params, { exhausted: true });
+  if (causes && isCallerWaiting) return errors.NOT_FORWARDED(params, { exhausted: true });
   if (causes || (status < 500 && !TRANSIENT.has(status))) return errors.REFUSED(params);
   const wait = retryAfterMs(headers["retry-after"], now);
   return errors.BUSY(params, wait === undefined ? {} : { retryAfterMs: wait });

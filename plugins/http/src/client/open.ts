@@ -6,6 +6,7 @@ import type { HttpConfig } from "../schema.ts";
 import { signer } from "../webhook/check.ts";
 import { customHeaders, type HeaderPair } from "../wire/custom-headers.ts";
 import { DroppedHeaders } from "../wire/dropped-headers.ts";
+import { hasWaitingCallers } from "../wire/waiting-callers.ts";
 import { HttpPublisher } from "./publisher.ts";
 import { RequestHeaders } from "./request-headers.ts";
 import type { SinkSettings } from "./settings.ts";
@@ -34,6 +35,7 @@ export async function openSink(config: HttpConfig, context: OpenContext): Promis
     timeoutMs: config.request_timeout_ms,
     concurrency: config.batch_concurrency,
     passThroughStatus: config.pass_through_status,
+    hasWaitingCallers: () => hasWaitingCallers(context),
     compress,
     codings: new Codings(),
     maxAnswerBytes: config.max_body_bytes,

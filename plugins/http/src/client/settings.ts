@@ -15,6 +15,8 @@ export interface SinkSettings {
   readonly timeoutMs: number;
   readonly concurrency: number;
   readonly passThroughStatus: boolean;
+  /** The route reads from an HTTP input whose callers wait for the outcome. */
+  readonly hasWaitingCallers: () => boolean;
   /** Codec of the bodies, and the smallest one that is compressed. */
   readonly compress: { readonly codec: CodecName; readonly from: number } | undefined;
   readonly codings: Codings;

@@ -3,6 +3,7 @@ import type { Consumer, OpenContext } from "@mqb/core/plugin";
 import { openListener, reserveMount } from "@mqb/net/http-listener";
 import type { HttpConfig } from "../schema.ts";
 import { DroppedHeaders } from "../wire/dropped-headers.ts";
+import { registerWaitingCallers } from "../wire/waiting-callers.ts";
 import { Answers } from "./answers.ts";
 import { HttpConsumer } from "./consumer.ts";
 import { sourceSettings } from "./settings.ts";
@@ -48,8 +49,15 @@ export async function openSource(config: HttpConfig, context: OpenContext): Prom
   const method = config.method?.toUpperCase();
   try {
     const place = listener.mount({ route: context.route, path, method, request: consumer.take }, consumer.failed);
+    const unregister =
+      context.path === "input" && !config.fire_and_forget ? registerWaitingCallers(context) : undefined;
     // While the route reconnects, its path is not unknown.
-    context.session.set(MOUNT, { [Symbol.asyncDispose]: async () => place.remove() });
+    context.session.set(MOUNT, {
+      async [Symbol.asyncDispose]() {
+        unregister?.();
+        place.remove();
+      },
+    });
     consumer.attach({
       target: targetOf(listener.address, path, method),
       address: listener.address,
