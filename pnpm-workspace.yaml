@@ -20,10 +20,14 @@ allowBuilds:
   "@photostructure/sqlite": false
 catalog:
   "@arethetypeswrong/cli": 0.18.5
+  "@aws-sdk/client-s3": 3.1169.0
+  "@azure/identity": 4.13.0
+  "@azure/storage-blob": 12.32.0
   "@biomejs/biome": 2.6.8
   "@changesets/cli": 2.31.1
   "@cloudamqp/amqp-client": 4.1.1
   "@foxglove/wasm-zstd": 1.0.1
+  "@google-cloud/storage": 7.22.0
   "@gorules/zen-engine": 0.52.1
   "@noble/ciphers": 2.4.0
   "@opentelemetry/api": 1.10.0
@@ -41,6 +45,9 @@ catalog:
   fs-native-extensions: 1.5.0 # 1.6.0 crashes on Node 20
   fzstd: 0.1.1
   esbuild: 0.28.2
+  hyparquet: 1.33.0
+  hyparquet-compressors: 1.1.2
+  hyparquet-writer: 0.17.0
   ioredis: 6.0.0
   jiti: 2.7.0
   kafkajs: 2.2.4

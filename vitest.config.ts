@@ -3,7 +3,8 @@ import { defaultServerConditions } from "vite";
 import { defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
 
 // The `@mqb/source` condition resolves workspace packages to `src`, so only tests that spawn the CLI need a build.
-const conditions = ["@mqb/source", ...defaultServerConditions];
+// Node does not use the bundler condition `module`, which selects builds of the AWS SDK that it cannot load.
+const conditions = ["@mqb/source", ...defaultServerConditions.filter((condition) => condition !== "module")];
 
 // Set by scripts/test.mjs to a directory that lives as long as one run, so its entries are never stale.
 const moduleCache = process.env["MQB_VITEST_CACHE"];

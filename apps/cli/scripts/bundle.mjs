@@ -52,8 +52,8 @@ async function bundleCommand() {
     entryPoints: ["src/bundled.ts"],
     write: false,
     charset: "ascii",
-    // Native and WebAssembly codecs and the reader of TypeScript load files of their own.
-    external: ["lz4-napi", "@foxglove/wasm-zstd", "jiti", "fs-native-extensions", "proper-lockfile"],
+    // Native and WebAssembly codecs and the reader of TypeScript load files of their own; Parquet would slow startup.
+    external: ["lz4-napi", "@foxglove/wasm-zstd", "jiti", "fs-native-extensions", "proper-lockfile", "hyparquet*"],
   });
   const source = outputFiles[0].text.replace(/(?<![.\w$])import\(/g, "importModule(");
   const name = `mqb-${createHash("sha256").update(source).digest("hex").slice(0, 12)}.cjs`;

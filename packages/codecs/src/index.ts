@@ -1,3 +1,4 @@
+export { type BlockCompressor, openBlockCompressor } from "./block.ts";
 export { CODEC_NAMES, CODEC_SUFFIX, type CodecName, type Compressor, type Decompressor, sniffCodec } from "./codec.ts";
 export { codecErrors } from "./errors.ts";
 export { GrowingBuffer } from "./growing-buffer.ts";

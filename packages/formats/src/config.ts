@@ -98,20 +98,16 @@ export const csvConfig = z
 
 export type CsvConfig = z.input<typeof csvConfig>;
 
-/** The `format` field; `parquet` is named in the message, since the original has it for object stores. */
+/** The `format` field. The caller handles `parquet`, which is not a stream of records. */
 export const formatConfig = z
-  .enum(FORMAT_NAMES as [FormatName, ...FormatName[]], {
-    error: (issue) =>
-      issue.input === "parquet"
-        ? "`parquet` is for object_store only"
-        : `it must be one of ${FORMAT_NAMES.slice(0, 5).join(", ")}`,
+  .enum([...FORMAT_NAMES, "parquet"] as unknown as [FormatName, ...(FormatName | "parquet")[]], {
+    error: `it must be one of ${FORMAT_NAMES.slice(0, 5).join(", ")}, parquet`,
   })
   .default("normal")
   .meta({
     description:
-      "How a record stands in the file. `normal`, `json` and `text` keep id and metadata beside the payload (aliases `envelope`, `envelope_json`, `envelope_text`), `raw` is the payload alone (alias `payload`), `csv` a row.",
+      "How a record stands in the file. `normal`, `json` and `text` keep id and metadata beside the payload (aliases `envelope`, `envelope_json`, `envelope_text`), `raw` is the payload alone (alias `payload`), `csv` and `parquet` a row.",
     "x-mqb-elsewhere": {
-      parquet: "`parquet` is for object_store only",
       ndjson: "for plain JSON lines write raw",
       jsonl: "for plain JSON lines write raw",
     },
@@ -119,7 +115,7 @@ export const formatConfig = z
 
 export const compressionConfig = z.enum(CODEC_NAMES).default("none").meta({
   description:
-    "Codec of the file at rest. A sink writes one member per batch; the file stays readable with `zcat`, `lz4 -d`, `zstdcat`.",
+    "Codec of the file at rest. A sink writes one member per batch; the file stays readable with `zcat`, `lz4 -d`, `zstdcat`. With `format: parquet`, the codec of the columns.",
 });
 
 export const delimiterConfig = z

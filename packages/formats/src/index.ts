@@ -39,5 +39,5 @@ export { openPacker, openUnpacker, type Packing } from "./packing.ts";
 export { CoveredRanges } from "./parts/covered-ranges.ts";
 export { type PartRange, parsePartName, partExtension, partName } from "./parts/part-name.ts";
 export { type PartPlan, type PlannedPart, planParts } from "./parts/plan-parts.ts";
-export { fileTopic, positionOf, type SourcePosition } from "./parts/position.ts";
+export { fileTopic, nameHash, positionOf, type SourcePosition } from "./parts/position.ts";
 export { looksSealed, SNIFF_BYTES } from "./sniff.ts";

@@ -36,7 +36,8 @@ export function checkFile(config: FileConfig, context: Pick<CheckContext, "side"
     const message = `file.${field} has no effect on an ${context.side}, only on an ${side}`;
     add("warning", [field], "UNUSED", message, "remove it");
   }
-  if (context.side === "input") checkSource(config, add);
+  if (config.format === "parquet") checkParquet(config, add);
+  else if (context.side === "input") checkSource(config, add);
   else checkSink(config, add);
   return findings;
 }
@@ -58,6 +59,25 @@ const ONE_SIDED: readonly { field: keyof FileConfig; side: Side; unset?: unknown
 
 type Code = keyof typeof problemCodes extends `MQB_FILE_${infer Code}` ? Code : never;
 type Add = (level: Diagnostic["level"], path: string[], code: Code, message: string, hint?: string) => void;
+
+function checkParquet(config: FileConfig, add: Add): void {
+  const unsupported = {
+    mode: modeOf(config) !== "consume",
+    delete: config.delete === true,
+    group_id: config.group_id != null,
+    read_from_tail: config.read_from_tail === true,
+    delimiter: config.delimiter != null,
+    max_message_bytes: config.max_message_bytes !== DEFAULT_MAX_MESSAGE,
+    on_oversize: config.on_oversize === "skip",
+    encryption: config.encryption != null,
+    name_by: writesParts(config),
+    fsync: config.fsync === "periodic",
+    fsync_interval_ms: config.fsync_interval_ms != null,
+  };
+  const hint = "remove it; the object_store endpoint handles directories of Parquet files and can encrypt them";
+  for (const [field, isSet] of Object.entries(unsupported))
+    if (isSet) add("error", [field], "PARQUET", `this file.${field} is not supported with format: parquet`, hint);
+}
 
 function checkSource(config: FileConfig, add: Add): void {
   const mode = modeOf(config);

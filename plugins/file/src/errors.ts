@@ -55,6 +55,21 @@ export const fileErrors = defineErrors("MQB_FILE", {
     message: (p) => `the group "${p.group}" reads ${p.path} already: two readers would overwrite each other's position`,
     hint: "give each its own group_id",
   }),
+  FOREIGN_PARQUET: errorRow<{ path: string }>({
+    kind: "config",
+    message: (p) => `cannot append to ${p.path}, because it is not a Parquet file that mqb wrote`,
+    hint: "write to another file, or replace it with mqb copy --overwrite",
+  }),
+  PARQUET_LOCKED: errorRow<{ path: string; holder: string }>({
+    kind: "connection",
+    message: (p) => `${p.path} is being written by ${p.holder}`,
+    hint: "a Parquet file has one writer; use the object_store endpoint for several",
+  }),
+  PARQUET_UNFINISHED: errorRow<OnPath & { journal: string }>({
+    kind: "connection",
+    message: (p) => `cannot finish ${p.path}: ${p.reason}`,
+    hint: (p) => `the rows are in ${p.journal}; the next run that appends to the file adds them`,
+  }),
   PART_NAME_TOO_LONG: errorRow<{ path: string; part: string }>({
     kind: "config",
     message: (p) => `the part ${p.part} has a longer name than the file system of ${p.path} takes`,

@@ -11,6 +11,7 @@ const LINES: FormatOptions = { format: "raw" };
 const FORMATS: ReadonlyMap<string, FormatOptions> = new Map([
   [".csv", { format: "csv" }],
   [".tsv", { format: "csv", csv: { separator: "tab" } }],
+  [".parquet", { format: "parquet" }],
   [".jsonl", LINES],
   [".ndjson", LINES],
   [".txt", LINES],

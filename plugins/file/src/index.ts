@@ -3,6 +3,8 @@ import type {} from "@mqb/core/unstable";
 import { formatOf, isEnvelope } from "@mqb/formats";
 import { checkFile } from "./check.ts";
 import { deletes, type FileConfig, type FileOptions, fileConfig, modeOf, writesParts } from "./config.ts";
+import { openParquetPublisher } from "./parquet/sink.ts";
+import { openParquetConsumer } from "./parquet/source.ts";
 import { probeFile } from "./probe.ts";
 import { openPublisher } from "./sink/open.ts";
 import { isStdout } from "./sink/stream-publisher.ts";
@@ -33,11 +35,11 @@ export const file = defineEndpoint<FileConfig>({
       redelivery: modeOf(config) !== "subscribe" && !isStdin(config.path) ? "durable" : "in-process",
       orderedCommit: true,
       replies: false,
-      stableIds: isEnvelope(formatOf(config.format)),
+      stableIds: config.format !== "parquet" && isEnvelope(formatOf(config.format)),
       positions: modeOf(config) === "consume" && !deletes(config) && !isStdin(config.path) ? "replayable" : "transient",
       bounded: true,
     }),
-    open: openConsumer,
+    open: (config, context) => (config.format === "parquet" ? openParquetConsumer : openConsumer)(config, context),
   },
   output: {
     capabilities: (config) => ({
@@ -50,7 +52,7 @@ export const file = defineEndpoint<FileConfig>({
     }),
     // Each batch is one write, so large batches are faster and compress better. For parts, the batch size sets the file size.
     hints: (config) => (writesParts(config) || isStdout(config.path) ? {} : { defaultBatchSize: 4096 }),
-    open: openPublisher,
+    open: (config, context) => (config.format === "parquet" ? openParquetPublisher : openPublisher)(config, context),
   },
 });
 

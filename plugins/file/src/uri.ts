@@ -11,8 +11,9 @@ export const fileScheme: SchemeDefinition = {
   config(uri, side) {
     const path = pathOf(uri);
     const given = (param: string): boolean => uri.params.some(([name]) => name === param);
-    const compression = given("compression") ? undefined : codecOfPath(path);
     const format = uri.bare && !given("format") ? formatOfPath(path) : {};
+    const columnCodec = format.format === "parquet" && side === "output" ? "zstd" : undefined;
+    const compression = given("compression") ? undefined : (codecOfPath(path) ?? columnCodec);
     const isCsv =
       uri.bare && (format.format === "csv" || uri.params.some(([name, value]) => name === "format" && value === "csv"));
     const csv = isCsv ? { csv: { ...format.csv, ...LOSSLESS_CSV[side] } } : {};

@@ -76,7 +76,7 @@ describe("a configuration", () => {
       "lz4",
       "zstd",
     ],
-    ["parquet", "output", { path: "d", format: "parquet" }, "error", "format", "parquet", "object_store only"],
+    ["parquet", "output", { path: "d", format: "parquet", delimiter: "|" }, "error", "delimiter", "parquet"],
     ["an unknown format", "input", { path: "d", format: "xml" }, "error", "format", "normal, json, text, raw, csv"],
     [
       "a csv block without csv",

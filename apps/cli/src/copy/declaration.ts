@@ -73,7 +73,7 @@ export const COPY: CommandDeclaration = {
   ],
   notes: [
     "Endpoint URIs: scheme:rest[?field=value&...][|middleware[?field=value&...]]...",
-    "A path without a scheme is a file whose extension selects the format, such as .csv, .tsv or .jsonl, optionally followed by .gz, .zst or .lz4. A target path that has content needs --overwrite or --append. - is standard input or output, with one payload per line.",
+    "A path without a scheme is a file whose extension selects the format, such as .csv, .tsv or .jsonl, optionally followed by .gz, .zst or .lz4, or .parquet. A target path that has content needs --overwrite or --append. - is standard input or output, with one payload per line.",
     "A file: URI has the defaults of a configuration: it reads and writes message envelopes, follows the file and appends.",
     'A member of an object field is written with a dot, or the field as a JSON literal: csv={"separator":";"}. An endpoint inside a URI is a URI itself, with & written %26, # %23 and | %7C: fanout:?to=file:a.jsonl&to=file:b.txt%3Fformat=raw.',
     "$VAR and ${VAR} in a URI stand for environment variables; write %24 for a literal $, %7C for |, %26 for &.",

@@ -43,7 +43,8 @@ function headerEntry(line: string): [string, string] {
 export function documentsOf({ kind, also, body }: Example): string[] {
   if (kind === "route" || kind === "document") return [`routes:\n${indent(body, 2)}`];
   if (kind === "input" || kind === "output") {
-    const given = also ? "" : kind === "output" ? "    input: {memory: {topic: in}}\n" : "";
+    const input = body.includes("idempotency: true") ? "{file: {path: in}}" : "{memory: {topic: in}}";
+    const given = !also && kind === "output" ? `    input: ${input}\n` : "";
     return [`routes:\n  r:\n${given}${indent(body, 4)}`];
   }
   const side = kind === "input-middlewares" ? "input" : "output";

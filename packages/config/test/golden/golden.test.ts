@@ -28,8 +28,8 @@ function messagesOf(file: string): string {
   return problems.map((one) => `${one.level}: ${renderProblem(one, { frame: true })}`).join("\n");
 }
 
-it("has a message for each of 60 faults", () => {
-  expect(files.length).toBe(60);
+it("has a message for each of 59 faults", () => {
+  expect(files.length).toBe(59);
   expect(files.filter((file) => messagesOf(file) === "")).toEqual([]);
 });
 

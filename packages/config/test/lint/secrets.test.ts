@@ -58,7 +58,10 @@ describe("a secret on the network", () => {
     ["on this machine in IPv6", '{amqp: {url: "amqp://u:${PW}@[::1]:5672"}}'],
     ["no secret", '{http: {url: "http://api", custom_headers: {X-Kind: "${PW}"}}}'],
     ["a seed that only signs", '{nats: {url: "nats://broker", subject: s, nkey_seed: "${PW}"}}'],
-    ["the key of what is stored", '{object_store: {url: "http://s3.local/b", encryption: {key: "${PW}"}}}'],
+    [
+      "the key of what is stored",
+      '{object_store: {url: "s3://b", endpoint: "http://s3.local", encryption: {key: "${file:at-rest.key}"}}}',
+    ],
   ])("is fine: %s", (_, endpoint) => {
     expect(plain(endpoint)).toEqual([]);
   });

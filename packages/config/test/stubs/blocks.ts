@@ -25,6 +25,5 @@ export const BLOCKS: Readonly<Record<string, Shape>> = {
 
 export const COMPRESSION = `compression:${CODECS}`;
 export const FORMAT = `format:${FORMATS}`;
-export const NAME_BY = "name_by:auto|source_position|write_time idempotency:flag";
 /** User name and password beside the URL. */
 export const LOGIN = "username password:secret";

@@ -1,4 +1,4 @@
-import { COMPRESSION, FORMAT, LOGIN, NAME_BY } from "./blocks.ts";
+import { COMPRESSION, FORMAT, LOGIN } from "./blocks.ts";
 import type { Shape } from "./shape.ts";
 
 /** An endpoint that has no package yet: what may be written, and what is known of its sides. */
@@ -15,8 +15,6 @@ export interface EndpointStub {
   /** Of both sides, unless a field of the output says so. */
   readonly replies?: true | string;
   readonly structural?: true;
-  /** Takes `name_by`. */
-  readonly names?: true;
   /** Marks of single fields, and facts of the whole. */
   readonly marks?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
   readonly facts?: Readonly<Record<string, unknown>>;
@@ -61,16 +59,6 @@ export const ENDPOINTS: Readonly<Record<string, EndpointStub>> = {
     fields: `url! ${LOGIN} database table! columns:any async_insert:flag wait_for_async_insert:flag lookup_query@template cursor_column
       cursor_id checkpoint_store select_columns polling_interval_ms:int max_polling_interval_ms:int request_timeout_ms:int
       connect_timeout_ms:int tls:tls ${COMPRESSION}`,
-  },
-  object_store: {
-    from: "@mqb/object-store",
-    sides: "both",
-    aliases: ["objectstore", "s3"],
-    positions: true,
-    names: true,
-    fields: `url! ${NAME_BY} ${FORMAT} csv:csv delimiter checkpoint_store cursor_id polling_interval_ms:int max_object_bytes:int
-      on_decode_error:skip|fail date_partition:flag date_partition_style:nested|hive extension ${COMPRESSION}
-      encryption:at_rest fsync:off|batch|periodic fsync_interval_ms:int`,
   },
   http_bulk: {
     from: "@mqb/http",

@@ -84,7 +84,6 @@ function endpointOf(stub: EndpointStub, opened: Opened): EndpointDefinition {
     replies: replies === true || (typeof replies === "string" && config[replies] === true),
     ordered: false,
     idempotent: false,
-    ...(stub.names && config["name_by"] === "source_position" ? { requiresPositions: "name_by: source_position" } : {}),
   });
   return defineEndpoint<Readonly<Record<string, unknown>>>({
     description: "",

@@ -46,7 +46,11 @@ function planOf(
   const written = raw["input"] ?? undefined;
   if (written === undefined) problems.at("input").error("MQB_CONFIG_MISSING", `route "${name}" has no "input"`);
   const input = written === undefined ? undefined : resolveEndpoint(written, "input", scope, problems.at("input"));
-  const output = resolveEndpoint(raw["output"], "output", scope, problems.at("output"));
+  const middlewares = input?.middlewares.map((one) => one.name) ?? [];
+  const upstream = input && {
+    upstream: { type: input.type, input: input.input!, middlewares, concurrency: options.concurrency },
+  };
+  const output = resolveEndpoint(raw["output"], "output", { ...scope, ...upstream }, problems.at("output"));
   if (!input || !output) return undefined;
   checkPositions(input, output, problems.at("output"));
   const guarantee = inferGuarantee(input, output);

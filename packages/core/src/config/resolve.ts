@@ -55,7 +55,7 @@ export interface ResolvedEndpoint {
   readonly children: readonly ResolvedEndpoint[];
 }
 
-export interface ResolveScope extends Pick<CheckContext, "route" | "draining" | "allowFaultInjection"> {
+export interface ResolveScope extends Pick<CheckContext, "route" | "draining" | "allowFaultInjection" | "upstream"> {
   readonly registry: Registry;
   readonly references: References;
 }
@@ -160,7 +160,8 @@ function checkConfig({ name, definition }: Found, raw: unknown, nested: Nested, 
   }
   const { route, draining, allowFaultInjection } = scope;
   const expressions = (): ExpressionCompiler => expressionsOf(scope.registry, formatPath(report.path));
-  const known = { side, route, draining, allowFaultInjection, middlewares };
+  const upstream = ancestors.length === 1 ? scope.upstream : undefined;
+  const known = { side, route, draining, allowFaultInjection, middlewares, ...(upstream && { upstream }) };
   const context: CheckContext = { ...known, children: resolved, expressions, service: scope.registry.service };
   for (const finding of guarded(report, () => definition.check?.(config, context)) ?? []) report.add(finding);
   return { config, context, children };

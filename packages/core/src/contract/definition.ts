@@ -48,6 +48,23 @@ export interface CheckContext extends Pick<OpenContext, "expressions" | "service
   /** The names of all middlewares on this endpoint, in configuration order. */
   readonly middlewares: readonly string[];
   readonly children: readonly ResolvedChild[];
+  /**
+   * Set only for the route's own output, not for nested endpoints. A sink whose capabilities depend on it reads the
+   * result from `OpenContext.declared` when it opens.
+   */
+  readonly upstream?: Upstream;
+}
+
+/** Describes the route that feeds an output. */
+export interface Upstream {
+  /** The input's endpoint type. */
+  readonly type: string;
+  /** The input's capabilities, including changes made by its middlewares. */
+  readonly input: InputCapabilities;
+  /** The names of the input's middlewares. */
+  readonly middlewares: readonly string[];
+  /** The route's `concurrency`. */
+  readonly concurrency: number;
 }
 
 /** Passed to `probe`. `signal` aborts on timeout or cancellation. */

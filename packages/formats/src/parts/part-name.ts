@@ -33,8 +33,8 @@ export function parsePartName(name: string): PartRange | undefined {
   return range.start <= range.end ? range : undefined;
 }
 
-/** The extension of a part: `bin` for raw payloads, else `jsonl`, then that of the codec, then `.enc` when it is encrypted. */
+/** The extension of a part or object: that of the format, then that of the codec, then `.enc` if it is encrypted. */
 export function partExtension(format: string, { compression, cipher }: Packing): string {
-  const records = format === "raw" ? "bin" : "jsonl";
+  const records = format === "raw" ? "bin" : format === "csv" || format === "parquet" ? format : "jsonl";
   return `${records}${compression ? CODEC_SUFFIX[compression] : ""}${cipher ? ".enc" : ""}`;
 }

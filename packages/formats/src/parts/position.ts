@@ -47,7 +47,7 @@ export function positionOf(metadata: Metadata): SourcePosition | undefined {
 /** The topic part of a file: its name, and the FNV-1a hash of 64 bits of its path as configured. */
 export function fileTopic(path: string, epoch: string | undefined): string {
   const name = path.slice(Math.max(path.lastIndexOf("/"), path.lastIndexOf("\\")) + 1);
-  const base = `file-${shortened(name)}-${hash(path)}`;
+  const base = `file-${shortened(name)}-${nameHash(path)}`;
   const run = wholeNumber(epoch);
   return run === undefined ? base : `${base}-${pad(run, 20)}`;
 }
@@ -67,7 +67,7 @@ function make(topic: string, partition: string | undefined, value: string | unde
   if (number === undefined || part === undefined) return undefined;
   // A name must not leave the folder, whatever a foreign system calls its tables; and two topics must not share one.
   const safe = topic.replace(/[/\\\0]/g, "_");
-  return { topic: safe === topic ? topic : `${safe}-${hash(topic)}`, partition: Number(part), value: number };
+  return { topic: safe === topic ? topic : `${safe}-${nameHash(topic)}`, partition: Number(part), value: number };
 }
 
 function wholeNumber(text: string | undefined): bigint | undefined {
@@ -78,7 +78,8 @@ export function pad(value: bigint | number, digits: number): string {
   return value.toString().padStart(digits, "0");
 }
 
-function hash(text: string): string {
+/** The 64-bit FNV-1a hash in hexadecimal, which mq-bridge uses in the names of parts and checkpoints. */
+export function nameHash(text: string): string {
   return fnv64(text).toString(16).padStart(16, "0");
 }
 

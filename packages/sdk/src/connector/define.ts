@@ -59,7 +59,7 @@ export function defineConnector<Config, Client>(options: ConnectorOptions<Config
   const side = <Capabilities, End>(
     role: Role<Config, Client, Capabilities, End>,
   ): EndpointSide<Config, Capabilities, End> => ({
-    capabilities: (config) => role.capabilities(config),
+    capabilities: (config, context) => role.capabilities(config, context),
     hints: (config, context) => role.hints?.(config, context) ?? {},
     open: (config, context) => role.open(config, context, () => acquireClient(options, config, context)),
   });

@@ -74,7 +74,8 @@ export interface RoleOptions<Config, Capabilities> {
 }
 
 /** A source or sink of a connector. The adapters create it; implement it directly only if none of them fits. */
-export interface Role<Config, Client, Capabilities, End> extends RoleOptions<Config, Capabilities> {
+export interface Role<Config, Client, Capabilities, End> extends Pick<RoleOptions<Config, Capabilities>, "hints"> {
+  capabilities(config: Config, context: CheckContext): Partial<Capabilities>;
   /** The returned endpoint must release the connection when it closes. */
   open(config: Config, context: OpenContext, connect: Connect<Config, Client>): Promise<End>;
 }

@@ -7,14 +7,13 @@ import {
   type MqbError,
   type OpenContext,
   type Outcome,
-  type OutputCapabilities,
   orAborted,
   type Publisher,
 } from "@mqb/core/plugin";
 import { bestEffort, once } from "../async.ts";
 import { CLOSE_STEP_MS, openWith } from "../connector/connection.ts";
 import { StatusReporter } from "../connector/status.ts";
-import type { Connection, ConnectorContext, RoleOptions, Sink, StatusHandlers } from "../connector/types.ts";
+import type { Connection, ConnectorContext, Sink, StatusHandlers } from "../connector/types.ts";
 import { errors } from "../errors.ts";
 
 /** The limits of one `write`. All are optional. */
@@ -49,7 +48,7 @@ export interface Writer<Item> extends StatusHandlers {
   close?(): unknown;
 }
 
-export interface BatchSinkOptions<Config, Client, Item> extends RoleOptions<Config, OutputCapabilities> {
+export interface BatchSinkOptions<Config, Client, Item> extends Pick<Sink<Config, Client>, "capabilities" | "hints"> {
   open(context: ConnectorContext<Config, Client>): MaybePromise<Writer<Item>>;
 }
 
@@ -117,6 +116,8 @@ class BatchPublisher<Item> implements Publisher {
   /** Rejects the writes in flight. Clients often never settle them after a disconnect. */
   private readonly pending = new Set<(error: MqbError) => void>();
   private failure: MqbError | undefined;
+  /** A client without a persistent connection learns of an outage only from a write. */
+  private lastSendError: MqbError | undefined;
 
   constructor(writer: Writer<Item>, connection: Connection<unknown, unknown>, context: OpenContext) {
     this.writer = writer;
@@ -129,6 +130,7 @@ class BatchPublisher<Item> implements Publisher {
   async send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
     const result = new SendResult(batch.length);
     for (const chunk of this.split(batch, result)) await this.writeChunk(chunk, result, signal);
+    this.lastSendError = result.transient?.kind === "connection" ? result.transient : undefined;
     return result.outcomes;
   }
 
@@ -147,7 +149,7 @@ class BatchPublisher<Item> implements Publisher {
   });
 
   status(): EndpointStatus {
-    return this.reporter.status(this.failure);
+    return this.reporter.status(this.failure ?? this.lastSendError);
   }
 
   private split(batch: MessageBatch, result: SendResult): Chunk<Item>[] {

@@ -7,6 +7,7 @@ import { fileToKafka, kafkaToKafka, kafkaToKafkaOnce } from "./kafka.ts";
 import { mqttPairs } from "./mqtt.ts";
 import { mysqlCdcToFile } from "./mysql-cdc.ts";
 import { kafkaToNats, natsToFile, natsToKafka } from "./nats.ts";
+import { kafkaToS3 } from "./object-store.ts";
 import type { Pair } from "./pair.ts";
 import { redisToRedis } from "./redis.ts";
 import { fileToPostgres, postgresQueueToFile, postgresToKafka, sqliteToSqlite } from "./sql.ts";
@@ -16,6 +17,7 @@ export const pairs: readonly Pair[] = [
   ...[fileToKafka, kafkaToKafka, kafkaToKafkaOnce],
   ...[kafkaToNats, natsToKafka, natsToFile],
   redisToRedis,
+  kafkaToS3,
   ...[spoolToSpool, sledToSled],
   amqpToAmqp,
   ...mqttPairs,

@@ -46,4 +46,3 @@
 - what: "the same on object_store"
   yaml: '{input: {kafka: {topic: a, url: "localhost:9092"}}, output: {object_store: {url: "s3://b/p", format: csv, name_by: source_position}}}'
   error: ["format: csv", "name_by: source_position"]
-  needs: "@mqb/object-store"

@@ -34,15 +34,12 @@
 - what: "date_partition with source_position"
   yaml: '{input: {kafka: {topic: a, url: "localhost:9092"}}, output: {object_store: {url: "s3://b/p", name_by: source_position, date_partition: true}}}'
   note: ["date_partition", "name_by"]
-  needs: "@mqb/object-store"
 - what: "concurrency above 1 into a write_time object store, input with a position"
   yaml: '{concurrency: 4, input: {kafka: {topic: a, url: "localhost:9092"}}, output: {object_store: {url: "s3://b/p", name_by: write_time}}}'
   warning: ["concurrency", "name_by: source_position"]
-  needs: "@mqb/object-store"
 - what: "the same, input without a position"
   yaml: '{concurrency: 4, input: {mqtt: {url: "mqtt://localhost", topic: t}}, output: {object_store: {url: "s3://b/p"}}}'
   warning: ["concurrency: 1"]
-  needs: "@mqb/object-store"
 - what: "name_by outside its values"
   yaml: '{output: {object_store: {url: "s3://b/p", name_by: offset}}}'
   error: ["name_by", "auto", "write_time", "source_position"]

@@ -46,9 +46,6 @@
 - what: "unknown codec in the compression field"
   yaml: "{output: {file: {path: d, compression: brotli}}}"
   error: ["file.compression", "none", "gzip", "lz4", "zstd"]
-- what: "format: parquet on file"
-  yaml: "{output: {file: {path: d.parquet, format: parquet}}}"
-  error: ["file.format", "parquet", "object_store"]
 - what: "unknown compression.algorithm"
   yaml: "{output: {memory: {topic: b}, middlewares: [{compression: {algorithm: snappy}}]}}"
   error: ["compression.algorithm", "none", "gzip", "lz4", "zstd"]
@@ -70,3 +67,6 @@
 - what: "an option for otel"
   yaml: '{input: {memory: {topic: a}, middlewares: [{otel: {endpoint: "http://h"}}]}}'
   error: ["otel", "endpoint"]
+- what: "a delimiter with format: parquet on file"
+  yaml: "{output: {file: {path: d.parquet, format: parquet, delimiter: ';'}}}"
+  error: ["file.delimiter", "parquet", "object_store"]

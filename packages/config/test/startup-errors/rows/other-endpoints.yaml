@@ -63,7 +63,6 @@
 - what: "object_store checkpoint inside its own source prefix"
   yaml: '{input: {object_store: {url: "s3://b/p", cursor_id: c, checkpoint_store: "s3://b/p/state.json"}}}'
   error: ["checkpoint_store", "url"]
-  needs: "@mqb/object-store"
 - what: "required_delivery stronger than what the route gives"
   yaml: "{required_delivery: effectively_once}"
   error: ["effectively_once", "at_most_once"]

@@ -1,0 +1,24 @@
+import { gzipSync } from "node:zlib";
+import type { CodecName } from "./codec.ts";
+import { GrowingBuffer } from "./growing-buffer.ts";
+import { loadLz4 } from "./lz4.ts";
+import { ZstdModule } from "./zstd-module.ts";
+
+/** Compresses one block synchronously. */
+export type BlockCompressor = (bytes: Uint8Array) => Uint8Array;
+
+/** Loads a compressor for containers that record block sizes themselves. `lz4` yields a raw block without a frame. */
+export async function openBlockCompressor(codec: CodecName): Promise<BlockCompressor> {
+  if (codec === "gzip") return (bytes) => gzipSync(bytes);
+  if (codec === "lz4") {
+    const lz4 = await loadLz4();
+    // lz4-napi prepends the uncompressed size.
+    return (bytes) => lz4.compressSync(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)).subarray(4);
+  }
+  const zstd = await ZstdModule.load();
+  return (bytes) => {
+    const out = new GrowingBuffer(1024);
+    zstd.compress(bytes, 0, bytes.length, out);
+    return out.written();
+  };
+}

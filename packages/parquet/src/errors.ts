@@ -1,0 +1,25 @@
+import { defineErrors, errorRow } from "@mqb/core/plugin";
+
+/** Errors thrown while reading or writing Parquet. */
+export const parquetErrors = defineErrors("MQB_PARQUET", {
+  INVALID_FILE: errorRow<{ source: string; row?: number | undefined }>({
+    kind: "permanent",
+    message: (p) => `${p.source} is not a valid Parquet file${p.row === undefined ? "" : ` from row ${p.row + 1} on`}`,
+    hint: "check that the file is complete, and that format is set correctly",
+  }),
+  UNSUPPORTED_COLUMN: errorRow<{ source: string; column: string; type: string }>({
+    kind: "permanent",
+    message: (p) => `${p.source}: the column "${p.column}" has the unsupported type ${p.type}`,
+    hint: "export the column as JSON or as a string",
+  }),
+  ROW_GROUP_TOO_LARGE: errorRow<{ source: string; limit: number }>({
+    kind: "permanent",
+    message: (p) => `${p.source} has a row group of more than ${p.limit} bytes when decoded`,
+    hint: "write the file with smaller row groups",
+  }),
+  INVALID_ROW: errorRow<{ reason: string }>({
+    kind: "permanent",
+    message: (p) => `the payload cannot become a Parquet row: ${p.reason}`,
+    hint: "convert it to a JSON object with the transform middleware, or use another format",
+  }),
+});

@@ -1,0 +1,73 @@
+import { readFileSync } from "node:fs";
+import { describe, expect, it } from "vitest";
+import { ParquetReader } from "../src/index.ts";
+import { decode, encode, PEER_ROWS, ROWS } from "./helpers.ts";
+
+const foreign = readFileSync(new URL("fixtures/pyarrow.parquet", import.meta.url));
+
+describe("writing", () => {
+  it.each([undefined, "gzip", "lz4", "zstd"] as const)("preserves every value with the codec %s", async (codec) => {
+    expect(await decode((await encode(ROWS, codec)).file)).toEqual(ROWS);
+  });
+
+  it("preserves values in dictionary-encoded columns", async () => {
+    const rows = Array.from({ length: 900 }, (_, n) => ROWS[n % 3]!);
+    expect(await decode((await encode(rows)).file)).toEqual(rows);
+  });
+
+  it.each([
+    ["a fraction after integers", ["1", "2.5"], ["1.0", "2.5"]],
+    [
+      "a fraction after an integer that no double represents",
+      ["9007199254740993", "0.5"],
+      ["9007199254740993.0", "0.5"],
+    ],
+    ["a negative after an unsigned integer", ["18446744073709551615", "-1"], ["18446744073709551615", "-1"]],
+    [
+      "an exponent in a decimal column",
+      ["0.12345678901234567891", "1e2"],
+      ["0.12345678901234567891", `100.${"0".repeat(20)}`],
+    ],
+    ["a string after numbers", ["1", '"1"'], ["1", '"1"']],
+    ["a mixed list", ['[1,"a"]', "[true]"], ['[1,"a"]', "[true]"]],
+    ["a new nested field", ['{"a":1}', '{"b":2}'], ['{"a":1,"b":null}', '{"a":null,"b":2}']],
+  ])("widens the column for %s", async (_name, values, expected) => {
+    const { file } = await encode(values.map((value) => `{"v":${value}}`));
+    expect(await decode(file)).toEqual(expected.map((value) => `{"v":${value}}`));
+  });
+
+  it("rejects only the payloads that are not rows", async () => {
+    const { file, refused } = await encode(['{"a":1}', "text", "[1]", '{"a":1,"a":2}', "{}"]);
+    expect(refused).toMatchObject([1, 2, 3].map((index) => ({ index, error: { kind: "permanent" } })));
+    expect(await decode(file)).toEqual(['{"a":1}', '{"a":null}']);
+  });
+
+  it("rejects rows if there is no column at all", async () => {
+    expect(await encode(["{}"])).toMatchObject({ file: { length: 0 }, refused: [{ index: 0 }] });
+  });
+});
+
+describe("reading", () => {
+  it("converts the types of pyarrow exactly, across row groups", async () => {
+    expect(await decode(foreign)).toEqual(PEER_ROWS);
+  });
+
+  it.each([
+    ["an empty file", Buffer.alloc(0)],
+    ["a truncated file", foreign.subarray(0, -20)],
+    ["a file without its beginning", foreign.subarray(2000)],
+    ["overwritten pages", Buffer.from(foreign).fill(0xff, 4, 300)],
+  ])("names %s in a permanent error", async (_name, file) => {
+    const message = expect.stringContaining("orders.parquet is not a valid Parquet file") as string;
+    await expect(decode(file)).rejects.toMatchObject({ kind: "permanent", message });
+  });
+
+  it("limits the size of a row group", async () => {
+    await expect(decode(foreign, 100)).rejects.toMatchObject({ code: "MQB_PARQUET_ROW_GROUP_TOO_LARGE" });
+  });
+
+  it("does not blame the file for a failed read", async () => {
+    const error = new Error("connection reset");
+    await expect(ParquetReader.open({ name: "a", size: 100, read: () => Promise.reject(error) })).rejects.toBe(error);
+  });
+});

@@ -1,0 +1,279 @@
+import { createReadStream } from "node:fs";
+import { mkdir, realpath, rename, rm } from "node:fs/promises";
+import { dirname } from "node:path";
+import { createDecoder, csvSettings } from "@mqb/formats";
+import type { JsonObject } from "@mqb/json";
+import { CREATED_BY, ParquetWriter, parquetErrors, parseRow, RowSchema } from "@mqb/parquet";
+import {
+  ACCEPTED,
+  failed,
+  isMqbError,
+  type MessageBatch,
+  type OpenContext,
+  type Outcome,
+  once,
+  type Publisher,
+} from "@mqb/sdk";
+import { acquireFileLock } from "@mqb/state";
+import { type FileConfig, pathOf } from "../config.ts";
+import { fileErrors, reasonOf } from "../errors.ts";
+import {
+  close,
+  endOfLast,
+  fstat,
+  open,
+  statIfThere,
+  sync,
+  syncDirectory,
+  takeOver,
+  truncate,
+  writeAll,
+} from "../fs-calls.ts";
+import { PathLock } from "../path-lock.ts";
+import { isStdout } from "../sink/stream-publisher.ts";
+import { journalOf, openParquetFile } from "./source.ts";
+
+const NEWLINE = Buffer.from("\n");
+const ROW_GROUP = { rows: 65_536, bytes: 4 * 1024 * 1024 };
+const READ_BATCH = 1024;
+
+/** Opens a single Parquet file. Outputs of one bridge that name the same file share it. */
+export async function openParquetPublisher(config: FileConfig, context: OpenContext): Promise<Publisher> {
+  const given = pathOf(config, context);
+  const path = await realpath(given).catch(() => given);
+  const stats = await statIfThere(path).catch(() => undefined);
+  if (stats?.isDirectory()) throw fileErrors.IS_DIRECTORY({ path: config.path });
+  if (isStdout(given) || (stats && !stats.isFile()))
+    throw fileErrors.NEEDS_REGULAR_FILE({ path: config.path, field: "format: parquet" });
+  const create = () => JournaledParquet.open(path, config, context);
+  const { value: file, release } = await context.share(`file:parquet:${path}`, create, (opened) => opened.close());
+  let sending = 0;
+  let hasSent = false;
+  let closed = false;
+  return {
+    async send(batch) {
+      if (closed) throw fileErrors.CLOSED({ path: config.path });
+      hasSent = true;
+      sending += 1;
+      return await file.append(batch).finally(() => (sending -= 1));
+    },
+    // A flush during a send only asks for that send to settle, which it does by itself.
+    flush: async () => (sending === 0 ? await file.finish() : undefined),
+    close: once(async () => {
+      closed = true;
+      try {
+        if (hasSent && !context.willReconnect()) await file.finish();
+      } finally {
+        await release();
+      }
+    }),
+    status: () => ({ healthy: !closed, target: config.path }),
+  };
+}
+
+/**
+ * A Parquet file is unreadable without its footer, and its schema must be known before its first row. Therefore rows are
+ * accepted into a journal of JSON lines, and `finish` atomically replaces the file with one that also has those rows. A
+ * journal that a crash left is continued. A crash between the replacement and the journal's removal duplicates rows.
+ */
+class JournaledParquet {
+  private readonly path: string;
+  private readonly config: FileConfig;
+  private readonly log: OpenContext["log"];
+  private readonly writer: ParquetWriter;
+  private readonly lock: { release(): Promise<void> };
+  private readonly mutex = new PathLock();
+  private journal: { readonly fd: number; size: number } | undefined;
+  private schema = new RowSchema();
+  /** Whether the file or the journal has rows that `schema` has not seen. */
+  private hasUnseenRows = false;
+  private hasRejected = false;
+
+  private constructor(
+    path: string,
+    config: FileConfig,
+    log: OpenContext["log"],
+    writer: ParquetWriter,
+    lock: JournaledParquet["lock"],
+  ) {
+    this.path = path;
+    this.config = config;
+    this.log = log;
+    this.writer = writer;
+    this.lock = lock;
+  }
+
+  static async open(path: string, config: FileConfig, context: OpenContext): Promise<JournaledParquet> {
+    const writer = await ParquetWriter.load(config.compression === "none" ? undefined : config.compression);
+    if (await sizeOf(path)) {
+      // Rewriting another tool's file would change column types, such as timestamps.
+      const existing = await openParquetFile(path, config.path).catch((cause: unknown) => {
+        throw isMqbError(cause) && cause.kind === "permanent"
+          ? fileErrors.FOREIGN_PARQUET({ path: config.path }, { cause })
+          : cause;
+      });
+      await existing.close();
+      if (existing.reader.createdBy !== CREATED_BY) throw fileErrors.FOREIGN_PARQUET({ path: config.path });
+    }
+    const lock = await mkdir(dirname(path), { recursive: true })
+      .then(() => acquireFileLock(path, 0))
+      .catch((cause: unknown) => {
+        throw fileErrors.NOT_WRITABLE({ path: config.path, reason: reasonOf(cause) }, { cause });
+      });
+    if ("holder" in lock) throw fileErrors.PARQUET_LOCKED({ path: config.path, holder: lock.holder });
+    if (!context.draining)
+      context.log.info(
+        `${config.path} is written when the route stops; until then, rows are in ${journalOf(config.path)}`,
+      );
+    return new JournaledParquet(path, config, context.log, writer, lock);
+  }
+
+  append(batch: MessageBatch): Promise<readonly Outcome[] | undefined> {
+    return this.mutex.run(async () => {
+      let outcomes: Outcome[] | undefined;
+      const lines: Uint8Array[] = [];
+      for (let index = 0; index < batch.length; index++) {
+        try {
+          lines.push(this.toLine(batch.payload(index)), NEWLINE);
+        } catch (error) {
+          (outcomes ??= new Array<Outcome>(batch.length).fill(ACCEPTED))[index] = failed(error);
+          this.hasRejected = true;
+        }
+      }
+      if (lines.length === 0) return outcomes;
+      try {
+        const journal = (this.journal ??= await this.openJournal());
+        const bytes = Buffer.concat(lines);
+        await writeAll(journal.fd, bytes);
+        if (this.config.fsync === "batch") await sync(journal.fd);
+        journal.size += bytes.length;
+        return outcomes;
+      } catch (cause) {
+        // Reopening removes a partial line.
+        await this.closeJournal().catch(() => {});
+        throw fileErrors.PARQUET_UNFINISHED(this.failure(cause), { cause });
+      }
+    });
+  }
+
+  finish(): Promise<void> {
+    return this.mutex.run(async () => {
+      try {
+        if (!this.journal) {
+          // An empty input yields a file without rows, but an input that was rejected completely yields none.
+          const isDue = (await sizeOf(this.path)) ? await statIfThere(journalOf(this.path)) : !this.hasRejected;
+          if (!isDue) return;
+        }
+        this.journal ??= await this.openJournal();
+        if (this.journal.size > 0) {
+          if (this.hasUnseenRows) {
+            this.schema = new RowSchema();
+            for await (const batch of this.rows())
+              for (let index = 0; index < batch.length; index++) this.schema.add(parseRow(batch.payload(index)));
+          }
+          await this.replaceFile(this.schema, this.rows());
+        }
+        await this.closeJournal();
+        await rm(journalOf(this.path));
+      } catch (cause) {
+        throw fileErrors.PARQUET_UNFINISHED(this.failure(cause), { cause });
+      }
+    });
+  }
+
+  close(): Promise<void> {
+    return this.mutex.run(() => this.closeJournal().finally(() => this.lock.release()));
+  }
+
+  private toLine(payload: Uint8Array): Uint8Array {
+    const row = parseRow(payload);
+    this.schema.add(row);
+    if (this.schema.isEmpty) throw parquetErrors.INVALID_ROW({ reason: "it has no fields" });
+    // In valid JSON, a line break is whitespace.
+    return payload.includes(0x0a) ? Uint8Array.from(payload, (byte) => (byte === 0x0a ? 0x20 : byte)) : payload;
+  }
+
+  /** A journal belongs to a file with content, so that deleting or emptying the file also discards its journal. */
+  private async openJournal(): Promise<NonNullable<JournaledParquet["journal"]>> {
+    const name = journalOf(this.config.path);
+    const stats = await statIfThere(this.path);
+    const fd = await open(journalOf(this.path), "a+", stats ? Number(stats.mode) & 0o777 : 0o666);
+    try {
+      const found = Number((await fstat(fd)).size);
+      this.hasUnseenRows = stats !== undefined && stats.size > 0n;
+      const size = this.hasUnseenRows ? ((await endOfLast(fd, NEWLINE, 0, found)) ?? 0) : 0;
+      await truncate(fd, size);
+      if (size > 0) this.log.info(`recovered ${size} bytes of rows from ${name}`);
+      if (!this.hasUnseenRows && found > 0) this.log.warn(`discarded ${name}, because its Parquet file was removed`);
+      if (this.hasUnseenRows) await syncDirectory(dirname(this.path));
+      else await this.replaceFile(new RowSchema(), []);
+      return { fd, size };
+    } catch (error) {
+      await close(fd);
+      throw error;
+    }
+  }
+
+  private async closeJournal(): Promise<void> {
+    const { journal } = this;
+    this.journal = undefined;
+    if (journal) await close(journal.fd);
+  }
+
+  /** Yields the rows of the file, then those of the journal. */
+  private async *rows(): AsyncGenerator<MessageBatch> {
+    const file = await openParquetFile(this.path, this.config.path);
+    try {
+      for (let row = 0; row < file.reader.rowCount; ) {
+        const batch = (await file.reader.read(row, READ_BATCH))!;
+        row += batch.length;
+        yield batch;
+      }
+    } finally {
+      await file.close();
+    }
+    const source = journalOf(this.path);
+    const limits = { maxMessageBytes: 1024 ** 3, onOversize: "fail" } as const;
+    const csv = csvSettings(undefined);
+    const decoder = createDecoder({ format: "raw", delimiter: NEWLINE, csv, source, offset: 0, ...limits });
+    for await (const chunk of createReadStream(source, { highWaterMark: 1024 * 1024 })) {
+      decoder.feed(chunk as Buffer);
+      for (let taken = decoder.take(READ_BATCH); taken; taken = decoder.take(READ_BATCH)) yield taken.batch;
+    }
+  }
+
+  private async replaceFile(schema: RowSchema, batches: AsyncIterable<MessageBatch> | readonly never[]): Promise<void> {
+    const draft = `${journalOf(this.path)}.tmp`;
+    const fd = await open(draft, "w");
+    try {
+      const stats = await statIfThere(this.path);
+      if (stats) await takeOver(fd, stats);
+      this.writer.begin(schema);
+      let rows: JsonObject[] = [];
+      let bytes = 0;
+      for await (const batch of batches) {
+        for (let index = 0; index < batch.length; index++) rows.push(parseRow(batch.payload(index)));
+        bytes += batch.byteLength;
+        if (rows.length < ROW_GROUP.rows && bytes < ROW_GROUP.bytes) continue;
+        await writeAll(fd, this.writer.write(rows));
+        [rows, bytes] = [[], 0];
+      }
+      if (rows.length > 0) await writeAll(fd, this.writer.write(rows));
+      await writeAll(fd, this.writer.finish());
+      await sync(fd);
+      await rename(draft, this.path);
+      await syncDirectory(dirname(this.path));
+    } finally {
+      await close(fd);
+      await rm(draft, { force: true });
+    }
+  }
+
+  private failure(cause: unknown): { path: string; journal: string; reason: string } {
+    return { path: this.config.path, journal: journalOf(this.config.path), reason: reasonOf(cause) };
+  }
+}
+
+async function sizeOf(path: string): Promise<number> {
+  return Number((await statIfThere(path))?.size ?? 0);
+}

@@ -1,0 +1,119 @@
+import { appendFile, copyFile, readdir, readFile, rm, truncate } from "node:fs/promises";
+import { createBridge, createRegistry, silentLogger } from "@mqb/core";
+import { batchOf, describeError, Message } from "@mqb/core/plugin";
+import { TempDir } from "@mqb/testkit";
+import { describe, expect, it, onTestFinished } from "vitest";
+import plugin from "../src/index.ts";
+
+const PARQUET = { path: "out.parquet", format: "parquet", compression: "zstd" };
+const { signal } = new AbortController();
+
+async function setUp() {
+  const dir = await TempDir.make();
+  onTestFinished(() => dir.remove());
+  const bridge = createBridge({ registry: createRegistry([plugin]), log: silentLogger, baseDir: dir.path });
+  let runs = 0;
+  const copy = async (input: object, output: object) => {
+    const config = { exit_on_empty: true, batch_size: 2, input: { file: input }, output: { file: output } };
+    const route = bridge.route(`copy${runs++}`, config);
+    await route.start();
+    return await route.done;
+  };
+  const write = async (...rows: string[]) => {
+    await dir.write("in.jsonl", rows.map((row) => `${row}\n`).join(""));
+    return await copy({ path: "in.jsonl", format: "raw" }, PARQUET);
+  };
+  const read = async () => {
+    await dir.write("back.jsonl", "");
+    expect((await copy(PARQUET, { path: "back.jsonl", format: "raw" })).outcome).toBe("completed");
+    return (await dir.read("back.jsonl")).split("\n").slice(0, -1);
+  };
+  /** Leaves the files as a process does that is killed after it has acknowledged `row`. */
+  const crashAfter = async (row: string) => {
+    const publisher = await bridge.openPublisher({ file: { ...PARQUET, path: "live.parquet" } });
+    await publisher.send(batchOf([new Message(row)]), signal);
+    for (const suffix of ["", ".pending"])
+      await copyFile(dir.file(`live.parquet${suffix}`), dir.file(`out.parquet${suffix}`));
+    await publisher.close();
+  };
+  return { dir, bridge, copy, write, read, crashAfter };
+}
+
+describe("format: parquet", () => {
+  it("copies CSV to Parquet and back, and leaves no other file", async () => {
+    const { dir, copy } = await setUp();
+    const csv = 'id,name,zip\n1,"Müller, A",01234\n2,,\n3,"",9\n';
+    await dir.write("in.csv", csv);
+    await copy({ path: "in.csv", format: "csv", csv: { null: "" } }, PARQUET);
+    await copy(PARQUET, { path: "back.csv", format: "csv" });
+    expect(await dir.read("back.csv")).toBe(csv);
+    expect((await readdir(dir.path)).sort()).toEqual(["back.csv", "in.csv", "out.parquet"]);
+  });
+
+  it("derives the schema from all batches and all runs", async () => {
+    const { write, read } = await setUp();
+    await write('{"a":1}', '{"a":2}', '{"a":2.5,"late":true}');
+    await write('{"a":9007199254740993,"late":"yes"}');
+    expect(await read()).toEqual([
+      '{"a":1.0,"late":null}',
+      '{"a":2.0,"late":null}',
+      '{"a":2.5,"late":true}',
+      '{"a":9007199254740993.0,"late":"yes"}',
+    ]);
+  });
+
+  it("rejects a payload that is not an object and keeps the rest", async () => {
+    const { write, read } = await setUp();
+    expect((await write('{"a":1}', "text", '{"a":2}')).accounting).toMatchObject({ delivered: 2, dropped: 1 });
+    expect(await read()).toEqual(['{"a":1}', '{"a":2}']);
+  });
+
+  it("writes a valid file for an empty input, but none if every row is rejected", async () => {
+    const { dir, write, read } = await setUp();
+    await write("text");
+    expect(await readdir(dir.path)).toEqual(["in.jsonl"]);
+    await write();
+    expect(await read()).toEqual([]);
+  });
+
+  it("recovers acknowledged rows after a crash, without a partial last row", async () => {
+    const { dir, write, read, crashAfter } = await setUp();
+    await crashAfter('{\n"a": 1\n}');
+    await appendFile(dir.file("out.parquet.pending"), '{"a":');
+    await write('{"b":2}');
+    expect(await read()).toEqual(['{"a":1,"b":null}', '{"a":null,"b":2}']);
+  });
+
+  it("does not recover the rows of a file that was removed", async () => {
+    const { dir, write, read, crashAfter } = await setUp();
+    await crashAfter('{"a":1}');
+    await rm(dir.file("out.parquet"));
+    await write('{"b":2}');
+    expect(await read()).toEqual(['{"b":2}']);
+  });
+
+  it("leaves the file of another tool untouched", async () => {
+    const { dir, write } = await setUp();
+    await write('{"a":1}');
+    const foreign = await readFile(dir.file("out.parquet"));
+    foreign.write("xyz", foreign.indexOf("mqb ("));
+    await dir.write("out.parquet", foreign);
+    await expect(write('{"a":2}')).rejects.toSatisfy((error) => describeError(error).includes("cannot append"));
+    expect(await readFile(dir.file("out.parquet"))).toEqual(foreign);
+  });
+
+  it("allows only one writing process", async () => {
+    const [first, second] = [await setUp(), await setUp()];
+    const publisher = await first.bridge.openPublisher({ file: PARQUET });
+    const rival = second.bridge.openPublisher({ file: { ...PARQUET, path: first.dir.file("out.parquet") } });
+    await expect(rival).rejects.toMatchObject({ code: "MQB_FILE_PARQUET_LOCKED" });
+    await publisher.close();
+  });
+
+  it("names a truncated file", async () => {
+    const { dir, bridge, write } = await setUp();
+    await write('{"a":1}');
+    await truncate(dir.file("out.parquet"), 40);
+    await expect(bridge.openConsumer({ file: PARQUET })).rejects.toThrow("out.parquet is not a valid Parquet file");
+  });
+});

@@ -1,0 +1,57 @@
+import type { File, GetFilesOptions } from "@google-cloud/storage";
+import { ignoring, loadPeer } from "../errors.ts";
+import type { Location } from "../location.ts";
+import type { Bucket, BucketOptions, ObjectInfo } from "./bucket.ts";
+
+/** Connects with Application Default Credentials, or with the service account variables of mq-bridge. */
+export async function openGcs(location: Location, { endpoint }: BucketOptions): Promise<Bucket> {
+  const { Storage } = await loadPeer("@google-cloud/storage", import("@google-cloud/storage"));
+  const { env } = process;
+  const keyFilename = env["GOOGLE_SERVICE_ACCOUNT"] || env["GOOGLE_SERVICE_ACCOUNT_PATH"];
+  const key = env["GOOGLE_SERVICE_ACCOUNT_KEY"];
+  const bucket = new Storage({
+    // Credentials are not sent over plain HTTP, which emulators use.
+    ...(endpoint && { apiEndpoint: endpoint, useAuthWithCustomEndpoint: endpoint.startsWith("https:") }),
+    ...(endpoint?.startsWith("http:") && { projectId: "emulator" }),
+    ...(keyFilename && { keyFilename }),
+    ...(key && { credentials: parseKey(key) }),
+    retryOptions: { maxRetries: 2 },
+  }).bucket(location.bucket);
+  await bucket.getMetadata().catch(ignoring(403));
+  return {
+    async *list(prefix, after) {
+      let query: GetFilesOptions | undefined = { prefix, autoPaginate: false, ...(after && { startOffset: after }) };
+      while (query) {
+        const [files, next]: [File[], unknown, unknown] = await bucket.getFiles(query);
+        yield* files.map(infoOf);
+        query = next as GetFilesOptions | undefined;
+      }
+    },
+    async stat(key) {
+      const file = bucket.file(key);
+      return (await file.getMetadata().catch(ignoring(404))) && infoOf(file);
+    },
+    read: async ({ key, version }, start, end) =>
+      bucket.file(key, { generation: version }).createReadStream({ start, end: end - 1, decompress: false }),
+    async write(key, bytes, ifVersion) {
+      const file = bucket.file(key);
+      const condition = ifVersion === undefined ? {} : { preconditionOpts: { ifGenerationMatch: ifVersion ?? 0 } };
+      const saving = file.save(bytes, { resumable: false, validation: "md5", ...condition });
+      return await saving.then(() => infoOf(file).version, ignoring(412));
+    },
+    delete: async (key) => void (await bucket.file(key).delete({ ignoreNotFound: true })),
+  };
+}
+
+function infoOf({ name, metadata }: File): ObjectInfo {
+  return { key: name, size: Number(metadata.size ?? 0), version: String(metadata.generation) };
+}
+
+function parseKey(text: string): object {
+  try {
+    return JSON.parse(text) as object;
+  } catch {
+    // The parser's message would quote the key.
+    throw new Error("GOOGLE_SERVICE_ACCOUNT_KEY is not valid JSON");
+  }
+}

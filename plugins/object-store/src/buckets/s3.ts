@@ -1,0 +1,66 @@
+import type { Readable } from "node:stream";
+import { ignoring } from "../errors.ts";
+import type { Location } from "../location.ts";
+import { type Bucket, type BucketOptions, IDLE_TIMEOUT_MS } from "./bucket.ts";
+
+const DEFAULT_REGION = "us-east-1";
+
+/** Connects with the AWS SDK's default credential chain. */
+export async function openS3(
+  { bucket: Bucket }: Location,
+  options: BucketOptions,
+  signal?: AbortSignal,
+): Promise<Bucket> {
+  const { env } = process;
+  env["AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED"] ??= "true";
+  const { S3 } = await import("@aws-sdk/client-s3");
+  const endpoint = options.endpoint || env["AWS_ENDPOINT_URL_S3"] || env["AWS_ENDPOINT_URL"] || env["AWS_ENDPOINT"];
+  const region =
+    options.region ||
+    env["AWS_REGION"] ||
+    env["AWS_DEFAULT_REGION"] ||
+    (endpoint ? DEFAULT_REGION : await new S3().config.region().catch(() => DEFAULT_REGION));
+  const client = new S3({
+    region,
+    ...(endpoint && { endpoint, forcePathStyle: true }),
+    followRegionRedirects: true,
+    // The signature already covers the body, and many compatible servers reject the newer checksums.
+    requestChecksumCalculation: "WHEN_REQUIRED",
+    responseChecksumValidation: "WHEN_REQUIRED",
+    requestHandler: { connectionTimeout: 10_000, socketTimeout: IDLE_TIMEOUT_MS },
+  });
+  const abortable = (abortSignal: AbortSignal | undefined) => (abortSignal ? { abortSignal } : {});
+  try {
+    // A role that may only write, or only use a prefix, is denied this request.
+    await client.headBucket({ Bucket }, abortable(signal)).catch(ignoring(403));
+  } catch (error) {
+    client.destroy();
+    throw error;
+  }
+  return {
+    async *list(Prefix, StartAfter, signal) {
+      let ContinuationToken: string | undefined;
+      do {
+        const page = await client.listObjectsV2({ Bucket, Prefix, StartAfter, ContinuationToken }, abortable(signal));
+        for (const { Key, Size, ETag } of page.Contents ?? []) yield { key: Key!, size: Size!, version: ETag! };
+        ContinuationToken = page.NextContinuationToken;
+      } while (ContinuationToken);
+    },
+    async stat(key, signal) {
+      const head = await client.headObject({ Bucket, Key: key }, abortable(signal)).catch(ignoring(404));
+      return head && { key, size: head.ContentLength!, version: head.ETag! };
+    },
+    async read({ key, version }, start, end, signal) {
+      const request = { Bucket, Key: key, IfMatch: version, Range: `bytes=${start}-${end - 1}` };
+      return (await client.getObject(request, abortable(signal))).Body as Readable;
+    },
+    async write(Key, Body, ifVersion, signal) {
+      const condition = ifVersion === null ? { IfNoneMatch: "*" } : { IfMatch: ifVersion };
+      const writing = client.putObject({ Bucket, Key, Body, ...condition }, abortable(signal));
+      const result = await writing.catch(ifVersion ? ignoring(412, 404) : ignoring(412));
+      return result && (result.ETag ?? "");
+    },
+    delete: async (Key) => void (await client.deleteObject({ Bucket, Key })),
+    close: () => client.destroy(),
+  };
+}

@@ -1,0 +1,97 @@
+import { compressionConfig, csvConfig, delimiterConfig, encryptionConfig, formatConfig } from "@mqb/formats";
+import { field, integer, milliseconds } from "@mqb/sdk";
+import * as z from "zod";
+
+const input = (description: string) => ({ description, "x-mqb-side": "input" as const });
+const output = (description: string) => ({ description, "x-mqb-side": "output" as const });
+
+export const schema = z.strictObject({
+  url: z
+    .string()
+    .min(1)
+    .meta({
+      description:
+        "The bucket and prefix (`s3://`, `gs://`, `az://`, `abfss://`) or a local directory. An input may also name one object. The prefix of an output may be a template.",
+      examples: ["s3://lake/orders", "file:///var/lib/orders"],
+      "x-mqb-template": true,
+    }),
+  endpoint: z
+    .url({ protocol: /^https?$/ })
+    .nullish()
+    .meta({
+      description: "The URL of a compatible server, such as MinIO. Default: from the environment, else the provider's.",
+    }),
+  region: z.string().min(1).nullish().meta({
+    description: "The S3 region. Default: from the environment or the AWS profile, else `us-east-1`.",
+  }),
+  format: formatConfig,
+  csv: csvConfig.nullish(),
+  delimiter: delimiterConfig,
+  compression: compressionConfig.meta({
+    description: "The codec of each object. With `format: parquet`, the codec of the columns.",
+  }),
+  encryption: encryptionConfig.nullish().meta({ description: "Encrypts each object before it is uploaded." }),
+  checkpoint_store: z
+    .string()
+    .min(1)
+    .nullish()
+    .meta({ ...input("The URL of the store for the position. It must be outside `url`."), "x-mqb-store": true }),
+  cursor_id: z.string().min(1).nullish().meta(input("The name of the position in `checkpoint_store`.")),
+  polling_interval_ms: field(milliseconds(1), 1000, input("The delay between listings when there is no new object.")),
+  max_object_bytes: integer(1)
+    .nullish()
+    .meta(input("A larger object fails the route, as does one that decompresses to more than 20 times this size.")),
+  max_message_bytes: field(integer(1, 1024 ** 3), 64 * 1024 ** 2, input("The longest record, except in Parquet.")),
+  on_decode_error: field(
+    z.enum(["fail", "skip"]),
+    "fail",
+    input("Whether a corrupt object fails the route, or the rest of it is skipped, logged and counted."),
+  ),
+  name_by: field(
+    z.enum(["auto", "write_time", "source_position"]),
+    "auto",
+    output(
+      "`source_position` names objects after the positions of their records, so that a replay writes nothing twice. `write_time` uses a UUIDv7. `auto` selects `source_position` if the input has replayable positions and is not a file.",
+    ),
+  ),
+  idempotency: z
+    .boolean()
+    .nullish()
+    .meta({
+      ...output("Replaced by `name_by`: `true` is `source_position`, `false` is `write_time`."),
+      deprecated: true,
+    }),
+  date_partition: z
+    .boolean()
+    .nullish()
+    .meta({ ...output("With `write_time`, puts objects under the UTC date."), default: true }),
+  date_partition_style: field(
+    z.enum(["nested", "hive"]),
+    "nested",
+    output("`nested` is `YYYY/MM/DD/`, and `hive` is `year=YYYY/month=MM/day=DD/`."),
+  ),
+  extension: z
+    .string()
+    .regex(/^\.?[a-z0-9]+(?:\.[a-z0-9]+)*$/i, { error: "expected letters, digits and dots" })
+    .max(32)
+    .nullish()
+    .meta(output("The extension of objects. Default: derived from the format, compression and encryption.")),
+  fsync: field(
+    z.enum(["periodic", "batch", "off"]),
+    "periodic",
+    output("Local directories: unless `off`, each object is synced to disk before its messages are acknowledged."),
+  ),
+  fsync_interval_ms: milliseconds(1)
+    .nullish()
+    .meta(output("Accepted for mq-bridge configurations. Objects are synced immediately, which meets any interval.")),
+});
+
+/** The `object_store` options as a user writes them. */
+export type ObjectStoreConfig = z.input<typeof schema>;
+export type Config = z.output<typeof schema>;
+
+/** Resolves `name_by` and its predecessor `idempotency`. */
+export function configuredNaming({ name_by: nameBy, idempotency }: Config): Config["name_by"] {
+  if (nameBy !== "auto" || idempotency == null) return nameBy;
+  return idempotency ? "source_position" : "write_time";
+}

@@ -1,0 +1,77 @@
+import { type Classifier, defineErrors, type ErrorCode, errorRow, errors } from "@mqb/sdk";
+
+export const objectErrors = defineErrors("MQB_OBJECT_STORE", {
+  CLIENT_MISSING: errorRow<{ name: string }>({
+    kind: "config",
+    message: (p) => `cannot load ${p.name}`,
+    hint: (p) => `run npm install ${p.name}`,
+  }),
+  TOO_LARGE: errorRow<{ object: string; limit: number; decoded: boolean }>({
+    kind: "permanent",
+    message: (p) => `${p.object} has more than ${p.limit} bytes${p.decoded ? " when decompressed" : ""}`,
+    hint: "raise max_object_bytes",
+  }),
+  DOWNLOAD_FAILED: errorRow<{ object: string; offset: number }>({
+    kind: "connection",
+    message: (p) => `the download of ${p.object} failed after byte ${p.offset}`,
+  }),
+  WRONG_FORMAT: errorRow<{ object: string }>({
+    kind: "config",
+    message: (p) => `${p.object} is a Parquet file`,
+    hint: "set format: parquet",
+  }),
+  UNSORTED: errorRow<{ target: string }>({
+    kind: "config",
+    message: (p) => `the server does not list ${p.target} in key order, so a position would skip objects`,
+    hint: "use a general purpose bucket",
+  }),
+});
+
+const AUTH_ERRORS = /^(?:InvalidAccessKeyId|SignatureDoesNotMatch|(?:Expired|Invalid)Token|Credentials?\w+Error)$/;
+
+const CODES: ReadonlyMap<unknown, ErrorCode> = new Map<unknown, ErrorCode>([
+  [401, "AUTH_FAILED"],
+  [403, "PERMISSION_DENIED"],
+  [404, "NOT_FOUND"],
+  [429, "THROTTLED"],
+  [503, "THROTTLED"],
+  ["EACCES", "PERMISSION_DENIED"],
+  ["EPERM", "PERMISSION_DENIED"],
+  ["ENOENT", "NOT_FOUND"],
+]);
+
+interface ClientError {
+  readonly name?: string;
+  readonly code?: unknown;
+  readonly statusCode?: number;
+  readonly $metadata?: { readonly httpStatusCode?: number };
+}
+
+/** Returns the HTTP status of an error of any of the clients, or the code of a system error. */
+export function statusOf(error: unknown): unknown {
+  const { $metadata, statusCode, code } = (error ?? {}) as ClientError;
+  return $metadata?.httpStatusCode ?? statusCode ?? code;
+}
+
+/** A store accepts any bytes, so no error is the message's fault. */
+export const classify: Classifier = (error, target) => {
+  const { name = "", code } = (error ?? {}) as ClientError;
+  if (!AUTH_ERRORS.test(name) && code !== "AuthenticationFailed") return CODES.get(statusOf(error));
+  const hint = "set the provider's credentials in the environment, such as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY";
+  return errors.AUTH_FAILED({ target }, { cause: error, hint });
+};
+
+/** Returns a rejection handler that turns errors with one of these statuses into `undefined`. */
+export function ignoring(...statuses: readonly unknown[]): (error: unknown) => undefined {
+  return (error) => {
+    if (statuses.includes(statusOf(error))) return undefined;
+    throw error;
+  };
+}
+
+/** Imports an optional peer dependency. */
+export function loadPeer<T>(name: string, loading: Promise<T>): Promise<T> {
+  return loading.catch((cause: unknown) => {
+    throw objectErrors.CLIENT_MISSING({ name }, { cause });
+  });
+}

@@ -1,0 +1,67 @@
+import { CODEC_SUFFIX } from "@mqb/codecs";
+import { API_VERSION, defineConnector, definePlugin, type Plugin } from "@mqb/sdk";
+import { check } from "./check.ts";
+import { type Client, connect } from "./client.ts";
+import { type Config, type ObjectStoreConfig, schema } from "./config.ts";
+import { classify, ignoring } from "./errors.ts";
+import { constantPrefix, directoryOf, PROVIDERS, parseLocation } from "./location.ts";
+import { sink } from "./sink.ts";
+import { source } from "./source.ts";
+import { store } from "./store.ts";
+
+export type { ObjectStoreConfig };
+
+declare module "@mqb/core/plugin" {
+  interface EndpointConfigs {
+    object_store: ObjectStoreConfig;
+  }
+}
+
+/** The options that the extensions of a URI imply, as in `s3://lake/orders.csv.gz`. */
+function optionsOfName(name: string): Partial<ObjectStoreConfig> {
+  const [compression, suffix = ""] = Object.entries(CODEC_SUFFIX).find(([, one]) => name.endsWith(one)) ?? [];
+  const format = (["csv", "parquet"] as const).find((one) => name.endsWith(`.${one}${suffix}`));
+  return { ...(format && { format }), ...(compression && { compression: compression as Config["compression"] }) };
+}
+
+/** The `object_store` endpoint, and checkpoint stores for `s3:`, `gs:` and `az:`. */
+const plugin: Plugin = definePlugin({
+  name: "@mqb/object-store",
+  apiVersion: API_VERSION,
+  ...defineConnector<Config, Client>({
+    name: "object_store",
+    aliases: ["objectstore", "s3"],
+    description: "Objects in Amazon S3, Google Cloud Storage, Azure Blob Storage or a local directory",
+    schema,
+    check,
+    uri: {
+      schemes: ["local-store", ...PROVIDERS.keys()],
+      config: ({ scheme, body }) => {
+        if (/^\/*$/.test(body)) return {};
+        const isPath = scheme === "local-store" && !body.startsWith("//");
+        const name = scheme === "local-store" ? "file" : scheme === "gcs" ? "gs" : scheme;
+        return { url: isPath ? body : `${name}:${body}`, ...optionsOfName(body) };
+      },
+    },
+    target: ({ url }) => url,
+    client: {
+      connect: (config, { baseDir, signal }) => connect(parseLocation(config.url, baseDir), config, signal),
+      close: ({ bucket }) => bucket.close?.(),
+    },
+    classify,
+    source,
+    sink,
+    async probe({ client: { bucket, location }, side, signal, target }) {
+      if (location.prefix && side === "input" && (await bucket.stat(location.prefix, signal).catch(ignoring(403))))
+        return [{ check: "exists", ok: true, detail: `${target} is an object` }];
+      const listing = bucket.list(directoryOf(constantPrefix(location.prefix)), undefined, signal);
+      const objects = listing[Symbol.asyncIterator]();
+      // A sink creates its local directory.
+      const first = await objects.next().catch(side === "output" ? ignoring("ENOENT") : ignoring());
+      await objects.return?.();
+      return [{ check: "exists", ok: true, detail: `${target} ${first?.done === false ? "has objects" : "is empty"}` }];
+    },
+  }),
+  stores: Object.fromEntries(Array.from(PROVIDERS.keys(), (scheme) => [scheme, store])),
+});
+export default plugin;

@@ -1,0 +1,65 @@
+import { nameHash } from "@mqb/formats";
+import {
+  checkpointKey,
+  classifyError,
+  errors,
+  type StateEntry,
+  type StateWrite,
+  type StoreDefinition,
+  type StoreOptions,
+  type WriteResult,
+} from "@mqb/sdk";
+import { connect, download } from "./client.ts";
+import { classify } from "./errors.ts";
+import { directoryOf, parseLocation } from "./location.ts";
+
+/** One object per key, in the layout of mq-bridge. The URL takes the parameters `endpoint` and `region`. */
+export const store: StoreDefinition = {
+  description: "Checkpoints in an object store, one object each",
+  durable: true,
+  async open(url, { baseDir }, options) {
+    const [address = "", ...query] = url.split("?");
+    const location = parseLocation(address, baseDir);
+    const target = location.root + location.prefix;
+    const unsupported = (reason: string) => errors.INVALID_CONFIG({ target, reason });
+    const { endpoint, region, ...unknown } = Object.fromEntries(new URLSearchParams(query.join("?")));
+    if (Object.keys(unknown).length > 0) throw unsupported("the only URL parameters are endpoint and region");
+    if (options && options.purpose !== "checkpoint")
+      throw unsupported(`an object store holds only checkpoints; use a database or Redis for ${options.purpose}`);
+    const rethrow = (error: unknown): never => {
+      throw classifyError(error, target, classify);
+    };
+    const client = await connect(location, { endpoint, region }).catch(rethrow);
+    const { bucket } = client;
+    const keyOf = (key: string): string => directoryOf(location.prefix) + objectName(key, options);
+    const get = async (key: string): Promise<StateEntry | undefined> => {
+      const object = await bucket.stat(keyOf(key));
+      return object && { key, value: await download(client, object, 0, object.size), version: object.version };
+    };
+    const put = async ({ key, value, expectedVersion, expiresAt }: StateWrite): Promise<WriteResult> => {
+      if (expiresAt !== undefined) throw unsupported("entries in an object store cannot expire");
+      const version = await bucket.write(keyOf(key), Buffer.from(value), expectedVersion);
+      if (version !== undefined) return { type: "written", version };
+      const current = await get(key);
+      return { type: "conflict", ...(current && { current }) };
+    };
+    const each = async <T, R>(items: readonly T[], run: (item: T) => Promise<R>): Promise<R[]> => {
+      const results: R[] = [];
+      for (const item of items) results.push(await run(item).catch(rethrow));
+      return results;
+    };
+    return {
+      getMany: (keys) => each(keys, get),
+      putMany: (writes) => each(writes, put),
+      deleteMany: async (keys) => void (await each(keys, (key) => bucket.delete(keyOf(key)))),
+      close: async () => bucket.close?.(),
+    };
+  },
+};
+
+/** The hash keeps keys apart that differ only in replaced characters. */
+function objectName(key: string, options: StoreOptions | undefined): string {
+  const start = options && checkpointKey(options.namespace, "");
+  const identity = start && key.startsWith(start) ? `${options.namespace}\0${key.slice(start.length)}` : key;
+  return `${key.replace(/\W/g, "_")}_${nameHash(identity)}`;
+}
