@@ -59,5 +59,12 @@ export function openCheckpoint(config: SqlxConfig, context: CheckpointContext): 
     return (database = await driver.connect(settings, { ...context, path: "input.sqlx", signal }));
   });
   const checkpoint = cursorCheckpoint(config, context, connect);
-  return checkpoint && { ...checkpoint, close: () => checkpoint.close!().finally(() => database?.close()) };
+  if (!checkpoint) return undefined;
+  return {
+    ...checkpoint,
+    async close() {
+      await checkpoint.close?.();
+      await database?.close();
+    },
+  };
 }

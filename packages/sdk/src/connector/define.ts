@@ -89,7 +89,16 @@ function checkpoint<Config, Client>(
   });
   const stored = options.source?.checkpoint?.(config, context, connect);
   if (!stored) return undefined;
-  return { ...stored, close: () => Promise.resolve(stored.close?.()).finally(() => closeClient?.()) };
+  return {
+    ...stored,
+    async close() {
+      try {
+        await stored.close?.();
+      } finally {
+        await closeClient?.();
+      }
+    },
+  };
 }
 
 /** The default `doctor` probe: connects, runs the connector's own checks if it has any, and disconnects. */
