@@ -77,7 +77,9 @@ async function declaredErrors(): Promise<Maker[]> {
   for (const { folder } of packages) {
     for (const file of tableFiles(folder)) {
       const module: object = await import(pathToFileURL(join(root, folder, "src", file)).href);
-      for (const value of Object.values(module)) if (isTable(value)) found.push(...Object.values(value));
+      // Node sorts a module's exports by name, and Vitest does not.
+      const exports = Object.entries(module).sort(([a], [b]) => (a < b ? -1 : 1));
+      for (const [, value] of exports) if (isTable(value)) found.push(...Object.values(value));
     }
   }
   return found;
