@@ -14,7 +14,8 @@ import { setTimeout as pause } from "node:timers/promises";
  */
 export function identify(pid, role = "main") {
   const stat = readStat(pid);
-  if (stat === undefined || stat.state === "Z" || stat.state === "X") return undefined;
+  // The main thread becomes a zombie first; the process keeps its ports until the last thread has exited.
+  if (stat === undefined || (stat.state === "Z" && stat.threads <= 1) || stat.state === "X") return undefined;
   return { role, pid, start: stat.start, boot: bootId() };
 }
 
@@ -123,7 +124,7 @@ function readStat(pid) {
   }
   // The second field is the command in brackets, which may itself hold spaces and brackets.
   const fields = text.slice(text.lastIndexOf(")") + 2).split(" ");
-  return { state: fields[0] ?? "", parent: Number(fields[1]), start: fields[19] ?? "" };
+  return { state: fields[0] ?? "", parent: Number(fields[1]), threads: Number(fields[17]), start: fields[19] ?? "" };
 }
 
 function bootId() {
