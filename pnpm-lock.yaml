@@ -24,6 +24,9 @@ catalogs:
     '@changesets/cli':
       specifier: 2.31.1
       version: 2.31.1
+    '@clickhouse/client':
+      specifier: 1.23.1
+      version: 1.23.1
     '@cloudamqp/amqp-client':
       specifier: 4.1.1
       version: 4.1.1
@@ -603,6 +606,43 @@ importers:
       '@cloudamqp/amqp-client':
         specifier: 'catalog:'
         version: 4.1.1
+      '@mqb/core':
+        specifier: workspace:*
+        version: link:../../packages/core
+      '@mqb/file':
+        specifier: workspace:*
+        version: link:../file
+      '@mqb/standard':
+        specifier: workspace:*
+        version: link:../standard
+      '@mqb/testkit':
+        specifier: workspace:*
+        version: link:../../packages/testkit
+      yaml:
+        specifier: 'catalog:'
+        version: 2.9.1
+
+  plugins/clickhouse:
+    dependencies:
+      '@clickhouse/client':
+        specifier: 'catalog:'
+        version: 1.23.1
+      '@mqb/codecs':
+        specifier: workspace:*
+        version: link:../../packages/codecs
+      '@mqb/json':
+        specifier: workspace:*
+        version: link:../../packages/json
+      '@mqb/net':
+        specifier: workspace:*
+        version: link:../../packages/net
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../../packages/sdk
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
+    devDependencies:
       '@mqb/core':
         specifier: workspace:*
         version: link:../../packages/core
@@ -1458,6 +1498,33 @@ importers:
         specifier: 'catalog:'
         version: 8.23.1
 
+  tests/clickhouse:
+    dependencies:
+      '@mqb/clickhouse':
+        specifier: workspace:*
+        version: link:../../plugins/clickhouse
+      '@mqb/core':
+        specifier: workspace:*
+        version: link:../../packages/core
+      '@mqb/postgres':
+        specifier: workspace:*
+        version: link:../../plugins/postgres
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../../packages/sdk
+      '@mqb/standard':
+        specifier: workspace:*
+        version: link:../../plugins/standard
+      '@mqb/testkit':
+        specifier: workspace:*
+        version: link:../../packages/testkit
+      '@types/pg':
+        specifier: 'catalog:'
+        version: 8.23.1
+      pg:
+        specifier: 'catalog:'
+        version: 8.23.1
+
   tests/sql:
     dependencies:
       '@mqb/config':
@@ -1896,6 +1963,10 @@ packages:
 
   '@changesets/write@0.4.0':
     resolution: {integrity: sha512-CdTLvIOPiCNuH71pyDu3rA+Q0n65cmAbXnwWH84rKGiFumFzkmHNT8KHTMEchcxN+Kl8I54xGUhJ7l3E7X396Q==}
+
+  '@clickhouse/client@1.23.1':
+    resolution: {integrity: sha512-vs3/Zc1dHvT171btW5nMoPsPCJ6QVJ5pp7obxzO5sjqwFx/jjz9wwCAqcFOdc2DhprugDBaVn+4dVY8hG3A9nw==}
+    engines: {node: '>=20'}
 
   '@cloudamqp/amqp-client@4.1.1':
     resolution: {integrity: sha512-zbY31ErcOTnpbllb24gZ6PnteNCaFfpmxKAQErOtTJavwZSFXTBd+CLFkCno1IjGTR8r0hcsRH8XbsCcMhxkiQ==}
@@ -5621,6 +5692,8 @@ snapshots:
       fs-extra: 7.0.1
       human-id: 4.2.2
       prettier: 2.8.8
+
+  '@clickhouse/client@1.23.1': {}
 
   '@cloudamqp/amqp-client@4.1.1': {}
 

@@ -25,6 +25,7 @@ catalog:
   "@azure/storage-blob": 12.32.0
   "@biomejs/biome": 2.6.8
   "@changesets/cli": 2.31.1
+  "@clickhouse/client": 1.23.1
   "@cloudamqp/amqp-client": 4.1.1
   "@foxglove/wasm-zstd": 1.0.1
   "@google-cloud/storage": 7.22.0

@@ -52,14 +52,6 @@ export const ENDPOINTS: Readonly<Record<string, EndpointStub>> = {
       request_timeout_ms:int ttl_seconds:int capped_size_bytes:int ${FORMAT} id_field@template report_outcome:flag find@template
       aggregate_query@template cursor_id meta_collection shared:flag`,
   },
-  clickhouse: {
-    from: "@mqb/clickhouse",
-    sides: "both",
-    aliases: ["click_house"],
-    fields: `url! ${LOGIN} database table! columns:any async_insert:flag wait_for_async_insert:flag lookup_query@template cursor_column
-      cursor_id checkpoint_store select_columns polling_interval_ms:int max_polling_interval_ms:int request_timeout_ms:int
-      connect_timeout_ms:int tls:tls ${COMPRESSION}`,
-  },
   http_bulk: {
     from: "@mqb/http",
     sides: "both",

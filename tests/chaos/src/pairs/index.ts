@@ -1,5 +1,6 @@
 import { amqpToAmqp } from "./amqp.ts";
 import { postgresCdcToFile, postgresCdcToKafka } from "./cdc.ts";
+import { clickhouseToClickhouse } from "./clickhouse.ts";
 import { sledToSled, spoolToSpool } from "./embedded.ts";
 import { fileToFile, fileToFileOnce } from "./file-to-file.ts";
 import { httpToKafka, kafkaToHttp } from "./http.ts";
@@ -20,6 +21,7 @@ export const pairs: readonly Pair[] = [
   kafkaToS3,
   ...[spoolToSpool, sledToSled],
   amqpToAmqp,
+  clickhouseToClickhouse,
   ...mqttPairs,
   ...[httpToKafka, kafkaToHttp],
   ...[fileToPostgres, postgresQueueToFile, postgresToKafka, sqliteToSqlite],

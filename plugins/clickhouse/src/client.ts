@@ -1,0 +1,201 @@
+import { randomUUID } from "node:crypto";
+import { Agent as HttpAgent } from "node:http";
+import { Agent as HttpsAgent } from "node:https";
+import { unescape as percentDecode } from "node:querystring";
+import { addAbortSignal, Readable } from "node:stream";
+import type { ClickHouseClient, ExecParams } from "@clickhouse/client";
+import { type Compressor, openCompressor } from "@mqb/codecs";
+import { readTls } from "@mqb/net";
+import { type ConnectContext, errors, withTimeout } from "@mqb/sdk";
+import { type Config, parseUrl } from "./config.ts";
+import { ServerError } from "./errors.ts";
+
+export type Settings = Readonly<Record<string, string>>;
+
+/** Parameters of the URL override these. */
+const DEFAULT_SETTINGS: Settings = {
+  date_time_input_format: "best_effort",
+  date_time_overflow_behavior: "throw",
+  input_format_skip_unknown_fields: "0",
+  input_format_null_as_default: "0",
+  input_format_allow_errors_num: "0",
+  input_format_allow_errors_ratio: "0",
+  insert_distributed_sync: "1",
+  output_format_json_quote_64bit_integers: "0",
+  output_format_json_quote_denormals: "1",
+  output_format_json_escape_forward_slashes: "0",
+};
+
+/** The connector depends on these. With the overflow mode `break`, a query would return partial results. */
+const QUERY_SETTINGS: Settings = {
+  default_format: "JSONEachRow",
+  wait_end_of_query: "1",
+  http_write_exception_in_output_format: "0",
+  output_format_json_array_of_rows: "0",
+  read_overflow_mode: "throw",
+  result_overflow_mode: "throw",
+  sort_overflow_mode: "throw",
+  timeout_overflow_mode: "throw",
+};
+
+interface ServerInfo {
+  readonly timezone: string;
+  /** 1 if Date32 and DateTime64 cover the years 0 to 9999. Older servers clamp to the years 1900 to 2299. */
+  readonly wideDates: number;
+}
+
+const SERVER_INFO = `SELECT timezone() AS timezone,
+  startsWith(concat(toString(toDate32OrZero('9999-01-01')), toString(toDateTime64OrZero('9999-01-01 00:00:00', 0, 'UTC'))),
+    '9999-01-019999') AS wideDates`;
+
+export interface QueryOptions {
+  readonly signal?: AbortSignal;
+  readonly params?: Record<string, unknown>;
+  readonly settings?: Settings;
+}
+
+export class Client {
+  server!: ServerInfo;
+  readonly settings: Settings;
+  readonly target: string;
+  private readonly client: ClickHouseClient;
+  private readonly fail: ConnectContext["fail"];
+  private readonly encoding: { readonly name: string; readonly compressor: Compressor } | undefined;
+
+  private constructor(
+    client: ClickHouseClient,
+    settings: Settings,
+    context: ConnectContext,
+    encoding: Client["encoding"],
+  ) {
+    this.client = client;
+    this.settings = settings;
+    this.target = context.target;
+    this.fail = context.fail;
+    this.encoding = encoding;
+  }
+
+  static async connect(config: Config, context: ConnectContext): Promise<Client> {
+    const { baseDir, clock, signal, target } = context;
+    const url = parseUrl(config.url);
+    const { user, password, database, ...settings } = Object.fromEntries(url.searchParams);
+    const required = url.protocol === "https:";
+    const tls = await readTls({ ...config.tls, required }, { baseDir, path: `${context.path}.tls`, role: "client" });
+    const { compression: name } = config;
+    const encoding = name === "none" ? undefined : { name, compressor: await openCompressor(name) };
+    const { createClient, ClickHouseLogLevel } = await import("@clickhouse/client");
+    const pool = { keepAlive: true, maxSockets: 32 };
+    const vendor = createClient({
+      url: url.origin,
+      pathname: url.pathname,
+      username: config.username ?? (percentDecode(url.username) || (user ?? "default")),
+      password: config.password ?? (percentDecode(url.password) || (password ?? "")),
+      database: config.database ?? database ?? "default",
+      application: "mqb",
+      http_agent: tls ? new HttpsAgent({ ...tls, ...pool }) : new HttpAgent(pool),
+      request_timeout: config.request_timeout_ms ?? 0,
+      compression: { response: name !== "none" },
+      log: { level: ClickHouseLogLevel.OFF },
+    });
+    const client = new Client(vendor, { ...DEFAULT_SETTINGS, ...settings }, context, encoding);
+    try {
+      const query = client.objects<ServerInfo>(SERVER_INFO, { signal });
+      const [server] = await withTimeout(clock, config.connect_timeout_ms, query, () => errors.TIMEOUT({ target }));
+      if (!server) throw errors.CONNECT_FAILED({ target, reason: "the response is not from ClickHouse" });
+      client.server = server;
+      return client;
+    } catch (error) {
+      await client.close();
+      throw error;
+    }
+  }
+
+  close(): Promise<void> {
+    return this.client.close();
+  }
+
+  /** Returns each row of the result as a JSON object. */
+  async rows(query: string, { signal, params = {}, settings }: QueryOptions): Promise<Buffer[]> {
+    const clickhouse_settings = { ...this.settings, ...QUERY_SETTINGS, ...settings };
+    return this.request(() => ({ query, query_params: params, clickhouse_settings }), signal);
+  }
+
+  /** For catalog queries, whose numbers are small. */
+  async objects<T>(query: string, options: QueryOptions): Promise<T[]> {
+    return (await this.rows(query, options)).map((row) => JSON.parse(row.toString()) as T);
+  }
+
+  /** Inserts JSON objects with one request. */
+  async insert(table: string, rows: readonly Uint8Array[], settings: Settings, signal: AbortSignal): Promise<void> {
+    const body = Buffer.concat(rows.flatMap((row) => [row, NEWLINE]));
+    const chunks = (await this.encoding?.compressor.compress(body)) ?? [body];
+    const request = {
+      query: `INSERT INTO ${quoteTable(table)} FORMAT JSONEachRow`,
+      // Without a unique token, a replicated table discards a batch that equals an earlier one.
+      clickhouse_settings: { ...this.settings, ...settings, insert_deduplication_token: randomUUID() },
+      ...(this.encoding && { http_headers: { "Content-Encoding": this.encoding.name } }),
+    };
+    const [unexpected] = await this.request(() => ({ ...request, values: Readable.from(chunks) }), signal);
+    if (unexpected) throw new ServerError(200, unexpected.toString());
+  }
+
+  private async request(create: () => ExecParams, signal: AbortSignal | undefined): Promise<Buffer[]> {
+    signal?.throwIfAborted();
+    const send = () =>
+      this.client.exec({ ...create(), ignore_error_response: true, ...(signal && { abort_signal: signal }) });
+    const response = await send()
+      .catch((error: NodeJS.ErrnoException) => {
+        // The server may have closed an idle connection just as it was reused.
+        if ((error.code === "ECONNRESET" || error.code === "EPIPE") && !signal?.aborted) return send();
+        throw error;
+      })
+      .catch((error: unknown) => {
+        if (!signal?.aborted) this.fail(error);
+        throw error;
+      });
+    const chunks: Buffer[] = [];
+    let interruption: Error | undefined;
+    try {
+      for await (const chunk of signal ? addAbortSignal(signal, response.stream) : response.stream) chunks.push(chunk);
+    } catch (error) {
+      // After an exception in the body, the server disconnects.
+      interruption = error as Error;
+    }
+    const body = Buffer.concat(chunks);
+    const { http_status_code: status = 200, response_headers: headers } = response;
+    const code = headers["x-clickhouse-exception-code"]?.toString();
+    if (status !== 200 || code !== undefined) throw new ServerError(status, body.toString(), code);
+    const { rows, rest } = splitRows(body);
+    const exception = /Code: \d+\. DB::[^\r]*/.exec(rest.toString())?.[0];
+    if (interruption && !exception) throw interruption;
+    if (rest.length > 0) throw new ServerError(status, exception ?? rest.toString());
+    return rows;
+  }
+}
+
+const NEWLINE = Buffer.from("\n");
+
+/** Returns the leading lines that are JSON objects. ClickHouse appends an exception as text to a 200 response. */
+function splitRows(body: Buffer): { rows: Buffer[]; rest: Buffer } {
+  const rows: Buffer[] = [];
+  let start = 0;
+  while (body[start] === 0x7b) {
+    const end = body.indexOf(0x0a, start);
+    if (body[end - 1] !== 0x7d) break;
+    rows.push(body.subarray(start, end));
+    start = end + 1;
+  }
+  return { rows, rest: body.subarray(start) };
+}
+
+export function quoteName(name: string): string {
+  return `\`${name.replace(/[\\`]/g, "\\$&")}\``;
+}
+
+export function quoteTable(table: string): string {
+  return table.split(".").map(quoteName).join(".");
+}
+
+export function quoteString(text: string): string {
+  return `'${text.replace(/[\\']/g, "\\$&")}'`;
+}

@@ -1,0 +1,111 @@
+import { isJsonArray, isJsonObject, JsonNumber, type JsonValue, writeJson } from "@mqb/json";
+import { batchSink, errors, Message, type MessageId, type Metadata, replied, type Sink } from "@mqb/sdk";
+import type { Client } from "./client.ts";
+import type { Config } from "./config.ts";
+import { parseRow } from "./convert.ts";
+import { lookupError } from "./errors.ts";
+import { parseLookup } from "./lookup-query.ts";
+import { tokenReader } from "./tokens.ts";
+
+const FOUND: Metadata = new Map([["clickhouse.found", "true"]]);
+const NOT_FOUND: Metadata = new Map([["clickhouse.found", "false"]]);
+/** Parameters travel in the URL, and the server limits each to 128 KiB after escaping. */
+const LIMITS = { bytes: 16_000, messageBytes: 60_000 };
+const MAX_KEYS = 1000;
+
+interface Parameter {
+  readonly type: string;
+  readonly value: string | number | bigint | boolean | null;
+  /** Identifies the value among the keys of a batch. */
+  readonly text: string;
+}
+
+interface Request {
+  readonly id: MessageId;
+  readonly parameters: readonly Parameter[];
+}
+
+/** Replies to each message with the first row of `lookup_query`. */
+export const lookup: Sink<Config, Client> = batchSink<Config, Client, Request>({
+  capabilities: () => ({ confirms: true, replies: true, ordered: false, idempotent: true }),
+  hints: (config) => ({ batchedReplies: parseLookup(config.lookup_query!).keyColumn !== undefined }),
+  open({ client, config, target }) {
+    const { parts, tokens, keyColumn } = parseLookup(config.lookup_query!);
+
+    const run = (query: string, params: Record<string, unknown>, signal: AbortSignal) =>
+      client.rows(query, { params, signal }).catch((error: unknown) => Promise.reject(lookupError(error, target)));
+
+    async function findOne(parameters: readonly Parameter[], signal: AbortSignal): Promise<Buffer | undefined> {
+      const query = parts.reduce((sql, part, i) => `${sql}{p${i - 1}:${parameters[i - 1]!.type}}${part}`);
+      return (await run(query, Object.fromEntries(parameters.map(({ value }, i) => [`p${i}`, value])), signal))[0];
+    }
+
+    /** All keys have the same type. */
+    async function findMany(keys: readonly Parameter[], column: string, signal: AbortSignal) {
+      if (keys[0]!.value === null) return [];
+      const distinct = new Map(keys.map((key) => [key.text, key]));
+      const query = parts.join(`SELECT arrayJoin({p0:Array(${keys[0]!.type})})`);
+      const found = new Map<string, Buffer | undefined>();
+      let isNumeric = false;
+      for (const row of await run(query, { p0: Array.from(distinct.values(), ({ value }) => value) }, signal)) {
+        const value = parseRow(row, target).get(column);
+        if (value === undefined)
+          throw errors.INVALID_CONFIG({
+            target,
+            reason: `lookup_query must select "${column}" to match rows to messages`,
+          });
+        isNumeric ||= value instanceof JsonNumber;
+        const { text } = toParameter(value);
+        if (!found.has(text)) found.set(text, row);
+      }
+      // The server can match a key that is spelled differently, such as "007" or an uppercase UUID.
+      const hasUnmatchedRow = [...found.keys()].some((text) => !distinct.has(text));
+      for (const [text, key] of distinct) {
+        const isAmbiguous =
+          hasUnmatchedRow || found.has(isNumeric ? text.replace(/^[+0]+(?=\d)/, "") : text.toLowerCase());
+        if (isAmbiguous && !found.has(text)) found.set(text, await findOne([key], signal));
+      }
+      return keys.map(({ text }) => found.get(text));
+    }
+
+    return {
+      limits: { ...LIMITS, messages: keyColumn ? MAX_KEYS : 1 },
+      sizeOf: ({ parameters }) => parameters.reduce((size, { text }) => size + Buffer.byteLength(text), 0),
+      groupBy: ({ parameters }) => (keyColumn ? parameters[0]!.type : ""),
+      toRecord: (batch, index) => ({
+        id: batch.id(index),
+        parameters: tokens.map(tokenReader(batch, index, target)).map(toParameter),
+      }),
+      async write(requests, signal) {
+        const rows = keyColumn
+          ? await findMany(
+              requests.map(({ parameters }) => parameters[0]!),
+              keyColumn,
+              signal,
+            )
+          : [await findOne(requests[0]!.parameters, signal)];
+        return requests.map(({ id }, i) => replied(new Message(rows[i] ?? "", rows[i] ? FOUND : NOT_FOUND, id)));
+      },
+    };
+  },
+});
+
+const INTEGER_TYPES = [
+  ["Int64", -(2n ** 63n), 2n ** 63n],
+  ["UInt64", 0n, 2n ** 64n],
+  ["Int256", -(2n ** 255n), 2n ** 255n],
+  ["UInt256", 0n, 2n ** 256n],
+] as const;
+
+function toParameter(value: JsonValue | undefined): Parameter {
+  if (value === null || value === undefined) return { type: "Nullable(String)", value: null, text: "" };
+  if (typeof value === "boolean") return { type: "Bool", value, text: String(value) };
+  if (value instanceof JsonNumber) {
+    const integer = value.toBigInt();
+    const type = integer !== undefined && INTEGER_TYPES.find(([, min, end]) => integer >= min && integer < end)?.[0];
+    if (type) return { type, value: integer, text: String(integer) };
+    return { type: "Float64", value: value.toNumber(), text: value.canonical() };
+  }
+  const text = isJsonObject(value) || isJsonArray(value) ? writeJson(value).toString() : value;
+  return { type: "String", value: text, text };
+}

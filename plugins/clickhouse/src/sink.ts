@@ -1,0 +1,135 @@
+import { type JsonObject, type JsonValue, writeJson } from "@mqb/json";
+import {
+  ACCEPTED,
+  batchSink,
+  type ConnectorContext,
+  Destination,
+  errors,
+  failed,
+  type MessageBatch,
+  type Outcome,
+  readChangeEvent,
+  type Sink,
+  type Token,
+  type Writer,
+} from "@mqb/sdk";
+import { type Change, ChangeWriter, changeVersion } from "./changes.ts";
+import type { Client, Settings } from "./client.ts";
+import { type Config, validateTableName } from "./config.ts";
+import { parseRow } from "./convert.ts";
+import { insertError } from "./errors.ts";
+import { loadTable, type Table, validateRow } from "./table.ts";
+import { parseColumn, tokenReader } from "./tokens.ts";
+
+/** Some migrations cause no error, such as a narrowed type, so a cached schema also expires. */
+const SCHEMA_MAX_AGE_MS = 1000;
+const MAX_CACHED_TABLES = 1000;
+
+interface Row {
+  readonly table: string;
+  readonly fields: JsonObject;
+  /** The payload, if it is inserted as it is. */
+  readonly bytes?: Uint8Array;
+  readonly change?: Change;
+}
+
+export const sink: Sink<Config, Client> = batchSink<Config, Client, Row>({
+  capabilities: (config) => ({ confirms: !config.async_insert || config.wait_for_async_insert }),
+  async open(context) {
+    const writer = new RowWriter(context);
+    const { constant } = writer.destination;
+    if (constant !== undefined) await writer.reload(constant, context.signal);
+    return writer;
+  },
+});
+
+class RowWriter implements Writer<Row> {
+  /** The server parses an insert of this size as one block, so an invalid row leaves no other row behind. */
+  readonly limits = { messages: 100_000, bytes: 16 << 20 };
+  readonly destination: Destination;
+  private readonly context: ConnectorContext<Config, Client>;
+  private readonly mapping: readonly (readonly [column: string, value: Token | string])[] | undefined;
+  private readonly settings: Settings;
+  private readonly changes: ChangeWriter;
+  private readonly tables = new Map<string, { readonly table: Table; readonly loadedAt: number }>();
+
+  constructor(context: ConnectorContext<Config, Client>) {
+    const { columns, table, async_insert: isAsync, wait_for_async_insert: waits } = context.config;
+    this.context = context;
+    this.destination = new Destination(table, context, validateTableName);
+    this.mapping = columns ? Object.entries(columns).map(([name, value]) => [name, parseColumn(value)]) : undefined;
+    this.settings = { async_insert: isAsync ? "1" : "0", wait_for_async_insert: waits ? "1" : "0" };
+    this.changes = new ChangeWriter(context.client, context.clock);
+  }
+
+  groupBy(row: Row): string {
+    return row.table;
+  }
+
+  toRecord(batch: MessageBatch, index: number): Row {
+    const { target } = this.context;
+    const table = this.destination.resolve(batch, index);
+    const metadata = batch.metadata(index);
+    const event = readChangeEvent(metadata);
+    if (!this.mapping) {
+      const bytes = batch.payload(index);
+      const fields = parseRow(bytes, target);
+      return { table, fields, bytes, ...(event && { change: { event, version: changeVersion(event, metadata) } }) };
+    }
+    const read = tokenReader(batch, index, target);
+    const fields = new Map<string, JsonValue>();
+    for (const [column, token] of this.mapping) {
+      const value = typeof token === "string" ? token : read(token);
+      if (value !== undefined) fields.set(column, value);
+      else if (
+        typeof token !== "string" &&
+        token.source.from === "payload" &&
+        event?.unchanged?.includes(token.source.path[0]!)
+      ) {
+        const reason = `the change event omits the unchanged value for the column "${column}"`;
+        throw errors.REJECTED({ target, reason }, { hint: "set REPLICA IDENTITY FULL on the source table" });
+      }
+    }
+    return { table, fields };
+  }
+
+  async write(rows: readonly Row[], signal: AbortSignal): Promise<Outcome[]> {
+    const { client, clock, target } = this.context;
+    const name = rows[0]!.table;
+    const cached = this.tables.get(name);
+    const isCached = cached !== undefined && clock.monotonic() - cached.loadedAt < SCHEMA_MAX_AGE_MS;
+    let table = isCached ? cached.table : await this.reload(name, signal);
+    const validate = () => rows.map(({ fields }) => validateRow(table, fields, target));
+    let problems = validate();
+    if (isCached && problems.some(Boolean)) {
+      table = await this.reload(name, signal);
+      problems = validate();
+    }
+    try {
+      if (rows.some(({ change }) => change)) problems = await this.changes.write(table, rows, problems, signal);
+      else {
+        const valid = rows.filter((_, i) => !problems[i]).map((row) => row.bytes ?? this.encode(row, table));
+        if (valid.length > 0) await client.insert(name, valid, this.settings, signal);
+      }
+    } catch (error) {
+      throw insertError(error, target);
+    }
+    return problems.map((problem) => (problem ? failed(problem) : ACCEPTED));
+  }
+
+  async reload(name: string, signal: AbortSignal): Promise<Table> {
+    const { client, clock, target } = this.context;
+    const table = await loadTable(client, name, signal);
+    const missing = this.mapping?.find(([column]) => !table.columns.has(column));
+    if (missing) throw errors.NOT_FOUND({ target: `the column "${missing[0]}" of ${target}` });
+    if (this.tables.size >= MAX_CACHED_TABLES) this.tables.clear();
+    this.tables.set(name, { table, loadedAt: clock.monotonic() });
+    return table;
+  }
+
+  /** A missing value is NULL, or the column's default if it is not nullable. */
+  private encode({ fields }: Row, table: Table): Buffer {
+    const nulls = this.mapping!.filter(([name]) => !fields.has(name) && table.columns.get(name)!.nullable);
+    return writeJson(new Map([...fields, ...nulls.map(([name]) => [name, null] as const)]));
+  }
+}
