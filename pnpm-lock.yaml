@@ -1235,9 +1235,6 @@ importers:
       '@mqb/aggregate':
         specifier: workspace:*
         version: link:../aggregate
-      '@mqb/config':
-        specifier: workspace:*
-        version: link:../../packages/config
       '@mqb/core':
         specifier: workspace:*
         version: link:../../packages/core
@@ -1253,9 +1250,6 @@ importers:
       '@mqb/sqlite':
         specifier: workspace:*
         version: link:../sqlite
-      '@mqb/standard':
-        specifier: workspace:*
-        version: link:../standard
       '@mqb/testkit':
         specifier: workspace:*
         version: link:../../packages/testkit

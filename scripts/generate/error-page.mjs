@@ -4,7 +4,7 @@ const KINDS = {
     "this message never goes through: `dlq` takes it, else it is logged, counted and dropped; at a source it ends the route as failed",
   connection: "the other side is out of reach: never dead-lettered, the route reconnects",
   config: "the configuration is wrong: the route refuses to start and never reconnects",
-  end: "the source is finished for good",
+  end: "the source is finished permanently",
 };
 
 /**

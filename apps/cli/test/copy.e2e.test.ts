@@ -102,7 +102,7 @@ describe("mqb copy", () => {
     });
   });
 
-  it("fails when rows were dropped for good, and says how many and why", async () => {
+  it("fails when rows were dropped permanently, and says how many and why", async () => {
     writeFileSync(file("in.txt"), "no json\n");
     const { code, stdout, stderr } = await copy("file:in.txt?format=raw", "file:out.csv?format=csv", "--drain");
     expect([code, stdout]).toEqual([1, ""]);

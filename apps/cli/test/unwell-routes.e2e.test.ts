@@ -44,7 +44,7 @@ async function wellGoesOn(line: string): Promise<void> {
   await fileHolds(join(folder.path, "out.txt"), line);
 }
 
-it("a route whose source refuses it for good is seen everywhere, and the others go on", async () => {
+it("a route whose source refuses it permanently is seen everywhere, and the others go on", async () => {
   folder.write("config.yml", configuration("  sick:\n    input: { rejected: {} }\n"));
   await running(async (run, health, metrics) => {
     expect(await health()).toBe("OK\n");

@@ -17,7 +17,7 @@ export interface TypedOptions {
 /**
  * A handler that makes at most one message of each: it is published, or answers the sender. What is no `Message` yet
  * becomes one with the id and the metadata of the message that it came of. With a schema (any Standard Schema: zod, valibot,
- * arktype, …) the function gets the payload as a value of its type; what does not fit is refused for good.
+ * arktype, …) the function gets the payload as a value of its type; what does not fit is refused permanently.
  */
 export function command(handle: (message: Message) => MaybePromise<CommandResult>): Handler;
 export function command<Value>(

@@ -97,7 +97,7 @@ describe("an endpoint made of functions", () => {
     expect(dead.got).toHaveLength(2);
   });
 
-  it("is finished for good when it says so", async () => {
+  it("is finished permanently when it says so", async () => {
     const { registry, bridge } = open();
     const batches = [["a"]];
     registry.registerEndpoint("from", () => ({

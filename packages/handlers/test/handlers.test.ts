@@ -47,7 +47,7 @@ describe("a command", () => {
     expect(command(async () => "x")(received)).toBeInstanceOf(Promise);
   });
 
-  it("fails for good when no message can be made of what it returns", async () => {
+  it("fails permanently when no message can be made of what it returns", async () => {
     const circle: Record<string, unknown> = {};
     circle["self"] = circle;
     for (const wrong of [() => {}, circle]) {
@@ -102,7 +102,7 @@ describe("a handler with a schema", () => {
     ["not json", "MQB_HANDLERS_NOT_JSON", /no JSON/],
     ['{"id":"1","items":[2]}', "MQB_HANDLERS_INVALID", /id: .*items\.0: /],
     ['{"id":1,"items":[],"more":1}', "MQB_HANDLERS_INVALID", /more/],
-  ])("refuses %s for good, and says why", async (payload, code, reason) => {
+  ])("refuses %s permanently, and says why", async (payload, code, reason) => {
     const message = new Message(payload);
     const error = await failure(() => command(order, () => expect.unreachable())(message));
     expect(codeOf(error)).toBe(code);

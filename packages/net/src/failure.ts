@@ -21,7 +21,7 @@ const TRUST = new Set([
 ]);
 /** What OpenSSL makes of an answer in another protocol. */
 const PLAIN = new Set(["ERR_SSL_WRONG_VERSION_NUMBER", "ERR_SSL_PACKET_LENGTH_TOO_LONG", "ERR_SSL_HTTP_REQUEST"]);
-/** The other side ended the handshake for good. Alerts of a connection that worked (a bad record) are not among them. */
+/** The other side ended the handshake permanently. Alerts of a connection that worked (a bad record) are not among them. */
 const ALERT =
   /^ERR_SSL_\w*ALERT_(\w*CERTIFICATE\w*|UNKNOWN_CA|HANDSHAKE_FAILURE|PROTOCOL_VERSION|ACCESS_DENIED|NO_APPLICATION_PROTOCOL|INSUFFICIENT_SECURITY|UNRECOGNIZED_NAME)$|^ERR_SSL_(UNSUPPORTED_PROTOCOL|NO_SHARED_CIPHER|SSLV3_ALERT_HANDSHAKE_FAILURE)$/;
 

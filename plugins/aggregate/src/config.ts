@@ -105,7 +105,7 @@ export const aggregateSchema = z
     on_error: z.enum(["drop", "fail", "skip"]).nullish().meta({
       default: "drop",
       description:
-        "A message that cannot be folded. On an input `drop` acks and drops it, `fail` nacks it; on an output both fail it for good. `skip` lets it pass without the entries that cannot be computed",
+        "A message that cannot be folded. On an input `drop` acks and drops it, `fail` nacks it; on an output both fail it permanently. `skip` lets it pass without the entries that cannot be computed",
     }),
     read_only: z.boolean().nullish().meta({
       default: false,

@@ -125,7 +125,7 @@ export class AggregateConsumer implements Consumer {
     return nack(errors.CANNOT_FOLD({ reason: ran.rejected[0]!.reason }));
   }
 
-  /** They are gone for good, and the route ends as failed for it. */
+  /** They are gone permanently, and the route ends as failed for it. */
   private drop({ batch }: Delivery, { rejected }: Ran): void {
     const [{ index, reason }] = rejected as readonly [Ran["rejected"][number]];
     this.context.accounting.drop(rejected.length, batch.id(index), errors.CANNOT_FOLD({ reason }));

@@ -13,7 +13,7 @@ import { errors } from "./errors.ts";
 import type { Mode, Ran } from "./modes/mode.ts";
 import { Remarks } from "./remarks.ts";
 
-/** Around a publisher: folds what is sent. What cannot be folded fails for good at its position, so that a `dlq` takes it. */
+/** Around a publisher: folds what is sent. What cannot be folded fails permanently at its position, so that a `dlq` takes it. */
 export function aggregateSent(inner: Publisher, mode: Mode, { log, route }: OpenContext): Publisher {
   const remarks = new Remarks(log, route);
 

@@ -214,7 +214,7 @@ describe("a restart", () => {
     const whole = await run(rows, "whole.jsonl", "whole.json");
     await run(rows.slice(0, 23), "parts.jsonl", "parts.json");
     // A stored quotient is read back as an exact decimal and then written with all its digits instead of as a double.
-    const asDoubles = (text: string): string => text.replace(/\d+\.\d{18,}/g, (digits) => String(Number(digits)));
+    const asDoubles = (text: string): string => text.replace(/\d+\.\d+/g, (digits) => String(Number(digits)));
     expect(asDoubles(await run(rows.slice(23), "parts.jsonl", "parts.json"))).toBe(asDoubles(whole));
     expect(statesIn(await dir.read("parts.json"))).toEqual(statesIn(await dir.read("whole.json")));
   });

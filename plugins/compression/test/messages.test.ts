@@ -27,7 +27,7 @@ describe.each(CODECS)("with %s", (algorithm) => {
     expect(parts((await consumer.receive(100, NEVER)).batch)).toEqual(parts(sent));
   });
 
-  it("a payload that is no such data ends the route for good, and no payload is quoted", async () => {
+  it("a payload that is no such data ends the route permanently, and no payload is quoted", async () => {
     const { source, consumer } = await decompressedSource({ algorithm });
     const [good] = await compressedMessages(algorithm, messages(1));
     const bad = new Message("secret words");

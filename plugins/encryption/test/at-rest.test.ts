@@ -115,7 +115,7 @@ describe("an encrypted file", () => {
     ["of another key", { encryption: { key: OTHER_KEY } }, "MQB_ENCRYPTION_NOT_AUTHENTIC"],
     ["of a key that is not listed", { encryption: { key: KEY, key_id: "other" } }, "MQB_ENCRYPTION_UNKNOWN_KEY"],
     ["without its codec", { compression: "gzip" }, "MQB_CODECS_WRONG_CODEC"],
-  ])("%s fails for good", async (_, more, code) => {
+  ])("%s fails permanently", async (_, more, code) => {
     await using dir = await TempDir.make();
     await write(dir, settings);
     const result = await copy(dir, { ...settings, ...more }, { path: "back", format: "raw" });

@@ -23,7 +23,7 @@ async function received(messages: readonly Message[], more: Partial<EncryptionCo
 describe("on an input", () => {
   const messages = () => [sealOne("a"), "plain", sealOne("b")].map((payload) => new Message(payload));
 
-  it("what cannot be decrypted is dropped for good by default: acked, and the route is told which, how many and why", async () => {
+  it("what cannot be decrypted is dropped permanently by default: acked, and the route is told which, how many and why", async () => {
     const all = messages();
     const { source, context, drop, delivery } = await received(all);
     const { batch, commit } = await delivery;

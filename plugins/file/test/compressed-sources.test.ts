@@ -76,7 +76,7 @@ describe.each(codecs)("a file in %s", (compression) => {
     );
   });
 
-  it("of another codec is refused for good", async () => {
+  it("of another codec is refused permanently", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("in", "plain text that is long enough\n");
     const source = await bench.source(config);

@@ -19,25 +19,21 @@ describe("a source that deletes while another program appends", () => {
     ["one record", 1],
     ["some", 7],
     ["many", 1000],
-  ])(
-    "loses nothing, acking %s at a time",
-    async (_, max) => {
-      await using bench = await Workbench.make();
-      await bench.dir.write("q.txt", "");
-      const context = bench.context({ clock: systemClock as never });
-      const source = await bench.source(config, context);
-      const written = appending(bench.dir.file("q.txt"), 0, COUNT);
-      const got: string[] = [];
-      while (got.length < COUNT) got.push(...(await source.take(max)));
-      await written;
-      await source.close();
-      expect(new Set(got)).toEqual(new Set(lines(0, COUNT).trimEnd().split("\n")));
-      expect(got).toHaveLength(COUNT);
-      expect(await bench.dir.read("q.txt")).toBe("");
-      expect(await readdir(bench.dir.path)).toEqual(["q.txt"]);
-    },
-    30_000,
-  );
+  ])("loses nothing, acking %s at a time", async (_, max) => {
+    await using bench = await Workbench.make();
+    await bench.dir.write("q.txt", "");
+    const context = bench.context({ clock: systemClock as never });
+    const source = await bench.source(config, context);
+    const written = appending(bench.dir.file("q.txt"), 0, COUNT);
+    const got: string[] = [];
+    while (got.length < COUNT) got.push(...(await source.take(max)));
+    await written;
+    await source.close();
+    expect(new Set(got)).toEqual(new Set(lines(0, COUNT).trimEnd().split("\n")));
+    expect(got).toHaveLength(COUNT);
+    expect(await bench.dir.read("q.txt")).toBe("");
+    expect(await readdir(bench.dir.path)).toEqual(["q.txt"]);
+  });
 
   it("takes over what comes when the old file has been left", async () => {
     await using bench = await Workbench.make();
@@ -78,5 +74,5 @@ describe("a source that deletes while another program appends", () => {
     await written;
     expect(got.size).toBe(COUNT);
     expect(await bench.dir.read("q.txt")).toBe("");
-  }, 60_000);
+  });
 });

@@ -44,7 +44,7 @@ describe("a request is answered", () => {
     expect(await ask(passing.url)).toMatchObject({ status: 502, text: "Message processing failed" });
   });
 
-  it("with 202 when its message was dropped for good, as with every source", async () => {
+  it("with 202 when its message was dropped permanently, as with every source", async () => {
     const sink = new CollectingPublisher();
     sink.failAt([0], new MqbError("X", "permanent", "never"));
     await using server = await into(sink);

@@ -239,7 +239,7 @@ describe("a server with TLS", () => {
     ["another name", pem.otherName, { ca_file: pem.ca }, "MQB_TLS_WRONG_NAME"],
     ["another authority", pem.server, { ca_file: pem.otherCa }, "MQB_TLS_UNTRUSTED", pem.otherCa],
     ["a time that is over", pem.expired, { ca_file: pem.ca }, "MQB_TLS_NOT_VALID_NOW"],
-  ])("is refused for good with %s", async (_, identity, tls, code, named = "localhost") => {
+  ])("is refused permanently with %s", async (_, identity, tls, code, named = "localhost") => {
     await using server = await secure(identity);
     await using opened = await sink({ url: server.url, tls });
     const [outcome] = (await opened.end.send(one, forever()))!;

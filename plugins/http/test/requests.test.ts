@@ -142,7 +142,7 @@ describe("the headers of a request", () => {
     expect(outcomes!.every((outcome) => outcome.type === "failed")).toBe(true);
   });
 
-  it("that the driver does not take fail for good, instead of being tried again and again", async () => {
+  it("that the driver does not take fail permanently, instead of being tried again and again", async () => {
     await using opened = await sink({ url: "http://127.0.0.1:9", custom_headers: { expect: "what" } });
     const [outcome] = (await opened.end.send(batchOf([new Message("x")]), forever()))!;
     expect(outcome).toMatchObject({ type: "failed", error: { code: "MQB_HTTP_BAD_REQUEST", kind: "permanent" } });

@@ -96,7 +96,7 @@ export const kafkaErrors = defineErrors("MQB_KAFKA", {
     kind: "permanent",
     message: (p) =>
       `the record batch at offset ${p.offset} of partition ${p.partition} of "${p.topic}" cannot be read: ${p.reason}`,
-    hint: "move the group behind it by hand, if the batch is damaged for good",
+    hint: "move the group behind it by hand, if the batch is damaged permanently",
   }),
   TOO_LARGE: errorRow<OfTopic & { bytes: number }>({
     kind: "permanent",

@@ -68,7 +68,7 @@ describe("a transaction that comes to nothing", () => {
     expect(calls.slice(3)).toEqual(["InitProducerId", "AddPartitionsToTxn", "EndTxn false"]);
   });
 
-  it("is followed by one without the message that the broker refuses for good", async () => {
+  it("is followed by one without the message that the broker refuses permanently", async () => {
     const { output, calls } = outputOn(kafkaErrors.TOO_LARGE({ topic: "t", bytes: 1 }));
     const outcomes = await output.send(BATCH, forever());
     expect(outcomes!.map((one) => (one.type === "failed" ? (one.error as MqbError).code : one.type))).toEqual([

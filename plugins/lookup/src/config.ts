@@ -90,7 +90,7 @@ export const lookupSchema = z
       }),
     on_missing: field(z.enum(["write_null", "leave_out", "drop", "fail"]), "write_null", {
       description:
-        "When nothing was found: write null, leave the field out, drop the message, or fail it for good (a dlq takes it)",
+        "When nothing was found: write null, leave the field out, drop the message, or fail it permanently (a dlq takes it)",
     }),
     on_error: field(z.enum(["fail", "write_null", "leave_out", "drop"]), "fail", {
       description:

@@ -29,7 +29,7 @@ const STOP_MS = 500;
 const NOT_YET: Delivery = { batch: batchOf([]), commit: async () => {} };
 
 /**
- * Around a consumer: what fails for good is acked and dropped. When a lookup failed for now, the route connects anew,
+ * Around a consumer: what fails permanently is acked and dropped. When a lookup failed for now, the route connects anew,
  * and the whole batch, which is not committed, is its source's again.
  */
 export function lookupReceived(

@@ -39,7 +39,7 @@ describe("a lookup on an input", () => {
     expect(source.commits[0]!.dispositions!.map(({ type }) => type)).toEqual(["nack", "ack"]);
   });
 
-  it("drops and acks what fails for good, and goes on with the rest", async () => {
+  it("drops and acks what fails permanently, and goes on with the rest", async () => {
     const { context, source, consumer } = await opened(bad("permanent"));
     source.push(batch('{"n":0}', '{"bad":1}', "plain", '{"n":3}'));
     const delivery = await consumer.receive(10, never);

@@ -32,7 +32,7 @@ describe("the place of an answer", () => {
     ["a text on the way", '{"a":"x"}', "MQB_LOOKUP_NO_PLACE"],
     ["null on the way", '{"a":null}', "MQB_LOOKUP_NO_PLACE"],
     ["a list on the way", '{"a":{"b":[1]}}', "MQB_LOOKUP_NO_PLACE"],
-  ])("is not there, %s: the message fails for good and nobody is asked for it", async (_, payload, code) => {
+  ])("is not there, %s: the message fails permanently and nobody is asked for it", async (_, payload, code) => {
     const asked = one();
     const { publisher, sink } = await openOutput(at("a.b.c"), { asked });
     const outcomes = await publisher.send(batch('{"n":0}', payload, '{"n":2}'), never);
@@ -103,7 +103,7 @@ describe("several lookups", () => {
     expect(sink.messages[0]!.text()).toBe('{"a":1,"b":"{}"}');
   });
 
-  it("fail the message when one of them fails, for good when one does for good", async () => {
+  it("fail the message when one of them fails, permanently when one does permanently", async () => {
     const { BUSY, REFUSED } = errors;
     const [asked, asked0] = [one(), one()];
     asked.answer = () => ({ type: "failed", error: BUSY({ path: "p", status: 503 }) });

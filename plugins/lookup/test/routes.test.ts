@@ -45,7 +45,7 @@ describe.each([1, 8])("lookups in routes with concurrency %i", (concurrency) => 
       },
     });
     await bridge.start();
-    // What a lookup of the input drops for good is told like what the sink drops: a run that lost something ends as failed.
+    // What a lookup of the input drops permanently is told like what the sink drops: a run that lost something ends as failed.
     expect(await route.done).toMatchObject({
       outcome: "completed",
       drops: [{ code: "MQB_LOOKUP_REFUSED", count: rows.filter((_, n) => (n % 100) % 7 === 0).length }],

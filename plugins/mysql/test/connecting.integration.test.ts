@@ -68,7 +68,7 @@ describe("TLS", () => {
     }
   });
 
-  it("with a server of an unknown authority is refused at the start, for good", async () => {
+  it("with a server of an unknown authority is refused at the start, permanently", async () => {
     for (const mode of ["VERIFY_CA", "VERIFY_IDENTITY"])
       await expect(cipherOf(at("localhost", `ssl-mode=${mode}`))).rejects.toMatchObject({ code: "MQB_TLS_UNTRUSTED" });
     const opening = createBridge({ registry: createRegistry([plugin]) }).openConsumer({

@@ -82,7 +82,7 @@ describe("rows written by columns", () => {
     expect(failed.get(2)).toMatch(/^MQB_SQL_REFUSED.*Incorrect integer value: '…' for column.*n/);
   });
 
-  it("into a view that takes none fail for good", async () => {
+  it("into a view that takes none fail permanently", async () => {
     await rows("CREATE TABLE under_view (id INT); CREATE VIEW counted_view AS SELECT COUNT(*) AS n FROM under_view");
     const failed = await send(
       output("counted_view", { insert_query: "INSERT INTO counted_view VALUES (${payload:n})" }),

@@ -161,7 +161,7 @@ describe("a batch that a stream confirms at once", () => {
     expect(await sending).toBeUndefined();
   });
 
-  it("goes out one by one for good when the stream does not confirm so any more", async () => {
+  it("goes out one by one permanently when the stream does not confirm so any more", async () => {
     const stream = new Stream();
     const sending = stream.exchange.send(batch(16), signal);
     for (const reply of stream.replies)

@@ -33,7 +33,7 @@ async function payloads(client: RawClient, stream: string, count: number): Promi
 
 await withServer("nats", url, () => {
   describe("an output to a stream", () => {
-    it("lets a message that is too large fail alone and for good, with the limit in the text", async () => {
+    it("lets a message that is too large fail alone and permanently, with the limit in the text", async () => {
       await using ends = new Ends();
       await using client = await RawClient.to(url);
       const stream = freshName();

@@ -90,7 +90,7 @@ describe("TLS", () => {
     }
   });
 
-  it("with a server of an unknown authority is refused at the start, for good, and never spoken in plain text instead", async () => {
+  it("with a server of an unknown authority is refused at the start, permanently, and never spoken in plain text instead", async () => {
     for (const mode of ["verify-ca", "verify-full"])
       await expect(isEncrypted({ url: at("localhost", `sslmode=${mode}`) })).rejects.toMatchObject({
         code: "MQB_TLS_UNTRUSTED",

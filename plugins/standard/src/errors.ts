@@ -162,7 +162,7 @@ export const errors = defineErrors("MQB_STANDARD", {
   }),
   DLQ_BUDGET: errorRow<{ limit: number; last: string }>({
     kind: "config",
-    message: (p) => `more than ${p.limit} messages failed for good; the last one with: ${p.last}`,
+    message: (p) => `more than ${p.limit} messages failed permanently; the last one with: ${p.last}`,
     hint: "look into the dead letters, or raise `stop_after` of the dlq",
   }),
   DLQ_FAILED: errorRow<{ original: string; dlq: string }>({
@@ -176,7 +176,7 @@ export const errors = defineErrors("MQB_STANDARD", {
   DLQ_THRESHOLD: errorRow<{ threshold: number; window: number; last: string }>({
     kind: "config",
     message: (p) =>
-      `more than ${p.threshold} of the last ${p.window} messages failed for good; the last one with: ${p.last}`,
+      `more than ${p.threshold} of the last ${p.window} messages failed permanently; the last one with: ${p.last}`,
     hint: "look into the dead letters, or raise `stop_threshold` of the dlq",
   }),
   PACK_METADATA: errorRow<{ key: string }>({

@@ -17,7 +17,7 @@ interface Prepared {
   readonly error?: unknown;
 }
 
-/** Around a publisher: what is rejected fails for good at its position, so that a `dlq` takes it. */
+/** Around a publisher: what is rejected fails permanently at its position, so that a `dlq` takes it. */
 export function transformSent(inner: Publisher, transformer: Transformer, below: OutputCapabilities): Publisher {
   /** Batches that wait for their turn. */
   const ahead = new WeakMap<MessageBatch, Prepared>();

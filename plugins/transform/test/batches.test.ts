@@ -63,7 +63,7 @@ describe("transform on an input", () => {
 });
 
 describe("transform on an output", () => {
-  it("fails what it rejects for good at its position and keeps the sink's outcomes at theirs", async () => {
+  it("fails what it rejects permanently at its position and keeps the sink's outcomes at theirs", async () => {
     const sink = new CollectingPublisher();
     sink.failAt([1], new Error("no"));
     const publisher = await publisherFor({ schema }, sink);

@@ -63,8 +63,8 @@ function lost({ input, output }: RoutePlan): string[] {
   const letters = output.middlewares.find((one) => one.name === "dlq")?.children[0];
   sentences.push(
     letters
-      ? `Nothing that fails for good: \`dlq\` sends it to "${letters.type}".`
-      : "What fails for good: without `dlq` it is logged, counted and dropped.",
+      ? `Nothing that fails permanently: \`dlq\` sends it to "${letters.type}".`
+      : "What fails permanently: without `dlq` it is logged, counted and dropped.",
   );
   if (input.middlewares.length + output.middlewares.length > 0)
     sentences.push("What a middleware takes out on purpose, as its description says. It counts as done at the source.");

@@ -104,7 +104,7 @@ export function exposition({ version, routes, sides, retries, now }: Measured): 
   family(
     "mqb_route_drops_total",
     "counter",
-    "Messages that failed for good and were dropped, by the code of the error",
+    "Messages that failed permanently and were dropped, by the code of the error",
     routes.flatMap((one) => one.drops.map(({ code, count }) => ({ labels: { route: one.name, code }, value: count }))),
   );
   family(

@@ -13,7 +13,7 @@ export class OrderedSource implements Source {
   readonly violations: string[] = [];
   private readonly faults: Faults;
   private readonly chances: Pipeline["faults"];
-  /** Everything before it was taken for good. */
+  /** Everything before it was taken permanently. */
   private committed = 0;
 
   constructor(pipeline: Pipeline, faults: Faults, random: Random) {

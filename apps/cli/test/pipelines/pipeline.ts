@@ -29,7 +29,7 @@ export interface Pipeline {
 
 /** Messages whose `k` is this are taken out by the filters. */
 export const FILTERED_KIND = 3;
-/** The sink refuses messages whose number this divides, for good. */
+/** The sink refuses messages whose number this divides, permanently. */
 export const POISON = 11;
 
 const KEY = Buffer.alloc(32, 7).toString("base64");

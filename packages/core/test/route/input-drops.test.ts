@@ -6,7 +6,7 @@ import { FakeLogger } from "../fakes/logger.ts";
 
 const broken = coreErrors.HANDLER_FAILED({ route: "orders", id: "1" });
 
-it("messages that a middleware of the input drops for good are told with their cause, like those of the sink", () => {
+it("messages that a middleware of the input drops permanently are told with their cause, like those of the sink", () => {
   const log = new FakeLogger();
   const drops = new Drops("orders", log);
   const route = new Accounting(undefined, drops);

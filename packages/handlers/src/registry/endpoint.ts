@@ -69,7 +69,7 @@ export interface EndpointOptions {
   readonly output?: Partial<OutputCapabilities>;
 }
 
-/** Thrown by `receiveBatch`: the source is finished for good. */
+/** Thrown by `receiveBatch`: the source is finished permanently. */
 export class EndOfStream extends MqbError {
   constructor() {
     const { code, kind, message } = errors.END_OF_STREAM({});

@@ -52,7 +52,7 @@ const FAULTS: readonly [name: string, scenario: string, input: InputWrap, output
   ],
   [
     "hides what the sink refuses, or never acks",
-    "what is refused for good is lost alone, and counted",
+    "what is refused permanently is lost alone, and counted",
     committing((_, length) => new Array<Disposition>(length).fill(NACK)),
     swallows,
   ],

@@ -57,7 +57,7 @@ export class FrontCutter {
     this.readers.add(reader);
   }
 
-  /** Cuts what can go for good, and forgets the reader. */
+  /** Cuts what can go permanently, and forgets the reader. */
   async leave(reader: CuttingReader): Promise<void> {
     if (!this.readers.has(reader)) return;
     const last = this.readers.size === 1;

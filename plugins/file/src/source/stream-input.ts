@@ -16,7 +16,7 @@ export function isStdin(path: string): boolean {
 /**
  * A pipe, a FIFO, a terminal, another character device or standard input: read once, never sought in. `close` lets it rest,
  * so that whoever writes waits as before a full pipe, and the route can take it up again with `resume` after a reconnect; a
- * `next` that waits goes on waiting then, and nothing that was read is lost. `dispose` lets go of it for good.
+ * `next` that waits goes on waiting then, and nothing that was read is lost. `dispose` lets go of it permanently.
  */
 export class StreamInput implements ByteInput {
   private readonly path: string;

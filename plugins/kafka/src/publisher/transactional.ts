@@ -205,7 +205,7 @@ export class TransactionalPublisher implements Publisher, TransactionSink {
   }
 
   /**
-   * All of it is written again, or none: messages that the broker refuses for good keep their own outcome, and the others go into
+   * All of it is written again, or none: messages that the broker refuses permanently keep their own outcome, and the others go into
    * a transaction without them. They would meet the same one again and again.
    */
   private async writeRest(

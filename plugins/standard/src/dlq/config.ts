@@ -9,7 +9,7 @@ const fields = z.strictObject({
     .unknown()
     .refine((value) => value !== undefined, { error: "expected an endpoint" })
     .meta({
-      description: "Where the messages go that failed for good: an endpoint with middlewares of its own.",
+      description: "Where the messages go that failed permanently: an endpoint with middlewares of its own.",
       examples: [{ file: { path: "dead-letters.jsonl" } }],
       "x-mqb-endpoint": "output",
     }),

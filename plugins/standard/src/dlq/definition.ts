@@ -5,7 +5,7 @@ import { type DlqMemory, DlqPublisher } from "./publisher.ts";
 import { Remembered } from "./remembered.ts";
 
 export const dlq = defineMiddleware({
-  description: "Sends messages that failed for good to another endpoint",
+  description: "Sends messages that failed permanently to another endpoint",
   schema: dlqSchema,
   async output(inner, settings, context) {
     const { route, clock, log } = context;

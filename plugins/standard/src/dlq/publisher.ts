@@ -37,7 +37,7 @@ export interface DlqSetup {
   readonly log: Logger;
 }
 
-/** Sends what failed for good to the dead-letter endpoint. What may still go through is none of its business. */
+/** Sends what failed permanently to the dead-letter endpoint. What may still go through is none of its business. */
 export class DlqPublisher implements Publisher {
   private readonly setup: DlqSetup;
   private readonly told: Summed<unknown>;
@@ -48,7 +48,7 @@ export class DlqPublisher implements Publisher {
   constructor(setup: DlqSetup) {
     this.setup = setup;
     this.told = new Summed(setup.clock, (count, first) => {
-      const text = `${count} message(s) failed for good; the first one with: ${describeError(first)}`;
+      const text = `${count} message(s) failed permanently; the first one with: ${describeError(first)}`;
       setup.log.warn(text, { route: setup.route });
     });
   }

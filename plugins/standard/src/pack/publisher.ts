@@ -7,7 +7,7 @@ import { packBatch, REFUSED } from "./pack-batch.ts";
 
 /**
  * Sends few packed messages in the place of many. What becomes of a packed message becomes of each message in it; one that
- * cannot be packed fails for good at its own position.
+ * cannot be packed fails permanently at its own position.
  */
 export function packPublisher(inner: Publisher, settings: PackSettings): Publisher {
   return wrapPublisher(inner, {

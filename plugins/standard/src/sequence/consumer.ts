@@ -85,7 +85,7 @@ export class SequenceConsumer implements Consumer {
     return this.phase === this.setup.phases - 1;
   }
 
-  /** Undefined = a phase that is not the last one has finished for good. */
+  /** Undefined = a phase that is not the last one has finished permanently. */
   private async read(max: number, signal: AbortSignal): Promise<Delivery | undefined> {
     this.current ??= await this.openCurrent();
     try {

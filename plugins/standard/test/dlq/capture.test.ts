@@ -61,7 +61,7 @@ it("names the cause of an error that is none of mqb", async () => {
   );
 });
 
-it("takes a batch that fails for good as a whole", async () => {
+it("takes a batch that fails permanently as a whole", async () => {
   const { sink, letters, publisher } = await setUp();
   sink.rejectNext(rejected);
   expect(await publisher.send(messageBatch(2), NEVER)).toEqual([DEAD_LETTERED, DEAD_LETTERED]);
@@ -96,7 +96,7 @@ it("logs at once, and then their sum at most every ten seconds and at the end", 
   const told = () => context.log.at("warn").map((line) => Number.parseInt(line, 10));
   const send = (count: number) => publisher.send(messageBatch(count), NEVER);
   await send(100);
-  expect(context.log.at("warn")).toEqual([expect.stringMatching(/^100 message\(s\) failed for good.*rejects/)]);
+  expect(context.log.at("warn")).toEqual([expect.stringMatching(/^100 message\(s\) failed permanently.*rejects/)]);
   await send(1);
   await send(2);
   expect(told()).toEqual([100]);

@@ -8,7 +8,7 @@ import { setUp } from "./setup.ts";
 const count = (outcomes: readonly Outcome[], type: Outcome["type"]) =>
   outcomes.filter((one) => one.type === type).length;
 
-it("stops the route when too many of the last messages failed for good", async () => {
+it("stops the route when too many of the last messages failed permanently", async () => {
   const { sink, letters, publisher } = await setUp({ stop_window: 100, stop_threshold: 20 });
   sink.failWhen(() => rejected);
   const outcomes = (await publisher.send(messageBatch(512), NEVER))!;

@@ -85,7 +85,7 @@ it("sends both of two messages that cannot be told apart to a leg that failed on
   for (const sink of sinks) expect(sink.messages.length).toBeGreaterThanOrEqual(2);
 });
 
-it("does not keep what is dropped for good", async () => {
+it("does not keep what is dropped permanently", async () => {
   const { sinks, publisher, session } = await setUp();
   sinks[1]!.failAt([0], rejected);
   await publisher.send(messageBatch(1), NEVER);

@@ -58,7 +58,7 @@ it("makes a correlation_id for a request without one", async () => {
   expect(ids[0]).not.toBe(ids[1]);
 });
 
-it("fails a second request with an id that waits already, for good, and sends it nowhere", async () => {
+it("fails a second request with an id that waits already, permanently, and sends it nowhere", async () => {
   const { consumer, publisher } = await setUp();
   const sent = publisher.send(batchOf([request("a", "same"), request("b", "same"), request("c", "other")]), NEVER);
   const delivery = await consumer.receive(10, NEVER);

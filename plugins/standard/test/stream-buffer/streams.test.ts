@@ -41,7 +41,7 @@ it("passes on a batch of one stream as it is", async () => {
   expect((await source.receive(10, NEVER)).batch).toBe(shared);
 });
 
-it("refuses messages without a correlation id for good, and no others", async () => {
+it("refuses messages without a correlation id permanently, and no others", async () => {
   const { publisher, consumer } = setUp();
   const sink = await publisher();
   const refused = failed(expect.objectContaining({ code: "MQB_STANDARD_STREAM_NO_ID", kind: "permanent" }));

@@ -7,7 +7,7 @@ import { unpacked, unpackedSource } from "./setup.ts";
 
 const good = (count = 2) => packedMessage(messages(count));
 
-it("ends the route for good at what is no packed message, and says which one and why", async () => {
+it("ends the route permanently at what is no packed message, and says which one and why", async () => {
   const { source, consumer } = unpackedSource();
   const bad = new Message("plain text");
   source.push([bad]);

@@ -21,7 +21,7 @@ export const inRoute: readonly RouteScenario[] = [
     if (!transforms && lab.concurrency === 1) sameMessages(lab.sink.messages, lab.sent);
     else if (!transforms) deepEqual(sortedTexts(lab.sink.messages), sortedTexts(lab.sent));
   }),
-  ...on("what is refused for good is lost alone, and counted", async (lab) => {
+  ...on("what is refused permanently is lost alone, and counted", async (lab) => {
     let asked = 0;
     let refused = 0;
     lab.sink.failWhen(() => {
@@ -35,7 +35,7 @@ export const inRoute: readonly RouteScenario[] = [
     equal(accounting.delivered + lost, lab.sent.length);
     ok(refused > 0 && lost >= refused, `${lost} messages are counted as lost, the sink refused ${refused}`);
     if (isOneToOne(lab)) equal(lost, refused);
-    equal(lab.source.acked, lab.sent.length, "what is lost for good is acked too");
+    equal(lab.source.acked, lab.sent.length, "what is lost permanently is acked too");
   }),
   ...on("what fails for a time comes again until it arrives", async (lab) => {
     let asked = 0;

@@ -48,7 +48,7 @@ describe("publishers", () => {
   });
 });
 
-it("a batch that is larger than a frame may be is divided; what fits into none is refused for good, by position", async () => {
+it("a batch that is larger than a frame may be is divided; what fits into none is refused permanently, by position", async () => {
   await using at = await Socketed.make();
   const consumer = await at.consumer();
   const address = { url: at.url, kind: "path", path: at.path } as const;
