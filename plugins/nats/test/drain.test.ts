@@ -3,6 +3,7 @@ import { describe, expect, it } from "vitest";
 import type { JetStreamApi } from "../src/client/jetstream-api.ts";
 import { PullConsumer } from "../src/consumer/pull-consumer.ts";
 import type { Replier } from "../src/consumer/replying.ts";
+import { RetainedMessages } from "../src/consumer/retained.ts";
 import { FakeConnection } from "./consumer-fakes.ts";
 import { frameOf } from "./frame-of.ts";
 
@@ -24,6 +25,7 @@ function draining(pending: number) {
     prefetch: 100,
     replier: { failed: 0, denied: () => {} } as unknown as Replier,
     leftOver: new Map<string, number>(),
+    retained: new RetainedMessages("s", fakeContext() as never),
   };
   const consumer = async () => {
     server.looks += 1;

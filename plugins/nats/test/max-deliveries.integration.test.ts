@@ -70,6 +70,32 @@ await withServer("nats", NATS_URL, () => {
       expect((await take(await ends.input(place.config), 1)).texts).toEqual(["0"]);
     });
 
+    it.each([
+      ["a transient failure", new Error("busy")],
+      ["a lost connection", errors.LOST({ target: "the sink", reason: "cut" })],
+    ])("is not needed to keep a message through %s at the consumer's max_deliver", async (_, error) => {
+      await using place = await Place.with(2);
+      const name = durableName(place.stream, place.subject);
+      const config = { ack_policy: "explicit", filter_subject: place.subject, max_deliver: 1, ack_wait: 3e9 };
+      await place.client.api(`CONSUMER.DURABLE.CREATE.${place.stream}.${name}`, {
+        stream_name: place.stream,
+        config: { durable_name: name, ...config },
+      });
+      const sink = new CollectingPublisher();
+      let failures = 2;
+      sink.failWhen((message) => (message.text() === "0" && failures-- > 0 ? error : undefined));
+      const registry = createRegistry([plugin, fakePlugin({ sink: { publisher: () => sink } })]);
+      const route = createBridge({ registry, log: recordingLogger() }).route("r", {
+        input: { nats: place.config },
+        output: { sink: {} },
+        exit_on_empty: true,
+        reconnect_interval_ms: 10,
+      });
+      await route.start();
+      expect((await route.done).outcome).toBe("completed");
+      expect(new Set(sink.messages.map((message) => message.text()))).toEqual(new Set(["0", "1"]));
+    });
+
     it("is refused for a consumer that the server stops serving sooner", async () => {
       await using place = await Place.with(0);
       const name = durableName(place.stream, place.subject);

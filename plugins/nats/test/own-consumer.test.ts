@@ -5,6 +5,7 @@ import type { JetStreamApi } from "../src/client/jetstream-api.ts";
 import { noProgress } from "../src/consumer/durable.ts";
 import { PullConsumer } from "../src/consumer/pull-consumer.ts";
 import type { Replier } from "../src/consumer/replying.ts";
+import { RetainedMessages } from "../src/consumer/retained.ts";
 import { errors } from "../src/errors.ts";
 import { FakeConnection } from "./consumer-fakes.ts";
 
@@ -31,6 +32,7 @@ class Reader {
       prefetch: 100,
       replier: { failed: 0, denied: () => {} } as unknown as Replier,
       leftOver: this.leftOver,
+      retained: new RetainedMessages("s", fakeContext() as never),
       progress: this.progress,
     };
     const api = { consumer: async () => info } as unknown as JetStreamApi;

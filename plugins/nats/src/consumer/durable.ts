@@ -52,7 +52,7 @@ export async function openDurable(
     throw differs("max_deliver", most, `at least ${config.max_deliveries} (max_deliveries)`);
   if (most > 0) {
     log.warn(
-      `the consumer ${consumer} has max_deliver ${most}: the server stops delivering a message after that many attempts, even if the output was unavailable; set it to -1`,
+      `the consumer ${consumer} has max_deliver ${most}: after that many attempts a message is retried from memory, and is lost if the process ends; set it to -1`,
       { route },
     );
   }

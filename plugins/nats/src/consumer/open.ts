@@ -13,6 +13,7 @@ import { LastDelivery } from "./last-delivery.ts";
 import { PullConsumer } from "./pull-consumer.ts";
 import { ReceivedQueue } from "./queue.ts";
 import { Replier } from "./replying.ts";
+import { RetainedMessages } from "./retained.ts";
 
 export async function openConsumer(config: NatsConfig, context: OpenContext): Promise<Consumer> {
   const { subject, stream } = config;
@@ -64,6 +65,7 @@ async function openStreamed(
         : DEFAULTS.prefetchCount,
     replier: replierOf(held, context),
     leftOver: remembered(context, "left over", () => new Map<string, number>()),
+    retained: remembered(context, "retained", () => new RetainedMessages(place.stream, context)),
     ...(progress && { progress }),
     ...(config.max_deliveries != null && {
       lastDelivery: new LastDelivery(config.max_deliveries, place.stream, context.accounting),

@@ -90,6 +90,7 @@ export class PullConsumer implements Consumer, Watcher {
       () => this.fail(errors.NOT_PERMITTED({ target: this.connection.target, what: "receive messages" })),
     );
     this.giveBackLeftOver();
+    this.requeueRetained();
     this.tickLater(this.tickMs);
   }
 
@@ -201,10 +202,20 @@ export class PullConsumer implements Consumer, Watcher {
       if (disposition.type === "reply") this.s.replier.reply(batch.metadata(i), disposition.message);
       else if (givenUp?.has(i)) this.connection.write(tell(received.reply(i), TERM_BODY));
       else if (disposition.type === "nack") {
-        this.connection.write(tell(received.reply(i), nakBody(received.origin(i)?.deliveries ?? 1)));
+        const body = this.retainIfLast(received, i) ? WORKING_BODY : nakBody(received.origin(i)?.deliveries ?? 1);
+        this.connection.write(tell(received.reply(i), body));
       }
     }
     this.connection.write(tellAll(received, ACK_BODY, (i) => dispositions[i]!.type !== "nack"));
+  }
+
+  private retainIfLast(received: Received, index: number): boolean {
+    return this.s.retained.retainIfLast(received, index, this.s.info.config.max_deliver);
+  }
+
+  private requeueRetained(): void {
+    if (this.queue.length === 0) this.queuedSince = this.context.clock.monotonic();
+    for (const frame of this.s.retained.takeAll()) this.queue.push(frame);
   }
 
   /** How many messages there will be in a moment, where the server is handing out a backlog; else 0. */
@@ -278,7 +289,8 @@ export class PullConsumer implements Consumer, Watcher {
     const found = await orAborted(look, given);
     if (given.aborted) return true;
     if (!found) throw errors.CONSUMER_GONE({ stream, consumer: info.name, reason: "it was deleted" });
-    return this.queue.length === 0 && found.num_pending === 0 && found.num_ack_pending <= this.outstanding;
+    const isEmpty = this.queue.length === 0 && this.s.retained.size === 0;
+    return isEmpty && found.num_pending === 0 && found.num_ack_pending <= this.outstanding;
   }
 
   private tickLater(ms: number): void {
@@ -287,6 +299,7 @@ export class PullConsumer implements Consumer, Watcher {
 
   private tick(): void {
     const now = this.context.clock.monotonic();
+    this.requeueRetained();
     this.sayWorking(now);
     this.ask();
     // The server forgets a consumer of our own when nothing is asked of it, also while the route is busy.
@@ -358,7 +371,8 @@ export class PullConsumer implements Consumer, Watcher {
     const now = this.context.clock.monotonic();
     const given = Array.from(this.unsettled, ({ received }) => received);
     for (const received of [...given, this.queue.waiting()])
-      for (let i = 0; i < received.length; i++) this.s.leftOver.set(received.reply(i), now);
+      for (let i = 0; i < received.length; i++)
+        if (!this.retainIfLast(received, i)) this.s.leftOver.set(received.reply(i), now);
   }
 
   private keepProgress(): void {

@@ -9,6 +9,7 @@ import {
 } from "@mqb/core/plugin";
 import { slabBatch } from "@mqb/core/unstable";
 import { type Origin, originIn, storedAt } from "./ack-subject.ts";
+import { Frame } from "./frame.ts";
 import { dedupHeader, idHeader, NO_BLOCK, readHeaders, SUBJECT_METADATA, writeIdHeader } from "./headers.ts";
 
 const HEX_ID = /^[0-9a-f]{32}$/i;
@@ -72,6 +73,21 @@ export class Received {
   block(index: number): Buffer {
     const [head, payload] = [this.at(index, HEAD), this.at(index, PAYLOAD)];
     return payload > head ? this.bytes.subarray(head, payload) : NO_BLOCK;
+  }
+
+  /** Copies a message that has a reply subject into memory of its own. */
+  copyFrame(index: number): Frame {
+    const start = this.at(index, SUBJECT);
+    const offset = (part: number): number => this.at(index, part) - start;
+    return Object.assign(new Frame(), {
+      bytes: Buffer.from(this.bytes.subarray(start, this.at(index, END))),
+      subjectEnd: offset(SUBJECT_END),
+      reply: offset(REPLY),
+      replyEnd: offset(REPLY_END),
+      head: offset(HEAD),
+      payload: offset(PAYLOAD),
+      end: offset(END),
+    });
   }
 
   /** Ids and metadata are read when somebody asks. */
