@@ -146,6 +146,8 @@ export interface ColumnInfo {
   readonly generated: boolean;
   /** PostgreSQL's GENERATED ALWAYS AS IDENTITY: a value can be inserted but not updated. */
   readonly identity?: boolean;
+  /** The collation treats strings that differ in case as equal. */
+  readonly ignoresCase?: boolean;
   readonly coercion?: Coercion | undefined;
 }
 

@@ -17,20 +17,21 @@ export async function describe(session: Session, name: TableName): Promise<Mysql
   const sql = nameOf(name);
   let described: Awaited<ReturnType<Session["query"]>>;
   try {
-    described = await session.query(`SHOW COLUMNS FROM ${sql}`);
+    described = await session.query(`SHOW FULL COLUMNS FROM ${sql}`);
   } catch (error) {
     if ((error as { readonly errno?: unknown }).errno === NO_SUCH_TABLE) return undefined;
     throw error;
   }
   const jsons = session.isMariaDb ? await jsonColumns(session, name) : new Set();
   const columns = described.rows.map((row): MysqlColumn => {
-    const [column, type, , , , extra] = row.map(String) as [string, string, string, string, string, string];
+    const [column = "", type = "", collation = "", , , , extra = ""] = row.map(String);
     const base = jsons.has(column) ? "json" : /^[a-z0-9_]+/i.exec(type)![0].toLowerCase();
     return {
       name: column,
       type,
       base,
       coercion: coercionOf(base, type),
+      ignoresCase: collation.endsWith("_ci"),
       generated: /\bgenerated\b/i.test(extra) && !/default_generated/i.test(extra),
     };
   });

@@ -3,12 +3,22 @@ import { recordingLogger, TempDir } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { testCursor } from "./cursor-suite.ts";
 import { cdcInput, createDatabase, drain, openSink, registry, type Server } from "./databases.ts";
-import { ALL, ENVIRONMENT_FAULT, INSERT, rejected, TABLE, testSink } from "./sink-suite.ts";
+import { ALL, change, ENVIRONMENT_FAULT, INSERT, rejected, TABLE, testSink } from "./sink-suite.ts";
 
 /** The behavior that MariaDB and all MySQL versions share. */
 export function testMysql(server: Server): void {
   testSink(server);
   testCursor(server);
+
+  it.each([
+    ["utf8mb4_general_ci", [expect.stringContaining("ignores case")]],
+    ["utf8mb4_bin", []],
+  ])("warns if a key with the collation %s would merge mirrored rows", async (collation, warnings) => {
+    const table = `CREATE TABLE t (id varchar(9) COLLATE ${collation} PRIMARY KEY)`;
+    const sink = await openSink(await createDatabase(server, table));
+    await sink.send(change("insert", { id: "a" }));
+    expect(sink.warnings()).toEqual(warnings);
+  });
 
   it.each(["float(5,2)", "double(5,2)"])("reports numbers that %s rounds to its scale", async (type) => {
     const sink = await openSink(await createDatabase(server, `CREATE TABLE t (id int PRIMARY KEY, v ${type})`));

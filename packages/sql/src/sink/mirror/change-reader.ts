@@ -43,6 +43,7 @@ export class ChangeReader {
   private readonly payloads: RecordReader;
   private readonly keys: RecordReader;
   private readonly keyColumns: readonly ColumnInfo[];
+  private readonly looseKey: ColumnInfo | undefined;
   private readonly encoders: ReadonlyMap<ColumnInfo, Encoder>;
   private readonly encoded = new EncodedRow();
 
@@ -51,6 +52,7 @@ export class ChangeReader {
     this.payloads = new RecordReader(setup);
     this.keys = new RecordReader({ ...setup, extra: undefined });
     this.keyColumns = setup.columns.filter(({ name }) => setup.key.includes(name));
+    this.looseKey = this.keyColumns.find(({ ignoresCase }) => ignoresCase);
     this.encoders = new Map(setup.columns.map((column) => [column, setup.table.encoder(column)]));
   }
 
@@ -58,6 +60,10 @@ export class ChangeReader {
   async read(batch: MessageBatch, index: number, verifySchema: () => Promise<void>): Promise<Change> {
     const event = readChangeEvent(batch.metadata(index));
     if (event) this.checkSourceTable(event);
+    if (event && this.looseKey && !batch.metadata(index).has("mysql.operation"))
+      this.setup.warnings.warn(
+        `the collation of the key column ${this.looseKey.name} ignores case: source rows with keys such as "a" and "A" overwrite each other; use a binary collation`,
+      );
     let change: Change;
     if (event?.operation === "truncate") change = { type: "truncate" };
     else if (event?.operation === "delete") change = { type: "delete", key: this.deletedKey(batch, index, event) };
