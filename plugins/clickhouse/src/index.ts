@@ -41,7 +41,7 @@ const plugin: Plugin = definePlugin({
     classify,
     source,
     sink: {
-      capabilities: (config) => output(config).capabilities(config),
+      capabilities: (config, context) => output(config).capabilities(config, context),
       hints: (config, context) => output(config).hints?.(config, context) ?? {},
       open: (config, context, connect) => output(config).open(config, context, connect),
     },
