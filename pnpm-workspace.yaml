@@ -61,6 +61,7 @@ catalog:
   publint: 0.3.25
   pg: 8.23.1
   pg-copy-streams: 7.0.0
+  mongodb: 7.9.0
   mqtt: 5.16.0
   mqtt-packet: 9.0.2
   msgpackr: 2.1.4

@@ -20,6 +20,7 @@ export { Checkpointer } from "./source/checkpointer.ts";
 export { type CursorReader, type CursorSourceOptions, cursorSource, type Page } from "./source/cursor.ts";
 export { type Poller, type PollInterval, type PollSourceOptions, pollSource } from "./source/poll.ts";
 export * from "./source/push.ts";
+export { cursorTable, fitIdentifier } from "./store-names.ts";
 export { templateErrors } from "./template/errors.ts";
 export { PayloadFields } from "./template/payload-fields.ts";
 export { Template, type TemplateOptions } from "./template/template.ts";

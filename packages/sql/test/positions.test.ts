@@ -1,5 +1,5 @@
+import { cursorTable } from "@mqb/sdk";
 import { describe, expect, it } from "vitest";
-import { cursorTable } from "../src/checkpoint/names.ts";
 import { splitTable } from "../src/state/url.ts";
 
 describe("the place of a position", () => {

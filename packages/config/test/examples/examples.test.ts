@@ -23,12 +23,6 @@ const SAYS: Readonly<Record<string, readonly RegExp[]>> = {
   "delivery-12d-name-by-without-position.yaml": [/name_by: source_position/, /nats/, /replayable position/],
 };
 
-/** Accepted by what the workspace does not have yet; until then the check says this. */
-const LATER: Readonly<Record<string, string>> = {
-  "delivery-10-deduplication-shared-store.yaml": "install @mqb/mongodb",
-  "reference-17-deduplication-mongodb.yaml": "install @mqb/mongodb",
-};
-
 /** Endpoints that some examples refer to by name. */
 const PUBLISHERS = `
 publishers:
@@ -57,7 +51,7 @@ describe("the examples of the documentation", () => {
     );
   });
 
-  const accepted = examples.filter((one) => one.refused === undefined && !(one.file in LATER));
+  const accepted = examples.filter((one) => one.refused === undefined);
   it.each(accepted)("$file is accepted", (example) => {
     for (const [name, value] of Object.entries(ENVIRONMENT)) vi.stubEnv(name, value);
     for (const document of documentsOf(example))
@@ -72,16 +66,4 @@ describe("the examples of the documentation", () => {
       for (const words of SAYS[example.file]!) expect(lines[0]).toMatch(words);
     }
   });
-
-  it.each(Object.entries(LATER))(
-    "%s is refused, because it %s: take it off the list when it is accepted",
-    (file, says) => {
-      const example = examples.find((one) => one.file === file)!;
-      const lines = documentsOf(example)
-        .flatMap(errorsOf)
-        .map((one) => renderProblem(one));
-      expect(lines).not.toEqual([]);
-      for (const line of lines) expect(line).toContain(says);
-    },
-  );
 });

@@ -43,15 +43,6 @@ export const ENDPOINTS: Readonly<Record<string, EndpointStub>> = {
     fields: `url! queue topic queue_manager! channel! ${LOGIN} tls:mq_tls max_message_size:int wait_timeout_ms:int
       internal_buffer_size:int disable_status_inq:flag`,
   },
-  mongodb: {
-    from: "@mqb/mongodb",
-    sides: "both",
-    replies: "report_outcome",
-    fields: `url! collection ${LOGIN} tls:tls database! polling_interval_ms:int reply_polling_ms:int request_reply:flag
-      consume:delete|snapshot|capture_new|capture_all receive_query@template source_metadata:flag change_stream:flag checkpoint_store
-      request_timeout_ms:int ttl_seconds:int capped_size_bytes:int ${FORMAT} id_field@template report_outcome:flag find@template
-      aggregate_query@template cursor_id meta_collection shared:flag`,
-  },
   http_bulk: {
     from: "@mqb/http",
     sides: "both",

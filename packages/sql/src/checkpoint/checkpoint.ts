@@ -2,6 +2,7 @@ import {
   type Checkpoint,
   type CheckpointContext,
   checkpointKey,
+  cursorTable,
   parseTypedPosition,
   stateStorage,
   storedCheckpoint,
@@ -11,7 +12,6 @@ import type { SqlxConfig } from "../config.ts";
 import type { SqlDatabase } from "../contract.ts";
 import { parseTableName } from "../table-name.ts";
 import { CheckpointTable } from "./checkpoint-table.ts";
-import { cursorTable } from "./names.ts";
 
 /**
  * Returns where `checkpoint_store` keeps positions: in a state store, or in a table of the source's own database.

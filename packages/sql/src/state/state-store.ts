@@ -1,6 +1,6 @@
 import type { Clock, ProbeResult, StateStore, StoreContext, StoreDefinition, StoreOptions } from "@mqb/core/plugin";
 import { describeError } from "@mqb/core/plugin";
-import { cursorTable, fitted } from "../checkpoint/names.ts";
+import { cursorTable, fitIdentifier } from "@mqb/sdk";
 import type { SqlDatabase, TableInfo } from "../contract.ts";
 import { errors } from "../errors.ts";
 import { parseTableName, quoteIdentifier, type TableName } from "../table-name.ts";
@@ -111,7 +111,7 @@ function defaultTable(url: string, options: StoreOptions | undefined): string {
   if (!options) return DEFAULT_TABLE;
   if (options.purpose === "checkpoint") return cursorTable(options.namespace);
   const name = `mqb_${options.purpose}_${options.namespace.replace(/[^A-Za-z0-9_]/g, "_")}`;
-  return /^sqlite:/i.test(url) ? name : fitted(name);
+  return /^sqlite:/i.test(url) ? name : fitIdentifier(name);
 }
 
 function storeTable(name: string, shown: string): TableName {

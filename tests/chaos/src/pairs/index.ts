@@ -5,6 +5,7 @@ import { sledToSled, spoolToSpool } from "./embedded.ts";
 import { fileToFile, fileToFileOnce } from "./file-to-file.ts";
 import { httpToKafka, kafkaToHttp } from "./http.ts";
 import { fileToKafka, kafkaToKafka, kafkaToKafkaOnce } from "./kafka.ts";
+import { mongodbPairs } from "./mongodb.ts";
 import { mqttPairs } from "./mqtt.ts";
 import { mysqlCdcToFile } from "./mysql-cdc.ts";
 import { kafkaToNats, natsToFile, natsToKafka } from "./nats.ts";
@@ -23,6 +24,7 @@ export const pairs: readonly Pair[] = [
   amqpToAmqp,
   clickhouseToClickhouse,
   ...mqttPairs,
+  ...mongodbPairs,
   ...[httpToKafka, kafkaToHttp],
   ...[fileToPostgres, postgresQueueToFile, postgresToKafka, sqliteToSqlite],
   ...[postgresCdcToFile, postgresCdcToKafka, mysqlCdcToFile],

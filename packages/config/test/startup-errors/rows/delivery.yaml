@@ -1,11 +1,9 @@
 - what: "mongodb id_field template with a token that is not replay-stable"
   yaml: '{output: {mongodb: {url: "mongodb://localhost", database: d, collection: c, id_field: "${gen:uuid}"}}}'
   error: ["mongodb.id_field", "${gen:uuid}", "payload", "metadata"]
-  needs: "@mqb/mongodb"
 - what: "the same with the message id"
   yaml: '{output: {mongodb: {url: "mongodb://localhost", database: d, collection: c, id_field: "${message:id}"}}}'
   error: ["mongodb.id_field", "${message:id}"]
-  needs: "@mqb/mongodb"
 - what: "bulk_copy with a conflict clause"
   yaml: '{output: {sqlx: {url: "postgres://localhost/d", table: t, bulk_copy: true, insert_query: "INSERT INTO t (id) VALUES (${payload:id}) ON CONFLICT (id) DO NOTHING"}}}'
   error: ["bulk_copy", "insert_query", "ON CONFLICT"]

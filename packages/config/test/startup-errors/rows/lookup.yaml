@@ -34,60 +34,45 @@
 - what: "batched find with another token"
   yaml: '{input: {memory: {topic: a}, middlewares: [{lookup: {from: {mongodb: {url: "mongodb://localhost", database: d, collection: c, find: ''{"_id": {"$in": ["${payload:id}"]}, "org": "${payload:org}"}''}}, into: x}}]}}'
   error: ["find", "${payload:org}"]
-  needs: "@mqb/mongodb"
 - what: "find that is not JSON"
   yaml: '{input: {memory: {topic: a}, middlewares: [{lookup: {from: {mongodb: {url: "mongodb://localhost", database: d, collection: c, find: ''{"_id": ''}}, into: x}}]}}'
   error: ["find"]
-  needs: "@mqb/mongodb"
 - what: "find and aggregate_query together"
   yaml: '{input: {memory: {topic: a}, middlewares: [{lookup: {from: {mongodb: {url: "mongodb://localhost", database: d, collection: c, find: ''{}'', aggregate_query: ''[]''}}, into: x}}]}}'
   error: ["find", "aggregate_query"]
-  needs: "@mqb/mongodb"
 - what: "$limit in a batched pipeline"
   yaml: '{input: {memory: {topic: a}, middlewares: [{lookup: {from: {mongodb: {url: "mongodb://localhost", database: d, collection: c, aggregate_query: ''[{"$match": {"k": {"$in": ["${payload:k}"]}}}, {"$limit": 1}]''}}, into: x}}]}}'
   error: ["aggregate_query", "$limit"]
-  needs: "@mqb/mongodb"
 - what: "$skip in a batched pipeline"
   yaml: '{input: {memory: {topic: a}, middlewares: [{lookup: {from: {mongodb: {url: "mongodb://localhost", database: d, collection: c, aggregate_query: ''[{"$match": {"k": {"$in": ["${payload:k}"]}}}, {"$skip": 1}]''}}, into: x}}]}}'
   error: ["aggregate_query", "$skip"]
-  needs: "@mqb/mongodb"
 - what: "$sample in a batched pipeline"
   yaml: '{input: {memory: {topic: a}, middlewares: [{lookup: {from: {mongodb: {url: "mongodb://localhost", database: d, collection: c, aggregate_query: ''[{"$match": {"k": {"$in": ["${payload:k}"]}}}, {"$sample": {"size": 1}}]''}}, into: x}}]}}'
   error: ["aggregate_query", "$sample"]
-  needs: "@mqb/mongodb"
 - what: "$count in a batched pipeline"
   yaml: '{input: {memory: {topic: a}, middlewares: [{lookup: {from: {mongodb: {url: "mongodb://localhost", database: d, collection: c, aggregate_query: ''[{"$match": {"k": {"$in": ["${payload:k}"]}}}, {"$count": "n"}]''}}, into: x}}]}}'
   error: ["aggregate_query", "$count"]
-  needs: "@mqb/mongodb"
 - what: "$facet in a batched pipeline"
   yaml: '{input: {memory: {topic: a}, middlewares: [{lookup: {from: {mongodb: {url: "mongodb://localhost", database: d, collection: c, aggregate_query: ''[{"$match": {"k": {"$in": ["${payload:k}"]}}}, {"$facet": {"a": []}}]''}}, into: x}}]}}'
   error: ["aggregate_query", "$facet"]
-  needs: "@mqb/mongodb"
 - what: "$bucket in a batched pipeline"
   yaml: '{input: {memory: {topic: a}, middlewares: [{lookup: {from: {mongodb: {url: "mongodb://localhost", database: d, collection: c, aggregate_query: ''[{"$match": {"k": {"$in": ["${payload:k}"]}}}, {"$bucket": {"groupBy": "$p", "boundaries": [0, 9]}}]''}}, into: x}}]}}'
   error: ["aggregate_query", "$bucket"]
-  needs: "@mqb/mongodb"
 - what: "$bucketAuto in a batched pipeline"
   yaml: '{input: {memory: {topic: a}, middlewares: [{lookup: {from: {mongodb: {url: "mongodb://localhost", database: d, collection: c, aggregate_query: ''[{"$match": {"k": {"$in": ["${payload:k}"]}}}, {"$bucketAuto": {"groupBy": "$p", "buckets": 2}}]''}}, into: x}}]}}'
   error: ["aggregate_query", "$bucketAuto"]
-  needs: "@mqb/mongodb"
 - what: "$sortByCount in a batched pipeline"
   yaml: '{input: {memory: {topic: a}, middlewares: [{lookup: {from: {mongodb: {url: "mongodb://localhost", database: d, collection: c, aggregate_query: ''[{"$match": {"k": {"$in": ["${payload:k}"]}}}, {"$sortByCount": "$p"}]''}}, into: x}}]}}'
   error: ["aggregate_query", "$sortByCount"]
-  needs: "@mqb/mongodb"
 - what: "$group not keyed by the $in field"
   yaml: '{input: {memory: {topic: a}, middlewares: [{lookup: {from: {mongodb: {url: "mongodb://localhost", database: d, collection: c, aggregate_query: ''[{"$match": {"k": {"$in": ["${payload:k}"]}}}, {"$group": {"_id": "$day", "n": {"$sum": 1}}}]''}}, into: x}}]}}'
   error: ["aggregate_query", "$group", "k"]
-  needs: "@mqb/mongodb"
 - what: "$setWindowFields not partitioned by the $in field"
   yaml: '{input: {memory: {topic: a}, middlewares: [{lookup: {from: {mongodb: {url: "mongodb://localhost", database: d, collection: c, aggregate_query: ''[{"$match": {"k": {"$in": ["${payload:k}"]}}}, {"$setWindowFields": {"partitionBy": "$day", "output": {}}}]''}}, into: x}}]}}'
   error: ["aggregate_query", "$setWindowFields", "k"]
-  needs: "@mqb/mongodb"
 - what: "batched pipeline with another token"
   yaml: '{input: {memory: {topic: a}, middlewares: [{lookup: {from: {mongodb: {url: "mongodb://localhost", database: d, collection: c, aggregate_query: ''[{"$match": {"k": {"$in": ["${payload:k}"]}, "org": "${payload:org}"}}]''}}, into: x}}]}}'
   error: ["aggregate_query", "${payload:org}"]
-  needs: "@mqb/mongodb"
 - what: "aggregate_query that is not a JSON array"
   yaml: '{input: {memory: {topic: a}, middlewares: [{lookup: {from: {mongodb: {url: "mongodb://localhost", database: d, collection: c, aggregate_query: ''{"$match": {}}''}}, into: x}}]}}'
   error: ["aggregate_query", "array"]
-  needs: "@mqb/mongodb"

@@ -51,11 +51,10 @@
 - what: "mongodb cursor_id with consume: snapshot"
   yaml: '{input: {mongodb: {url: "mongodb://localhost", database: d, collection: c, consume: snapshot, cursor_id: x}}}'
   error: ["cursor_id", "consume"]
-  needs: "@mqb/mongodb"
 - what: "mongodb capture mode on a standalone server (given: no replica set)"
   yaml: '{input: {mongodb: {url: "mongodb://localhost", database: d, collection: c, consume: capture_new}}}'
   error: ["consume", "replica set"]
-  needs: "@mqb/mongodb"
+  start: plugins/mongodb/test/endpoint.integration.test.ts
 - what: "postgres_cdc with create_slot: false and no such slot"
   yaml: '{input: {postgres_cdc: {url: "postgres://u@localhost/s", publication: p, slot_name: gone, create_slot: false}}}'
   error: ["slot_name", "create_slot"]

@@ -1,14 +1,14 @@
 const MASK = (1n << 64n) - 1n;
 const LONGEST = 63;
 
-/** The table that keeps the positions of a source, where none is named; two sources never share one by accident. */
+/** Returns mq-bridge's default table or collection for the checkpoints of a source. */
 export function cursorTable(source: string): string {
-  const name = `mqb_cursors_${sanitised(source)}`;
-  return sanitised(source) === source ? fitted(name, source) : withHash(name, source);
+  const name = `mqb_cursors_${sanitized(source)}`;
+  return sanitized(source) === source ? fitIdentifier(name, source) : withHash(name, source);
 }
 
-/** A name that every server takes: where it is too long it is cut, with a hash that tells it from others. */
-export function fitted(name: string, source = name): string {
+/** Shortens a name to 63 characters, with a hash of `source` as its suffix. */
+export function fitIdentifier(name: string, source = name): string {
   return name.length <= LONGEST ? name : withHash(name, source);
 }
 
@@ -17,7 +17,7 @@ function withHash(name: string, source: string): string {
   return `${name.slice(0, LONGEST - hash.length - 1)}_${hash}`;
 }
 
-function sanitised(source: string): string {
+function sanitized(source: string): string {
   return source.replace(/[^A-Za-z0-9_]/g, "_");
 }
 

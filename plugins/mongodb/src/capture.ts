@@ -1,0 +1,258 @@
+import { parseJson } from "@mqb/json";
+import {
+  batchOf,
+  type ChangeOperation,
+  type Checkpoint,
+  type ConnectorContext,
+  type CursorReader,
+  formatChangeKey,
+  Message,
+  type Page,
+  SOURCE_PREFIX,
+  writeChangeEvent,
+} from "@mqb/sdk";
+import { BSONType, type ChangeStream, type Collection, type Document, type MongoClient, type Timestamp } from "mongodb";
+import { type Config, collectionOf, modeOf } from "./config.ts";
+import { contentId, type Members, toMessage, withoutCounter } from "./convert.ts";
+import { type Position, parsePosition } from "./position.ts";
+import { parseFilter, streamFilter } from "./query.ts";
+import { toBson, toFields } from "./to-bson.ts";
+import { BsonValue, type JsonMode, objectJson } from "./to-json.ts";
+
+type Context = ConnectorContext<Config, MongoClient>;
+
+interface Token {
+  readonly _data: string;
+}
+
+interface Change {
+  readonly _id: Token;
+  readonly operationType: string;
+  readonly clusterTime: Timestamp;
+  /** The document key, and the document if the event has one. */
+  readonly raw: readonly [key: Uint8Array | null, document: Uint8Array | null];
+}
+
+const OPERATIONS = new Map<string, ChangeOperation>([
+  ["insert", "insert"],
+  ["update", "update"],
+  ["replace", "update"],
+  ["delete", "delete"],
+]);
+const COLLECTION_EVENTS = ["drop", "rename", "dropDatabase", "invalidate"];
+/** How often the position of an idle stream is stored, so that it does not age out of the oplog. */
+const IDLE_SAVE_MS = 10_000;
+const SOURCE = `${SOURCE_PREFIX}mongodb_`;
+
+/** Opens a snapshot, a change stream, or one followed by the other. */
+export async function openCapture(
+  context: Context,
+  restored: string | undefined,
+  checkpoint: Checkpoint | undefined,
+): Promise<CursorReader> {
+  const { config, client, session } = context;
+  const mode = modeOf(config);
+  const collection = client
+    .db(config.database, { readPreference: "primary" })
+    .collection(collectionOf(config, context));
+  let start = restored ?? (session.get("start") as string | undefined);
+  if (start === undefined) {
+    const token = mode === "snapshot" ? {} : await currentToken(collection);
+    const snapshot = mode === "snapshot" || mode === "capture_all" ? { index: 0 } : undefined;
+    start = JSON.stringify({ ...token, snapshot });
+    // Stored at once: a later attempt would start at a later token and miss the changes in between.
+    await checkpoint?.write(start);
+    session.set("start", start);
+    if (!checkpoint && mode.startsWith("capture") && !context.draining)
+      context.log.warn(`the position in ${context.target} is not stored; set cursor_id to resume after a restart`);
+  }
+  // The second read waits until the first is majority-committed, so the snapshot is at least as recent as the token.
+  const operationTime = await client.withSession({ causalConsistency: true }, async (session) => {
+    for (const level of ["local", "majority"] as const)
+      await collection.findOne({}, { session, readConcern: { level }, projection: { _id: 1 }, raw: true });
+    return session.operationTime?.toBigInt() ?? 0n;
+  });
+  return new CaptureReader(context, collection, start, operationTime);
+}
+
+/** Returns a token that precedes every change made after this call. */
+export async function currentToken(collection: Collection): Promise<Token> {
+  const stream = collection.watch([{ $project: { _id: 1 } }], { maxAwaitTimeMS: 1 });
+  try {
+    await stream.tryNext();
+    return { _data: (stream.resumeToken as Token)._data };
+  } finally {
+    await stream.close();
+  }
+}
+
+class CaptureReader implements CursorReader {
+  /** A read of the change stream waits at the server. */
+  readonly intervalMs = 1;
+  private readonly context: Context;
+  private readonly collection: Collection;
+  private readonly mode: ReturnType<typeof modeOf>;
+  private readonly jsonMode: JsonMode;
+  private readonly stampsPositions: boolean;
+  private readonly start: string;
+  /** The cluster time that a drain must reach. */
+  private readonly openedAt: bigint;
+  private stream: ChangeStream<Document, Change> | undefined;
+  /** The position of the last page from `stream`. A read from any other position needs a new stream. */
+  private streamPosition: string | undefined;
+  private nextIdleSave = -Infinity;
+  private caughtUp = false;
+
+  constructor(context: Context, collection: Collection, start: string, openedAt: bigint) {
+    this.context = context;
+    this.collection = collection;
+    this.mode = modeOf(context.config);
+    this.jsonMode = context.config.json_mode ?? "compatible";
+    this.stampsPositions = context.positions || context.config.source_metadata;
+    this.start = start;
+    this.openedAt = openedAt;
+  }
+
+  read(after: string | undefined, max: number): Promise<Page | undefined> {
+    const text = after ?? this.start;
+    const position = parsePosition(text);
+    return position.snapshot ? this.readSnapshot(position, max) : this.readChanges(text, position, max);
+  }
+
+  isDrained(): boolean {
+    return this.mode === "snapshot" || this.caughtUp;
+  }
+
+  isFinished(): boolean {
+    return this.mode === "snapshot";
+  }
+
+  details(): Record<string, unknown> {
+    return { database: this.context.config.database, mode: this.mode };
+  }
+
+  async close(): Promise<void> {
+    const { stream } = this;
+    this.stream = undefined;
+    await stream?.close();
+  }
+
+  private async readSnapshot({ _data, snapshot }: Position, max: number): Promise<Page | undefined> {
+    const { collection } = this;
+    const { after, index } = snapshot!;
+    const filter = [
+      toFields(parseFilter(this.context.config.receive_query)),
+      withoutCounter(collection.collectionName),
+    ];
+    // The query operator $gt would match only ids of the same type; the expression follows the order of the index.
+    if (after) filter.push({ $expr: { $gt: ["$_id", { $literal: toBson(parseJson(Buffer.from(after))) }] } });
+    const page = { limit: max, batchSize: max, singleBatch: true, raw: true };
+    const found = await collection
+      .find({ $and: filter }, { ...page, sort: { _id: 1 }, readConcern: { level: "majority" } })
+      .toArray();
+    if (found.length === 0)
+      return this.mode === "snapshot" ? undefined : { batch: batchOf([]), position: JSON.stringify({ _data }) };
+    const documents = found.map((raw) => BsonValue.document(raw).members());
+    const messages = documents.map((members, i) => {
+      const message =
+        this.mode === "snapshot"
+          ? toMessage(members, collection.namespace, this.jsonMode)
+          : this.toEvent("insert", members.get("_id")!, members, undefined);
+      return this.stamp(message, { snapshot_index: index + i });
+    });
+    const next = { after: documents.at(-1)!.get("_id")!.json("canonical"), index: index + found.length };
+    return { batch: batchOf(messages), position: JSON.stringify({ _data, snapshot: next }) };
+  }
+
+  private async readChanges(text: string, from: Position, max: number): Promise<Page | undefined> {
+    if (text !== this.streamPosition) await this.close();
+    const stream = (this.stream ??= this.watch(from._data!, max));
+    const { clock } = this.context;
+    const messages: Message[] = [];
+    let { _data, time, ordinal = 0 } = from;
+    let events = 0;
+    this.streamPosition = text;
+    this.caughtUp = false;
+    for (let change = await stream.tryNext(); change; change = await stream.tryNext()) {
+      const clusterTime = change.clusterTime.toString();
+      ordinal = clusterTime === time ? ordinal + 1 : 0;
+      time = clusterTime;
+      _data = change._id._data;
+      events += 1;
+      const message = this.convert(change);
+      if (message) messages.push(this.stamp(message, { cluster_time: time, ordinal }));
+      if (change.operationType === "invalidate") await this.close();
+      if (!this.stream || events >= max || stream.bufferedCount() === 0) break;
+    }
+    if (events === 0) {
+      _data = (stream.resumeToken as Token | undefined)?._data ?? _data;
+      // An empty response can also mean that the server is still scanning the oplog.
+      this.caughtUp = timeOf(_data!) >= this.openedAt;
+      if (_data === from._data || clock.monotonic() < this.nextIdleSave) return undefined;
+      this.nextIdleSave = clock.monotonic() + IDLE_SAVE_MS;
+    }
+    this.streamPosition = JSON.stringify({ _data, ...(this.stampsPositions && { time, ordinal }) });
+    return { batch: batchOf(messages), position: this.streamPosition };
+  }
+
+  private watch(_data: string, max: number): ChangeStream<Document, Change> {
+    const operations = this.mode === "subscriber" ? ["insert"] : [...OPERATIONS.keys()];
+    const filter = toFields(streamFilter(parseFilter(this.context.config.receive_query)));
+    const selected = { $and: [{ operationType: { $in: operations } }, filter] };
+    const pipeline = [
+      { $match: { $or: [selected, { operationType: { $in: COLLECTION_EVENTS } }] } },
+      // The driver can return undecoded documents only as the items of an array.
+      { $project: { operationType: 1, clusterTime: 1, raw: ["$documentKey", "$fullDocument"] } },
+    ];
+    return this.collection.watch<Document, Change>(pipeline, {
+      startAfter: { _data },
+      fullDocument: "updateLookup",
+      fieldsAsRaw: { raw: true },
+      batchSize: max,
+      maxAwaitTimeMS: this.context.draining ? 50 : 500,
+    });
+  }
+
+  private convert({ _id, operationType, raw: [key, document] }: Change): Message | undefined {
+    const { log, target } = this.context;
+    if (!key) {
+      if (operationType !== "invalidate")
+        log.warn(`${operationType} event on ${target}: the affected documents are not reported as deleted or inserted`);
+      return undefined;
+    }
+    // The document was deleted before the update was read. Its delete event follows.
+    if (!document && operationType !== "delete") return undefined;
+    const members = BsonValue.document(document ?? key).members();
+    if (this.mode === "subscriber") return toMessage(members, this.collection.namespace, this.jsonMode);
+    return this.toEvent(operationType, members.get("_id")!, members, _id._data);
+  }
+
+  private toEvent(type: string, id: BsonValue, members: Members, position: string | undefined): Message {
+    const table = this.collection.namespace;
+    const metadata = new Map([["mongodb.operation", type]]);
+    if (position === undefined) metadata.set("mongodb.snapshot", "true");
+    metadata.set("mongodb.document_id", taggedId(id));
+    const key = formatChangeKey([["_id", id.json(this.jsonMode)]]);
+    writeChangeEvent(metadata, { operation: OPERATIONS.get(type)!, table, key, position });
+    const json = objectJson(members, this.jsonMode);
+    return new Message(json, metadata, contentId(position ?? table, json));
+  }
+
+  private stamp(message: Message, position: Record<string, string | number>): Message {
+    if (!this.stampsPositions) return message;
+    const entries = Object.entries({ namespace: this.collection.namespace, ...position });
+    return message.with({ metadata: entries.map(([name, value]) => [SOURCE + name, String(value)] as const) });
+  }
+}
+
+/** A token starts with a type byte and its cluster time. */
+function timeOf(token: string): bigint {
+  return BigInt(`0x${token.slice(2, 18)}`);
+}
+
+function taggedId(id: BsonValue): string {
+  if (id.type === BSONType.string) return `str:${id.string}`;
+  if (id.type === BSONType.int || id.type === BSONType.long) return `int:${id.json("plain")}`;
+  if (id.type !== BSONType.objectId && !id.isUuid) return `json:${id.json("canonical")}`;
+  return `${id.isUuid ? "uuid" : "oid"}:${id.json("plain").slice(1, -1)}`;
+}

@@ -1,0 +1,69 @@
+import { readTls, tlsFailure } from "@mqb/net";
+import { errors } from "@mqb/sdk";
+import type { MongoClient, MongoClientOptions } from "mongodb";
+import { type Config, tlsOf } from "./config.ts";
+import type { MongoUrl } from "./url.ts";
+
+/** Each applies unless the connection string sets it. */
+const DEFAULTS = { appName: "mqb", w: "majority", connectTimeoutMS: 10_000, serverSelectionTimeoutMS: 10_000 } as const;
+
+export interface ConnectOptions {
+  readonly baseDir: string;
+  /** The config path, for errors about TLS files. */
+  readonly path: string;
+  /** Called when no server is reachable any more. While one is, the driver follows a failover by itself. */
+  readonly fail?: (error: unknown) => void;
+}
+
+export async function connect(
+  url: MongoUrl,
+  login: Pick<Config, "username" | "password" | "tls">,
+  { baseDir, path, fail }: ConnectOptions,
+): Promise<MongoClient> {
+  const block = tlsOf(login.tls);
+  const tls = await readTls(block && url.secure ? { ...block, required: true } : block, {
+    baseDir,
+    path: `${path}.tls`,
+    role: "client",
+  });
+  const { MongoClient } = await import("mongodb");
+  const options: MongoClientOptions = {
+    ...Object.fromEntries(Object.entries(DEFAULTS).filter(([name]) => !url.options.has(name.toLowerCase()))),
+    ...(tls && { tls: true, secureContext: tls.secureContext!, rejectUnauthorized: tls.rejectUnauthorized }),
+    forceServerObjectId: true,
+  };
+  let client: MongoClient;
+  try {
+    client = new MongoClient(withLogin(url.text, login), options);
+  } catch (cause) {
+    throw errors.INVALID_URL({ target: `MongoDB at ${url.hosts}` }, { cause });
+  }
+  let onUnreachable: ((error: unknown) => void) | undefined;
+  client.on("topologyDescriptionChanged", ({ newDescription }) => {
+    const failures = [...newDescription.servers.values()].map(({ error }) => error);
+    if (failures.length > 0 && failures.every((error) => error?.name.startsWith("MongoNetwork")))
+      onUnreachable?.(failures[0]);
+  });
+  try {
+    // The driver would keep trying until its server selection timeout, and hide the cause meanwhile.
+    await new Promise((resolve, reject) => {
+      onUnreachable = reject;
+      client.connect().then(resolve, reject);
+    });
+  } catch (cause) {
+    await client.close();
+    const isNetwork = (cause as Error).name.startsWith("MongoNetwork");
+    const unreachable = isNetwork ? errors.CONNECT_FAILED({ target: `MongoDB at ${url.hosts}` }, { cause }) : cause;
+    throw tlsFailure(cause, url.hosts, login.tls) ?? unreachable;
+  }
+  onUnreachable = fail;
+  return client;
+}
+
+function withLogin(url: string, { username, password }: Pick<Config, "username" | "password">): string {
+  return url.replace(/\/\/(?:([^:@/?]*)(?::([^@/?]*))?@)?/, (_, urlUser?: string, urlPassword?: string) => {
+    const user = username ? encodeURIComponent(username) : urlUser;
+    const secret = password ? encodeURIComponent(password) : urlPassword;
+    return user === undefined ? "//" : `//${user}${secret === undefined ? "" : `:${secret}`}@`;
+  });
+}

@@ -1,0 +1,204 @@
+import { checkTls, type TlsConfig, tlsSchema } from "@mqb/net";
+import { type CheckContext, type Diagnostic, errors, field, integer, milliseconds, parseTemplate } from "@mqb/sdk";
+import * as z from "zod";
+import { analyzeLookup, parseFilter, streamFilter, TOKEN } from "./query.ts";
+import { collectionProblem, parseUrl } from "./url.ts";
+
+const INPUT = { "x-mqb-side": "input" } as const;
+const OUTPUT = { "x-mqb-side": "output" } as const;
+const TEMPLATE = { "x-mqb-template": true } as const;
+const text = z.string().min(1).nullish();
+const FORMAT_ALIASES = { envelope: "normal", envelope_json: "json", envelope_text: "text", payload: "raw" } as const;
+const FORMATS = ["normal", "json", "text", "raw", "envelope", "envelope_json", "envelope_text", "payload"] as const;
+
+export const schema = z.strictObject({
+  url: z.string().meta({
+    description: "The connection string. The write concern is `majority` unless it sets `w`.",
+    examples: ["mongodb://db1,db2/?replicaSet=rs0"],
+  }),
+  database: z
+    .string()
+    .regex(/^[^/\\. "$\0]+$/, { error: 'expected a database name, without spaces or any of /\\."$' })
+    .meta({ description: "The database." }),
+  collection: text.meta({
+    ...TEMPLATE,
+    description: "The collection. An output accepts a template. Default: the route name.",
+  }),
+  username: z.string().nullish().meta({ description: "The user. Takes precedence over the URL." }),
+  password: z.string().nullish().meta({ secret: true, description: "The password. Takes precedence over the URL." }),
+  tls: tlsSchema.nullish().meta({ description: "TLS settings. Without `key_file`, `cert_file` also holds the key." }),
+  shared: field(z.boolean(), true, { description: "Share one client among endpoints with equal connection settings." }),
+  json_mode: z.enum(["relaxed", "canonical", "plain"]).nullish().meta({
+    description:
+      "How documents become JSON: relaxed or canonical Extended JSON, or `plain` strings and numbers. Default: relaxed; an input writes dates as milliseconds.",
+  }),
+  meta_collection: text.meta({ description: "Has no effect, as in mq-bridge 1.3. Use `checkpoint_store`." }),
+  consume: z
+    .enum(["capture_all", "capture_new", "snapshot", "delete", "consumer", "subscriber"])
+    .nullish()
+    .meta({
+      ...INPUT,
+      default: "capture_all",
+      description:
+        "`capture_all`: the documents, then their changes. `capture_new`: changes only. `snapshot`: documents only. `delete` (or `consumer`): a work queue that deletes acknowledged documents. `subscriber`: newly inserted messages.",
+    }),
+  change_stream: z
+    .boolean()
+    .nullish()
+    .meta({ ...INPUT, description: "Deprecated. `true` means `consume: capture_new`." }),
+  receive_query: text.meta({ ...INPUT, description: "An Extended JSON filter that selects the documents to read." }),
+  cursor_id: text.meta({ ...INPUT, description: "Store the position of a change stream under this name." }),
+  checkpoint_store: text.meta({
+    ...INPUT,
+    "x-mqb-store": true,
+    description: "A state store URL or a collection name. Default: the collection `mqb_cursors_<collection>`.",
+  }),
+  source_metadata: field(z.boolean(), false, {
+    ...INPUT,
+    description: "Add the position as `mqb.src.mongodb_*` metadata. Not available for a work queue.",
+  }),
+  polling_interval_ms: field(milliseconds(1), 100, { ...INPUT, description: "The delay after an empty queue poll." }),
+  lock_timeout_ms: field(milliseconds(1000), 60_000, {
+    ...INPUT,
+    description: "How long the queue documents of a crashed consumer remain locked. A live consumer renews its locks.",
+  }),
+  format: field(z.enum(FORMATS), "normal", {
+    ...OUTPUT,
+    description:
+      "`normal`, `json` and `text` wrap the payload as binary data, a BSON value or a string, with its metadata. `raw` stores a JSON object as the document.",
+  }),
+  id_field: text.meta({
+    ...OUTPUT,
+    ...TEMPLATE,
+    description: "The payload field, or a template of payload and metadata values, that becomes `_id`.",
+  }),
+  apply_changes: z
+    .boolean()
+    .nullish()
+    .meta({
+      ...OUTPUT,
+      description:
+        "Apply change events as upserts and deletes. Default: true if `id_field` depends only on the payload, or with `format: raw` and no `id_field`; false with `report_outcome`.",
+    }),
+  report_outcome: field(z.boolean(), false, {
+    ...OUTPUT,
+    description: "Reply with the message and `mongodb.outcome`: `inserted` or `existed`.",
+  }),
+  ttl_seconds: integer(0, 2 ** 31 - 1)
+    .nullish()
+    .meta({ ...OUTPUT, description: "Create a TTL index that deletes documents this long after `created_at`." }),
+  capped_size_bytes: integer(1)
+    .nullish()
+    .meta({ ...OUTPUT, description: "Create a missing collection as a capped collection of this size." }),
+  request_reply: field(z.boolean(), false, { ...OUTPUT, description: "Wait for a reply in `<collection>_replies`." }),
+  request_timeout_ms: field(milliseconds(1), 30_000, { ...OUTPUT, description: "The timeout of a reply or a lookup." }),
+  reply_polling_ms: field(milliseconds(1), 50, {
+    ...OUTPUT,
+    description: "The first delay between polls for a reply. It grows to 500 ms.",
+  }),
+  find: text.meta({
+    ...OUTPUT,
+    ...TEMPLATE,
+    description: "An Extended JSON filter template. Replies with the first match instead of writing.",
+  }),
+  aggregate_query: text.meta({
+    ...OUTPUT,
+    ...TEMPLATE,
+    description: "An Extended JSON pipeline template. Replies with the first result instead of writing.",
+  }),
+});
+
+/** The configuration of `mongodb` as a user writes it. */
+export type MongoDbConfig = z.input<typeof schema>;
+export type Config = z.output<typeof schema>;
+export type Format = (typeof FORMAT_ALIASES)[keyof typeof FORMAT_ALIASES];
+
+export function collectionOf(config: Config, context: { readonly route: string }): string {
+  return config.collection ?? context.route;
+}
+
+export function modeOf({ consume, change_stream }: Pick<Config, "consume" | "change_stream">) {
+  return consume === "consumer" ? "delete" : (consume ?? (change_stream ? "capture_new" : "capture_all"));
+}
+
+export function usesChangeStream(config: Pick<Config, "consume" | "change_stream">): boolean {
+  return modeOf(config) !== "delete" && modeOf(config) !== "snapshot";
+}
+
+export function formatOf({ format }: Config): Format {
+  return (FORMAT_ALIASES as Partial<Record<string, Format>>)[format] ?? (format as Format);
+}
+
+export function isLookup(config: Config): boolean {
+  return Boolean(config.find ?? config.aggregate_query);
+}
+
+/** An `_id` from the message id or from metadata identifies an event, not a row, so such a sink appends by default. */
+export function appliesChanges(config: Config): boolean {
+  const keyedByRow = config.id_field ? !config.id_field.includes("${metadata:") : formatOf(config) === "raw";
+  return config.apply_changes ?? (keyedByRow && !config.report_outcome && !config.request_reply);
+}
+
+/** MongoDB tools keep the certificate and its key in one file. */
+export function tlsOf(tls: TlsConfig | null | undefined): TlsConfig | undefined {
+  return tls ? { ...tls, key_file: tls.key_file ?? tls.cert_file } : undefined;
+}
+
+type Report = (level: Diagnostic["level"], option: keyof Config, message: string, hint?: string) => void;
+
+export function check(config: Config, context: CheckContext): Diagnostic[] {
+  const diagnostics = [...checkTls(tlsOf(config.tls), ["tls"], "client")];
+  const report: Report = (level, option, message, hint) =>
+    diagnostics.push({ level, path: [option], code: errors.INVALID_CONFIG.code, message, ...(hint && { hint }) });
+  if (parseUrl(config.url).collection) report("error", "url", "the URL cannot name a collection", "set collection");
+  const collection = collectionOf(config, context);
+  const problem = collectionProblem(collection.replace(TOKEN, "x"));
+  if (problem) report("error", "collection", problem);
+  if (collection.includes("${") && (context.side === "input" || isLookup(config) || config.request_reply))
+    report("error", "collection", "only an output that writes without request_reply accepts a template");
+  if (config.meta_collection) report("warning", "meta_collection", "meta_collection has no effect", "remove it");
+  (context.side === "input" ? checkInput : checkOutput)(config, report);
+  return diagnostics;
+}
+
+function checkInput(config: Config, report: Report): void {
+  const mode = modeOf(config);
+  if (config.change_stream != null) report("warning", "change_stream", "change_stream is deprecated", "use consume");
+  if (config.cursor_id && !usesChangeStream(config)) {
+    const level = mode === "snapshot" ? "error" : "warning";
+    report(level, "cursor_id", `cursor_id does not apply to consume: ${mode}`, "remove it, or use capture_all");
+  }
+  if (config.checkpoint_store && !config.cursor_id)
+    report("warning", "checkpoint_store", "checkpoint_store has no effect without cursor_id", "set cursor_id");
+  if (config.source_metadata && mode === "delete")
+    report("warning", "source_metadata", "a work queue has no positions", "remove source_metadata");
+  attempt(report, "receive_query", () => {
+    const filter = parseFilter(config.receive_query);
+    if (usesChangeStream(config)) streamFilter(filter);
+    if (filter.size > 0 && mode.startsWith("capture"))
+      report("note", "receive_query", "deletes, and updates after which a document does not match, are not delivered");
+  });
+}
+
+function checkOutput(config: Config, report: Report): void {
+  const roles = (["find", "aggregate_query", "request_reply", "report_outcome", "apply_changes"] as const).filter(
+    (option) => config[option],
+  );
+  if (roles.length > 1) report("error", roles[1]!, `${roles.join(" and ")} cannot be combined`, "keep one of them");
+  if (isLookup(config)) attempt(report, config.find ? "find" : "aggregate_query", () => analyzeLookup(config));
+  for (const token of config.id_field?.match(TOKEN) ?? []) {
+    const [segment] = parseTemplate(token, process.env);
+    if (typeof segment === "object" && segment.source.from !== "payload" && segment.source.from !== "metadata")
+      report("error", "id_field", `${token} may differ on redelivery; only payload and metadata tokens are allowed`);
+  }
+  if (config.ttl_seconds != null && formatOf(config) === "raw")
+    report("note", "ttl_seconds", "a raw document expires only if it has a date in created_at");
+}
+
+function attempt(report: Report, option: keyof Config, validate: () => unknown): void {
+  try {
+    validate();
+  } catch (error) {
+    report("error", option, `invalid ${option}: ${(error as Error).message}`);
+  }
+}

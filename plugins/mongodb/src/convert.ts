@@ -1,0 +1,93 @@
+import { isUtf8 } from "node:buffer";
+import { hash } from "node:crypto";
+import { type JsonValue, parseJson } from "@mqb/json";
+import { asBuffer, freshId, idFromBytes, Message, type MessageId, outgoingMetadata } from "@mqb/sdk";
+import { BSON, BSONType } from "mongodb";
+import type { Format } from "./config.ts";
+import { ConversionError, type Fields, toBson } from "./to-bson.ts";
+import { type BsonValue, type JsonMode, objectJson } from "./to-json.ts";
+
+export type Members = ReadonlyMap<string, BsonValue>;
+
+const ENVELOPE_FIELDS = new Set("_id payload metadata insert_order locked_until claim_token created_at seq".split(" "));
+const RAW_METADATA = new Map([["mq_bridge.original_format", "raw"]]);
+/** The nesting limit that MongoDB documents, less the envelope. */
+const MAX_DEPTH = 99;
+
+/** Returns `undefined` if the payload is not JSON that a document can hold. */
+export function parsePayload(payload: Uint8Array): JsonValue | undefined {
+  try {
+    return parseJson(payload, { maxDepth: MAX_DEPTH, duplicateKeys: "refuse" });
+  } catch {
+    return undefined;
+  }
+}
+
+/** Creates mq-bridge's envelope. A payload that the format cannot hold exactly is stored as binary data. */
+export function wrap(message: Message, id: unknown, format: Format, now: number): Fields {
+  const metadata = new Map(outgoingMetadata(message.metadata));
+  if ([...metadata.keys()].some((name) => name.includes("\0"))) throw new ConversionError("a metadata name has a NUL");
+  let payload: unknown;
+  if (format === "json") payload = jsonPayload(message.payload);
+  if (format === "text" && isUtf8(message.payload)) payload = asBuffer(message.payload).toString();
+  // A reader relies on `type` to decode a string, and the message's own `type` is never replaced.
+  const type = metadata.get("type") ?? format;
+  if (typeof payload === "string" && (type === "json") !== (format === "json")) payload = undefined;
+  if (payload !== undefined) metadata.set("type", type);
+  return new Map<string, unknown>([
+    ["_id", id],
+    ["payload", payload === undefined ? Buffer.from(message.payload) : payload],
+    ["metadata", metadata],
+    ["insert_order", new BSON.UUID(freshId())],
+    ["locked_until", null],
+    ["created_at", new Date(now)],
+  ]);
+}
+
+function jsonPayload(bytes: Uint8Array): unknown {
+  const json = parsePayload(bytes);
+  try {
+    const value = json === undefined ? undefined : toBson(json, "envelope");
+    return value instanceof BSON.Binary ? undefined : value;
+  } catch (error) {
+    if (error instanceof ConversionError) return undefined;
+    throw error;
+  }
+}
+
+/** Unwraps an envelope, and delivers any other document whole. */
+export function toMessage(members: Members, namespace: string, mode: JsonMode): Message {
+  const metadata = envelopeMetadata(members);
+  if (!metadata) {
+    const json = objectJson(members, mode);
+    return new Message(json, RAW_METADATA, contentId(namespace, json));
+  }
+  const [id, payload] = [members.get("_id")!, members.get("payload")!];
+  const text = metadata.get("type") === "json" ? undefined : payload.string;
+  const messageId = idFromBytes((id.isUuid ? id : members.get("insert_order")!).binary!);
+  return new Message(payload.binary ?? text ?? payload.json(mode), metadata, messageId);
+}
+
+/** Returns `undefined` unless the document is an envelope that can be unwrapped without losing a field. */
+function envelopeMetadata(members: Members): Map<string, string> | undefined {
+  if (!members.has("payload") || !(members.get("_id")?.isUuid || members.get("insert_order")?.isUuid)) return undefined;
+  const stored = members.get("metadata");
+  if (stored && stored.type !== BSONType.object) return undefined;
+  for (const name of members.keys()) if (!ENVELOPE_FIELDS.has(name)) return undefined;
+  const metadata = new Map<string, string>();
+  for (const [name, { string }] of stored?.members() ?? []) {
+    if (string === undefined) return undefined;
+    metadata.set(name, string);
+  }
+  return metadata;
+}
+
+/** An id that is the same on redelivery, and differs once the document has changed. */
+export function contentId(origin: string, json: string): MessageId {
+  return idFromBytes(hash("sha256", `${origin}\0${json}`, "buffer").subarray(0, 16));
+}
+
+/** Excludes the counter document that old versions of mq-bridge keep among the messages. */
+export function withoutCounter(collection: string): BSON.Document {
+  return { $nor: [{ _id: `${collection}:sequencer`, seq_counter: { $exists: true } }] };
+}

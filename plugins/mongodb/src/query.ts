@@ -1,0 +1,99 @@
+import { isJsonArray, isJsonObject, type JsonObject, type JsonValue, parseJson } from "@mqb/json";
+import { parseTemplate } from "@mqb/sdk";
+
+export const TOKEN = /\$\{(?:payload|metadata|message|gen):[^}]*\}/g;
+/** Stands for a token while a template is analyzed. It is a private-use character. */
+const MARK = "\ue000";
+const CROSS_KEY_STAGES = ["$limit", "$skip", "$sample", "$count", "$facet", "$bucket", "$bucketAuto", "$sortByCount"];
+const REMEDY = "compare the key directly instead of with $in, so that the query runs once per message";
+
+export function parseFilter(text: string | null | undefined): JsonObject {
+  const filter = parseJson(Buffer.from(text ?? "{}"));
+  if (!isJsonObject(filter)) throw new Error("expected a JSON object");
+  return filter;
+}
+
+/** Rewrites a filter on documents to one on change events. */
+export function streamFilter(filter: JsonObject): JsonObject {
+  return new Map(
+    [...filter].map(([name, value]): [string, JsonValue] => {
+      if (!name.startsWith("$")) return [`fullDocument.${name}`, value];
+      if (["$and", "$or", "$nor"].includes(name) && isJsonArray(value) && value.every(isJsonObject))
+        return [name, value.map(streamFilter)];
+      throw new Error(`a change stream cannot be filtered with ${name}; use field conditions, $and, $or and $nor`);
+    }),
+  );
+}
+
+/** The `$in` list of a batched lookup. */
+export interface KeyList {
+  /** The field that the keys are compared with. */
+  readonly field: string;
+  /** The location of the list within the pipeline. */
+  readonly path: readonly (string | number)[];
+}
+
+export interface LookupQuery {
+  /** The template of the pipeline. A `find` filter becomes one `$match` stage. */
+  readonly pipeline: string;
+  readonly keys: KeyList | undefined;
+}
+
+type Text = string | null | undefined;
+
+/** Validates `find` or `aggregate_query`, and detects whether one query can serve a whole batch. */
+export function analyzeLookup(config: { readonly find?: Text; readonly aggregate_query?: Text }): LookupQuery {
+  const text = config.find ?? config.aggregate_query ?? "";
+  const marked = markTokens(text);
+  const stages = config.find ? [new Map([["$match", parseFilter(marked)]])] : parseJson(Buffer.from(marked));
+  if (!isJsonArray(stages) || !stages.every(isJsonObject)) throw new Error("expected a JSON array of stages");
+  if (stages.some((stage) => stage.has("$out") || stage.has("$merge")))
+    throw new Error("$out and $merge write documents and return none, so a lookup cannot use them");
+  const keys = stages.flatMap((stage, i) => keyLists(stage.get("$match"), [i, "$match"]))[0];
+  if (keys) {
+    const tokens = text.match(TOKEN) ?? [];
+    if (marked.split(MARK).length > 2)
+      throw new Error(`a batched query takes one token, but it has ${tokens.join(" and ")}; ${REMEDY}`);
+    checkStages(stages, keys);
+  }
+  return { pipeline: config.find ? `[{"$match":${text}}]` : text, keys };
+}
+
+/** Replaces each token by a mark, so that the template can be parsed as JSON. */
+function markTokens(template: string): string {
+  let text = "";
+  for (const segment of parseTemplate(template, process.env)) {
+    const isInString = text.replace(/\\./gs, "").split('"').length % 2 === 0;
+    text += typeof segment === "string" ? segment : isInString ? MARK : `"${MARK}"`;
+  }
+  return text;
+}
+
+function hasMark(value: JsonValue | undefined): boolean {
+  return isJsonObject(value) ? [...value.values()].some(hasMark) : typeof value === "string" && value.includes(MARK);
+}
+
+function keyLists(filter: JsonValue | undefined, path: KeyList["path"]): KeyList[] {
+  if (!isJsonObject(filter)) return [];
+  return [...filter].flatMap(([field, condition]) => {
+    if (field === "$and" && isJsonArray(condition))
+      return condition.flatMap((part, i) => keyLists(part, [...path, field, i]));
+    const list = !field.startsWith("$") && isJsonObject(condition) ? condition.get("$in") : undefined;
+    return isJsonArray(list) && list.length === 1 && hasMark(list[0]) ? [{ field, path: [...path, field, "$in"] }] : [];
+  });
+}
+
+/** Rejects the stages that would mix or limit the documents of different keys. */
+function checkStages(stages: readonly JsonObject[], { field, path }: KeyList): void {
+  let key = field;
+  for (const [i, stage] of stages.entries()) {
+    const [name = "", body] = [...stage][0] ?? [];
+    if (i <= (path[0] as number)) continue;
+    if (CROSS_KEY_STAGES.includes(name))
+      throw new Error(`stage ${i + 1} (${name}) would apply to the documents of all keys together; ${REMEDY}`);
+    const member = name === "$group" ? "_id" : name === "$setWindowFields" ? "partitionBy" : undefined;
+    if (member && !(isJsonObject(body) && body.get(member) === `$${key}`))
+      throw new Error(`stage ${i + 1} (${name}) must have "${member}": "$${key}" to separate the keys, or ${REMEDY}`);
+    if (name === "$group") key = "_id";
+  }
+}

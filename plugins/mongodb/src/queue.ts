@@ -1,0 +1,128 @@
+import { type ConnectorContext, freshId, type Message, type Poller } from "@mqb/sdk";
+import { BSON, type Document, type MongoClient } from "mongodb";
+import { type Config, collectionOf } from "./config.ts";
+import { toMessage, withoutCounter, wrap } from "./convert.ts";
+import { ignore, UNAUTHORIZED } from "./errors.ts";
+import { parseFilter } from "./query.ts";
+import { copyValue, toFields } from "./to-bson.ts";
+import { BsonValue } from "./to-json.ts";
+import { collectionProblem } from "./url.ts";
+
+export interface Claimed {
+  readonly id: unknown;
+  readonly message: Message;
+}
+
+const MAX_POLL_BYTES = 16 << 20;
+const ORDER = { insert_order: 1, _id: 1 } as const;
+/** Locks are epoch seconds by the server's clock, so that the clocks of the consumers do not matter. */
+const NOW_SECONDS = { $divide: [{ $toLong: "$$NOW" }, 1000] };
+const AVAILABLE = {
+  $or: [
+    { locked_until: null },
+    { locked_until: { $type: "number" }, $expr: { $lte: ["$locked_until", NOW_SECONDS] } },
+    { locked_until: { $type: "date" }, $expr: { $lte: ["$locked_until", "$$NOW"] } },
+  ],
+};
+/** A lock that is rolled back causes a duplicate at worst, so it does not wait for replication. */
+const UNREPLICATED = { writeConcern: { w: 1 } };
+
+/** Opens a collection as a work queue: documents are locked while they are in flight and deleted when acknowledged. */
+export async function openQueue(context: ConnectorContext<Config, MongoClient>): Promise<Poller<Claimed>> {
+  const { config, client, clock, session } = context;
+  const db = client.db(config.database, { readPreference: "primary" });
+  const collection = db.collection<Document>(collectionOf(config, context));
+  const selected = [toFields(parseFilter(config.receive_query)), withoutCounter(collection.collectionName)];
+  const where = (...conditions: Document[]): Document => ({ $and: [...selected, ...conditions] });
+  const withIds = (items: readonly Pick<Claimed, "id">[]): Document => ({ _id: { $in: items.map(({ id }) => id) } });
+  const token = (session.get("claim token") as string | undefined) ?? freshId();
+  const lockedUntil = { $toLong: { $ceil: { $add: [NOW_SECONDS, config.lock_timeout_ms / 1000] } } };
+  const lock = (filter: Document) =>
+    collection.updateMany(filter, [{ $set: { locked_until: lockedUntil, claim_token: token } }], UNREPLICATED);
+  const unlockAll = () =>
+    collection.updateMany(
+      { locked_until: { $gt: 0 }, claim_token: token },
+      { $set: { locked_until: null }, $unset: { claim_token: "" } },
+      UNREPLICATED,
+    );
+
+  await collection.createIndexes([{ key: { locked_until: 1 } }, { key: ORDER }]).catch((error: unknown) => {
+    ignore(UNAUTHORIZED)(error);
+    context.log.warn(`not permitted to index ${context.target}; create the index { insert_order: 1, _id: 1 }`);
+  });
+  // The previous connection may have been lost while it held locks.
+  if (session.has("claim token")) await unlockAll();
+  session.set("claim token", token);
+  const drainDeadline = clock.monotonic() + config.lock_timeout_ms + 2000;
+
+  async function candidates(max: number): Promise<Pick<Claimed, "id">[]> {
+    const projection = { size: { $bsonSize: "$$ROOT" } };
+    const found = await collection.find(where(AVAILABLE), { projection, sort: ORDER, limit: max, raw: true }).toArray();
+    const items: Pick<Claimed, "id">[] = [];
+    let bytes = 0;
+    for (const raw of found) {
+      const members = BsonValue.document(raw).members();
+      items.push({ id: copyValue(members.get("_id")!) });
+      bytes += Number(members.get("size")!.json("plain"));
+      if (bytes >= MAX_POLL_BYTES) break;
+    }
+    return items;
+  }
+
+  function toClaimed(raw: unknown): Claimed {
+    const members = BsonValue.document(raw).members();
+    members.delete("locked_until");
+    members.delete("claim_token");
+    const message = toMessage(members, collection.namespace, config.json_mode ?? "compatible");
+    return { id: copyValue(members.get("_id")!), message };
+  }
+
+  return {
+    intervalMs: config.polling_interval_ms,
+    async poll(max, signal) {
+      // Repeats if other consumers locked all candidates first.
+      while (!signal.aborted) {
+        const items = await candidates(max);
+        if (items.length === 0) break;
+        if ((await lock(where(withIds(items), AVAILABLE))).matchedCount === 0) continue;
+        const own = collection.find({ ...withIds(items), claim_token: token }, { raw: true, batchSize: max + 1 });
+        const order = new Map(items.map(({ id }, i) => [identity(id), i]));
+        const claimed = (await own.toArray())
+          .map(toClaimed)
+          .map((item) => ({ item, i: order.get(identity(item.id))! }));
+        return claimed.sort((a, b) => a.i - b.i).map(({ item }) => item);
+      }
+      return [];
+    },
+    ack: (items) => collection.deleteMany({ ...withIds(items), claim_token: token }),
+    lease: {
+      renewEveryMs: config.lock_timeout_ms / 3,
+      renew: (items) => lock({ ...withIds(items), claim_token: token }),
+    },
+    async reply({ message: request }, reply) {
+      const name = request.metadata.get("reply_to");
+      if (name === undefined) return;
+      const problem = collectionProblem(name);
+      if (problem)
+        return context.log.warn(`cannot reply to message ${request.id}, its reply_to is invalid: ${problem}`);
+      const metadata = { correlation_id: request.metadata.get("correlation_id"), reply_to: undefined };
+      const id = new BSON.UUID(freshId());
+      await db.collection(name).insertOne(wrap(reply.with({ metadata }), id, "normal", clock.now()));
+    },
+    async isDrained() {
+      const lockedByOthers = { locked_until: { $gt: 0 }, claim_token: { $exists: true, $ne: token } };
+      const waiting = clock.monotonic() < drainDeadline ? { $or: [lockedByOthers, AVAILABLE] } : AVAILABLE;
+      return !(await collection.findOne(where(waiting), { projection: { _id: 1 } }));
+    },
+    backlog: () =>
+      config.receive_query
+        ? collection.countDocuments(where(), { maxTimeMS: 500 })
+        : collection.estimatedDocumentCount(),
+    details: () => ({ database: config.database, mode: "delete" }),
+    close: unlockAll,
+  };
+}
+
+function identity(id: unknown): string {
+  return Buffer.from(BSON.serialize({ id })).toString("latin1");
+}

@@ -1,0 +1,41 @@
+import { type Checkpoint, cursorSource, errors, pollSource, type Source } from "@mqb/sdk";
+import type { MongoClient } from "mongodb";
+import { type Config, modeOf, usesChangeStream } from "./config.ts";
+import { checkpointOf } from "./position.ts";
+import type { Claimed } from "./queue.ts";
+
+// The modules that import the driver are loaded when an endpoint opens.
+
+const queue = pollSource<Config, MongoClient, Claimed>({
+  capabilities: () => ({ redelivery: "durable", orderedCommit: false, stableIds: true, replies: true, bounded: true }),
+  open: async (context) => (await import("./queue.ts")).openQueue(context),
+  toMessage: ({ message }) => message,
+});
+
+/** Creates an adapter for one opening, whose reader gets the same checkpoint as the SDK. */
+function capture(): Source<Config, MongoClient> {
+  let checkpoint: Checkpoint | undefined;
+  return cursorSource<Config, MongoClient>({
+    capabilities(config) {
+      const mode = modeOf(config);
+      const restartsAtEnd = (mode === "capture_new" || mode === "subscriber") && !config.cursor_id;
+      return { redelivery: restartsAtEnd ? "in-process" : "durable", positions: "replayable", stableIds: true };
+    },
+    checkpoint: (...args) => (checkpoint = checkpointOf(...args)),
+    open: async (context, position) => (await import("./capture.ts")).openCapture(context, position, checkpoint),
+  });
+}
+
+const adapterOf = (config: Config) => (modeOf(config) === "delete" ? queue : capture());
+
+export const source: Source<Config, MongoClient> = {
+  capabilities: (config, context) => adapterOf(config).capabilities(config, context),
+  hints: (config) => (usesChangeStream(config) && !config.cursor_id ? { durableSetting: "cursor_id" } : {}),
+  open: (config, context, connect) => adapterOf(config).open(config, context, connect),
+  checkpoint: checkpointOf,
+  resume(written, id) {
+    if (id === undefined || usesChangeStream(written)) return capture().resume!(written, id);
+    const reason = `consume: ${modeOf(written)} stores no position`;
+    throw errors.INVALID_CONFIG({ target: "MongoDB", reason }, { hint: "omit --resume, or use consume: capture_all" });
+  },
+};

@@ -1,0 +1,112 @@
+import {
+  isJsonArray,
+  isJsonObject,
+  JsonNumber,
+  type JsonObject,
+  type JsonValue,
+  parseJson,
+  writeJson,
+} from "@mqb/json";
+import { BSON } from "mongodb";
+import type { BsonValue } from "./to-json.ts";
+
+/** A document to be written. A map keeps the order of numeric field names and has no inherited fields. */
+export type Fields = Map<string, unknown>;
+
+/** A JSON value that BSON cannot represent exactly. */
+export class ConversionError extends Error {
+  readonly path: string[] = [];
+
+  get reason(): string {
+    return this.path.length > 0 ? `field ${JSON.stringify(this.path.join("."))}: ${this.message}` : this.message;
+  }
+}
+
+/**
+ * `document` writes the narrowest exact type: Int32, Int64, Double or Decimal128. `envelope` writes only Int64 and
+ * Double, as mq-bridge does, so that the value is read back as the same JSON.
+ */
+export type NumberStyle = "document" | "envelope";
+
+const INTEGER = /^(?:0|-?[1-9]\d*)$/;
+const LONE_SURROGATE = /\p{Surrogate}/u;
+const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
+const ZONED_TIME = /^\d{4}-\d\d-\d\dT[\d:]+(?:\.\d{1,3}0*)?(?:Z|[+-]\d\d:?\d\d)$/;
+
+const matches = (pattern: RegExp, value: JsonValue | undefined): value is string =>
+  typeof value === "string" && pattern.test(value);
+const isInteger = (bits: number, value: JsonValue | undefined): boolean =>
+  matches(INTEGER, value) && value.length <= 20 && BigInt.asIntN(bits, BigInt(value)) === BigInt(value);
+const any = (): boolean => true;
+
+/** The Extended JSON wrappers by their field names, with checks for input that the library would alter silently. */
+const WRAPPERS = new Map<string, (value: JsonValue | undefined) => boolean>([
+  ["$numberInt", (value) => isInteger(32, value)],
+  ["$numberLong", (value) => isInteger(64, value)],
+  ["$numberDouble", (value) => matches(/^(?:-?Infinity|NaN|-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?)$/, value)],
+  ["$date", (value) => typeof value !== "string" || ZONED_TIME.test(value)],
+  ["$binary", (value) => isJsonObject(value) && value.size === 2 && matches(BASE64, value.get("base64"))],
+  ...["$oid", "$numberDecimal", "$uuid", "$symbol", "$code", "$code,$scope"].map(
+    (name) => [name, (value: unknown) => typeof value === "string"] as const,
+  ),
+  ...["$timestamp", "$regularExpression", "$minKey", "$maxKey"].map((name) => [name, any] as const),
+]);
+
+/** Converts Extended JSON to values that the driver serializes. @throws ConversionError */
+export function toBson(value: JsonValue, style: NumberStyle = "document"): unknown {
+  if (value instanceof JsonNumber) return numberToBson(value, style);
+  if (typeof value === "string" && LONE_SURROGATE.test(value)) throw new ConversionError("invalid Unicode");
+  if (isJsonArray(value)) return value.map((item) => toBson(item, style));
+  if (!isJsonObject(value)) return value;
+  const [first] = value.keys();
+  const isValid = first?.startsWith("$") ? WRAPPERS.get([...value.keys()].join()) : undefined;
+  if (!isValid) return toFields(value, style);
+  const decoded = isValid(value.get(first!)) ? parseExtended(value) : undefined;
+  if (decoded instanceof BSON.BSONValue || (decoded instanceof Date && !Number.isNaN(decoded.getTime())))
+    return decoded;
+  throw new ConversionError(`invalid or out-of-range ${first}`);
+}
+
+export function toFields(object: JsonObject, style: NumberStyle = "document"): Fields {
+  const fields: Fields = new Map();
+  for (const [name, value] of object) {
+    try {
+      if (name.includes("\0") || LONE_SURROGATE.test(name)) throw new ConversionError("invalid field name");
+      fields.set(name, toBson(value, style));
+    } catch (error) {
+      if (error instanceof ConversionError) error.path.unshift(name);
+      throw error;
+    }
+  }
+  return fields;
+}
+
+/** Converts a stored value back to one that the driver can send. */
+export function copyValue(value: BsonValue): unknown {
+  return toBson(parseJson(Buffer.from(value.json("canonical"))));
+}
+
+function parseExtended(value: JsonObject): unknown {
+  try {
+    return BSON.EJSON.parse(writeJson(value).toString(), { relaxed: false });
+  } catch {
+    return undefined;
+  }
+}
+
+function numberToBson(number: JsonNumber, style: NumberStyle): unknown {
+  const { text } = number;
+  const value = Number(text);
+  if (INTEGER.test(text)) {
+    if (style === "document" && (value | 0) === value) return value;
+    if (isInteger(64, text)) return BigInt(text);
+  } else if (String(value) === text || (Number.isFinite(value) && JsonNumber.of(value).equals(number))) {
+    return new BSON.Double(value);
+  }
+  try {
+    if (style === "document") return BSON.Decimal128.fromString(text);
+  } catch {
+    // More than 34 digits, or an exponent out of range.
+  }
+  throw new ConversionError("no BSON type holds this number exactly");
+}

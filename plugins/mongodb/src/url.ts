@@ -1,0 +1,46 @@
+import { maskLogin } from "@mqb/net";
+import { errors } from "@mqb/sdk";
+
+/** The parts of a connection string. `URL` cannot parse one, because it may list several hosts. */
+export interface MongoUrl {
+  /** The connection string without a collection in its path. */
+  readonly text: string;
+  readonly hosts: string;
+  readonly database: string | undefined;
+  readonly collection: string | undefined;
+  /** The options, with lowercase names. */
+  readonly options: ReadonlyMap<string, string>;
+  readonly secure: boolean;
+}
+
+const CONNECTION_STRING = /^(mongodb(\+srv)?:\/\/(?:[^@/?]*@)?([^@/?]+))(?:\/([^@/?]*)(?:\/([^@?]*))?)?(\?.*)?$/s;
+const HINT = "use mongodb://host[:port][,host…][/database]; percent-encode a password in the URL, or set password";
+
+/** @throws `INVALID_URL`. */
+export function parseUrl(url: string): MongoUrl {
+  const invalid = (reason: string) => errors.INVALID_URL({ target: "MongoDB", reason }, { hint: HINT });
+  const [, origin, srv, hosts, database = "", collection = "", query = ""] = CONNECTION_STRING.exec(url) ?? [];
+  if (hosts === undefined || !hosts.split(",").every((host) => /^(?:\[[^\]]+\]|[^:]+)(?::\d+)?$/.test(host)))
+    throw invalid(`"${maskLogin(url).split("?")[0]}" is not a connection string`);
+  const options = new Map([...new URLSearchParams(query)].map(([name, value]) => [name.toLowerCase(), value]));
+  if (options.get("w") === "0") throw invalid("with w=0 the server confirms no write");
+  try {
+    return {
+      text: `${origin}/${database}${query}`,
+      hosts,
+      database: decodeURIComponent(database) || undefined,
+      collection: decodeURIComponent(collection) || undefined,
+      options,
+      secure: (options.get("tls") ?? options.get("ssl") ?? String(srv !== undefined)) === "true",
+    };
+  } catch {
+    throw invalid("its path has an invalid percent-encoding");
+  }
+}
+
+/** Returns why a collection name is invalid. */
+export function collectionProblem(name: string): string | undefined {
+  if (name === "" || Buffer.byteLength(name) > 235) return "a collection name has 1 to 235 bytes";
+  if (/[$\0]|^\.|\.$|\.\./.test(name)) return "a collection name cannot contain $ or NUL, or have an empty part";
+  return name.startsWith("system.") ? "the prefix system. is reserved" : undefined;
+}

@@ -1,0 +1,96 @@
+import { Message } from "@mqb/sdk";
+import { type Address, type EnvironmentFault, type TestTarget, testConnector } from "@mqb/testkit";
+import { type Binary, UUID } from "mongodb";
+import { afterAll, describe, it, vi } from "vitest";
+import plugin from "../src/index.ts";
+import { type Doc, MONGODB_URL, testDatabase, uniqueName, WAIT_MS } from "./servers.ts";
+
+interface Target extends TestTarget {
+  readonly collection: string;
+}
+
+const db = await testDatabase();
+const { hostname: host, port } = new URL(MONGODB_URL);
+const server = { host, port: Number(port) };
+await db.command({ createUser: "app", pwd: "s3cret-word", roles: ["readWrite"] });
+afterAll(() => db.removeUser("app"));
+
+function target(input: object): Target {
+  const collection = uniqueName();
+  const via = (address: Address) => {
+    const url = `mongodb://app:s3cret-word@${address.host}:${address.port}/${db.databaseName}?directConnection=true`;
+    const common = { url, database: db.databaseName, collection };
+    return { input: { ...common, ...input }, output: common };
+  };
+  async function request({ id, payload, metadata }: Message): Promise<Message> {
+    const address = { correlation_id: id, reply_to: `${collection}_replies` };
+    const envelope = { _id: new UUID(id), payload, metadata: { ...Object.fromEntries(metadata), ...address } };
+    await db.collection<Doc>(collection).insertOne({ ...envelope, insert_order: new UUID(id) });
+    const reply = () => db.collection(address.reply_to).findOne({ "metadata.correlation_id": id });
+    const { payload: stored } = (await vi.waitUntil(reply, WAIT_MS)) as Doc;
+    return new Message((stored as Binary).value());
+  }
+  return { collection, via, request, ...via(server) };
+}
+
+const revoked = (side: "input" | "output"): EnvironmentFault<Target> => ({
+  name: "role revoked",
+  side,
+  async inject() {
+    await db.command({ revokeRolesFromUser: "app", roles: ["readWrite"] });
+    return () => db.command({ grantRolesToUser: "app", roles: ["readWrite"] });
+  },
+});
+
+const replacedByView: EnvironmentFault<Target> = {
+  name: "the collection is a view",
+  async inject({ collection }) {
+    await db.dropCollection(collection);
+    await db.createCollection(collection, { viewOn: "missing", pipeline: [] });
+    return () => db.dropCollection(collection);
+  },
+};
+
+describe("work queue", () => {
+  const options = { consume: "delete", polling_interval_ms: 20, lock_timeout_ms: 5000 };
+  const { input, output } = target(options);
+  testConnector(
+    { describe, it },
+    {
+      plugin,
+      endpoint: "mongodb",
+      config: { input, output },
+      fixture: {
+        fresh: async () => target(options),
+        server,
+        reportsBacklog: true,
+        sharesConnection: ["input", "output"],
+        waitTimeoutMs: WAIT_MS,
+        rejectedMessage: () => new Message("invalid", new Map([["a\0b", "c"]])),
+        invalidConfigs: [
+          { name: "another scheme", side: "output", config: { url: "http://localhost", database: "d" } },
+          { name: "w=0", side: "output", config: { url: "mongodb://localhost/?w=0", database: "d" } },
+          { name: "an unknown URL option", side: "input", config: { url: "mongodb://localhost/?x=1", database: "d" } },
+        ],
+        environmentFaults: [revoked("output"), revoked("input"), replacedByView],
+      },
+    },
+  );
+});
+
+describe("capture_all", () => {
+  const options = { consume: "capture_all", cursor_id: "c" };
+  const fresh = (): Target => {
+    const { input, output, collection } = target(options);
+    return { collection, input, output: { ...(output as object), format: "raw" } };
+  };
+  const { input, output } = fresh();
+  const fixture = {
+    fresh: async () => fresh(),
+    message: (n: number) => new Message(`{"_id":${n}}`),
+    identify: (message: Message) => (JSON.parse(message.text()) as { _id: number })._id,
+    preserves: { empty: false, bytes: false, specialCharacters: false, large: false, metadata: false, ids: false },
+    waitTimeoutMs: WAIT_MS,
+  };
+  testConnector({ describe, it }, { plugin, endpoint: "mongodb", config: { input, output }, fixture, subset: "smoke" });
+});

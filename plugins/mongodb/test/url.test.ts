@@ -1,0 +1,22 @@
+import { describeError, type FieldScheme } from "@mqb/sdk";
+import { expect, it } from "vitest";
+import plugin from "../src/index.ts";
+import { parseUrl } from "../src/url.ts";
+
+it("takes the database and the collection from the path of a URI", () => {
+  const uri = { scheme: "mongodb", body: "//u:p@a:1,[::1]:2/shop/or%20ders", params: [] };
+  expect((plugin.schemes!["mongodb"] as FieldScheme).config(uri, "input")).toEqual({
+    url: "mongodb://u:p@a:1,[::1]:2/shop",
+    database: "shop",
+    collection: "or ders",
+  });
+});
+
+it.each(["mongodb://u:s3cret/x@h", "mongodb://u:s3cret?x@h", "mongodb://u:x@s3cret@h", "http://u:s3cret@h"])(
+  "rejects %s without revealing the password",
+  async (url) => {
+    const error = await (async () => parseUrl(url))().catch((cause: unknown) => cause);
+    expect(error).toMatchObject({ code: "MQB_INVALID_URL" });
+    expect(describeError(error)).not.toContain("s3cret");
+  },
+);
