@@ -59,19 +59,12 @@ export class Client {
   readonly settings: Settings;
   readonly target: string;
   private readonly client: ClickHouseClient;
-  private readonly fail: ConnectContext["fail"];
   private readonly encoding: { readonly name: string; readonly compressor: Compressor } | undefined;
 
-  private constructor(
-    client: ClickHouseClient,
-    settings: Settings,
-    context: ConnectContext,
-    encoding: Client["encoding"],
-  ) {
+  private constructor(client: ClickHouseClient, settings: Settings, target: string, encoding: Client["encoding"]) {
     this.client = client;
     this.settings = settings;
-    this.target = context.target;
-    this.fail = context.fail;
+    this.target = target;
     this.encoding = encoding;
   }
 
@@ -97,7 +90,7 @@ export class Client {
       compression: { response: name !== "none" },
       log: { level: ClickHouseLogLevel.OFF },
     });
-    const client = new Client(vendor, { ...DEFAULT_SETTINGS, ...settings }, context, encoding);
+    const client = new Client(vendor, { ...DEFAULT_SETTINGS, ...settings }, target, encoding);
     try {
       const query = client.objects<ServerInfo>(SERVER_INFO, { signal });
       const [server] = await withTimeout(clock, config.connect_timeout_ms, query, () => errors.TIMEOUT({ target }));
@@ -143,16 +136,11 @@ export class Client {
     signal?.throwIfAborted();
     const send = () =>
       this.client.exec({ ...create(), ignore_error_response: true, ...(signal && { abort_signal: signal }) });
-    const response = await send()
-      .catch((error: NodeJS.ErrnoException) => {
-        // The server may have closed an idle connection just as it was reused.
-        if ((error.code === "ECONNRESET" || error.code === "EPIPE") && !signal?.aborted) return send();
-        throw error;
-      })
-      .catch((error: unknown) => {
-        if (!signal?.aborted) this.fail(error);
-        throw error;
-      });
+    const response = await send().catch((error: NodeJS.ErrnoException) => {
+      // The server may have closed an idle connection just as it was reused.
+      if ((error.code === "ECONNRESET" || error.code === "EPIPE") && !signal?.aborted) return send();
+      throw error;
+    });
     const chunks: Buffer[] = [];
     let interruption: Error | undefined;
     try {

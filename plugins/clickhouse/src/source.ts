@@ -20,6 +20,13 @@ const CURSOR_TYPE = /^(?:U?Int\d+|Decimal|String|FixedString|UUID|Date|Date32|Da
 /** Reads a table in the order of `cursor_column`. */
 export const source: Source<Config, Client> = cursorSource<Config, Client>({
   capabilities: () => ({}),
+  resume(written, id) {
+    const { cursor_id: _id, checkpoint_store: store, ...rest } = written;
+    if (id === undefined) return rest;
+    if (store != null) return { cursor_id: id, ...written };
+    const hint = "add checkpoint_store=file:///path/to/cursors.json to the source";
+    throw errors.INVALID_CONFIG({ target: "ClickHouse", reason: "--resume needs a checkpoint_store" }, { hint });
+  },
   checkpoint({ table, cursor_column: column, cursor_id: id, checkpoint_store: store }, context) {
     if (id == null || store == null) return undefined;
     const key = checkpointKey(table, id);

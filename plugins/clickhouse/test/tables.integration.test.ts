@@ -133,6 +133,12 @@ describe("source", () => {
     expect(describeError(done.error)).toMatch(/more than 2 rows have the same value/);
   });
 
+  it("supports --resume only with a checkpoint store", () => {
+    const endpoint = plugin.endpoints!["clickhouse"]!;
+    expect(endpoint.resume!({ checkpoint_store: "file:///c.json" }, "c")).toMatchObject({ cursor_id: "c" });
+    expect(() => endpoint.resume!({}, "c")).toThrow(/needs a checkpoint_store/);
+  });
+
   it("reports the backlog", async () => {
     const table = await createTable("c UInt8");
     await sql(`INSERT INTO ${table} VALUES (1), (2), (3)`);
