@@ -6,6 +6,8 @@ import type { problemCodes } from "./problem-codes.ts";
 
 /** Middlewares that remove or merge messages. Each gap in the positions would start another object. */
 const GAP_MIDDLEWARES = ["filter", "deduplication", "weak_join", "transform", "pack"];
+/** Inputs whose positions identify a record. A file's do not: tomorrow's file may have the same path. */
+const LOG_INPUTS = ["kafka", "postgres_cdc", "mysql_cdc", "mongodb", "sqlx"];
 const INPUT_ONLY = ["checkpoint_store", "cursor_id", "max_object_bytes"] as const;
 const OUTPUT_ONLY = ["idempotency", "date_partition", "extension", "fsync_interval_ms"] as const;
 
@@ -24,8 +26,7 @@ function obstacle(config: Config, { upstream, middlewares }: CheckContext): stri
   if (!upstream) return "the sink is nested in another endpoint, such as a switch";
   const name = [...upstream.middlewares, ...middlewares].find((one) => GAP_MIDDLEWARES.includes(one));
   if (name !== undefined) return `the ${name} middleware can remove or merge messages`;
-  // Yesterday's objects would cover the records of today's file.
-  if (upstream.type === "file") return "a new file at the same path repeats the positions of the old one";
+  if (!LOG_INPUTS.includes(upstream.type)) return `other records of a ${upstream.type} input can have the same positions`;
   return config.format === "csv" ? "the format is csv" : undefined;
 }
 

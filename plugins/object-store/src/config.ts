@@ -51,7 +51,7 @@ export const schema = z.strictObject({
     z.enum(["auto", "write_time", "source_position"]),
     "auto",
     output(
-      "`source_position` names objects after the positions of their records, so that a replay writes nothing twice. `write_time` uses a UUIDv7. `auto` selects `source_position` if the input has replayable positions and is not a file.",
+      "`source_position` names objects after the positions of their records, so that a replay writes nothing twice. `write_time` uses a UUIDv7. `auto` selects `source_position` for Kafka, change data capture and SQL cursors.",
     ),
   ),
   idempotency: z

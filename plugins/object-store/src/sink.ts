@@ -55,6 +55,8 @@ export const sink = batchSink<Config, Client, Item>({
     ordered: false,
     ...(namesByPosition(config, context) && { idempotent: true, requiresPositions: "name_by: source_position" }),
   }),
+  // Each batch is one object, and small Parquet files are slow to query.
+  hints: ({ format }) => (format === "parquet" ? { defaultBatchSize: 16_384 } : {}),
   async open(context) {
     const codec = new ObjectCodec(context);
     return new ObjectWriter(context, codec, await codec.encoder(), await codec.packer());

@@ -96,9 +96,11 @@ class ObjectReader implements CursorReader {
 
   /** Fails when opening, not at the first read, if the prefix cannot be listed. */
   async checkAccess(): Promise<void> {
-    const objects = this.objects("", this.context.signal);
-    await objects.next();
+    const { signal, draining, log, target } = this.context;
+    const objects = this.objects("", signal);
+    const { done } = await objects.next();
     await objects.return(undefined);
+    if (done && draining) log.warn(`${target} has no objects; check the prefix or the name of the object`);
   }
 
   async read(after: string | undefined, max: number, signal: AbortSignal): Promise<Page | undefined> {

@@ -171,10 +171,10 @@ describe("name_by", () => {
     ["auto behind pack", {}, [{ pack: {} }], "at_least_once"],
   ])("%s", async (_name, options, middlewares, level) => {
     const input = { positions: "replayable", redelivery: "durable" } as const;
-    const log = fakePlugin({ log: { consumer: () => new ScriptedConsumer(), input } });
+    const log = fakePlugin({ kafka: { consumer: () => new ScriptedConsumer(), input } });
     const bridge = createBridge({ registry: createRegistry([plugin, standard, log]) });
     const output = { object_store: { url: "s3://b/p", ...options }, middlewares };
-    expect(bridge.check("r", { input: { log: {} }, output }).plan?.guarantee.level).toBe(level);
+    expect(bridge.check("r", { input: { kafka: {} }, output }).plan?.guarantee.level).toBe(level);
   });
 });
 

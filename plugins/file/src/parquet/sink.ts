@@ -182,7 +182,13 @@ class JournaledParquet {
   }
 
   close(): Promise<void> {
-    return this.mutex.run(() => this.closeJournal().finally(() => this.lock.release()));
+    return this.mutex.run(async () => {
+      try {
+        await this.closeJournal();
+      } finally {
+        await this.lock.release();
+      }
+    });
   }
 
   private toLine(payload: Uint8Array): Uint8Array {

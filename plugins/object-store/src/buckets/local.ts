@@ -77,7 +77,11 @@ async function create(path: string, bytes: Buffer, durable: boolean): Promise<st
   if (durable && process.platform !== "win32") {
     for (let directory = dirname(path); ; directory = dirname(directory)) {
       const handle = await open(directory);
-      await handle.sync().finally(() => handle.close());
+      try {
+        await handle.sync();
+      } finally {
+        await handle.close();
+      }
       if (directory.length <= dirname(firstCreated ?? path).length) break;
     }
   }

@@ -1,5 +1,6 @@
 import type { Readable } from "node:stream";
-import { ignoring } from "../errors.ts";
+import { errors } from "@mqb/sdk";
+import { ignoring, statusOf } from "../errors.ts";
 import type { Location } from "../location.ts";
 import { type Bucket, type BucketOptions, IDLE_TIMEOUT_MS } from "./bucket.ts";
 
@@ -35,7 +36,8 @@ export async function openS3(
     await client.headBucket({ Bucket }, abortable(signal)).catch(ignoring(403));
   } catch (error) {
     client.destroy();
-    throw error;
+    // The response to a HEAD request has no error message.
+    throw statusOf(error) === 404 ? errors.NOT_FOUND({ target: `the bucket ${Bucket}` }) : error;
   }
   return {
     async *list(Prefix, StartAfter, signal) {
