@@ -1158,9 +1158,6 @@ importers:
       '@google-cloud/storage':
         specifier: 'catalog:'
         version: 7.22.0
-      '@mqb/config':
-        specifier: workspace:*
-        version: link:../../packages/config
       '@mqb/core':
         specifier: workspace:*
         version: link:../../packages/core

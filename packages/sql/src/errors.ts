@@ -78,6 +78,7 @@ export const errors = defineErrors("MQB_SQL", {
     kind: "permanent",
     message: (p) =>
       `${p.column} of ${p.target} is no position: source_metadata needs whole numbers from 0 up, each once`,
+    hint: "remove source_metadata; for a file or object_store output, set name_by: write_time",
   }),
   RESUME: errorRow<{ reason: string }>({
     kind: "config",

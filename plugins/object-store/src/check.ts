@@ -26,7 +26,8 @@ function obstacle(config: Config, { upstream, middlewares }: CheckContext): stri
   if (!upstream) return "the sink is nested in another endpoint, such as a switch";
   const name = [...upstream.middlewares, ...middlewares].find((one) => GAP_MIDDLEWARES.includes(one));
   if (name !== undefined) return `the ${name} middleware can remove or merge messages`;
-  if (!LOG_INPUTS.includes(upstream.type)) return `other records of a ${upstream.type} input can have the same positions`;
+  if (!LOG_INPUTS.includes(upstream.type))
+    return `other records of a ${upstream.type} input can have the same positions`;
   return config.format === "csv" ? "the format is csv" : undefined;
 }
 
@@ -38,11 +39,11 @@ export function check(config: Config, context: CheckContext): Diagnostic[] {
   if (config.encryption) diagnostics.push(...checkEncryption(config.encryption, context));
   if (config.format === "csv") diagnostics.push(...checkCsv(config.csv ?? undefined, config.delimiter, context.side));
   if (!parseDelimiter(config.delimiter))
-    report("error", "MQB_OBJECT_STORE_INVALID", "delimiter", "delimiter must have 1 to 16 bytes");
+    report("error", "MQB_OBJECT_INVALID", "delimiter", "delimiter must have 1 to 16 bytes");
   if (/^[^/]*\/\/[^/]*@/.test(config.endpoint ?? ""))
-    report("error", "MQB_OBJECT_STORE_INVALID", "endpoint", "endpoint must not contain credentials");
+    report("error", "MQB_OBJECT_INVALID", "endpoint", "endpoint must not contain credentials");
   const unused = (field: keyof Config, reason: string): void => {
-    if (config[field] != null) report("warning", "MQB_OBJECT_STORE_UNUSED", field, `${field} has no effect ${reason}`);
+    if (config[field] != null) report("warning", "MQB_OBJECT_UNUSED", field, `${field} has no effect ${reason}`);
   };
   if (config.format !== "csv") unused("csv", "without format: csv");
   if (config.format === "parquet") unused("delimiter", "with format: parquet");
@@ -59,8 +60,7 @@ export function check(config: Config, context: CheckContext): Diagnostic[] {
 }
 
 function checkSource({ url, checkpoint_store: store }: Config, source: Location, report: Report): void {
-  if (url.includes("${"))
-    report("error", "MQB_OBJECT_STORE_INVALID", "url", "the url of an input cannot be a template");
+  if (url.includes("${")) report("error", "MQB_OBJECT_INVALID", "url", "the url of an input cannot be a template");
   if (store == null) return;
   const scheme = storeScheme(store);
   if (scheme !== undefined && !PROVIDERS.has(scheme) && !store.startsWith("file:///")) return;
@@ -68,25 +68,20 @@ function checkSource({ url, checkpoint_store: store }: Config, source: Location,
   if (provider !== source.provider || bucket !== source.bucket) return;
   if (!directoryOf(prefix).startsWith(directoryOf(source.prefix))) return;
   const message = "checkpoint_store is inside url, so the checkpoint would be read as data";
-  report("error", "MQB_OBJECT_STORE_INVALID", "checkpoint_store", message, "use another prefix or directory");
+  report("error", "MQB_OBJECT_INVALID", "checkpoint_store", message, "use another prefix or directory");
 }
 
 function checkSink(config: Config, context: CheckContext, report: Report): void {
   if (config.idempotency != null) {
     const hint = `write name_by: ${config.idempotency ? "source_position" : "write_time"}`;
-    report("warning", "MQB_OBJECT_STORE_DEPRECATED", "idempotency", "idempotency is replaced by name_by", hint);
+    report("warning", "MQB_OBJECT_DEPRECATED", "idempotency", "idempotency is replaced by name_by", hint);
   }
   if (namesByPosition(config, context)) {
     if (config.format === "csv")
-      report(
-        "error",
-        "MQB_OBJECT_STORE_INVALID",
-        "format",
-        "format: csv is not supported with name_by: source_position",
-      );
+      report("error", "MQB_OBJECT_INVALID", "format", "format: csv is not supported with name_by: source_position");
     if (config.date_partition === true || config.date_partition_style !== "nested") {
       const message = "date_partition is ignored, because objects are named by source position";
-      report("note", "MQB_OBJECT_STORE_UNUSED", "date_partition", message, "set name_by: write_time");
+      report("note", "MQB_OBJECT_UNUSED", "date_partition", message, "set name_by: write_time");
     }
     return;
   }
@@ -96,11 +91,11 @@ function checkSink(config: Config, context: CheckContext, report: Report): void 
   const mayHavePositions = hasPositions || !upstream || upstream.middlewares.includes("weak_join");
   if (configuredNaming(config) === "auto" && reason !== undefined && mayHavePositions) {
     const message = `name_by: auto selects write_time, because ${reason}; a replay writes records again`;
-    report("note", "MQB_OBJECT_STORE_WRITE_TIME", "name_by", message);
+    report("note", "MQB_OBJECT_WRITE_TIME", "name_by", message);
   }
   if (upstream && upstream.concurrency > 1) {
     const message = `with concurrency ${upstream.concurrency}, objects can sort in another order than their records`;
     const remedy = hasPositions && config.format !== "csv" ? "name_by: source_position" : "concurrency: 1";
-    report("warning", "MQB_OBJECT_STORE_ORDER", "name_by", message, `if the order matters, set ${remedy}`);
+    report("warning", "MQB_OBJECT_ORDER", "name_by", message, `if the order matters, set ${remedy}`);
   }
 }

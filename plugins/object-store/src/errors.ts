@@ -1,6 +1,6 @@
 import { type Classifier, defineErrors, type ErrorCode, errorRow, errors } from "@mqb/sdk";
 
-export const objectErrors = defineErrors("MQB_OBJECT_STORE", {
+export const objectErrors = defineErrors("MQB_OBJECT", {
   CLIENT_MISSING: errorRow<{ name: string }>({
     kind: "config",
     message: (p) => `cannot load ${p.name}`,
