@@ -7,7 +7,7 @@ import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import s3, { client } from "./brokers/s3.mjs";
+import s3, { client } from "./brokers/object-store.mjs";
 import { CLI } from "./harness/contenders.mjs";
 
 const LIMIT_MIB = 200;
