@@ -60,10 +60,11 @@ export const store: StoreDefinition = {
   async probe(text, { baseDir }) {
     try {
       const { client, db, name, target } = await connectStore(text, baseDir, undefined);
-      await db
-        .listCollections({ name }, { nameOnly: true, authorizedCollections: true })
-        .toArray()
-        .finally(() => client.close());
+      try {
+        await db.listCollections({ name }, { nameOnly: true, authorizedCollections: true }).toArray();
+      } finally {
+        await client.close();
+      }
       return [{ check: "reachable", ok: true, detail: `connected to ${target}` }];
     } catch (error) {
       return [{ check: "reachable", ok: false, detail: describeError(error) }];

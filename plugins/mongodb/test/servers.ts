@@ -64,7 +64,8 @@ export function testBridge(...plugins: Plugin[]) {
   const send = async (endpoint: object, ...messages: (string | Message)[]): Promise<(string | Message)[]> => {
     const output = await bridge.openPublisher(endpoint);
     const batch = batchOf(messages.map((one) => (typeof one === "string" ? new Message(one) : one)));
-    const outcomes = await output.send(batch, new AbortController().signal).finally(() => output.close());
+    const outcomes = await output.send(batch, new AbortController().signal);
+    await output.close();
     return messages.map((_, i) => {
       const outcome = outcomes?.[i];
       if (outcome?.type === "failed") return `${kindOf(outcome.error, "retryable")}: ${describeError(outcome.error)}`;
