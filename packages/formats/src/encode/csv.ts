@@ -9,6 +9,8 @@ import { OutputPool } from "./output-pool.ts";
 import { payloadAt, payloadsOf } from "./payloads.ts";
 
 const BOM = Buffer.from("\ufeff");
+/** Metadata key that SQL inputs set if a column holds the JSON value `null` rather than SQL NULL. */
+const JSON_NULLS = "mqb.sql.json_nulls";
 
 /** What the file or object already holds. */
 export interface CsvTarget {
@@ -66,6 +68,7 @@ export class CsvEncoder {
     }
     const { chunk, refused } = this.finishRows(payloads, columns, result);
     if (chunk === undefined) return { chunks: [], refused, columns: undefined };
+    this.reportJsonNulls(batch, payloads, refused);
     const chunks = [chunk];
     if (target.empty && this.csv.header) {
       const header = this.headerOf(columns);
@@ -148,6 +151,15 @@ export class CsvEncoder {
       );
   }
 
+  private reportJsonNulls(batch: MessageBatch, payloads: Payloads, refused: readonly Refused[]): void {
+    if (!this.onLoss || !containsNull(payloads)) return;
+    const skipped = new Set(refused.map(({ index }) => index));
+    let count = 0;
+    for (let i = 0; i < batch.length; i++) if (!skipped.has(i) && batch.metadata(i).has(JSON_NULLS)) count++;
+    if (count > 0)
+      this.onLoss("json_nulls", count, () => "have a JSON null, which is written like SQL NULL; use format: normal");
+  }
+
   /** With configured columns and `on_mismatch: fail`, further keys are dropped but a missing one refuses the record. */
   private incomplete(payloads: Payloads, columns: readonly string[]): Refused[] {
     const refused: Refused[] = [];
@@ -218,6 +230,16 @@ export class CsvEncoder {
       error: reasons.get(index) ?? keyError(payloadAt(payloads, index)),
     }));
   }
+}
+
+/** A cheap filter, because reading metadata may decode it. */
+function containsNull({ bytes, starts, ends, count }: Payloads): boolean {
+  let [from, to] = [bytes.length, 0];
+  for (let i = 0; i < count; i++) {
+    from = Math.min(from, starts[i]!);
+    to = Math.max(to, ends[i]!);
+  }
+  return Buffer.from(bytes.buffer, bytes.byteOffset + from, to - from).includes("null");
 }
 
 /** Why the keys of a valid JSON object cannot become a header. */
