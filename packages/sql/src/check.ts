@@ -289,7 +289,7 @@ function checkSafety(
       throw errors.NOT_HERE({ field: "cursor_safety: snapshot", reason });
     });
   const late = driver && !readsOnce ? lateRows(config, driver) : undefined;
-  if (late) findings.push({ level: "warning", path: ["cursor_column"], code: "MQB_SQL_CURSOR_LOSES", ...late });
+  if (late) findings.push({ level: "warning", path: ["cursor_column"], code: "MQB_SQL_CURSOR_LOSES", message: late });
 }
 
 function parsed(query: string, field: string, refuse: Refuse): Statement | undefined {

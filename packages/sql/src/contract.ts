@@ -156,6 +156,15 @@ export type Coercion =
   | { readonly type: "decimal"; readonly scale: number }
   | { readonly type: "time"; readonly scale: number; readonly dropsZone: boolean; readonly dropsDate: boolean }
   | { readonly type: "date" }
+  | { readonly type: "interval"; readonly scale: number }
+  /** PostgreSQL's "char" keeps only the first byte. */
+  | { readonly type: "byte" }
+  /** MySQL's BINARY pads a value with zero bytes to `length`. */
+  | { readonly type: "binary"; readonly length: number }
+  /** MySQL's CHAR removes trailing spaces. */
+  | { readonly type: "trimmed" }
+  /** MySQL's YEAR adds a century to a number below 100. */
+  | { readonly type: "year" }
   /** Only MySQL's FLOAT(M,D) and DOUBLE(M,D) have a `scale`. */
   | { readonly type: "float32" | "float64"; readonly scale?: number }
   | { readonly type: "array"; readonly element: Coercion }
@@ -268,6 +277,8 @@ export interface PreparedLookup {
   readonly signature?: string;
   readonly encoders: readonly Encoder[];
   text(value: number, text: string): Bound;
+  /** The driver replaces invalid UTF-8 in results with U+FFFD. */
+  readonly replacesInvalidUtf8?: boolean;
   /** The first row for each of these, as a JSON object; undefined where there is none. In order, each on its own. */
   ask(rows: readonly (readonly Bound[])[], signal: AbortSignal): Promise<readonly (Buffer | undefined)[]>;
 }
@@ -281,6 +292,8 @@ export interface PageSource {
 export interface RowPage extends Slab {
   /** The columns that hold the JSON value `null` rather than SQL NULL, by row index. */
   readonly jsonNulls?: ReadonlyMap<number, readonly string[]>;
+  /** The columns whose value a sink cannot identify as bytes or text from the declared type, by row index. */
+  readonly ambiguous?: ReadonlyMap<number, readonly string[]>;
 }
 
 export interface PreparedPages {

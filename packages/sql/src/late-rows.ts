@@ -5,10 +5,8 @@ import type { SqlDriver } from "./contract.ts";
 export function lateRows(
   { cursor_column: column, cursor_safety: safety }: SqlxConfig,
   { oneWriter, tellsWriters }: Pick<SqlDriver, "oneWriter" | "tellsWriters">,
-): { readonly message: string; readonly hint: string } | undefined {
+): string | undefined {
   if (column == null || safety != null || oneWriter) return undefined;
-  return {
-    message: `a row is skipped if it is committed after a row with a greater ${column} was read`,
-    hint: `set cursor_safety: ${tellsWriters ? "snapshot" : "lag"}, or none to accept the risk`,
-  };
+  const remedy = `set cursor_safety: ${tellsWriters ? "snapshot" : "lag"}, or none to accept the risk`;
+  return `a row is skipped if it is committed after a row with a greater ${column} was read; ${remedy}`;
 }

@@ -13,6 +13,7 @@ import { openDatabase } from "./database.ts";
 import { driverFor } from "./driver.ts";
 import { errors } from "./errors.ts";
 import { keyNames } from "./key.ts";
+import { AddedColumns } from "./sink/added-columns.ts";
 import { type BatchWriter, rowWriter } from "./sink/attempt.ts";
 import { ColumnMap } from "./sink/column-map.ts";
 import { ColumnRows } from "./sink/column-rows.ts";
@@ -32,6 +33,7 @@ import { parseTableName, type TableName } from "./table-name.ts";
 interface SinkState {
   readonly warnings: Warnings;
   readonly sourceTables: Set<string>;
+  readonly addedColumns: AddedColumns;
 }
 
 interface Sink extends SinkState {
@@ -55,6 +57,7 @@ export async function openOutput(config: SqlxConfig, context: OpenContext): Prom
   const state = (context.session.get(STATE) as SinkState | undefined) ?? {
     warnings: new Warnings(context.log, target),
     sourceTables: new Set<string>(),
+    addedColumns: new AddedColumns(),
   };
   const shared = await openDatabase(driver, config, context);
   try {
@@ -74,7 +77,7 @@ export async function openOutput(config: SqlxConfig, context: OpenContext): Prom
       target,
       details: () => ({ driver: driver.dialect, ...state.warnings.counts }),
       reclassify: (error, batch) =>
-        isEnvironmentFault(config, error, batch)
+        isEnvironmentFault(sink, error, batch)
           ? errors.ENVIRONMENT({ target, reason: describeError(error) }, { cause: error })
           : error,
       release: () => shared.release(),
@@ -85,7 +88,7 @@ export async function openOutput(config: SqlxConfig, context: OpenContext): Prom
   }
 }
 
-function isEnvironmentFault(config: SqlxConfig, error: unknown, batch: MessageBatch): boolean {
+function isEnvironmentFault({ config, addedColumns }: Sink, error: unknown, batch: MessageBatch): boolean {
   switch (kindOf(error, "retryable")) {
     case "config":
       // The configuration worked when the sink opened. A deleted SQLite file stays fatal: reopening would hide the loss.
@@ -94,6 +97,7 @@ function isEnvironmentFault(config: SqlxConfig, error: unknown, batch: MessageBa
       // Only a reconnect keeps later batches from overtaking nacked change events.
       return appliesChanges(config) && hasChangeEvents(batch);
     case "permanent":
+      if (addedColumns.isRequiredBy(error)) return true;
       if (config.insert_query == null && config.lookup_query == null && overflowsDefault(error)) return true;
       return config.columns == null && omitsRequiredColumn(config.insert_query ?? config.lookup_query, error);
     default:
@@ -127,6 +131,7 @@ async function loadWriter(sink: Sink, signal: AbortSignal): Promise<Loaded<Batch
   if (config.insert_query != null) return loadTemplate(sink, config.insert_query, signal);
   const info = await database.describe(table, signal);
   if (!info) throw errors.NO_TABLE({ target });
+  if (config.columns === "auto") sink.addedColumns.update(info.columns);
   const value = config.columns === "auto" ? columnWriter(sink, info) : await payloadWriter(sink, info, signal);
   return { value, signature: JSON.stringify(info) };
 }
@@ -140,7 +145,7 @@ async function loadLookup(
   const lookup = await database.prepareLookup(statement.pieces, signal);
   const writes = /\b(?:insert|update|merge|replace\s+into)\b/i.test(statement.outline);
   const values = new TokenValues(statement, lookup, writes ? warnings : undefined);
-  return { value: lookupWriter(lookup, values), signature: lookup.signature ?? "" };
+  return { value: lookupWriter(lookup, values, warnings), signature: lookup.signature ?? "" };
 }
 
 async function loadTemplate(

@@ -46,7 +46,7 @@ export async function probe(config: SqlxConfig, context: ProbeContext): Promise<
           hint: "create it first",
         });
       const late = context.side === "input" ? lateRows(config, driver) : undefined;
-      if (late) findings.push({ check: "cursor", ok: true, detail: `${late.message}; ${late.hint}` });
+      if (late) findings.push({ check: "cursor", ok: true, detail: late });
       if (info && context.side === "input" && config.cursor_column != null && !isUnique(info, config.cursor_column)) {
         const detail = `${config.cursor_column} has no unique index: rows that come later with a value that was read already are passed over`;
         findings.push({ check: "cursor", ok: true, detail });

@@ -39,10 +39,7 @@ describe("opening a cursor", () => {
     expect(await warnings({ last }, SAFE)).toEqual([expect.stringContaining("random UUIDs")]);
   });
 
-  it("warns about late commits and a missing cursor_id", async () => {
-    expect(await warnings({}, { cursor_column: "id" })).toEqual([
-      expect.stringContaining("cursor_safety"),
-      expect.stringContaining("no cursor_id"),
-    ]);
+  it("warns about a missing cursor_id", async () => {
+    expect(await warnings({}, { cursor_column: "id" })).toEqual([expect.stringContaining("no cursor_id")]);
   });
 });

@@ -40,12 +40,15 @@ export async function describe(session: Session, name: TableName): Promise<Mysql
 
 function coercionOf(base: string, declared: string): Coercion | undefined {
   const scale = Number(/(\d+)\)/.exec(declared)?.[1] ?? 0);
-  if (/^(?:(?:tiny|small|medium|big)?int|year)$/.test(base)) return { type: "decimal", scale: 0 };
+  if (/^(?:tiny|small|medium|big)?int$/.test(base)) return { type: "decimal", scale: 0 };
   if (base === "decimal") return { type: "decimal", scale };
   if (/^(?:datetime|timestamp|time)$/.test(base))
     return { type: "time", scale, dropsZone: true, dropsDate: base === "time" };
   if (base === "json") return { type: "json", strings: "parse" };
   if (base === "varchar") return { type: "string", length: scale, padded: false };
+  if (base === "char") return { type: "trimmed" };
+  if (base === "binary") return { type: "binary", length: scale };
+  if (base === "year") return { type: "year" };
   if (base === "enum" || base === "set")
     return { type: "label", labels: Array.from(declared.matchAll(/'((?:[^']|'')*)'/g), ([, label]) => label!) };
   if (base === "float" || base === "double")

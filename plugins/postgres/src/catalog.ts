@@ -80,6 +80,8 @@ function coercionOf(declared: string, moneyScale: number): Coercion | undefined 
   if (/^jsonb?$/.test(declared)) return { type: "json", strings: "keep" };
   if (/^character(?: varying)?\(\d+\)$/.test(declared))
     return { type: "string", length: Number(scale), padded: !declared.includes("varying") };
+  if (/^interval(?:$|[ (])/.test(declared)) return { type: "interval", scale: Number(scale ?? 6) };
+  if (declared === '"char"') return { type: "byte" };
   if (declared === "name") return { type: "string", length: 63, padded: false };
   if (declared === "real") return { type: "float32" };
   if (declared === "double precision") return { type: "float64" };

@@ -1,9 +1,9 @@
-import type { Encoder } from "@mqb/sql";
+import type { Bound, Encoder } from "@mqb/sql";
 import { type PreparedLookup, type StatementPieces, sqlErrors } from "@mqb/sql";
 import { hasCast, textValue } from "./cast.ts";
 import type { Session } from "./client/session.ts";
 import { sqlOf, valuesOf } from "./insert.ts";
-import { quotingText, RowJson } from "./row-json.ts";
+import { quotingBytes, quotingText, RowJson } from "./row-json.ts";
 import { tokenEncoder } from "./values.ts";
 
 /** The rows of a batch in one transaction: each sees what the ones before it have written. */
@@ -15,16 +15,26 @@ export async function prepareLookup(session: Session, query: StatementPieces): P
   }
   const reads = /^\s*(?:select|with)\b/i.test(sql) && !/\b(?:insert|update|delete|replace)\b/i.test(sql);
   const json = new RowJson(columns, { textsAreJson: reads });
-  const asked = (text: string): string => (reads ? quoting(text, columns.length) : text);
+  const first = (row: readonly Bound[], quote: (field: string) => string): unknown[] | undefined => {
+    const text = hasCast(row) ? sqlOf(query, row).sql : sql;
+    const statement = session.prepare(reads ? quoting(text, columns.length, quote) : text);
+    return statement.get(...valuesOf(order, row)) as unknown[] | undefined;
+  };
   return {
     encoders: order.map((): Encoder => tokenEncoder),
     text: (_value, text) => textValue(text),
+    // A statement that writes cannot be run again to fetch the bytes.
+    replacesInvalidUtf8: !reads,
     async ask(rows) {
       const look = (): (Buffer | undefined)[] => {
         return rows.map((row) => {
-          const statement = session.prepare(asked(hasCast(row) ? sqlOf(query, row).sql : sql));
-          const found = statement.get(...valuesOf(order, row)) as unknown[] | undefined;
-          return found && Buffer.from(json.text(found));
+          const found = first(row, quotingText);
+          if (!found) return undefined;
+          const text = json.text(found);
+          if (!reads || !text.includes("\ufffd")) return Buffer.from(text);
+          // U+FFFD may be the driver's replacement for invalid UTF-8, so the row is read again as bytes.
+          const exact = first(row, quotingBytes);
+          return exact && json.bytes(exact);
         });
       };
       return reads ? session.use(look) : session.transaction(look);
@@ -36,7 +46,7 @@ export async function prepareLookup(session: Session, query: StatementPieces): P
  * A query around a query, in which the database quotes texts itself, also those with a NUL character in them. Columns go by
  * their place: what SQLite calls them is the text of the statement, which differs where a value is cast.
  */
-function quoting(sql: string, columns: number): string {
+function quoting(sql: string, columns: number, quote: (field: string) => string): string {
   const names = Array.from({ length: columns }, (_, i) => `c${i}`);
-  return `WITH mqb_row(${names.join(", ")}) AS (${sql.replace(/;\s*$/, "")}\n) SELECT ${names.map(quotingText).join(", ")} FROM mqb_row`;
+  return `WITH mqb_row(${names.join(", ")}) AS (${sql.replace(/;\s*$/, "")}\n) SELECT ${names.map(quote).join(", ")} FROM mqb_row`;
 }

@@ -12,7 +12,7 @@ import type { Session } from "./client/session.ts";
 import { quotingBytes, quotingText, RowJson } from "./row-json.ts";
 import { INEXACT, rowLine } from "./row-line.ts";
 import { RowPieces } from "./row-pieces.ts";
-import { affinityOf } from "./values.ts";
+import { affinityOf, holdsBytes } from "./values.ts";
 
 const NEWLINE = Buffer.from("\n");
 
@@ -63,13 +63,30 @@ export async function preparePages(session: Session, source: PageSource, table: 
         if (texts) return exact(texts.join("\n"));
         way = "values";
       }
-      return exact((await rows(select(all))).map((row) => values.text(row)).join("\n"));
+      const found = await rows(select(all));
+      const page = await exact(found.map((row) => values.text(row)).join("\n"));
+      return Object.assign(page, { ambiguous: ambiguousColumns(found, table.columns) });
     },
     async last() {
       const row = (await session.use(() => session.prepare(greatest).get())) as [unknown] | undefined;
       return row && String(row[0]);
     },
   };
+}
+
+/** Finds the values that a sink would take for text although they are bytes, or the reverse. Text arrives quoted. */
+function ambiguousColumns(rows: readonly unknown[][], columns: readonly ColumnInfo[]): Map<number, string[]> {
+  const isBinary = columns.map(holdsBytes);
+  const isAmbiguous = (value: unknown, i: number): boolean =>
+    isBinary[i] ? typeof value === "string" && /^"(?:[0-9a-f]{2})+"$/.test(value) : value instanceof Uint8Array;
+  const found = new Map<number, string[]>();
+  for (const [index, row] of rows.entries())
+    if (row.some(isAmbiguous))
+      found.set(
+        index,
+        columns.filter((_, i) => isAmbiguous(row[i], i)).map(({ name }) => name),
+      );
+  return found;
 }
 
 function columnNamed(cursor: string, { columns }: TableInfo, target: string): ColumnInfo {

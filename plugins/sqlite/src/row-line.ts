@@ -11,7 +11,7 @@ const TOGETHER = 60;
 export function rowLine(columns: readonly ColumnInfo[]): string {
   const members = columns.map((column, i) => {
     const real = quotesNumbers(column.type) ? "char(1)" : shortReal(quoteIdentifier(column.name));
-    return `${keyLiteral(column, i)}, ${valueSql(column, real)}`;
+    return `${keyLiteral(column, i)}, ${valueSql(column, real, "char(1)")}`;
   });
   let line = "''";
   for (let i = 0; i < members.length; i += TOGETHER) {

@@ -1,6 +1,6 @@
 import { type ColumnInfo, quoteIdentifier } from "@mqb/sql";
 import { quotesNumbers, valueText } from "./row-json.ts";
-import { affinityOf } from "./values.ts";
+import { affinityOf, holdsBytes } from "./values.ts";
 
 /** Columns of one piece: an expression must not nest too deep. */
 const TOGETHER = 100;
@@ -29,10 +29,10 @@ export class RowPieces {
       const column = quoteIdentifier(info.name);
       if (holdsReals(info.type)) {
         end();
-        selected.push(`CASE typeof(${column}) ${textOrBytes(column)} ELSE ${column} END`);
+        selected.push(`CASE typeof(${column}) ${textOrBytes(info, `CAST(${column} AS BLOB)`)} ELSE ${column} END`);
         isValue.push(true);
       } else {
-        piece.push(valueSql(info, "NULL"));
+        piece.push(valueSql(info, "NULL", "NULL"));
         if (piece.length >= TOGETHER) end();
       }
     }
@@ -42,13 +42,13 @@ export class RowPieces {
     this.isValue = isValue;
   }
 
-  /** Undefined when a number with a point is where none was expected: then the row has to be read value by value. */
+  /** Undefined if the row has an unexpected real or an ambiguous value, and must be read value by value. */
   text(row: readonly unknown[]): string | undefined {
     let text = "";
     for (let i = 0; i < row.length; i++) {
       const piece = row[i];
       if (typeof piece === "string") text += piece;
-      else if (this.isValue[i]) text += valueText(piece);
+      else if (this.isValue[i] && !(piece instanceof Uint8Array)) text += valueText(piece);
       else return undefined;
     }
     return text;
@@ -60,15 +60,20 @@ export function keyLiteral({ name }: ColumnInfo, position: number): string {
   return textLiteral(`${position === 0 ? "{" : ","}${JSON.stringify(name)}:`);
 }
 
-/** The value of a column as JSON. `real`: what it is for a number with a point. */
-export function valueSql({ name, type }: ColumnInfo, real: string): string {
+/** The value of a column as JSON. `real` is the expression for a real, `ambiguous` that for an ambiguous value. */
+export function valueSql(info: ColumnInfo, real: string, ambiguous: string): string {
+  const { name, type } = info;
   const column = quoteIdentifier(name);
   const number = quotesNumbers(type) ? `'"' || ${column} || '"'` : column;
-  return `CASE typeof(${column}) WHEN 'integer' THEN ${number} ${textOrBytes(column)} WHEN 'null' THEN 'null' ELSE ${real} END`;
+  return `CASE typeof(${column}) WHEN 'integer' THEN ${number} ${textOrBytes(info, ambiguous)} WHEN 'null' THEN 'null' ELSE ${real} END`;
 }
 
-function textOrBytes(column: string): string {
-  return `WHEN 'text' THEN json_quote(${column}) WHEN 'blob' THEN '"' || lower(hex(${column})) || '"'`;
+/** A value is ambiguous if it is a blob in a column not declared to hold bytes, or hexadecimal text in one that is. */
+function textOrBytes(info: ColumnInfo, ambiguous: string): string {
+  const column = quoteIdentifier(info.name);
+  if (!holdsBytes(info)) return `WHEN 'text' THEN json_quote(${column}) WHEN 'blob' THEN ${ambiguous}`;
+  const isHex = `${column} <> '' AND length(${column}) % 2 = 0 AND ${column} NOT GLOB '*[^0-9a-f]*'`;
+  return `WHEN 'text' THEN iif(${isHex}, ${ambiguous}, json_quote(${column})) WHEN 'blob' THEN '"' || lower(hex(${column})) || '"'`;
 }
 
 function holdsReals(type: string): boolean {

@@ -19,6 +19,11 @@ export function affinityOf(type: string): Affinity {
   return /real|floa|doub/i.test(type) ? "real" : "numeric";
 }
 
+/** Whether the column is declared to hold bytes, so that a sink decodes hexadecimal strings for it. */
+export function holdsBytes({ type }: ColumnInfo): boolean {
+  return BYTES.test(type);
+}
+
 /** Whether a string goes into the column as it is, whatever it says. */
 export function keepsText({ type }: ColumnInfo): boolean {
   return !BYTES.test(type) && /^(?:text|blob)$/.test(affinityOf(type));

@@ -26,6 +26,30 @@ export function testMysql(server: Server): void {
     expect(sink.details()).toMatchObject({ rounded_values: 1 });
   });
 
+  it.each([
+    ["binary(2)", undefined, "00ff", "ff"],
+    ["binary(2)", INSERT, "ff", "f"],
+    ["char(3)", undefined, " a", "a "],
+  ])("counts values that %s pads or trims: %j", async (type, options, exact, coerced) => {
+    const sink = await openSink(
+      await createDatabase(server, `CREATE TABLE t (id int PRIMARY KEY, v ${type})`),
+      options,
+    );
+    await sink.send(JSON.stringify({ id: 1, v: exact }));
+    expect(sink.warnings()).toEqual([]);
+    expect(await sink.send(JSON.stringify({ id: 2, v: coerced }))).toEqual(["ok"]);
+    expect(sink.warnings()).toEqual([expect.stringContaining("column v")]);
+    expect(sink.details()).toMatchObject({ coerced_values: 1 });
+  });
+
+  it("rejects a year that the server would expand", async () => {
+    const db = await createDatabase(server, "CREATE TABLE t (id int PRIMARY KEY, v year)");
+    const values = [2031, 0, "0000", 31, "31", "0", 2031.5];
+    const results = await (await openSink(db)).send(...values.map((v, id) => JSON.stringify({ id, v })));
+    expect(results).toEqual(values.map((_, i) => (i < 3 ? "ok" : rejected("four-digit"))));
+    expect(await db.query(ALL)).toEqual(["0|2031", "1|0000", "2|0000"]);
+  });
+
   it.each([undefined, INSERT])("writes a number or boolean to an enum as its label: %j", async (options) => {
     const db = await createDatabase(server, "CREATE TABLE t (id int PRIMARY KEY, v enum('0', '1', 'true', 'other'))");
     const sink = await openSink(db, options);

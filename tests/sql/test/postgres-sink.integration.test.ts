@@ -1,7 +1,8 @@
-import { TempDir } from "@mqb/testkit";
+import { createBridge } from "@mqb/core";
+import { recordingLogger, TempDir } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { testCursor } from "./cursor-suite.ts";
-import { cdcInput, createDatabase, drain, openSink } from "./databases.ts";
+import { cdcInput, createDatabase, drain, openSink, registry } from "./databases.ts";
 import { ALL, change, ENVIRONMENT_FAULT, INSERT, move, rejected, TABLE, testSink } from "./sink-suite.ts";
 
 testSink("postgres");
@@ -164,4 +165,31 @@ it("reads the JSON text of an array, as a CSV export contains it", async () => {
   const db = await createDatabase("postgres", "CREATE TABLE t (id int PRIMARY KEY, v int[])");
   await (await openSink(db)).send(...["[1, null]", "{2}", "[0:0]={3}"].map((v, id) => JSON.stringify({ id, v })));
   expect(await db.query(ALL)).toEqual(["0|{1,NULL}", "1|{2}", "2|[0:0]={3}"]);
+});
+
+it("counts intervals whose seconds are rounded", async () => {
+  const sink = await openSink(await createDatabase("postgres", "CREATE TABLE t (id int PRIMARY KEY, v interval(1))"));
+  const values = ["00:00:01.50", "1.25 days", "1 day 00:00:01.25", "PT1.25S", "1.25 seconds"];
+  expect(await sink.send(...values.map((v, id) => JSON.stringify({ id, v })))).toEqual(values.map(() => "ok"));
+  expect(sink.details()).toMatchObject({ rounded_values: 3 });
+});
+
+it("rejects more than one byte for the internal char type", async () => {
+  const db = await createDatabase("postgres", 'CREATE TABLE t (id int PRIMARY KEY, v "char")');
+  const values = ["a", "", "ab", "é", true];
+  const results = await (await openSink(db)).send(...values.map((v, id) => JSON.stringify({ id, v })));
+  expect(results).toEqual(values.map((_, i) => (i < 2 ? "ok" : rejected("one byte"))));
+  expect(await db.query(ALL)).toEqual(["0|a", "1|"]);
+});
+
+it.each(["route", "consumer"])("warns once about late commits in a %s", async (mode) => {
+  const { url } = await createDatabase("postgres", TABLE);
+  const input = { sqlx: { url, table: "t", cursor_column: "id" } };
+  const log = recordingLogger();
+  const bridge = createBridge({ registry, log });
+  if (mode === "route") await bridge.route("r", { input, output: { null: {} }, startup_timeout_ms: 60_000 }).start();
+  else await (await bridge.openConsumer(input)).close();
+  await bridge.stop();
+  expect(log.at("warn")).toContainEqual(expect.stringContaining("no cursor_id"));
+  expect(log.at("warn").filter((message) => message.includes("set cursor_safety"))).toHaveLength(1);
 });

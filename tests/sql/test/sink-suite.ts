@@ -48,6 +48,20 @@ function testEnvironmentFaults(server: Server): void {
     expect(await sink.send('{"id":2,"v":"a"}')).toEqual([ENVIRONMENT_FAULT]);
   });
 
+  it.each([
+    ["an absent field", '{"id":1,"v":"old"}'],
+    ["null", '{"id":1,"v":"old","n":null}'],
+    ["a change event", change("insert", { id: 1, v: "old" })],
+  ])("does not blame the message for an added required column: %s", async (_, message) => {
+    const db = await createDatabase(server, "CREATE TABLE t (id int PRIMARY KEY, v text NOT NULL)");
+    const sink = await openSink(db);
+    await db.query("ALTER TABLE t ADD n int NOT NULL");
+    const later = '{"id":1,"v":"new","n":1}';
+    expect(await sink.send(message, later)).toEqual([ENVIRONMENT_FAULT, ENVIRONMENT_FAULT]);
+    expect(await db.query(ALL)).toEqual([]);
+    expect(await sink.send('{"id":2,"n":1}', later)).toEqual([rejected(), "ok"]);
+  });
+
   it("stops upserting after the primary key was dropped", async () => {
     const db = await createDatabase(server, TABLE);
     const sink = await openSink(db);
@@ -111,6 +125,30 @@ function testValues(server: Server): void {
     const values = [...exact, "9007199254740993", "0.1234567890123456789"];
     expect(await sink.send(...values.map((v, id) => `{"id":${id},"v":${v}}`))).toEqual(values.map(() => "ok"));
     expect(sink.details()).toMatchObject({ rounded_values: 2 });
+  });
+
+  it("keeps a JSON null with insert_query, or counts its loss", async () => {
+    const db = await createDatabase(server, "CREATE TABLE t (id int, v json)");
+    const message = new Message('{"id":1,"v":null}', new Map([["mqb.sql.json_nulls", '["v"]']]));
+    await (await openSink(db, INSERT)).send(message, '{"id":2,"v":null}');
+    expect(await db.query(ALL)).toEqual(["1|null", "2|NULL"]);
+    const sink = await openSink(await createDatabase(server, TABLE), INSERT);
+    await sink.send(message, '{"id":2,"v":null}');
+    expect(sink.details()).toMatchObject({ coerced_values: 1 });
+  });
+
+  it("counts ambiguous JSON scalars unless json_strings is set", async () => {
+    const db = await createDatabase(server, "CREATE TABLE t (id int, v json)");
+    const messages = ["1", '"a"', { a: 1 }, 1].map((v, id) => JSON.stringify({ id, v }));
+    for (const options of [{ columns: "auto" }, INSERT]) {
+      const sink = await openSink(db, options);
+      expect(await sink.send(...messages)).toEqual(messages.map(() => "ok"));
+      expect(sink.details()).toMatchObject({ ambiguous_values: 2 });
+      expect(sink.warnings()).toEqual([expect.stringContaining("json_strings")]);
+    }
+    const explicit = await openSink(db, { columns: "auto", json_strings: "keep" });
+    await explicit.send(...messages);
+    expect(explicit.warnings()).toEqual([]);
   });
 
   it("keeps a field named __proto__", async () => {

@@ -1,6 +1,9 @@
-import { expect, it } from "vitest";
+import { createBridge } from "@mqb/core";
+import { batchOf, Message } from "@mqb/sdk";
+import { recordingLogger } from "@mqb/testkit";
+import { expect, it, onTestFinished } from "vitest";
 import { testCursor } from "./cursor-suite.ts";
-import { createDatabase, drain, openSink } from "./databases.ts";
+import { createDatabase, drain, openSink, registry } from "./databases.ts";
 import { change, TABLE, testSink } from "./sink-suite.ts";
 
 testSink("sqlite");
@@ -32,4 +35,44 @@ it.each([
   });
   const expected = Buffer.from(payloadOf("Mül"), "latin1").toString("hex");
   expect(await target.query("SELECT lower(hex(payload)) FROM t")).toEqual([expected]);
+});
+
+it.each([
+  ["text", "'ff'", "x'ff'"],
+  ["real", "1.5", "x'ff'"],
+  ["", "'ff'", "x'ff'"],
+  ["blob", "x'ff'", "'ff'"],
+])(
+  "a cursor counts values whose storage class a copy of a '%s' column would change",
+  async (type, clear, ambiguous) => {
+    const { url } = await createDatabase(
+      "sqlite",
+      `CREATE TABLE t (id integer PRIMARY KEY, v ${type})`,
+      `INSERT INTO t (v) VALUES (${clear}), ('text'), (${ambiguous})`,
+    );
+    const log = recordingLogger();
+    const consumer = await createBridge({ registry, log }).openConsumer({
+      sqlx: { url, table: "t", cursor_column: "id" },
+    });
+    onTestFinished(() => consumer.close());
+    const { batch } = await consumer.receive(10, new AbortController().signal);
+    expect([...batch][2]?.text()).toBe('{"id":3,"v":"ff"}');
+    expect(consumer.status?.().details).toMatchObject({ ambiguous_values: 1 });
+    expect(log.at("warn")).toContainEqual(expect.stringContaining("column v holds"));
+  },
+);
+
+it("a lookup keeps invalid UTF-8, or counts its replacement if it writes", async () => {
+  const db = await createDatabase("sqlite", TABLE, "INSERT INTO t VALUES (1, CAST(x'4dfc6c' AS text))");
+  const publisher = await createBridge({ registry }).openPublisher({
+    sqlx: { url: db.url, table: "t", lookup_query: "SELECT id, v FROM t WHERE id = ${payload:id}" },
+  });
+  onTestFinished(() => publisher.close());
+  const [outcome] = (await publisher.send(batchOf([new Message('{"id":1}')]), new AbortController().signal)) ?? [];
+  expect(outcome && "message" in outcome && Buffer.from(outcome.message.payload).toString("latin1")).toBe(
+    '{"id":1,"v":"Mül"}',
+  );
+  const writing = await openSink(db, { lookup_query: "UPDATE t SET id = 2 WHERE id = ${payload:id} RETURNING v" });
+  expect(await writing.send('{"id":1}')).toEqual(["ok"]);
+  expect(writing.details()).toMatchObject({ invalid_utf8: 1 });
 });

@@ -19,17 +19,20 @@ export class Attempt {
   readonly verifySchema: () => Promise<void>;
   /** The first failure not caused by a message. Nothing is written after it, or a retry would overwrite newer values. */
   stopped: { readonly error: unknown } | undefined;
+  private readonly reclassify: (error: unknown) => unknown;
 
-  constructor(signal: AbortSignal, verifySchema: () => Promise<void>) {
+  constructor(signal: AbortSignal, verifySchema: () => Promise<void>, reclassify: (error: unknown) => unknown) {
     let verified: Promise<void> | undefined;
     this.signal = signal;
+    this.reclassify = reclassify;
     this.verifySchema = () => (verified ??= verifySchema());
   }
 
-  /** Fails messages. A permanent error is final only if the schema is current. */
+  /** Fails messages. A permanent error is final only if the schema is current and a migration is not its cause. */
   async fail(positions: readonly number[], error: unknown): Promise<void> {
     if (!isPermanent(error)) this.stopped ??= { error };
     if (!this.stopped) await this.verifySchema().catch((cause: unknown) => (this.stopped = { error: cause }));
+    if (!this.stopped && !isPermanent(this.reclassify(error))) this.stopped = { error };
     for (const position of positions) this.failures.set(position, this.stopped ? this.stopped.error : error);
   }
 

@@ -2,23 +2,28 @@ import { Message, type Metadata } from "@mqb/sdk";
 import type { PreparedLookup } from "../contract.ts";
 import type { BatchWriter } from "./attempt.ts";
 import type { TokenValues } from "./token-values.ts";
+import type { Warnings } from "./warnings.ts";
 
 const FOUND: Metadata = new Map([["sqlx.found", "true"]]);
 const NOT_FOUND: Metadata = new Map([["sqlx.found", "false"]]);
 const EMPTY = new Uint8Array(0);
+const REPLACED = "a result contains U+FFFD, which may replace invalid UTF-8; return hex(column) to keep the bytes";
 
 /** Replies to each message with the first row of a query. */
-export function lookupWriter(lookup: PreparedLookup, values: TokenValues): BatchWriter {
+export function lookupWriter(lookup: PreparedLookup, values: TokenValues, warnings: Warnings): BatchWriter {
   return async (batch, attempt) => {
     const encoded = values.encode(batch);
     for (const [position, error] of encoded.failed) await attempt.fail([position], error);
     await attempt.bisect(encoded.positions, encoded.rows, async (rows, positions) => {
       const results = await lookup.ask(rows, attempt.signal);
-      for (const [i, position] of positions.entries())
+      for (const [i, position] of positions.entries()) {
+        if (lookup.replacesInvalidUtf8 && results[i]?.includes("\ufffd"))
+          warnings.report("invalid_utf8", REPLACED, batch, position);
         attempt.replies.set(
           position,
           new Message(results[i] ?? EMPTY, results[i] ? FOUND : NOT_FOUND, batch.id(position)),
         );
+      }
     });
   };
 }

@@ -61,7 +61,11 @@ export class SqlPublisher implements Publisher {
   private async write(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
     const { writers, reclassify } = this.setup;
     const writer = await writers.get(signal);
-    const attempt = new Attempt(signal, () => writers.verify(writer, signal));
+    const attempt = new Attempt(
+      signal,
+      () => writers.verify(writer, signal),
+      (error) => reclassify(error, batch),
+    );
     await writer(batch, attempt);
     const { failures, replies, stopped } = attempt;
     if (failures.size === 0 && replies.size === 0) return undefined;

@@ -8,15 +8,12 @@ import { ColumnMap, type Mapping } from "./column-map.ts";
 import type { ValueTaker } from "./encoded-row.ts";
 import { Members } from "./members.ts";
 import { payloadAt } from "./rows.ts";
-import { adaptValue, type Field, type ValueContext } from "./values.ts";
+import { adaptValue, type Field, JSON_NULL, type ValueContext } from "./values.ts";
 import type { Warnings } from "./warnings.ts";
 
 const MAX_UNKNOWN_FIELDS = 10_000;
 /** No database allows a longer column name in practice; this bounds the memory used for hostile field names. */
 const MAX_NAME_LENGTH = 256;
-
-/** Encoders pass the bytes of an object through as JSON text. */
-const JSON_NULL: Field = { kind: FieldKind.object, bytes: Buffer.from("null") };
 
 export interface RecordSetup {
   readonly columns: readonly ColumnInfo[];
@@ -152,7 +149,8 @@ export class RecordReader {
         if (metadata.has("mysql.operation")) return "parse";
         return metadata.has("postgres.operation") ? "keep" : undefined;
       },
-      warn: (message) => warnings.warn(message),
+      decodesHex: true,
+      report: (loss, message) => warnings.report(loss, message, batch, index),
       rounded: ({ name }) => warnings.rounded(name, batch, index),
     };
   }

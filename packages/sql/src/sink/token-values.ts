@@ -4,10 +4,11 @@ import { FieldKind } from "@mqb/json";
 import { PayloadFields } from "@mqb/sdk";
 import type { Bound, ColumnInfo, Encoder, Kind } from "../contract.ts";
 import { errors } from "../errors.ts";
+import { isJsonNull } from "../json-nulls.ts";
 import type { Statement } from "../statement/parse.ts";
 import { EncodedRow, type ValueTaker } from "./encoded-row.ts";
 import { isTextThroughout } from "./rows.ts";
-import { adaptValue, wellFormed } from "./values.ts";
+import { adaptValue, type Field, JSON_NULL, wellFormed } from "./values.ts";
 import type { Warnings } from "./warnings.ts";
 
 interface Binding {
@@ -35,7 +36,11 @@ export class TokenValues {
     columns: readonly (ColumnInfo | undefined)[] = [],
   ) {
     // A string token for a JSON column is JSON text on every database.
-    this.coerced = columns.map((column) => (column?.coercion && column.coercion.type !== "json" ? column : undefined));
+    this.coerced = columns.map((column) =>
+      column?.coercion?.type === "json"
+        ? { ...column, coercion: { type: "json", strings: "parse" } }
+        : column?.coercion && column,
+    );
     this.statement = statement;
     this.warnings = warnings;
     this.binding = binding;
@@ -92,15 +97,29 @@ export class TokenValues {
     const kind = spans!.kinds[at] as Kind;
     const column = this.coerced[token];
     const adapted =
-      column &&
-      adaptValue(column, kind, json!, spans!.starts[at]!, spans!.ends[at]!, {
-        jsonStrings: () => undefined,
-        warn: (message) => this.warnings?.warn(message),
-        rounded: ({ name }) => this.warnings?.rounded(name, batch, index),
-      });
+      kind === FieldKind.null
+        ? this.adaptNull(batch, index, token)
+        : column &&
+          adaptValue(column, kind, json!, spans!.starts[at]!, spans!.ends[at]!, {
+            jsonStrings: () => undefined,
+            decodesHex: false,
+            report: (loss, message) => this.warnings?.report(loss, message, batch, index),
+            rounded: ({ name }) => this.warnings?.rounded(name, batch, index),
+          });
     if (adapted) taker.field(token, adapted.kind, adapted.bytes, 0, adapted.bytes.length);
     else if (kind === FieldKind.null) taker.bound(token, null);
     else taker.field(token, kind, json!, spans!.starts[at]!, spans!.ends[at]!);
     return true;
+  }
+
+  /** Keeps a `null` that the source reported as a JSON value, if the token is known to fill a JSON column. */
+  private adaptNull(batch: MessageBatch, index: number, token: number): Field | undefined {
+    const source = this.statement.sources[token]!;
+    if (!this.warnings || source.from !== "payload" || source.path.length !== 1) return undefined;
+    if (!isJsonNull(batch.metadata(index), source.path[0]!)) return undefined;
+    if (this.coerced[token]?.coercion?.type === "json") return JSON_NULL;
+    const message = `the JSON value null is bound as SQL NULL for ${this.statement.tokens[token]}; use columns: auto and a JSON column to keep it`;
+    this.warnings.report("coerced_values", message, batch, index);
+    return undefined;
   }
 }

@@ -2,6 +2,7 @@ import { FieldKind, isJsonArray, JsonNumber, type JsonValue, parseJson, readStri
 import type { Coercion, ColumnInfo, Kind } from "../contract.ts";
 import { errors } from "../errors.ts";
 import { isInteger } from "./row-text.ts";
+import type { Loss } from "./warnings.ts";
 
 /** One JSON value. */
 export interface Field {
@@ -9,17 +10,25 @@ export interface Field {
   readonly bytes: Buffer;
 }
 
+/** Encoders pass the bytes of an object through as JSON text. */
+export const JSON_NULL: Field = { kind: FieldKind.object, bytes: Buffer.from("null") };
+
 /** Describes the message that a value belongs to, and receives its warnings. */
 export interface ValueContext {
   /** How to treat a string for a JSON column, if the configuration or the message's source determines it. */
   jsonStrings(): "parse" | "keep" | undefined;
-  warn(message: string): void;
+  /** Whether a string of hexadecimal digit pairs is decoded for a binary column. */
+  readonly decodesHex: boolean;
+  report(loss: Loss, message: string): void;
   rounded(column: ColumnInfo): void;
 }
 
 /** A double holds every decimal number with this many digits. */
 const DOUBLE_DIGITS = 15;
 const DECIMAL = /^[+-]?(\d*)(?:\.(\d*))?(?:e([+-]?\d+))?$/i;
+/** An ASCII character, or the octal escape that PostgreSQL emits for any other byte. */
+const ONE_BYTE = /^(?:\p{ASCII}?|\\[0-3][0-7]{2})$/u;
+const JSON_TEXT = /^(?:[[{].*|".*"|true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)$/s;
 const ZONED_TIME = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d)(:\d\d(?:\.\d+)?)? ?(?:Z|UTC|([+-])(\d\d)(?::?(\d\d))?)$/i;
 
 /** Rejects a string that UTF-8 cannot represent. Node would replace the surrogate with U+FFFD. */
@@ -51,6 +60,8 @@ export function adaptValue(
     return adaptArray({ ...column, coercion: coercion.element }, kind, bytes.subarray(start, end), context);
   if (coercion?.type === "string") return checkLength(name, coercion, kind, bytes, start, end);
   if (coercion?.type === "label") return adaptLabel(name, coercion.labels, kind, textOf(kind, bytes, start, end));
+  if (coercion?.type === "byte" && !ONE_BYTE.test(textOf(kind, bytes, start, end)))
+    throw errors.INEXACT({ column: name, reason: "it is longer than one byte" });
   if (kind !== FieldKind.string && kind !== FieldKind.number) return undefined;
   if (coercion?.type === "float64" && coercion.scale === undefined && end - start <= DOUBLE_DIGITS) return undefined;
   if (coercion?.type === "decimal" && coercion.scale >= 0 && isInteger(bytes, start, end)) return undefined;
@@ -76,6 +87,30 @@ export function adaptValue(
       const fraction = /:\d\d\.(\d+)/.exec(text)?.[1];
       if (fraction && /[1-9]/.test(fraction.slice(coercion.scale))) context.rounded(column);
       return coercion.dropsZone ? toUtc(text) : undefined;
+    }
+    case "interval": {
+      const [, clock, seconds] = /:\d+\.(\d+)|\.(\d+)\s*(?:s|$)/i.exec(text) ?? [];
+      if (/[1-9]/.test((clock ?? seconds ?? "").slice(coercion.scale))) context.rounded(column);
+      return undefined;
+    }
+    case "binary": {
+      const isHex = context.decodesHex && kind === FieldKind.string && /^(?:[0-9a-f]{2})*$/.test(text);
+      if (Buffer.byteLength(text, isHex ? "hex" : "utf8") < coercion.length)
+        context.report(
+          "coerced_values",
+          `column ${name} pads short values with zero bytes; use VARBINARY to keep them`,
+        );
+      return undefined;
+    }
+    case "trimmed":
+      if (text.endsWith(" "))
+        context.report("coerced_values", `column ${name} removes trailing spaces; use VARCHAR to keep them`);
+      return undefined;
+    case "year": {
+      // The zero year is the number 0 or the string "0000". The string "0" means 2000.
+      const isZero = text === (kind === FieldKind.number ? "0" : "0000");
+      if (digitsOf(text).scale <= 0 && (isZero || !(Number(text) < 100))) return undefined;
+      throw errors.INEXACT({ column: name, reason: "it is not a four-digit year" });
     }
     case "json":
       return kind === FieldKind.string ? adaptJsonString(name, coercion.strings, text, context) : undefined;
@@ -180,10 +215,16 @@ function adaptJsonString(
   context: ValueContext,
 ): Field | undefined {
   const mode = context.jsonStrings();
-  if (mode === undefined && native === "keep" && /^[[{]/.test(text))
-    context.warn(
-      `column ${column} stores a string that looks like JSON as a JSON string; set json_strings to parse or keep`,
+  if (mode === undefined && (native === "keep" ? JSON_TEXT.test(text) : !/^\s*[[{]/.test(text))) {
+    const effect =
+      native === "keep"
+        ? "stores a string that looks like JSON as a JSON string"
+        : 'reads a string as JSON text, so "1" becomes a number';
+    context.report(
+      "ambiguous_values",
+      `column ${column} ${effect}; set json_strings to parse or keep, with columns: auto`,
     );
+  }
   if (mode === undefined || mode === native) return undefined;
   // Encoders pass the bytes of an object through as JSON text.
   return { kind: FieldKind.object, bytes: Buffer.from(mode === "parse" ? wellFormed(text) : JSON.stringify(text)) };

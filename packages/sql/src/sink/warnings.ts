@@ -3,8 +3,15 @@ import type { Logger, MessageBatch } from "@mqb/sdk";
 /** Warnings can contain field names from payloads, so their number is bounded. */
 const MAX_WARNINGS = 100;
 
-/** Reasons why a successful write lost information. Each is a counter in the endpoint's status details. */
-export type Loss = "omitted_fields" | "missing_values" | "rounded_values" | "replaced_rows";
+/** Reasons why a successful read or write lost information. Each is a counter in the endpoint's status details. */
+export type Loss =
+  | "omitted_fields"
+  | "missing_values"
+  | "rounded_values"
+  | "replaced_rows"
+  | "coerced_values"
+  | "ambiguous_values"
+  | "invalid_utf8";
 
 /** Logs each distinct warning once and counts the affected messages. */
 export class Warnings {
@@ -29,6 +36,12 @@ export class Warnings {
   rounded(column: string, batch: MessageBatch, index: number): void {
     this.warn(`column ${column} stores fewer digits than a message supplied; widen the column to keep them`);
     this.count("rounded_values", batch, index);
+  }
+
+  /** Logs `message` once and counts the affected message. */
+  report(loss: Loss, message: string, batch: MessageBatch, index: number): void {
+    this.warn(message);
+    this.count(loss, batch, index);
   }
 
   count(loss: Loss, batch: MessageBatch, index: number): void {

@@ -7,6 +7,8 @@ import { quoteIdentifier, type TableName } from "../table-name.ts";
 import { isUnique } from "../unique.ts";
 
 const SESSION_KEY = "sqlx cursor warnings";
+/** The route name of an endpoint that `Bridge.openConsumer` opened. */
+const NO_ROUTE = "direct";
 /** Any UUID except versions 6 and 7, which begin with a timestamp. */
 const UNORDERED_UUID = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-58-9a-f][0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{12}$/i;
 
@@ -30,8 +32,9 @@ export async function warnAboutCursor(
       warn("has no unique index: a new row with a value that was already read is skipped");
     if (pages.kind === "str" && UNORDERED_UUID.test((await pages.last(context.signal)) ?? ""))
       warn("contains random UUIDs: most new rows sort before the position and are skipped; use an increasing column");
-    const late = lateRows(config, driver);
-    if (late) warn(`is not safe with concurrent writers: ${late.message}; ${late.hint}`);
+    // A route has already logged this when its configuration was checked.
+    const late = route === NO_ROUTE ? lateRows(config, driver) : undefined;
+    if (late) warn(`is not safe with concurrent writers: ${late}`);
     if (config.cursor_id == null) warn("has no cursor_id: the position is not stored, and a restart repeats all rows");
   }
   session.set(SESSION_KEY, true);

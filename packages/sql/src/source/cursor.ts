@@ -3,12 +3,15 @@ import { cursorCheckpoint } from "../checkpoint/checkpoint.ts";
 import type { SqlxConfig } from "../config.ts";
 import type { PreparedPages, SqlDatabase } from "../contract.ts";
 import { driverFor } from "../driver.ts";
+import { Warnings } from "../sink/warnings.ts";
 import { parseTableName } from "../table-name.ts";
 import { warnAboutCursor } from "./cursor-warnings.ts";
 import { Horizon, lagFence, writersFence } from "./horizon.ts";
 import { PageReader } from "./page-reader.ts";
 
 type Context = ConnectorContext<SqlxConfig, SqlDatabase>;
+
+const WARNINGS_KEY = "sqlx cursor value warnings";
 
 /** Reads a table in the order of `cursor_column` without modifying it. */
 export const tableCursorSource = cursorSource<SqlxConfig, SqlDatabase>({
@@ -32,7 +35,9 @@ async function openCursor(context: Context, position: string | undefined): Promi
   await warnAboutCursor(context, table, pages);
   const horizon = createHorizon(context, pages);
   const addPositions = context.positions || config.source_metadata === true;
-  const reader = new PageReader({ pages, column, table: table.written, target, horizon, addPositions });
+  const warnings = (context.session.get(WARNINGS_KEY) as Warnings | undefined) ?? new Warnings(context.log, target);
+  context.session.set(WARNINGS_KEY, warnings);
+  const reader = new PageReader({ pages, column, table: table.written, target, horizon, addPositions, warnings });
   const { dialect: driver } = driverFor(config.url, context.service);
   return {
     intervalMs: config.polling_interval_ms ?? undefined,
@@ -44,6 +49,7 @@ async function openCursor(context: Context, position: string | undefined): Promi
       driver,
       mode: "cursor_column",
       cursor_column: column,
+      ...warnings.counts,
       ...(horizon?.isWaiting && { waits_for_transactions: true }),
     }),
   };

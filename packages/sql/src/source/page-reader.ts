@@ -3,6 +3,7 @@ import type { Metadata, Page } from "@mqb/sdk";
 import type { PreparedPages, RowPage } from "../contract.ts";
 import { errors } from "../errors.ts";
 import { JSON_NULLS } from "../json-nulls.ts";
+import type { Warnings } from "../sink/warnings.ts";
 import { CursorValues } from "./cursor-values.ts";
 import type { Horizon } from "./horizon.ts";
 
@@ -15,6 +16,7 @@ export interface PageReaderOptions {
   readonly horizon: Horizon | undefined;
   /** Adds `mqb.src.*` metadata. */
   readonly addPositions: boolean;
+  readonly warnings?: Warnings;
 }
 
 /** The result of one query, which is delivered in one or more batches. */
@@ -115,7 +117,7 @@ export class PageReader {
 
   private page(rows: Rows, start: number, end: number): Page {
     const { pages, addPositions } = this.options;
-    const { jsonNulls, ...slab } = rows.slab;
+    const { jsonNulls, ambiguous, ...slab } = rows.slab;
     const part = { ...slab, starts: slab.starts.subarray(start, end), ends: slab.ends.subarray(start, end) };
     const positions = addPositions ? this.positions(part) : undefined;
     const metadata = (index: number): Metadata | undefined => {
@@ -127,8 +129,14 @@ export class PageReader {
     const pooled = this.idBuffers.pop();
     const idMemory = pooled && pooled.length >= idBytes ? pooled : new Uint8Array(idBytes);
     rows.references += 1;
+    const batch = slabBatch({ ...part, idMemory }, jsonNulls ? { metadata } : positions);
+    for (let row = start; ambiguous && row < end; row++)
+      for (const name of ambiguous.get(row) ?? []) {
+        const message = `column ${name} holds a blob but is not declared BLOB, or hexadecimal text but is declared BLOB; both are emitted as hexadecimal, so a copy confuses text and bytes; correct the declared type`;
+        this.options.warnings?.report("ambiguous_values", message, batch, row - start);
+      }
     return {
-      batch: slabBatch({ ...part, idMemory }, jsonNulls ? { metadata } : positions),
+      batch,
       position: `${pages.kind}:${this.after}`,
       unsafeRecycle: () => {
         if (this.idBuffers.length < MAX_POOLED_ID_BUFFERS) this.idBuffers.push(idMemory);
