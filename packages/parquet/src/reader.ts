@@ -35,7 +35,7 @@ export class ParquetReader {
   private readonly source: ParquetSource;
   private readonly metadata: Library.FileMetaData;
   private readonly compressors: Library.Compressors;
-  private readonly fields: readonly (FieldPlan & { readonly key: string })[];
+  private readonly fields: readonly (FieldPlan & { readonly name: string; readonly key: string })[];
   private group: RowGroup | undefined;
 
   private constructor(
@@ -53,6 +53,7 @@ export class ParquetReader {
     const tree = library.parquetSchema(metadata);
     this.fields = tree.children.map((child, index) => ({
       ...planField(child, index, source.name),
+      name: child.element.name,
       key: `${index > 0 ? "," : ""}${JSON.stringify(child.element.name)}:`,
     }));
     const paths = leafPaths(tree, []);
@@ -100,8 +101,12 @@ export class ParquetReader {
     for (let row = start, size = 0; row < end && size < MAX_BATCH_CHARACTERS; row++) {
       let text = "{";
       for (let index = 0; index < columns.length; index++) {
-        const { key, format } = this.fields[index]!;
-        text += key + format(columns[index]![row - first]);
+        const { name, key, format } = this.fields[index]!;
+        try {
+          text += key + format(columns[index]![row - first]);
+        } catch (cause) {
+          throw new Error(`the column ${JSON.stringify(name)} of row ${row + 1} has an invalid value`, { cause });
+        }
       }
       size += text.length;
       messages.push(new Message(`${text}}`, METADATA));

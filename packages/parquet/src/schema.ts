@@ -38,6 +38,8 @@ export interface Column {
   readonly name: string;
   /** The field and its descendants, depth first. */
   readonly elements: readonly SchemaElement[];
+  /** Overrides the encoding that the library would choose. */
+  readonly encoding?: "PLAIN";
   /** Converts a value to the input of the Parquet library. */
   convert(value: JsonValue | undefined): unknown;
 }
@@ -63,7 +65,11 @@ export class RowSchema {
   }
 
   columns(): Column[] {
-    return Array.from(this.fields, ([name, shape]) => shape.column(name));
+    // The library's dictionaries do not distinguish 0 from -0.
+    return Array.from(this.fields, ([name, shape]) => ({
+      ...shape.column(name),
+      ...(shape.hasNegativeZero() && { encoding: "PLAIN" as const }),
+    }));
   }
 }
 
@@ -96,6 +102,11 @@ class Shape {
       addFields((this.fields ??= new Map()), value as JsonObject, depth + 1);
       if (this.fields.size > MAX_FIELDS) this.kind = "json";
     }
+  }
+
+  hasNegativeZero(): boolean {
+    const children = [this.item, ...(this.fields?.values() ?? [])];
+    return this.numbers?.hasNegativeZero === true || children.some((child) => child?.hasNegativeZero());
   }
 
   column(name: string): Column {
@@ -138,6 +149,7 @@ function kindOf(value: Exclude<JsonValue, null>): Kind {
 
 /** Tracks which numeric types represent all values of a field. */
 class NumberShape {
+  hasNegativeZero = false;
   private int64 = true;
   private uint64 = true;
   private double = true;
@@ -148,6 +160,7 @@ class NumberShape {
     const { text } = number;
     const plain = PLAIN_NUMBER.exec(text);
     const isInteger = plain !== null && plain[2] === undefined && text !== "-0";
+    this.hasNegativeZero ||= text.startsWith("-0") && Number(text) === 0;
     if (!isInteger) this.int64 = this.uint64 = false;
     else if (text.length > 18) {
       const value = text.length > 21 ? 1n << 64n : BigInt(text);

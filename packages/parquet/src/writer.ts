@@ -48,6 +48,7 @@ export class ParquetWriter {
     const { columns, writer } = this.file!;
     const columnData = columns.map((column) => ({
       name: column.name,
+      ...(column.encoding && { encoding: column.encoding }),
       data: rows.map((row) => column.convert(row.get(column.name))),
     }));
     void writer.write({ columnData, rowGroupSize: rows.length });

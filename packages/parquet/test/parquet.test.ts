@@ -15,6 +15,13 @@ describe("writing", () => {
     expect(await decode((await encode(rows)).file)).toEqual(rows);
   });
 
+  it("preserves the sign of zero among repeated values", async () => {
+    const rows = Array.from({ length: 40 }, (_, n) =>
+      n % 2 ? '{"v":0.0,"o":{"b":true,"l":[-0.0]}}' : '{"v":-0.0,"o":{"b":false,"l":[0.0]}}',
+    );
+    expect(await decode((await encode(rows)).file)).toEqual(rows);
+  });
+
   it.each([
     ["a fraction after integers", ["1", "2.5"], ["1.0", "2.5"]],
     [
@@ -60,6 +67,15 @@ describe("reading", () => {
   ])("names %s in a permanent error", async (_name, file) => {
     const message = expect.stringContaining("orders.parquet is not a valid Parquet file") as string;
     await expect(decode(file)).rejects.toMatchObject({ kind: "permanent", message });
+  });
+
+  it("names the column and row of a value that cannot be converted", async () => {
+    const { file } = await encode(['{"v":1}', '{"v":"abcdef"}', '{"v":[]}']);
+    file.write("NaN     ", file.indexOf('"abcdef"'));
+    await expect(decode(file)).rejects.toMatchObject({
+      kind: "permanent",
+      cause: { message: expect.stringContaining('column "v" of row 2') as string },
+    });
   });
 
   it("limits the size of a row group", async () => {
