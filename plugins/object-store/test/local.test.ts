@@ -98,6 +98,12 @@ describe("vectors of mq-bridge", () => {
     expect((await read({ ...RESUMING, url })).lines).toEqual(["5"]);
   });
 
+  it("reads a file whose name only resembles a staging file", async () => {
+    const { dir, read } = await setUp();
+    await put(dir, { "invoice#12": "1\n" });
+    expect((await read(RAW)).lines).toEqual(["1"]);
+  });
+
   it("725: a rejected record splits its part", async () => {
     const { dir, write } = await setUp();
     await write(['{"a":1}', "text", "[1]", "{}", '{"a":"str"}'], { url: "store", format: "parquet" });

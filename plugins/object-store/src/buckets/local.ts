@@ -7,7 +7,7 @@ import { compareKeys } from "../location.ts";
 import type { Bucket, BucketOptions, ObjectInfo } from "./bucket.ts";
 
 /** Files that this sink or a `file` sink is still writing. */
-const STAGING = /#\d+$|^\.stage-/;
+const STAGING = /\.[^.]*#\d+$|^\.stage-/;
 const NO_HARD_LINKS: readonly unknown[] = ["EPERM", "ENOTSUP", "EOPNOTSUPP", "ENOSYS"];
 
 /** The local file system. A key is an absolute path without its leading slash. Writes are always create-only. */
