@@ -65,6 +65,12 @@ export function insertError(cause: unknown, target: string): unknown {
   return INVALID_VALUE.has(code ?? 0) ? errors.REJECTED({ target }, { cause }) : cause;
 }
 
+/** Returns the text of a type error without the query that it quotes. */
+export function typeProblem(error: unknown): string | undefined {
+  if (!(error instanceof ServerError) || !INVALID_PARAMETER_TYPE.has(error.code ?? 0)) return undefined;
+  return error.message.split(/In scope |[Ww]hile (?:processing|executing) /)[0];
+}
+
 /** Converts an error that the parameters of a lookup caused to a permanent one. */
 export function lookupError(cause: unknown, target: string): unknown {
   const code = cause instanceof ServerError ? (cause.code ?? 0) : 0;

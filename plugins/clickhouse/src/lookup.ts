@@ -3,7 +3,7 @@ import { batchSink, errors, Message, type MessageId, type Metadata, replied, typ
 import type { Client } from "./client.ts";
 import type { Config } from "./config.ts";
 import { parseRow } from "./convert.ts";
-import { lookupError } from "./errors.ts";
+import { lookupError, typeProblem } from "./errors.ts";
 import { parseLookup } from "./lookup-query.ts";
 import { tokenReader } from "./tokens.ts";
 
@@ -32,8 +32,17 @@ export const lookup: Sink<Config, Client> = batchSink<Config, Client, Request>({
   open({ client, config, target }) {
     const { parts, tokens, keyColumn } = parseLookup(config.lookup_query!);
 
-    const run = (query: string, params: Record<string, unknown>, signal: AbortSignal) =>
-      client.rows(query, { params, signal }).catch((error: unknown) => Promise.reject(lookupError(error, target)));
+    async function run(query: string, params: Record<string, unknown>, signal: AbortSignal): Promise<Buffer[]> {
+      try {
+        return await client.rows(query, { params, signal });
+      } catch (cause) {
+        // NULL fits every type, so a type error that remains with it is in the query and would fail every message.
+        const problem = typeProblem(cause);
+        if (problem && problem === (await client.rows(parts.join("NULL"), { signal }).then(() => "", typeProblem)))
+          throw errors.INVALID_CONFIG({ target, reason: "lookup_query has a type error" }, { cause });
+        throw lookupError(cause, target);
+      }
+    }
 
     async function findOne(parameters: readonly Parameter[], signal: AbortSignal): Promise<Buffer | undefined> {
       const query = parts.reduce((sql, part, i) => `${sql}{p${i - 1}:${parameters[i - 1]!.type}}${part}`);

@@ -166,6 +166,15 @@ describe("lookup", () => {
     expect(await send(...cases.map(([v]) => `{"v":${v}}`))).toEqual(cases.map(([v, t]) => `{"t":"${t}","v":${v}}`));
   });
 
+  it("blames the message for a type error only if its value caused it", async () => {
+    const lookUp = async (lookup_query: string) => (await openOutput({ table: "t", lookup_query }))('{"v":1}');
+    expect(await lookUp("SELECT lower(${payload:v}) AS v")).toEqual([rejected("Illegal type")]);
+    for (const condition of ["= ${payload:v}", "IN (${payload:v})"]) {
+      const results = await lookUp(`SELECT number, lower(number) FROM numbers(3) WHERE number ${condition}`);
+      expect(results).toEqual([expect.stringMatching(/^(?:config|connection): .*Illegal type/s)]);
+    }
+  });
+
   it("matches the rows of a batched query to their messages", async () => {
     const table = await createTable("id UInt64, v UInt8");
     await sql(`INSERT INTO ${table} VALUES (7, 1), (7, 2), (18446744073709551615, 3)`);
