@@ -5,6 +5,7 @@ import {
   type Checkpoint,
   type ConnectorContext,
   type CursorReader,
+  errors,
   formatChangeKey,
   Message,
   type Page,
@@ -42,6 +43,7 @@ const OPERATIONS = new Map<string, ChangeOperation>([
 const COLLECTION_EVENTS = ["drop", "rename", "dropDatabase", "invalidate"];
 /** How often the position of an idle stream is stored, so that it does not age out of the oplog. */
 const IDLE_SAVE_MS = 10_000;
+const MAX_PAGE_BYTES = 16 << 20;
 const SOURCE = `${SOURCE_PREFIX}mongodb_`;
 
 /** Opens a snapshot, a change stream, or one followed by the other. */
@@ -72,7 +74,18 @@ export async function openCapture(
       await collection.findOne({}, { session, readConcern: { level }, projection: { _id: 1 }, raw: true });
     return session.operationTime?.toBigInt() ?? 0n;
   });
-  return new CaptureReader(context, collection, start, operationTime);
+  return new CaptureReader(context, collection, start, operationTime, mode === "snapshot" && (await isView(context)));
+}
+
+/** A time series collection is also a view. */
+async function isView(context: Context): Promise<boolean> {
+  const { client, config, log, target } = context;
+  const [found] = await client
+    .db(config.database)
+    .listCollections({ name: collectionOf(config, context) }, { nameOnly: true, authorizedCollections: true })
+    .toArray();
+  if (!found) log.warn(`${target} does not exist; check the names of the database and the collection`);
+  return found !== undefined && found.type !== "collection";
 }
 
 /** Returns a token that precedes every change made after this call. */
@@ -97,13 +110,14 @@ class CaptureReader implements CursorReader {
   private readonly start: string;
   /** The cluster time that a drain must reach. */
   private readonly openedAt: bigint;
+  private readonly isView: boolean;
   private stream: ChangeStream<Document, Change> | undefined;
   /** The position of the last page from `stream`. A read from any other position needs a new stream. */
   private streamPosition: string | undefined;
   private nextIdleSave = -Infinity;
   private caughtUp = false;
 
-  constructor(context: Context, collection: Collection, start: string, openedAt: bigint) {
+  constructor(context: Context, collection: Collection, start: string, openedAt: bigint, isView: boolean) {
     this.context = context;
     this.collection = collection;
     this.mode = modeOf(context.config);
@@ -111,6 +125,7 @@ class CaptureReader implements CursorReader {
     this.stampsPositions = context.positions || context.config.source_metadata;
     this.start = start;
     this.openedAt = openedAt;
+    this.isView = isView;
   }
 
   read(after: string | undefined, max: number): Promise<Page | undefined> {
@@ -146,10 +161,10 @@ class CaptureReader implements CursorReader {
     ];
     // The query operator $gt would match only ids of the same type; the expression follows the order of the index.
     if (after) filter.push({ $expr: { $gt: ["$_id", { $literal: toBson(parseJson(Buffer.from(after))) }] } });
-    const page = { limit: max, batchSize: max, singleBatch: true, raw: true };
-    const found = await collection
-      .find({ $and: filter }, { ...page, sort: { _id: 1 }, readConcern: { level: "majority" } })
-      .toArray();
+    const options = { raw: true, sort: { _id: 1 }, readConcern: { level: "majority" } } as const;
+    const found = await (this.isView
+      ? this.readView(collection.find({ $and: filter }, { ...options, limit: max + 1, batchSize: max + 1 }), max)
+      : collection.find({ $and: filter }, { ...options, limit: max, batchSize: max, singleBatch: true }).toArray());
     if (found.length === 0)
       return this.mode === "snapshot" ? undefined : { batch: batchOf([]), position: JSON.stringify({ _data }) };
     const documents = found.map((raw) => BsonValue.document(raw).members());
@@ -162,6 +177,25 @@ class CaptureReader implements CursorReader {
     });
     const next = { after: documents.at(-1)!.get("_id")!.json("canonical"), index: index + found.length };
     return { batch: batchOf(messages), position: JSON.stringify({ _data, snapshot: next }) };
+  }
+
+  /** Reads one document beyond the page, because the next page would skip it if it had the same `_id` as the last. */
+  private async readView(cursor: AsyncIterable<unknown>, max: number): Promise<unknown[]> {
+    const page: unknown[] = [];
+    let bytes = 0;
+    let previous: string | undefined;
+    for await (const raw of cursor) {
+      const id = BsonValue.document(raw).members().get("_id")?.json("plain");
+      if (id === undefined || id === previous) {
+        const reason = "a snapshot needs a unique _id in every document";
+        throw errors.INVALID_CONFIG({ target: this.context.target, reason }, { hint: "read a view that sets one" });
+      }
+      if (page.length === max || bytes >= MAX_PAGE_BYTES) break;
+      page.push(raw);
+      bytes += (raw as Uint8Array).length;
+      previous = id;
+    }
+    return page;
   }
 
   private async readChanges(text: string, from: Position, max: number): Promise<Page | undefined> {

@@ -5,12 +5,14 @@ export const IMMUTABLE_FIELD = 66;
 export const UNAUTHORIZED = 13;
 
 const SERVER_CODES: [ErrorCode, number[]][] = [
-  ["AUTH_FAILED", [18, 391, 8000]],
+  ["AUTH_FAILED", [391, 8000]],
   ["PERMISSION_DENIED", [UNAUTHORIZED]],
   ["NOT_FOUND", [26]],
   ["TIMEOUT", [50, 89, 262]],
   ["THROTTLED", [24, 46, 112, 462]],
   ["UNAVAILABLE", [6, 7, 43, 91, 133, 134, 175, 189, 9001, 10107, 11600, 11601, 11602, 13435, 13436]],
+  // Internal errors, a missing index, a killed cursor, stale cluster state and a full disk.
+  ["UNAVAILABLE", [1, 8, 27, 63, 150, 202, 211, 237, 291, 13388, 14031]],
   ["MESSAGE_TOO_LARGE", [10334, 17280, 17419, 17420]],
   // Invalid values, excessive nesting, schema validation, and values that an index cannot hold.
   ["REJECTED", [2, 9, 14, 15, 52, 53, 55, 56, 57, 61, IMMUTABLE_FIELD, 121, 171, DUPLICATE_KEY, 16755, 16766]],
@@ -28,6 +30,8 @@ const BY_NAME = new Map<unknown, ErrorCode>([
   ["MongoParseError", "INVALID_URL"],
 ]);
 
+const AUTHENTICATION_FAILED = 18;
+const NOT_SUPPORTED_ON_VIEW = 166;
 const NOT_A_REPLICA_SET = 40573;
 const HISTORY_LOST: readonly unknown[] = [260, 280, 286];
 
@@ -37,6 +41,14 @@ export function codeOf(error: unknown): unknown {
 
 export const classify: Classifier = (cause, target) => {
   const code = codeOf(cause);
+  if (code === AUTHENTICATION_FAILED) {
+    const hint = "check the credentials; if the user belongs to another database, add authSource=admin to the URL";
+    return errors.AUTH_FAILED({ target }, { cause, hint });
+  }
+  if (code === NOT_SUPPORTED_ON_VIEW) {
+    const reason = "a view supports only consume: snapshot and lookups";
+    return errors.INVALID_CONFIG({ target, reason }, { cause });
+  }
   if (code === NOT_A_REPLICA_SET) {
     const hint = "start the server as a replica set, or set consume: snapshot or consume: delete";
     return errors.INVALID_CONFIG({ target, reason: "this consume mode needs a replica set" }, { cause, hint });

@@ -24,6 +24,7 @@ export interface Query {
 
 const MAX_KEYS = 1000;
 const CONCURRENT_QUERIES = 16;
+const UNKNOWN_OPERATOR = /(?:unknown|unrecognized) [a-z ]*(?:operator|expression|stage name):? '?(\$\w+)/i;
 
 /** Opens an output that replies to each message with the first result of its query. */
 export function openLookup(context: ConnectorContext<Config, MongoClient>): Writer<Query> {
@@ -94,6 +95,10 @@ export function openLookup(context: ConnectorContext<Config, MongoClient>): Writ
           return replied(new Message(document?.json(config.json_mode ?? "relaxed") ?? "", metadata, queries[i]!.id));
         });
       } catch (cause) {
+        // An operator of the template is unknown for every message.
+        const unknown = cause instanceof MongoServerError ? UNKNOWN_OPERATOR.exec(cause.message)?.[1] : undefined;
+        if (unknown && text.includes(`"${unknown}"`))
+          throw errors.INVALID_CONFIG({ target, reason: `the query uses the unknown operator ${unknown}` }, { cause });
         // Aggregation errors have hundreds of codes. The transient ones are known or labeled.
         const isInvalid =
           cause instanceof MongoServerError && !classify(cause, target) && cause.errorLabels.length === 0;

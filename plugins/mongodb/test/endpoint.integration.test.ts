@@ -303,6 +303,28 @@ describe("capture", () => {
     expect(sink.messages).toHaveLength(1);
   });
 
+  it("reads a view, and fails if its _id cannot serve as the position", async () => {
+    const { collection, endpoint } = testCollection(db);
+    await collection.insertMany([1, 2, 3].map((_id) => ({ _id, v: [1, 2, 3] })));
+    const read = async (stage: object) => {
+      const name = uniqueName();
+      await db.createCollection(name, { viewOn: collection.collectionName, pipeline: [stage] });
+      const { start, texts } = testBridge();
+      const input = endpoint({ collection: name, consume: "snapshot" });
+      const { error } = await (await start({ input, batch_size: 2, exit_on_empty: true })).done;
+      return error ? describeError(error) : texts();
+    };
+    expect(await read({ $project: { _id: 1 } })).toEqual(['{"_id":1}', '{"_id":2}', '{"_id":3}']);
+    expect(await read({ $unwind: "$v" })).toContain("unique _id");
+    expect(await read({ $project: { _id: 0 } })).toContain("unique _id");
+  });
+
+  it("warns if the collection of a snapshot does not exist", async () => {
+    const { drain, log } = testBridge();
+    await drain({ input: testCollection(db).endpoint({ consume: "snapshot" }) });
+    expect(JSON.stringify(log.entries)).toContain("does not exist");
+  });
+
   it("reads each page of a snapshot with an index range", async () => {
     const { collection, endpoint } = testCollection(db);
     const kinds = [(i: number) => i, String, (i: number) => ({ i }), () => new ObjectId(), () => new UUID()];
@@ -394,6 +416,17 @@ describe("lookup", () => {
     const aggregate_query = '[{"$match":{"k":{"$in":["${payload:k}"]}}},{"$group":{"_id":"$k","n":{"$sum":1}}}]';
     const found = await lookUp(endpoint({ aggregate_query }), "a", "b", "c");
     expect(found).toEqual(['{"_id":"a","n":2}', '{"_id":"B","n":1}', ""]);
+  });
+
+  it.each([
+    '[{"$mtch":{"k":${payload:k}}}]',
+    '[{"$match":{"k":{"$equals":${payload:k}}}}]',
+    '[{"$project":{"q":{"$devide":[1,${payload:k}]}}}]',
+    '[{"$match":{"$text":{"$search":"${payload:k}"}}}]',
+  ])("does not blame the message for the query %s", async (aggregate_query) => {
+    const { collection, endpoint } = testCollection(db);
+    await collection.insertOne({ _id: 1 });
+    expect(await lookUp(endpoint({ aggregate_query }), 1)).toEqual([expect.stringMatching(/^(?:config|connection): /)]);
   });
 
   it("does not let a value change the query, and fails only the message that the server rejects", async () => {
