@@ -83,7 +83,8 @@ async function creating(client: pg.PoolClient): Promise<void> {
 
 async function run(client: pg.PoolClient, sql: string, values: readonly OwnValue[]): Promise<OwnValue[][]> {
   let n = 0;
-  const text = sql.replace(/\?/g, () => `$${++n}`);
+  // Without values, a question mark is part of a quoted name.
+  const text = values.length === 0 ? sql : sql.replace(/\?/g, () => `$${++n}`);
   const bound = values.map((value) =>
     typeof value === "bigint" ? String(value) : value instanceof Uint8Array ? Buffer.from(value) : value,
   );

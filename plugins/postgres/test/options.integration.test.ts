@@ -148,7 +148,7 @@ it("rows are read with the columns in their order, and types of extensions as th
 });
 
 it.each([
-  ["none is said", {}, /committed late with a smaller id.*cursor_safety: snapshot/],
+  ["none is said", {}, /committed after a row with a greater id.*cursor_safety: snapshot/],
   ["one is said", { cursor_safety: "snapshot" }, undefined],
 ])("a look at a source says what a cursor without a safety can lose: where %s", async (_, more, words) => {
   await rows("CREATE TABLE IF NOT EXISTS safe (id bigint PRIMARY KEY)");
