@@ -130,7 +130,11 @@ function float(round: (number: number) => number): Validator {
     if (!match) return /^[+-]?(?:nan|inf|infinity)$/i.test(text) ? undefined : "expected a number";
     const stored = round(Number(text));
     const underflows = stored === 0 && /[1-9]/.test(`${match[1]}${match[2] ?? ""}`);
-    return Number.isFinite(stored) && !underflows ? undefined : "the number is out of range";
+    if (!Number.isFinite(stored) || underflows) return "the number is out of range";
+    // Fractions are approximate by nature, but an integer such as an id must keep its digits.
+    const digits = Number.isInteger(stored) && text.length < 50 ? /^[+-]?0*(\d*?)0*$/.exec(text)?.[1]?.length : 0;
+    const isRounded = digits && Number(stored.toPrecision(digits)) !== Number(text);
+    return isRounded ? "the integer has more digits than the type stores" : undefined;
   };
 }
 
