@@ -6,17 +6,17 @@ import standard from "@mqb/standard";
 const url = process.env["NATS_URL"] ?? "nats://127.0.0.1:4222";
 const bridge = createBridge({ registry: createRegistry([standard, file, nats]) });
 
-// A stream that keeps what it has acknowledged, and is made when it is not there.
+// The stream is created if it is missing. Beyond its limit it discards the oldest messages.
 const orders = { url, stream: "example_orders", subject: "example_orders.new" };
 const put = bridge.route("put", {
   exit_on_empty: true,
   input: { file: { path: "orders.jsonl", format: "raw" } },
-  output: { nats: orders },
+  output: { nats: { ...orders, stream_max_messages: 10_000 } },
 });
 await put.start();
 console.log(`${(await put.done).accounting.delivered} orders are in the stream`);
 
-// Somebody who answers questions over core NATS, which keeps nothing.
+// A responder on core NATS, which stores nothing.
 const prices = { url, subject: "example.prices", no_jetstream: true };
 const answers = bridge.route(
   "answers",
