@@ -1,7 +1,6 @@
 import type { Shape } from "./shape.ts";
 
 const CODECS = "none|gzip|lz4|zstd";
-const FORMATS = "normal|json|text|raw|csv|parquet|envelope|envelope_json|envelope_text|payload";
 
 /** Shapes that several stubs share, or that are nested in one. */
 export const BLOCKS: Readonly<Record<string, Shape>> = {
@@ -24,6 +23,5 @@ export const BLOCKS: Readonly<Record<string, Shape>> = {
 };
 
 export const COMPRESSION = `compression:${CODECS}`;
-export const FORMAT = `format:${FORMATS}`;
 /** User name and password beside the URL. */
 export const LOGIN = "username password:secret";

@@ -1,4 +1,4 @@
-import { COMPRESSION, FORMAT, LOGIN } from "./blocks.ts";
+import { COMPRESSION, LOGIN } from "./blocks.ts";
 import type { Shape } from "./shape.ts";
 
 /** An endpoint that has no package yet: what may be written, and what is known of its sides. */

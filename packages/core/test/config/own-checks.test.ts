@@ -52,6 +52,7 @@ describe("what a definition finds", () => {
       middlewares: ["m", "delay"],
       expressions: expect.any(Function) as unknown,
       service: expect.any(Function) as unknown,
+      upstream: expect.objectContaining({ type: "memory", concurrency: 1 }) as unknown,
     };
     expect(seen).toEqual([
       {
