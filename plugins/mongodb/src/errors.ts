@@ -47,7 +47,7 @@ export const classify: Classifier = (cause, target) => {
   }
   if (code === NOT_SUPPORTED_ON_VIEW) {
     const reason = "a view supports only consume: snapshot and lookups";
-    return errors.INVALID_CONFIG({ target, reason }, { cause });
+    return errors.UNAVAILABLE({ target, reason }, { cause });
   }
   if (code === NOT_A_REPLICA_SET) {
     const hint = "start the server as a replica set, or set consume: snapshot or consume: delete";
