@@ -7,6 +7,8 @@ import type { MongoUrl } from "./url.ts";
 /** Each applies unless the connection string sets it. */
 const DEFAULTS = { appName: "mqb", w: "majority", connectTimeoutMS: 10_000, serverSelectionTimeoutMS: 10_000 } as const;
 
+const COMMAND_TIMEOUT_MS = 120_000;
+
 export interface ConnectOptions {
   readonly baseDir: string;
   /** The config path, for errors about TLS files. */
@@ -57,7 +59,28 @@ export async function connect(
     throw tlsFailure(cause, url.hosts, login.tls) ?? unreachable;
   }
   onUnreachable = fail;
+  if (fail) watchCommands(client, `MongoDB at ${url.hosts}`, fail);
   return client;
+}
+
+/**
+ * Fails the client if a command exceeds `socketTimeoutMS` (default: two minutes). The driver never settles a command
+ * whose socket closes just before it is written, and its own socket timeout does not fire on a closed socket.
+ */
+function watchCommands(client: MongoClient, target: string, fail: (error: unknown) => void): void {
+  const timeoutMs = client.options.socketTimeoutMS || COMMAND_TIMEOUT_MS;
+  const timers = new Map<string, NodeJS.Timeout>();
+  const onTimeout = (): void => {
+    const hint = "raise socketTimeoutMS in the URL if commands need more time";
+    fail(errors.TIMEOUT({ target, reason: `a command took longer than ${timeoutMs} ms` }, { hint }));
+  };
+  client.on("connectionCheckedOut", ({ address, connectionId }) => {
+    timers.set(`${address} ${connectionId}`, setTimeout(onTimeout, timeoutMs).unref());
+  });
+  client.on("connectionCheckedIn", ({ address, connectionId }) => {
+    clearTimeout(timers.get(`${address} ${connectionId}`));
+    timers.delete(`${address} ${connectionId}`);
+  });
 }
 
 function withLogin(url: string, { username, password }: Pick<Config, "username" | "password">): string {

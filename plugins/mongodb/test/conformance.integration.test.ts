@@ -18,7 +18,7 @@ afterAll(() => db.removeUser("app"));
 function target(input: object): Target {
   const collection = uniqueName();
   const via = (address: Address) => {
-    const url = `mongodb://app:s3cret-word@${address.host}:${address.port}/${db.databaseName}?directConnection=true`;
+    const url = `mongodb://app:s3cret-word@${address.host}:${address.port}/${db.databaseName}?directConnection=true&socketTimeoutMS=8000`;
     const common = { url, database: db.databaseName, collection };
     return { input: { ...common, ...input }, output: common };
   };
