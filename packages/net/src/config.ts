@@ -35,7 +35,7 @@ export const tlsSchema = z.strictObject({
   cert_password: z.string().nullish().meta({ secret: true, description: "The password of an encrypted key_file." }),
   accept_invalid_certs: z.boolean().nullish().meta({
     default: false,
-    description: "Take whoever answers for the server, whatever its certificate says. For tests.",
+    description: "Skip verification of the server certificate. Insecure; for tests only.",
   }),
 });
 
