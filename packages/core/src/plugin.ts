@@ -16,6 +16,7 @@ export type * from "./contract/maybe-promise.ts";
 export * from "./contract/plugin.ts";
 export * from "./contract/schema.ts";
 export * from "./contract/store.ts";
+export type * from "./contract/table.ts";
 export * from "./contract/uri.ts";
 export * from "./errors/mqb-error.ts";
 export * from "./errors/table.ts";

@@ -1,6 +1,7 @@
 import type {
   Checkpoint,
   CheckpointContext,
+  ColumnType,
   Consumer,
   Diagnostic,
   Logger,
@@ -134,6 +135,7 @@ export interface TableInfo {
   readonly columns: readonly ColumnInfo[];
   /** The columns of each unique index without a condition, the primary key first. */
   readonly uniqueKeys: readonly (readonly string[])[];
+  readonly primaryKey?: readonly string[];
 }
 
 export interface ColumnInfo {
@@ -142,6 +144,10 @@ export interface ColumnInfo {
   readonly type: string;
   /** What a type stands on that has another name: of a domain what it is made of. */
   readonly base?: string;
+  readonly neutral?: ColumnType;
+  /** The declared type with its modifiers, if every database of this dialect has it. */
+  readonly portableType?: string | undefined;
+  readonly notNull?: boolean;
   /** Cannot be written. */
   readonly generated: boolean;
   /** PostgreSQL's GENERATED ALWAYS AS IDENTITY: a value can be inserted but not updated. */

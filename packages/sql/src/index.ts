@@ -24,3 +24,4 @@ export { afterGrace } from "./grace.ts";
 export { isInteger, RowText } from "./sink/row-text.ts";
 export { SparePages } from "./source/spare-pages.ts";
 export { readText, wellFormed } from "./sink/values.ts";
+export { toDescription } from "./description.ts";

@@ -36,6 +36,7 @@ const LONGEST_TTL_MS = 2 ** 52;
 export const deduplication = defineMiddleware({
   description: "Drops messages whose key was seen before, within a time",
   schema: deduplicationSchema,
+  preservesPayload: true,
   unsafeBufferReuse: true,
   input: open,
   check,

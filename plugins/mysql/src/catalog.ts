@@ -1,5 +1,6 @@
 import type { Coercion, ColumnInfo, TableInfo, TableName } from "@mqb/sql";
 import type { Session } from "./client/session.ts";
+import { neutralType } from "./column-types.ts";
 import { quoteName, textLiteral } from "./literal.ts";
 
 const NO_SUCH_TABLE = 1146;
@@ -24,18 +25,22 @@ export async function describe(session: Session, name: TableName): Promise<Mysql
   }
   const jsons = session.isMariaDb ? await jsonColumns(session, name) : new Set();
   const columns = described.rows.map((row): MysqlColumn => {
-    const [column = "", type = "", collation = "", , , , extra = ""] = row.map(String);
+    const [column = "", type = "", collation = "", nullable, , , extra = ""] = row.map(String);
     const base = jsons.has(column) ? "json" : /^[a-z0-9_]+/i.exec(type)![0].toLowerCase();
     return {
       name: column,
       type,
       base,
+      neutral: neutralType(base, type),
+      // MariaDB has types that MySQL lacks, and stores JSON as text.
+      portableType: /^(?:json|uuid|inet[46])$/.test(base) ? undefined : type,
+      notNull: nullable === "NO",
       coercion: coercionOf(base, type),
       ignoresCase: collation.endsWith("_ci"),
       generated: /\bgenerated\b/i.test(extra) && !/default_generated/i.test(extra),
     };
   });
-  return { sql, columns, uniqueKeys: await uniqueKeys(session, sql) };
+  return { sql, columns, ...(await keysOf(session, sql)) };
 }
 
 function coercionOf(base: string, declared: string): Coercion | undefined {
@@ -72,8 +77,12 @@ async function jsonColumns(session: Session, { schema, table }: TableName): Prom
   );
 }
 
-/** Those of whole columns: an index over the beginning of a text, or over an expression, tells less. */
+/** Lists the unique indexes, the primary key first. A part that is a prefix or an expression has an empty name. */
 export async function uniqueKeys(session: Session, sql: string): Promise<string[][]> {
+  return (await keysOf(session, sql)).uniqueKeys;
+}
+
+async function keysOf(session: Session, sql: string): Promise<{ uniqueKeys: string[][]; primaryKey: string[] }> {
   const { rows, fields } = await session.query(`SHOW INDEX FROM ${sql}`);
   const at = (name: string): number => fields.findIndex((field) => field.name.toLowerCase() === name);
   const [notUnique, index, column, part] = [at("non_unique"), at("key_name"), at("column_name"), at("sub_part")];
@@ -85,5 +94,6 @@ export async function uniqueKeys(session: Session, sql: string): Promise<string[
   }
   const primary = keys.get("PRIMARY");
   keys.delete("PRIMARY");
-  return [...(primary ? [primary] : []), ...keys.values()];
+  const primaryKey = rows.filter((row) => row[index] === "PRIMARY").map((row) => String(row[column]));
+  return { uniqueKeys: [...(primary ? [primary] : []), ...keys.values()], primaryKey };
 }

@@ -7,6 +7,7 @@ import { findTracing, type Tracing } from "./tracing.ts";
 export const otel = defineMiddleware({
   description: "Makes an OpenTelemetry span for each message or batch and carries the trace context in their metadata",
   schema: otelSchema,
+  preservesPayload: true,
   async input(inner, { spans }, context) {
     const tracing = await open(context);
     return tracing ? tracedConsumer(inner, tracing, spans) : inner;

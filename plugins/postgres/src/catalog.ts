@@ -2,6 +2,7 @@ import { randomBytes } from "node:crypto";
 import type { Coercion, ColumnInfo, TableInfo, TableName } from "@mqb/sql";
 import { quoteIdentifier } from "@mqb/sql";
 import type pg from "pg";
+import { neutralType } from "./column-types.ts";
 import { rawRows } from "./raw.ts";
 import type { PgType } from "./types.ts";
 
@@ -21,7 +22,8 @@ const BASE = `(
 
 const COLUMNS = `
 SELECT a.attname, ${TYPE("t", "tn")}, ${PLAIN("b", "bn")},
-  a.attgenerated <> '', a.attidentity = 'a', format_type(b.oid, greatest(a.atttypmod, t.typtypmod)), scale(0::money::numeric)
+  a.attgenerated <> '', a.attidentity = 'a', format_type(b.oid, greatest(a.atttypmod, t.typtypmod)), scale(0::money::numeric),
+  a.attnotnull, b.oid < 10000, b.typcategory = 'A'
 FROM pg_attribute a
 JOIN pg_type t ON t.oid = a.atttypid
 JOIN pg_namespace tn ON tn.oid = t.typnamespace
@@ -31,7 +33,7 @@ WHERE a.attrelid = $1::text::regclass AND a.attnum > 0 AND NOT a.attisdropped
 ORDER BY a.attnum`;
 
 const KEYS = `
-SELECT i.indexrelid::text, a.attname
+SELECT i.indexrelid::text, a.attname, i.indisprimary
 FROM pg_index i
 JOIN LATERAL unnest(i.indkey::int[]) WITH ORDINALITY AS k(attnum, n) ON k.n <= i.indnkeyatts
 LEFT JOIN pg_attribute a ON a.attrelid = i.indrelid AND a.attnum = k.attnum
@@ -46,20 +48,26 @@ export async function describe(client: pg.ClientBase, name: TableName): Promise<
   const sql = await resolve(client, name);
   if (sql === undefined) return undefined;
   const columns = (await rawRows(client, COLUMNS, [sql])).map(
-    ([column, type, base, generated, identity, declared, moneyScale]): ColumnInfo => ({
+    ([column, type, base, generated, identity, declared, moneyScale, notNull, builtIn, isArray]): ColumnInfo => ({
       name: column!,
       type: type!,
       base: base!,
+      neutral: neutralType(declared!),
+      // Enums, composite types and extension types may not exist in another database.
+      portableType: builtIn === "t" ? declared! : isArray === "t" ? "text[]" : undefined,
+      notNull: notNull === "t",
       generated: generated === "t",
       identity: identity === "t",
       coercion: coercionOf(declared!, Number(moneyScale)),
     }),
   );
   const keys = new Map<string, string[]>();
-  for (const [index, column] of await rawRows(client, KEYS, [sql])) {
+  const primaryKey: string[] = [];
+  for (const [index, column, isPrimary] of await rawRows(client, KEYS, [sql])) {
+    if (isPrimary === "t") primaryKey.push(column!);
     keys.set(index!, [...(keys.get(index!) ?? []), column ?? ""]);
   }
-  return { sql, columns, uniqueKeys: [...keys.values()] };
+  return { sql, columns, uniqueKeys: [...keys.values()], primaryKey };
 }
 
 function coercionOf(declared: string, moneyScale: number): Coercion | undefined {

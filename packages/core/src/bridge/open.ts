@@ -45,6 +45,8 @@ export interface OpenScope
   readonly bridge: BridgeScope;
   /** By path; outlives reconnects. */
   readonly sessions: Map<string, Map<string, unknown>>;
+  /** Absent where payloads may differ from those that the route's input produced. */
+  readonly describeInput?: OpenContext["describeInput"] | undefined;
 }
 
 /**
@@ -60,7 +62,18 @@ export async function openConsumer(resolved: ResolvedEndpoint, scope: OpenScope)
   const transport = middlewares.length > 0 ? countingConsumer(source, scope.accounting) : source;
   const wrap: Wrap<Consumer, InputCapabilities> = (one, inner, around) =>
     one.definition.input!(inner, one.config, around);
-  return await wrapped(transport, middlewares.toReversed(), "input", scope, wrap);
+  const consumer = await wrapped(transport, middlewares.toReversed(), "input", scope, wrap);
+  if (consumer === opened || !opened.describe) return consumer;
+  return {
+    receive: (max, signal) => consumer.receive(max, signal),
+    close: () => consumer.close(),
+    ...(consumer.status && { status: () => consumer.status!() }),
+    ...(preservePayload(middlewares) && { describe: (table) => opened.describe!(table) }),
+  };
+}
+
+function preservePayload(middlewares: readonly ResolvedMiddleware[]): boolean {
+  return middlewares.every(({ definition }) => definition.preservesPayload);
 }
 
 /** Calls `EndpointDefinition.reserve` of a source, if it has one. */
@@ -69,8 +82,9 @@ export function reserveInput(resolved: ResolvedEndpoint, scope: OpenScope): void
 }
 
 /** Opens a sink with its middlewares: the first entry of the list is next to the transport. */
-export async function openPublisher(resolved: ResolvedEndpoint, scope: OpenScope): Promise<Publisher> {
+export async function openPublisher(resolved: ResolvedEndpoint, outer: OpenScope): Promise<Publisher> {
   const { definition, config, middlewares } = resolved;
+  const scope = preservePayload(middlewares) ? outer : { ...outer, describeInput: undefined };
   const context = { ...contextFor(resolved, "output", scope), declared: resolved.output! };
   const transport = await openUnlessAborted(scope, () => definition.output!.open(config, context));
   const wrap: Wrap<Publisher, OutputCapabilities> = (one, inner, around) =>
@@ -167,7 +181,11 @@ function contextFor(of: ResolvedEndpoint | ResolvedMiddleware, side: Side, scope
       const one = child(endpoint, "input", relative);
       await one.definition.pin?.(one.config, contextFor(one, "input", scope));
     },
-    openPublisher: async (endpoint, relative) => openPublisher(child(endpoint, "output", relative), scope),
+    async openPublisher(endpoint, relative) {
+      const describeInput = side === "output" && of.definition.preservesPayload ? scope.describeInput : undefined;
+      return await openPublisher(child(endpoint, "output", relative), { ...scope, describeInput });
+    },
+    describeInput: scope.describeInput ?? (async () => []),
     openStore: (url, storeOptions) => openStore(url, bridge, storeOptions),
     reference: (name) => bridge.references.get(name),
     expressions: () => expressionsOf(bridge.registry, at),

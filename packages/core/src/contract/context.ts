@@ -8,6 +8,7 @@ import type { ExpressionCompiler } from "./expression.ts";
 import type { Logger } from "./log.ts";
 import type { FindService } from "./plugin.ts";
 import type { StateStore, StoreOptions } from "./store.ts";
+import type { TableDescription } from "./table.ts";
 
 /** Passed to an endpoint or middleware each time it is opened. Valid until its `close` resolves. */
 export interface OpenContext {
@@ -47,6 +48,12 @@ export interface OpenContext {
    * It is `false` after a stop, a failure or a message limit.
    */
   reachedEnd(): boolean;
+  /**
+   * For a sink: calls `Consumer.describe` of the route's input. Use it in `send` or `flush`, because the input opens
+   * after the output. Returns an empty array if the input has no description, or if a handler, middleware or endpoint
+   * in between does not declare `preservesPayload`.
+   */
+  describeInput(table?: string): Promise<readonly TableDescription[]>;
   /** Returns the bridge-wide value for `key`, creating it on first use. */
   local<T>(key: string, create: () => T): T;
   /**

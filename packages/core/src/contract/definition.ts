@@ -113,6 +113,8 @@ export interface EndpointDefinition<C = unknown> {
   readonly shared?: true;
   /** Composes other endpoints or shapes routing, instead of talking to a system. */
   readonly structural?: boolean;
+  /** A structural output that sends payloads to its nested endpoints unchanged. See `OpenContext.describeInput`. */
+  readonly preservesPayload?: boolean;
   /** A field that defaults to the route name. */
   readonly nameField?: string;
   readonly input?: EndpointSide<C, InputCapabilities, Consumer>;
@@ -158,6 +160,8 @@ export interface MiddlewareDefinition<C = unknown> {
   readonly aliases?: readonly string[];
   /** The middleware that reverses this one on the other side. Used in error hints. */
   readonly counterpart?: string;
+  /** Never changes a payload, so the input's description remains valid. See `OpenContext.describeInput`. */
+  readonly preservesPayload?: boolean;
   input?(inner: Consumer, config: C, context: MiddlewareContext<InputCapabilities>): MaybePromise<Consumer>;
   output?(inner: Publisher, config: C, context: MiddlewareContext<OutputCapabilities>): MaybePromise<Publisher>;
   /** Returns the capabilities of the wrapped consumer. Default: unchanged. */

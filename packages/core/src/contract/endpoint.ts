@@ -1,5 +1,6 @@
 import type { MessageBatch } from "../message/batch.ts";
 import type { Disposition, Outcome } from "./disposition.ts";
+import type { TableDescription } from "./table.ts";
 
 /** A received batch and the function that settles it. An empty batch is valid and has no special meaning. */
 export interface Delivery {
@@ -31,6 +32,13 @@ export interface Consumer {
   /** Releases resources, unblocks a pending `receive` and requeues unacked messages. Idempotent. */
   close(): Promise<void>;
   status?(): EndpointStatus;
+  /**
+   * Describes the current columns of the tables that this source reads, or only of `table`. Sinks reach it through
+   * `OpenContext.describeInput`, and call it again when they see a new field. It may overlap `receive`.
+   * @param table A name as in `mqb.change.table`. A source with a single table ignores it.
+   * @returns An empty array if the table is unknown.
+   */
+  describe?(table?: string): Promise<readonly TableDescription[]>;
 }
 
 /** An open sink. */

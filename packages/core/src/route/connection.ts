@@ -60,6 +60,7 @@ export class Connection {
       sessions,
       willReconnect: () => this.willReconnect(),
       reachedEnd: () => this.reachedEnd,
+      describeInput: settings.handler ? undefined : async (table) => (await this.consumer?.describe?.(table)) ?? [],
     };
   }
 

@@ -7,6 +7,7 @@ import {
   type MessageBatch,
   type MqbError,
   type OpenContext,
+  type TableDescription,
 } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
 import { type Backoff, bestEffort, Notifier, once } from "../async.ts";
@@ -29,7 +30,7 @@ export interface Page {
 }
 
 /** An open cursor source. */
-export interface CursorReader extends StatusHandlers, PollInterval {
+export interface CursorReader extends StatusHandlers, PollInterval, Pick<Consumer, "describe"> {
   /**
    * Reads at most `max` messages after a position. Calls never overlap. `after` is the position of the previous page,
    * or an earlier one after a nack, in which case a reader that streams or prefetches must start over.
@@ -161,6 +162,10 @@ class CursorConsumer implements Consumer {
     );
     await this.connection.release();
   });
+
+  async describe(table?: string): Promise<readonly TableDescription[]> {
+    return (await this.reader.describe?.(table)) ?? [];
+  }
 
   status(): EndpointStatus {
     const status = this.reporter.status(this.failure);

@@ -36,6 +36,7 @@ export type BufferSettings = z.output<typeof bufferSchema>;
 export const buffer = defineMiddleware({
   description: "Makes larger batches of small ones",
   schema: bufferSchema,
+  preservesPayload: true,
   input: (inner, settings, context) => bufferedConsumer(inner, settings, context),
   output: (inner, settings, { clock }) => new BufferedPublisher(inner, settings, clock),
 });

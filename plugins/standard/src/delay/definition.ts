@@ -17,6 +17,7 @@ export type DelayConfig = z.input<typeof delaySchema>;
 export const delay = defineMiddleware({
   description: "Pauses before each receive or send; for tests and for crude pacing",
   schema: delaySchema,
+  preservesPayload: true,
   input(inner, { delay_ms }, { clock, draining }) {
     const pauses = new Pauses(clock);
     return wrapConsumer(inner, {

@@ -7,6 +7,7 @@ import { Remembered } from "./remembered.ts";
 export const dlq = defineMiddleware({
   description: "Sends messages that failed permanently to another endpoint",
   schema: dlqSchema,
+  preservesPayload: true,
   async output(inner, settings, context) {
     const { route, clock, log } = context;
     const limits = limitsOf(settings);

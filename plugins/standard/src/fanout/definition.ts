@@ -10,6 +10,7 @@ export const fanout = defineEndpoint({
   description: "Sends every message to each of several endpoints",
   schema: fanoutSchema,
   structural: true,
+  preservesPayload: true,
   output: {
     capabilities: (_, { children }) => combined(children),
     async open(legs, context) {

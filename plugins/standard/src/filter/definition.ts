@@ -8,6 +8,7 @@ import { Sieve } from "./sieve.ts";
 export const filter = defineMiddleware({
   description: "Keeps only the messages for which an expression is true",
   schema: filterSchema,
+  preservesPayload: true,
   unsafeBufferReuse: true,
   input: (inner, settings, context) => filterConsumer(inner, sieve(settings, context), context),
   output: (inner, settings, context) => filterPublisher(inner, sieve(settings, context), context.draining),

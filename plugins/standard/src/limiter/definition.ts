@@ -19,6 +19,7 @@ export type LimiterConfig = z.input<typeof limiterSchema>;
 export const limiter = defineMiddleware({
   description: "Lets messages pass at a given rate",
   schema: limiterSchema,
+  preservesPayload: true,
   input: (inner, settings, context) => limitedConsumer(inner, paceOf(settings.messages_per_second, context), context),
   output: (inner, settings, context) => limitedPublisher(inner, paceOf(settings.messages_per_second, context), context),
 });

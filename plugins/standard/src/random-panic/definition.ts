@@ -24,6 +24,7 @@ export type RandomPanicSettings = z.output<typeof randomPanicSchema>;
 export const randomPanic = defineMiddleware({
   description: "Makes receives or sends fail on purpose, to test what then happens; for tests only",
   schema: randomPanicSchema,
+  preservesPayload: true,
   input: (inner, settings, context) =>
     isOn(settings, context) ? faultyConsumer(inner, settings.mode, triggerOf(settings, context), context) : inner,
   output: (inner, settings, context) =>

@@ -19,6 +19,7 @@ export const ref = defineEndpoint({
   description: "An endpoint that is registered under a name",
   schema: refSchema,
   structural: true,
+  preservesPayload: true,
   input: {
     capabilities: (_, context) => only(context)?.input ?? {},
     hints: (_, context) => only(context)?.hints ?? {},

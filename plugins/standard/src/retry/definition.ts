@@ -6,6 +6,7 @@ import { retryPublisher } from "./publisher.ts";
 export const retry = defineMiddleware({
   description: "Sends messages again that failed for a time, after growing pauses",
   schema: retrySchema,
+  preservesPayload: true,
   output(inner, settings, { clock, local, route }) {
     const registry = local(METRICS, () => new MetricsRegistry());
     return retryPublisher(inner, settings, clock, (count) => registry.retry(route, count));

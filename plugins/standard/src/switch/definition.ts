@@ -11,6 +11,7 @@ export const switchEndpoint = defineEndpoint({
   description: "Sends each message to one of several endpoints, by a metadata value or by expressions",
   schema: switchSchema,
   structural: true,
+  preservesPayload: true,
   output: {
     capabilities: (_, { children }) => combined(children),
     open,

@@ -1,0 +1,47 @@
+/**
+ * A system-neutral column type. It also defines how a value appears in a JSON payload.
+ *
+ * - `boolean`: `true` or `false`, `1` or `0`, or the character U+0001 or U+0000.
+ * - `integer`, `float`, `decimal`: a JSON number or a numeric string. A decimal without `precision` is unbounded.
+ * - `string`: `length` is the maximum number of characters. Also used for types that have no neutral counterpart.
+ * - `binary`: a string of hex digits, optionally prefixed with `\x`, or one character per byte if `latin1`. `length` is
+ *   the maximum number of bytes.
+ * - `date`, `time`, `timestamp`: ISO 8601, with `T` or a space. `precision` is the number of fractional digits. A
+ *   timestamp with `utc` is an instant, and a value without an offset is then in UTC.
+ * - `json`: the value itself, or a string that contains it if `serialized`.
+ * - `array`: a JSON array.
+ */
+export type ColumnType =
+  | { readonly kind: "boolean" | "date" | "uuid" }
+  | { readonly kind: "integer"; readonly bits: 8 | 16 | 32 | 64; readonly unsigned?: boolean }
+  | { readonly kind: "float"; readonly bits: 32 | 64 }
+  | { readonly kind: "decimal"; readonly precision?: number; readonly scale?: number }
+  | { readonly kind: "string"; readonly length?: number }
+  | { readonly kind: "binary"; readonly length?: number; readonly latin1?: boolean }
+  | { readonly kind: "time"; readonly precision: number }
+  | { readonly kind: "timestamp"; readonly precision: number; readonly utc: boolean }
+  | { readonly kind: "json"; readonly serialized?: boolean }
+  | { readonly kind: "array"; readonly element: ColumnType };
+
+/** One top-level field of the payloads. */
+export interface ColumnDescription {
+  readonly name: string;
+  readonly type: ColumnType;
+  readonly nullable: boolean;
+  /**
+   * The declared type, if every database of that system has it, such as `{ system: "postgres", type: "inet" }`. A sink
+   * of the same system prefers it to `type`.
+   */
+  readonly native?: { readonly system: string; readonly type: string } | undefined;
+}
+
+/** The structure of the JSON objects that a source reads from one table, query or file. */
+export interface TableDescription {
+  /** For a CDC source: the table's name as in `mqb.change.table`, such as `public.orders`. */
+  readonly name?: string | undefined;
+  readonly columns: readonly ColumnDescription[];
+  /** The columns that identify a row, in key order. Empty if there are none. */
+  readonly primaryKey: readonly string[];
+  /** The format has no types, as in CSV: every value is a string, and `columns` may be empty. */
+  readonly untyped?: boolean | undefined;
+}

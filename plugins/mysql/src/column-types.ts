@@ -1,0 +1,50 @@
+import type { ColumnType } from "@mqb/core/plugin";
+
+const INTEGER_BITS: ReadonlyMap<string, 8 | 16 | 32 | 64> = new Map([
+  ["tinyint", 8],
+  ["smallint", 16],
+  ["mediumint", 32],
+  ["int", 32],
+  ["bigint", 64],
+] as const);
+const BYTES = /blob$|^(?:vector|geom.*|(?:multi)?(?:point|linestring|polygon))$/;
+
+/**
+ * Maps a column type to its neutral type. `tinyint(1)` stays an integer, because it can hold values other than 0 and 1.
+ * @param base The type's name, such as `decimal`. MariaDB's JSON columns have the base `json`.
+ * @param declared The full type, such as `decimal(10,2) unsigned`.
+ */
+export function neutralType(base: string, declared: string): ColumnType {
+  const [size = 0, scale = 0] = /\(([\d,]+)\)/.exec(declared)?.[1]?.split(",").map(Number) ?? [];
+  const bits = INTEGER_BITS.get(base);
+  if (bits) return { kind: "integer", bits, ...(/\bunsigned\b/i.test(declared) && { unsigned: true }) };
+  switch (base) {
+    case "year":
+      return { kind: "integer", bits: 16 };
+    case "float":
+    case "double":
+      return { kind: "float", bits: base === "float" ? 32 : 64 };
+    case "decimal":
+      return { kind: "decimal", precision: size, scale };
+    case "char":
+    case "varchar":
+      return { kind: "string", length: size };
+    case "binary":
+    case "varbinary":
+      return { kind: "binary", length: size };
+    case "bit":
+      return size === 1 ? { kind: "boolean" } : { kind: "binary", length: Math.ceil(size / 8), latin1: true };
+    case "date":
+    case "uuid":
+      return { kind: base };
+    case "time":
+      return { kind: "time", precision: size };
+    case "datetime":
+    case "timestamp":
+      return { kind: "timestamp", precision: size, utc: base === "timestamp" };
+    case "json":
+      return { kind: "json", serialized: true };
+    default:
+      return { kind: BYTES.test(base) ? "binary" : "string" };
+  }
+}
