@@ -1,4 +1,4 @@
-import { readdirSync, readlinkSync } from "node:fs";
+import { readdirSync, readlinkSync, writeFileSync } from "node:fs";
 import { rename, truncate, unlink, utimes, writeFile } from "node:fs/promises";
 import { NACK } from "@mqb/core/plugin";
 import { eventually, isPending } from "@mqb/testkit";
@@ -127,6 +127,16 @@ describe("a source that follows its file", () => {
       expect(await next).toBe(`v ${v}`);
     }
     expect(context.log.entries.filter(({ level }) => level === "warn")).toHaveLength(1);
+  });
+
+  it("detects a rewrite with the same head and length that happens before its first check", async () => {
+    await using bench = await Workbench.make();
+    const head = `${"x".repeat(2000)}\n`;
+    await bench.dir.write("in.txt", `${head}v 0\n`);
+    const source = await bench.source(raw, bench.context());
+    expect((await source.take()).at(-1)).toBe("v 0");
+    writeFileSync(bench.dir.file("in.txt"), `${head}v 1\n`, { flag: "r+" });
+    expect((await source.take()).at(-1)).toBe("v 1");
   });
 
   it("loses nothing of a file that is written anew while it is read", async () => {

@@ -42,6 +42,6 @@ export function keepsBirth(stats: BigIntStats): boolean {
   return stats.birthtimeNs > 0n && stats.birthtimeNs < stats.ctimeNs;
 }
 
-export function digest(bytes: Buffer): string {
+function digest(bytes: Buffer): string {
   return createHash("sha256").update(bytes).digest("hex");
 }

@@ -5,7 +5,7 @@ import { giveBackKernelBuffer, isKernelBuffer, takeKernelBuffer } from "@mqb/for
 import { fileErrors, reasonOf } from "../errors.ts";
 import { close, fstat, open, read, readAt, statIfThere } from "../fs-calls.ts";
 import { Growth, POLL_MS } from "./growth.ts";
-import { compareIdentity, digest, type FileIdentity, HEAD_BYTES, identityOf } from "./identity.ts";
+import { compareIdentity, type FileIdentity, HEAD_BYTES, identityOf } from "./identity.ts";
 import { type ByteInput, CHUNK_BYTES, type Chunk } from "./input.ts";
 import { sameInode, warnOfSkipped } from "./siblings.ts";
 
@@ -60,13 +60,11 @@ const TIME_GRAIN_MS = 2000n;
 /** Files that are kept open because they have had the name meanwhile. */
 const SUCCESSORS_MAX = 100;
 
-/** What the end of a file looked like. */
+/** The result of the last check for a rewrite. */
 interface End {
   readonly position: number;
   readonly modified: bigint;
-  /** Of the last bytes before it. */
-  readonly digest: string;
-  /** The time was long ago, so that a change since has another one. */
+  /** The modification time is old enough that any later change gets a different one. */
   readonly settled: boolean;
 }
 
@@ -92,6 +90,8 @@ export class RegularInput implements ByteInput {
   /** The file has contents and no size, as those of /proc. */
   private sizeless = false;
   private end: End | undefined;
+  /** The last bytes before `position` as they were read, to detect a rewrite that keeps the head and the length. */
+  private tail: Buffer = Buffer.alloc(0);
   private lastRead = 0;
   private told = false;
   private cancelSearch: (() => void) | undefined;
@@ -155,6 +155,7 @@ export class RegularInput implements ByteInput {
     this.generation.shift += by;
     this.generation.identity = await identityOf(fd);
     this.end = undefined;
+    this.tail = Buffer.alloc(0);
     await close(before);
     if (!this.options.draining) this.growth.listen();
   }
@@ -215,6 +216,8 @@ export class RegularInput implements ByteInput {
       const count = await this.readInto(bytes, length, position);
       if (count === 0) return "end";
       this.offset += count;
+      const last = bytes.subarray(headroom + Math.max(0, count - HEAD_BYTES), headroom + count);
+      this.tail = Buffer.concat([this.tail, last]).subarray(-HEAD_BYTES);
       return { bytes, start: headroom, end: headroom + count };
     } catch (cause) {
       throw fileErrors.READ_FAILED({ path: this.options.path, reason: reasonOf(cause) }, { cause });
@@ -301,10 +304,11 @@ export class RegularInput implements ByteInput {
     if ((await compareIdentity(this.generation.identity, this.fd)) !== "same") return true;
     if (Number(stats.size) > position) return false;
     const from = Math.max(0, position - HEAD_BYTES);
-    const last = digest(await readAt(this.fd, from, position - from));
-    if (end?.position === position && end.digest !== last) return true;
+    const last = await readAt(this.fd, from, position - from);
+    if (!last.subarray(Math.max(0, last.length - this.tail.length)).equals(this.tail)) return true;
+    this.tail = last;
     const settled = BigInt(Date.now()) - modified / 1_000_000n > TIME_GRAIN_MS;
-    this.end = { position, modified, digest: last, settled };
+    this.end = { position, modified, settled };
     return false;
   }
 
@@ -366,6 +370,7 @@ export class RegularInput implements ByteInput {
     this.offset = 0;
     this.size = size;
     this.end = undefined;
+    this.tail = Buffer.alloc(0);
     this.sizeless = false;
   }
 
