@@ -78,7 +78,7 @@ catalog:
   vitest: 4.1.12
   vscode-languageserver-textdocument: 1.0.16
   ws: 8.23.0
-  js-yaml: 5.5.0
+  xxhash-wasm: 1.1.0
   yaml: 2.9.1
   yaml-language-server: 1.21.0
   zod: 4.6.7

@@ -1,8 +1,7 @@
 import { gzipSync } from "node:zlib";
 import type { CodecName } from "./codec.ts";
-import { GrowingBuffer } from "./growing-buffer.ts";
-import { loadLz4 } from "./lz4.ts";
-import { ZstdModule } from "./zstd-module.ts";
+import { loadLz4, loadZstd } from "./libraries.ts";
+import { ZSTD_LEVEL } from "./zstd.ts";
 
 /** Compresses one block synchronously. */
 export type BlockCompressor = (bytes: Uint8Array) => Uint8Array;
@@ -15,10 +14,6 @@ export async function openBlockCompressor(codec: CodecName): Promise<BlockCompre
     // lz4-napi prepends the uncompressed size.
     return (bytes) => lz4.compressSync(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)).subarray(4);
   }
-  const zstd = await ZstdModule.load();
-  return (bytes) => {
-    const out = new GrowingBuffer(1024);
-    zstd.compress(bytes, 0, bytes.length, out);
-    return out.written();
-  };
+  const zstd = await loadZstd();
+  return (bytes) => zstd.compress(bytes, ZSTD_LEVEL);
 }

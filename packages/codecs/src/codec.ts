@@ -42,11 +42,11 @@ export function sniffCodec(head: Uint8Array): CodecName | undefined {
 export const MEMBER_MAX = 1024 * 1024;
 
 /** Splits the input into one chunk per member. Empty input yields one empty chunk. */
-export function memberPieces(bytes: Uint8Array): Buffer[] {
-  const pieces: Buffer[] = [];
+export function memberChunks(bytes: Uint8Array): Buffer[] {
+  const chunks: Buffer[] = [];
   for (let at = 0; at === 0 || at < bytes.length; at += MEMBER_MAX) {
     const length = Math.min(MEMBER_MAX, bytes.length - at);
-    pieces.push(Buffer.from(bytes.buffer, bytes.byteOffset + at, length));
+    chunks.push(Buffer.from(bytes.buffer, bytes.byteOffset + at, length));
   }
-  return pieces;
+  return chunks;
 }

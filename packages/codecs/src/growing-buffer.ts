@@ -1,4 +1,4 @@
-const LEAST = 1024;
+const MIN_CAPACITY = 1024;
 
 /** An append-only buffer that is reallocated as it grows. */
 export class GrowingBuffer {
@@ -7,7 +7,7 @@ export class GrowingBuffer {
   length = 0;
 
   constructor(capacity: number) {
-    this.bytes = Buffer.allocUnsafeSlow(Math.max(capacity, LEAST));
+    this.bytes = Buffer.allocUnsafeSlow(Math.max(capacity, MIN_CAPACITY));
   }
 
   /** Ensures capacity for `size` more bytes. */

@@ -1,40 +1,30 @@
 import { gunzipSync, gzipSync } from "node:zlib";
 import { codecErrors } from "./errors.ts";
-import { GrowingBuffer } from "./growing-buffer.ts";
+import type { GrowingBuffer } from "./growing-buffer.ts";
 import { allowedBytes, type DecompressionLimits, limitError } from "./limits.ts";
-import type { Payloads } from "./payload-codec.ts";
-import { PAYLOAD, type PayloadCodec } from "./payload-codec.ts";
+import { compressEach, PAYLOAD, type PayloadCodec, type Payloads } from "./payload-codec.ts";
 
-const LEAST_CHUNK = 256;
-const MOST_CHUNK = 256 * 1024;
+const MIN_CHUNK = 256;
+const MAX_CHUNK = 256 * 1024;
 /** Header and trailer of a member. */
 const MEMBER_OVERHEAD = 18;
 
 /** Synchronous gzip: for typical payloads, the thread pool costs more than the compression. */
 export class GzipPayloads implements PayloadCodec {
-  async compress({ bytes, starts, ends, count }: Payloads): Promise<Payloads> {
-    const out = new GrowingBuffer(count * 128);
-    const memberStarts = new Uint32Array(count);
-    const memberEnds = new Uint32Array(count);
-    for (let i = 0; i < count; i++) {
-      memberStarts[i] = out.length;
-      const payload = bytes.subarray(starts[i]!, ends[i]!);
-      out.append(gzipSync(payload, sizes(payload.length)));
-      memberEnds[i] = out.length;
-    }
-    return { bytes: out.written(), starts: memberStarts, ends: memberEnds, count };
+  async compress(payloads: Payloads): Promise<Payloads> {
+    return compressEach(payloads, (payload) => gzipSync(payload, sizes(payload.length)));
   }
 
   decompress(bytes: Buffer, start: number, end: number, limits: DecompressionLimits, out: GrowingBuffer): void {
     const payload = bytes.subarray(start, end);
     const allowed = allowedBytes(payload.length, limits);
-    let decompressed: Unfolded;
+    let decompressed: Inflated;
     try {
       decompressed = gunzipSync(payload, {
         info: true,
         chunkSize: chunkFor(payload, allowed),
         maxOutputLength: Math.max(1, allowed),
-      }) as unknown as Unfolded;
+      }) as unknown as Inflated;
     } catch (cause) {
       throw failureOf(payload, limits, cause);
     }
@@ -46,7 +36,7 @@ export class GzipPayloads implements PayloadCodec {
   }
 }
 
-interface Unfolded {
+interface Inflated {
   readonly buffer: Buffer;
   readonly engine: { readonly bytesWritten: number };
 }
@@ -55,13 +45,13 @@ interface Unfolded {
 function sizes(length: number): { windowBits?: number; memLevel?: number; chunkSize?: number } {
   if (length > 16 * 1024) return {};
   const bits = Math.max(9, 32 - Math.clz32(length));
-  return { windowBits: bits, memLevel: bits - 6, chunkSize: Math.max(LEAST_CHUNK, length + MEMBER_OVERHEAD) };
+  return { windowBits: bits, memLevel: bits - 6, chunkSize: Math.max(MIN_CHUNK, length + MEMBER_OVERHEAD) };
 }
 
 /** The last four bytes declare the decompressed size. A false value costs at most a few chunks. */
 function chunkFor(payload: Buffer, allowed: number): number {
-  const said = payload.length < MEMBER_OVERHEAD ? 0 : payload.readUInt32LE(payload.length - 4);
-  return Math.max(LEAST_CHUNK, Math.min(said + 1, allowed + 1, MOST_CHUNK));
+  const declared = payload.length < MEMBER_OVERHEAD ? 0 : payload.readUInt32LE(payload.length - 4);
+  return Math.max(MIN_CHUNK, Math.min(declared + 1, allowed + 1, MAX_CHUNK));
 }
 
 function failureOf(payload: Buffer, limits: DecompressionLimits, cause?: unknown): Error {
@@ -71,6 +61,6 @@ function failureOf(payload: Buffer, limits: DecompressionLimits, cause?: unknown
     return codecErrors.WRONG_CODEC({ source: PAYLOAD, codec: "gzip" }, { cause });
   if (payload.length === 0 || code === "Z_BUF_ERROR")
     return codecErrors.TRUNCATED({ source: PAYLOAD, codec: "gzip", missing: "a member" });
-  const reason = message ?? "something else follows the last member";
+  const reason = message ?? "unexpected data follows the last member";
   return codecErrors.CORRUPT({ source: PAYLOAD, codec: "gzip", reason }, { cause });
 }

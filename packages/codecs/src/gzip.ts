@@ -5,7 +5,7 @@ import type { Compressor, Decompressor } from "./codec.ts";
 import { codecErrors } from "./errors.ts";
 
 const MEMBER_MIN = 64 * 1024;
-const PIECE = 256 * 1024;
+const CHUNK_BYTES = 256 * 1024;
 
 /** gzip in libuv's thread pool. A large batch becomes several members, so that every core takes part. */
 export class GzipCompressor implements Compressor {
@@ -62,8 +62,8 @@ export class GzipDecompressor implements Decompressor {
 
   async pull(): Promise<Buffer | undefined> {
     for (;;) {
-      const piece = (this.stream.read() as Buffer | null) ?? this.salvaged.shift();
-      if (piece) return piece;
+      const chunk = (this.stream.read() as Buffer | null) ?? this.salvaged.shift();
+      if (chunk) return chunk;
       if (this.failure) throw this.failure;
       if (this.ended && this.last.length > 0) {
         const rest = this.last.subarray(this.last.length - (this.pushed - this.base - this.stream.bytesWritten));
@@ -89,7 +89,7 @@ export class GzipDecompressor implements Decompressor {
 
   private begin(): void {
     // The zlib types omit stream options.
-    const options: ZlibOptions & TransformOptions = { chunkSize: PIECE, highWaterMark: PIECE };
+    const options: ZlibOptions & TransformOptions = { chunkSize: CHUNK_BYTES, highWaterMark: CHUNK_BYTES };
     const stream = createGunzip(options);
     this.stream = stream;
     this.ended = false;
@@ -128,7 +128,7 @@ export class GzipDecompressor implements Decompressor {
     if (at < 0) return;
     const offset = this.pushed - bytes.length + at;
     if (bytes[at] !== 0x1f) {
-      this.failure = this.somethingElse(offset);
+      this.failure = this.trailingData(offset);
       return;
     }
     this.stream.destroy();
@@ -156,13 +156,13 @@ export class GzipDecompressor implements Decompressor {
       const offset = this.pushed - this.last.length + (whole?.end ?? 0);
       const isOther = whole && whole.end > 0 && this.last[whole.end] !== 0x1f;
       this.failure = isOther
-        ? this.somethingElse(offset)
+        ? this.trailingData(offset)
         : codecErrors.CORRUPT({ source: this.source, offset, codec: "gzip", reason: error.message }, { cause: error });
     }
   }
 
-  private somethingElse(offset: number): Error {
-    const reason = "something else follows the last member";
+  private trailingData(offset: number): Error {
+    const reason = "unexpected data follows the last member";
     return codecErrors.CORRUPT({ source: this.source, offset, codec: "gzip", reason });
   }
 

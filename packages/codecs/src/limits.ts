@@ -36,9 +36,9 @@ export function decompressBounded(
   const allowed = allowedBytes(payload.length, limits);
   const from = out.length;
   const drain = (): void => {
-    for (let piece = decompressor.next(); piece; piece = decompressor.next()) {
-      if (out.length - from + piece.length > allowed) throw limitError(codec, payload.length, limits);
-      out.append(piece);
+    for (let chunk = decompressor.next(); chunk; chunk = decompressor.next()) {
+      if (out.length - from + chunk.length > allowed) throw limitError(codec, payload.length, limits);
+      out.append(chunk);
     }
   };
   decompressor.push(payload);

@@ -1,43 +1,34 @@
-import { type Compressor, memberPieces, type SyncDecompressor } from "./codec.ts";
+import type { XXHash, XXHashAPI } from "xxhash-wasm";
+import { type Compressor, memberChunks, type SyncDecompressor } from "./codec.ts";
 import { codecErrors } from "./errors.ts";
 import { InputQueue } from "./input-queue.ts";
-import { decodeLz4Block } from "./lz4-block.ts";
-import { Xxh32, xxh32 } from "./xxh32.ts";
-
-type Lz4 = typeof import("lz4-napi");
-
-/** Loads native lz4. Like mq-bridge, it writes independent blocks without checksums. */
-export async function loadLz4(): Promise<Lz4> {
-  try {
-    return (await import("lz4-napi")).default as never;
-  } catch (cause) {
-    throw codecErrors.NO_CODEC({ codec: "lz4", package: "lz4-napi" }, { cause });
-  }
-}
+import { type Lz4, loadLz4 } from "./libraries.ts";
 
 export async function loadLz4Compressor(): Promise<Compressor> {
   const native = await loadLz4();
-  const compress = async (piece: Buffer): Promise<Buffer> =>
-    piece.length < SMALL ? native.compressFrameSync(piece) : native.compressFrame(piece);
-  return { compress: (bytes) => Promise.all(memberPieces(bytes).map(compress)) };
+  const compress = async (chunk: Buffer): Promise<Buffer> =>
+    chunk.length < SMALL ? native.compressFrameSync(chunk) : native.compressFrame(chunk);
+  return { compress: (bytes) => Promise.all(memberChunks(bytes).map(compress)) };
 }
 
 const FRAME = 0x184d2204;
 /** Below this, handing over to another thread costs more than it saves. */
 const SMALL = 16 * 1024;
 const HISTORY = 64 * 1024;
-const PIECE = 256 * 1024;
+const CHUNK_BYTES = 256 * 1024;
 
 interface Frame {
   readonly independent: boolean;
   readonly blockChecksums: boolean;
   readonly blockMax: number;
-  readonly checksum: Xxh32 | undefined;
+  readonly checksum: XXHash<number> | undefined;
 }
 
-/** Walks lz4 frames block by block, so that memory stays below two blocks of at most 4 MiB. */
+/** Decodes lz4 frames block by block, so that memory stays below two blocks of at most 4 MiB. */
 export class Lz4Decompressor implements SyncDecompressor {
   private readonly source: string;
+  private readonly lz4: Lz4;
+  private readonly xxhash: XXHashAPI;
   private readonly input = new InputQueue();
   private frame: Frame | undefined;
   /** Remaining bytes of a skippable frame. */
@@ -46,7 +37,9 @@ export class Lz4Decompressor implements SyncDecompressor {
   /** Thrown after the preceding output has been returned. */
   private failure: unknown;
 
-  constructor(source: string) {
+  constructor(source: string, lz4: Lz4, xxhash: XXHashAPI) {
+    this.lz4 = lz4;
+    this.xxhash = xxhash;
     this.source = source;
   }
 
@@ -59,20 +52,20 @@ export class Lz4Decompressor implements SyncDecompressor {
   }
 
   next(): Buffer | undefined {
-    const pieces: Buffer[] = [];
+    const chunks: Buffer[] = [];
     let length = 0;
-    while (!this.failure && length < PIECE) {
-      const piece = this.step();
-      if (piece === undefined) break;
-      if (piece.length === 0) continue;
-      pieces.push(piece);
-      length += piece.length;
+    while (!this.failure && length < CHUNK_BYTES) {
+      const chunk = this.step();
+      if (chunk === undefined) break;
+      if (chunk.length === 0) continue;
+      chunks.push(chunk);
+      length += chunk.length;
     }
     if (length === 0) {
       if (this.failure) throw this.failure;
       return undefined;
     }
-    return pieces.length === 1 ? pieces[0] : Buffer.concat(pieces, length);
+    return chunks.length === 1 ? chunks[0] : Buffer.concat(chunks, length);
   }
 
   finish(): void {
@@ -111,7 +104,7 @@ export class Lz4Decompressor implements SyncDecompressor {
     }
     if (magic !== FRAME) {
       if (this.input.offset === 0) throw codecErrors.WRONG_CODEC({ source: this.source, codec: "lz4" });
-      throw this.corrupt("something else follows the last frame");
+      throw this.corrupt("unexpected data follows the last frame");
     }
     const flags = this.input.peek(7);
     if (flags === undefined) return undefined;
@@ -121,14 +114,14 @@ export class Lz4Decompressor implements SyncDecompressor {
     if (whole === undefined) return undefined;
     const blockSize = (whole[5]! >> 4) & 7;
     if (flg >> 6 !== 1 || blockSize < 4) throw this.corrupt("its header is of an unknown version");
-    if (((xxh32(whole.subarray(4, size - 1)) >> 8) & 0xff) !== whole[size - 1])
-      throw this.corrupt("its header's checksum does not fit");
+    if (((this.xxhash.h32Raw(whole.subarray(4, size - 1)) >> 8) & 0xff) !== whole[size - 1])
+      throw this.corrupt("its header's checksum does not match");
     if (flg & 1) throw this.corrupt("it needs a dictionary");
     this.frame = {
       independent: (flg & 0x20) !== 0,
       blockChecksums: (flg & 0x10) !== 0,
       blockMax: 1 << (8 + 2 * blockSize),
-      checksum: flg & 4 ? new Xxh32() : undefined,
+      checksum: flg & 4 ? this.xxhash.create32() : undefined,
     };
     this.history = NOTHING;
     this.input.drop(size);
@@ -144,31 +137,34 @@ export class Lz4Decompressor implements SyncDecompressor {
     const whole = this.input.peek(4 + size + (frame.blockChecksums ? 4 : 0));
     if (whole === undefined) return undefined;
     const block = whole.subarray(4, 4 + size);
-    if (frame.blockChecksums && xxh32(block) !== whole.readUInt32LE(4 + size))
-      throw this.corrupt("a block's checksum does not fit");
-    const piece = word === size ? this.decode(block, frame) : Buffer.from(block);
-    frame.checksum?.update(piece);
-    if (!frame.independent) this.remember(piece);
+    if (frame.blockChecksums && this.xxhash.h32Raw(block) !== whole.readUInt32LE(4 + size))
+      throw this.corrupt("a block's checksum does not match");
+    const chunk = word === size ? this.decode(block, frame) : Buffer.from(block);
+    frame.checksum?.update(chunk);
+    if (!frame.independent) this.remember(chunk);
     this.input.drop(whole.length);
-    return piece;
+    return chunk;
   }
 
   private decode(block: Buffer, frame: Frame): Buffer {
     // One input byte expands to at most 255 bytes.
     const bound = Math.min(frame.blockMax, block.length * 255 + 16);
-    const before = this.history.length;
-    const out = Buffer.allocUnsafe(before + bound);
-    this.history.copy(out);
-    const end = decodeLz4Block(block, out, before);
-    if (end < 0) throw this.corrupt("a block cannot be decoded");
-    return out.subarray(before, end);
+    // lz4-napi expects the output capacity in front of the block.
+    const sized = Buffer.allocUnsafe(4 + block.length);
+    sized.writeUInt32LE(bound);
+    block.copy(sized, 4);
+    try {
+      return this.lz4.uncompressSync(sized, this.history.length > 0 ? this.history : undefined);
+    } catch {
+      throw this.corrupt("a block cannot be decoded");
+    }
   }
 
-  private remember(piece: Buffer): void {
-    if (piece.length >= HISTORY) this.history = piece.subarray(piece.length - HISTORY);
+  private remember(chunk: Buffer): void {
+    if (chunk.length >= HISTORY) this.history = chunk.subarray(chunk.length - HISTORY);
     else {
-      const keep = Math.min(this.history.length, HISTORY - piece.length);
-      this.history = Buffer.concat([this.history.subarray(this.history.length - keep), piece]);
+      const keep = Math.min(this.history.length, HISTORY - chunk.length);
+      this.history = Buffer.concat([this.history.subarray(this.history.length - keep), chunk]);
     }
   }
 
@@ -177,7 +173,7 @@ export class Lz4Decompressor implements SyncDecompressor {
     const whole = this.input.peek(size);
     if (whole === undefined) return undefined;
     if (frame.checksum && frame.checksum.digest() !== whole.readUInt32LE(4))
-      throw this.corrupt("the content's checksum does not fit");
+      throw this.corrupt("the content's checksum does not match");
     this.input.drop(size);
     this.frame = undefined;
     return NOTHING;

@@ -1,10 +1,11 @@
 import type { CodecName, Compressor, Decompressor } from "./codec.ts";
 import { GzipCompressor, GzipDecompressor } from "./gzip.ts";
 import { GzipPayloads } from "./gzip-payloads.ts";
+import { loadLz4, loadXxhash } from "./libraries.ts";
 import { Lz4Decompressor, loadLz4Compressor } from "./lz4.ts";
 import { loadLz4Payloads } from "./lz4-payloads.ts";
 import type { PayloadCodec } from "./payload-codec.ts";
-import { loadZstdCompressor, loadZstdDecompressor } from "./zstd.ts";
+import { loadZstdCompressor, loadZstdDecoders, ZstdDecompressor } from "./zstd.ts";
 import { loadZstdPayloads } from "./zstd-payloads.ts";
 
 /** Loads a codec's compressor. Rejects with a `config` error when its package cannot be loaded. */
@@ -25,9 +26,9 @@ export async function openDecompressor(codec: CodecName, source: string): Promis
     case "gzip":
       return new GzipDecompressor(source);
     case "lz4":
-      return new Lz4Decompressor(source);
+      return new Lz4Decompressor(source, await loadLz4(), await loadXxhash());
     case "zstd":
-      return loadZstdDecompressor(source);
+      return new ZstdDecompressor(source, await loadZstdDecoders());
   }
 }
 

@@ -1,4 +1,4 @@
-import type { GrowingBuffer } from "./growing-buffer.ts";
+import { GrowingBuffer } from "./growing-buffer.ts";
 import type { DecompressionLimits } from "./limits.ts";
 
 /** Compresses and decompresses individual payloads. Reuses scratch memory, so calls must not overlap. */
@@ -24,4 +24,19 @@ export interface Payloads {
   readonly count: number;
   /** Bytes that follow every payload in the buffer. */
   readonly terminator?: Uint8Array;
+}
+
+/** Applies `compress` to each payload and collects the results in one buffer. */
+export function compressEach(
+  { bytes, starts, ends, count }: Payloads,
+  compress: (payload: Buffer) => Uint8Array,
+): Payloads {
+  const out = new GrowingBuffer(count * 128);
+  const result = { starts: new Uint32Array(count), ends: new Uint32Array(count), count };
+  for (let i = 0; i < count; i++) {
+    result.starts[i] = out.length;
+    out.append(compress(bytes.subarray(starts[i]!, ends[i]!)));
+    result.ends[i] = out.length;
+  }
+  return { ...result, bytes: out.written() };
 }

@@ -1,86 +1,69 @@
 import type { Decompress } from "fzstd";
-import { type Compressor, type Decompressor, memberPieces, type SyncDecompressor } from "./codec.ts";
+import type { XXHash, XXHashAPI } from "xxhash-wasm";
+import { type Compressor, memberChunks, type SyncDecompressor } from "./codec.ts";
 import { codecErrors } from "./errors.ts";
 import { InputQueue } from "./input-queue.ts";
-import { Xxh64 } from "./xxh64.ts";
+import { loadXxhash, loadZstd, type Zstd } from "./libraries.ts";
 import { readZstdBlock, readZstdHeader, ZSTD_HEADER_MAX, ZSTD_MAGIC, type ZstdHeader } from "./zstd-frame.ts";
 
-type Wasm = typeof import("@foxglove/wasm-zstd");
-
-const LEVEL = 3;
-/** Frames that need more memory than this in one go are decoded as a stream. */
+export const ZSTD_LEVEL = 3;
+/** Frames larger than this are decoded as a stream. */
 const WHOLE_MAX = 2 * 1024 * 1024;
-/** As the zstd tool: a larger window needs `--long` there too. */
+/** The default limit of the zstd tool. */
 export const ZSTD_WINDOW_MAX = 128 * 1024 * 1024;
-const PIECE = 256 * 1024;
+const CHUNK_BYTES = 256 * 1024;
 
 export async function loadZstdCompressor(): Promise<Compressor> {
-  const wasm = await loadWasm();
-  return {
-    compress: async (bytes) => memberPieces(bytes).map((piece) => wasm.compress(piece, LEVEL)),
-  };
+  const zstd = await loadZstd();
+  return { compress: async (bytes) => memberChunks(bytes).map((chunk) => zstd.compress(chunk, ZSTD_LEVEL)) };
 }
 
-export async function loadZstdDecompressor(source: string): Promise<Decompressor> {
-  return new ZstdDecompressor(source, await loadWasm(), await loadZstdStreams());
+/** The libraries that a `ZstdDecompressor` needs. */
+export interface ZstdDecoders {
+  /** Decodes a whole frame of known size. */
+  readonly zstd: Zstd;
+  /** Decodes a frame as a stream. */
+  readonly Stream: typeof Decompress;
+  readonly xxhash: XXHashAPI;
 }
 
-/** Loaded only for decompression, because building its tables slows startup. */
-export async function loadZstdStreams(): Promise<ZstdStreams> {
-  const streams = await import("fzstd");
-  return (give) => new streams.Decompress(give);
+export async function loadZstdDecoders(): Promise<ZstdDecoders> {
+  const [zstd, { Decompress: Stream }, xxhash] = await Promise.all([loadZstd(), import("fzstd"), loadXxhash()]);
+  return { zstd, Stream, xxhash };
 }
-
-async function loadWasm(): Promise<Wasm> {
-  try {
-    const wasm = (await import("@foxglove/wasm-zstd")).default as unknown as Wasm;
-    await wasm.isLoaded;
-    return wasm;
-  } catch (cause) {
-    throw codecErrors.NO_CODEC({ codec: "zstd", package: "@foxglove/wasm-zstd" }, { cause });
-  }
-}
-
-/** Decodes one whole frame of which the size is known. */
-type FrameDecoder = Pick<Wasm, "decompress">;
-
-/** Starts a streaming decoder that emits chunks of one frame. */
-export type ZstdStreams = (give: (piece: Uint8Array) => void) => Decompress;
 
 interface Frame {
   readonly header: ZstdHeader;
   /** Bytes scanned from the start of the frame. */
-  walked: number;
+  scanned: number;
   /** Maximum output of the scanned blocks. */
   maxOutput: number;
   /** The last block has been scanned. */
   complete: boolean;
   stream: Decompress | undefined;
   /** Streaming only; the WebAssembly module verifies whole frames itself. */
-  checksum: Xxh64 | undefined;
+  checksum: XXHash<bigint> | undefined;
 }
 
 /**
- * Walks zstd frames block by block. A frame of ordinary size is decoded whole by the WebAssembly module; one that is
+ * Splits the input into frames, because decoders silently drop a second frame. A frame of ordinary size is decoded whole by the WebAssembly module; one that is
  * larger is decoded as a stream, so that memory stays bounded by the window.
  */
 export class ZstdDecompressor implements SyncDecompressor {
   private readonly source: string;
-  private readonly wasm: FrameDecoder;
-  private readonly streams: ZstdStreams;
+  private readonly decoders: ZstdDecoders;
   private readonly windowMax: number;
   private readonly input = new InputQueue();
   private frame: Frame | undefined;
   private skip = 0;
-  private pieces: Buffer[] = [];
+  private chunks: Buffer[] = [];
   private length = 0;
   /** Thrown after the preceding output has been returned. */
   private failure: unknown;
 
-  constructor(source: string, wasm: FrameDecoder, streams: ZstdStreams, windowMax = ZSTD_WINDOW_MAX) {
+  constructor(source: string, decoders: ZstdDecoders, windowMax = ZSTD_WINDOW_MAX) {
     this.source = source;
-    this.wasm = wasm;
-    this.streams = streams;
+    this.decoders = decoders;
     this.windowMax = windowMax;
   }
 
@@ -93,10 +76,10 @@ export class ZstdDecompressor implements SyncDecompressor {
   }
 
   next(): Buffer | undefined {
-    this.pieces = [];
+    this.chunks = [];
     this.length = 0;
     try {
-      while (!this.failure && this.length < PIECE && (this.frame ? this.step(this.frame) : this.header()));
+      while (!this.failure && this.length < CHUNK_BYTES && (this.frame ? this.step(this.frame) : this.header()));
     } catch (error) {
       this.failure = error;
     }
@@ -104,7 +87,7 @@ export class ZstdDecompressor implements SyncDecompressor {
       if (this.failure) throw this.failure;
       return undefined;
     }
-    return this.pieces.length === 1 ? this.pieces[0] : Buffer.concat(this.pieces, this.length);
+    return this.chunks.length === 1 ? this.chunks[0] : Buffer.concat(this.chunks, this.length);
   }
 
   finish(): void {
@@ -114,7 +97,7 @@ export class ZstdDecompressor implements SyncDecompressor {
   }
 
   close(): void {
-    this.pieces = [];
+    this.chunks = [];
   }
 
   /** Reads a frame header. False when more input is needed. */
@@ -135,7 +118,7 @@ export class ZstdDecompressor implements SyncDecompressor {
     }
     if (magic !== ZSTD_MAGIC) {
       if (this.input.offset === 0) throw codecErrors.WRONG_CODEC({ source: this.source, codec: "zstd" });
-      throw this.corrupt("something else follows the last frame");
+      throw this.corrupt("unexpected data follows the last frame");
     }
     const header = readZstdHeader(this.input.peek(Math.min(this.input.length, ZSTD_HEADER_MAX))!);
     if (header === undefined) return false;
@@ -148,14 +131,21 @@ export class ZstdDecompressor implements SyncDecompressor {
         limit: this.windowMax,
       });
     }
-    this.frame = { header, walked: header.size, maxOutput: 0, complete: false, stream: undefined, checksum: undefined };
+    this.frame = {
+      header,
+      scanned: header.size,
+      maxOutput: 0,
+      complete: false,
+      stream: undefined,
+      checksum: undefined,
+    };
     return true;
   }
 
   /** Advances by one block or the frame trailer. False if more input is needed. */
   private step(frame: Frame): boolean {
     if (frame.complete) return this.endOfFrame(frame);
-    const head = this.input.copyAt(frame.stream ? 0 : frame.walked, 3);
+    const head = this.input.copyAt(frame.stream ? 0 : frame.scanned, 3);
     if (head === undefined) return false;
     const block = readZstdBlock(head);
     if (!block.valid) throw this.corrupt("a block has an impossible header");
@@ -165,12 +155,12 @@ export class ZstdDecompressor implements SyncDecompressor {
       this.feed(frame.stream, whole, block.last && !frame.header.hasChecksum);
       this.input.drop(block.size);
     } else {
-      if (this.input.length < frame.walked + block.size) return false;
-      frame.walked += block.size;
+      if (this.input.length < frame.scanned + block.size) return false;
+      frame.scanned += block.size;
       frame.maxOutput += block.maxOutput;
-      if (frame.walked > WHOLE_MAX || frame.maxOutput > WHOLE_MAX) {
+      if (frame.scanned > WHOLE_MAX || frame.maxOutput > WHOLE_MAX) {
         const known = frame.header.contentSize;
-        if (frame.walked > WHOLE_MAX || known === undefined || known > WHOLE_MAX) this.beginStream(frame, block.last);
+        if (frame.scanned > WHOLE_MAX || known === undefined || known > WHOLE_MAX) this.beginStream(frame, block.last);
       }
     }
     frame.complete = block.last;
@@ -186,13 +176,13 @@ export class ZstdDecompressor implements SyncDecompressor {
         const stored = this.input.peek(tail)!;
         this.feed(stream, stored, true);
         if (Number(frame.checksum!.digest() & 0xffffffffn) !== stored.readUInt32LE(0))
-          throw this.corrupt("the content's checksum does not fit");
+          throw this.corrupt("the content's checksum does not match");
       }
       this.input.drop(tail);
     } else {
-      const whole = this.input.peek(frame.walked + tail);
+      const whole = this.input.peek(frame.scanned + tail);
       if (whole === undefined) return false;
-      this.keep(this.decodeWhole(whole, header.contentSize ?? frame.maxOutput));
+      this.emit(this.decodeWhole(whole, header.contentSize ?? frame.maxOutput));
       this.input.drop(whole.length);
     }
     this.frame = undefined;
@@ -202,23 +192,23 @@ export class ZstdDecompressor implements SyncDecompressor {
   private decodeWhole(frame: Buffer, size: number): Buffer {
     if (size === 0) return Buffer.alloc(0);
     try {
-      return this.wasm.decompress(frame, size);
+      return this.decoders.zstd.decompress(frame, size);
     } catch (cause) {
-      throw this.corrupt("a frame cannot be decoded, or its checksum does not fit", cause);
+      throw this.corrupt("a frame cannot be decoded, or its checksum does not match", cause);
     }
   }
 
   /** Switches to streaming, starting with the blocks scanned so far. */
   private beginStream(frame: Frame, last: boolean): void {
-    if (frame.header.hasChecksum) frame.checksum = new Xxh64();
-    frame.stream = this.streams((piece) => {
-      const bytes = asBuffer(piece);
+    if (frame.header.hasChecksum) frame.checksum = this.decoders.xxhash.create64();
+    frame.stream = new this.decoders.Stream((chunk) => {
+      const bytes = asBuffer(chunk);
       frame.checksum?.update(bytes);
-      this.keep(bytes);
+      this.emit(bytes);
     });
-    const whole = this.input.peek(frame.walked)!;
+    const whole = this.input.peek(frame.scanned)!;
     this.feed(frame.stream, whole, last && !frame.header.hasChecksum);
-    this.input.drop(frame.walked);
+    this.input.drop(frame.scanned);
   }
 
   private feed(stream: Decompress, bytes: Buffer, final: boolean): void {
@@ -229,10 +219,10 @@ export class ZstdDecompressor implements SyncDecompressor {
     }
   }
 
-  private keep(piece: Buffer): void {
-    if (piece.length === 0) return;
-    this.pieces.push(piece);
-    this.length += piece.length;
+  private emit(chunk: Buffer): void {
+    if (chunk.length === 0) return;
+    this.chunks.push(chunk);
+    this.length += chunk.length;
   }
 
   private corrupt(reason: string, cause?: unknown): Error {

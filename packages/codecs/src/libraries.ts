@@ -1,0 +1,41 @@
+import type { XXHashAPI } from "xxhash-wasm";
+import { codecErrors } from "./errors.ts";
+
+export type Lz4 = typeof import("lz4-napi");
+export type Zstd = typeof import("@foxglove/wasm-zstd");
+
+/**
+ * Loads the native lz4 module. Like mq-bridge, it writes independent blocks without checksums.
+ *
+ * @throws `MQB_CODECS_NO_CODEC` if the package cannot be loaded.
+ */
+export async function loadLz4(): Promise<Lz4> {
+  try {
+    return (await import("lz4-napi")).default as never;
+  } catch (cause) {
+    throw codecErrors.NO_CODEC({ codec: "lz4", package: "lz4-napi" }, { cause });
+  }
+}
+
+/**
+ * Loads the zstd WebAssembly module. Its memory grows to fit the largest call and never shrinks.
+ *
+ * @throws `MQB_CODECS_NO_CODEC` if the package cannot be loaded.
+ */
+export async function loadZstd(): Promise<Zstd> {
+  try {
+    const zstd = (await import("@foxglove/wasm-zstd")).default as unknown as Zstd;
+    await zstd.isLoaded;
+    return zstd;
+  } catch (cause) {
+    throw codecErrors.NO_CODEC({ codec: "zstd", package: "@foxglove/wasm-zstd" }, { cause });
+  }
+}
+
+let xxhash: Promise<XXHashAPI> | undefined;
+
+/** Loads xxHash, the checksum of lz4 and zstd frames. */
+export function loadXxhash(): Promise<XXHashAPI> {
+  xxhash ??= import("xxhash-wasm").then((module) => module.default());
+  return xxhash;
+}
