@@ -1,6 +1,8 @@
+import { type Document, isAlias, isCollection, isMap, isPair, isScalar, isSeq, type Node, Scalar } from "yaml";
+
 /**
- * A parsed text before variables are put in, whichever parser read it. `start` and `end` are those of the value, quotes
- * included, in UTF-16 units; a value that is not written has none.
+ * A parsed document before variable substitution. `start` and `end` are UTF-16 offsets of the value including its
+ * quotes; an omitted value has none.
  */
 export type TextNode = TextScalar | TextMap | TextList | TextAlias;
 
@@ -39,4 +41,44 @@ export interface TextAlias extends Written {
   readonly kind: "alias";
   /** The last node before it that has the anchor. */
   readonly target: TextNode | undefined;
+}
+
+/** Deeper nodes are not visited, which bounds the call stack. The conversion rejects them. */
+const DEEPER_THAN_ALLOWED = 102;
+
+/** Converts a YAML document to nodes with resolved aliases. */
+export function nodesOf(document: Document.Parsed): TextNode | undefined {
+  const anchors = new Map<string, TextNode>();
+
+  const nodeOf = (node: unknown, depth: number): TextNode | undefined => {
+    const range = (node as Node | null | undefined)?.range;
+    const place = range ? { start: range[0], end: range[1] } : {};
+    if (isAlias(node)) return { kind: "alias", target: anchors.get(node.source), ...place };
+    // Register the anchor first, so that an alias inside the node resolves to it.
+    const kept = <T extends TextNode>(one: T): T => {
+      if ((isCollection(node) || isScalar(node)) && node.anchor !== undefined) anchors.set(node.anchor, one);
+      return one;
+    };
+    const isTooDeep = depth > DEEPER_THAN_ALLOWED;
+    if (isMap(node)) {
+      const pairs: TextPair[] = [];
+      const map = kept({ kind: "map", pairs, ...place });
+      for (const pair of isTooDeep ? [] : (node.items as unknown[])) {
+        if (isPair(pair)) pairs.push({ key: nodeOf(pair.key, depth + 1), value: nodeOf(pair.value, depth + 1) });
+      }
+      return map;
+    }
+    if (isSeq(node)) {
+      const items: (TextNode | undefined)[] = [];
+      const list = kept({ kind: "list", items, ...place });
+      for (const item of isTooDeep ? [] : node.items) items.push(nodeOf(item, depth + 1));
+      return list;
+    }
+    if (!isScalar(node)) return undefined;
+    const { value, source, type } = node;
+    const isQuoted = type === Scalar.QUOTE_DOUBLE || type === Scalar.QUOTE_SINGLE;
+    const text = typeof value === "string" ? value : (source ?? String(value ?? ""));
+    return kept({ kind: "scalar", value, text, isPlain: type === Scalar.PLAIN, isQuoted, ...place });
+  };
+  return nodeOf(document.contents, 0);
 }

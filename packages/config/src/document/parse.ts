@@ -2,11 +2,9 @@ import { type Document, type ErrorCode, parseDocument, visit } from "yaml";
 import type { Environment } from "../environment.ts";
 import { type ConvertOptions, convert } from "./convert.ts";
 import { type DeferredText, deferReferences } from "./deferred.ts";
-import { nodesOf } from "./full.ts";
-import type { TextNode } from "./nodes.ts";
+import { nodesOf, type TextNode } from "./nodes.ts";
 import { type IndexedText, indexLines, locationAt, NO_CHILDREN, type Place, type SourceText } from "./place.ts";
 import type { DocumentProblem } from "./problem.ts";
-import { readQuickly } from "./quick.ts";
 import { substitute } from "./substitute.ts";
 
 /** A text turned into plain values, with the place of each. */
@@ -62,8 +60,6 @@ interface Parsed {
 }
 
 function parseYaml(text: string, source: IndexedText, deferred?: DeferredText): Parsed {
-  const quick = readQuickly(text);
-  if (quick && (source.format === "yaml" || strictJson(source).length === 0)) return { root: quick, errors: [] };
   // With `silent`, a second document would be left out without a word. Duplicate keys are found in the conversion: the
   // parser compares every key with every other.
   const document = parseDocument(text, {
