@@ -102,9 +102,6 @@ catalogs:
     jiti:
       specifier: 2.7.0
       version: 2.7.0
-    js-yaml:
-      specifier: 5.5.0
-      version: 5.5.0
     kafkajs:
       specifier: 2.2.4
       version: 2.2.4
@@ -186,6 +183,9 @@ catalogs:
     ws:
       specifier: 8.23.0
       version: 8.23.0
+    xxhash-wasm:
+      specifier: 1.1.0
+      version: 1.1.0
     yaml:
       specifier: 2.9.1
       version: 2.9.1
@@ -362,6 +362,9 @@ importers:
       lz4-napi:
         specifier: 'catalog:'
         version: 2.10.0
+      xxhash-wasm:
+        specifier: 'catalog:'
+        version: 1.1.0
     devDependencies:
       '@mqb/core':
         specifier: workspace:*
@@ -375,9 +378,6 @@ importers:
       '@mqb/net':
         specifier: workspace:*
         version: link:../net
-      js-yaml:
-        specifier: 'catalog:'
-        version: 5.5.0
       yaml:
         specifier: 'catalog:'
         version: 2.9.1
@@ -1372,6 +1372,9 @@ importers:
       '@mqb/state':
         specifier: workspace:*
         version: link:../../packages/state
+      msgpackr:
+        specifier: 'catalog:'
+        version: 2.1.4
       zod:
         specifier: 'catalog:'
         version: 4.6.7
@@ -1382,9 +1385,6 @@ importers:
       '@mqb/testkit':
         specifier: workspace:*
         version: link:../../packages/testkit
-      msgpackr:
-        specifier: 'catalog:'
-        version: 2.1.4
       yaml:
         specifier: 'catalog:'
         version: 2.9.1
@@ -3365,9 +3365,6 @@ packages:
   argparse@2.0.1:
     resolution: {integrity: sha512-8+9WqebbFzpX9OR+Wa6O29asIogeRMzcGtAINdpMHHyAg10f05aSFVBbcEqGf/PXw1EjAZ+q2/bEBg3DvurK3Q==}
 
-  argparse@3.0.4:
-    resolution: {integrity: sha512-fwWK3Zq22l4XJJjx5mcBHGikIk+hJqO+32dPm0Jur7+rtG5x1scOjSfdT9ZKeWHPpsya/l0HHK4tDImBkTrtvA==}
-
   array-union@2.1.0:
     resolution: {integrity: sha512-HGyxoOTYUyCM6stUe6EJgnd4EoewAI7zMdfqO+kGjnlZmBDz/cR5pf8r/cR4Wq60sL/p0IkcjUEEPwS3GFrIyw==}
     engines: {node: '>=8'}
@@ -4073,10 +4070,6 @@ packages:
 
   js-yaml@4.3.2:
     resolution: {integrity: sha512-SFNOvSJ+Dgf/9An904Yx+CgSlIPCkIpao4qo51lpee25TIRejdH3rhR4EZMGoNx3/TP3O+wzWuiTFl4sqbltzA==}
-    hasBin: true
-
-  js-yaml@5.5.0:
-    resolution: {integrity: sha512-paNr4LFIFPjeeSmwNYdrb8FafLLG/Cr2Af3GjbsHJ5CxIjH4r0c2emlmRdAtpPAieP1gRVzk6buBbVP5gBMGAg==}
     hasBin: true
 
   json-bigint@1.0.0:
@@ -5208,6 +5201,9 @@ packages:
   xtend@4.0.2:
     resolution: {integrity: sha512-LKYU1iAXJXUgAXn9URjiu+MWhyUXHsvfp7mcuYm9dSUKK0/CjtrUwFAxD82/mCWbtLsGjFIad0wIsod4zrTAEQ==}
     engines: {node: '>=0.4'}
+
+  xxhash-wasm@1.1.0:
+    resolution: {integrity: sha512-147y/6YNh+tlp6nd/2pWq38i9h6mz/EuQ6njIrmW8D1BS5nCqs0P6DG+m6zTGnNz5I+uhZ0SHxBs9BsPrwcKDA==}
 
   y18n@5.0.8:
     resolution: {integrity: sha512-0pfFzegeDWJHJIAmTLRP2DwHjdF5s7jo9tuztdQxAhINCdvS+3nGINqPd00AphqJR/0LhANUS6/+7SCb98YOfA==}
@@ -6738,8 +6734,6 @@ snapshots:
 
   argparse@2.0.1: {}
 
-  argparse@3.0.4: {}
-
   array-union@2.1.0: {}
 
   arrify@2.0.1: {}
@@ -7492,10 +7486,6 @@ snapshots:
   js-yaml@4.3.2:
     dependencies:
       argparse: 2.0.1
-
-  js-yaml@5.5.0:
-    dependencies:
-      argparse: 3.0.4
 
   json-bigint@1.0.0:
     dependencies:
@@ -8605,6 +8595,8 @@ snapshots:
   xml-naming@0.3.1: {}
 
   xtend@4.0.2: {}
+
+  xxhash-wasm@1.1.0: {}
 
   y18n@5.0.8: {}
 

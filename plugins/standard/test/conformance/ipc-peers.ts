@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { batchOf, type Message } from "@mqb/core/plugin";
 import { FrameStream } from "../../src/memory/ipc/frame-stream.ts";
-import { FrameWriter } from "../../src/memory/ipc/frame-writer.ts";
+import { encodeFrame } from "../../src/memory/ipc/frame.ts";
 
 const TRY_AGAIN_MS = 5;
 
@@ -21,7 +21,7 @@ export class Feeder {
   give(messages: readonly Message[]): void {
     for (let at = 0; at < messages.length; at += 500) {
       const part = messages.slice(at, at + 500);
-      this.frames.push(new FrameWriter().write(batchOf(part), 0, part.length)!);
+      this.frames.push(encodeFrame(batchOf(part), 0, part.length)!);
     }
     this.work();
   }

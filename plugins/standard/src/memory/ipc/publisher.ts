@@ -12,7 +12,7 @@ import {
 import { errors } from "../../errors.ts";
 import { DONE } from "../delivery.ts";
 import type { IpcAddress } from "./address.ts";
-import { FrameWriter } from "./frame-writer.ts";
+import { encodeFrame } from "./frame.ts";
 import { MAX_WRITTEN_BYTES } from "./limits.ts";
 import { placeToConnect, type Surroundings } from "./place.ts";
 
@@ -30,7 +30,7 @@ export class IpcPublisher implements Publisher {
   private readonly path: string;
   private readonly socket: Socket;
   private readonly context: Context;
-  private readonly writer: FrameWriter;
+  private readonly limit: number | undefined;
   private readonly waiting = new Set<Sending>();
   /** Why nothing can be sent any more. */
   private broken: { readonly cause?: unknown } | undefined;
@@ -43,7 +43,7 @@ export class IpcPublisher implements Publisher {
     this.path = path;
     this.socket = socket;
     this.context = context;
-    this.writer = new FrameWriter(limit);
+    this.limit = limit;
     // The consumer sends nothing; its end says that it reads nothing more.
     socket.resume();
     socket.on("end", () => {
@@ -84,7 +84,7 @@ export class IpcPublisher implements Publisher {
         reject,
       });
       this.waiting.add(sending);
-      for (const frame of frames) this.socket.write(frame, (error) => this.written(frame, sending, error));
+      for (const frame of frames) this.socket.write(frame, (error) => this.written(sending, error));
       this.lookLater();
     });
   }
@@ -109,7 +109,7 @@ export class IpcPublisher implements Publisher {
     const frames: Buffer[] = [];
     let refused: Outcome[] | undefined;
     const add = (from: number, to: number): void => {
-      const frame = this.writer.write(batch, from, to);
+      const frame = encodeFrame(batch, from, to, this.limit);
       if (frame) {
         frames.push(frame);
       } else if (to - from > 1) {
@@ -125,8 +125,7 @@ export class IpcPublisher implements Publisher {
     return { frames, refused };
   }
 
-  private written(frame: Buffer, sending: Sending, error: Error | null | undefined): void {
-    this.writer.release(frame);
+  private written(sending: Sending, error: Error | null | undefined): void {
     // A write that was cut off by a destroyed socket reports no error.
     if (error || this.socket.destroyed) {
       this.cut(error ?? undefined);

@@ -3,7 +3,7 @@ import { createServer, type Server, type Socket } from "node:net";
 import { type Clock, describeError, type Logger, type MessageBatch } from "@mqb/core/plugin";
 import { errors } from "../../errors.ts";
 import { type Claim, claim } from "./claim.ts";
-import { FrameFault } from "./frame-reader.ts";
+import { InvalidFrameError } from "./frame.ts";
 import { FrameStream } from "./frame-stream.ts";
 import type { Intake } from "./intake.ts";
 
@@ -91,7 +91,7 @@ export class FrameServer {
     socket.once("close", () => this.connections.delete(connection));
   }
 
-  private drop(fault: FrameFault): void {
+  private drop(fault: InvalidFrameError): void {
     this.refused += 1;
     const { message, code } = errors.IPC_FRAME({ path: this.settings.path, reason: fault.message });
     this.warn(message, { code });
@@ -112,11 +112,11 @@ class Connection {
   private readonly socket: Socket;
   private readonly intake: Intake;
   private readonly frames = new FrameStream();
-  private readonly dropped: (fault: FrameFault) => void;
+  private readonly dropped: (fault: InvalidFrameError) => void;
   /** How much more it may bring in; counted only while the consumer closes. */
   private allowed = Number.POSITIVE_INFINITY;
 
-  constructor(socket: Socket, intake: Intake, dropped: (fault: FrameFault) => void) {
+  constructor(socket: Socket, intake: Intake, dropped: (fault: InvalidFrameError) => void) {
     this.socket = socket;
     this.intake = intake;
     this.dropped = dropped;
@@ -147,7 +147,7 @@ class Connection {
     try {
       this.frames.push(chunk, this.pass);
     } catch (error) {
-      if (!(error instanceof FrameFault)) throw error;
+      if (!(error instanceof InvalidFrameError)) throw error;
       this.socket.destroy();
       this.dropped(error);
       return;
@@ -161,7 +161,7 @@ class Connection {
   };
 
   private ended(): void {
-    if (this.frames.pending > 0) this.dropped(new FrameFault("the connection ended in the middle of it"));
+    if (this.frames.pending > 0) this.dropped(new InvalidFrameError("the connection ended in the middle of it"));
     this.socket.end();
   }
 

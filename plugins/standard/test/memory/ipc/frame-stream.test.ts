@@ -1,11 +1,11 @@
 import { batchOf, Message, type MessageBatch } from "@mqb/core/plugin";
 import { messages } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
+import { encodeFrame } from "../../../src/memory/ipc/frame.ts";
 import { FrameStream } from "../../../src/memory/ipc/frame-stream.ts";
-import { FrameWriter } from "../../../src/memory/ipc/frame-writer.ts";
 import { framed, ID, shown } from "./frames.ts";
 
-const frameOf = (...list: Message[]): Buffer => new FrameWriter().write(batchOf(list), 0, list.length)!;
+const frameOf = (...list: Message[]): Buffer => encodeFrame(batchOf(list), 0, list.length)!;
 
 function readAll(stream: FrameStream, chunks: Iterable<Buffer>) {
   const batches: MessageBatch[] = [];
@@ -51,7 +51,7 @@ describe("the bytes of a connection", () => {
     const got: MessageBatch[] = [];
     const stream = new FrameStream();
     const wrong = Buffer.concat([frameOf(sent[0]!), framed(Buffer.from([0xc0]))]);
-    expect(() => stream.push(wrong, (batch) => got.push(batch))).toThrow(/not a list/);
+    expect(() => stream.push(wrong, (batch) => got.push(batch))).toThrow(/not an array/);
     expect(shown(got[0]!)).toEqual(shown([sent[0]!]));
   });
 

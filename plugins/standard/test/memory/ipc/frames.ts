@@ -1,5 +1,5 @@
-import type { Message, MessageBatch } from "@mqb/core/plugin";
-import { FrameReader } from "../../../src/memory/ipc/frame-reader.ts";
+import { batchOf, type Message, type MessageBatch } from "@mqb/core/plugin";
+import { decodeFrame } from "../../../src/memory/ipc/frame.ts";
 
 export const ID = "00000000-0000-4000-8000-000000000001";
 
@@ -12,9 +12,7 @@ export function framed(body: Uint8Array): Buffer {
 
 /** Reads the body of one frame. Works on a copy. */
 export function read(body: Uint8Array): MessageBatch {
-  const reader = new FrameReader(Buffer.from(body));
-  reader.add(0, body.length);
-  return reader.batch();
+  return batchOf(decodeFrame(Buffer.from(body)));
 }
 
 export interface Shown {

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { eventually, isPending, recordingLogger, within } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { FrameWriter } from "../../../src/memory/ipc/frame-writer.ts";
+import { encodeFrame } from "../../../src/memory/ipc/frame.ts";
 import { NEVER } from "../../opened.ts";
 import { framed } from "./frames.ts";
 import { Socketed, settle, text } from "./setup.ts";
@@ -10,8 +10,8 @@ describe("a client that sends no frames", () => {
   it.each([
     ["a length of gigabytes", Buffer.from("ffffffff", "hex"), "4294967295 bytes"],
     ["another protocol", Buffer.from("GET / HTTP/1.1\r\n\r\n"), "allowed"],
-    ["wrong types", framed(Buffer.from("91920190c0", "hex")), "the id is not text"],
-    ["half a message", framed(Buffer.from("9192d924303030", "hex")), "too early"],
+    ["wrong types", framed(Buffer.from("91920190c0", "hex")), "not valid MessagePack"],
+    ["half a message", framed(Buffer.from("9192d924303030", "hex")), "not valid MessagePack"],
     ["an empty frame", Buffer.alloc(4), "empty"],
   ])("but %s is cut off with a coded warning, and disturbs nobody", async (_, bytes, reason) => {
     await using at = await Socketed.make();
@@ -53,7 +53,7 @@ it("half a frame waits for its rest, also when nobody waits for it any more", as
   await using at = await Socketed.make();
   const consumer = await at.consumer();
   const client = await at.client();
-  const frame = new FrameWriter().write(text("whole"), 0, 1)!;
+  const frame = encodeFrame(text("whole"), 0, 1)!;
   client.write(frame.subarray(0, 20));
   const stop = new AbortController();
   const waiting = consumer.receive(1, stop.signal);

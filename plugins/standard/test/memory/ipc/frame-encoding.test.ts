@@ -2,14 +2,14 @@ import { batchOf, Message } from "@mqb/core/plugin";
 import { slabBatch } from "@mqb/core/unstable";
 import { slabOf } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { FrameWriter } from "../../../src/memory/ipc/frame-writer.ts";
+import { encodeFrame } from "../../../src/memory/ipc/frame.ts";
 import { ID, read, shown } from "./frames.ts";
 
 const id = (n: number): string => `00000000-0000-4000-8000-${String(n).padStart(12, "0")}`;
-const write = (...messages: Message[]): Buffer => new FrameWriter().write(batchOf(messages), 0, messages.length)!;
+const write = (...messages: Message[]): Buffer => encodeFrame(batchOf(messages), 0, messages.length)!;
 
 describe("a frame", () => {
-  it("has the recorded bytes of the original", () => {
+  it("has the recorded bytes of mq-bridge", () => {
     const frame = write(
       new Message('{"n":1}', new Map([["kind", "a"]]), id(1)),
       new Message("two", undefined, id(2)),
@@ -67,33 +67,19 @@ describe("a frame", () => {
     const shared = new Map([["source", "a file"]]);
     const own = new Map([["line", "2"]]);
     const batch = slabBatch(slab!, { metadata: (index) => (index === 1 ? own : undefined) }, shared);
-    const frame = new FrameWriter().write(batch, 0, 3)!;
+    const frame = encodeFrame(batch, 0, 3)!;
     expect(shown(read(frame.subarray(4)))).toEqual(shown(batch));
-    expect(shown(read(new FrameWriter().write(batch, 1, 3)!.subarray(4)))).toEqual(shown(batch).slice(1));
+    expect(shown(read(encodeFrame(batch, 1, 3)!.subarray(4)))).toEqual(shown(batch).slice(1));
   });
 
-  it("is not made when it would be longer than allowed, whatever makes it long", () => {
-    const writer = new FrameWriter(200);
+  it("is undefined when payloads, metadata or the message count exceed the limit", () => {
     const tooLong = [
       new Message(Buffer.alloc(201), undefined, ID),
       new Message("x", new Map([["k", "v".repeat(201)]]), ID),
     ];
-    for (const message of tooLong) expect(writer.write(batchOf([message]), 0, 1)).toBeUndefined();
+    for (const message of tooLong) expect(encodeFrame(batchOf([message]), 0, 1, 200)).toBeUndefined();
     const six = batchOf(Array.from({ length: 6 }, () => new Message("x", undefined, ID)));
-    expect(writer.write(six, 0, 6)).toBeUndefined();
-    expect(read(writer.write(six, 0, 3)!.subarray(4)).length).toBe(3);
-  });
-
-  it("uses the memory of a frame again that was given back, and of no other", () => {
-    const writer = new FrameWriter();
-    const frames = ["one", "two", "three"].map(
-      (text) => writer.write(batchOf([new Message(text, undefined, ID)]), 0, 1)!,
-    );
-    const texts = () => frames.map((frame) => read(frame.subarray(4)).at(0).text());
-    expect(texts()).toEqual(["one", "two", "three"]);
-    writer.release(frames[1]!);
-    frames[1] = writer.write(batchOf([new Message("2", undefined, ID)]), 0, 1)!;
-    frames.push(writer.write(batchOf([new Message("four", undefined, ID)]), 0, 1)!);
-    expect(texts()).toEqual(["one", "2", "three", "four"]);
+    expect(encodeFrame(six, 0, 6, 200)).toBeUndefined();
+    expect(read(encodeFrame(six, 0, 3, 200)!.subarray(4)).length).toBe(3);
   });
 });
