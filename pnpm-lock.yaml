@@ -12,6 +12,9 @@ catalogs:
     '@aws-sdk/client-s3':
       specifier: 3.1169.0
       version: 3.1169.0
+    '@aws-sdk/credential-provider-node':
+      specifier: 3.973.2
+      version: 3.973.2
     '@azure/identity':
       specifier: 4.13.0
       version: 4.13.0
@@ -51,6 +54,9 @@ catalogs:
     '@photostructure/sqlite':
       specifier: 1.2.1
       version: 1.2.1
+    '@types/aws4':
+      specifier: 1.11.6
+      version: 1.11.6
     '@types/node':
       specifier: 20.19.43
       version: 20.19.43
@@ -75,6 +81,9 @@ catalogs:
     autocannon:
       specifier: 9.0.0
       version: 9.0.0
+    aws4:
+      specifier: 1.13.2
+      version: 1.13.2
     dependency-cruiser:
       specifier: 17.3.9
       version: 17.3.9
@@ -455,16 +464,28 @@ importers:
 
   packages/net:
     dependencies:
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../sdk
+      aws4:
+        specifier: 'catalog:'
+        version: 1.13.2
       zod:
         specifier: 'catalog:'
         version: 4.6.7
     devDependencies:
+      '@aws-sdk/credential-provider-node':
+        specifier: 'catalog:'
+        version: 3.973.2
       '@mqb/core':
         specifier: workspace:*
         version: link:../core
       '@mqb/testkit':
         specifier: workspace:*
         version: link:../testkit
+      '@types/aws4':
+        specifier: 'catalog:'
+        version: 1.11.6
       undici:
         specifier: 'catalog:'
         version: 7.30.2
@@ -3081,6 +3102,9 @@ packages:
   '@tybys/wasm-util@0.10.5':
     resolution: {integrity: sha512-dOGOPxlaNV+G046mZzN+9C0dAcQZeSKcXiVaM0TYy/LM4ttTmgSBDxYfovcYI8Em3+eAbiAYpvWLOv8+ZVRJKA==}
 
+  '@types/aws4@1.11.6':
+    resolution: {integrity: sha512-5CnVUkHNyLGpD9AnOcK66YyP0qvIh6nhJJoeK8zSl5YKikUcUbdB7SlHevUYVqicgeh6j5AJa1qa/h08dSZHoA==}
+
   '@types/caseless@0.12.5':
     resolution: {integrity: sha512-hWtVTC2q7hc7xZ/RLbxapMvDMgUnDvKvMOpKal4DrMyfGBUfB1oKaZlIRr6mJL+If3bAP6sV/QneGzF6tJjZDg==}
 
@@ -3403,6 +3427,9 @@ packages:
   aws-ssl-profiles@1.1.2:
     resolution: {integrity: sha512-NZKeq9AfyQvEeNlN0zSYAaWrmBffJh3IELMZfRpJVWgrpEbtEpnjvzqBPf+mxoI287JohRDoa+/nsfqqiZmF6g==}
     engines: {node: '>= 6.0.0'}
+
+  aws4@1.13.2:
+    resolution: {integrity: sha512-lHe62zvbTB5eEABUVi/AwVh0ZKY9rMMDhmm+eeyuuUQbQ3+J+fONVQOZyj+DdrvD4BY33uYniyRJ4UJIaSKAfw==}
 
   b4a@1.9.1:
     resolution: {integrity: sha512-wQ4kgHP47WD4hWCOU8O5F+uqRpalCJLHxWmuY8KSjg2TttSIe7UP/MRvXHQi7jiV5B6N0aVWnMEZed0rDYtGdg==}
@@ -6501,6 +6528,10 @@ snapshots:
       tslib: 2.9.1
     optional: true
 
+  '@types/aws4@1.11.6':
+    dependencies:
+      '@types/node': 20.19.43
+
   '@types/caseless@0.12.5': {}
 
   '@types/chai@5.2.3':
@@ -6782,6 +6813,8 @@ snapshots:
       timestring: 6.0.0
 
   aws-ssl-profiles@1.1.2: {}
+
+  aws4@1.13.2: {}
 
   b4a@1.9.1: {}
 

@@ -21,6 +21,7 @@ allowBuilds:
 catalog:
   "@arethetypeswrong/cli": 0.18.5
   "@aws-sdk/client-s3": 3.1169.0
+  "@aws-sdk/credential-provider-node": 3.973.2
   "@azure/identity": 4.13.0
   "@azure/storage-blob": 12.32.0
   "@biomejs/biome": 2.6.8
@@ -34,6 +35,7 @@ catalog:
   "@opentelemetry/api": 1.10.0
   "@opentelemetry/sdk-trace-base": 2.12.1
   "@photostructure/sqlite": 1.2.1
+  "@types/aws4": 1.11.6
   "@types/pg": 8.23.1
   "@types/proper-lockfile": 4.1.4
   "@types/pg-copy-streams": 1.2.5
@@ -42,7 +44,9 @@ catalog:
   amqplib: 2.3.1
   assemblyscript: 0.28.20
   autocannon: 9.0.0
+  aws4: 1.13.2
   dependency-cruiser: 17.3.9
+  eventsource-parser: 3.0.6
   fs-native-extensions: 1.5.0 # 1.6.0 crashes on Node 20
   fzstd: 0.1.1
   esbuild: 0.28.2

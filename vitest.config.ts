@@ -27,7 +27,8 @@ export default defineConfig({
     maxWorkers: Math.max(2, availableParallelism() - 1),
     reporters: ["default", "./scripts/testing/summary-reporter.ts"],
     // Overwrite recycled buffers, so that code that still references one fails.
-    env: { MQB_BUFFER_REUSE: "poison" },
+    // Test servers are on loopback, which a developer's proxy cannot reach.
+    env: { MQB_BUFFER_REUSE: "poison", no_proxy: "localhost,127.0.0.0/8,::1" },
     experimental: moduleCache ? { fsModuleCache: true, fsModuleCachePath: moduleCache } : {},
     // Bridges log warnings by default. Show them only for tests that fail.
     silent: "passed-only",

@@ -22,6 +22,7 @@ export { ANY_CONFIG, type FakeEndpoint, fakePlugin } from "./fakes/plugin.ts";
 export { FakeScope } from "./fakes/scope.ts";
 export { ScriptedConsumer, type ScriptedDelivery } from "./fakes/scripted-consumer.ts";
 export { FakeStateStore } from "./fakes/state-store.ts";
+export { type HttpStub, httpStub, type StubRequest, type StubResponse } from "./http-stub.ts";
 export { testManifest } from "./manifest.ts";
 export { testMiddleware } from "./middleware/index.ts";
 export type { MiddlewareUnderTest } from "./middleware/types.ts";

@@ -42,6 +42,11 @@ function checkInput(config: HttpConfig): Diagnostic[] {
 
 function checkOutput(config: HttpConfig): Diagnostic[] {
   const found = coded("url", () => parseTarget(config.url));
+  const hasHeader = Object.keys(config.custom_headers ?? {}).some((name) => name.toLowerCase() === "authorization");
+  if (config.oauth2 && (config.basic_auth || hasHeader)) {
+    const message = `"oauth2" cannot be combined with "basic_auth" or an Authorization header in "custom_headers"`;
+    found.push({ level: "error", path: ["oauth2"], code: "MQB_HTTP_HEADER", message, hint: "remove one of them" });
+  }
   const method = config.method?.toUpperCase();
   if (method === "CONNECT" || method === "TRACE") {
     found.push({

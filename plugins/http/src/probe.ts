@@ -1,6 +1,8 @@
 import { createServer } from "node:net";
 import type { ProbeContext, ProbeResult } from "@mqb/core/plugin";
-import { type Address, formatAddress, readTls, tlsFailure } from "@mqb/net";
+import { type Address, formatAddress, readTls } from "@mqb/net";
+import { HttpClient } from "@mqb/net/http-client";
+import { codeOf, describeError, errors } from "@mqb/sdk";
 import { parseListenAddress } from "@mqb/net/http-listener";
 import { parseTarget, type Target } from "./client/target.ts";
 import { reasonOf } from "./errors.ts";
@@ -44,24 +46,29 @@ function cannotListen({ host, port }: Address): Promise<string | undefined> {
 /** `OPTIONS` is the one request that every server answers somehow and none acts on. */
 async function probeServer(config: HttpConfig, context: ProbeContext): Promise<ProbeResult[]> {
   const target = parseTarget(config.url);
-  const { Client } = await import("undici");
-  const place = { baseDir: context.baseDir, path: `${context.path}.http.tls`, role: "client" } as const;
   const identity = `http ${target.origin}${target.path}`;
+  const options = {
+    url: target.origin + target.path,
+    target: target.shown,
+    path: `${context.path}.http`,
+    tls: config.tls,
+    proxy: config.proxy,
+    auth: { oauth2: config.oauth2 },
+    headers: credentials(config, target),
+    connectTimeoutMs: CONNECT_MS,
+    timeoutMs: CONNECT_MS,
+  };
+  let client: HttpClient | undefined;
   try {
-    const tls = target.secure ? await readTls({ ...config.tls, required: true }, place) : undefined;
-    const client = new Client(target.origin, { connect: { ...tls, timeout: CONNECT_MS }, headersTimeout: CONNECT_MS });
-    try {
-      const request = { method: "OPTIONS" as const, path: target.path, headers: credentials(config, target) };
-      const { statusCode, headers, body } = await client.request({ ...request, signal: context.signal });
-      await body.dump();
-      return answered(target, statusCode, headers["date"], identity);
-    } finally {
-      await client.destroy();
-    }
+    client = await HttpClient.open(options, context);
+    const { status, headers } = await client.stream({ method: "OPTIONS", signal: context.signal });
+    return answered(target, status, headers["date"], identity);
   } catch (error) {
-    if (context.signal.aborted) throw context.signal.reason;
-    const wrong = tlsFailure(error, target.shown, config.tls);
-    return [{ check: "reachable", ok: false, detail: `${target.shown}: ${reasonOf(wrong ?? error)}`, identity }];
+    context.signal.throwIfAborted();
+    const check = codeOf(error) === errors.AUTH_FAILED.code ? "credentials" : "reachable";
+    return [{ check, ok: false, detail: describeError(error), identity }];
+  } finally {
+    await client?.close();
   }
 }
 
@@ -70,7 +77,7 @@ function answered(target: Target, status: number, date: unknown, identity: strin
   const serverTime = Number.isNaN(time) ? {} : { serverTime: time };
   const reachable = { check: "reachable", ok: true, detail: `${target.shown} answers`, identity, ...serverTime };
   if (status !== 401 && status !== 403) return [reachable];
-  const hint = "check basic_auth and custom_headers";
+  const hint = "check basic_auth, oauth2 and custom_headers";
   return [reachable, { check: "credentials", ok: false, detail: `the server answers with ${status}`, hint }];
 }
 

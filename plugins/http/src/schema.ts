@@ -1,5 +1,6 @@
 import { CODEC_NAMES } from "@mqb/codecs";
 import { tlsSchema } from "@mqb/net";
+import { oauth2Schema, proxySchema } from "@mqb/net/http-client";
 import { field, integer, milliseconds } from "@mqb/sdk";
 import * as z from "zod";
 import { signatureSchema } from "./webhook/schema.ts";
@@ -130,6 +131,11 @@ export const httpSchema = z.strictObject({
     .tuple([z.string().meta({ secret: true }), z.string().meta({ secret: true })])
     .nullish()
     .meta({ description: "User and password. Input: clients have to give them. Output: they are sent." }),
+  oauth2: oauth2Schema.nullish().meta({
+    description: "OAuth2 client credentials. The token is cached, and renewed before it expires or after a 401.",
+    ...output,
+  }),
+  proxy: proxySchema.meta({ ...proxySchema.meta(), ...output }),
   webhook_signature: signatureSchema.nullish().meta({
     description: "Our addition. Input: requests have to be signed with the secret, others get 401. Output: sign them.",
   }),

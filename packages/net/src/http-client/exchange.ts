@@ -26,6 +26,8 @@ export class ClientExchange implements Dispatcher.DispatchHandler {
   since: number;
   /** Whether this is a second attempt. */
   retried = false;
+  /** The bearer token that was sent, as a header value. */
+  authorization: string | undefined;
   status = 0;
   headers: IncomingHttpHeaders = {};
   controller: Dispatcher.DispatchController | undefined;

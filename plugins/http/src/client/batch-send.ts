@@ -1,7 +1,13 @@
 import { CODINGS, codingsOf, TooLarge } from "@mqb/codecs/content-encoding";
-import { ACCEPTED, failed, type MessageBatch, MqbError, type Outcome, replied } from "@mqb/core/plugin";
+import { ACCEPTED, failed, type MessageBatch, MqbError, type Outcome, orAborted, replied } from "@mqb/core/plugin";
 import { tlsFailure } from "@mqb/net";
-import { type BodySink, ClientExchange, type ExchangeEvents, ResponseTooLarge } from "@mqb/net/http-client";
+import {
+  type BodySink,
+  ClientExchange,
+  type ExchangeEvents,
+  ResponseTooLarge,
+  type TokenSource,
+} from "@mqb/net/http-client";
 import { codeOfSystem, errors, reasonOf } from "../errors.ts";
 import { markBadGateway } from "../wire/bad-gateway.ts";
 import { classifyStatus, type Overrides } from "./classify.ts";
@@ -27,6 +33,7 @@ export class BatchSend implements ExchangeEvents {
   private readonly flights = new Set<ClientExchange>();
   private next = 0;
   private filling = false;
+  private hasRenewedToken = false;
   private open: number;
   private stop: Error | undefined;
   private trouble: string | undefined;
@@ -63,7 +70,7 @@ export class BatchSend implements ExchangeEvents {
   started(exchange: ClientExchange): BodySink | undefined {
     const { stream, maxAnswerBytes, passThroughStatus, target } = this.publisher.settings;
     const isGood = exchange.status < 300 || passThroughStatus;
-    if (!stream || !isGood) return undefined;
+    if (!stream || !isGood || needsNewToken(exchange)) return undefined;
     const done = (outcome: Outcome): void => this.landed(exchange, outcome);
     const { batch, signal } = this;
     const { clock, dropped } = this.publisher;
@@ -82,6 +89,14 @@ export class BatchSend implements ExchangeEvents {
   ended(exchange: ClientExchange): void {
     if (exchange.sink instanceof StreamedAnswer) {
       exchange.sink.end();
+      return;
+    }
+    if (needsNewToken(exchange)) {
+      // At most one renewal per batch, in case the server rejects every token.
+      if (!this.hasRenewedToken) this.publisher.settings.tokens?.invalidate(exchange.authorization!);
+      this.hasRenewedToken = true;
+      this.drop(exchange);
+      this.start(exchange.index, true);
       return;
     }
     const { body, headers } = exchange;
@@ -133,21 +148,37 @@ export class BatchSend implements ExchangeEvents {
     this.filling = false;
   }
 
-  private start(index: number, again = false): void {
-    const { settings } = this.publisher;
+  private start(index: number, isRetry = false): void {
+    const { compress, codings, tokens } = this.publisher.settings;
     const payload = this.batch.payload(index);
-    const { compress } = settings;
-    if (!compress || payload.length < compress.from) {
-      this.request(index, payload, [], again);
+    const codec = compress && payload.length >= compress.from ? compress.codec : undefined;
+    if (!codec && !tokens) {
+      this.request(index, payload, [], isRetry);
       return;
     }
-    settings.codings.encode(payload, compress.codec).then(
-      (body) => this.request(index, body, [["content-encoding", compress.codec]], again),
+    Promise.all([codec && codings.encode(payload, codec), tokens && this.authorize(tokens)]).then(
+      ([body = payload, authorization]) => {
+        const headers: [string, string][] = codec ? [["content-encoding", codec]] : [];
+        if (authorization) headers.push(["authorization", authorization]);
+        this.request(index, body, headers, isRetry);
+      },
       (error: unknown) => this.settle(index, failed(error)),
     );
   }
 
-  private request(index: number, body: Uint8Array, coding: [string, string][], again: boolean): void {
+  /** If there is no token, the messages that have not started fail too, without further token requests. */
+  private async authorize(tokens: TokenSource): Promise<string> {
+    try {
+      return await orAborted(tokens.authorization(), this.signal);
+    } catch (cause) {
+      const error = this.stop ?? cause;
+      this.trouble = reasonOf(error);
+      while (this.next < this.batch.length) this.settle(this.next++, failed(error));
+      throw error;
+    }
+  }
+
+  private request(index: number, body: Uint8Array, extra: [string, string][], isRetry: boolean): void {
     if (this.stop) {
       this.settle(index, failed(this.stop));
       return;
@@ -158,10 +189,11 @@ export class BatchSend implements ExchangeEvents {
     try {
       const method = methodOf(metadata, settings.method, settings.target);
       const signed = settings.sign?.(body, this.batch.id(index), clock.now()) ?? [];
-      const headers = settings.headers.of(this.batch, index, [...coding, ...signed]);
+      const headers = settings.headers.of(this.batch, index, [...extra, ...signed]);
       const request = { index, method, path: pathOf(metadata, settings.target), since: clock.monotonic() };
       exchange = new ClientExchange(request, settings.maxAnswerBytes, this);
-      exchange.retried = again;
+      exchange.retried = isRetry;
+      exchange.authorization = extra.find(([name]) => name === "authorization")?.[1];
       this.flights.add(exchange);
       this.publisher.dispatch(exchange, headers, body);
     } catch (error) {
@@ -263,4 +295,8 @@ export class BatchSend implements ExchangeEvents {
 /** The driver cannot make a request of it, now or later. */
 function isArgument(error: unknown): boolean {
   return ARGUMENT.has(codeOfSystem(error) ?? "");
+}
+
+function needsNewToken({ status, authorization, retried }: ClientExchange): boolean {
+  return status === 401 && authorization !== undefined && !retried;
 }

@@ -1,6 +1,6 @@
 import { Codings } from "@mqb/codecs/content-encoding";
 import type { OpenContext, Publisher } from "@mqb/core/plugin";
-import { openPool } from "@mqb/net/http-client";
+import { createPool, openTokenSource, sharePool } from "@mqb/net/http-client";
 import { errors } from "../errors.ts";
 import type { HttpConfig } from "../schema.ts";
 import { signer } from "../webhook/check.ts";
@@ -25,6 +25,8 @@ export async function openSink(config: HttpConfig, context: OpenContext): Promis
     { fixed: fixedHeaders(config, target), idempotencyHeader: config.idempotency_key_header?.toLowerCase() },
     dropped,
   );
+  const connection = { path: `${context.path}.http`, tls: config.tls, proxy: config.proxy };
+  const tokens = await openTokenSource({ ...connection, auth: { oauth2: config.oauth2 } }, context);
   const to = config.stream_response_to;
   const stream = to === undefined ? undefined : await context.openPublisher(to, "stream_response_to");
   const settings: SinkSettings = {
@@ -42,20 +44,17 @@ export async function openSink(config: HttpConfig, context: OpenContext): Promis
     sign: config.webhook_signature ? signer(config.webhook_signature) : undefined,
     repeatable: config.idempotency_key_header != null,
     stream,
+    tokens,
   };
   try {
-    const pool = await openPool(
-      {
-        origin: target.origin,
-        path: `${context.path}.http`,
-        tls: config.tls,
-        keepAliveMs: config.tcp_keepalive_ms,
-        idleTimeoutMs: config.pool_idle_timeout_ms,
-        connectTimeoutMs: config.request_timeout_ms,
-        shared: config.shared,
-      },
-      context,
-    );
+    const options = {
+      ...connection,
+      origin: target.origin,
+      keepAliveMs: config.tcp_keepalive_ms,
+      idleTimeoutMs: config.pool_idle_timeout_ms,
+      connectTimeoutMs: Math.min(10_000, config.request_timeout_ms),
+    };
+    const pool = await (config.shared ? sharePool(options, context) : createPool(options, context.baseDir));
     return new HttpPublisher(settings, pool, dropped, context.clock);
   } catch (error) {
     await stream?.close();
@@ -74,7 +73,7 @@ function fixedHeaders(config: HttpConfig, { login }: Target): HeaderPair[] {
   const custom = customHeaders(config);
   const credentials = config.basic_auth ?? login;
   // Those of custom_headers win over what the URL has.
-  if (credentials && !custom.some(([name]) => name === "authorization")) {
+  if (credentials && !config.oauth2 && !custom.some(([name]) => name === "authorization")) {
     headers.push(["authorization", `Basic ${Buffer.from(credentials.join(":"), "utf8").toString("base64")}`]);
   }
   const decodes = compressionOf(config) !== undefined && config.stream_response_to === undefined;

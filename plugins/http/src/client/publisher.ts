@@ -80,6 +80,7 @@ export class HttpPublisher implements Publisher {
     this.cancelLook?.();
     this.cancelLook = undefined;
     await this.settings.stream?.close();
+    await this.settings.tokens?.close();
     await this.pool.release();
   }
 

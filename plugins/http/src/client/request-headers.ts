@@ -25,6 +25,7 @@ const LEFT_OUT: ReadonlySet<string> = new Set([
   "accept-encoding",
   "content-encoding",
   "host",
+  "proxy-authorization",
 ]);
 
 export interface HeaderSettings {

@@ -2,6 +2,7 @@ import type { CodecName } from "@mqb/codecs";
 import type { Codings } from "@mqb/codecs/content-encoding";
 import type { Publisher } from "@mqb/core/plugin";
 import type { TlsConfig } from "@mqb/net";
+import type { TokenSource } from "@mqb/net/http-client";
 import type { Signer } from "../webhook/check.ts";
 import type { RequestHeaders } from "./request-headers.ts";
 import type { Target } from "./target.ts";
@@ -21,6 +22,7 @@ export interface SinkSettings {
   readonly compress: { readonly codec: CodecName; readonly from: number } | undefined;
   readonly codings: Codings;
   readonly maxAnswerBytes: number;
+  readonly tokens: TokenSource | undefined;
   readonly sign: Signer | undefined;
   /** Requests carry what lets the server recognise a repetition. */
   readonly repeatable: boolean;

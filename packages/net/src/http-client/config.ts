@@ -1,0 +1,79 @@
+import * as z from "zod";
+
+const secret = (description: string) => z.string().meta({ secret: true, description });
+const text = (description: string) => z.string().min(1).meta({ description });
+const httpUrl = (description: string) =>
+  z.url({ protocol: /^https?$/, error: "expected an http:// or https:// URL" }).meta({ description });
+
+/** A JSON pointer (RFC 6901). */
+export const pointerSchema = z
+  .string()
+  .regex(/^(?:\/.*)?$/s, { error: 'expected a JSON pointer such as /items, or "" for the whole value' });
+
+/** The `proxy` option of an HTTP client. */
+export const proxySchema = z
+  .string()
+  .regex(/^(?:none$|https?:\/\/.)/, { error: 'expected an http:// or https:// URL, or "none"' })
+  .nullish()
+  .meta({
+    description:
+      "Proxy URL, or `none` to connect directly. Default: `HTTP_PROXY`, `HTTPS_PROXY` or `ALL_PROXY`, unless `NO_PROXY` matches.",
+    examples: ["http://proxy.internal:3128"],
+  });
+
+/** The OAuth2 client credentials grant (RFC 6749, section 4.4). */
+export const oauth2Schema = z.strictObject({
+  token_url: httpUrl("URL of the token endpoint."),
+  client_id: text("Client ID."),
+  client_secret: secret("Client secret."),
+  scope: text("Space-separated scopes.").nullish(),
+  audience: text("The `audience` parameter, which some providers require.").nullish(),
+  client_auth: z.enum(["body", "basic"]).nullish().meta({
+    default: "body",
+    description: "Send the client credentials in the form body or as Basic authentication.",
+  }),
+});
+
+const loginSchema = z.strictObject({
+  url: httpUrl("URL that receives `body` in a POST request."),
+  body: secret("The JSON request body."),
+  token: pointerSchema.meta({ secret: false, description: "JSON pointer to the bearer token in the response." }),
+  expires_at: pointerSchema.nullish().meta({ description: "JSON pointer to the expiry time in Unix seconds." }),
+  expires_in: pointerSchema.nullish().meta({ description: "JSON pointer to the lifetime in seconds." }),
+});
+
+const sigv4Schema = z
+  .strictObject({
+    region: text("AWS region."),
+    service: text("Signing name of the service, such as `es` or `aoss`."),
+    access_key: secret("Access key ID. Default: the AWS credential chain.").nullish(),
+    secret_key: secret("Secret access key.").nullish(),
+    session_token: secret("Session token of temporary credentials.").nullish(),
+  })
+  .refine((block) => (block.access_key == null) === (block.secret_key == null), {
+    error: "access_key and secret_key must be set together",
+  });
+
+/** The `auth` block of an HTTP client: exactly one method. */
+export const authSchema = z
+  .strictObject({
+    oauth2: oauth2Schema.nullish().meta({ description: "OAuth2 client credentials." }),
+    login: loginSchema.nullish().meta({ description: "A login request that returns a bearer token." }),
+    aws_sigv4: sigv4Schema.nullish().meta({ description: "AWS Signature Version 4." }),
+  })
+  .refine((block) => Object.values(block).filter(Boolean).length === 1, {
+    error: "expected exactly one of oauth2, login and aws_sigv4",
+  });
+
+export type AuthConfig = z.output<typeof authSchema>;
+
+/** Accepts an object or its JSON text. */
+export function orJsonText<S extends z.ZodType>(schema: S) {
+  return z.preprocess((value: z.input<S> | string) => {
+    try {
+      return typeof value === "string" ? (JSON.parse(value) as unknown) : value;
+    } catch {
+      return value;
+    }
+  }, schema);
+}
