@@ -48,6 +48,7 @@ catalog:
   dependency-cruiser: 17.3.9
   eventsource-parser: 3.0.6
   fs-native-extensions: 1.5.0 # 1.6.0 crashes on Node 20
+  github-slugger: 2.0.0
   fzstd: 0.1.1
   esbuild: 0.28.2
   hyparquet: 1.33.0
@@ -79,7 +80,10 @@ catalog:
   typescript: 7.0.2
   undici: 7.30.2
   vite: 8.4.0
+  vitepress: 1.6.4
   vitest: 4.1.12
+  "@vitest/coverage-v8": 4.1.12
+  vue: 3.5.48
   vscode-languageserver-textdocument: 1.0.16
   ws: 8.23.0
   xxhash-wasm: 1.1.0

@@ -32,6 +32,7 @@ export default defineConfig({
     experimental: moduleCache ? { fsModuleCache: true, fsModuleCachePath: moduleCache } : {},
     // Bridges log warnings by default. Show them only for tests that fail.
     silent: "passed-only",
+    coverage: { include: ["{packages,plugins,apps}/*/src/**/*.ts"], reporter: ["text-summary", "html", "lcov"] },
     restoreMocks: true,
     unstubEnvs: true,
     unstubGlobals: true,

@@ -12,6 +12,7 @@ import { errorTables, problemCodes } from "./generate/error-tables.mjs";
 import { expressionSections } from "./generate/expression-page.mjs";
 import { pluginManifest } from "./generate/manifest.mjs";
 import { Outputs } from "./generate/outputs.mjs";
+import { generateMetadata } from "./generate/package-metadata.mjs";
 import { generateScripts } from "./generate/package-scripts.mjs";
 import { pageName, pluginReadme, referenceIndex, referencePage } from "./generate/reference-pages.mjs";
 import { generateReferences } from "./generate/references.mjs";
@@ -45,6 +46,7 @@ function references() {
   const outputs = new Outputs();
   generateReferences(outputs, packages);
   generateScripts(outputs, packages);
+  generateMetadata(outputs, packages);
   return outputs;
 }
 
@@ -60,7 +62,7 @@ async function documents() {
   const configuration = await configurationSchemaOf(plugins);
   await reference(outputs, plugins.filter(isPublic), configuration);
   outputs.file("docs/reference/mqb.schema.json", `${JSON.stringify(configuration, undefined, 2)}\n`);
-  for (const page of markdownFiles("docs/guides")) outputs.file(page, withSnippets(page));
+  for (const page of ["docs", "docs/guides", "docs/recipes"].flatMap(markdownFiles)) outputs.file(page, withSnippets(page));
   outputs.file("README.md", withConnectors(withSnippets("README.md"), plugins.filter(isPublic)));
   return outputs;
 }

@@ -11,7 +11,7 @@ const USAGE = `usage: npm test [PACKAGE…] [-- --affected --force]
        npm run test:nightly [PATTERN…]
 
   PACKAGE     kafka, @mqb/kafka or plugins/kafka
-  PATTERN     part of a test file's path, or one of: node24, packages, fuzz, chaos, soak
+  PATTERN     part of a test file's path, or one of: node24, packages, release, fuzz, chaos, soak
   --affected  only packages affected by changes since the main branch
   --force     ignore cached test results
 `;

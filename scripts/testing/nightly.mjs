@@ -16,6 +16,7 @@ const JOBS = {
     run("vitest", ["run", "--project=unit", "--project=e2e"], { ...env, PATH });
   },
   packages: (env) => run("pnpm", ["run", "check:packages"], env),
+  release: (env) => run("pnpm", ["run", "release:rehearse"], env),
   fuzz: (env) => run("pnpm", ["--recursive", "--no-bail", "run", "fuzz"], env),
   chaos(env) {
     run("scripts/services", ["install", "all"], env);

@@ -1,0 +1,31 @@
+import { posix } from "node:path";
+import { read } from "./outputs.mjs";
+
+/** @import { WorkspacePackage } from "../workspace.mjs" */
+
+/**
+ * Gives every published package the root's license file and repository links, and a `prepack` check. Also updates
+ * `manifest` for the generators that run later.
+ * @param {import("./outputs.mjs").Outputs} outputs
+ * @param {WorkspacePackage[]} packages
+ * @throws If the published packages have different versions.
+ */
+export function generateMetadata(outputs, packages) {
+  const { homepage, repository } = JSON.parse(read("package.json") ?? "");
+  const published = packages.filter(({ manifest }) => manifest.private !== true);
+  const versions = new Set(published.map(({ manifest }) => manifest.version));
+  if (versions.size > 1) throw new Error(`published packages must share one version; found ${[...versions].join(", ")}`);
+  for (const { folder, manifest } of published) {
+    Object.assign(manifest, {
+      homepage: `${homepage}/tree/main/${folder}#readme`,
+      bugs: `${homepage}/issues`,
+      repository: { ...repository, directory: folder },
+    });
+    manifest.scripts = { ...manifest.scripts, prepack: `node ${posix.relative(folder, "scripts/prepack.mjs")}` };
+    outputs.json(`${folder}/package.json`, manifest);
+    outputs.file(`${folder}/LICENSE`, read("LICENSE") ?? "");
+    if (read(`${folder}/README.md`) === undefined) {
+      outputs.file(`${folder}/README.md`, `# ${manifest.name}\n\n${manifest.description}.\n\nPart of [mqb](${homepage}).\n`);
+    }
+  }
+}
