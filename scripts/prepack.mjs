@@ -8,7 +8,9 @@ const { name, exports, bin } = JSON.parse(readFileSync("package.json", "utf8"));
 const targets = (value) => (typeof value === "string" ? [value] : Object.values(value ?? {}).flatMap(targets));
 
 const sources = existsSync("src") ? readdirSync("src", { recursive: true, encoding: "utf8" }) : [];
-const compiled = sources.filter((file) => /(?<!\.d)\.ts$/.test(file)).map((file) => join("dist", file.replace(/ts$/, "js")));
+const compiled = sources
+  .filter((file) => /(?<!\.d)\.ts$/.test(file))
+  .map((file) => join("dist", file.replace(/ts$/, "js")));
 const missing = [...targets([exports, bin]), ...compiled].filter((file) => !file.includes("*") && !existsSync(file));
 if (missing.length > 0) {
   process.stderr.write(`${name} is not built: ${missing[0]} is missing. Run \`pnpm build\` in the repository first.\n`);

@@ -47,13 +47,17 @@ try {
   });
 
   check("each connector installs only its own client", (shell, directory) => {
-    const connectors = workspacePackages().filter(({ folder, manifest }) => folder.startsWith("plugins/") && manifest.mqbDocs);
+    const connectors = workspacePackages().filter(
+      ({ folder, manifest }) => folder.startsWith("plugins/") && manifest.mqbDocs,
+    );
     const clients = ["kafkajs", "pg", "mysql2", "mongodb", "amqplib", "mqtt", "ioredis", "nats", "zeromq", "ibmmq"];
     clients.push("@grpc/grpc-js", "@aws-sdk/client-sqs", "@aws-sdk/client-s3", "@clickhouse/client");
     for (const { name, manifest } of connectors) {
       shell(`rm -f package*.json && npm init --yes && npm install --package-lock-only --prefer-offline ${name}`);
       const { packages } = JSON.parse(readFileSync(join(directory, "package-lock.json"), "utf8"));
-      const foreign = clients.filter((client) => `node_modules/${client}` in packages && !manifest.dependencies?.[client]);
+      const foreign = clients.filter(
+        (client) => `node_modules/${client}` in packages && !manifest.dependencies?.[client],
+      );
       assert.deepEqual(foreign, [], `${name} installs ${foreign.join(", ")}`);
     }
   });
@@ -74,7 +78,13 @@ function check(title, scenario) {
   mkdirSync(join(prefix, "lib"), { recursive: true });
   cpSync(join(root, "examples/quick-start"), join(cwd, "examples/quick-start"), { recursive: true });
   const PATH = [join(prefix, "bin"), process.env["PATH"]].join(delimiter);
-  const env = { ...process.env, PATH, NPM_CONFIG_GLOBALCONFIG: npmrc, NPM_CONFIG_PREFIX: prefix, npm_config_prefix: prefix };
+  const env = {
+    ...process.env,
+    PATH,
+    NPM_CONFIG_GLOBALCONFIG: npmrc,
+    NPM_CONFIG_PREFIX: prefix,
+    npm_config_prefix: prefix,
+  };
   scenario((command) => execFileSync("sh", ["-ec", command], { cwd, env, encoding: "utf8", maxBuffer: 2 ** 26 }), cwd);
   process.stdout.write(`ok: ${title}\n`);
 }
@@ -82,7 +92,8 @@ function check(title, scenario) {
 async function startRegistry() {
   const prefix = join(root, ".cache", VERDACCIO);
   const bin = join(prefix, "node_modules/verdaccio/bin/verdaccio");
-  if (!existsSync(bin)) run("npm", ["install", "--no-save", "--no-audit", "--no-fund", "--prefix", prefix, VERDACCIO], tools);
+  if (!existsSync(bin))
+    run("npm", ["install", "--no-save", "--no-audit", "--no-fund", "--prefix", prefix, VERDACCIO], tools);
   const config = {
     storage: join(scratch, "storage"),
     packages: { "@mqb/*": { access: "$all", publish: "$all" } },

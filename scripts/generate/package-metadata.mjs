@@ -14,7 +14,8 @@ export function generateMetadata(outputs, packages) {
   const { homepage, repository } = JSON.parse(read("package.json") ?? "");
   const published = packages.filter(({ manifest }) => manifest.private !== true);
   const versions = new Set(published.map(({ manifest }) => manifest.version));
-  if (versions.size > 1) throw new Error(`published packages must share one version; found ${[...versions].join(", ")}`);
+  if (versions.size > 1)
+    throw new Error(`published packages must share one version; found ${[...versions].join(", ")}`);
   for (const { folder, manifest } of published) {
     Object.assign(manifest, {
       homepage: `${homepage}/tree/main/${folder}#readme`,
@@ -25,7 +26,10 @@ export function generateMetadata(outputs, packages) {
     outputs.json(`${folder}/package.json`, manifest);
     outputs.file(`${folder}/LICENSE`, read("LICENSE") ?? "");
     if (read(`${folder}/README.md`) === undefined) {
-      outputs.file(`${folder}/README.md`, `# ${manifest.name}\n\n${manifest.description}.\n\nPart of [mqb](${homepage}).\n`);
+      outputs.file(
+        `${folder}/README.md`,
+        `# ${manifest.name}\n\n${manifest.description}.\n\nPart of [mqb](${homepage}).\n`,
+      );
     }
   }
 }

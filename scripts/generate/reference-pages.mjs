@@ -67,9 +67,18 @@ export function referenceIndex(plugins) {
 }
 
 const HEADS = /** @type {const} */ ({
-  endpoints: ["Endpoints", "| Name | Package | Input | Output | Description | Tested against |\n| --- | --- | --- | --- | --- | --- |"],
-  middlewares: ["Middlewares", "| Name | Package | Input | Output | Description | Tested against |\n| --- | --- | --- | --- | --- | --- |"],
-  stores: ["State stores", "| URL | Package | Durable | Description | Tested against |\n| --- | --- | --- | --- | --- |"],
+  endpoints: [
+    "Endpoints",
+    "| Name | Package | Input | Output | Description | Tested against |\n| --- | --- | --- | --- | --- | --- |",
+  ],
+  middlewares: [
+    "Middlewares",
+    "| Name | Package | Input | Output | Description | Tested against |\n| --- | --- | --- | --- | --- | --- |",
+  ],
+  stores: [
+    "State stores",
+    "| URL | Package | Durable | Description | Tested against |\n| --- | --- | --- | --- | --- |",
+  ],
   schemes: ["URI schemes", "| Scheme | Package | Endpoint |\n| --- | --- | --- |"],
 });
 
@@ -82,7 +91,8 @@ function row(kind, [key, value], { name, manifest }) {
   const tested = manifest.mqbDocs?.testedAgainst ?? "no external system";
   const link = `[${name}](${pageName(name)})`;
   if (kind === "schemes") return `| ${code(`${key}:`)} | ${link} | ${code(value.endpoint)} |`;
-  if (kind === "stores") return `| ${code(`${key}:`)} | ${link} | ${tick(value.durable)} | ${value.description} | ${tested} |`;
+  if (kind === "stores")
+    return `| ${code(`${key}:`)} | ${link} | ${tick(value.durable)} | ${value.description} | ${tested} |`;
   return `| ${code(key)} | ${link} | ${tick(value.input)} | ${tick(value.output)} | ${value.description} | ${tested} |`;
 }
 

@@ -9,7 +9,10 @@ it("packing fails until every export and source file is compiled", () => {
   const cwd = mkdtempSync(join(tmpdir(), "mqb-prepack-"));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
   for (const directory of ["src", "dist"]) mkdirSync(join(cwd, directory));
-  writeFileSync(join(cwd, "package.json"), JSON.stringify({ name: "p", exports: { ".": { default: "./dist/index.js" } } }));
+  writeFileSync(
+    join(cwd, "package.json"),
+    JSON.stringify({ name: "p", exports: { ".": { default: "./dist/index.js" } } }),
+  );
   writeFileSync(join(cwd, "src/sink.ts"), "");
   const prepack = () => spawnSync(process.execPath, [join(root, "scripts/prepack.mjs")], { cwd, encoding: "utf8" });
 
