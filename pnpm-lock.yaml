@@ -174,6 +174,9 @@ catalogs:
     sodium-native:
       specifier: 5.1.0
       version: 5.1.0
+    tinyglobby:
+      specifier: 0.2.17
+      version: 0.2.17
     tsx:
       specifier: 4.23.15
       version: 4.23.15
@@ -876,6 +879,9 @@ importers:
       '@mqb/state':
         specifier: workspace:*
         version: link:../../packages/state
+      tinyglobby:
+        specifier: 'catalog:'
+        version: 0.2.17
       zod:
         specifier: 'catalog:'
         version: 4.6.7

@@ -75,6 +75,7 @@ catalog:
   re2js: 2.10.0
   snappy: 7.4.3
   sodium-native: 5.1.0
+  tinyglobby: 0.2.17
   tsx: 4.23.15
   turbo: 2.11.11
   typescript: 7.0.2

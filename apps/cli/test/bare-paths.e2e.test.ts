@@ -1,6 +1,6 @@
-import { appendFileSync, chmodSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { appendFileSync, chmodSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { gunzipSync } from "node:zlib";
+import { gunzipSync, gzipSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
 import { runCli, startCli } from "./support/cli.ts";
 import { folderPerTest } from "./support/folder.ts";
@@ -53,6 +53,31 @@ describe("a bare path", () => {
     expect(code).toBe(1);
     expect(stderr).toMatch(/orders\.xlsx.*"\.xlsx" is not supported[\s\S]*\?format=/);
     expect(readdirSync(folder.path)).toEqual(["orders.csv"]);
+  });
+
+  it("may be a glob pattern or a directory, without the target", async () => {
+    folder.write("exports/b.csv", "name,id\nGrace,2\n");
+    writeFileSync(at("exports/a.csv.gz"), gzipSync('id,name\n1,"Ada, Countess"\n'));
+    folder.write("exports/all.csv", "id,name\n0,Old\n");
+    expect(await copy("exports/*.csv*", "exports/all.csv", "--append")).toMatchObject({ code: 0, stderr: "" });
+    expect(read("exports/all.csv")).toBe(CSV.replace("\n", "\n0,Old\n"));
+    const [packed, all] = await Promise.all([copy("exports/*.csv.gz", "-"), copy("exports/", "-")]);
+    expect(packed.stdout).toBe('{"id":"1","name":"Ada, Countess"}\n');
+    expect(all.stdout.match(/\d/g)).toEqual(["1", "0", "1", "2", "2"]);
+  });
+
+  it("converts a JSON array to CSV and back", async () => {
+    folder.write("items.json", '[\n  {\n    "id": 1, "name": "Ada, Countess"\n  },\n  {"id": 2, "name": "Grace"}\n]');
+    folder.write("none.json", "[]");
+    expect(await copy("items.json", "items.csv")).toMatchObject({ code: 0, stderr: "" });
+    expect(read("items.csv")).toBe(CSV);
+    const [{ stdout }] = await Promise.all([
+      copy("items.csv", "-?format=json_array", "--batch-size=1"),
+      copy("items.csv", "back.json"),
+      copy("none.json", "empty.json"),
+    ]);
+    const array = `[\n${JSONL.replace("\n", ",\n")}]\n`;
+    expect([stdout, read("back.json"), read("empty.json")]).toEqual([array, array, "[\n]\n"]);
   });
 
   it("is followed with --follow", async () => {

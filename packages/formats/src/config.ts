@@ -101,12 +101,12 @@ export type CsvConfig = z.input<typeof csvConfig>;
 /** The `format` field. The caller handles `parquet`, which is not a stream of records. */
 export const formatConfig = z
   .enum([...FORMAT_NAMES, "parquet"] as unknown as [FormatName, ...(FormatName | "parquet")[]], {
-    error: `it must be one of ${FORMAT_NAMES.slice(0, 5).join(", ")}, parquet`,
+    error: `it must be one of ${FORMAT_NAMES.slice(0, 6).join(", ")}, parquet`,
   })
   .default("normal")
   .meta({
     description:
-      "How a record stands in the file. `normal`, `json` and `text` keep id and metadata beside the payload (aliases `envelope`, `envelope_json`, `envelope_text`), `raw` is the payload alone (alias `payload`), `csv` and `parquet` a row.",
+      "The record format. `normal`, `json` and `text` keep id and metadata beside the payload (aliases `envelope`, `envelope_json`, `envelope_text`), `raw` is the payload alone (alias `payload`), `csv` and `parquet` a row, and `json_array` an item of a JSON array.",
     "x-mqb-elsewhere": {
       ndjson: "for plain JSON lines write raw",
       jsonl: "for plain JSON lines write raw",

@@ -34,6 +34,16 @@ export const formatErrors = defineErrors("MQB_FORMATS", {
     message: (p) => `${at(p)}: the record that begins here is longer than ${p.limit} bytes`,
     hint: "raise max_message_bytes, pass over such records with on_oversize: skip, or check the delimiter",
   }),
+  INVALID_JSON_ARRAY: errorRow<Place & { reason: string }>({
+    kind: "permanent",
+    message: (p) => `${at(p)}: ${p.reason}`,
+    hint: "correct the file, or read one payload per line with format: raw",
+  }),
+  ITEM_NOT_JSON: errorRow<Record<string, never>>({
+    kind: "permanent",
+    message: () => "the payload is not JSON, so it cannot be an item of a JSON array",
+    hint: "use format: raw, or add a dlq middleware to keep such messages",
+  }),
   RAGGED_ROW: errorRow<Place & { line: number | undefined; fields: number; columns: number }>({
     kind: "permanent",
     message: (p) => `${at(p)}${inLine(p.line)}: the row has ${p.fields} fields, the header ${p.columns}`,

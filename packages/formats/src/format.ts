@@ -1,5 +1,5 @@
 /** How a record stands in a file. Aliases of the configuration are resolved. */
-export type RecordFormat = "normal" | "json" | "text" | "raw" | "csv";
+export type RecordFormat = "normal" | "json" | "text" | "raw" | "csv" | "json_array";
 
 export type FormatName = RecordFormat | "envelope" | "envelope_json" | "envelope_text" | "payload";
 
@@ -10,6 +10,7 @@ export const FORMAT_NAMES: readonly FormatName[] = [
   "text",
   "raw",
   "csv",
+  "json_array",
   "envelope",
   "envelope_json",
   "envelope_text",

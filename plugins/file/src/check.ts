@@ -22,7 +22,7 @@ export function checkFile(config: FileConfig, context: Pick<CheckContext, "side"
   if (parseDelimiter(config.delimiter) === undefined)
     add("error", ["delimiter"], "DELIMITER", "file.delimiter must have 1 to 16 bytes");
   if (config.format === "csv") findings.push(...checkCsv(config.csv ?? undefined, config.delimiter, context.side));
-  else if (config.csv != null)
+  else if (config.csv != null && !config.infer_format)
     add(
       "warning",
       ["csv"],
@@ -36,6 +36,8 @@ export function checkFile(config: FileConfig, context: Pick<CheckContext, "side"
     const message = `file.${field} has no effect on an ${context.side}, only on an ${side}`;
     add("warning", [field], "UNUSED", message, "remove it");
   }
+  if (config.format === "json_array") checkJsonArray(config, context.side, add);
+  if (config.infer_format && context.side === "input") checkInferred(config, add);
   if (config.format === "parquet") checkParquet(config, add);
   else if (context.side === "input") checkSource(config, add);
   else checkSink(config, add);
@@ -49,6 +51,7 @@ const ONE_SIDED: readonly { field: keyof FileConfig; side: Side; unset?: unknown
   { field: "group_id", side: "input" },
   { field: "read_from_tail", side: "input", unset: false },
   { field: "source_metadata", side: "input", unset: false },
+  { field: "infer_format", side: "input", unset: false },
   { field: "max_message_bytes", side: "input", unset: DEFAULT_MAX_MESSAGE },
   { field: "on_oversize", side: "input", unset: "fail" },
   { field: "name_by", side: "output", unset: "auto" },
@@ -60,15 +63,52 @@ const ONE_SIDED: readonly { field: keyof FileConfig; side: Side; unset?: unknown
 type Code = keyof typeof problemCodes extends `MQB_FILE_${infer Code}` ? Code : never;
 type Add = (level: Diagnostic["level"], path: string[], code: Code, message: string, hint?: string) => void;
 
-function checkParquet(config: FileConfig, add: Add): void {
-  const unsupported = {
+/** Options that need delimited records, and whether each is set. */
+function lineOptions(config: FileConfig): Record<string, boolean> {
+  return {
     mode: modeOf(config) !== "consume",
     delete: config.delete === true,
+    delimiter: config.delimiter != null,
+    on_oversize: config.on_oversize === "skip",
+  };
+}
+
+function checkJsonArray(config: FileConfig, side: Side, add: Add): void {
+  const appends = side === "output" && !writesParts(config);
+  const unsupported = {
+    ...lineOptions(config),
+    encryption: appends && config.encryption != null,
+    fsync: appends && config.fsync === "periodic",
+  };
+  const hint = "remove it, or use JSON Lines with format: raw";
+  for (const [field, isSet] of Object.entries(unsupported))
+    if (isSet) add("error", [field], "JSON_ARRAY", `this file.${field} is not supported with format: json_array`, hint);
+}
+
+function checkInferred(config: FileConfig, add: Add): void {
+  const unsupported = {
+    ...lineOptions(config),
+    format: config.format !== "normal",
+    compression: config.compression !== "none",
+    encryption: config.encryption != null,
+  };
+  for (const [field, isSet] of Object.entries(unsupported))
+    if (isSet)
+      add(
+        "error",
+        [field],
+        "INFER_FORMAT",
+        `this file.${field} requires an explicit format`,
+        "set format, without infer_format",
+      );
+}
+
+function checkParquet(config: FileConfig, add: Add): void {
+  const unsupported = {
+    ...lineOptions(config),
     group_id: config.group_id != null,
     read_from_tail: config.read_from_tail === true,
-    delimiter: config.delimiter != null,
     max_message_bytes: config.max_message_bytes !== DEFAULT_MAX_MESSAGE,
-    on_oversize: config.on_oversize === "skip",
     encryption: config.encryption != null,
     name_by: writesParts(config),
     fsync: config.fsync === "periodic",

@@ -31,7 +31,7 @@ export const fileConfig = z
       .meta({
         "x-mqb-file": true,
         description:
-          "The file, relative to the working directory. With `name_by: source_position`, the directory of the part files.",
+          "The file, relative to the working directory. A source also accepts a directory or a glob pattern, whose files it reads once in name order. With `name_by: source_position`, the directory of the part files.",
         examples: ["/data/orders.jsonl"],
       }),
     mode: z.enum(["consume", "subscribe", "group_subscribe"]).optional().meta({
@@ -67,6 +67,11 @@ export const fileConfig = z
     }),
     delimiter: delimiterConfig,
     format: formatConfig,
+    infer_format: z.boolean().nullish().meta({
+      "x-mqb-side": "input",
+      description: "Source: take `format` and `compression` from the extension of each file, as for a bare path.",
+      default: false,
+    }),
     single_line_json: z.boolean().nullish().meta({
       "x-mqb-side": "output",
       description: "Sink with `format: raw`: remove the line breaks from JSON payloads, so that each is one line.",

@@ -13,6 +13,26 @@ export const fileErrors = defineErrors("MQB_FILE", {
     message: (p) => `${p.path} is a directory, not a file`,
     hint: "name a file; for a directory of part files set name_by: source_position on an output",
   }),
+  NO_FILES: errorRow<{ path: string }>({
+    kind: "config",
+    message: (p) => `no files were found for ${p.path}`,
+    hint: "a relative path starts at the working directory; add /**/* to a directory to include its subdirectories",
+  }),
+  NEEDS_SINGLE_FILE: errorRow<{ path: string; field: string }>({
+    kind: "config",
+    message: (p) => `${p.path} is a directory or a pattern, but ${p.field} requires a single file`,
+    hint: "use the dir_spool endpoint to process and remove files as they arrive",
+  }),
+  NOT_JSON_ARRAY: errorRow<{ path: string }>({
+    kind: "config",
+    message: (p) => `cannot append to ${p.path}, because it does not end with the closing bracket of a JSON array`,
+    hint: "write to another file, or replace it with mqb copy --overwrite; a compressed array must be one that mqb wrote",
+  }),
+  JSON_LOCKED: errorRow<{ path: string; holder: string }>({
+    kind: "connection",
+    message: (p) => `${p.path} is being written by ${p.holder}`,
+    hint: "a JSON array has one writer; several processes can append to a .jsonl file",
+  }),
   UNKNOWN_EXTENSION: errorRow<{ path: string; extension: string; supported: readonly string[] }>({
     kind: "config",
     message: (p) =>

@@ -3,13 +3,11 @@ import type {} from "@mqb/core/unstable";
 import { formatOf, isEnvelope } from "@mqb/formats";
 import { checkFile } from "./check.ts";
 import { deletes, type FileConfig, type FileOptions, fileConfig, modeOf, writesParts } from "./config.ts";
-import { openParquetPublisher } from "./parquet/sink.ts";
-import { openParquetConsumer } from "./parquet/source.ts";
 import { probeFile } from "./probe.ts";
-import { openPublisher } from "./sink/open.ts";
+import { openSink } from "./sink/open.ts";
 import { isStdout } from "./sink/stream-publisher.ts";
 import { groupCheckpoint } from "./source/checkpoint.ts";
-import { openConsumer } from "./source/open.ts";
+import { openSource } from "./source/multi-file.ts";
 import { isStdin } from "./source/stream-input.ts";
 import { fileScheme } from "./uri.ts";
 
@@ -23,8 +21,7 @@ declare module "@mqb/core/plugin" {
 }
 
 export const file = defineEndpoint<FileConfig>({
-  description:
-    "Records in a file: reads them to its end and further, or appends them; also pipes, standard input and output.",
+  description: "Reads, follows or appends to a file, pipe or standard stream, and reads directories and glob patterns.",
   schema: fileConfig,
   check: checkFile,
   probe: probeFile,
@@ -35,11 +32,11 @@ export const file = defineEndpoint<FileConfig>({
       redelivery: modeOf(config) !== "subscribe" && !isStdin(config.path) ? "durable" : "in-process",
       orderedCommit: true,
       replies: false,
-      stableIds: config.format !== "parquet" && isEnvelope(formatOf(config.format)),
+      stableIds: !config.infer_format && config.format !== "parquet" && isEnvelope(formatOf(config.format)),
       positions: modeOf(config) === "consume" && !deletes(config) && !isStdin(config.path) ? "replayable" : "transient",
       bounded: true,
     }),
-    open: (config, context) => (config.format === "parquet" ? openParquetConsumer : openConsumer)(config, context),
+    open: openSource,
   },
   output: {
     capabilities: (config) => ({
@@ -52,7 +49,7 @@ export const file = defineEndpoint<FileConfig>({
     }),
     // Each batch is one write, so large batches are faster and compress better. For parts, the batch size sets the file size.
     hints: (config) => (writesParts(config) || isStdout(config.path) ? {} : { defaultBatchSize: 4096 }),
-    open: (config, context) => (config.format === "parquet" ? openParquetPublisher : openPublisher)(config, context),
+    open: openSink,
   },
 });
 

@@ -1,6 +1,6 @@
 import { constants } from "node:fs";
 import { access, realpath, statfs } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { sniffCodec } from "@mqb/codecs";
 import type { ProbeContext, ProbeResult } from "@mqb/core/plugin";
 import { looksSealed, SNIFF_BYTES } from "@mqb/formats";
@@ -8,6 +8,7 @@ import { deletes, type FileConfig, modeOf, pathOf, writesParts } from "./config.
 import { reasonOf } from "./errors.ts";
 import { close, open, readAt, statIfThere } from "./fs-calls.ts";
 import { isStdout } from "./sink/stream-publisher.ts";
+import { listFiles } from "./source/file-list.ts";
 import { isStdin } from "./source/stream-input.ts";
 
 /** A disk with less is as good as full. */
@@ -32,10 +33,29 @@ export async function probeFile(config: FileConfig, context: ProbeContext): Prom
     ];
   }
   context.signal.throwIfAborted();
+  const listing = context.side === "input" ? await probeListing(config, context) : undefined;
+  if (listing) return listing;
   const findings =
     context.side === "input" ? await probeSource(config, path, found) : await probeSink(config, path, found);
   const identity = await identityOf(path, found);
   return findings.map((finding, index) => (index === 0 ? { ...finding, identity } : finding));
+}
+
+/** Probes a directory or a pattern. Returns `undefined` for a single file. */
+async function probeListing(config: FileConfig, { baseDir }: ProbeContext): Promise<ProbeResult[] | undefined> {
+  try {
+    const files = await listFiles(config, { baseDir, draining: true });
+    if (!files) return undefined;
+    if (files.length === 0) return [failing("exists", `no files were found for ${config.path}`, "check the path")];
+    const results = [fine("exists", `${config.path} has ${files.length} file(s)`)];
+    for (const { path } of files) {
+      const result = await permission("readable", resolve(baseDir, path), constants.R_OK);
+      if (!result.ok) return [...results, result];
+    }
+    return [...results, fine("readable", "all of them are readable")];
+  } catch (error) {
+    return [failing("readable", reasonOf(error), "check the permissions of its directories")];
+  }
 }
 
 async function probeSource(config: FileConfig, path: string, found: Found | undefined): Promise<ProbeResult[]> {
@@ -43,7 +63,6 @@ async function probeSource(config: FileConfig, path: string, found: Found | unde
     const hint = "check the path; a route that follows the file waits for it, one that drains fails";
     return [failing("exists", `there is no file ${config.path}`, hint)];
   }
-  if (found.isDirectory()) return [failing("exists", `${config.path} is a directory`, "name a file")];
   const findings = [
     fine("exists", found.isFile() ? `${config.path} has ${found.size} bytes` : `${config.path} is a pipe or a device`),
   ];
@@ -51,7 +70,7 @@ async function probeSource(config: FileConfig, path: string, found: Found | unde
   if (deletes(config)) findings.push(await permission("writable", path, constants.W_OK));
   // The position is kept in a file beside it.
   if (modeOf(config) === "group_subscribe") findings.push(await permission("writable", dirname(path), constants.W_OK));
-  if (found.isFile() && found.size > 0n && findings.every((one) => one.ok))
+  if (found.isFile() && found.size > 0n && !config.infer_format && findings.every((one) => one.ok))
     findings.push(await codec(config, path, Number(found.size)));
   return findings;
 }

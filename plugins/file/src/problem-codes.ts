@@ -13,6 +13,8 @@ export const problemCodes = {
   MQB_FILE_DEPRECATED: "an old spelling that still works",
   MQB_FILE_CSV_PARTS: "`format: csv` with `name_by: source_position`",
   MQB_FILE_PARQUET: "an option that `format: parquet` does not support",
+  MQB_FILE_JSON_ARRAY: "an option that `format: json_array` does not support",
+  MQB_FILE_INFER_FORMAT: "an option that conflicts with `infer_format`",
   MQB_FILE_UNUSED: "a field of the other side of a route; it has no effect",
   MQB_FILE_FSYNC_INTERVAL: "`fsync_interval_ms` without `fsync: periodic`; it has no effect",
 };

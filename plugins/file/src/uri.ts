@@ -1,9 +1,7 @@
 import type { EndpointUri, SchemeDefinition } from "@mqb/core/plugin";
+import { codecOfPath, type ExtensionOptions, formatExtension, isJsonLinesPath } from "@mqb/formats";
 import { fileErrors } from "./errors.ts";
-import { codecOfPath, formatOfPath, isJsonLinesPath } from "./extensions.ts";
-
-/** Bare paths are not bound to the defaults of mq-bridge, so nulls and nested objects survive a round trip. */
-const LOSSLESS_CSV = { input: { null: "" }, output: { nested: "json" } } as const;
+import { formatOfPath, isDevice, LOSSLESS_CSV } from "./extensions.ts";
 
 /** `file:name`, `file:/abs/name`, `file:///abs/name`. The extension sets `compression`, and for a bare path also `format`. */
 export const fileScheme: SchemeDefinition = {
@@ -11,7 +9,9 @@ export const fileScheme: SchemeDefinition = {
   config(uri, side) {
     const path = pathOf(uri);
     const given = (param: string): boolean => uri.params.some(([name]) => name === param);
-    const format = uri.bare && !given("format") ? formatOfPath(path) : {};
+    const infers = uri.bare === true && !given("format");
+    if (infers && side === "input" && !isDevice(path) && hasVaryingExtension(path)) return { path, infer_format: true };
+    const format: Partial<ExtensionOptions> = infers ? formatOfPath(path) : {};
     const columnCodec = format.format === "parquet" && side === "output" ? "zstd" : undefined;
     const compression = given("compression") ? undefined : (codecOfPath(path) ?? columnCodec);
     const isCsv =
@@ -33,6 +33,11 @@ export const fileScheme: SchemeDefinition = {
     };
   },
 };
+
+/** Whether `path` may be a directory, or is a pattern such as `in/*`, `*.csv*` or `*.{csv,json}`. */
+function hasVaryingExtension(path: string): boolean {
+  return path.endsWith("/") || /^$|[*?[\]{}]/.test(formatExtension(path));
+}
 
 function pathOf(uri: EndpointUri): string {
   let body = uri.body;

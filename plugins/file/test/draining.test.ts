@@ -34,7 +34,7 @@ describe("a draining source", () => {
 
   it("refuses a directory", async () => {
     await using bench = await Workbench.make();
-    await expect(bench.source({ path: "." })).rejects.toMatchObject({ code: "MQB_FILE_IS_DIRECTORY", kind: "config" });
+    await expect(bench.source({ path: "." })).rejects.toMatchObject({ code: "MQB_FILE_NO_FILES", kind: "config" });
   });
 
   it("refuses compressed and encrypted files that are not declared, before the first message", async () => {

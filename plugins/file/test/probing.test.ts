@@ -32,7 +32,7 @@ describe("a probe of a source", () => {
   it("says that a directory is none", async () => {
     await using bench = await Workbench.make();
     await mkdir(bench.dir.file("in"));
-    expect(failed(await probe(bench, "input", { path: "in" }))).toEqual(["exists: in is a directory"]);
+    expect(failed(await probe(bench, "input", { path: "in" }))).toEqual(["exists: no files were found for in"]);
   });
 
   it("finds out that a file is compressed otherwise than the configuration says", async () => {

@@ -1,8 +1,9 @@
 import { fileURLToPath } from "node:url";
 import { runProcess, TempDir } from "@mqb/testkit";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { createTopic, produce, withAdmin } from "./admin.ts";
-import { freshName, KAFKA_URL, withKafka } from "./server.ts";
+import { AdvertisingProxy } from "./advertising-proxy.ts";
+import { addressOf, freshName, KAFKA_URL, withKafka } from "./server.ts";
 
 const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
 const COUNT = 30;
@@ -17,6 +18,26 @@ async function mqb(dir: TempDir, ...args: readonly string[]): Promise<string> {
 
 await withKafka(() => {
   describe("the command", () => {
+    it("prints a topic from the beginning and commits nothing", { timeout: 120_000 }, async () => {
+      await using dir = await TempDir.make();
+      const topic = freshName();
+      await createTopic(topic, { numPartitions: 2 });
+      const values = Array.from({ length: COUNT }, (_, n) => `{"n":${n}}`);
+      await produce(
+        topic,
+        values.map((value) => ({ value, key: value })),
+      );
+      // The proxy sees every request of the command, so a commit under any group name would be noticed.
+      const proxy = await AdvertisingProxy.to(addressOf(KAFKA_URL));
+      onTestFinished(() => proxy.close());
+      const apis = new Set<number>();
+      proxy.onRequest = (api) => void apis.add(api);
+      const printed = await mqb(dir, "copy", `kafka://127.0.0.1:${proxy.address.port}/${topic}`, "-", "--drain");
+      expect(printed.split("\n").sort()).toEqual(["", ...values].sort());
+      const [FETCH, OFFSET_COMMIT, JOIN_GROUP] = [1, 8, 11];
+      expect([FETCH, OFFSET_COMMIT, JOIN_GROUP].filter((api) => apis.has(api))).toEqual([FETCH]);
+    });
+
     it("moves no position in a dry run, and goes on behind a limit", { timeout: 120_000 }, async () => {
       await using dir = await TempDir.make();
       const topic = freshName();

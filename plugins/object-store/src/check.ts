@@ -46,7 +46,8 @@ export function check(config: Config, context: CheckContext): Diagnostic[] {
     if (config[field] != null) report("warning", "MQB_OBJECT_UNUSED", field, `${field} has no effect ${reason}`);
   };
   if (config.format !== "csv") unused("csv", "without format: csv");
-  if (config.format === "parquet") unused("delimiter", "with format: parquet");
+  if (config.format === "parquet" || config.format === "json_array")
+    unused("delimiter", `with format: ${config.format}`);
   if (location.provider !== "s3") unused("region", "except on S3");
   if (location.provider === "local") unused("endpoint", "on a local directory");
   for (const field of context.side === "input" ? OUTPUT_ONLY : INPUT_ONLY) unused(field, `on an ${context.side}`);

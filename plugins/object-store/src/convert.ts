@@ -7,6 +7,7 @@ import {
   type EncodedBatch,
   formatErrors,
   formatOf,
+  isJsonLinesPath,
   looksSealed,
   type OnLoss,
   openEncryption,
@@ -64,7 +65,7 @@ export class ObjectCodec {
       const rows = new CsvEncoder({ csv: csvSettings(config.csv ?? undefined), delimiter, onLoss: this.onLoss });
       return (batch) => rows.encode(batch, { columns: undefined, empty: true });
     }
-    const records = createEncoder(format, delimiter, this.onLoss);
+    const records = createEncoder(format, delimiter, this.onLoss, isJsonLinesPath(`object.${config.extension}`));
     return (batch) => records.encode(batch);
   }
 

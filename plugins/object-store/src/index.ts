@@ -1,5 +1,5 @@
-import { CODEC_SUFFIX } from "@mqb/codecs";
-import { API_VERSION, defineConnector, definePlugin, type Plugin } from "@mqb/sdk";
+import { codecOfPath, EXTENSIONS, formatExtension } from "@mqb/formats";
+import { API_VERSION, defineConnector, definePlugin, type EndpointUri, type Plugin, type Side } from "@mqb/sdk";
 import { check } from "./check.ts";
 import { type Client, connect } from "./client.ts";
 import { type Config, type ObjectStoreConfig, schema } from "./config.ts";
@@ -18,10 +18,13 @@ declare module "@mqb/core/plugin" {
 }
 
 /** The options that the extensions of a URI imply, as in `s3://lake/orders.csv.gz`. */
-function optionsOfName(name: string): Partial<ObjectStoreConfig> {
-  const [compression, suffix = ""] = Object.entries(CODEC_SUFFIX).find(([, one]) => name.endsWith(one)) ?? [];
-  const format = (["csv", "parquet"] as const).find((one) => name.endsWith(`.${one}${suffix}`));
-  return { ...(format && { format }), ...(compression && { compression: compression as Config["compression"] }) };
+function optionsOfName(name: string, side: Side, params: EndpointUri["params"]): Partial<ObjectStoreConfig> {
+  const compression = codecOfPath(name);
+  const options = params.some(([key]) => key === "format") ? undefined : EXTENSIONS.get(formatExtension(name));
+  // Objects of raw records would otherwise be named `.bin`.
+  const extension = options?.format === "raw" &&
+    side === "output" && { extension: name.slice(name.toLowerCase().lastIndexOf(formatExtension(name)) + 1) };
+  return { ...options, ...extension, ...(compression && { compression }) };
 }
 
 /** The `object_store` endpoint, and checkpoint stores for `s3:`, `gs:` and `az:`. */
@@ -36,11 +39,11 @@ const plugin: Plugin = definePlugin({
     check,
     uri: {
       schemes: ["local-store", ...PROVIDERS.keys()],
-      config: ({ scheme, body }) => {
+      config: ({ scheme, body, params }, side) => {
         if (/^\/*$/.test(body)) return {};
         const isPath = scheme === "local-store" && !body.startsWith("//");
         const name = scheme === "local-store" ? "file" : scheme === "gcs" ? "gs" : scheme;
-        return { url: isPath ? body : `${name}:${body}`, ...optionsOfName(body) };
+        return { url: isPath ? body : `${name}:${body}`, ...optionsOfName(body, side, params) };
       },
     },
     target: ({ url }) => url,

@@ -252,3 +252,26 @@ describe("the source", () => {
     expect(await read(config)).toMatchObject({ outcome: "completed", lines: ["1", "3"] });
   });
 });
+
+it.each([
+  ["out.jsonl", '{"n":1.10}\n{"n":2}\n'],
+  ["out.json", '[\n{"n":1.10},\n{"n":2}\n]\n'],
+])("writes and reads the format that the URI %s names", async (name, content) => {
+  await using dir = await TempDir.make();
+  const bridge = createBridge({ registry: createRegistry([plugin]), baseDir: dir.path });
+  const endpoint = (side: "input" | "output") => ({
+    object_store: plugin.schemes!["local-store"]!.config(
+      { scheme: "local-store", body: `store/${name}`, params: [] },
+      side,
+    ),
+  });
+  const { signal } = new AbortController();
+  const publisher = await bridge.openPublisher(endpoint("output"));
+  await publisher.send(batchOf([new Message('{"n":1.10}'), new Message('{"n":2}')]), signal);
+  await publisher.close();
+  expect([...objects(dir)]).toEqual([[expect.stringMatching(`${UUID}${name.slice(3)}$`), Buffer.from(content)]]);
+  const consumer = await bridge.openConsumer(endpoint("input"));
+  const { batch } = await consumer.receive(10, signal);
+  expect(batch.at(0).text()).toBe('{"n":1.10}');
+  await consumer.close();
+});

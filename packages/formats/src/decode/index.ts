@@ -1,6 +1,7 @@
 import { CsvDecoder } from "./csv.ts";
 import type { DecoderOptions, RecordDecoder } from "./decoder.ts";
 import { EnvelopeDecoder } from "./envelopes.ts";
+import { JsonArrayDecoder } from "./json-array.ts";
 import { RawDecoder } from "./lines.ts";
 
 /** A decoder for one stream. */
@@ -10,6 +11,8 @@ export function createDecoder(options: DecoderOptions): RecordDecoder {
       return new RawDecoder(options);
     case "csv":
       return new CsvDecoder(options);
+    case "json_array":
+      return new JsonArrayDecoder(options);
     default:
       return new EnvelopeDecoder(options);
   }

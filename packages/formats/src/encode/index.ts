@@ -1,6 +1,7 @@
 import type { RecordFormat } from "../format.ts";
 import type { OnLoss, RecordEncoder } from "./encoder.ts";
 import { EnvelopeEncoder } from "./envelope.ts";
+import { JsonArrayEncoder } from "./json-array.ts";
 import { RawEncoder } from "./raw.ts";
 
 /** An encoder of a format whose records do not depend on each other. For `csv` see `CsvEncoder`. */
@@ -10,5 +11,6 @@ export function createEncoder(
   onLoss?: OnLoss,
   singleLineJson = false,
 ): RecordEncoder {
+  if (format === "json_array") return new JsonArrayEncoder();
   return format === "raw" ? new RawEncoder(delimiter, onLoss, singleLineJson) : new EnvelopeEncoder(format, delimiter);
 }

@@ -35,6 +35,6 @@ export function parsePartName(name: string): PartRange | undefined {
 
 /** The extension of a part or object: that of the format, then that of the codec, then `.enc` if it is encrypted. */
 export function partExtension(format: string, { compression, cipher }: Packing): string {
-  const records = format === "raw" ? "bin" : format === "csv" || format === "parquet" ? format : "jsonl";
+  const records = { raw: "bin", csv: "csv", parquet: "parquet", json_array: "json" }[format] ?? "jsonl";
   return `${records}${compression ? CODEC_SUFFIX[compression] : ""}${cipher ? ".enc" : ""}`;
 }

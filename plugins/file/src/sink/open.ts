@@ -2,16 +2,25 @@ import type { OpenContext, Publisher } from "@mqb/core/plugin";
 import { type FileConfig, pathOf, writesParts } from "../config.ts";
 import { fileErrors } from "../errors.ts";
 import { statIfThere } from "../fs-calls.ts";
+import { outputPaths } from "../output-paths.ts";
+import { openParquetPublisher } from "../parquet/sink.ts";
 import { openAppendPublisher } from "./append-publisher.ts";
+import { openJsonArrayPublisher } from "./json-array.ts";
 import { openPartPublisher } from "./part-publisher.ts";
 import { isStdout, openStreamPublisher } from "./stream-publisher.ts";
 
-export async function openPublisher(config: FileConfig, context: OpenContext): Promise<Publisher> {
+export function openSink(config: FileConfig, context: OpenContext): Promise<Publisher> {
+  outputPaths(context).add(pathOf(config, context));
+  return openPublisher(config, context);
+}
+
+async function openPublisher(config: FileConfig, context: OpenContext): Promise<Publisher> {
+  if (config.format === "parquet") return openParquetPublisher(config, context);
   const path = pathOf(config, context);
   if (writesParts(config)) return openPartPublisher(config, path, context);
-  if (isStdout(path)) return openStreamPublisher(config, path, context);
-  const stats = await statIfThere(path).catch(() => undefined);
+  const stats = isStdout(path) ? undefined : await statIfThere(path).catch(() => undefined);
   if (stats?.isDirectory()) throw fileErrors.IS_DIRECTORY({ path: config.path });
-  if (stats && !stats.isFile()) return openStreamPublisher(config, path, context);
-  return openAppendPublisher(config, path, context);
+  const isStream = isStdout(path) || (stats !== undefined && !stats.isFile());
+  if (config.format === "json_array") return openJsonArrayPublisher(config, path, isStream, context);
+  return (isStream ? openStreamPublisher : openAppendPublisher)(config, path, context);
 }

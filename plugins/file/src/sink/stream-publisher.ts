@@ -26,15 +26,18 @@ export function isStdout(path: string): boolean {
 
 /** Opens standard output, a FIFO or a device. */
 export async function openStreamPublisher(config: FileConfig, path: string, context: OpenContext): Promise<Publisher> {
-  if (config.fsync === "batch" || config.fsync === "periodic")
-    throw fileErrors.NEEDS_REGULAR_FILE({ path: config.path, field: `fsync: ${config.fsync}` });
   const settings = recordSettings(config, context);
   const compressor = await openPacker(settings.packing);
-  const target = isStdout(path) ? stdoutTarget(config.path) : await openTarget(config, path, context);
-  return new StreamPublisher(config, settings, target, compressor, context);
+  return new StreamPublisher(config, settings, await openStreamTarget(config, path, context), compressor, context);
 }
 
-/** Takes bytes one after another and is done with them when it says so. */
+export async function openStreamTarget(config: FileConfig, path: string, context: OpenContext): Promise<Target> {
+  if (config.fsync === "batch" || config.fsync === "periodic")
+    throw fileErrors.NEEDS_REGULAR_FILE({ path: config.path, field: `fsync: ${config.fsync}` });
+  return isStdout(path) ? stdoutTarget(config.path) : await openTarget(config, path, context);
+}
+
+/** A byte stream. The chunks may be reused when `write` has resolved. */
 interface Target {
   write(chunks: readonly Buffer[]): Promise<void>;
   close(): Promise<void>;

@@ -21,7 +21,10 @@ export function decoderOptions(
     onOversize: config.on_oversize,
     onForeign: (kind, offset) => {
       const what = kind === "not_json" ? "not JSON" : "JSON but not an envelope (its own metadata is lost)";
-      log.warn(`${path}: the record before byte ${offset} is ${what}; its whole text becomes the payload`, { offset });
+      const hint = kind === "not_json" ? " (for a JSON array, set format: json_array)" : "";
+      log.warn(`${path}: the record before byte ${offset} is ${what}; its whole text becomes the payload${hint}`, {
+        offset,
+      });
     },
     onRagged: ({ kind, count, columns, before }) => {
       const what =

@@ -1,0 +1,192 @@
+import { constants } from "node:fs";
+import { mkdir, realpath } from "node:fs/promises";
+import { dirname } from "node:path";
+import type { Compressor } from "@mqb/codecs";
+import { createEncoder, JSON_ARRAY, openPacker } from "@mqb/formats";
+import { type OpenContext, once, type Publisher } from "@mqb/sdk";
+import { acquireFileLock } from "@mqb/state";
+import { type FileConfig, recordSettings } from "../config.ts";
+import { fileErrors, reasonOf } from "../errors.ts";
+import { close, fstat, open, readAt, sync, syncDirectory, truncate, write } from "../fs-calls.ts";
+import { PathLock } from "../path-lock.ts";
+import { compressed, outcomesOf } from "./encode.ts";
+import { openStreamTarget } from "./stream-publisher.ts";
+
+const COMMA = Buffer.from(",");
+/** How much of the end of an existing file is searched for the closing bracket. */
+const SEARCH_BYTES = 4096;
+
+interface ArrayTarget {
+  /** Appends comma-separated items. Without items, only creates the array if it does not exist. */
+  append(items: Buffer | undefined): Promise<void>;
+  close(): Promise<void>;
+}
+
+/** Opens a sink that collects all payloads in one JSON array. */
+export async function openJsonArrayPublisher(
+  config: FileConfig,
+  path: string,
+  isStream: boolean,
+  context: OpenContext,
+): Promise<Publisher> {
+  const { packing, delimiter } = recordSettings(config, context);
+  const target = await (isStream ? openStream : openFile)(config, path, await openPacker(packing), context);
+  const encoder = createEncoder("json_array", delimiter);
+  let hasSent = false;
+  let closed = false;
+  return {
+    async send(batch) {
+      if (closed) throw fileErrors.CLOSED({ path: config.path });
+      hasSent = true;
+      const { chunks, refused } = encoder.encode(batch);
+      if (chunks.length > 0) await target.append(chunks[1]);
+      return outcomesOf(batch, refused, context.draining);
+    },
+    close: once(async () => {
+      closed = true;
+      try {
+        if (!hasSent && context.reachedEnd()) await target.append(undefined);
+      } finally {
+        await target.close();
+      }
+    }),
+    status: () => ({ healthy: !closed, target: config.path }),
+  };
+}
+
+/** A stream gets its closing bracket when the route ends. */
+async function openStream(
+  config: FileConfig,
+  path: string,
+  compressor: Compressor | undefined,
+  context: OpenContext,
+): Promise<ArrayTarget> {
+  const target = await openStreamTarget(config, path, context);
+  const { session } = context;
+  const put = async (...chunks: Buffer[]) => target.write(await compressed(chunks, compressor));
+  return {
+    async append(items) {
+      const isOpen = session.has("array is open");
+      if (items) await put(isOpen ? COMMA : JSON_ARRAY.head, items);
+      else if (!isOpen) await put(JSON_ARRAY.head);
+      session.set("array is open", true);
+    },
+    async close() {
+      try {
+        if (session.has("array is open") && !context.willReconnect()) await put(JSON_ARRAY.tail);
+      } finally {
+        await target.close();
+      }
+    },
+  };
+}
+
+/** Outputs of one bridge that name the same file share it. */
+async function openFile(
+  config: FileConfig,
+  given: string,
+  compressor: Compressor | undefined,
+  context: OpenContext,
+): Promise<ArrayTarget> {
+  const path = await realpath(given).catch(() => given);
+  const create = () => ArrayFile.open(config, path, compressor);
+  const { value: file, release } = await context.share(`file:json:${path}`, create, (opened) => opened.close());
+  if (file.compression !== config.compression) {
+    await release();
+    throw fileErrors.OTHER_RECORDS({ path: config.path });
+  }
+  return { append: (items) => file.append(items, config.fsync === "batch"), close: release };
+}
+
+/**
+ * Each write replaces the closing bracket with new items and another bracket, so the file is valid JSON after every
+ * batch. In a compressed file, both brackets are members of their own.
+ */
+class ArrayFile {
+  readonly compression: FileConfig["compression"];
+  private readonly name: string;
+  private readonly path: string;
+  private readonly compressor: Compressor | undefined;
+  private readonly lock: { release(): Promise<void> };
+  private readonly mutex = new PathLock();
+  private isNameSynced = false;
+
+  private constructor(config: FileConfig, path: string, compressor: Compressor | undefined, lock: ArrayFile["lock"]) {
+    this.compression = config.compression;
+    this.name = config.path;
+    this.path = path;
+    this.compressor = compressor;
+    this.lock = lock;
+  }
+
+  static async open(config: FileConfig, path: string, compressor: Compressor | undefined): Promise<ArrayFile> {
+    const lock = await mkdir(dirname(path), { recursive: true })
+      .then(() => acquireFileLock(path, 0))
+      .catch((cause: unknown) => {
+        throw fileErrors.NOT_WRITABLE({ path: config.path, reason: reasonOf(cause) }, { cause });
+      });
+    if ("holder" in lock) throw fileErrors.JSON_LOCKED({ path: config.path, holder: lock.holder });
+    return new ArrayFile(config, path, compressor, lock);
+  }
+
+  /** Opens the file for each batch, which also handles a file that was moved or emptied in the meantime. */
+  append(items: Buffer | undefined, isDurable: boolean): Promise<void> {
+    return this.mutex.run(async () => {
+      const failure = (cause: unknown): never => {
+        throw fileErrors.WRITE_FAILED({ path: this.name, reason: reasonOf(cause), partial: false }, { cause });
+      };
+      const fd = await open(this.path, constants.O_RDWR | constants.O_CREAT).catch(failure);
+      try {
+        const [head, tail] = [await this.pack(JSON_ARRAY.head), await this.pack(JSON_ARRAY.tail)];
+        const size = Number((await fstat(fd)).size);
+        const end = size === 0 ? undefined : await this.findEnd(fd, size, head, tail);
+        const chunks = end ? [] : [head];
+        if (items) chunks.push(await this.pack(end?.hasItems ? Buffer.concat([COMMA, items]) : items));
+        const position = end?.position ?? 0;
+        const replaced = await readAt(fd, position, size - position);
+        await replaceEnd(fd, position, Buffer.concat([...chunks, tail])).catch(async (cause: unknown) => {
+          await replaceEnd(fd, position, replaced).catch(() => {});
+          failure(cause);
+        });
+        if (isDurable) await this.sync(fd).catch(failure);
+      } finally {
+        await close(fd);
+      }
+    });
+  }
+
+  close(): Promise<void> {
+    return this.mutex.run(() => this.lock.release());
+  }
+
+  private async sync(fd: number): Promise<void> {
+    await sync(fd);
+    if (!this.isNameSynced) await syncDirectory(dirname(this.path));
+    this.isNameSynced = true;
+  }
+
+  private async pack(bytes: Buffer): Promise<Buffer> {
+    return this.compressor ? Buffer.concat(await this.compressor.compress(bytes)) : bytes;
+  }
+
+  /** Finds the position after the last item, or after the opening bracket of an empty array. */
+  private async findEnd(fd: number, size: number, head: Buffer, tail: Buffer) {
+    const from = Math.max(0, size - SEARCH_BYTES);
+    const last = await readAt(fd, from, size - from);
+    if (this.compressor) {
+      if (last.subarray(-tail.length).equals(tail))
+        return { position: size - tail.length, hasItems: size > head.length + tail.length };
+    } else {
+      const text = last.toString("latin1").trimEnd();
+      const items = text.slice(0, -1).trimEnd();
+      if (text.endsWith("]") && items !== "") return { position: from + items.length, hasItems: !items.endsWith("[") };
+    }
+    throw fileErrors.NOT_JSON_ARRAY({ path: this.name });
+  }
+}
+
+async function replaceEnd(fd: number, position: number, bytes: Buffer): Promise<void> {
+  for (let written = 0; written < bytes.length; )
+    written += await write(fd, [bytes.subarray(written)], position + written);
+  await truncate(fd, position + bytes.length);
+}
