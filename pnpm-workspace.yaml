@@ -17,6 +17,7 @@ packageExtensions:
 allowBuilds:
   esbuild: true
   msgpackr-extract: false
+  protobufjs: false
   "@photostructure/sqlite": false
 catalog:
   "@arethetypeswrong/cli": 0.18.5
@@ -32,7 +33,9 @@ catalog:
   "@google-cloud/storage": 7.22.0
   "@gorules/zen-engine": 0.52.1
   "@noble/ciphers": 2.4.0
-  "@opentelemetry/api": 1.10.0
+  "@opentelemetry/api": 1.9.0 # the newest minor that the 2.x SDK accepts; the 3.x SDK needs Node 22
+  "@opentelemetry/exporter-trace-otlp-proto": 0.223.2
+  "@opentelemetry/resources": 2.12.1
   "@opentelemetry/sdk-trace-base": 2.12.1
   "@photostructure/sqlite": 1.2.1
   "@types/aws4": 1.11.6
@@ -63,6 +66,7 @@ catalog:
   oxlint-tsgolint: 7.0.2008
   prom-client: 15.1.3
   proper-lockfile: 4.1.2
+  protobufjs: 7.6.6
   publint: 0.3.25
   pg: 8.23.1
   pg-copy-streams: 7.0.0

@@ -1,20 +1,16 @@
+import { field } from "@mqb/sdk";
 import * as z from "zod";
 
-/** What a user writes under `otel:`. Types, checks, defaults, the JSON Schema and the reference come from it. */
 export const otelSchema = z.strictObject({
-  spans: z
-    .enum(["message", "batch"])
-    .nullish()
-    .meta({
-      default: "message",
-      description:
-        "A span for each message, or one for each batch, which is linked to the traces that its messages come from: much cheaper where batches are large",
-    })
-    .transform((value) => value ?? "message"),
+  spans: field(z.enum(["message", "batch"]), "message", {
+    description:
+      "Create one span per message, or one per batch with links to the traces of its messages. `batch` is much cheaper for large batches.",
+  }),
 });
 
-/** An otel middleware as written. */
+/** The configuration of the `otel` middleware. */
 export type OtelConfig = z.input<typeof otelSchema>;
+export type SpanMode = z.output<typeof otelSchema>["spans"];
 
 declare module "@mqb/core/plugin" {
   interface MiddlewareConfigs {

@@ -1,12 +1,23 @@
-import { API_VERSION, definePlugin, type Plugin } from "@mqb/core/plugin";
-import { otel } from "./definition.ts";
+import { API_VERSION, defineMiddleware, definePlugin, type Plugin } from "@mqb/sdk";
+import { otelSchema } from "./config.ts";
+import { tracedConsumer } from "./consumer.ts";
+import { openTracing } from "./provider.ts";
+import { tracedPublisher } from "./publisher.ts";
 
 export type { OtelConfig } from "./config.ts";
 
-/** The middleware `otel`. */
-const plugin: Plugin = definePlugin({
-  name: "@mqb/otel",
-  apiVersion: API_VERSION,
-  middlewares: { otel },
+const otel = defineMiddleware({
+  description: "Creates an OpenTelemetry span for each message or batch and propagates the trace context in metadata",
+  schema: otelSchema,
+  async input(inner, { spans }, context) {
+    const tracing = await openTracing(context);
+    return tracing ? tracedConsumer(inner, tracing, spans) : inner;
+  },
+  async output(inner, { spans }, context) {
+    const tracing = await openTracing(context);
+    return tracing ? tracedPublisher(inner, tracing, spans) : inner;
+  },
 });
+
+const plugin: Plugin = definePlugin({ name: "@mqb/otel", apiVersion: API_VERSION, middlewares: { otel } });
 export default plugin;

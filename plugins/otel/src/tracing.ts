@@ -1,8 +1,10 @@
-import type { MessageBatch, Metadata } from "@mqb/core/plugin";
+import { fieldsFrom, slabBatch } from "@mqb/core/unstable";
+import { batchOf, Message, type MessageBatch, type Metadata } from "@mqb/sdk";
 import type * as otel from "@opentelemetry/api";
-import { readContext } from "./trace-context.ts";
+import type { SpanMode } from "./config.ts";
+import { readContext, withContext } from "./trace-context.ts";
 
-/** The parts of the OpenTelemetry API that are used; imported when a route opens. */
+/** The OpenTelemetry API, which is imported when a route opens. */
 export type Api = typeof otel;
 
 export interface Tracing {
@@ -11,84 +13,58 @@ export interface Tracing {
   readonly route: string;
 }
 
-const NAME = "@mqb/otel";
-/** A span takes no more links than this by default. */
+/** The SDK's default limit of links per span. */
 const MAX_LINKS = 128;
 
-/** The API, and a tracer; undefined when it is not installed or the host has set no tracer provider. */
-export async function findTracing(route: string): Promise<Tracing | undefined> {
-  let api: Api;
-  try {
-    api = await import("@opentelemetry/api");
-  } catch {
-    return undefined;
+/** Starts one span per message, or a single one for the batch. */
+export function startSpans(
+  { api, tracer, route }: Tracing,
+  operation: "receive" | "send",
+  mode: SpanMode,
+  batch: MessageBatch,
+): otel.Span[] {
+  const kind = operation === "receive" ? api.SpanKind.CONSUMER : api.SpanKind.PRODUCER;
+  const start = (parent: otel.SpanContext | undefined, { attributes, links = [] }: otel.SpanOptions = {}): otel.Span =>
+    tracer.startSpan(
+      `${route} ${operation}`,
+      { kind, attributes: { "mqb.route": route, ...attributes }, links },
+      parent ? api.trace.setSpanContext(api.ROOT_CONTEXT, parent) : api.ROOT_CONTEXT,
+    );
+  if (mode === "batch") {
+    const parents = distinctParents(api, batch);
+    const attributes = { "messaging.batch.message_count": batch.length };
+    if (parents.length === 1) return [start(parents[0], { attributes })];
+    return [start(undefined, { attributes, links: parents.map((context) => ({ context })) })];
   }
-  return tracingOf(api, route);
+  return Array.from({ length: batch.length }, (_, index) => {
+    const span = start(readContext(batch.metadata(index), api.createTraceState));
+    // Ids are generated lazily, so request one only for a sampled span.
+    if (span.isRecording()) span.setAttribute("messaging.message.id", batch.id(index));
+    return span;
+  });
 }
 
-/** Undefined when the host has set no tracer provider. */
-export function tracingOf(api: Api, route: string): Tracing | undefined {
-  const provider = api.trace.getTracerProvider() as Partial<otel.ProxyTracerProvider> & otel.TracerProvider;
-  // The API's own provider stands for the host's; as long as there is none it has no tracer to delegate to.
-  if (provider.getDelegateTracer && !provider.getDelegateTracer(NAME)) return undefined;
-  return { api, tracer: provider.getTracer(NAME), route };
-}
-
-/** The span context that a message comes from. */
-export function contextOf({ api }: Tracing, metadata: Metadata): otel.SpanContext | undefined {
-  return readContext(metadata, api.createTraceState);
-}
-
-export interface Kind {
-  readonly operation: "receive" | "send";
-  readonly span: (api: Api) => otel.SpanKind;
-}
-
-export const RECEIVE: Kind = { operation: "receive", span: (api) => api.SpanKind.CONSUMER };
-export const SEND: Kind = { operation: "send", span: (api) => api.SpanKind.PRODUCER };
-
-/** A span for one message, which continues the trace that it comes from. */
-export function startForMessage(tracing: Tracing, kind: Kind, batch: MessageBatch, index: number): otel.Span {
-  const { api, tracer, route } = tracing;
-  const parent = contextOf(tracing, batch.metadata(index));
-  const from = parent ? api.trace.setSpanContext(api.ROOT_CONTEXT, parent) : api.ROOT_CONTEXT;
-  const span = tracer.startSpan(
-    `${route} ${kind.operation}`,
-    { kind: kind.span(api), attributes: { "mqb.route": route } },
-    from,
-  );
-  // An id is made when somebody asks for it.
-  if (span.isRecording()) span.setAttribute("messaging.message.id", batch.id(index));
-  return span;
-}
-
-/** One span for a batch: continues the trace of its messages when they have one in common, else it is linked to theirs. */
-export function startForBatch(tracing: Tracing, kind: Kind, batch: MessageBatch): otel.Span {
-  const { api, tracer, route } = tracing;
-  const origins = originsOf(tracing, batch);
-  const [only] = origins;
-  const continues = origins.length === 1;
-  const from = continues ? api.trace.setSpanContext(api.ROOT_CONTEXT, only!) : api.ROOT_CONTEXT;
-  const options: otel.SpanOptions = {
-    kind: kind.span(api),
-    attributes: { "mqb.route": route, "messaging.batch.message_count": batch.length },
-    links: continues ? [] : origins.map((context) => ({ context })),
-  };
-  return tracer.startSpan(`${route} ${kind.operation}`, options, from);
-}
-
-/** The different spans that the messages of a batch come from, at most as many as are linked. */
-function originsOf(tracing: Tracing, batch: MessageBatch): otel.SpanContext[] {
-  const origins = new Map<string, otel.SpanContext>();
-  for (let i = 0; i < batch.length && origins.size < MAX_LINKS; i++) {
-    const context = contextOf(tracing, batch.metadata(i));
-    if (context) origins.set(`${context.traceId} ${context.spanId}`, context);
+function distinctParents(api: Api, batch: MessageBatch): otel.SpanContext[] {
+  const parents = new Map<string, otel.SpanContext>();
+  for (let i = 0; i < batch.length && parents.size < MAX_LINKS; i++) {
+    const context = readContext(batch.metadata(i), api.createTraceState);
+    if (context) parents.set(`${context.traceId} ${context.spanId}`, context);
   }
-  return [...origins.values()];
+  return [...parents.values()];
 }
 
-/** Ends a span as failed. */
-export function endFailed({ api }: Tracing, span: otel.Span, message: string): void {
-  span.setStatus({ code: api.SpanStatusCode.ERROR, message });
+/** Returns the batch with the context of each message's span in its metadata. */
+export function injectSpans(batch: MessageBatch, spans: readonly otel.Span[]): MessageBatch {
+  const inject = (index: number): Metadata =>
+    withContext(batch.metadata(index), spans[spans.length === 1 ? 0 : index]!.spanContext());
+  if (!batch.unsafeSlab)
+    return batchOf(Array.from(batch, (message, index) => new Message(message.payload, inject(index), message.id)));
+  const cache = new Array<Metadata | undefined>(batch.length);
+  return slabBatch(batch.unsafeSlab, { ...fieldsFrom(batch), metadata: (index) => (cache[index] ??= inject(index)) });
+}
+
+/** Ends a span, with an error status if `error` is given. */
+export function endSpan({ api }: Tracing, span: otel.Span, error?: string): void {
+  if (error !== undefined) span.setStatus({ code: api.SpanStatusCode.ERROR, message: error });
   span.end();
 }

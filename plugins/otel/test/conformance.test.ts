@@ -4,12 +4,12 @@ import { describe, it } from "vitest";
 import { tracedConsumer } from "../src/consumer.ts";
 import plugin from "../src/index.ts";
 import { tracedPublisher } from "../src/publisher.ts";
-import { Recorded } from "./traced.ts";
+import { SpanRecorder } from "./support.ts";
 
 const { otel } = plugin.middlewares!;
-const recorded = new Recorded();
+const recorded = new SpanRecorder();
 
-// As it is: no provider is set, so that it is not in the way.
+// Without a provider, the middleware is omitted from the chain.
 testMiddleware({ describe, it }, { plugin, middleware: "otel", config: {} });
 
 for (const spans of ["message", "batch"] as const) {

@@ -3,19 +3,19 @@ import { CollectingPublisher, lineBatch } from "@mqb/testkit";
 import * as api from "@opentelemetry/api";
 import { describe, expect, it } from "vitest";
 import { tracedPublisher } from "../src/publisher.ts";
-import { brief, contexts, never, parentOf, pointsAt, Recorded, SPAN, TRACE } from "./traced.ts";
+import { summarize, installContextManager, never, parentOf, traceparentOf, SpanRecorder, SPAN, TRACE } from "./support.ts";
 
 const message = (text: string) => new Message(text, new Map([["traceparent", `00-${TRACE}-${SPAN}-01`]]));
 
 describe("a span for each sent message", () => {
-  it("continues its trace, ends with the outcome, and is what the sent message points at", async () => {
-    await using recorded = new Recorded();
+  it("continues the trace, ends with the outcome and is injected into the metadata", async () => {
+    await using recorded = new SpanRecorder();
     const sink = new CollectingPublisher();
     sink.failAt([1], new Error("refused"));
     const batch = batchOf([message("a"), message("b"), new Message("c")]);
     const outcomes = await tracedPublisher(sink, recorded.tracing, "message").send(batch, never);
     expect(outcomes!.map(({ type }) => type)).toEqual(["accepted", "failed", "accepted"]);
-    expect(recorded.spans.map(brief)).toEqual([
+    expect(recorded.spans.map(summarize)).toEqual([
       {
         name: "orders send",
         kind: "PRODUCER",
@@ -27,23 +27,23 @@ describe("a span for each sent message", () => {
       expect.objectContaining({ error: "refused", parent: `${TRACE}-${SPAN}` }),
       expect.objectContaining({ error: undefined, parent: undefined }),
     ]);
-    expect(Array.from(sink.sends[0]!, parentOf)).toEqual(recorded.spans.map(pointsAt));
+    expect(Array.from(sink.sends[0]!, parentOf)).toEqual(recorded.spans.map(traceparentOf));
     // The message itself is not changed.
     expect(parentOf(batch.at(0))).toBe(`00-${TRACE}-${SPAN}-01`);
   });
 
-  it("is an error of every message when the send as a whole fails", async () => {
-    await using recorded = new Recorded();
+  it("has an error status if the whole send fails", async () => {
+    await using recorded = new SpanRecorder();
     const sink = new CollectingPublisher();
     sink.rejectNext(new Error("gone"));
     const sending = tracedPublisher(sink, recorded.tracing, "message").send(lineBatch(2), never);
     await expect(sending).rejects.toThrow("gone");
-    expect(recorded.spans.map((span) => brief(span).error)).toEqual(["gone", "gone"]);
+    expect(recorded.spans.map((span) => summarize(span).error)).toEqual(["gone", "gone"]);
   });
 
-  it("of a batch of one is the active one while the sink works", async () => {
-    await using recorded = new Recorded();
-    using _ = contexts();
+  it("is active during the send of a single message", async () => {
+    await using recorded = new SpanRecorder();
+    using _ = installContextManager();
     let inside: string | undefined;
     const sink: Publisher = {
       async send() {
@@ -59,9 +59,9 @@ describe("a span for each sent message", () => {
 });
 
 describe("a span for each sent batch", () => {
-  it("is linked to the traces of its messages, is active in the sink, and says how many failed", async () => {
-    await using recorded = new Recorded();
-    using _ = contexts();
+  it("is linked to the traces of its messages, is active in the sink, and reports the number of failures", async () => {
+    await using recorded = new SpanRecorder();
+    using _ = installContextManager();
     const sink = new CollectingPublisher();
     let inside: string | undefined;
     sink.failWhen((_message, index) => {
@@ -75,7 +75,7 @@ describe("a span for each sent batch", () => {
     );
     const [span, ...others] = recorded.spans;
     expect(others).toEqual([]);
-    expect(brief(span!)).toEqual({
+    expect(summarize(span!)).toEqual({
       name: "orders send",
       kind: "PRODUCER",
       error: "2 messages failed: refused",
@@ -83,7 +83,7 @@ describe("a span for each sent batch", () => {
       parent: undefined,
       links: [`${TRACE}-${SPAN}`, `${"1".repeat(32)}-${"2".repeat(16)}`],
     });
-    expect(new Set(Array.from(sink.sends[0]!, parentOf))).toEqual(new Set([pointsAt(span!)]));
+    expect(new Set(Array.from(sink.sends[0]!, parentOf))).toEqual(new Set([traceparentOf(span!)]));
     expect(inside).toBe(span!.spanContext().spanId);
   });
 });

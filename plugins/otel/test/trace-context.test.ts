@@ -1,7 +1,7 @@
 import { createTraceState } from "@opentelemetry/api";
 import { describe, expect, it } from "vitest";
 import { readContext, withContext } from "../src/trace-context.ts";
-import { SPAN, TRACE } from "./traced.ts";
+import { SPAN, TRACE } from "./support.ts";
 
 const read = (traceparent: string, tracestate?: string) =>
   readContext(
@@ -33,14 +33,14 @@ describe("a traceparent", () => {
     `00-${TRACE}-${SPAN}-01\n`.repeat(2),
     `00_${TRACE}_${SPAN}_01`,
     "x".repeat(100_000),
-  ])("%j is as good as none", (text) => expect(read(text)).toBeUndefined());
+  ])("%j is ignored", (text) => expect(read(text)).toBeUndefined());
 
-  it("comes with its tracestate", () => {
+  it("is read with its tracestate", () => {
     expect(read(`00-${TRACE}-${SPAN}-01`, "a=1,b=2")!.traceState!.serialize()).toBe("a=1,b=2");
     expect(read(`00-${TRACE}-${SPAN}-01`, "x".repeat(10_000))!.traceState).toBeUndefined();
   });
 
-  it("is written so that it can be read again, and takes the place of one that was there", () => {
+  it("replaces the existing trace context", () => {
     const context = { traceId: TRACE, spanId: SPAN, traceFlags: 1, traceState: createTraceState("a=1") };
     const before = new Map([
       ["k", "v"],

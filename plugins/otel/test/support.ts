@@ -15,8 +15,8 @@ export const never = new AbortController().signal;
 export const TRACE = "0af7651916cd43dd8448eb211c80319c";
 export const SPAN = "b7ad6b7169203331";
 
-/** Spans in the memory of a test, without a global provider. */
-export class Recorded implements AsyncDisposable {
+/** Records spans in memory, without a global provider. */
+export class SpanRecorder implements AsyncDisposable {
   readonly exporter = new InMemorySpanExporter();
   readonly provider: BasicTracerProvider;
   readonly tracing: Tracing;
@@ -27,7 +27,7 @@ export class Recorded implements AsyncDisposable {
     this.tracing = { api, tracer: this.provider.getTracer("test"), route: "orders" };
   }
 
-  /** Those that have ended, in that order. */
+  /** The finished spans, in order of completion. */
   get spans(): readonly ReadableSpan[] {
     return this.exporter.getFinishedSpans();
   }
@@ -37,8 +37,7 @@ export class Recorded implements AsyncDisposable {
   }
 }
 
-/** What counts of a span. */
-export function brief({ name, kind, status, attributes, parentSpanContext, links }: ReadableSpan) {
+export function summarize({ name, kind, status, attributes, parentSpanContext, links }: ReadableSpan) {
   return {
     name,
     kind: api.SpanKind[kind],
@@ -53,13 +52,13 @@ export function parentOf(message: Message): string | undefined {
   return message.metadata.get("traceparent");
 }
 
-export function pointsAt(span: ReadableSpan): string {
+export function traceparentOf(span: ReadableSpan): string {
   const { traceId, spanId } = span.spanContext();
   return `00-${traceId}-${spanId}-01`;
 }
 
-/** Spans of what runs inside of another one find it. For the length of a test. */
-export function contexts(): Disposable {
+/** Propagates the active span across async calls until it is disposed. */
+export function installContextManager(): Disposable {
   const storage = new AsyncLocalStorage<api.Context>();
   const manager: api.ContextManager = {
     active: () => storage.getStore() ?? api.ROOT_CONTEXT,
