@@ -16,6 +16,7 @@ it("a session of HTTP/2 ends when it is idle, also when its time ran out while i
       });
     },
     failed: () => {},
+    upgrade: () => {},
   });
   await server.listen({ host: "127.0.0.1", port: 0 });
   const session = connectH2(`http://127.0.0.1:${server.port}`);

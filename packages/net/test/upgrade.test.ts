@@ -5,12 +5,9 @@ import { expect, it, onTestFinished } from "vitest";
 import { openListener, respond } from "../src/http-listener/index.ts";
 import { parseAddress } from "../src/index.ts";
 
-it.each([
-  [true, "101"],
-  [false, "200"],
-])("routes upgrade requests by path with upgrades: %s", async (upgrades, expected) => {
+it("routes upgrade requests by path", async () => {
   const listener = await openListener(
-    { url: "127.0.0.1:0", path: "input", tls: undefined, protocol: "auto", upgrades },
+    { url: "127.0.0.1:0", path: "input", tls: undefined, protocol: "auto" },
     fakeContext(),
   );
   onTestFinished(() => listener.release());
@@ -29,7 +26,7 @@ it.each([
     socket.write(`GET ${path} HTTP/1.1\r\nHost: h\r\nConnection: upgrade, close\r\nUpgrade: websocket\r\n\r\n`);
     return (await text(socket)).split(" ")[1];
   };
-  expect(await status("/ws")).toBe(expected);
+  expect(await status("/ws")).toBe("101");
   expect(await status("/other")).toBe("404");
   mount.suspend();
   expect(await status("/ws")).toBe("503");

@@ -24,7 +24,9 @@ export function tracedConsumer(inner: Consumer, tracing: Tracing, mode: SpanMode
             end(spans, () => `the commit failed: ${describeError(error)}`);
             throw error;
           }
-          end(spans, (index) => describeNacks(spans.length === 1 ? dispositions : dispositions?.slice(index, index + 1)));
+          end(spans, (index) =>
+            describeNacks(spans.length === 1 ? dispositions : dispositions?.slice(index, index + 1)),
+          );
         },
       };
     },

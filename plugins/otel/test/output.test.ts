@@ -3,7 +3,16 @@ import { CollectingPublisher, lineBatch } from "@mqb/testkit";
 import * as api from "@opentelemetry/api";
 import { describe, expect, it } from "vitest";
 import { tracedPublisher } from "../src/publisher.ts";
-import { summarize, installContextManager, never, parentOf, traceparentOf, SpanRecorder, SPAN, TRACE } from "./support.ts";
+import {
+  summarize,
+  installContextManager,
+  never,
+  parentOf,
+  traceparentOf,
+  SpanRecorder,
+  SPAN,
+  TRACE,
+} from "./support.ts";
 
 const message = (text: string) => new Message(text, new Map([["traceparent", `00-${TRACE}-${SPAN}-01`]]));
 

@@ -3,55 +3,49 @@ import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import { readTls, tlsFailure } from "@mqb/net";
 import { type ClientDefinition, type ConnectContext, errors, type MqbError } from "@mqb/sdk";
-import type { WebSocket } from "ws";
-import { shownUrl, targetOf } from "./address.ts";
+import { redactUrl, serverUrl } from "./address.ts";
 import type { WebSocketSettings } from "./config.ts";
+import { MAX_BUFFERED_BYTES } from "./convert.ts";
+import { Heartbeat } from "./heartbeat.ts";
+import { Peer } from "./peer.ts";
 
 const HANDSHAKE_TIMEOUT_MS = 10_000;
-/** A sink expects no messages, but must read to receive pongs and the close frame. */
-const MAX_INCOMING_BYTES = 16 * 1024 * 1024;
-const NORMAL_CLOSURE = 1000;
+export const NORMAL_CLOSURE = 1000;
 
-/** A connection to a WebSocket server. */
-export interface ServerConnection {
-  readonly socket: WebSocket;
-  /** The underlying TCP or TLS socket. */
-  readonly stream: Duplex;
-  readonly fail: ConnectContext["fail"];
-}
-
-/** The client of a sink. */
-export const serverClient: ClientDefinition<WebSocketSettings, ServerConnection> = {
+/** A connection to a WebSocket server. It starts paused, so that no message is missed before a listener is attached. */
+export const serverClient: ClientDefinition<WebSocketSettings, Peer> = {
   name: "websocket",
-  target: ({ url }) => targetOf(url).text,
+  target: ({ url }) => serverUrl(url).text,
   client: {
     connect,
-    async close({ socket }) {
-      if (socket.readyState === socket.CLOSED) return;
-      socket.close(NORMAL_CLOSURE);
-      await once(socket, "close");
+    async close(peer) {
+      if (peer.socket.readyState === peer.socket.CLOSED) return;
+      peer.close(NORMAL_CLOSURE, "", { bytes: MAX_BUFFERED_BYTES });
+      await once(peer.socket, "close");
     },
     destroy: ({ socket }) => socket.terminate(),
   },
 };
 
-async function connect({ url, tls }: WebSocketSettings, context: ConnectContext): Promise<ServerConnection> {
-  const { baseDir, path, signal, target, fail } = context;
-  const { secure, host } = targetOf(url);
+async function connect(config: WebSocketSettings, context: ConnectContext): Promise<Peer> {
+  const { url, tls } = config;
+  const { baseDir, clock, path, signal, target, fail } = context;
+  const { secure, host } = serverUrl(url);
   if (tls?.required && !secure)
-    throw errors.INVALID_URL({ target, reason: "tls.required is set, and ws:// is not TLS" }, { hint: "write wss://" });
+    throw errors.INVALID_URL({ target, reason: "tls.required is set, and ws:// is not TLS" }, { hint: "use wss://" });
   const location = { baseDir, path: `${path}.websocket.tls`, role: "client" } as const;
   const material = secure ? await readTls({ ...tls, required: true }, location) : undefined;
   const { WebSocket } = await import("ws");
   const socket = new WebSocket(url, {
     perMessageDeflate: false,
     handshakeTimeout: HANDSHAKE_TIMEOUT_MS,
-    maxPayload: MAX_INCOMING_BYTES,
+    maxPayload: config.max_message_bytes,
     ...material,
   });
   let stream: Duplex | undefined;
   let rejection: MqbError | undefined;
   socket.on("error", fail);
+  socket.on("open", () => socket.pause());
   socket.on("upgrade", (response) => (stream = response.socket));
   socket.on("unexpected-response", (_, response) => {
     rejection = handshakeError(target, response);
@@ -67,7 +61,9 @@ async function connect({ url, tls }: WebSocketSettings, context: ConnectContext)
     const reason = `it was closed with code ${code}${text.length > 0 ? ` (${text.toString()})` : ""}`;
     fail(errors.CONNECTION_LOST({ target, reason }));
   });
-  return { socket, stream: stream!, fail };
+  return new Peer(socket, stream!, new Heartbeat(clock, config.ping_interval_ms), () =>
+    fail(errors.CONNECTION_LOST({ target, reason: "the server does not respond to pings" })),
+  );
 }
 
 function handshakeError(target: string, { statusCode: status = 0, headers }: IncomingMessage): MqbError {
@@ -76,7 +72,7 @@ function handshakeError(target: string, { statusCode: status = 0, headers }: Inc
     return errors.AUTH_FAILED({ target, reason }, { hint: "put the credentials in the url: ws://user:password@host" });
   if (status >= 300 && status < 400 && headers.location !== undefined) {
     const hint = "redirects are not followed: use the new location as the url";
-    return errors.INVALID_URL({ target, reason: `${reason}, a redirect to ${shownUrl(headers.location)}` }, { hint });
+    return errors.INVALID_URL({ target, reason: `${reason}, a redirect to ${redactUrl(headers.location)}` }, { hint });
   }
   return errors.CONNECT_FAILED({ target, reason }, { hint: "check that the url's path is a WebSocket endpoint" });
 }

@@ -1,27 +1,10 @@
 import { tlsSchema } from "@mqb/net";
+import { field, integer, milliseconds } from "@mqb/sdk";
 import * as z from "zod";
+import { REMOTE_URL } from "./address.ts";
 
-/** The longest time that a timer of JavaScript takes. */
-const MAX_TIMER_MS = 2 ** 31 - 1;
-/** No message of mqb is larger: a payload is one buffer, and core counts bytes of batches in doubles anyway. */
-const MAX_MESSAGE_BYTES = 2 ** 30;
-
-export const DEFAULT_ID_HEADER = "message-id";
-const DEFAULT_QUEUE = 100;
-const DEFAULT_BACKLOG = 4096;
-const DEFAULT_MESSAGE_BYTES = 64 * 1024 * 1024;
-const DEFAULT_PING_MS = 30_000;
-
-function integer(min: number, max: number, fallback: number, meta: Record<string, unknown>) {
-  const error = `expected an integer from ${min} to ${max}`;
-  return z
-    .int({ error })
-    .min(min, { error })
-    .max(max, { error })
-    .nullish()
-    .meta({ default: fallback, ...meta })
-    .transform((value) => value ?? fallback);
-}
+const input = { "x-mqb-side": "input" } as const;
+const CREDENTIALS_ERROR = "expected a list of two strings: [user, password]";
 
 export const websocketSchema = z.strictObject({
   url: z
@@ -29,82 +12,85 @@ export const websocketSchema = z.strictObject({
     .min(1)
     .meta({
       description:
-        "Input: the address to listen on, `host:port`. Output: the server, `ws://…` or `wss://…`, also with a user and a password.",
+        "The `host:port` to listen on (input), or the `ws://` or `wss://` URL of a server, optionally with credentials (input or output).",
       examples: ["0.0.0.0:9000", "wss://hub.example/feed"],
-      "x-mqb-listens": { side: "input", apart: ["path"] },
+      "x-mqb-listens": { side: "input", unless: "connect", except: REMOTE_URL.source, server: "http", apart: ["path"] },
+    }),
+  connect: z
+    .boolean()
+    .nullish()
+    .meta({
+      ...input,
+      description:
+        "Connect to a server instead of listening. Default: true if `url` begins with `ws://` or `wss://`, unless it is only `localhost` or an IP address with a port and path.",
+    }),
+  first_message: z
+    .string()
+    .nullish()
+    .meta({
+      ...input,
+      secret: true,
+      description: "Client input: a text message, such as a subscription request, that is sent after every connect.",
     }),
   path: z
     .string()
     .nullish()
     .meta({
-      "x-mqb-side": "input",
+      ...input,
       description:
-        "Input: the path that clients have to ask for, exactly; any path when it is left out. Routes with different paths share an address.",
+        "Listener: the exact path to serve. Default: all paths. HTTP and WebSocket inputs with different paths can share an address.",
       examples: ["/feed"],
     }),
-  message_id_header: z
-    .string()
-    .min(1)
-    .nullish()
-    .meta({
-      default: DEFAULT_ID_HEADER,
-      "x-mqb-side": "input",
-      description:
-        "Input: header of a client's handshake that gives the id of its first message; those of the following ones are made from it and their number.",
-    })
-    .transform((value) => (value ?? DEFAULT_ID_HEADER).toLowerCase()),
-  routed_queue_capacity: integer(1, 1_000_000, DEFAULT_QUEUE, {
-    "x-mqb-side": "input",
-    description: "Input: so many received messages wait for the route; then clients are not read from.",
+  message_id_header: field(z.string().min(1), "message-id", {
+    ...input,
+    description:
+      "Listener: the handshake header that provides the id of a client's first message. Later ids are derived from it and the message number.",
   }),
-  backlog: integer(1, 65_535, DEFAULT_BACKLOG, {
-    "x-mqb-side": "input",
-    description: "Input: connections that the system holds until they are taken.",
-    advanced: true,
+  routed_queue_capacity: field(integer(1, 1_000_000), 100, {
+    ...input,
+    description: "Number of buffered messages at which reading pauses.",
   }),
-  execution_mode: z
-    .enum(["auto", "direct_only", "routed"])
-    .nullish()
-    .meta({
-      default: "auto",
-      "x-mqb-side": "input",
-      description:
-        "Input: there is one way through the route, which answers as fast as mq-bridge's direct one: `auto` and `routed` are the same. `direct_only` gives each message a `correlation_id`, and warns when the output does not answer.",
-    })
-    .transform((value) => value ?? "auto"),
+  backlog: field(integer(1, 65_535), 4096, { ...input, description: "Listener: length of the TCP accept queue." }).meta(
+    {
+      advanced: true,
+    },
+  ),
+  header_read_timeout_ms: field(milliseconds(1), 60_000, {
+    ...input,
+    description: "Listener: time limit for receiving a handshake. Must match HTTP inputs on the same address.",
+  }).meta({ advanced: true }),
+  execution_mode: field(z.enum(["auto", "direct_only", "routed"]), "auto", {
+    ...input,
+    description:
+      "`auto` and `routed` are equivalent. `direct_only` adds a `correlation_id` to each message and warns if the output does not reply.",
+  }),
   tls: tlsSchema.nullish().meta({
     description:
-      "TLS. Input: a certificate and its key, with `required: true` or a `wss://` address. Output: for `wss://`, which is TLS without this block too.",
+      "TLS settings. A listener needs a certificate, a key, and `required: true` or a `wss://` address. A client uses TLS for `wss://` even without this block.",
   }),
   basic_auth: z
-    .array(z.string().meta({ secret: true }), { error: "expected a list of two texts: [user, password]" })
-    .length(2, { error: "expected a list of two texts: [user, password]" })
+    .array(z.string().meta({ secret: true }), { error: CREDENTIALS_ERROR })
+    .length(2, { error: CREDENTIALS_ERROR })
     .nullish()
     .meta({
-      "x-mqb-side": "input",
-      description: "Input: the user and password that clients have to give in their handshake.",
+      ...input,
+      description: "Listener: the user and password that clients must send in the handshake.",
       examples: [["app", "${WS_PASSWORD}"]],
     }),
-  max_connections: z
-    .int({ error: "expected an integer of at least 1" })
-    .min(1, { error: "expected an integer of at least 1" })
+  max_connections: integer(1)
     .nullish()
-    .meta({
-      "x-mqb-side": "input",
-      description: "Input: clients at once; further ones are refused with 503. No limit when it is left out.",
-    }),
-  max_message_bytes: integer(1, MAX_MESSAGE_BYTES, DEFAULT_MESSAGE_BYTES, {
-    "x-mqb-side": "input",
-    description: "Input: a client that sends a larger message is closed with code 1009.",
+    .meta({ ...input, description: "Listener: maximum number of clients; further ones get 503. Default: no limit." }),
+  max_message_bytes: field(integer(1, 2 ** 30), 64 * 1024 * 1024, {
+    ...input,
+    description: "A larger incoming message closes the connection with code 1009.",
   }),
-  ping_interval_ms: integer(0, MAX_TIMER_MS, DEFAULT_PING_MS, {
+  ping_interval_ms: field(milliseconds(), 30_000, {
     description:
-      "A peer is pinged so often, and its connection ended when nothing at all came from it in between; 0 = never.",
-    advanced: true,
-  }),
+      "Interval between pings. A peer that is silent for a whole interval is disconnected. 0 disables pings.",
+  }).meta({ advanced: true }),
 });
 
-/** A websocket endpoint as written. */
+/** The configuration of a `websocket` endpoint. */
 export type WebSocketConfig = z.input<typeof websocketSchema>;
 export type WebSocketSettings = z.output<typeof websocketSchema>;
 

@@ -1,7 +1,27 @@
 import { isUtf8 } from "node:buffer";
-import type { Metadata } from "@mqb/sdk";
+import type { Message, Metadata } from "@mqb/sdk";
+import type { WebSocketSettings } from "./config.ts";
 
-export const MESSAGE_TYPE = "ws_message_type";
+const MESSAGE_TYPE = "ws_message_type";
+
+/** Payload bytes that a source buffers before it pauses reading. */
+export const MAX_BUFFERED_BYTES = 4 * 1024 * 1024;
+
+/** A message and the connection that its reply goes to. */
+export interface Received {
+  readonly message: Message;
+  readonly peer: { reply(message: Message): boolean };
+}
+
+export function toMessage({ message }: Received, { config }: { readonly config: WebSocketSettings }): Message {
+  return config.execution_mode === "direct_only" ? message.with({ metadata: { correlation_id: message.id } }) : message;
+}
+
+/** Creates the metadata of a connection's text and binary messages once. */
+export function frameMetadata(entries: readonly (readonly [string, string])[]): (binary: boolean) => Metadata {
+  const [text, bytes] = ["text", "binary"].map((type) => new Map([[MESSAGE_TYPE, type], ...entries]));
+  return (binary) => (binary ? bytes! : text!);
+}
 
 /** The arguments of `WebSocket.send`. */
 export type Frame = readonly [payload: Uint8Array, options: { readonly binary: boolean }];

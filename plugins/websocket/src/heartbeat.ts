@@ -1,83 +1,76 @@
 import type { Duplex } from "node:stream";
 import type { Clock } from "@mqb/sdk";
 
-/** Our own ping is no sign of life, with what TLS adds to it. */
+/** An upper bound for the size of our own ping, including TLS overhead. */
 const PING_BYTES = 256;
 
-/** Somebody at the other end of a connection, who may be gone without a word. */
-export interface Peer {
-  /** Something came since the last look. Set by the peer, cleared here. */
-  heard: boolean;
-  /**
-   * Bytes that came from it and that the system has taken for it. A peer that is only slow moves them, also while its
-   * pongs stand behind a long message, or our pings behind what it has not read.
-   */
-  readonly moved: number;
-  /** Nothing is read from it at the moment, so that nothing can be heard. */
-  readonly unread: boolean;
+/** The remote end of a connection. */
+export interface Monitored {
+  /** Whether a frame has arrived since the last check. The heartbeat clears it. */
+  active: boolean;
+  /** Bytes received and sent. They show that a slow peer is alive while its pongs are queued behind data. */
+  readonly transferred: number;
+  /** Whether reading is paused, so that pongs cannot arrive. */
+  readonly paused: boolean;
   ping(): void;
-  /** It did not answer. */
-  lost(): void;
+  timedOut(): void;
 }
 
-/** Pings peers in turn, and gives up those from which nothing came, and which took nothing, since the ping before. One timer for all. */
+/** Pings peers on one timer, and times out those without traffic since the previous ping. */
 export class Heartbeat {
   private readonly clock: Clock;
   private readonly intervalMs: number;
-  /** With what each had moved at the last look. */
-  private readonly peers = new Map<Peer, number>();
+  /** Each peer's `transferred` at the last check. */
+  private readonly peers = new Map<Monitored, number>();
   private cancel: (() => void) | undefined;
 
-  /** 0 = never. */
+  /** An interval of 0 disables pings. */
   constructor(clock: Clock, intervalMs: number) {
     this.clock = clock;
     this.intervalMs = intervalMs;
   }
 
-  add(peer: Peer): void {
-    this.peers.set(peer, peer.moved);
-    if (this.intervalMs > 0) this.cancel ??= this.clock.timer(this.intervalMs, this.look);
+  add(peer: Monitored): void {
+    this.peers.set(peer, peer.transferred);
+    if (this.intervalMs > 0) this.cancel ??= this.clock.timer(this.intervalMs, this.check);
   }
 
-  remove(peer: Peer): void {
+  remove(peer: Monitored): void {
     this.peers.delete(peer);
-    if (this.peers.size === 0) this.stop();
-  }
-
-  private stop(): void {
+    if (this.peers.size > 0) return;
     this.cancel?.();
     this.cancel = undefined;
   }
 
-  private readonly look = (): void => {
+  private readonly check = (): void => {
     this.cancel = undefined;
     for (const [peer, before] of this.peers) {
-      const { moved } = peer;
-      if (peer.heard || peer.unread || moved - before > PING_BYTES) {
-        peer.heard = false;
+      if (peer.active || peer.paused || peer.transferred - before > PING_BYTES) {
+        peer.active = false;
         peer.ping();
-        this.peers.set(peer, peer.moved);
+        this.peers.set(peer, peer.transferred);
       } else {
-        peer.lost();
+        peer.timedOut();
       }
     }
-    if (this.peers.size > 0) this.cancel ??= this.clock.timer(this.intervalMs, this.look);
+    if (this.peers.size > 0) this.cancel ??= this.clock.timer(this.intervalMs, this.check);
   };
 }
 
-/**
- * What went through a socket, both ways. A long write is one to the streams of Node, and only its handle knows how much of it is
- * done; without one, what is written as a whole counts.
- */
-export function movedBytes(stream: Duplex): number {
-  const { bytesRead = 0, bytesWritten = 0, writableLength, _handle: handle } = stream as Duplex & HasHandle;
-  const { bytesWritten: given, writeQueueSize: waiting } = handle ?? {};
-  const taken = given === undefined || waiting === undefined ? bytesWritten - writableLength : given - waiting;
-  return bytesRead + taken;
-}
-
-interface HasHandle {
+interface SocketCounters {
   readonly bytesRead?: number;
   readonly bytesWritten?: number;
   readonly _handle?: { readonly bytesWritten?: number; readonly writeQueueSize?: number } | null;
+}
+
+/**
+ * Counts the bytes that a socket has received and sent. Only Node's private handle shows the progress of a single large
+ * write; without it, only completed writes count.
+ */
+export function transferredBytes(stream: Duplex): number {
+  const { bytesRead = 0, bytesWritten = 0, writableLength, _handle: handle } = stream as Duplex & SocketCounters;
+  const { bytesWritten: submitted, writeQueueSize: queued } = handle ?? {};
+  return (
+    bytesRead + (submitted === undefined || queued === undefined ? bytesWritten - writableLength : submitted - queued)
+  );
 }

@@ -1,14 +1,14 @@
 import { once } from "node:events";
 import { createServer } from "node:net";
 import { describeError, type ProbeContext, type ProbeResult, probeClient } from "@mqb/sdk";
-import { listenAddress, listenTarget, targetOf } from "./address.ts";
+import { isClientSource, listenAddress, listenTarget, serverUrl } from "./address.ts";
 import { serverClient } from "./client.ts";
 import type { WebSocketSettings } from "./config.ts";
 
-/** Checks that a source's address is free, or that a sink's server accepts WebSocket clients. */
+/** Checks that a listener's address is free, or that a server accepts WebSocket clients. */
 export async function probe(settings: WebSocketSettings, context: ProbeContext): Promise<readonly ProbeResult[]> {
-  if (context.side === "input") return [await probeAddress(settings)];
-  const identity = `websocket ${targetOf(settings.url).text.replace(/^wss?:\/\//, "")}`;
+  if (context.side === "input" && !isClientSource(settings)) return [await probeAddress(settings)];
+  const identity = `websocket ${serverUrl(settings.url).text.replace(/^wss?:\/\//, "")}`;
   return (await probeClient(serverClient, settings, context)).map((result) => ({ ...result, identity }));
 }
 

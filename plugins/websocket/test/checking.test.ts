@@ -16,23 +16,23 @@ function problems(side: Side, websocket: unknown): string[] {
 describe("a configuration of a websocket", () => {
   it.each([
     ["localhost", "it has no port"],
-    ["localhost:99999", "it is no host and port"],
+    ["localhost:99999", "the host or port is invalid"],
     ["http://0.0.0.0:8080", "it is an HTTP URL"],
-    ["ws://user:geheim@0.0.0.0:8080", "it holds a user"],
-    ["0.0.0.0:8080?a=geheim", "no query"],
+    ["user:hunter2@0.0.0.0:8080", "it contains credentials"],
+    ["0.0.0.0:8080?a=hunter2", "a query"],
   ])("refuses to listen on %s", (url, reason) => {
     const [text, ...rest] = problems("input", { url });
     expect(rest).toEqual([]);
     expect(text).toMatch(/^url: /);
     expect(text).toContain(reason);
-    expect(text).not.toContain("geheim");
+    expect(text).not.toContain("hunter2");
   });
 
   it.each([
     ["hub:9000", "does not begin with ws:// or wss://"],
-    ["http://hub:9000", '"http://" is no scheme of WebSockets'],
+    ["http://hub:9000", "does not begin with ws:// or wss://"],
     ["ws://hub:9000/#part", "a fragment"],
-    ["ws://", "it is no URL"],
+    ["ws://", "it is malformed"],
   ])("refuses to connect to %s", (url, reason) => {
     expect(problems("output", { url })).toEqual([expect.stringMatching(/^url: /)]);
     expect(problems("output", { url })[0]).toContain(reason);
@@ -44,6 +44,14 @@ describe("a configuration of a websocket", () => {
       expect(problems("input", { url })).toEqual([]);
     },
   );
+
+  it("rejects options of the other input mode", () => {
+    expect(problems("input", { url: "wss://feed.example:9443/a", first_message: "x" })).toEqual([]);
+    expect(problems("input", { url: "wss://feed.example", path: "/a" })).toEqual([expect.stringMatching(/^path: /)]);
+    expect(problems("input", { url: ":9000", first_message: "x" })).toEqual([
+      expect.stringMatching(/^first_message: /),
+    ]);
+  });
 
   it("takes null for every field that has a default", () => {
     const fields = [
@@ -63,7 +71,7 @@ describe("a configuration of a websocket", () => {
 
   it("refuses two paths, and an identity that is not whole", () => {
     expect(problems("input", { url: "ws://:9000/a", path: "/b" })).toEqual([
-      expect.stringMatching(/^path: .*of its own/),
+      expect.stringMatching(/^path: .*already contains a path/),
     ]);
     expect(problems("input", { url: "wss://:9000" })).toEqual([expect.stringMatching(/tls\.cert_file/)]);
     expect(problems("output", { url: "wss://hub", tls: { cert_file: "c.pem" } })).toEqual([

@@ -5,7 +5,7 @@ import { type TestTarget, testCertificates, testConnector, within } from "@mqb/t
 import { afterAll, describe, it } from "vitest";
 import plugin from "../src/index.ts";
 import { Relay } from "./relay.ts";
-import { freePort, Talker } from "./support.ts";
+import { freePort, TestPeer } from "./support.ts";
 
 const { ca, server } = testCertificates();
 const identity = { cert_file: server.cert, key_file: server.key };
@@ -85,13 +85,13 @@ for (const scheme of ["ws", "wss"]) {
 
 /** A client that sends one message and waits for the answer to it. */
 async function ask(url: string, message: Message): Promise<Message> {
-  const talker = await Talker.connect(url, { ca: await readFile(ca) });
+  const peer = await TestPeer.connect(url, { ca: await readFile(ca) });
   try {
-    const answered = once(talker.socket, "message");
-    talker.socket.send(message.payload);
+    const answered = once(peer.socket, "message");
+    peer.socket.send(message.payload);
     const [data] = (await within(answered, "an answer")) as [Buffer];
     return new Message(data);
   } finally {
-    talker.socket.terminate();
+    peer.socket.terminate();
   }
 }

@@ -5,7 +5,7 @@ import { batchOf, type Clock, Message } from "@mqb/core/plugin";
 import { fakeContext, testCertificates, within } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import type { WebSocketConfig } from "../src/config.ts";
-import { freePort, Hub, listening, never, openOutput, sendError } from "./support.ts";
+import { freePort, TestServer, listening, never, openOutput, sendError } from "./support.ts";
 
 const files = testCertificates();
 
@@ -23,7 +23,7 @@ async function answering(answer: RequestListener): Promise<{ url: string; stop: 
   await once(server, "listening");
   const { port } = server.address() as { port: number };
   return {
-    url: `ws://user:geheim@127.0.0.1:${port}/feed?token=geheim`,
+    url: `ws://user:hunter2@127.0.0.1:${port}/feed?token=hunter2`,
     stop: () => new Promise((resolve) => server.close(() => resolve())),
   };
 }
@@ -44,30 +44,30 @@ describe("an output that cannot connect", () => {
     });
     const error = await failure({ url });
     expect(error).toMatchObject({ code, kind, message: expect.stringContaining(String(status)) });
-    expect(String((error as Error).stack)).not.toContain("geheim");
+    expect(String((error as Error).stack)).not.toContain("hunter2");
     await stop();
   });
 
   it("shows of the place that a server names neither its login nor its query", async () => {
     const { url, stop } = await answering((_, response) => {
-      response.writeHead(302, { location: "wss://me:geheim@elsewhere/feed?token=geheim#geheim" }).end();
+      response.writeHead(302, { location: "wss://me:hunter2@elsewhere/feed?token=hunter2#hunter2" }).end();
     });
     const error = (await failure({ url })) as Error;
     expect(error.message).toContain("@elsewhere/feed?…");
-    expect(String(error.stack)).not.toContain("geheim");
+    expect(String(error.stack)).not.toContain("hunter2");
     await stop();
   });
 
   it.each([
-    "ws://me:ge/geheim@host:99999/x",
-    "ws://me:ge?geheim@host:99999/x",
-    "ws://me:ge#geheim@host:99999/x",
-    "ws://me:ge@geheim@host:99999/x",
-    "me:geheim@host",
+    "ws://me:ge/hunter2@host:99999/x",
+    "ws://me:ge?hunter2@host:99999/x",
+    "ws://me:ge#hunter2@host:99999/x",
+    "ws://me:ge@hunter2@host:99999/x",
+    "me:hunter2@host",
   ])("shows no password of a url that cannot be read: %s", async (url) => {
     const error = (await failure({ url })) as Error;
-    expect(error.message).toContain("…@host");
-    expect(String(error.stack)).not.toContain("geheim");
+    expect(error.message).toContain("***@host");
+    expect(String(error.stack)).not.toContain("hunter2");
   });
 
   it("says that nobody listens", async () => {
@@ -167,22 +167,22 @@ describe("TLS of an output", () => {
 
   it("is refused where the address says that there is none, on both sides", async () => {
     const tls = { required: true, ca_file: ca };
-    expect(await failure({ url: "ws://user:geheim@localhost:1/feed", tls })).toMatchObject({
+    expect(await failure({ url: "ws://user:hunter2@localhost:1/feed", tls })).toMatchObject({
       code: "MQB_INVALID_URL",
       kind: "config",
-      message: expect.stringMatching(/^(?!.*geheim).*tls\.required is set, and ws:\/\/ is not TLS/),
-      hint: "write wss://",
+      message: expect.stringMatching(/^(?!.*hunter2).*tls\.required is set, and ws:\/\/ is not TLS/),
+      hint: "use wss://",
     });
     const opening = listening({ url: "ws://127.0.0.1:0", tls: { ...listener, required: true } });
     await expect(opening).rejects.toMatchObject({
       code: "MQB_INVALID_URL",
       kind: "config",
-      hint: "write wss://",
+      hint: "use wss://",
     });
   });
 
   it("is told from a server that speaks none", async () => {
-    await using hub = await Hub.start();
+    await using hub = await TestServer.start();
     expect(await failure({ url: hub.url.replace("ws:", "wss:"), tls: { ca_file: ca } })).toMatchObject({
       code: "MQB_TLS_NOT_TLS",
       kind: "config",
@@ -192,7 +192,7 @@ describe("TLS of an output", () => {
 
 describe("an output that is connected", () => {
   it("says once that it reads nothing of what the server sends", async () => {
-    await using hub = await Hub.start();
+    await using hub = await TestServer.start();
     const context = fakeContext<Clock>({});
     const publisher = await openOutput({ url: hub.url }, context);
     const server = await hub.first();
@@ -206,7 +206,7 @@ describe("an output that is connected", () => {
   });
 
   it("fails with the close code of the server, at once and later", async () => {
-    await using hub = await Hub.start();
+    await using hub = await TestServer.start();
     const publisher = await openOutput({ url: hub.url }, fakeContext<Clock>({}));
     const server = await hub.first();
     server.socket.close(1013, "come back later");
@@ -223,7 +223,7 @@ describe("an output that is connected", () => {
   });
 
   it("closes with 1000 behind what it has sent", async () => {
-    await using hub = await Hub.start();
+    await using hub = await TestServer.start();
     const publisher = await openOutput({ url: hub.url }, fakeContext<Clock>({}));
     const server = await hub.first();
     await publisher.send(batchOf([new Message("the last words")]), never());

@@ -3,7 +3,7 @@ import standard from "@mqb/standard";
 import { eventually } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import plugin from "../src/index.ts";
-import { freePort, Talker } from "./support.ts";
+import { freePort, TestPeer } from "./support.ts";
 
 const registry = createRegistry([plugin, standard]);
 
@@ -18,7 +18,7 @@ describe("clients of a route that answers", () => {
       batch_size: 7,
     });
     await route.start();
-    const clients = await Promise.all(Array.from({ length: 20 }, () => Talker.connect(`ws://${url}`)));
+    const clients = await Promise.all(Array.from({ length: 20 }, () => TestPeer.connect(`ws://${url}`)));
     for (let n = 0; n < 50; n++) {
       for (const [i, { socket }] of clients.entries()) socket.send(`${i} ${n}`);
     }
@@ -39,7 +39,7 @@ describe("clients of a route that answers", () => {
       output: { static: { body: "done", raw: true }, middlewares: [{ delay: { delay_ms: 50 } }] },
     });
     await route.start();
-    const client = await Talker.connect(`ws://127.0.0.1:${port}`);
+    const client = await TestPeer.connect(`ws://127.0.0.1:${port}`);
     client.socket.send("a question");
     await eventually(() => route.status().accounting.received > 0, "the question");
     await route.stop();

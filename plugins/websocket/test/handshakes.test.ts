@@ -2,9 +2,9 @@ import { once } from "node:events";
 import { request } from "node:http";
 import { connect } from "node:net";
 import type { Clock } from "@mqb/core/plugin";
-import { eventually, FakeClock, type FakeContext, FakeScope, fakeContext, within } from "@mqb/testkit";
+import { eventually, type FakeContext, FakeScope, fakeContext, within } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { freePort, listening, openInput, receive, refusal, Talker } from "./support.ts";
+import { freePort, listening, openInput, receive, rejection, TestPeer } from "./support.ts";
 
 function login(user: string, password: string): { headers: Record<string, string> } {
   return { headers: { authorization: `Basic ${Buffer.from(`${user}:${password}`).toString("base64")}` } };
@@ -13,7 +13,7 @@ function login(user: string, password: string): { headers: Record<string, string
 describe("who may connect to an input", () => {
   it("is any client without basic_auth, also one that gives a password", async () => {
     const { consumer, url } = await listening();
-    const client = await Talker.connect(url, login("a", "b"));
+    const client = await TestPeer.connect(url, login("a", "b"));
     client.socket.send("hello");
     expect((await receive(consumer, 1))[0]!.text()).toBe("hello");
     await consumer.close();
@@ -21,7 +21,7 @@ describe("who may connect to an input", () => {
 
   it("is whoever gives the user and password of basic_auth", async () => {
     const { consumer, url } = await listening({ basic_auth: ["app", "p:w é"] });
-    await Talker.connect(url, login("app", "p:w é"));
+    await TestPeer.connect(url, login("app", "p:w é"));
     for (const options of [
       {},
       login("app", "p"),
@@ -29,22 +29,22 @@ describe("who may connect to an input", () => {
       login("", "p:w é"),
       { headers: { authorization: "Bearer x" } },
     ]) {
-      const { status, headers } = await refusal(url, options);
+      const { status, headers } = await rejection(url, options);
       expect([status, headers]).toMatchObject([401, { "www-authenticate": expect.stringContaining("Basic realm=") }]);
     }
-    expect((await refusal(url, { headers: { authorization: "Basic %%%" } })).status).toBe(400);
-    expect(consumer.status!().details).toMatchObject({ connections: 1, refused: 6 });
+    expect((await rejection(url, { headers: { authorization: "Basic %%%" } })).status).toBe(400);
+    expect(consumer.status!().details).toMatchObject({ connections: 1, rejected: 6 });
     await consumer.close();
   });
 
   it("is nobody beyond max_connections until somebody leaves", async () => {
     const { consumer, url } = await listening({ max_connections: 2 });
-    const clients = [await Talker.connect(url), await Talker.connect(url)];
-    expect(await refusal(url)).toMatchObject({ status: 503, headers: { "retry-after": "5" } });
+    const clients = [await TestPeer.connect(url), await TestPeer.connect(url)];
+    expect(await rejection(url)).toMatchObject({ status: 503, headers: { "retry-after": "5" } });
     clients[0]!.socket.close();
     await clients[0]!.closed;
     await eventually(() => consumer.status!().details!["connections"] === 1, "the place of the one that left");
-    await Talker.connect(url);
+    await TestPeer.connect(url);
     await consumer.close();
   });
 });
@@ -52,15 +52,15 @@ describe("who may connect to an input", () => {
 describe("where an input listens", () => {
   it("takes clients of its path only, whatever their query is", async () => {
     const { consumer, url } = await listening({ path: "/feed" });
-    await Talker.connect(`${url}/feed?a=1`);
+    await TestPeer.connect(`${url}/feed?a=1`);
     for (const path of ["/", "/feed/", "/feeds", "/FEED", "/%66eed"])
-      expect((await refusal(url + path)).status, path).toBe(404);
+      expect((await rejection(url + path)).status, path).toBe(404);
     await consumer.close();
   });
 
   it("takes a path without its slash as the same path", async () => {
     const { consumer, url } = await listening({ path: "feed" });
-    await Talker.connect(`${url}/feed`);
+    await TestPeer.connect(`${url}/feed`);
     await consumer.close();
   });
 
@@ -81,14 +81,17 @@ describe("where an input listens", () => {
         fakeContext<Clock>({ scope, route }) as FakeContext<Clock>,
       );
     const [orders, rest] = [await open("orders", "/orders"), await open("rest")];
-    (await Talker.connect(`ws://${url}/orders`)).socket.send("an order");
-    (await Talker.connect(`ws://${url}/else`)).socket.send("something else");
+    (await TestPeer.connect(`ws://${url}/orders`)).socket.send("an order");
+    (await TestPeer.connect(`ws://${url}/else`)).socket.send("something else");
     expect((await receive(orders, 1))[0]!.text()).toBe("an order");
     expect((await receive(rest, 1))[0]!.text()).toBe("something else");
-    await expect(open("third", "/orders")).rejects.toMatchObject({ code: "MQB_WEBSOCKET_PATH_TAKEN", kind: "config" });
+    await expect(open("third", "/orders")).rejects.toMatchObject({
+      code: "MQB_LISTENER_MOUNT_CONFLICT",
+      kind: "config",
+    });
 
     await orders.close();
-    (await Talker.connect(`ws://${url}/orders`)).socket.send("nobody else has it now");
+    (await TestPeer.connect(`ws://${url}/orders`)).socket.send("nobody else has it now");
     expect((await receive(rest, 1))[0]!.text()).toBe("nobody else has it now");
     await rest.close();
     expect(scope.held).toEqual([]);
@@ -99,7 +102,7 @@ describe("where an input listens", () => {
     const url = `127.0.0.1:${await freePort()}`;
     const first = await openInput({ url, path: "/a" }, fakeContext<Clock>({ scope }) as FakeContext<Clock>);
     const second = openInput({ url, path: "/b", backlog: 7 }, fakeContext<Clock>({ scope }) as FakeContext<Clock>);
-    await expect(second).rejects.toMatchObject({ code: "MQB_WEBSOCKET_LISTENER_DIFFERS", kind: "config" });
+    await expect(second).rejects.toMatchObject({ code: "MQB_LISTENER_SETTINGS_CONFLICT", kind: "config" });
     await first.close();
     expect(scope.held).toEqual([]);
   });
@@ -107,35 +110,19 @@ describe("where an input listens", () => {
   it("is waited for when somebody else has it", async () => {
     const { consumer, url } = await listening();
     await expect(listening({ url: url.replace("ws://", "") })).rejects.toMatchObject({
-      code: "MQB_WEBSOCKET_LISTEN",
+      code: "MQB_LISTENER_ADDRESS_IN_USE",
       kind: "connection",
-      message: expect.stringContaining("the address is in use"),
+      message: expect.stringContaining("already in use"),
     });
     await consumer.close();
   });
 });
 
-describe("the time for a handshake", () => {
-  it("is ten seconds, and over for whoever has said nothing, or half, by then; not for clients", async () => {
-    const clock = new FakeClock();
-    const { consumer, url } = await listening({ ping_interval_ms: 0 }, fakeContext({ clock: clock as Clock }));
-    const port = Number(url.split(":").at(-1));
-    const client = await Talker.connect(url);
-    const idle = [connect(port, "127.0.0.1"), connect(port, "127.0.0.1")];
-    for (const socket of idle) await once(socket, "connect");
-    idle[1]!.write("GET /feed HTTP/1.1\r\nUpgrade: web");
-    await clock.waiting(2);
-    const ends = idle.map((socket) => once(socket.resume(), "close"));
-    await clock.advance(9_999);
-    expect(idle.map(({ destroyed }) => destroyed)).toEqual([false, false]);
-    await clock.advance(1);
-    await within(Promise.all(ends), "the end of the idle connections");
-    client.socket.send("still here");
-    expect((await receive(consumer, 1))[0]!.text()).toBe("still here");
-    client.socket.terminate();
-    await client.closed;
-    await consumer.close();
-  });
+it("disconnects a client that sends nothing within header_read_timeout_ms", async () => {
+  const { consumer, url } = await listening({ header_read_timeout_ms: 20 });
+  const idle = connect(Number(url.split(":").at(-1)), "127.0.0.1");
+  await within(once(idle.resume(), "close"), "the disconnect");
+  await consumer.close();
 });
 
 async function get(url: string): Promise<object> {

@@ -2,19 +2,19 @@ import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
 import { eventually, FakeClock } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { Heartbeat, movedBytes, type Peer } from "../src/heartbeat.ts";
+import { Heartbeat, transferredBytes, type Monitored } from "../src/heartbeat.ts";
 
-class SlowPeer implements Peer {
-  heard = false;
-  readonly unread = false;
-  moved = 0;
+class SlowPeer implements Monitored {
+  active = false;
+  readonly paused = false;
+  transferred = 0;
   isLost = false;
 
   ping(): void {
-    this.moved += 6;
+    this.transferred += 6;
   }
 
-  lost(): void {
+  timedOut(): void {
     this.isLost = true;
   }
 }
@@ -26,7 +26,7 @@ describe("a peer that is pinged", () => {
     const peer = new SlowPeer();
     heartbeat.add(peer);
     for (let interval = 0; interval < 5; interval++) {
-      peer.moved += 1000;
+      peer.transferred += 1000;
       await clock.advance(1000);
     }
     expect(peer.isLost).toBe(false);
@@ -47,11 +47,11 @@ describe("what went through a socket", () => {
     const [reader] = (await accepted) as [Socket];
     const size = 64 * 1024 * 1024;
     const written = new Promise((resolve) => writer.write(Buffer.alloc(size), resolve));
-    const before = await eventually(() => movedBytes(writer), "the first bytes");
+    const before = await eventually(() => transferredBytes(writer), "the first bytes");
     expect(before).toBeLessThan(size);
     reader.resume();
     await written;
-    expect(movedBytes(writer)).toBe(size);
+    expect(transferredBytes(writer)).toBe(size);
     writer.destroy();
     server.close();
   });

@@ -2,14 +2,14 @@ import { once } from "node:events";
 import { batchOf, type Clock, Message } from "@mqb/core/plugin";
 import { eventually, FakeClock, FaultProxy, fakeContext, isPending, within } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { Hub, listening, never, openInput, openOutput, receive, sendError, Talker } from "./support.ts";
+import { TestServer, listening, never, openInput, openOutput, receive, sendError, TestPeer } from "./support.ts";
 
 const KIBIBYTE = Buffer.alloc(1024, "x");
 
 describe("a client that sends too much", () => {
   it("is closed with 1009 for a message that is too large; others go on", async () => {
     const { consumer, url } = await listening({ max_message_bytes: 1000 });
-    const [large, small] = [await Talker.connect(url), await Talker.connect(url)];
+    const [large, small] = [await TestPeer.connect(url), await TestPeer.connect(url)];
     large!.socket.send(Buffer.alloc(1001));
     expect(await within(large!.closed, "the close")).toMatchObject({ code: 1009 });
     small!.socket.send(Buffer.alloc(1000));
@@ -19,7 +19,7 @@ describe("a client that sends too much", () => {
 
   it("is closed with 1007 for a text that is no UTF-8", async () => {
     const { consumer, url } = await listening();
-    const client = await Talker.connect(url);
+    const client = await TestPeer.connect(url);
     client.socket.send(Buffer.from([0xff, 0xfe]), { binary: false });
     expect(await within(client.closed, "the close")).toMatchObject({ code: 1007 });
     await consumer.close();
@@ -27,7 +27,7 @@ describe("a client that sends too much", () => {
 
   it("is not read from while the queue is full, and loses nothing", async () => {
     const { consumer, url } = await listening({ routed_queue_capacity: 10 });
-    const client = await Talker.connect(url);
+    const client = await TestPeer.connect(url);
     const count = 10_000;
     for (let n = 0; n < count; n++) client.socket.send(Buffer.concat([Buffer.from(`${n} `), KIBIBYTE]));
     await eventually(() => (consumer.status!().pending ?? 0) >= 10, "a full queue");
@@ -47,7 +47,7 @@ describe("a client that sends too much", () => {
 
   it("is not read from while it does not read its answers", async () => {
     const { consumer, url } = await listening();
-    const client = await Talker.connect(url);
+    const client = await TestPeer.connect(url);
     client.socket.pause();
     // Well above what the kernel buffers for a socket (4 MiB by default on Linux).
     const answer = { type: "reply", message: new Message(Buffer.alloc(24 * 1024 * 1024)) } as const;
@@ -67,7 +67,7 @@ describe("a client that sends too much", () => {
 describe("an input that is closed", () => {
   it("takes only so much more of clients that go on sending, and cuts them off", async () => {
     const { consumer, url, context } = await listening({ routed_queue_capacity: 2 });
-    const client = await Talker.connect(url);
+    const client = await TestPeer.connect(url);
     for (let n = 0; n < 400; n++) client.socket.send(Buffer.alloc(64 * 1024));
     await eventually(() => (consumer.status!().pending ?? 0) >= 2, "a full queue");
     await within(consumer.close(), "the close");
@@ -83,7 +83,7 @@ describe("an input that is closed", () => {
 
 describe("a server that does not read", () => {
   it("holds the output up after a bounded number of bytes; on its close what is not sent has failed", async () => {
-    await using hub = await Hub.start();
+    await using hub = await TestServer.start();
     const publisher = await openOutput({ url: hub.url }, fakeContext<Clock>({}));
     const server = await hub.first();
     server.socket.pause();
@@ -103,7 +103,7 @@ describe("a server that does not read", () => {
 describe("a peer that is gone without a word", () => {
   it("is found by an output within two intervals", async () => {
     const clock = new FakeClock();
-    await using hub = await Hub.start();
+    await using hub = await TestServer.start();
     await using proxy = await FaultProxy.to({ host: "127.0.0.1", port: hub.port });
     const url = `ws://127.0.0.1:${proxy.address.port}`;
     const publisher = await openOutput({ url, ping_interval_ms: 1000 }, fakeContext({ clock: clock as Clock }));
@@ -122,14 +122,14 @@ describe("a peer that is gone without a word", () => {
     await eventually(() => !publisher.status!().healthy, "the end of the connection");
     expect(await sendError(publisher)).toMatchObject({
       code: "MQB_CONNECTION_LOST",
-      message: expect.stringContaining("does not answer pings"),
+      message: expect.stringContaining("does not respond to pings"),
     });
     await publisher.close();
   });
 
   it("is not thought of while a server takes what it is sent, also when it answers no ping", async () => {
     const clock = new FakeClock();
-    await using hub = await Hub.start({ autoPong: false });
+    await using hub = await TestServer.start({ autoPong: false });
     const publisher = await openOutput(
       { url: hub.url, ping_interval_ms: 1000 },
       fakeContext({ clock: clock as Clock }),
@@ -149,8 +149,8 @@ describe("a peer that is gone without a word", () => {
     const { consumer, url } = await listening({ ping_interval_ms: 1000 }, fakeContext({ clock: clock as Clock }));
     const [, host = "", port] = /\/\/(.*):(\d+)/.exec(url)!;
     await using proxy = await FaultProxy.to({ host, port: Number(port) });
-    await Talker.connect(`ws://127.0.0.1:${proxy.address.port}`);
-    const alive = await Talker.connect(url);
+    await TestPeer.connect(`ws://127.0.0.1:${proxy.address.port}`);
+    const alive = await TestPeer.connect(url);
     proxy.abandon();
     const connections = (): unknown => consumer.status!().details!["connections"];
     expect(connections()).toBe(2);
@@ -172,7 +172,7 @@ describe("a peer that is gone without a word", () => {
       { ping_interval_ms: 1000, routed_queue_capacity: 1 },
       fakeContext({ clock: clock as Clock }),
     );
-    const client = await Talker.connect(url);
+    const client = await TestPeer.connect(url);
     client.socket.send("fills the queue");
     await eventually(() => consumer.status!().pending === 1, "a full queue");
     await clock.advance(60_000);

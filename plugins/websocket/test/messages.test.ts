@@ -2,12 +2,12 @@ import type { Clock } from "@mqb/core/plugin";
 import { ACK, batchOf, hashId, Message, nack, reply } from "@mqb/core/plugin";
 import { eventually, fakeContext } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { Hub, listening, never, openOutput, receive, Talker } from "./support.ts";
+import { TestServer, listening, never, openOutput, receive, TestPeer } from "./support.ts";
 
 describe("what a message carries", () => {
   it("says what the frame and the handshake were, without credentials", async () => {
     const { consumer, url } = await listening();
-    const client = await Talker.connect(`${url}/feed?token=1`, {
+    const client = await TestPeer.connect(`${url}/feed?token=1`, {
       headers: {
         "X-Tenant": "north",
         authorization: "Bearer t",
@@ -33,7 +33,7 @@ describe("what a message carries", () => {
 
   it("has the id of the handshake's header, and a stable one of its own behind the first message", async () => {
     const { consumer, url } = await listening({ message_id_header: "X-Id" });
-    const client = await Talker.connect(url, { headers: { "x-id": "0x2a" } });
+    const client = await TestPeer.connect(url, { headers: { "x-id": "0x2a" } });
     for (const text of ["a", "b", "c"]) client.socket.send(text);
     const ids = (await receive(consumer, 3)).map(({ id }) => id);
     expect(ids).toEqual(["00000000-0000-0000-0000-00000000002a", hashId("0x2a#2"), hashId("0x2a#3")]);
@@ -42,7 +42,7 @@ describe("what a message carries", () => {
 
   it("has a fresh id without the header", async () => {
     const { consumer, url } = await listening();
-    const client = await Talker.connect(url);
+    const client = await TestPeer.connect(url);
     for (const text of ["a", "b"]) client.socket.send(text);
     const [a, b] = await receive(consumer, 2);
     expect(a!.id).not.toBe(b!.id);
@@ -51,7 +51,7 @@ describe("what a message carries", () => {
 
   it("has a correlation_id with execution_mode: direct_only", async () => {
     const { consumer, url, context } = await listening({ execution_mode: "direct_only" });
-    const client = await Talker.connect(url);
+    const client = await TestPeer.connect(url);
     client.socket.send("a");
     const { batch, commit } = await consumer.receive(1, never());
     expect(batch.metadata(0).get("correlation_id")).toBe(batch.id(0));
@@ -73,19 +73,19 @@ describe("the type of a frame", () => {
   ];
 
   it.each(payloads)("of an output: %s", async (_, payload, type, binary) => {
-    await using hub = await Hub.start();
+    await using hub = await TestServer.start();
     const publisher = await openOutput({ url: hub.url }, fakeContext<Clock>({}));
     const metadata = type === undefined ? undefined : new Map([["ws_message_type", type]]);
     await publisher.send(batchOf([new Message(payload, metadata)]), never());
-    const talker = await hub.first();
-    await talker.texts(1);
-    expect(talker.received[0]).toEqual({ data: Buffer.from(payload), binary });
+    const peer = await hub.first();
+    await peer.texts(1);
+    expect(peer.received[0]).toEqual({ data: Buffer.from(payload), binary });
     await publisher.close();
   });
 
   it("of an answer is that of its message, wherever the two were in the batch", async () => {
     const { consumer, url } = await listening();
-    const client = await Talker.connect(url);
+    const client = await TestPeer.connect(url);
     client.socket.send("one");
     client.socket.send(Buffer.from("two"));
     client.socket.send("three");
@@ -105,7 +105,7 @@ describe("the type of a frame", () => {
 describe("messages that the route does not take", () => {
   it("come again, before the others", async () => {
     const { consumer, url } = await listening();
-    const client = await Talker.connect(url);
+    const client = await TestPeer.connect(url);
     for (const text of ["a", "b", "c"]) client.socket.send(text);
     await eventually(() => consumer.status!().pending === 3, "the messages");
     const { commit } = await consumer.receive(2, never());
@@ -118,7 +118,7 @@ describe("messages that the route does not take", () => {
   it("are kept over a reconnect of the route, in their order", async () => {
     const context = fakeContext<Clock>({ willReconnect: () => true });
     const first = await listening({}, context);
-    const client = await Talker.connect(first.url);
+    const client = await TestPeer.connect(first.url);
     for (const text of ["a", "b", "c"]) client.socket.send(text);
     await eventually(() => first.consumer.status!().pending === 3, "the messages");
     const { batch, commit } = await first.consumer.receive(2, never());

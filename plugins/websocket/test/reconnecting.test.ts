@@ -3,7 +3,7 @@ import { type Message, MqbError } from "@mqb/core/plugin";
 import { CollectingPublisher, eventually, fakePlugin, within } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import plugin from "../src/index.ts";
-import { freePort, Hub, Talker } from "./support.ts";
+import { freePort, TestServer, TestPeer } from "./support.ts";
 
 const SOON = { reconnect_interval_ms: 10 };
 
@@ -35,7 +35,7 @@ describe("a route from WebSocket clients", () => {
     const route = bridge.route("r", { input, output: { sink: {} }, batch_size: 3, concurrency: 2, ...SOON });
     await route.start();
     const wanted: string[] = [];
-    const client = await Talker.connect(`ws://${url}`);
+    const client = await TestPeer.connect(`ws://${url}`);
     for (let round = 0; round < 5; round++) {
       failures.push(cut());
       const texts = Array.from({ length: 20 }, (_, n) => `${round}.${n}`);
@@ -53,7 +53,7 @@ describe("a route from WebSocket clients", () => {
 
 describe("a route to a WebSocket server", () => {
   it("connects again when the server closes, however often", async () => {
-    await using hub = await Hub.start();
+    await using hub = await TestServer.start();
     const url = `127.0.0.1:${await freePort()}`;
     const bridge = createBridge({ registry: createRegistry([plugin]) });
     const output = { websocket: { url: hub.url } };
@@ -61,14 +61,14 @@ describe("a route to a WebSocket server", () => {
     await route.start();
     let server = await hub.first();
     for (let round = 0; round < 5; round++) {
-      const client = await Talker.connect(`ws://${url}`);
+      const client = await TestPeer.connect(`ws://${url}`);
       client.socket.send(`before ${round}`);
       await eventually(() => server.received.at(-1)?.data.toString() === `before ${round}`, "the message");
       server.socket.close(1012, "restart");
       await within(server.closed, "the close");
       // The next send finds out; its message comes again over the next connection.
       client.socket.send(`after ${round}`);
-      server = await eventually(() => hub.talkers[round + 1], "the next connection");
+      server = await eventually(() => hub.peers[round + 1], "the next connection");
       expect(await server.texts(1)).toEqual([`after ${round}`]);
     }
     expect(route.status().state).toBe("running");

@@ -3,7 +3,7 @@ import { connect, type Socket } from "node:net";
 import { fileURLToPath } from "node:url";
 import { runProcess, within } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { Talker } from "./support.ts";
+import { TestPeer } from "./support.ts";
 
 const PROGRAM = fileURLToPath(new URL("serving-routes.ts", import.meta.url));
 const WORKSPACE = fileURLToPath(new URL("../../..", import.meta.url));
@@ -23,10 +23,10 @@ it("a process with clients that hold their connections open ends soon after a SI
   await using child = runProcess({ args, cwd: WORKSPACE });
   const [, wsPort, httpPort] = /serving .*:(\d+) .*:(\d+)$/.exec(await child.line(/^serving /))!;
   const url = `ws://127.0.0.1:${wsPort}`;
-  const client = await Talker.connect(url);
-  const idle = await Talker.connect(url);
+  const client = await TestPeer.connect(url);
+  const idle = await TestPeer.connect(url);
   // It has its upgrade, and reads and answers nothing any more.
-  const deaf = await Talker.connect(url);
+  const deaf = await TestPeer.connect(url);
   deaf.socket.pause();
   const sockets = [
     await held(Number(wsPort)),

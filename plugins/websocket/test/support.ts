@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { createServer } from "node:net";
+import { type AddressInfo, createServer } from "node:net";
 import { batchOf, type Clock, type Consumer, Message, type Publisher } from "@mqb/core/plugin";
 import { eventually, type FakeContext, fakeContext, within } from "@mqb/testkit";
 import { type ClientOptions, WebSocket, WebSocketServer } from "ws";
@@ -62,7 +62,7 @@ export interface End {
 }
 
 /** A client, or the server's end of one: keeps what it is sent. */
-export class Talker {
+export class TestPeer {
   readonly socket: WebSocket;
   readonly received: { readonly data: Buffer; readonly binary: boolean }[] = [];
   readonly closed: Promise<End>;
@@ -76,10 +76,10 @@ export class Talker {
     });
   }
 
-  static async connect(url: string, options: ClientOptions = {}): Promise<Talker> {
-    const talker = new Talker(new WebSocket(url, options));
-    await within(once(talker.socket, "open"), `connecting to ${url}`);
-    return talker;
+  static async connect(url: string, options: ClientOptions = {}): Promise<TestPeer> {
+    const peer = new TestPeer(new WebSocket(url, options));
+    await within(once(peer.socket, "open"), `connecting to ${url}`);
+    return peer;
   }
 
   /** The texts of the first `count` messages that came. */
@@ -90,41 +90,43 @@ export class Talker {
 }
 
 /** The HTTP status with which a handshake is refused. */
-export async function refusal(url: string, options: ClientOptions = {}): Promise<{ status: number; headers: object }> {
+export async function rejection(
+  url: string,
+  options: ClientOptions = {},
+): Promise<{ status: number; headers: object }> {
   const socket = new WebSocket(url, options);
   socket.on("error", () => {});
-  const [request, response] = await within(once(socket, "unexpected-response"), "a refusal");
+  const [request, response] = await within(once(socket, "unexpected-response"), "a rejection");
   request.destroy();
   return { status: response.statusCode, headers: response.headers };
 }
 
 /** A server of somebody else, on a free port. */
-export class Hub implements AsyncDisposable {
+export class TestServer implements AsyncDisposable {
   readonly url: string;
   readonly port: number;
-  readonly talkers: Talker[] = [];
-  private readonly server: WebSocketServer;
+  readonly peers: TestPeer[] = [];
+  readonly server: WebSocketServer;
 
   private constructor(server: WebSocketServer, port: number) {
     this.server = server;
     this.port = port;
     this.url = `ws://127.0.0.1:${port}`;
-    server.on("connection", (socket) => this.talkers.push(new Talker(socket)));
+    server.on("connection", (socket) => this.peers.push(new TestPeer(socket)));
   }
 
-  static async start(options: ConstructorParameters<typeof WebSocketServer>[0] = {}): Promise<Hub> {
-    const port = await freePort();
-    const server = new WebSocketServer({ host: "127.0.0.1", port, ...options });
+  static async start(options: ConstructorParameters<typeof WebSocketServer>[0] = {}): Promise<TestServer> {
+    const server = new WebSocketServer({ host: "127.0.0.1", port: 0, ...options });
     await once(server, "listening");
-    return new Hub(server, port);
+    return new TestServer(server, (server.address() as AddressInfo).port);
   }
 
-  async first(): Promise<Talker> {
-    return eventually(() => this.talkers[0], "a client");
+  async first(): Promise<TestPeer> {
+    return eventually(() => this.peers[0], "a client");
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const { socket } of this.talkers) socket.terminate();
+    for (const { socket } of this.peers) socket.terminate();
     await new Promise((resolve) => this.server.close(resolve));
   }
 }

@@ -26,10 +26,8 @@ describe("a WebSocket URI", () => {
     expect(config(uri, "output")).toEqual({ url: uri });
   });
 
-  it("without a port is no address", () => {
-    expect(() => config("ws://localhost/feed", "input")).toThrow(
-      expect.objectContaining({ code: "MQB_INVALID_URL", message: expect.stringContaining("it has no port") }),
-    );
+  it.each(["ws://localhost/feed", "wss://feed.example:9443/ws"])("%s of an input is a server to connect to", (uri) => {
+    expect(config(uri, "input")).toEqual({ url: uri });
   });
 
   it.each([

@@ -9,14 +9,20 @@ interface ListenFacts {
   readonly side?: Side;
   /** Only with this flag. */
   readonly when?: string;
-  /** Endpoints of one type share an address when they differ in one of these. */
+  /** Not with this flag. */
+  readonly unless?: string;
+  /** A regular expression for values that are remote URLs. */
+  readonly except?: string;
+  /** Endpoint types that use the same server can share an address. Default: the endpoint's name. */
+  readonly server?: string;
+  /** Endpoints of one server share an address when they differ in one of these. */
   readonly apart?: readonly string[];
 }
 
 interface Address {
   readonly host: string;
   readonly port: string;
-  /** Who listens on it, for messages. */
+  /** The route or service that listens, for messages. */
   readonly by: string;
 }
 
@@ -42,7 +48,7 @@ export function listening(routes: readonly Subject[], services: Services): Found
     const details = (facts.apart ?? [])
       .map((name) => settingOf(part, name))
       .filter((value) => typeof value === "string");
-    const canShare = details.length > 0 && one.part.name === listener?.part.name;
+    const canShare = details.length > 0 && listener !== undefined && serverOf(one) === serverOf(listener);
     const shared = canShare ? details : [];
     const [mine, theirs] = [one, other].map(({ host, port: number }) => [`${host}:${number}`, ...shared].join(" "));
     const message = `${other.by} already listens on ${theirs}${mine === theirs ? "" : includes(other.host, mine!)}`;
@@ -61,11 +67,13 @@ function listenersOf(route: string, part: EndpointPart): Listener[] {
     const address = settingOf(part, field);
     if (typeof address !== "string" || (facts.side ?? part.side) !== part.side) return [];
     if (facts.when !== undefined && settingOf(part, facts.when) !== true) return [];
+    if (facts.unless !== undefined && settingOf(part, facts.unless) === true) return [];
+    if (facts.except !== undefined && new RegExp(facts.except, "i").test(address)) return [];
     return addressOf(address, `route "${route}"`).map((one) => ({ ...one, route, part, field, facts }));
   });
 }
 
-/** None for port 0, which is any free one, and for what names no port. */
+/** Returns nothing for port 0, which selects a free port, and for an address without a port. */
 function addressOf(address: string, by: string): Address[] {
   const [, host, port] = /^(?:[a-z][a-z+.-]*:\/\/)?(\[[^\]]*\]|[^:/?#]*):(\d+)(?:[/?#]|$)/i.exec(address) ?? [];
   return port === undefined || port === "0" ? [] : [{ host: host!, port, by }];
@@ -75,8 +83,13 @@ function overlap(a: Address, b: Address): boolean {
   return a.port === b.port && (a.host === b.host || ANY_HOST.includes(a.host) || ANY_HOST.includes(b.host));
 }
 
+function serverOf({ facts, part }: Listener): string {
+  return facts.server ?? part.name;
+}
+
 function collide(a: Listener, b: Listener): boolean {
   if (!overlap(a, b)) return false;
-  const apart = a.part.name === b.part.name && a.host === b.host ? (b.facts.apart ?? []) : [];
+  const apart =
+    serverOf(a) === serverOf(b) && a.host === b.host ? [a, b].flatMap(({ facts }) => facts.apart ?? []) : [];
   return apart.every((field) => (settingOf(a.part, field) ?? null) === (settingOf(b.part, field) ?? null));
 }

@@ -26,6 +26,9 @@ describe("routes that listen", () => {
   });
 
   it.each([
+    ["HTTP and WebSocket on different paths", [http(":80", ", path: /a"), '{websocket: {url: ":80", path: /b}}']],
+    ["two clients of one server", new Array<string>(2).fill('{websocket: {url: "wss://feed.example:9443"}}')],
+    ["a client of a local server", [http("0.0.0.0:80"), '{websocket: {url: "ws://127.0.0.1:80", connect: true}}']],
     ["two ports", [http("0.0.0.0:80"), http("0.0.0.0:81")]],
     ["two addresses", [http("127.0.0.1:80"), http("127.0.0.2:80")]],
     ["any free port", [http("127.0.0.1:0"), http("127.0.0.1:0")]],

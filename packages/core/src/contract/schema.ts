@@ -39,8 +39,9 @@ export interface SchemaIssue {
  * - `x-mqb-endpoint`: a nested endpoint; `"input"`, `"output"` or `"same"` (the parent's side).
  * - `x-mqb-side`: the only side on which the field applies.
  * - `x-mqb-template`, `x-mqb-file`, `x-mqb-store`: a message template, file path or state store URL.
- * - `x-mqb-listens: { side?, when?, apart? }`: a listen address (on `side`, if flag `when` is set). Endpoints can share
- *   it if they differ in an `apart` field.
+ * - `x-mqb-listens: { side?, when?, unless?, except?, server?, apart? }`: a listen address (on `side`, if flag `when` is
+ *   set and flag `unless` is not, and the value does not match the pattern `except`). Endpoints of one type or `server`
+ *   can share it if they differ in an `apart` field.
  * - `x-mqb-elsewhere: { value: hint }`: hints for values that belong to another endpoint type.
  * - `x-mqb-text-hint`: the hint shown if a string is given.
  * - `x-mqb-waits`, `x-mqb-gives-up`: a send delay or send timeout in milliseconds.

@@ -9,8 +9,8 @@ export const errors = defineErrors("MQB_LISTENER", {
   }),
   ADDRESS_IN_USE: errorRow<{ address: string }>({
     kind: "connection",
-    message: (p) => `another program listens on ${p.address} already`,
-    hint: "stop it, or use another port",
+    message: (p) => `the address ${p.address} is already in use`,
+    hint: "stop the other program, or use another port",
   }),
   BIND_FAILED: errorRow<{ address: string; reason: string }>({
     kind: "config",
@@ -28,7 +28,7 @@ export const errors = defineErrors("MQB_LISTENER", {
   }),
   MOUNT_CONFLICT: errorRow<{ address: string; what: string; route: string; other: string }>({
     kind: "config",
-    message: (p) => `the routes "${p.other}" and "${p.route}" both take ${p.what} on ${p.address}`,
+    message: (p) => `the routes "${p.other}" and "${p.route}" both handle ${p.what} on ${p.address}`,
     hint: "change one of: url, path, method",
   }),
 });

@@ -1,9 +1,10 @@
 /** An HTTP/1 and HTTP/2 server that routes share by path and method. */
 
 export { parseListenAddress } from "./address.ts";
+export { BASIC_CHALLENGE, type BasicAuth, basicAuth } from "./basic-auth.ts";
 export { errors as listenerErrors } from "./errors.ts";
-export type { Listener } from "./listener.ts";
+export { type Listener, pathOf } from "./listener.ts";
 export { type ListenContext, type ListenOptions, openListener, reserveMount } from "./open.ts";
 export type { Mount, MountHandle, Request, Response, ServerProtocol } from "./protocol.ts";
-export { respond, respondEarly } from "./respond.ts";
+export { rejectUpgrade, respond, respondEarly } from "./respond.ts";
 export { closeEmitter, isDisconnected, needsDrain, setIdleTimeout } from "./response-state.ts";

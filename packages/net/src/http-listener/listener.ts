@@ -1,4 +1,4 @@
-import type { Clock, Logger } from "@mqb/core/plugin";
+import type { Clock } from "@mqb/core/plugin";
 import { type Address, formatAddress } from "../address.ts";
 import { errors } from "./errors.ts";
 import type { Mounts } from "./mounts.ts";
@@ -8,7 +8,6 @@ import { HttpServer, type ServerSettings } from "./server.ts";
 
 export interface ListenerSettings extends ServerSettings {
   readonly address: Address;
-  readonly upgrades: boolean;
   /** Outlives the listener, so that routes can reserve a path while nothing listens. */
   readonly mounts: Mounts;
   /** Settings that must be equal in all routes that share the listener, by field name. */
@@ -24,13 +23,13 @@ export class Listener {
   private readonly server: HttpServer;
   private readonly watchers = new Set<(error: unknown) => void>();
 
-  private constructor(settings: ListenerSettings, route: string, context: { clock: Clock; log: Logger }) {
+  private constructor(settings: ListenerSettings, route: string, context: { clock: Clock }) {
     this.settings = settings;
     this.route = route;
     this.mounts = settings.mounts;
     this.server = new HttpServer(settings, context.clock, {
       request: this.dispatch,
-      upgrade: settings.upgrades ? this.upgrade : undefined,
+      upgrade: this.upgrade,
       failed: (error) => {
         for (const watch of this.watchers) watch(error);
       },
@@ -38,11 +37,7 @@ export class Listener {
   }
 
   /** Resolves once the server accepts connections. Rejects if the address cannot be bound. */
-  static async open(
-    settings: ListenerSettings,
-    route: string,
-    context: { readonly clock: Clock; readonly log: Logger },
-  ): Promise<Listener> {
+  static async open(settings: ListenerSettings, route: string, context: { readonly clock: Clock }): Promise<Listener> {
     const listener = new Listener(settings, route, context);
     await listener.server.listen(settings.address);
     return listener;
@@ -66,6 +61,7 @@ export class Listener {
       throw errors.MOUNT_CONFLICT({ address: this.address, what, route: mount.route, other: before.route });
     }
     this.watchers.add(failed);
+    if (mount.upgrade) this.server.enableUpgrades();
     let removePlaceholder: (() => void) | undefined;
     const suspend = (): void => {
       this.watchers.delete(failed);
@@ -83,15 +79,9 @@ export class Listener {
   }
 
   private readonly upgrade: UpgradeHandler = (request, socket, head) => {
-    // Node removes its own error listener from an upgraded socket.
-    socket.on("error", () => socket.destroy());
     const found = this.mounts.find(request.method ?? "GET", pathOf(request.url ?? "/"));
-    if (found && "mount" in found && found.mount.upgrade) {
-      found.mount.upgrade(request, socket, head);
-      return;
-    }
-    const status = found && "closed" in found ? "503 Service Unavailable" : "404 Not Found";
-    socket.end(`HTTP/1.1 ${status}\r\nConnection: close\r\nContent-Length: 0\r\n\r\n`, () => socket.destroy());
+    if (found && "mount" in found && found.mount.upgrade) found.mount.upgrade(request, socket, head);
+    else this.server.declineUpgrade(request, socket, head);
   };
 
   private readonly dispatch = (request: Request, response: Response, expectsContinue: boolean): void => {

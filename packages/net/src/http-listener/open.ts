@@ -22,11 +22,12 @@ export interface ListenOptions {
   readonly headTimeoutMs?: number | undefined;
   /** Environment variable that lets several processes share the port. */
   readonly reusePortVariable?: string;
-  /** Routes HTTP/1 upgrade requests to `Mount.upgrade`. Default: false, which treats them as ordinary requests. */
-  readonly upgrades?: boolean;
+  /** Length of the accept queue. Default: 4,096. */
+  readonly backlog?: number;
 }
 
 const HEAD_TIMEOUT_MS = 60_000;
+const BACKLOG = 4096;
 
 /**
  * Opens a listener, or shares the one already open at this address. Release the result when done.
@@ -36,10 +37,10 @@ const HEAD_TIMEOUT_MS = 60_000;
 export async function openListener(options: ListenOptions, context: ListenContext): Promise<Shared<Listener>> {
   const address = parseListenAddress(options.url);
   const headTimeoutMs = options.headTimeoutMs ?? HEAD_TIMEOUT_MS;
-  const { upgrades = false } = options;
+  const { backlog = BACKLOG } = options;
   const sharedSettings = {
-    upgrades,
-    tls: options.tls?.required ? options.tls : undefined,
+    backlog,
+    tls: options.tls?.required ? definedEntries(options.tls) : undefined,
     server_protocol: options.protocol,
     header_read_timeout_ms: headTimeoutMs,
   };
@@ -55,7 +56,7 @@ export async function openListener(options: ListenOptions, context: ListenContex
         protocol,
         headTimeoutMs,
         reusePort,
-        upgrades,
+        backlog,
         mounts: mountsAt(address, context),
       },
       context.route,
@@ -80,6 +81,12 @@ export async function openListener(options: ListenOptions, context: ListenContex
  */
 export function reserveMount(url: string, mount: MountKey, context: Pick<ListenContext, "local">): () => void {
   return mountsAt(parseListenAddress(url), context).reserve(mount);
+}
+
+function definedEntries(tls: TlsConfig): unknown {
+  return Object.entries(tls)
+    .filter(([, value]) => value != null)
+    .sort(([a], [b]) => a.localeCompare(b));
 }
 
 function mountsAt(address: Address, { local }: Pick<ListenContext, "local">): Mounts {

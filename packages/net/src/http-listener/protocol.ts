@@ -29,6 +29,6 @@ export interface Mount {
   readonly method: string | undefined;
   /** Handles a request. If `expectsContinue`, the client waits for `100 Continue` before sending the body. */
   request(request: Request, response: Response, expectsContinue: boolean): void;
-  /** Takes ownership of the socket of an upgrade request. Requires `ListenOptions.upgrades`. */
+  /** Takes ownership of the socket of an HTTP/1 upgrade request. Without it, the request goes to `request`. */
   upgrade?: UpgradeHandler;
 }

@@ -1,5 +1,6 @@
-import type { OutgoingHttpHeaders } from "node:http";
+import { type OutgoingHttpHeaders, STATUS_CODES } from "node:http";
 import { constants } from "node:http2";
+import type { Duplex } from "node:stream";
 import type { Request, Response } from "./protocol.ts";
 import { isDisconnected } from "./response-state.ts";
 
@@ -36,4 +37,16 @@ export function respondEarly(
   }, LINGER_MS);
   linger.unref();
   request.once("close", () => clearTimeout(linger));
+}
+
+/** Responds to an upgrade request with an error and closes the connection. `headers` are complete lines. */
+export function rejectUpgrade(socket: Duplex, status: number, text: string, headers: readonly string[] = []): void {
+  const head = [
+    `HTTP/1.1 ${status} ${STATUS_CODES[status]}`,
+    "Connection: close",
+    `Content-Type: ${TEXT}`,
+    `Content-Length: ${Buffer.byteLength(text)}`,
+    ...headers,
+  ];
+  socket.end(`${head.join("\r\n")}\r\n\r\n${text}`, () => socket.destroy());
 }

@@ -1,7 +1,8 @@
-import { createServer, type Server } from "node:http";
+import { createServer, type IncomingMessage, type Server } from "node:http";
 import { createServer as createH2c, createSecureServer, type Http2Server, type ServerHttp2Session } from "node:http2";
 import { createServer as createSecure } from "node:https";
 import type { AddressInfo, Socket } from "node:net";
+import type { Duplex } from "node:stream";
 import type { TLSSocket } from "node:tls";
 import type { Clock } from "@mqb/core/plugin";
 import { type Address, formatAddress } from "../address.ts";
@@ -17,6 +18,8 @@ export interface ServerSettings {
   readonly headTimeoutMs: number;
   /** Idle connection timeout. Default: 95,000. */
   readonly keepAliveMs?: number;
+  /** Length of the accept queue. Default: 511. */
+  readonly backlog?: number;
   /** Sets SO_REUSEPORT. */
   readonly reusePort: boolean;
 }
@@ -25,7 +28,7 @@ export interface ServerEvents {
   request(request: Request, response: Response, expectsContinue: boolean): void;
   /** Called when the server fails after it started listening. */
   failed(error: unknown): void;
-  upgrade?: UpgradeHandler | undefined;
+  readonly upgrade: UpgradeHandler;
 }
 
 /** Longer than the idle timeouts of common clients and proxies, so that they close first. */
@@ -62,7 +65,6 @@ export class HttpServer {
       this.sniffer = new Sniffer(this.server as Server, this.h2c, settings.headTimeoutMs);
     }
     this.serve(this.server);
-    if (events.upgrade) this.server.on("upgrade", events.upgrade);
     this.track();
   }
 
@@ -72,6 +74,7 @@ export class HttpServer {
 
   listen({ host, port }: Address): Promise<void> {
     const address = formatAddress({ host, port });
+    const { backlog, reusePort } = this.settings;
     return new Promise((resolve, reject) => {
       const onError = (error: NodeJS.ErrnoException): void => {
         const inUse = error.code === "EADDRINUSE";
@@ -83,12 +86,34 @@ export class HttpServer {
         );
       };
       this.server.once("error", onError);
-      this.server.listen({ host, port, ...(this.settings.reusePort && { reusePort: true }) }, () => {
+      this.server.listen({ host, port, backlog, ...(reusePort && { reusePort }) }, () => {
         this.server.off("error", onError);
         this.server.on("error", this.events.failed);
         resolve();
       });
     });
+  }
+
+  /** Starts to report upgrade requests. Until then, Node treats them as ordinary requests. */
+  enableUpgrades(): void {
+    if (this.server.listenerCount("upgrade") > 0) return;
+    this.server.on("upgrade", (request: IncomingMessage, socket: Duplex, head: Buffer) => {
+      // Node removes its own error listener from an upgraded socket.
+      socket.on("error", () => socket.destroy());
+      this.events.upgrade(request, socket, head);
+    });
+  }
+
+  /**
+   * Serves an upgrade request as an ordinary one; some clients offer `Upgrade: h2c` with every request. Node has already
+   * detached its parser, so the request is replayed without the offer, as if on a new connection.
+   */
+  declineUpgrade({ method, url, httpVersion, rawHeaders }: IncomingMessage, socket: Duplex, head: Buffer): void {
+    const lines = [`${method} ${url} HTTP/${httpVersion}`, "Connection: close"];
+    for (let i = 0; i < rawHeaders.length; i += 2)
+      if (!/^(?:connection|upgrade)$/i.test(rawHeaders[i]!)) lines.push(`${rawHeaders[i]}: ${rawHeaders[i + 1]}`);
+    socket.unshift(Buffer.concat([Buffer.from(`${lines.join("\r\n")}\r\n\r\n`, "latin1"), head]));
+    this.server.emit(this.settings.tls ? "secureConnection" : "connection", socket);
   }
 
   close(): Promise<void> {

@@ -1,6 +1,6 @@
 import { batchOf, type Handler, Message } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
-import { Talker } from "../support.ts";
+import { TestPeer } from "../support.ts";
 import { addressOf, ask, freshSubject, NATS_URL, Routes, withNats } from "./setup.ts";
 
 const CLIENTS = 100;
@@ -93,12 +93,12 @@ function correlates({ name, ends }: Way): void {
         ...many,
       });
       const url = `ws://${addressOf(front)}`;
-      const talkers = await Promise.all(Array.from({ length: CLIENTS }, () => Talker.connect(url)));
+      const peers = await Promise.all(Array.from({ length: CLIENTS }, () => TestPeer.connect(url)));
       for (let round = 0; round < ROUNDS; round++) {
-        for (const [id, { socket }] of talkers.entries()) socket.send(`${id}.${round}`);
+        for (const [id, { socket }] of peers.entries()) socket.send(`${id}.${round}`);
       }
-      for (const [id, talker] of talkers.entries()) {
-        const texts = await talker.texts(ROUNDS);
+      for (const [id, peer] of peers.entries()) {
+        const texts = await peer.texts(ROUNDS);
         expect(texts.sort()).toEqual(Array.from({ length: ROUNDS }, (_, round) => `answer to ${id}.${round}`));
       }
     });

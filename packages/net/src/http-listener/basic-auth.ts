@@ -1,0 +1,25 @@
+import { createHash, timingSafeEqual } from "node:crypto";
+
+/** Checks an `Authorization` header. `malformed` means that its Basic credentials cannot be decoded. */
+export type BasicAuth = (header: string | undefined) => "valid" | "invalid" | "malformed";
+
+/** The `WWW-Authenticate` header of a 401 response. */
+export const BASIC_CHALLENGE = 'Basic realm="mqb", charset="UTF-8"';
+
+const BASE64 = /^[A-Za-z0-9+/]+={0,2}$/;
+
+/** Creates a constant-time check of `[user, password]`. */
+export function basicAuth(credentials: readonly string[]): BasicAuth {
+  const expected = digest(Buffer.from(credentials.join(":")));
+  return (header) => {
+    const encoded = /^basic +(.*)$/i.exec(header ?? "")?.[1]?.trim();
+    if (encoded === undefined) return "invalid";
+    const given = Buffer.from(encoded, "base64");
+    if (!BASE64.test(encoded) || !given.includes(":")) return "malformed";
+    return timingSafeEqual(digest(given), expected) ? "valid" : "invalid";
+  };
+}
+
+function digest(bytes: Uint8Array): Buffer {
+  return createHash("sha256").update(bytes).digest();
+}

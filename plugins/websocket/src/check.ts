@@ -1,0 +1,43 @@
+import { checkTls } from "@mqb/net";
+import { type CheckContext, type Diagnostic, errors, isMqbError } from "@mqb/sdk";
+import { isClientSource, listenAddress, serverUrl } from "./address.ts";
+import type { WebSocketSettings } from "./config.ts";
+
+export function check(config: WebSocketSettings, { side }: CheckContext): readonly Diagnostic[] {
+  try {
+    if (side === "output") return checkClient(config);
+    return isClientSource(config) ? checkClientSource(config) : checkListener(config);
+  } catch (error) {
+    if (!isMqbError(error)) throw error;
+    const { code, message, hint } = error;
+    return [{ level: "error", path: ["url"], code, message, ...(hint && { hint }) }];
+  }
+}
+
+function checkClient({ url, tls }: WebSocketSettings): readonly Diagnostic[] {
+  return checkTls(serverUrl(url).secure ? { ...tls, required: true } : tls, ["tls"], "client");
+}
+
+function checkClientSource(config: WebSocketSettings): readonly Diagnostic[] {
+  const hint = "put the path and credentials in the url, or set connect: false to listen";
+  const misplaced = (["path", "basic_auth", "max_connections"] as const)
+    .filter((name) => config[name] != null)
+    .map((name) => invalid(name, `${name} applies to a listener, but this input connects to a server`, hint));
+  return [...checkClient(config), ...misplaced];
+}
+
+function checkListener({ url, tls, path, first_message }: WebSocketSettings): readonly Diagnostic[] {
+  const address = listenAddress(url);
+  const found = [...checkTls(address.scheme === "wss" ? { ...tls, required: true } : tls, ["tls"], "listener")];
+  if (address.path !== undefined && path)
+    found.push(invalid("path", `the address "${url}" already contains a path`, "remove one of the two paths"));
+  if (first_message != null)
+    found.push(
+      invalid("first_message", "first_message applies to a client, but this input listens", "set connect: true"),
+    );
+  return found;
+}
+
+function invalid(name: string, message: string, hint: string): Diagnostic {
+  return { level: "error", path: [name], code: errors.INVALID_CONFIG.code, message, hint };
+}
