@@ -1466,12 +1466,21 @@ importers:
 
   plugins/transform:
     dependencies:
+      '@mqb/handlers':
+        specifier: workspace:*
+        version: link:../../packages/handlers
       '@mqb/json':
         specifier: workspace:*
         version: link:../../packages/json
       '@mqb/kernel':
         specifier: workspace:*
         version: link:../../packages/kernel
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../../packages/sdk
+      jiti:
+        specifier: 'catalog:'
+        version: 2.7.0
       zod:
         specifier: 'catalog:'
         version: 4.6.7

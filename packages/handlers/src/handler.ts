@@ -69,7 +69,11 @@ function withValue<Value, Result>(
     });
 }
 
-function parseJson(message: Message): unknown {
+/**
+ * Parses a JSON payload, with a `bigint` for each integer that a `number` would round.
+ * @throws A `permanent` error if it is not JSON.
+ */
+export function parseJson(message: Message): unknown {
   try {
     return parsePayload(message);
   } catch (cause) {

@@ -3,7 +3,7 @@
 export { type Body, type JsonMessageOptions, jsonMessage } from "./body.ts";
 export { handlerByKind, type KindHandlerOptions } from "./by-kind.ts";
 export { errors } from "./errors.ts";
-export { type CommandResult, command, event, type TypedOptions } from "./handler.ts";
+export { type CommandResult, command, event, parseJson, type TypedOptions } from "./handler.ts";
 export {
   type IterateOptions,
   openReceiver,

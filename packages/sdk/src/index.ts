@@ -15,6 +15,7 @@ export * from "./middleware.ts";
 export { ReconnectingPublisher, type ReconnectingPublisherOptions } from "./reconnecting-publisher.ts";
 export { type BatchSinkOptions, batchSink, type WriteLimits, type Writer } from "./sink/batch-sink.ts";
 export { Destination, type NameValidator } from "./sink/destination.ts";
+export * from "./sink/templated-publisher.ts";
 export type { AckHandlers } from "./source/buffered-source.ts";
 export { Checkpointer } from "./source/checkpointer.ts";
 export { type CursorReader, type CursorSourceOptions, cursorSource, type Page } from "./source/cursor.ts";

@@ -10,7 +10,7 @@ export const schema = z.strictObject({
   path: z
     .string()
     .min(1)
-    .meta({ description: "The directory, created if missing.", examples: ["/var/spool/orders"] }),
+    .meta({ description: "The directory, created if missing. An output accepts a template.", examples: ["/var/spool/orders"], "x-mqb-template": true }),
   naming_pattern: field(z.string(), "{seq:09}", {
     ...OUTPUT,
     description:

@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import { API_VERSION, defineConnector, definePlugin, type Plugin } from "@mqb/sdk";
+import { API_VERSION, defineConnector, definePlugin, type Plugin, pathProblem } from "@mqb/sdk";
 import { type Config, check, type DirSpoolConfig, schema } from "./config.ts";
 import { classify } from "./errors.ts";
 import { probe } from "./probe.ts";
@@ -34,6 +34,7 @@ const plugin: Plugin = definePlugin({
     classify,
     source,
     sink,
+    destination: { option: "path", validate: pathProblem },
     probe,
   }),
 });

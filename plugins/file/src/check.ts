@@ -1,5 +1,6 @@
 import type { CheckContext, Diagnostic, Side } from "@mqb/core/plugin";
 import { checkCsv, checkEncryption, parseDelimiter } from "@mqb/formats";
+import { checkDestination, isTemplate, literalsOf } from "@mqb/sdk";
 import { DEFAULT_MAX_MESSAGE, deletes, type FileConfig, modeOf, writesParts } from "./config.ts";
 import type { problemCodes } from "./problem-codes.ts";
 
@@ -14,11 +15,13 @@ export function checkFile(config: FileConfig, context: Pick<CheckContext, "side"
   };
   if (config.encryption != null) findings.push(...checkEncryption(config.encryption, context));
   for (const field of ["path", "group_id"] as const) {
-    const token = MESSAGE_TOKEN.exec(config[field] ?? "")?.[0];
+    const token = MESSAGE_TOKEN.exec(field === "path" ? literalsOf(config.path).join("") : (config[field] ?? ""))?.[0];
     if (token === undefined) continue;
-    const message = `file.${field} holds ${token}, but it is no template: the text would become part of a file's name`;
+    const message = `file.${field} holds ${token}, which is not supported here and would become part of the file name`;
     add("error", [field], "TEMPLATE", message, "a variable is written ${NAME}, without a colon");
   }
+  findings.push(...checkDestination(config.path, "path", context.side));
+  if (isTemplate(config.path) && context.side === "output") checkTemplatedSink(config, add);
   if (parseDelimiter(config.delimiter) === undefined)
     add("error", ["delimiter"], "DELIMITER", "file.delimiter must have 1 to 16 bytes");
   if (config.format === "csv") findings.push(...checkCsv(config.csv ?? undefined, config.delimiter, context.side));
@@ -62,6 +65,14 @@ const ONE_SIDED: readonly { field: keyof FileConfig; side: Side; unset?: unknown
 
 type Code = keyof typeof problemCodes extends `MQB_FILE_${infer Code}` ? Code : never;
 type Add = (level: Diagnostic["level"], path: string[], code: Code, message: string, hint?: string) => void;
+
+function checkTemplatedSink(config: FileConfig, add: Add): void {
+  // A part's name covers a range of positions, so parts can only be written to one directory.
+  if (writesParts(config)) add("error", ["path"], "TEMPLATE", "name_by: source_position requires a constant path");
+  // A file that is reopened must get the same columns.
+  if (config.format === "csv" && config.csv?.header === false && config.csv.columns == null)
+    add("error", ["path"], "TEMPLATE", "a templated path requires csv.header or csv.columns");
+}
 
 /** Options that need delimited records, and whether each is set. */
 function lineOptions(config: FileConfig): Record<string, boolean> {

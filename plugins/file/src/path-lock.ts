@@ -8,12 +8,24 @@ export class PathLock {
 
   run<T>(work: () => Promise<T>): Promise<T> {
     const run = this.last.then(work, work);
-    this.last = run.catch(() => {});
+    // The closure keeps a weakly held lock alive until the work has finished.
+    const retain = (): PathLock => this;
+    this.last = run.then(retain, retain);
     return run;
   }
 }
 
-/** The lock of a real path. One small object per path that the bridge has ever written to or cut. */
+/** Returns the lock of a real path. It is held weakly, because a templated sink can write any number of paths. */
 export function pathLock(context: Pick<OpenContext, "local">, realPath: string): PathLock {
-  return context.local(`file:lock:${realPath}`, () => new PathLock());
+  const { locks, registry } = context.local("file:locks", () => {
+    const all = new Map<string, WeakRef<PathLock>>();
+    const evict = (path: string): void => void (all.get(path)?.deref() ?? all.delete(path));
+    return { locks: all, registry: new FinalizationRegistry(evict) };
+  });
+  const known = locks.get(realPath)?.deref();
+  if (known) return known;
+  const lock = new PathLock();
+  locks.set(realPath, new WeakRef(lock));
+  registry.register(lock, realPath);
+  return lock;
 }

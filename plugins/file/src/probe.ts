@@ -4,6 +4,7 @@ import { dirname, join, resolve } from "node:path";
 import { sniffCodec } from "@mqb/codecs";
 import type { ProbeContext, ProbeResult } from "@mqb/core/plugin";
 import { looksSealed, SNIFF_BYTES } from "@mqb/formats";
+import { isTemplate, templateProbe } from "@mqb/sdk";
 import { deletes, type FileConfig, modeOf, pathOf, writesParts } from "./config.ts";
 import { reasonOf } from "./errors.ts";
 import { close, open, readAt, statIfThere } from "./fs-calls.ts";
@@ -18,6 +19,7 @@ type Found = NonNullable<Awaited<ReturnType<typeof statIfThere>>>;
 
 /** Looks at the file and at the folder around it; makes neither. Of a pipe, only that it is there. */
 export async function probeFile(config: FileConfig, context: ProbeContext): Promise<ProbeResult[]> {
+  if (isTemplate(config.path)) return [templateProbe("path")];
   const path = pathOf(config, context);
   if (isStdin(path) || isStdout(path)) return [fine("exists", "it is a standard stream of the process")];
   let found: Found | undefined;

@@ -1,6 +1,6 @@
 /** What the codes of problems mean that the file endpoint finds in a configuration; for the reference. */
 export const problemCodes = {
-  MQB_FILE_TEMPLATE: "a template token in `path` or `group_id`, which are fixed names",
+  MQB_FILE_TEMPLATE: "an unsupported template token in `path` or `group_id`, or an option that needs a constant `path`",
   MQB_FILE_DELIMITER: "a `delimiter` that is empty or longer than 16 bytes",
   MQB_FILE_CSV_UNUSED: "a `csv` block beside another `format`; it has no effect",
   MQB_FILE_GROUP: "`mode: group_subscribe` without a `group_id`, or one that cannot be part of a file name",

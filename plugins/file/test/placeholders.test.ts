@@ -8,7 +8,7 @@ const check = (side: "input" | "output", file: Record<string, unknown>) =>
 
 it.each([
   ["input", { path: "in-${now:date}.txt" }, "path", "${now:date}"],
-  ["output", { path: "${payload:id}.jsonl" }, "path", "${payload:id}"],
+  ["output", { path: "${payload:id}-${now:date}.jsonl" }, "path", "${now:date}"],
   ["output", { path: "a/${env:X}" }, "path", "${env:X}"],
   ["input", { path: "a", mode: "group_subscribe", group_id: "${message:id}" }, "group_id", "${message:id}"],
 ] as const)("a placeholder left over in a name is an error: %s %j", (side, file, field, token) => {

@@ -1,5 +1,6 @@
 import type { CheckContext, Diagnostic } from "@mqb/core/plugin";
 import { checkTls } from "@mqb/net";
+import { checkDestination, isTemplate } from "@mqb/sdk";
 import { usesOAuth } from "./client/oauth.ts";
 import { securityOf } from "./client/open.ts";
 import { consumerOptions } from "./options/consumer.ts";
@@ -13,7 +14,7 @@ const LOGIN = "MQB_KAFKA_LOGIN";
 const TRANSACTION = "MQB_KAFKA_TRANSACTION_UNFIT";
 
 /** Middlewares after which a batch holds fewer messages than it came with. A transaction commits no position past one that is missing. */
-const TAKES_OUT: ReadonlySet<string> = new Set(["aggregate", "deduplication", "filter", "pack", "weak_join"]);
+const TAKES_OUT: ReadonlySet<string> = new Set(["aggregate", "deduplication", "filter", "handler", "pack", "weak_join"]);
 
 /** What is wrong with a configuration of the right shape, and what in it does nothing. */
 export function checkKafka(config: KafkaConfig, context: CheckContext): Diagnostic[] {
@@ -31,6 +32,7 @@ export function checkKafka(config: KafkaConfig, context: CheckContext): Diagnost
   const [topic, ...more] = topicsOf(config, route);
   if (side === "output" && (more.length > 0 || isPattern(topic!)))
     error(["topic"], ONE_TOPIC, "an output writes to one topic");
+  for (const name of [topic!, ...more]) found.push(...checkDestination(name, "topic", side));
   const options = side === "input" ? consumer.options : producer.options;
   const { sasl } = securityOf(config, options);
   const [login, extra] = (["username", "oauth2", "token_provider"] as const).filter((name) => config[name] != null);
@@ -48,6 +50,7 @@ export function checkKafka(config: KafkaConfig, context: CheckContext): Diagnost
   }
   if (side === "output" && config.transactional_id != null) {
     const refuse = (message: string, hint?: string): void => error(["transactional_id"], TRANSACTION, message, hint);
+    if (isTemplate(topic!)) refuse("a transactional output requires a constant `topic`");
     if (config.delayed_ack) refuse("a transaction waits for the brokers: `delayed_ack` cannot be set with it");
     if (!producer.options.idempotent) refuse("a transaction needs `acks` all and idempotence");
     for (const name of context.middlewares) {

@@ -1,4 +1,5 @@
 import { describeError, isMqbError, type ProbeContext, type ProbeResult } from "@mqb/core/plugin";
+import { isTemplate, templateProbe } from "@mqb/sdk";
 import type { KafkaClient } from "./client/client.ts";
 import { usesOAuth } from "./client/oauth.ts";
 import { makeClient } from "./client/open.ts";
@@ -44,6 +45,7 @@ async function probeTopic(
   config: KafkaConfig,
   side: "input" | "output",
 ): Promise<ProbeResult> {
+  if (isTemplate(topic)) return templateProbe("topic");
   if (isPattern(topic)) {
     const { size } = await matchTopics(client, [topic]);
     return { check: "exists", ok: size > 0, detail: `${topic} matches ${size} topic${size === 1 ? "" : "s"}` };

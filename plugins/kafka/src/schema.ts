@@ -1,4 +1,5 @@
 import { tlsSchema } from "@mqb/net";
+import { literalsOf } from "@mqb/sdk";
 import * as z from "zod";
 import { parseBrokers } from "./client/settings.ts";
 
@@ -16,7 +17,7 @@ export const TOPIC = /^(?!\.{1,2}$)[a-zA-Z0-9._-]{1,249}$/;
 const topicName = z.string().superRefine((value, context) => {
   try {
     if (isPattern(value)) new RegExp(value);
-    else if (!TOPIC.test(value))
+    else if (!TOPIC.test(literalsOf(value).join("x")))
       context.addIssue(
         "is no name for a Kafka topic: at most 249 letters, digits, dots, underscores and hyphens, or a pattern that begins with ^",
       );
@@ -98,7 +99,8 @@ export const kafkaSchema = z
       .nullish()
       .meta({
         description:
-          "The topic [name of the route]. An input may list several, and regular expressions that begin with `^`.",
+          "The topic [name of the route]. An input may list several, and regular expressions that begin with `^`. An output accepts a template.",
+        "x-mqb-template": true,
         examples: ["orders"],
       }),
     username: text.meta({

@@ -58,6 +58,15 @@ await withKafka(() => {
       expect(await readAll(to)).toHaveLength(200);
     });
 
+    it("creates and writes the topics of a template, and dead-letters invalid names", async () => {
+      const values = ["a1", "b2", "!3", "a4"].map(([to, n]) => JSON.stringify({ to, n }));
+      const [from, dead, prefix] = [await topicWith(values.map((value) => ({ key: "k", value }))), freshName(), freshName()];
+      const middlewares = [{ dlq: { endpoint: kafka(dead) } }];
+      await drain(group(from), { output: { ...kafka(`${prefix}.\${payload:to}`), middlewares } });
+      const topics = await Promise.all([`${prefix}.a`, `${prefix}.b`, dead].map(valuesOf));
+      expect(topics).toEqual([[values[0], values[3]], [values[1]], [values[2]]]);
+    });
+
     it("preserves them through a file of messages", async () => {
       await using dir = await TempDir.make();
       const [from, to] = [await topicWith(RECORDS), await topicWith([])];

@@ -6,7 +6,10 @@ export const schema = z.strictObject({
     .string()
     .min(1)
     .meta({ description: "The database directory, created if missing.", examples: ["/var/lib/mqb/queue"] }),
-  tree: field(z.string(), "default", { description: "The name of a queue within the database." }),
+  tree: field(z.string(), "default", {
+    description: "The name of a queue within the database. An output accepts a template.",
+    "x-mqb-template": true,
+  }),
   delete_after_read: field(z.boolean(), false, {
     "x-mqb-side": "input",
     description: "Queue mode: start at the oldest message and delete each one when it is acknowledged.",

@@ -27,6 +27,7 @@ const plugin: Plugin = definePlugin({
     client: { connect: async (config, { baseDir }) => resolve(baseDir, config.path), close: () => {} },
     source,
     sink,
+    destination: { option: "tree", validate: (name) => (name === "" ? "it is empty" : undefined) },
     probe,
   }),
 });

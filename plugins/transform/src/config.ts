@@ -2,6 +2,22 @@ import * as z from "zod";
 
 const PATH = "expected a path such as $.a.b or items[0]";
 
+/** The ordering rules of a middleware that reads JSON payloads. */
+export const NEEDS_JSON = [
+  {
+    side: "output",
+    others: ["encryption", "compression", "pack"],
+    handles: "before",
+    otherwise: "it reads JSON, and gets what that makes of it",
+  },
+  {
+    side: "input",
+    others: ["encryption", "compression", "unpack"],
+    handles: "after",
+    otherwise: "it reads JSON, and gets what is not yet taken apart",
+  },
+];
+
 const ruleSchema = z.union([
   z.string({ error: PATH }),
   z.strictObject({
@@ -63,20 +79,7 @@ export const transformSchema = z
   })
   .meta({
     "x-mqb-sets": ["mqb.transform_error"],
-    "x-mqb-order": [
-      {
-        side: "output",
-        others: ["encryption", "compression", "pack"],
-        handles: "before",
-        otherwise: "it reads JSON, and gets what that makes of it",
-      },
-      {
-        side: "input",
-        others: ["encryption", "compression", "unpack"],
-        handles: "after",
-        otherwise: "it reads JSON, and gets what is not yet taken apart",
-      },
-    ],
+    "x-mqb-order": NEEDS_JSON,
   });
 
 export type TransformSettings = z.output<typeof transformSchema>;

@@ -8,6 +8,43 @@ export const errors = defineErrors("MQB_TRANSFORM", {
     kind: "permanent",
     message: (p) => `transform failed at ${p.path} [${p.reason}]: ${p.text}`,
   }),
+  NOT_JSON: errorRow<{ middleware: string }>({
+    kind: "permanent",
+    message: (p) => `${p.middleware} requires a valid JSON payload`,
+  }),
+  EDIT_PATH: errorRow<{ path: string }>({
+    kind: "config",
+    message: (p) => `invalid field path "${p.path}"`,
+    hint: 'write name, a.b, items[0].id, items[*].id, or ["a.b"] for a key with a dot',
+  }),
+  EDIT_BLOCKED: errorRow<{ path: string }>({
+    kind: "permanent",
+    message: (p) => `edit cannot set ${p.path}: its parent has another type, or the array is too short`,
+  }),
+  SPLIT_FAILED: errorRow<{ path: string; reason: string }>({
+    kind: "permanent",
+    message: (p) => `cannot split the field ${p.path}: ${p.reason}`,
+  }),
+  SPLIT_POSITIONS: errorRow<{ setting: string }>({
+    kind: "config",
+    message: (p) => `split cannot be combined with ${p.setting}, because the parts of a message share its source position`,
+    hint: "remove that setting; for files and objects, set name_by: write_time",
+  }),
+  HANDLER_IMPORT: errorRow<{ file: string }>({
+    kind: "config",
+    message: (p) => `cannot import the handler ${p.file}`,
+    hint: "a relative path starts at the working directory",
+  }),
+  HANDLER_EXPORT: errorRow<{ file: string; name: string }>({
+    kind: "config",
+    message: (p) => `the export "${p.name}" of ${p.file} is not a function`,
+    hint: "write export default function (message) { … }, or select another export with export",
+  }),
+  HANDLER_FAILED: errorRow<{ file: string; id: string }>({
+    kind: "retryable",
+    message: (p) => `the handler ${p.file} failed for message ${p.id}`,
+    hint: "add retry and dlq after the handler, or throw an error with retryable: false to reject the message",
+  }),
   TWO_SCHEMAS: errorRow<None>({
     kind: "config",
     message: () => "transform.schema and transform.schema_file exclude each other",

@@ -1,13 +1,27 @@
 import { API_VERSION, definePlugin, type Plugin } from "@mqb/core/plugin";
 import { transform } from "./definition.ts";
+import type { EditConfig } from "./edit/config.ts";
+import { edit } from "./edit/definition.ts";
+import { type HandlerConfig, handler } from "./handler.ts";
+import { type SplitConfig, split } from "./split.ts";
 
 export type { TransformConfig } from "./config.ts";
 export { errors } from "./errors.ts";
 
-/** The middleware `transform`. */
+export type { EditConfig, HandlerConfig, SplitConfig };
+
+declare module "@mqb/core/plugin" {
+  interface MiddlewareConfigs {
+    readonly edit: EditConfig;
+    readonly split: SplitConfig;
+    readonly handler: HandlerConfig;
+  }
+}
+
+/** The middlewares `transform`, `edit`, `split` and `handler`. */
 const plugin: Plugin = definePlugin({
   name: "@mqb/transform",
   apiVersion: API_VERSION,
-  middlewares: { transform },
+  middlewares: { transform, edit, split, handler },
 });
 export default plugin;

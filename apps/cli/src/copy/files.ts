@@ -44,6 +44,8 @@ export function checkFiles(
 
   const to = pathOf(plan.output);
   const flag = ["overwrite", "append"].find((name) => args.has(name));
+  if (flag === "overwrite" && to !== undefined && /\$\{\w+:/.test(to))
+    throw cliErrors.USAGE({ message: "--overwrite requires a target that is a single file, not a template" });
   if (flag !== undefined && (to === undefined || plan.output.output?.requiresPositions !== undefined))
     throw cliErrors.USAGE({ message: `--${flag} requires a target that is a single file` });
   if (to === undefined || !hasContent(resolve(cwd, to))) return undefined;

@@ -46,7 +46,8 @@ export function isRouteField(name: string): boolean {
 export function readRouteOptions(raw: Readonly<Record<string, unknown>>, problems: Problems): RouteOptions {
   for (const key of Object.keys(raw)) {
     if (isRouteField(key)) continue;
-    const hint = suggest(key, ROUTE_FIELDS);
+    const hint =
+      key === "handler" ? 'add { handler: "./file.ts" } to the middlewares of the output' : suggest(key, ROUTE_FIELDS);
     problems.at(key).error("MQB_CONFIG_UNKNOWN_FIELD", `a route has no field "${key}"`, hint);
   }
   const given = (field: keyof RouteConfig): unknown => raw[field] ?? undefined;

@@ -6,6 +6,7 @@ import {
   type EndpointDefinition,
   type EndpointSide,
   type MqbError,
+  type OpenContext,
   orAborted,
   type PluginDefinition,
   type ProbeContext,
@@ -13,6 +14,7 @@ import {
 } from "@mqb/core/plugin";
 import { once } from "../async.ts";
 import { classifyError, errors } from "../errors.ts";
+import { checkDestination, isTemplate, TemplatedPublisher, templateProbe } from "../sink/templated-publisher.ts";
 import { acquireClient, type ClientDefinition, connectClient } from "./connection.ts";
 import type { ClientContext, Role, Sink, Source } from "./types.ts";
 import { defineSchemes, type UriOptions } from "./uri.ts";
@@ -26,6 +28,14 @@ export interface ConnectorOptions<Config, Client>
   readonly uri?: UriOptions;
   readonly source?: Source<Config, Client>;
   readonly sink?: Sink<Config, Client>;
+  /**
+   * Lets an option be a template if the sink writes to only one name: the SDK then opens one sink per name. Annotate the
+   * option with `"x-mqb-template": true`. `validate` returns why a name is invalid.
+   */
+  readonly destination?: {
+    readonly option: keyof Config & string;
+    validate(name: string, template: string): string | undefined;
+  };
   /** Adds checks to `mqb doctor`, which by default only connects. Must not create, modify or consume anything. */
   probe?(context: ProbeContext & ClientContext<Config, Client>): Promise<readonly ProbeResult[]>;
 }
@@ -55,7 +65,8 @@ export type Connector = Required<Pick<PluginDefinition, "endpoints" | "schemes">
  * });
  */
 export function defineConnector<Config, Client>(options: ConnectorOptions<Config, Client>): Connector {
-  const { name, uri, source, sink, target: _target, client: _client, classify: _classify, ...passthrough } = options;
+  const { name, uri, source, sink, target: _target, client: _client, classify: _classify, ...rest } = options;
+  const { destination, ...passthrough } = rest;
   const side = <Capabilities, End>(
     role: Role<Config, Client, Capabilities, End>,
   ): EndpointSide<Config, Capabilities, End> => ({
@@ -71,7 +82,35 @@ export function defineConnector<Config, Client>(options: ConnectorOptions<Config
     ...(source?.checkpoint && { checkpoint: (config, context) => checkpoint(options, config, context) }),
     probe: (config, context) => probeClient(options, config, context),
   });
-  return { endpoints: { [name]: endpoint }, schemes: uri ? defineSchemes(name, uri) : {} };
+  const schemes = uri ? defineSchemes(name, uri) : {};
+  return { endpoints: { [name]: destination ? withTemplate(endpoint as EndpointDefinition<Config>, name, destination) : endpoint }, schemes };
+}
+
+function withTemplate<Config>(
+  endpoint: EndpointDefinition<Config>,
+  name: string,
+  { option, validate }: NonNullable<ConnectorOptions<Config, unknown>["destination"]>,
+): EndpointDefinition<Config> {
+  const output = endpoint.output!;
+  return {
+    ...endpoint,
+    check: (config, context) => [
+      ...checkDestination(String(config[option]), option, context.side),
+      ...(endpoint.check?.(config, context) ?? []),
+    ],
+    probe: async (config, context) =>
+      isTemplate(String(config[option])) ? [templateProbe(option)] : await endpoint.probe!(config, context),
+    output: {
+      ...output,
+      open(config, context) {
+        const template = String(config[option]);
+        if (!isTemplate(template)) return output.open(config, context);
+        const open = (value: string, own: OpenContext) => output.open({ ...config, [option]: value }, own);
+        const target = `${name} ${template}`;
+        return new TemplatedPublisher({ template, target, validate: (value) => validate(value, template), open }, context);
+      },
+    },
+  };
 }
 
 /** Opens the source's checkpoint outside a route. A client is connected only if the checkpoint requests one. */

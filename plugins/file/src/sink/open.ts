@@ -1,4 +1,4 @@
-import type { OpenContext, Publisher } from "@mqb/core/plugin";
+import { isTemplate, type OpenContext, type Publisher, pathProblem, TemplatedPublisher } from "@mqb/sdk";
 import { type FileConfig, pathOf, writesParts } from "../config.ts";
 import { fileErrors } from "../errors.ts";
 import { statIfThere } from "../fs-calls.ts";
@@ -9,9 +9,15 @@ import { openJsonArrayPublisher } from "./json-array.ts";
 import { openPartPublisher } from "./part-publisher.ts";
 import { isStdout, openStreamPublisher } from "./stream-publisher.ts";
 
-export function openSink(config: FileConfig, context: OpenContext): Promise<Publisher> {
+export async function openSink(config: FileConfig, context: OpenContext): Promise<Publisher> {
+  const { path: template } = config;
+  if (isTemplate(template)) {
+    const open = (path: string, own: OpenContext) => openPublisher({ ...config, path }, own);
+    const validate = (path: string) => pathProblem(path, template);
+    return new TemplatedPublisher({ template, target: template, validate, open }, context);
+  }
   outputPaths(context).add(pathOf(config, context));
-  return openPublisher(config, context);
+  return await openPublisher(config, context);
 }
 
 async function openPublisher(config: FileConfig, context: OpenContext): Promise<Publisher> {

@@ -2,7 +2,7 @@ import type { OpenContext } from "@mqb/core/plugin";
 import type { KafkaClient } from "../client/client.ts";
 import { findTopic } from "../client/topic.ts";
 import { kafkaErrors } from "../errors.ts";
-import { outputTopics } from "../output-topics.ts";
+import { mayWrite, outputTopics } from "../output-topics.ts";
 import { isPattern } from "../schema.ts";
 import type { Place } from "./offsets.ts";
 
@@ -54,7 +54,8 @@ export class Subscription {
     const matches = await matchTopics(this.client, this.patterns);
     // Reading the route's own output or dead letters would loop forever.
     for (const { clusterId, topic } of outputTopics(this.context).values())
-      if (clusterId === this.client.clusterId) matches.delete(topic);
+      for (const name of matches.keys())
+        if (clusterId === this.client.clusterId && mayWrite(topic, name)) matches.delete(name);
     return matches;
   }
 }

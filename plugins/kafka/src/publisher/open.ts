@@ -1,18 +1,19 @@
 import { createHash } from "node:crypto";
 import type { OpenContext, Publisher, Shared } from "@mqb/core/plugin";
+import { isTemplate, once, TemplatedPublisher, wrapPublisher } from "@mqb/sdk";
 import { makeClient } from "../client/open.ts";
 import { findTopic, makeTopic } from "../client/topic.ts";
 import { kafkaErrors } from "../errors.ts";
 import { producerOptions } from "../options/producer.ts";
 import { outputTopics } from "../output-topics.ts";
-import { DEFAULT_PARTITIONS, type KafkaConfig, topicsOf } from "../schema.ts";
+import { DEFAULT_PARTITIONS, type KafkaConfig, TOPIC, topicsOf } from "../schema.ts";
 import { transactionLink } from "../transaction-source.ts";
 import { Producer } from "./producer.ts";
 import { KafkaPublisher } from "./publisher.ts";
 import { RecordBatches } from "./record-batches.ts";
 import { TransactionalPublisher } from "./transactional.ts";
 
-/** Connects, and finds or makes the topic. */
+/** Connects, and finds or creates the topic. The topics of a template are prepared when their first message arrives. */
 export async function openPublisher(
   config: KafkaConfig,
   context: OpenContext,
@@ -23,44 +24,50 @@ export async function openPublisher(
     throw kafkaErrors.NOT_OUR_INPUT({ id: config.transactional_id, reason });
   }
   const topic = topicsOf(config, context.route)[0]!;
-  const layout = {
-    partitions: config.partitions ?? DEFAULT_PARTITIONS,
-    replicas: config.replication_factor ?? undefined,
-  };
   const held = await producerFor(config, context);
   const { value: producer } = held;
   const aborted = (): void => void held.release();
   context.signal.addEventListener("abort", aborted, { once: true });
   try {
-    const info =
-      config.create_topic === false
-        ? await findTopic(producer.client, topic, "output")
-        : await makeTopic(producer.client, topic, layout, context.signal);
-    producer.learn(topic, info);
+    if (isTemplate(topic)) await producer.client.topics([]);
+    else await prepareTopic(producer, topic, config, context.signal);
   } catch (error) {
     await held.release();
     throw error;
   } finally {
     context.signal.removeEventListener("abort", aborted);
   }
-  const isDeadLetterTopic = context.path.includes(".dlq.");
   outputTopics(context).set(context.path, { clusterId: producer.client.clusterId, topic });
-  const records = new RecordBatches(producer, topic, {
+  const release = (): Promise<void> => {
+    outputTopics(context).delete(context.path);
+    return held.release();
+  };
+  const recordOptions = {
     keyField: config.partition_key ?? undefined,
     // Retention goes by timestamp: a dead letter must not expire early because its record was old.
-    preservesTimestamps: config.preserve_timestamp ?? !isDeadLetterTopic,
-  });
-  const publisher = new KafkaPublisher(records, {
-    topic,
-    delayedAck: config.delayed_ack ?? false,
-    isReopened,
-    route: context.route,
-    log: context.log,
-    release: () => {
-      outputTopics(context).delete(context.path);
-      return held.release();
-    },
-  });
+    preservesTimestamps: config.preserve_timestamp ?? !context.path.includes(".dlq."),
+  };
+  const settings = { delayedAck: config.delayed_ack ?? false, isReopened, route: context.route, log: context.log };
+  if (isTemplate(topic)) {
+    const open = async (name: string): Promise<Publisher> => {
+      await prepareTopic(producer, name, config, context.signal);
+      const writer = new RecordBatches(producer, name, recordOptions);
+      return new KafkaPublisher(writer, { ...settings, topic: name, release: async () => {} });
+    };
+    const templated = new TemplatedPublisher({ template: topic, target: topic, validate: topicProblem, open }, context);
+    return wrapPublisher(templated, {
+      send: (batch, signal) => templated.send(batch, signal),
+      close: once(async () => {
+        try {
+          await templated.close();
+        } finally {
+          await release();
+        }
+      }),
+    });
+  }
+  const records = new RecordBatches(producer, topic, recordOptions);
+  const publisher = new KafkaPublisher(records, { ...settings, topic, release });
   if (config.transactional_id == null) return publisher;
   const transactional = new TransactionalPublisher(
     publisher,
@@ -76,6 +83,23 @@ export async function openPublisher(
     await transactional.close();
     throw error;
   }
+}
+
+async function prepareTopic(producer: Producer, topic: string, config: KafkaConfig, signal: AbortSignal): Promise<void> {
+  const layout = {
+    partitions: config.partitions ?? DEFAULT_PARTITIONS,
+    replicas: config.replication_factor ?? undefined,
+  };
+  const info =
+    config.create_topic === false
+      ? await findTopic(producer.client, topic, "output")
+      : await makeTopic(producer.client, topic, layout, signal);
+  producer.learn(topic, info);
+}
+
+function topicProblem(name: string): string | undefined {
+  if (name.startsWith("__")) return "names that start with __ are reserved for Kafka";
+  return TOPIC.test(name) ? undefined : "a topic has 1 to 249 letters, digits, dots, underscores and hyphens";
 }
 
 /** The producer of these connection settings: shared, unless the configuration wants its own. */

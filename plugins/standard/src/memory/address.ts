@@ -1,3 +1,4 @@
+import { literalsOf } from "@mqb/sdk";
 import { IPC_SCHEMES, type IpcAddress, parseIpc } from "./ipc/address.ts";
 
 /** What the `topic` of a memory endpoint stands for: an in-process topic, a place between processes, or why it is refused. */
@@ -9,12 +10,13 @@ export type Address =
 /** `orders` and `memory://orders` are the same in-process topic; `ipc://`, `unix://`, `pipe://` lead to other processes. */
 export function parseAddress(text: string, platform?: NodeJS.Platform): Address {
   const url = /^([a-z][a-z0-9+.-]*):\/\/(.*)$/is.exec(text);
-  const token = /\$\{[A-Za-z_][\w.]*:[^}]*\}/.exec(text)?.[0];
-  if (token !== undefined) return { refused: `the topic holds ${token}, but it is no template` };
+  const isIpc = IPC_SCHEMES.includes(url?.[1]?.toLowerCase() ?? "");
+  const token = /\$\{[A-Za-z_][\w.]*:[^}]*\}/.exec(isIpc ? text : literalsOf(text).join(""))?.[0];
+  if (token !== undefined) return { refused: `the topic contains ${token}, which is not supported here` };
   if (!url) return text === "" ? { refused: "the topic is empty" } : { topic: text };
   const scheme = url[1]!.toLowerCase();
   const rest = url[2]!;
-  if (IPC_SCHEMES.includes(scheme)) {
+  if (isIpc) {
     const ipc = parseIpc(text, scheme, rest, platform);
     return "refused" in ipc ? ipc : { topic: text, ipc };
   }

@@ -9,10 +9,11 @@ export const memorySchema = z
   .strictObject({
     topic: name.meta({
       description:
-        "Name of the topic; routes of one bridge that name the same topic meet there. `ipc://NAME`, `ipc:///PATH`, `unix:///PATH` and, on Windows, `pipe://NAME` lead to other processes. Needed, unless `url` is given.",
+        "Name of the topic; routes of one bridge that name the same topic meet there. `ipc://NAME`, `ipc:///PATH`, `unix:///PATH` and, on Windows, `pipe://NAME` lead to other processes. Needed, unless `url` is given. An output accepts a template for an in-process topic.",
+      "x-mqb-template": true,
       examples: ["orders", "memory://orders", "ipc:///run/app/orders.sock"],
     }),
-    url: name.meta({ description: "Another spelling of `topic`." }),
+    url: name.meta({ description: "Another spelling of `topic`.", "x-mqb-template": true }),
     capacity: integer(1).nullish().meta({
       default: DEFAULT_CAPACITY,
       description:

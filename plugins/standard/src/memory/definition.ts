@@ -5,8 +5,10 @@ import {
   type InputCapabilities,
   type OpenContext,
   type OutputCapabilities,
+  type Publisher,
 } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
+import { checkDestination, errors, isTemplate, TemplatedPublisher } from "@mqb/sdk";
 import { type MemorySettings, memorySchema } from "./config.ts";
 import { MemoryConsumer } from "./consumer.ts";
 import { IpcConsumer } from "./ipc/consumer.ts";
@@ -55,12 +57,17 @@ export const memory = defineEndpoint({
     }),
     open(config, context) {
       if (config.ipc) return IpcPublisher.connect(config.ipc, context);
-      const topic = topicOf(config, context);
-      if (config.subscribe_mode) topic.asLog();
-      const publisher = new MemoryPublisher(topic, context);
-      return config.request_reply
-        ? new RequestPublisher(publisher, config.request_timeout_ms, context.clock)
-        : publisher;
+      const { topic: template } = config;
+      if (!isTemplate(template)) return openPublisher(config, context);
+      const open = (topic: string): Publisher => {
+        // Messages must not create topics, which would hold them unread and without a limit.
+        context.local(`memory topic ${topic}`, () => {
+          throw errors.NOT_FOUND({ target: `the memory topic ${topic}` }, { hint: "add a route that reads it" });
+        });
+        return openPublisher({ ...config, topic }, context);
+      };
+      const validate = (name: string) => (name === "" ? "it is empty" : undefined);
+      return new TemplatedPublisher({ template, target: template, validate, open }, context);
     },
   },
   check,
@@ -69,6 +76,13 @@ export const memory = defineEndpoint({
       ? await probeIpc(ipc, context)
       : [{ check: "reachable", ok: true, detail: `topic ${topic} of this process`, identity: `memory ${topic}` }],
 });
+
+function openPublisher(config: MemorySettings, context: OpenContext): Publisher {
+  const topic = topicOf(config, context);
+  if (config.subscribe_mode) topic.asLog();
+  const publisher = new MemoryPublisher(topic, context);
+  return config.request_reply ? new RequestPublisher(publisher, config.request_timeout_ms, context.clock) : publisher;
+}
 
 function topicOf(config: MemorySettings, context: OpenContext): Topic {
   const topic = context.local(`memory topic ${config.topic}`, () => new Topic(config.topic));
@@ -119,7 +133,7 @@ function check(config: MemorySettings, { side }: CheckContext): Diagnostic[] {
     message: `"${name}" of a memory endpoint does nothing on an ${side}${ipc ? " between processes" : ""}`,
     hint: `it belongs to the ${other} of the topic`,
   });
-  const found: Diagnostic[] = [];
+  const found = checkDestination(topic, "topic", side);
   if (side === "input" && config.request_reply) found.push(idle("request_reply", "warning"));
   if (side === "output" && config.enable_nack) found.push(idle("enable_nack", "warning"));
   if (side === "output" && ipc && config.capacity !== undefined) found.push(idle("capacity", "note"));

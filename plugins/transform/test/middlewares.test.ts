@@ -1,0 +1,157 @@
+import { createHash, createHmac } from "node:crypto";
+import { ACCEPTED, ACK, batchOf, type Disposition, failed, Message, NACK, type Outcome } from "@mqb/sdk";
+import { fakeContext, TempDir } from "@mqb/testkit";
+import { describe, expect, it } from "vitest";
+import plugin, { type EditConfig, type SplitConfig } from "../src/index.ts";
+
+const { signal } = new AbortController();
+const sha256 = (text: string) => createHash("sha256").update(text).digest("hex");
+
+async function parse(name: string, config: unknown) {
+  const definition = plugin.middlewares![name]!;
+  const result = await definition.schema["~standard"].validate(config);
+  if (result.issues) throw new Error(JSON.stringify(result.issues));
+  return { definition, settings: result.value };
+}
+
+/** Sends messages through an output middleware. */
+async function send(name: string, config: unknown, messages: (string | Message)[], overrides: object = {}) {
+  const { definition, settings } = await parse(name, config);
+  const sent: Message[] = [];
+  const base = fakeContext();
+  const context = { ...base, below: {}, children: [], ...overrides };
+  const sink = {
+    async send(batch: Iterable<Message>): Promise<Outcome[]> {
+      sent.push(...batch);
+      return Array.from(batch, (message) => (message.text() === '"fail"' ? failed(new Error("busy")) : ACCEPTED));
+    },
+    async close() {},
+  };
+  const publisher = await definition.output!(sink, settings, context as never);
+  const batch = batchOf(messages.map((one) => (typeof one === "string" ? new Message(one) : one)));
+  const outcomes = await publisher.send(batch, signal);
+  return { sent, texts: sent.map((message) => message.text()), outcomes: outcomes!, log: base.log };
+}
+
+describe("edit", () => {
+  const EXACT = '"id":12345678901234567890, "price":1.10,"s":"\\u00e9"';
+
+  it.each<[EditConfig, string, string]>([
+    [{ set: { a: "x", "b.c": [1, null] } }, `{${EXACT}}`, `{${EXACT},"a":"x","b":{"c":[1,null]}}`],
+    [{ set: { n: "${payload:a}" }, remove: "a" }, '{"a":1e400,"z":0.10}', '{"z":0.10,"n":1e400}'],
+    [{ set: { n: 'id "${payload:a}"', m: "${payload:no}", k: "x${metadata:no}" } }, '{"a":7}', '{"a":7,"n":"id \\"7\\"","m":null,"k":null}'],
+    [{ remove: ["x", "l[*].s", '["a.b"]'] }, `{"x":1,${EXACT},"l":[{"s":1,"t":2},3],"a.b":1}`, `{${EXACT},"l":[{"t":2},3]}`],
+    [{ hash: ["a", "b", "c"] }, '{"a":"7","b":7,"c":null}', `{"a":"${sha256("7")}","b":"${sha256("7")}","c":null}`],
+    [{ hash: "a", hash_key: "k" }, '{"\\u0061":"é"}', `{"\\u0061":"${createHmac("sha256", "k").update("é").digest("hex")}"}`],
+    [{ set: { h: "${payload:a}" }, hash: "h" }, '{"a":"x"}', `{"a":"x","h":"${sha256("x")}"}`],
+    [{ mask: "l[*]", mask_keep_last: 2 }, '{"l":["😀abc",12345,"ab",{"a":1},null]}', '{"l":["**bc","***45","**","****",null]}'],
+    [{ remove: "a" }, "", ""],
+  ])("%j changes %s", async (config, payload, expected) => {
+    expect((await send("edit", config, [payload])).texts).toEqual([expected]);
+  });
+
+  it("sets and removes metadata, and keeps the id and a binary payload", async () => {
+    const message = new Message(Buffer.of(255), new Map(Object.entries({ a: "1", b: "2", c: "3" })));
+    const { sent } = await send("edit", { metadata: { a: null, b: "${payload:no}", d: "${metadata:a}!", e: 5 } }, [message]);
+    expect(Object.fromEntries(sent[0]!.metadata)).toEqual({ c: "3", d: "1!", e: "5" });
+    expect([sent[0]!.id, sent[0]!.payload]).toEqual([message.id, message.payload]);
+  });
+
+  it.each<[EditConfig, string]>([
+    [{ mask: "a" }, "a=secret"],
+    [{ mask: "a" }, '{"a":"secret","a":"other"}'],
+    [{ set: { "a.b": 1 } }, '{"a":"would be lost"}'],
+    [{ set: { "a[1]": 1 } }, '{"a":[0]}'],
+    [{ set: { a: 1 } }, "[1]"],
+  ])("%j rejects %s", async (config, payload) => {
+    const { sent, outcomes } = await send("edit", config, [payload]);
+    expect([sent, outcomes]).toMatchObject([[], [{ type: "failed", error: { kind: "permanent" } }]]);
+  });
+
+  it("warns once about a field that may be misspelled", async () => {
+    const { log } = await send("edit", { hash: "emial" }, ['{"email":"a"}', '{"email":"b"}']);
+    expect(log.entries.map(({ message }) => message)).toEqual([expect.stringContaining('no field "emial"')]);
+  });
+});
+
+describe("split", () => {
+  it.each<[SplitConfig, string, string[]]>([
+    [{}, ' [ 1.10 , {"a": [ "]" ]},"x" ] ', ["1.10", '{"a": [ "]" ]}', '"x"']],
+    [{}, "[ ]", []],
+    [{ path: "o.l", keep_parent: true }, '{"n":1e400,"o":{"l":[1,2]}}', ['{"n":1e400,"o":{"l":1}}', '{"n":1e400,"o":{"l":2}}']],
+    [{ path: "l", keep_parent: true }, '{"l":[]}', ['{"l":null}']],
+  ])("%j splits %s", async (config, payload, expected) => {
+    expect((await send("split", config, [payload])).texts).toEqual(expected);
+  });
+
+  it.each(["{}", '{"l":1}', '{"l":[1,2,3]}', '{"l":[1'])("rejects %s", async (payload) => {
+    const { outcomes } = await send("split", { path: "l", max_parts: 2 }, [payload]);
+    expect(outcomes).toMatchObject([{ type: "failed", error: { kind: "permanent" } }]);
+  });
+
+  it("gives parts distinct identities that are the same on redelivery", async () => {
+    const metadata = new Map(Object.entries({ "mqb.id": "o1", "mqb.src.kafka_offset": "5", tenant: "t" }));
+    const messages = [new Message("[0,0]", metadata), new Message("[0,0]")];
+    const [first, again] = [await send("split", {}, messages), await send("split", {}, messages)];
+    const ids = first.sent.map(({ id }) => id);
+    expect(new Set([...ids, ...messages.map(({ id }) => id)]).size).toBe(6);
+    expect(again.sent.map(({ id }) => id)).toEqual(ids);
+    expect(Object.fromEntries(first.sent[1]!.metadata)).toEqual({
+      "mqb.id": "o1#1",
+      tenant: "t",
+      "mqb.split.index": "1",
+      "mqb.split.count": "2",
+      "mqb.split.parent_id": messages[0]!.id,
+    });
+  });
+
+  it("accepts a message only if all parts are accepted", async () => {
+    const { outcomes } = await send("split", {}, ['[1,"fail",2]', "[3,4]"]);
+    expect(outcomes.map(({ type }) => type)).toEqual(["failed", "accepted"]);
+  });
+
+  it("acks the source only for messages whose parts are all acked", async () => {
+    const { definition, settings } = await parse("split", {});
+    let committed: readonly Disposition[] | undefined;
+    const batch = batchOf([new Message("[1,2]"), new Message("[3,4]")]);
+    const commit = async (dispositions?: readonly Disposition[]) => void (committed = dispositions);
+    const source = { receive: async () => ({ batch, commit }), async close() {} };
+    const consumer = await definition.input!(source, settings, fakeContext() as never);
+    await (await consumer.receive(10, signal)).commit([ACK, ACK, NACK, ACK]);
+    expect(committed).toEqual([ACK, NACK]);
+  });
+
+  it("is rejected before a sink that deduplicates by source position", async () => {
+    const below = { requiresPositions: "name_by: source_position" };
+    await expect(send("split", {}, [], { below })).rejects.toMatchObject({ code: "MQB_TRANSFORM_SPLIT_POSITIONS" });
+  });
+});
+
+describe("handler", () => {
+  it("sends results, filters, and fails single messages", async () => {
+    await using dir = await TempDir.make();
+    await dir.write(
+      "handler.mjs",
+      `export async function run(message) {
+        const value = message.json();
+        if (value.error) throw Object.assign(new Error("no"), value.error);
+        return value.skip ? undefined : { ...value, seen: true };
+      }`,
+    );
+    const first = new Message('{"id":12345678901234567891}', new Map([["k", "v"]]));
+    const messages = [first, '{"skip":1}', '{"error":{}}', '{"error":{"retryable":false}}', "not json"];
+    const config = { file: "handler.mjs", export: "run" };
+    const { sent, texts, outcomes } = await send("handler", config, messages, { baseDir: dir.path });
+    expect(texts).toEqual(['{"id":12345678901234567891,"seen":true}']);
+    expect([sent[0]!.id, sent[0]!.metadata]).toEqual([first.id, first.metadata]);
+    expect(outcomes).toMatchObject([
+      { type: "accepted" },
+      { type: "filtered" },
+      { error: { code: "MQB_TRANSFORM_HANDLER_FAILED", kind: "retryable" } },
+      { error: { retryable: false } },
+      { error: { kind: "permanent" } },
+    ]);
+    await expect(send("handler", "handler.mjs", [], { baseDir: dir.path })).rejects.toThrow(/"default" .* not a function/);
+    await expect(send("handler", "none.ts", [], { baseDir: dir.path })).rejects.toMatchObject({ kind: "config" });
+  });
+});
