@@ -7,7 +7,8 @@ const folder = folderPerTest();
 const read = (name: string) => readFileSync(join(folder.path, name), "utf8");
 
 it("splits, edits, calls a TypeScript handler and writes one file per value", async () => {
-  const order = (region: string, items: string) => `{"id":12345678901234567891,"region":"${region}","card":"4111","items":${items}}\n`;
+  const order = (region: string, items: string) =>
+    `{"id":12345678901234567891,"region":"${region}","card":"4111","items":${items}}\n`;
   folder.write("in.jsonl", order("eu", "[1,2]") + order("us", "[3]") + order("../x", "[4]"));
   folder.write("factor.ts", "export enum Factor { Double = 2 }");
   folder.write(
@@ -35,7 +36,7 @@ it("splits, edits, calls a TypeScript handler and writes one file per value", as
         - dlq: { endpoint: { file: { path: dead.jsonl, format: raw } } }
 `,
   );
-  const { code, stderr } = await folder.mqb(["run"]);
+  const { code, stderr } = await folder.mqb(["run", "--no-metrics"]);
   expect(code, stderr).toBe(0);
   const csv = (...items: number[]) => `id,card,items\n${items.map((n) => `12345678901234567891,***1,${n}\n`).join("")}`;
   expect(readdirSync(join(folder.path, "out")).sort()).toEqual(["eu.csv", "us.csv"]);

@@ -91,9 +91,10 @@ describe("variables in a URI", () => {
     ]);
   });
 
-  it("ask for the escaped spelling of a message template", () => {
-    expect(() => parse("static:?body=${gen:counter}")).toThrow(
-      expect.objectContaining({ code: "MQB_CONFIG_URI_TEMPLATE", hint: "write $%7Bgen:counter%7D" }),
+  it("leave message templates alone, but reject ${env:…}", () => {
+    expect(parse("static:?body=${gen:counter}").params).toEqual([["body", "${gen:counter}"]]);
+    expect(() => parse("static:?body=${env:HOME}")).toThrow(
+      expect.objectContaining({ code: "MQB_CONFIG_URI_TEMPLATE", hint: "write $%7Benv:HOME%7D" }),
     );
   });
 

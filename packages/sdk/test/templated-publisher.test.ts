@@ -23,7 +23,10 @@ function setUp() {
           async send(part) {
             await Promise.resolve();
             if (closed || name === "down") throw errors.CLOSED({ target: name });
-            written.set(name, [...(written.get(name) ?? []), ...Array.from(part, (one) => (one.json() as { n: number }).n)]);
+            written.set(name, [
+              ...(written.get(name) ?? []),
+              ...Array.from(part, (one) => (one.json() as { n: number }).n),
+            ]);
             return undefined;
           },
           async close() {

@@ -10,7 +10,11 @@ export const schema = z.strictObject({
   path: z
     .string()
     .min(1)
-    .meta({ description: "The directory, created if missing. An output accepts a template.", examples: ["/var/spool/orders"], "x-mqb-template": true }),
+    .meta({
+      description: "The directory, created if missing. An output accepts a template.",
+      examples: ["/var/spool/orders"],
+      "x-mqb-template": true,
+    }),
   naming_pattern: field(z.string(), "{seq:09}", {
     ...OUTPUT,
     description:

@@ -14,7 +14,14 @@ const LOGIN = "MQB_KAFKA_LOGIN";
 const TRANSACTION = "MQB_KAFKA_TRANSACTION_UNFIT";
 
 /** Middlewares after which a batch holds fewer messages than it came with. A transaction commits no position past one that is missing. */
-const TAKES_OUT: ReadonlySet<string> = new Set(["aggregate", "deduplication", "filter", "handler", "pack", "weak_join"]);
+const TAKES_OUT: ReadonlySet<string> = new Set([
+  "aggregate",
+  "deduplication",
+  "filter",
+  "handler",
+  "pack",
+  "weak_join",
+]);
 
 /** What is wrong with a configuration of the right shape, and what in it does nothing. */
 export function checkKafka(config: KafkaConfig, context: CheckContext): Diagnostic[] {

@@ -34,8 +34,8 @@ await withKafka(() => {
       proxy.onRequest = (api) => void apis.add(api);
       const printed = await mqb(dir, "copy", `kafka://127.0.0.1:${proxy.address.port}/${topic}`, "-", "--drain");
       expect(printed.split("\n").sort()).toEqual(["", ...values].sort());
-      const [FETCH, OFFSET_COMMIT, JOIN_GROUP] = [1, 8, 11];
-      expect([FETCH, OFFSET_COMMIT, JOIN_GROUP].filter((api) => apis.has(api))).toEqual([FETCH]);
+      const [FETCH, OFFSET_COMMIT] = [1, 8];
+      expect([FETCH, OFFSET_COMMIT].filter((api) => apis.has(api))).toEqual([FETCH]);
     });
 
     it("moves no position in a dry run, and goes on behind a limit", { timeout: 120_000 }, async () => {

@@ -60,7 +60,11 @@ await withKafka(() => {
 
     it("creates and writes the topics of a template, and dead-letters invalid names", async () => {
       const values = ["a1", "b2", "!3", "a4"].map(([to, n]) => JSON.stringify({ to, n }));
-      const [from, dead, prefix] = [await topicWith(values.map((value) => ({ key: "k", value }))), freshName(), freshName()];
+      const [from, dead, prefix] = [
+        await topicWith(values.map((value) => ({ key: "k", value }))),
+        freshName(),
+        freshName(),
+      ];
       const middlewares = [{ dlq: { endpoint: kafka(dead) } }];
       await drain(group(from), { output: { ...kafka(`${prefix}.\${payload:to}`), middlewares } });
       const topics = await Promise.all([`${prefix}.a`, `${prefix}.b`, dead].map(valuesOf));

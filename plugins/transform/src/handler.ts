@@ -18,10 +18,13 @@ import {
 import * as z from "zod";
 import { errors } from "./errors.ts";
 
-const file = z.string().min(1).meta({
-  description: "A TypeScript or JavaScript module, relative to the working directory.",
-  examples: ["./enrich.ts"],
-});
+const file = z
+  .string()
+  .min(1)
+  .meta({
+    description: "A TypeScript or JavaScript module, relative to the working directory.",
+    examples: ["./enrich.ts"],
+  });
 
 const options = z.strictObject({
   file,
@@ -62,7 +65,9 @@ export const handler = defineMiddleware<Settings>({
           }
         }
         if (results.length === 0) return outcomes;
-        const sent = await inner.send(batchOf(results), signal).catch((error: unknown) => results.map(() => failed(error)));
+        const sent = await inner
+          .send(batchOf(results), signal)
+          .catch((error: unknown) => results.map(() => failed(error)));
         for (const [at, index] of origins.entries()) outcomes[index] = sent?.[at] ?? ACCEPTED;
         return outcomes;
       },

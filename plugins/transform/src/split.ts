@@ -1,15 +1,7 @@
 import { createHash } from "node:crypto";
 import { compileFields, FieldKind, parsePath } from "@mqb/json";
 import { MAX_JSON_DEPTH, scanJsonValue, skipJsonBlank } from "@mqb/kernel";
-import {
-  defineMiddleware,
-  field,
-  flatMapBatch,
-  idFromBytes,
-  integer,
-  Message,
-  SOURCE_PREFIX,
-} from "@mqb/sdk";
+import { defineMiddleware, field, flatMapBatch, idFromBytes, integer, Message, SOURCE_PREFIX } from "@mqb/sdk";
 import * as z from "zod";
 import { NEEDS_JSON } from "./config.ts";
 import { errors } from "./errors.ts";
@@ -65,7 +57,8 @@ function createSplitter({ path, keep_parent: keepParent, max_parts: maxParts }: 
     const { payload } = message;
     if (!fields.find(payload, 0, payload.length)) throw errors.NOT_JSON({ middleware: "split" });
     const { kinds, starts, ends } = fields;
-    if (kinds[0] !== FieldKind.array) throw reject(kinds[0] === FieldKind.absent ? "it is missing" : "it is not an array");
+    if (kinds[0] !== FieldKind.array)
+      throw reject(kinds[0] === FieldKind.absent ? "it is missing" : "it is not an array");
     const [start, end] = [starts[0]!, ends[0]!];
     const items: Uint8Array[] = [];
     for (let at = skipJsonBlank(payload, start + 1, end); at < end && payload[at] !== CLOSE_ARRAY; ) {

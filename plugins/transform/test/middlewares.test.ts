@@ -39,12 +39,28 @@ describe("edit", () => {
   it.each<[EditConfig, string, string]>([
     [{ set: { a: "x", "b.c": [1, null] } }, `{${EXACT}}`, `{${EXACT},"a":"x","b":{"c":[1,null]}}`],
     [{ set: { n: "${payload:a}" }, remove: "a" }, '{"a":1e400,"z":0.10}', '{"z":0.10,"n":1e400}'],
-    [{ set: { n: 'id "${payload:a}"', m: "${payload:no}", k: "x${metadata:no}" } }, '{"a":7}', '{"a":7,"n":"id \\"7\\"","m":null,"k":null}'],
-    [{ remove: ["x", "l[*].s", '["a.b"]'] }, `{"x":1,${EXACT},"l":[{"s":1,"t":2},3],"a.b":1}`, `{${EXACT},"l":[{"t":2},3]}`],
+    [
+      { set: { n: 'id "${payload:a}"', m: "${payload:no}", k: "x${metadata:no}" } },
+      '{"a":7}',
+      '{"a":7,"n":"id \\"7\\"","m":null,"k":null}',
+    ],
+    [
+      { remove: ["x", "l[*].s", '["a.b"]'] },
+      `{"x":1,${EXACT},"l":[{"s":1,"t":2},3],"a.b":1}`,
+      `{${EXACT},"l":[{"t":2},3]}`,
+    ],
     [{ hash: ["a", "b", "c"] }, '{"a":"7","b":7,"c":null}', `{"a":"${sha256("7")}","b":"${sha256("7")}","c":null}`],
-    [{ hash: "a", hash_key: "k" }, '{"\\u0061":"é"}', `{"\\u0061":"${createHmac("sha256", "k").update("é").digest("hex")}"}`],
+    [
+      { hash: "a", hash_key: "k" },
+      '{"\\u0061":"é"}',
+      `{"\\u0061":"${createHmac("sha256", "k").update("é").digest("hex")}"}`,
+    ],
     [{ set: { h: "${payload:a}" }, hash: "h" }, '{"a":"x"}', `{"a":"x","h":"${sha256("x")}"}`],
-    [{ mask: "l[*]", mask_keep_last: 2 }, '{"l":["😀abc",12345,"ab",{"a":1},null]}', '{"l":["**bc","***45","**","****",null]}'],
+    [
+      { mask: "l[*]", mask_keep_last: 2 },
+      '{"l":["😀abc",12345,"ab",{"a":1},null]}',
+      '{"l":["**bc","***45","**","****",null]}',
+    ],
     [{ remove: "a" }, "", ""],
   ])("%j changes %s", async (config, payload, expected) => {
     expect((await send("edit", config, [payload])).texts).toEqual([expected]);
@@ -52,7 +68,9 @@ describe("edit", () => {
 
   it("sets and removes metadata, and keeps the id and a binary payload", async () => {
     const message = new Message(Buffer.of(255), new Map(Object.entries({ a: "1", b: "2", c: "3" })));
-    const { sent } = await send("edit", { metadata: { a: null, b: "${payload:no}", d: "${metadata:a}!", e: 5 } }, [message]);
+    const { sent } = await send("edit", { metadata: { a: null, b: "${payload:no}", d: "${metadata:a}!", e: 5 } }, [
+      message,
+    ]);
     expect(Object.fromEntries(sent[0]!.metadata)).toEqual({ c: "3", d: "1!", e: "5" });
     expect([sent[0]!.id, sent[0]!.payload]).toEqual([message.id, message.payload]);
   });
@@ -78,7 +96,11 @@ describe("split", () => {
   it.each<[SplitConfig, string, string[]]>([
     [{}, ' [ 1.10 , {"a": [ "]" ]},"x" ] ', ["1.10", '{"a": [ "]" ]}', '"x"']],
     [{}, "[ ]", []],
-    [{ path: "o.l", keep_parent: true }, '{"n":1e400,"o":{"l":[1,2]}}', ['{"n":1e400,"o":{"l":1}}', '{"n":1e400,"o":{"l":2}}']],
+    [
+      { path: "o.l", keep_parent: true },
+      '{"n":1e400,"o":{"l":[1,2]}}',
+      ['{"n":1e400,"o":{"l":1}}', '{"n":1e400,"o":{"l":2}}'],
+    ],
     [{ path: "l", keep_parent: true }, '{"l":[]}', ['{"l":null}']],
   ])("%j splits %s", async (config, payload, expected) => {
     expect((await send("split", config, [payload])).texts).toEqual(expected);
@@ -151,7 +173,9 @@ describe("handler", () => {
       { error: { retryable: false } },
       { error: { kind: "permanent" } },
     ]);
-    await expect(send("handler", "handler.mjs", [], { baseDir: dir.path })).rejects.toThrow(/"default" .* not a function/);
+    await expect(send("handler", "handler.mjs", [], { baseDir: dir.path })).rejects.toThrow(
+      /"default" .* not a function/,
+    );
     await expect(send("handler", "none.ts", [], { baseDir: dir.path })).rejects.toMatchObject({ kind: "config" });
   });
 });

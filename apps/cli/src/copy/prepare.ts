@@ -104,7 +104,9 @@ function checked(
   const { plan } = route;
   const linted = plan ? lintRoute({ name: COPY_ROUTE, config, plan }) : [];
   const errors = [...route.problems, ...linted].filter((problem) => problem.level === "error");
-  const warnings = linted.filter(({ code }) => code === "MQB_LINT_LOOP").map(problemText);
+  const warnings = linted
+    .filter(({ code }) => code === "MQB_LINT_LOOP" || code === "MQB_LINT_TEMPLATE")
+    .map(problemText);
   if (plan && errors.length === 0) return { config, plan, warnings };
   throw cliErrors.COPY_ROUTE({ problems: explainProblems(errors, config, registry).map(problemText) });
 }

@@ -3,7 +3,6 @@ import { configErrors } from "../errors.ts";
 
 const REFERENCE = /\$\$|\$\{([^{}]*)\}|\$([A-Za-z_]\w*)/g;
 const NAME = /^([A-Za-z_]\w*)(?::-(.*))?$/s;
-const TEMPLATE = /^(?:payload|metadata|message|gen|env):/;
 
 /**
  * Puts environment variables into a URI as text, before it is taken apart: a variable may hold a part of it or all of
@@ -14,7 +13,8 @@ export function expandVariables(uri: string, shown: string, environment: Environ
     if (written === "$$") return written;
     const [, name, fallback] = bare === undefined ? (NAME.exec(braced ?? "") ?? []) : [bare, bare];
     if (name === undefined) {
-      if (!TEMPLATE.test(braced ?? "")) return written;
+      // Message templates pass through. `${env:…}` in another field would be used literally.
+      if (!braced?.startsWith("env:")) return written;
       throw configErrors.URI_TEMPLATE({ token: written, escaped: `$%7B${braced}%7D` });
     }
     const value = environment[name];

@@ -83,7 +83,12 @@ export function defineConnector<Config, Client>(options: ConnectorOptions<Config
     probe: (config, context) => probeClient(options, config, context),
   });
   const schemes = uri ? defineSchemes(name, uri) : {};
-  return { endpoints: { [name]: destination ? withTemplate(endpoint as EndpointDefinition<Config>, name, destination) : endpoint }, schemes };
+  return {
+    endpoints: {
+      [name]: destination ? withTemplate(endpoint as EndpointDefinition<Config>, name, destination) : endpoint,
+    },
+    schemes,
+  };
 }
 
 function withTemplate<Config>(
@@ -107,7 +112,10 @@ function withTemplate<Config>(
         if (!isTemplate(template)) return output.open(config, context);
         const open = (value: string, own: OpenContext) => output.open({ ...config, [option]: value }, own);
         const target = `${name} ${template}`;
-        return new TemplatedPublisher({ template, target, validate: (value) => validate(value, template), open }, context);
+        return new TemplatedPublisher(
+          { template, target, validate: (value) => validate(value, template), open },
+          context,
+        );
       },
     },
   };

@@ -85,7 +85,12 @@ export async function openPublisher(
   }
 }
 
-async function prepareTopic(producer: Producer, topic: string, config: KafkaConfig, signal: AbortSignal): Promise<void> {
+async function prepareTopic(
+  producer: Producer,
+  topic: string,
+  config: KafkaConfig,
+  signal: AbortSignal,
+): Promise<void> {
   const layout = {
     partitions: config.partitions ?? DEFAULT_PARTITIONS,
     replicas: config.replication_factor ?? undefined,

@@ -8,12 +8,16 @@ const paths = z.union([z.string().transform((path) => [path]), z.array(z.string(
 
 export const editSchema = z
   .strictObject({
-    set: field(z.record(z.string(), z.unknown()), {}, {
-      description:
-        "Fields to add or replace. A string is a template; one that is only `${payload:…}` copies the value with its type. A missing value yields null.",
-      examples: [{ status: "new", "customer.id": "${payload:customer_id}" }],
-      "x-mqb-template": true,
-    }),
+    set: field(
+      z.record(z.string(), z.unknown()),
+      {},
+      {
+        description:
+          "Fields to add or replace. A string is a template; one that is only `${payload:…}` copies the value with its type. A missing value yields null.",
+        examples: [{ status: "new", "customer.id": "${payload:customer_id}" }],
+        "x-mqb-template": true,
+      },
+    ),
     hash: field(paths, [], {
       description: "Fields to replace with their SHA-256 in hexadecimal.",
       examples: [["email", "contacts[*].phone"]],
@@ -27,11 +31,15 @@ export const editSchema = z
       description: "The number of final characters that `mask` keeps of a longer value.",
     }),
     remove: field(paths, [], { description: "Fields to remove." }),
-    metadata: field(z.record(z.string(), z.union([z.string(), z.number(), z.boolean(), z.null()])), {}, {
-      description: "Metadata to set. A string is a template. Null or a missing value removes the key.",
-      examples: [{ tenant: "${payload:tenant}" }],
-      "x-mqb-template": true,
-    }),
+    metadata: field(
+      z.record(z.string(), z.union([z.string(), z.number(), z.boolean(), z.null()])),
+      {},
+      {
+        description: "Metadata to set. A string is a template. Null or a missing value removes the key.",
+        examples: [{ tenant: "${payload:tenant}" }],
+        "x-mqb-template": true,
+      },
+    ),
   })
   .meta({ "x-mqb-order": NEEDS_JSON });
 

@@ -38,7 +38,8 @@ type Value = (batch: MessageBatch) => Uint8Array;
 const NULL = Buffer.from("null");
 
 export const edit = defineMiddleware<EditSettings>({
-  description: "Sets, hashes, masks and removes JSON fields, in this order, and sets metadata. Other bytes are unchanged",
+  description:
+    "Sets, hashes, masks and removes JSON fields, in this order, and sets metadata. Other bytes are unchanged",
   schema: editSchema,
   ...mapBatch(createEditor),
   check(settings) {
@@ -81,7 +82,8 @@ function createEditor(settings: EditSettings, { clock, log, session }: Context):
     const edits: FieldEdit[] = [];
     for (const rule of rules) {
       const before = edits.length;
-      for (const [path, value] of find(document, rule.pattern)) edits.push({ path, value: replacement[rule.action](value) });
+      for (const [path, value] of find(document, rule.pattern))
+        edits.push({ path, value: replacement[rule.action](value) });
       if (!rule.isChecked && edits.length === before)
         log.warn(`edit.${rule.action}: the first message has no field "${rule.text}"; check its spelling`);
       rule.isChecked = true;
