@@ -36,7 +36,7 @@ export function settingsOf(config: SqlxConfig, publication: string): ChangeSetti
     ...(config.username == null ? {} : { username: config.username }),
     ...(config.password == null ? {} : { password: config.password }),
     ...(config.tls == null ? {} : { tls: config.tls }),
-    table: config.table,
+    table: config.table ?? "",
     publication,
     ...(config.slot_name == null ? {} : { slotName: config.slot_name }),
     createPublication: config.create_publication === true,

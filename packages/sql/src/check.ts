@@ -1,6 +1,7 @@
-import type { CheckContext, Diagnostic } from "@mqb/core/plugin";
+import type { CheckContext, Diagnostic, Side } from "@mqb/core/plugin";
 import { isMqbError } from "@mqb/core/plugin";
 import { checkTls } from "@mqb/net";
+import { parseTemplate } from "@mqb/sdk";
 import { captureOf, settingsOf } from "./changes.ts";
 import { checkpointLocation } from "./checkpoint/checkpoint.ts";
 import type { SqlxConfig } from "./config.ts";
@@ -9,10 +10,11 @@ import { driverFor } from "./driver.ts";
 import { errors } from "./errors.ts";
 import { keyNames } from "./key.ts";
 import { lateRows } from "./late-rows.ts";
+import { isTemplated, writesColumns } from "./sink/mode.ts";
 import { plainColumns, tailOf } from "./statement/insert.ts";
 import { checkLookup } from "./statement/lookup.ts";
 import { parseStatement, type Statement } from "./statement/parse.ts";
-import { checkSelect } from "./statement/select.ts";
+import { checkedQuery, checkSelect, isQueue } from "./statement/select.ts";
 import { parseTableName } from "./table-name.ts";
 
 /** What is wrong with a configuration of the right shape, as far as it can be told without the database. */
@@ -43,10 +45,25 @@ export function check(config: SqlxConfig, context: CheckContext): readonly Diagn
     refuse("acquire_timeout_ms", () => {
       throw errors.NEEDS({ field: "acquire_timeout_ms", needs: "more than 0: connecting has to fit into it" });
     });
-  refuse("table", () => parseTableName(config.table, "table"));
+  refuse("table", () => checkTable(config, context.side));
   if (context.side === "output") checkOutput(config, driver, refuse, findings);
   else checkInput(config, driver, refuse, findings, context.draining);
   return findings;
+}
+
+function checkTable(config: SqlxConfig, side: Side): void {
+  const { table, query } = config;
+  const hasStatement = config.insert_query != null || config.lookup_query != null;
+  if (side === "input" && (table == null) === (query == null))
+    throw errors.NEEDS({ field: "an input", needs: "either table or query" });
+  if (table == null) {
+    if (side === "output" && hasStatement && config.auto_create_table) throw errors.NEEDS({ field: "auto_create_table", needs: "table" });
+    return;
+  }
+  if (side === "input" || !isTemplated(config)) parseTableName(table, "table");
+  else if (hasStatement)
+    throw errors.TOGETHER({ first: "a templated table", second: "a query", reason: "the query names its own table" });
+  else parseTemplate(table, process.env);
 }
 
 type Refuse = (field: string, act: () => void) => void;
@@ -56,12 +73,8 @@ function checkOutput(config: SqlxConfig, driver: SqlDriver | undefined, refuse: 
   const together = (first: string, second: string, reason: string) => (): never => {
     throw errors.TOGETHER({ first, second, reason });
   };
-  if (columns === "auto") {
-    if (insert != null) refuse("columns", together("columns: auto", "insert_query", "both say what is written"));
-    if (config.auto_create_table) {
-      const reason = "that table has no column for a field; create the table first";
-      refuse("auto_create_table", together("auto_create_table", "columns: auto", reason));
-    }
+  if (writesColumns(config)) {
+    if (insert != null) refuse("columns", together(`columns: ${columns}`, "insert_query", "both define what is written"));
     if (config.bulk_copy && keyNames(key).length > 0)
       refuse("bulk_copy", together("bulk_copy", "key", "COPY cannot update rows"));
   } else {
@@ -76,9 +89,9 @@ function checkOutput(config: SqlxConfig, driver: SqlDriver | undefined, refuse: 
         });
     }
   }
-  if (config.apply_changes && key == null)
+  if (config.apply_changes && !writesColumns(config))
     refuse("apply_changes", () => {
-      throw errors.NEEDS({ field: "apply_changes", needs: "key" });
+      throw errors.NEEDS({ field: "apply_changes", needs: "columns: auto" });
     });
   if (key != null && keyNames(key).length === 0)
     refuse("key", () => {
@@ -121,7 +134,7 @@ function checkBulkCopy(
     refuse("bulk_copy", () => {
       throw errors.NOT_HERE({ field: "bulk_copy", reason: `${driver.dialect} has no COPY` });
     });
-  if (config.columns === "auto") return;
+  if (writesColumns(config)) return;
   refuse("bulk_copy", () => {
     if (!statement) throw errors.NEEDS({ field: "bulk_copy", needs: "columns: auto, or an insert_query with tokens" });
     const clause = /\bon\s+conflict\b|\breturning\b/i.exec(tailOf(statement))?.[0];
@@ -154,6 +167,7 @@ function checkInput(
     });
   }
   refuse("select_query", () => checkSelect(config, driver));
+  refuse("query", () => void checkedQuery(config));
   if (column == null) {
     for (const field of ["cursor_id", "checkpoint_store"] as const) {
       if (config[field] != null)
@@ -169,6 +183,7 @@ function checkInput(
     }
     for (const field of ["source_metadata", "timestamps"] as const) {
       if (config[field] == null || config[field] === false || config[field] === "text") continue;
+      if (field === "timestamps" && !isQueue(config) && driver?.dialect === "postgres") continue;
       refuse(field, () => {
         throw errors.NEEDS({ field, needs: "cursor_column: rows of a queue are their payloads" });
       });
@@ -275,6 +290,10 @@ function checkSafety(
   readsOnce: boolean,
 ): void {
   const { cursor_safety: safety, cursor_lag_ms: lag } = config;
+  if (safety != null && safety !== "none" && config.cursor_column?.includes(","))
+    refuse("cursor_safety", () => {
+      throw errors.NEEDS({ field: "cursor_safety", needs: "a cursor_column of one column" });
+    });
   if (safety === "lag" && !lag)
     refuse("cursor_safety", () => {
       throw errors.NEEDS({ field: "cursor_safety: lag", needs: "cursor_lag_ms, longer than any transaction takes" });

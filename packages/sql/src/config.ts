@@ -18,14 +18,12 @@ export const sqlxSchema = z
       }),
     username: text.meta({ description: "Login; wins over the URL." }),
     password: z.string().nullish().meta({ secret: true, description: "Password; wins over the URL." }),
-    table: z
-      .string()
-      .min(1)
-      .meta({
-        description:
-          "The table, perhaps with its schema: letters, digits, underscores, one dot. With `publication` it is what `create_publication` publishes, and limits nothing.",
-        examples: ["orders"],
-      }),
+    table: text.meta({
+      "x-mqb-template": true,
+      description:
+        'The table, as `table` or `schema.table`; put `"quotes"` around a part that contains a dot. In an output it may contain `${metadata:…}` and `${payload:…}`, and without it each change event is applied to the table that it came from. With `publication` it is the table that `create_publication` publishes, and does not filter.',
+      examples: ["orders"],
+    }),
     insert_query: text.meta({
       ...output,
       "x-mqb-template": true,
@@ -34,11 +32,11 @@ export const sqlxSchema = z
       examples: ["INSERT INTO orders (id, total) VALUES (${payload:id}, ${payload:total}) ON CONFLICT (id) DO NOTHING"],
     }),
     columns: z
-      .literal("auto")
+      .enum(["auto", "detect"])
       .nullish()
       .meta({
         ...output,
-        description: "`auto`: write each top-level field of the JSON payload into the column of the same name.",
+        description: "`auto`: write each top-level field of the JSON payload into the column of the same name. `detect`, the default in a URI: the same, unless the table has a `payload` column and the messages have no such field.",
       }),
     key: text.meta({
       ...output,
@@ -47,9 +45,8 @@ export const sqlxSchema = z
     }),
     apply_changes: flag.meta({
       ...output,
-      default: true,
       description:
-        "With `key`: apply the deletes, key changes and truncates of a CDC input. `false` upserts every message.",
+        "Apply the deletes, key changes and truncates of a CDC input, by `key` or else by the primary key. Default: on with `key`, with `columns: detect` and without `table`.",
     }),
     json_strings: z
       .enum(["parse", "keep"])
@@ -65,8 +62,8 @@ export const sqlxSchema = z
     }),
     auto_create_table: flag.meta({
       ...output,
-      default: false,
-      description: "Create the table (id, payload, locked_until, created_at) when it is not there.",
+      description:
+        "Create a missing table. With `columns` it gets the input's column types, or types inferred from the first batch; otherwise it is a queue table (id, payload, locked_until, created_at). Default: on in a URI and without `table`.",
     }),
     bulk_copy: flag.meta({ ...output, default: false, description: "Write with COPY. PostgreSQL only." }),
     lookup_query: text.meta({
@@ -74,6 +71,11 @@ export const sqlxSchema = z
       "x-mqb-template": true,
       description: "Answer each message with the first row of this query, as a JSON object. Tokens as in insert_query.",
       examples: ["SELECT name FROM customers WHERE id = ${payload:customer_id}"],
+    }),
+    query: text.meta({
+      ...input,
+      description: "Run this SELECT once, and emit each row as a JSON object.",
+      examples: ["SELECT country, count(*) AS orders FROM orders GROUP BY country"],
     }),
     delete_after_read: flag.meta({
       ...input,
@@ -84,7 +86,7 @@ export const sqlxSchema = z
     cursor_column: text.meta({
       ...input,
       description:
-        "Read the table in the order of this column, without changing it: whole numbers or texts that only grow.",
+        "Read the table in the order of this column, whose values must increase, and keep polling for new rows. Separate the columns of a composite key with commas. Without it, a table that is not a queue is read once.",
       examples: ["id"],
     }),
     cursor_safety: z
@@ -179,6 +181,10 @@ export const sqlxSchema = z
       description: "With `publication`: make it for `table` when it is not there, and add the table when it lacks it.",
     }),
   })
+  .overwrite((config) => ({
+    ...config,
+    auto_create_table: config.auto_create_table ?? (config.table ?? config.query ?? config.insert_query ?? config.lookup_query) == null,
+  }))
   .meta({
     "x-mqb-target": ["url", "table"],
     "x-mqb-source": {

@@ -107,12 +107,17 @@ export interface SqlDatabase {
   describe(table: TableName, signal?: AbortSignal): Promise<TableInfo | undefined>;
   /** The queue table that `auto_create_table` makes, unless it is there. */
   createQueueTable(table: TableName): Promise<void>;
+  /** Creates a schema unless it exists, and returns whether it did. Absent if the database has no schemas. */
+  createSchema?(name: string): Promise<boolean>;
+  schemaDialect(): Promise<SchemaDialect>;
   prepareInsert(insert: InsertPlan, signal?: AbortSignal): Promise<PreparedInsert>;
   prepareLookup(query: StatementPieces, signal?: AbortSignal): Promise<PreparedLookup>;
   /** `key` names the columns of a unique index. */
   keyedTable(table: TableInfo, key: readonly string[]): KeyedTable;
   /** Rows behind a position, in the order of the cursor column, NULLs left out. */
   preparePages(source: PageSource): Promise<PreparedPages>;
+  /** Prepares to read every row of a table or query once. */
+  prepareScan(source: ScanSource): Promise<PreparedScan>;
   /** `select`, for PostgreSQL only: a statement of the user's own that claims, whose one parameter is the limit. */
   queue(table: TableName, select?: string): Promise<SqlQueue>;
   /** Small statements of our own tables: checkpoints and state. `?` stands for a value, whatever the database writes. */
@@ -126,6 +131,23 @@ export interface SqlDatabase {
   close(): Promise<void>;
 }
 
+/** The dialect-specific parts of creating and altering tables. */
+export interface SchemaDialect {
+  readonly quote: (identifier: string) => string;
+  /** Appended to CREATE TABLE. */
+  readonly tableOptions?: string;
+  /** Explains why the database would reject or shorten a table or column name. */
+  nameProblem?(name: string): string | undefined;
+  /**
+   * Returns the type that stores every value of a neutral type.
+   * @param native The source's own type, if it has the same dialect.
+   * @param keyColumns The number of key columns if this is one of them, otherwise 0.
+   */
+  columnType(type: ColumnType, native: string | undefined, keyColumns: number): string;
+  /** @param table The quoted name. */
+  changeType(table: string, column: string, type: string): Promise<void>;
+}
+
 /** Text comes back as text, bytes as bytes, integers as texts of digits. */
 export type OwnValue = string | Uint8Array | bigint | null;
 
@@ -136,6 +158,7 @@ export interface TableInfo {
   /** The columns of each unique index without a condition, the primary key first. */
   readonly uniqueKeys: readonly (readonly string[])[];
   readonly primaryKey?: readonly string[];
+  readonly hasForeignKeys?: boolean;
 }
 
 export interface ColumnInfo {
@@ -144,7 +167,8 @@ export interface ColumnInfo {
   readonly type: string;
   /** What a type stands on that has another name: of a domain what it is made of. */
   readonly base?: string;
-  readonly neutral?: ColumnType;
+  /** Absent if the column may hold values of any type. */
+  readonly neutral?: ColumnType | undefined;
   /** The declared type with its modifiers, if every database of this dialect has it. */
   readonly portableType?: string | undefined;
   readonly notNull?: boolean;
@@ -192,6 +216,10 @@ export type Sql = readonly (
 export interface KeyedTable {
   readonly quote: (identifier: string) => string;
   encoder(column: ColumnInfo): Encoder;
+  /** A condition that holds if the column has exactly this value, whatever its collation. */
+  readonly identical: (column: ColumnInfo, value: Bound) => Sql;
+  /** Restricts the condition of a DELETE to one row. */
+  readonly firstRow: (condition: Sql) => Sql;
   /** Inspects an error thrown by `transaction`. */
   isUniqueViolation(error: unknown): boolean;
   /** Commits if `work` resolves, and rolls back otherwise. */
@@ -200,7 +228,7 @@ export interface KeyedTable {
 
 export interface TableTransaction {
   readonly query: (sql: Sql) => Promise<readonly (readonly unknown[])[]>;
-  /** Inserts or updates rows with distinct keys, in order. */
+  /** Inserts or updates rows with distinct keys, in order. Only inserts if the table has no key. */
   upsert(columns: readonly ColumnInfo[], rows: readonly (readonly Bound[])[]): Promise<void>;
 }
 
@@ -295,6 +323,18 @@ export interface PageSource {
   readonly rfc3339: boolean;
 }
 
+export interface ScanSource {
+  /** A table, or the text of a query. */
+  readonly from: TableInfo | string;
+  readonly rfc3339: boolean;
+}
+
+export interface PreparedScan {
+  readonly table: TableInfo;
+  /** Passes the rows to `onPage` as JSON objects, and reads on only when it resolves. */
+  run(onPage: (page: RowPage) => Promise<void>, signal: AbortSignal): Promise<void>;
+}
+
 export interface RowPage extends Slab {
   /** The columns that hold the JSON value `null` rather than SQL NULL, by row index. */
   readonly jsonNulls?: ReadonlyMap<number, readonly string[]>;
@@ -305,6 +345,8 @@ export interface RowPage extends Slab {
 export interface PreparedPages {
   /** Whether positions are integers, or texts as the database casts them. */
   readonly kind: "int" | "str";
+  /** The cursor's columns as the database names them. With several, a position is a JSON array of strings. */
+  readonly columns?: readonly string[];
   /** At most `limit` rows as JSON objects in one slab, none behind `upTo`. `after` undefined = from the first one. */
   read(after: string | undefined, limit: number, signal: AbortSignal, upTo?: string): Promise<RowPage>;
   /** Nobody looks at this slab of `read` any more: its memory may hold a later one. Absent where that is of no use. */

@@ -8,6 +8,7 @@ import { keyNames } from "./key.ts";
 import { openCheckpoint, openInput } from "./open-input.ts";
 import { openOutput } from "./open-output.ts";
 import { probe } from "./probe.ts";
+import { appliesChanges, isMirror } from "./sink/mode.ts";
 import { tailOf } from "./statement/insert.ts";
 import { parseStatement } from "./statement/parse.ts";
 
@@ -26,7 +27,11 @@ export const sqlx = defineEndpoint<SqlxConfig>({
   },
   output: {
     capabilities: outputCapabilities,
-    hints: (config) => ({ batchedReplies: config.lookup_query != null }),
+    hints: (config) => ({
+      batchedReplies: config.lookup_query != null,
+      // Each batch is one transaction.
+      ...((config.columns === "detect" || isMirror(config)) && { defaultBatchSize: 8192 }),
+    }),
     open: openOutput,
   },
   check,
@@ -49,7 +54,7 @@ export const sqlx = defineEndpoint<SqlxConfig>({
     }
     // A slot keeps its position, each under its own name.
     if (written["publication"] != null) return { slot_name: slotFor(id), ...written };
-    if (written["cursor_column"] == null) throw errors.RESUME({ reason: "a queue has no position; set cursor_column" });
+    if (written["cursor_column"] == null) throw errors.RESUME({ reason: "only a cursor has a position; set table and cursor_column" });
     return { cursor_id: id, ...written };
   },
 });
@@ -76,14 +81,14 @@ function outputCapabilities(config: SqlxConfig): OutputCapabilities {
     confirms: true,
     replies: answers,
     // Of two batches that are written at once the older one could have the last word.
-    ordered: !answers && (isUpsert(config) || OVERWRITES.test(config.insert_query ?? "")),
+    ordered: !answers && (isUpsert(config) || appliesChanges(config) || OVERWRITES.test(config.insert_query ?? "")),
     idempotent: !answers && (isUpsert(config) || doesNothingTwice(config.insert_query)),
     unsafeBufferReuse: true,
   };
 }
 
 function isUpsert({ columns, key }: SqlxConfig): boolean {
-  return columns === "auto" && keyNames(key).length > 0;
+  return columns != null && keyNames(key).length > 0;
 }
 
 function doesNothingTwice(insert: string | null | undefined): boolean {

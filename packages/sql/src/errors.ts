@@ -23,9 +23,9 @@ export const errors = defineErrors("MQB_SQL", {
     message: (p) => `there is no SQL database for "${p.scheme}:"`,
     hint: "there are postgres, postgresql, mysql, mariadb and sqlite",
   }),
-  NAME: errorRow<{ field: string; name: string }>({
+  NAME: errorRow<{ field: string; name: string; rule: string }>({
     kind: "config",
-    message: (p) => `${p.field} is "${p.name}": a name has letters, digits, underscores and at most one dot`,
+    message: (p) => `${p.field} is "${p.name}": ${p.rule}`,
   }),
   TOGETHER: errorRow<{ first: string; second: string; reason: string }>({
     kind: "config",
@@ -53,6 +53,26 @@ export const errors = defineErrors("MQB_SQL", {
     message: (p) => `there is no table ${p.target}`,
     hint: "create it first, or check the name and its schema",
   }),
+  DEFINITION: errorRow<OfDatabase>({
+    kind: "config",
+    message: (p) => `cannot define the table ${p.target}: ${p.reason}`,
+    hint: "reshape the messages with a transform, or create the table first; auto_create_table without columns creates a queue table for any payload",
+  }),
+  NO_DESTINATION: errorRow<{ target: string }>({
+    kind: "config",
+    message: (p) => `the output ${p.target} has no table, and the input does not name one`,
+    hint: "set table; only a CDC input names the table of each message",
+  }),
+  SAME_DESTINATION: errorRow<{ target: string; table: string; sources: readonly string[] }>({
+    kind: "config",
+    message: (p) => `${p.sources.join(" and ")} would both be written to the table ${p.table} of ${p.target}`,
+    hint: "mirror each schema into a database of its own",
+  }),
+  INFERRED: errorRow<{ column: string; type: string }>({
+    kind: "permanent",
+    message: (p) => `column ${p.column} cannot store the value exactly: its type, ${p.type}, was inferred from earlier rows`,
+    hint: "create the table first, with a text column for this field",
+  }),
   NO_COLUMN: errorRow<{ field: string; column: string; target: string; columns: readonly string[] }>({
     kind: "config",
     message: (p) => `${p.field} names "${p.column}", which is no column of ${p.target}`,
@@ -79,6 +99,11 @@ export const errors = defineErrors("MQB_SQL", {
     message: (p) =>
       `${p.column} of ${p.target} is no position: source_metadata needs whole numbers from 0 up, each once`,
     hint: "remove source_metadata; for a file or object_store output, set name_by: write_time",
+  }),
+  INTERRUPTED: errorRow<{ target: string; rows: number }>({
+    kind: "permanent",
+    message: (p) => `reading ${p.target} failed after ${p.rows} rows, and starting over would repeat them`,
+    hint: "run the copy again into an empty target, or set cursor_column to the primary key, which makes it resumable",
   }),
   RESUME: errorRow<{ reason: string }>({
     kind: "config",

@@ -8,11 +8,16 @@ import {
 } from "@mqb/sdk";
 import { cursorCheckpoint } from "./checkpoint/checkpoint.ts";
 import type { SqlxConfig } from "./config.ts";
-import type { SqlDatabase } from "./contract.ts";
+import type { SqlDatabase, SqlDriver } from "./contract.ts";
 import { settingsOf } from "./database.ts";
+import { toDescription } from "./description.ts";
 import { driverFor } from "./driver.ts";
+import { errors } from "./errors.ts";
 import { tableCursorSource } from "./source/cursor.ts";
+import { findColumn } from "./source/keyset.ts";
 import { queueSource } from "./source/queue.ts";
+import { Scan } from "./source/scan.ts";
+import { checkedQuery, isQueue } from "./statement/select.ts";
 import { parseTableName } from "./table-name.ts";
 
 const POOL_FIELDS = [
@@ -28,10 +33,15 @@ const POOL_FIELDS = [
   "test_before_acquire",
 ] as const;
 
-/** Opens a table as a cursor source if `cursor_column` is set, otherwise as a queue. */
-export function openInput(config: SqlxConfig, context: OpenContext): Promise<Consumer> {
+/** Holds the scan in progress, or `null` once the table is known to be a queue. */
+const SCAN = "sqlx.scan";
+
+/** Opens a table as a cursor source or as a queue, or reads a table or query once. */
+export async function openInput(config: SqlxConfig, context: OpenContext): Promise<Consumer> {
   const driver = driverFor(config.url, context.service);
-  const target = `${driver.target(config.url)} ${parseTableName(config.table, "table").written}`;
+  const target = `${driver.target(config.url)} ${config.table ?? "query"}`;
+  const scan = config.cursor_column == null && !isQueue(config) && (await openScan(config, context, driver, target));
+  if (scan) return scan;
   const connect = () =>
     acquireClient<SqlxConfig, SqlDatabase>(
       {
@@ -47,6 +57,39 @@ export function openInput(config: SqlxConfig, context: OpenContext): Promise<Con
       context,
     );
   return (config.cursor_column == null ? queueSource : tableCursorSource).open(config, context, connect);
+}
+
+/** Returns `undefined` if the table is a queue. */
+async function openScan(config: SqlxConfig, context: OpenContext, driver: SqlDriver, target: string): Promise<Consumer | undefined> {
+  const { session } = context;
+  if (!session.has(SCAN)) session.set(SCAN, await startScan(config, context, driver, target));
+  const scan = session.get(SCAN) as Scan | null;
+  return scan?.consumer(async () => {
+    if (context.willReconnect() && !scan.canRestart) return;
+    session.delete(SCAN);
+    await scan[Symbol.asyncDispose]();
+  });
+}
+
+async function startScan(config: SqlxConfig, context: OpenContext, driver: SqlDriver, target: string): Promise<Scan | null> {
+  // A scan occupies its connection until it ends, so it does not share a pool.
+  const database = await driver.connect({ ...settingsOf(config, "input"), maxConnections: 1, minConnections: 0 }, context);
+  let scan: Scan | null = null;
+  try {
+    const from = checkedQuery(config) ?? (await database.describe(parseTableName(config.table, "table"), context.signal));
+    if (from === undefined) throw errors.NO_TABLE({ target });
+    const has = (column: string): boolean => typeof from !== "string" && findColumn(from.columns, column) !== undefined;
+    if (has("locked_until") && has("payload")) return null;
+    const prepared = await database.prepareScan({ from, rfc3339: config.timestamps === "rfc3339" });
+    const names = prepared.table.columns.map(({ name }) => name);
+    const repeated = names.find((name, index) => names.indexOf(name) !== index);
+    if (repeated !== undefined)
+      throw errors.STATEMENT({ field: "query", reason: `it has two columns named ${repeated}; rename one with AS` });
+    context.signal.throwIfAborted();
+    return (scan = new Scan(database, prepared, toDescription(prepared.table, driver.dialect), target, context));
+  } finally {
+    if (!scan) await database.close();
+  }
 }
 
 /** Returns the cursor's checkpoint for `mqb checkpoint`. It connects to the database only if the position is there. */

@@ -3,8 +3,10 @@ import type { SqlxConfig } from "./config.ts";
 import { settingsOf } from "./database.ts";
 import { driverFor } from "./driver.ts";
 import { lateRows } from "./late-rows.ts";
+import { isTemplated } from "./sink/mode.ts";
 import { parseTableName } from "./table-name.ts";
-import { isUnique } from "./unique.ts";
+import { keyNames } from "./key.ts";
+import { isUnique } from "./source/keyset.ts";
 
 /** Connects and looks at the table. */
 export async function probe(config: SqlxConfig, context: ProbeContext): Promise<readonly ProbeResult[]> {
@@ -20,6 +22,7 @@ export async function probe(config: SqlxConfig, context: ProbeContext): Promise<
     );
     try {
       findings.push({ check: "reachable", ok: true, detail: `${target} answers` });
+      if (config.table == null || isTemplated(config)) return findings;
       const table = parseTableName(config.table, "table");
       const info = await database.describe(table);
       const willMake = context.side === "output" && config.auto_create_table === true;
@@ -47,7 +50,7 @@ export async function probe(config: SqlxConfig, context: ProbeContext): Promise<
         });
       const late = context.side === "input" ? lateRows(config, driver) : undefined;
       if (late) findings.push({ check: "cursor", ok: true, detail: late });
-      if (info && context.side === "input" && config.cursor_column != null && !isUnique(info, config.cursor_column)) {
+      if (info && context.side === "input" && config.cursor_column != null && !isUnique(info, keyNames(config.cursor_column))) {
         const detail = `${config.cursor_column} has no unique index: rows that come later with a value that was read already are passed over`;
         findings.push({ check: "cursor", ok: true, detail });
       }
@@ -69,11 +72,11 @@ export async function probe(config: SqlxConfig, context: ProbeContext): Promise<
 /** A file that the route would make: nothing to be asked, and nothing to be made by a look at it. */
 function unmade(what: string, config: SqlxConfig, side: Side): ProbeResult {
   if (side === "output" && config.auto_create_table === true)
-    return { check: "exists", ok: true, detail: `${what}, and will be created with the table ${config.table}` };
+    return { check: "exists", ok: true, detail: `${what}, and will be created${config.table == null ? "" : ` with the table ${config.table}`}` };
   return {
     check: "exists",
     ok: false,
-    detail: `${what}, and with it no table ${config.table}`,
+    detail: config.table == null ? what : `${what}, and with it no table ${config.table}`,
     hint: "create it first",
   };
 }

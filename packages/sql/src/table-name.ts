@@ -1,22 +1,68 @@
 import { errors } from "./errors.ts";
 
-/** The name of a table, perhaps with its schema, as the user wrote it. */
+/** The name of a table and, optionally, its schema. */
 export interface TableName {
   readonly schema?: string;
   readonly table: string;
+  /** The name as configured, for messages. */
   readonly written: string;
+  /** PostgreSQL must not fall back to the lowercase name. */
+  readonly exact?: boolean;
 }
 
-/** Reads `table` or `schema.table`. Throws a `config` error for anything but letters, digits, underscores and the dot. */
-export function parseTableName(written: string, field: string): TableName {
-  const parts = written.split(".");
-  const fits = parts.length <= 2 && parts.every((part) => /^[A-Za-z0-9_]+$/.test(part));
-  if (!fits) throw errors.NAME({ field, name: written });
-  const [first, second] = parts;
-  return second === undefined ? { table: first!, written } : { schema: first!, table: second, written };
+const PART = '"(?:[^"]|"")+"|`(?:[^`]|``)+`|[^."`][^.]*';
+const QUALIFIED = new RegExp(`^(?:(${PART})\\.)?(${PART})$`);
+
+/** Parses `table` or `schema.table`. A part that contains a dot must be in double quotes or backticks. */
+export function tryParseTableName(written: string): TableName | undefined {
+  const [, schema, table] = QUALIFIED.exec(written) ?? [];
+  if (table === undefined || written.includes("\0")) return undefined;
+  return {
+    ...(schema !== undefined && { schema: unquote(schema) }),
+    table: unquote(table),
+    written,
+    ...(unquote(table) !== table && { exact: true }),
+  };
 }
 
-/** An identifier between double quotes, whatever it holds; as PostgreSQL and SQLite read it. */
+/** @throws A `config` error if the name is missing or malformed. */
+export function parseTableName(written: string | null | undefined, field: string): TableName {
+  const name = tryParseTableName(written ?? "");
+  if (name) return name;
+  throw errors.NAME({ field, name: written ?? "", rule: 'use table or schema.table, with "quotes" around a part that contains a dot' });
+}
+
+/** Parses the name of a table that mqb owns, which statements may use without quoting. */
+export function parsePlainTableName(written: string, field: string): TableName {
+  if (/^\w+(?:\.\w+)?$/.test(written)) return parseTableName(written, field);
+  throw errors.NAME({ field, name: written, rule: "use only letters, digits, underscores and at most one dot" });
+}
+
+/**
+ * Returns the table that mirrors a source table. PostgreSQL keeps the source's schema, or a MySQL database as a schema.
+ * MySQL and SQLite put every table into the database of their URL.
+ * @param source A name as in `mqb.change.table`.
+ */
+export function mirrorTableName(source: string, dialect: string): TableName {
+  const dot = source.indexOf(".");
+  const parsed = source.startsWith('"') ? tryParseTableName(source) : undefined;
+  const { schema, table } = parsed ?? { schema: dot < 0 ? undefined : source.slice(0, dot), table: source.slice(dot + 1) };
+  return dialect === "postgres" && schema !== undefined
+    ? { schema, table, written: `${schema}.${table}`, exact: true }
+    : { table, written: table, exact: true };
+}
+
+function unquote(part: string): string {
+  const quote = part[0]!;
+  return quote === '"' || quote === "`" ? part.slice(1, -1).replaceAll(quote + quote, quote) : part;
+}
+
+/** Quotes an identifier for PostgreSQL or SQLite. */
 export function quoteIdentifier(name: string): string {
   return `"${name.replaceAll('"', '""')}"`;
+}
+
+/** Returns the table's name for use in a statement. */
+export function qualifiedName({ schema, table }: TableName, quote: (name: string) => string = quoteIdentifier): string {
+  return schema === undefined ? quote(table) : `${quote(schema)}.${quote(table)}`;
 }

@@ -40,7 +40,7 @@ export async function describe(session: Session, name: TableName): Promise<Mysql
       generated: /\bgenerated\b/i.test(extra) && !/default_generated/i.test(extra),
     };
   });
-  return { sql, columns, ...(await keysOf(session, sql)) };
+  return { sql, hasForeignKeys: await hasForeignKeys(session, name), columns, ...(await keysOf(session, sql)) };
 }
 
 function coercionOf(base: string, declared: string): Coercion | undefined {
@@ -64,6 +64,14 @@ function coercionOf(base: string, declared: string): Coercion | undefined {
 /** How statements name a table. */
 export function nameOf({ schema, table }: TableName): string {
   return schema === undefined ? quoteName(table) : `${quoteName(schema)}.${quoteName(table)}`;
+}
+
+async function hasForeignKeys(session: Session, { schema, table }: TableName): Promise<boolean> {
+  const where = `TABLE_SCHEMA = ${schema === undefined ? "DATABASE()" : textLiteral(schema)} AND TABLE_NAME = ${textLiteral(table)}`;
+  const { rows } = await session.query(
+    `SELECT 1 FROM information_schema.KEY_COLUMN_USAGE WHERE ${where} AND REFERENCED_TABLE_NAME IS NOT NULL LIMIT 1`,
+  );
+  return rows.length > 0;
 }
 
 /** MariaDB keeps JSON in texts that it checks. */

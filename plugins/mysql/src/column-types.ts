@@ -48,3 +48,44 @@ export function neutralType(base: string, declared: string): ColumnType {
       return { kind: BYTES.test(base) ? "binary" : "string" };
   }
 }
+
+const INTEGER_NAMES = { 8: "tinyint", 16: "smallint", 32: "int", 64: "bigint" } as const;
+/** InnoDB limits an index to 3072 bytes, and a character takes up to four. */
+const KEY_CHARACTERS = 768;
+/** Longer VARCHAR columns would soon exceed the row size limit. */
+const MAX_INLINE = 255;
+
+/**
+ * Maps a neutral type to the MySQL type that stores its values. A decimal without a precision gets the largest one.
+ * @param keyColumns The number of key columns if this is one of them, otherwise 0.
+ */
+export function mysqlType(type: ColumnType, keyColumns: number): string {
+  switch (type.kind) {
+    case "integer":
+      return `${INTEGER_NAMES[type.bits]}${type.unsigned ? " unsigned" : ""}`;
+    case "float":
+      return type.bits === 32 ? "float" : "double";
+    case "decimal": {
+      const { precision = 65, scale = type.precision === undefined ? 30 : 0 } = type;
+      return precision > 65 || scale > 30 ? "longtext" : `decimal(${precision},${scale})`;
+    }
+    case "string":
+    case "binary": {
+      const limit = keyColumns > 0 ? Math.floor(KEY_CHARACTERS / keyColumns) : MAX_INLINE;
+      const length = type.length || Infinity;
+      if (length > limit && keyColumns === 0) return type.kind === "string" ? "longtext" : "longblob";
+      return `${type.kind === "string" ? "varchar" : "varbinary"}(${Math.min(length, limit)})`;
+    }
+    case "uuid":
+      return "char(36)";
+    case "time":
+      return `time(${Math.min(type.precision, 6)})`;
+    case "timestamp":
+      // TIMESTAMP ends in 2038, so instants are stored in UTC.
+      return `datetime(${Math.min(type.precision, 6)})`;
+    case "array":
+      return "json";
+    default:
+      return type.kind;
+  }
+}

@@ -1,7 +1,8 @@
-import { followColumns, type Kept, type OwnValue, type SqlDatabase, sqlErrors, type TableName } from "@mqb/sql";
+import { followColumns, type Kept, type OwnValue, type SchemaDialect, type SqlDatabase, sqlErrors, type TableName } from "@mqb/sql";
 import { describe as describeTable, type MysqlTable, nameOf, uniqueKeys } from "./catalog.ts";
 import type { MysqlPool } from "./client/pool.ts";
 import type { Session } from "./client/session.ts";
+import { mysqlType } from "./column-types.ts";
 import { bytesLiteral, quoteName, textLiteral } from "./literal.ts";
 import { prepareColumns, prepareTemplate } from "./sink/insert.ts";
 import { keyedTable } from "./sink/keyed-table.ts";
@@ -9,6 +10,7 @@ import { prepareLookup } from "./sink/lookup.ts";
 import { fits } from "./sink/statement.ts";
 import { preparePages } from "./source/pages.ts";
 import { openQueue } from "./source/queue.ts";
+import { prepareScan } from "./source/scan.ts";
 import { AGGREGATE, DEDUP, ENTRIES, type Layout, POSITIONS } from "./state/layouts.ts";
 import { PositionTable } from "./state/positions.ts";
 import { RowStore } from "./state/row-store.ts";
@@ -29,6 +31,7 @@ export function mysqlDatabase(pool: MysqlPool): SqlDatabase {
       const columns = `id BIGINT NOT NULL AUTO_INCREMENT PRIMARY KEY, payload LONGBLOB NOT NULL, locked_until DATETIME(6), created_at DATETIME(6) DEFAULT CURRENT_TIMESTAMP(6), KEY ${index} (locked_until)`;
       await pool.use((session) => session.query(`CREATE TABLE IF NOT EXISTS ${nameOf(table)} (${columns})`));
     },
+    schemaDialect: () => pool.use(async ({ isMariaDb }) => schemaDialect(pool, isMariaDb)),
     async prepareInsert(plan, signal) {
       if (plan.kind === "template") return prepareTemplate(pool, plan, signal);
       const keys = plan.key.length === 0 ? [] : await pool.use((session) => uniqueKeys(session, plan.table));
@@ -46,6 +49,7 @@ export function mysqlDatabase(pool: MysqlPool): SqlDatabase {
         async () => preparePages(pool, source, await existing(source.table)),
       );
     },
+    prepareScan: (source) => prepareScan(pool, source),
     queue: async (table) => openQueue(pool, await existing(table)),
     execute: (sql, values) => pool.use((session) => run(session, sql, values, pool.target)),
     transaction: (work) => pool.transaction((session) => work((sql, values) => run(session, sql, values, pool.target))),
@@ -56,6 +60,27 @@ export function mysqlDatabase(pool: MysqlPool): SqlDatabase {
     close: () => pool.close(),
   };
   return database;
+}
+
+function schemaDialect(pool: MysqlPool, isMariaDb: boolean): SchemaDialect {
+  // The default collations treat keys as equal if they differ in case, accents or trailing spaces.
+  const exact = isMariaDb ? "utf8mb4_nopad_bin" : "utf8mb4_0900_bin";
+  return {
+    quote: quoteName,
+    tableOptions: " DEFAULT CHARSET = utf8mb4",
+    nameProblem: (name) =>
+      name.length > 64 || / $|[\u{10000}-\u{10ffff}]/u.test(name)
+        ? "is longer than 64 characters, ends with a space or has a supplementary character"
+        : undefined,
+    columnType(type, native, keyColumns) {
+      const isUsable = native !== undefined && !(keyColumns > 0 && /(?:text|blob)$/.test(native));
+      const declared = isUsable ? native : mysqlType(type, keyColumns);
+      return keyColumns > 0 && /^(?:var)?char\(/.test(declared) ? `${declared} COLLATE ${exact}` : declared;
+    },
+    async changeType(table, column, type) {
+      await pool.use((session) => session.query(`ALTER TABLE ${table} MODIFY ${quoteName(column)} ${type}`));
+    },
+  };
 }
 
 const LAYOUTS: Readonly<Record<Kept, Layout>> = {

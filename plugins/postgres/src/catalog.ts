@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import type { Coercion, ColumnInfo, TableInfo, TableName } from "@mqb/sql";
-import { quoteIdentifier } from "@mqb/sql";
+import { quoteIdentifier, sqlErrors } from "@mqb/sql";
 import type pg from "pg";
 import { neutralType } from "./column-types.ts";
 import { rawRows } from "./raw.ts";
@@ -20,17 +20,22 @@ const BASE = `(
   SELECT oid FROM made WHERE typtype <> 'd'
 )`;
 
-const COLUMNS = `
+/** `attributes` has the columns of `pg_attribute`. */
+const columnsOf = (attributes: string): string => `
 SELECT a.attname, ${TYPE("t", "tn")}, ${PLAIN("b", "bn")},
   a.attgenerated <> '', a.attidentity = 'a', format_type(b.oid, greatest(a.atttypmod, t.typtypmod)), scale(0::money::numeric),
   a.attnotnull, b.oid < 10000, b.typcategory = 'A'
-FROM pg_attribute a
+FROM (${attributes}) a
 JOIN pg_type t ON t.oid = a.atttypid
 JOIN pg_namespace tn ON tn.oid = t.typnamespace
 JOIN pg_type b ON b.oid = ${BASE}
 JOIN pg_namespace bn ON bn.oid = b.typnamespace
-WHERE a.attrelid = $1::text::regclass AND a.attnum > 0 AND NOT a.attisdropped
 ORDER BY a.attnum`;
+
+const TABLE_ATTRIBUTES = "SELECT * FROM pg_attribute WHERE attrelid = $1::text::regclass AND attnum > 0 AND NOT attisdropped";
+const QUERY_ATTRIBUTES = `
+SELECT *, ''::text AS attgenerated, ''::text AS attidentity, false AS attnotnull
+FROM unnest($1::text[], $2::oid[], $3::int[]) WITH ORDINALITY AS q(attname, atttypid, atttypmod, attnum)`;
 
 const KEYS = `
 SELECT i.indexrelid::text, a.attname, i.indisprimary
@@ -40,6 +45,8 @@ LEFT JOIN pg_attribute a ON a.attrelid = i.indrelid AND a.attnum = k.attnum
 WHERE i.indrelid = $1::text::regclass AND i.indisunique AND i.indpred IS NULL AND i.indisvalid
 ORDER BY i.indisprimary DESC, i.indexrelid, k.n`;
 
+const FOREIGN_KEYS = "SELECT 1 FROM pg_constraint WHERE conrelid = $1::text::regclass AND contype = 'f' LIMIT 1";
+
 /**
  * Looks a table or view up: a name of exactly this case first, then the folded one that PostgreSQL takes for a name without
  * quotes. Without a schema the first one of the search path is meant.
@@ -47,7 +54,39 @@ ORDER BY i.indisprimary DESC, i.indexrelid, k.n`;
 export async function describe(client: pg.ClientBase, name: TableName): Promise<TableInfo | undefined> {
   const sql = await resolve(client, name);
   if (sql === undefined) return undefined;
-  const columns = (await rawRows(client, COLUMNS, [sql])).map(
+  const columns = await readColumns(client, TABLE_ATTRIBUTES, [sql]);
+  const keys = new Map<string, string[]>();
+  const primaryKey: string[] = [];
+  for (const [index, column, isPrimary] of await rawRows(client, KEYS, [sql])) {
+    if (isPrimary === "t") primaryKey.push(column!);
+    keys.set(index!, [...(keys.get(index!) ?? []), column ?? ""]);
+  }
+  const hasForeignKeys = (await rawRows(client, FOREIGN_KEYS, [sql])).length > 0;
+  return { sql, hasForeignKeys, columns, uniqueKeys: [...keys.values()], primaryKey };
+}
+
+/** Returns the OID of each column's type. */
+export async function columnTypes(client: pg.ClientBase, { sql }: TableInfo): Promise<Map<string, number>> {
+  const rows = await rawRows(client, `SELECT attname, atttypid FROM (${TABLE_ATTRIBUTES}) a`, [sql]);
+  return new Map(rows.map(([name, type]) => [name!, Number(type)]));
+}
+
+/** Describes the result of a query without running it. */
+export async function describeQuery(client: pg.ClientBase, query: string): Promise<{ table: TableInfo; types: Map<string, number> }> {
+  const sql = `(${query}\n)`;
+  const { fields } = await client.query(`SELECT * FROM ${sql} AS mqb_row LIMIT 0`).catch((cause: Error & { code?: string }) => {
+    if (!/^(?:0A|22|3F|42)/.test(cause.code ?? "")) throw cause;
+    throw sqlErrors.STATEMENT({ field: "query", reason: cause.message }, { cause });
+  });
+  const attributes = (["name", "dataTypeID", "dataTypeModifier"] as const).map((key) => fields.map((field) => field[key]));
+  return {
+    table: { sql, columns: await readColumns(client, QUERY_ATTRIBUTES, attributes), uniqueKeys: [] },
+    types: new Map(fields.map(({ name, dataTypeID }) => [name, dataTypeID])),
+  };
+}
+
+async function readColumns(client: pg.ClientBase, attributes: string, values: readonly unknown[]): Promise<ColumnInfo[]> {
+  return (await rawRows(client, columnsOf(attributes), values)).map(
     ([column, type, base, generated, identity, declared, moneyScale, notNull, builtIn, isArray]): ColumnInfo => ({
       name: column!,
       type: type!,
@@ -61,13 +100,6 @@ export async function describe(client: pg.ClientBase, name: TableName): Promise<
       coercion: coercionOf(declared!, Number(moneyScale)),
     }),
   );
-  const keys = new Map<string, string[]>();
-  const primaryKey: string[] = [];
-  for (const [index, column, isPrimary] of await rawRows(client, KEYS, [sql])) {
-    if (isPrimary === "t") primaryKey.push(column!);
-    keys.set(index!, [...(keys.get(index!) ?? []), column ?? ""]);
-  }
-  return { sql, columns, uniqueKeys: [...keys.values()], primaryKey };
 }
 
 function coercionOf(declared: string, moneyScale: number): Coercion | undefined {
@@ -96,13 +128,13 @@ function coercionOf(declared: string, moneyScale: number): Coercion | undefined 
   return declared === "date" ? { type: "date" } : undefined;
 }
 
-async function resolve(client: pg.ClientBase, { schema, table }: TableName): Promise<string | undefined> {
+async function resolve(client: pg.ClientBase, { schema, table, exact }: TableName): Promise<string | undefined> {
   const quoted = (fold: boolean): string =>
     [schema, table]
       .filter((part) => part !== undefined)
       .map((part) => quoteIdentifier(fold ? part.toLowerCase() : part))
       .join(".");
-  for (const candidate of new Set([quoted(false), quoted(true)])) {
+  for (const candidate of new Set([quoted(false), quoted(!exact)])) {
     const [row] = await rawRows(client, "SELECT to_regclass($1)::text", [candidate]);
     if (row?.[0] != null) return candidate;
   }

@@ -37,3 +37,32 @@ export function neutralType(declared: string): ColumnType {
       return SIMPLE_TYPES.get(name) ?? { kind: "string" };
   }
 }
+
+/** Maps a neutral type to the PostgreSQL type that stores all of its values. */
+export function postgresType(type: ColumnType): string {
+  switch (type.kind) {
+    case "integer": {
+      const bits = type.unsigned ? type.bits * 2 : type.bits;
+      return bits <= 16 ? "smallint" : bits === 32 ? "integer" : bits === 64 ? "bigint" : "numeric(20,0)";
+    }
+    case "float":
+      return type.bits === 32 ? "real" : "double precision";
+    case "decimal":
+      return type.precision === undefined ? "numeric" : `numeric(${type.precision},${type.scale ?? 0})`;
+    case "string":
+      return type.length ? `character varying(${type.length})` : "text";
+    case "binary":
+      return "bytea";
+    case "time":
+      return "time";
+    case "timestamp":
+      return type.utc ? "timestamptz" : "timestamp";
+    case "json":
+      return "jsonb";
+    case "array":
+      // The elements of a PostgreSQL array cannot be arrays of different lengths.
+      return ["array", "json", "binary"].includes(type.element.kind) ? "jsonb" : `${postgresType(type.element)}[]`;
+    default:
+      return type.kind;
+  }
+}

@@ -10,11 +10,12 @@ import {
 import type pg from "pg";
 import { describe as describeTable } from "./catalog.ts";
 import type { PostgresPool } from "./client/pool.ts";
+import { postgresType } from "./column-types.ts";
 import { raw } from "./raw.ts";
 import { prepareColumns, prepareTemplate } from "./sink/insert.ts";
 import { keyedTable } from "./sink/keyed-table.ts";
 import { prepareLookup } from "./sink/lookup.ts";
-import { preparePages } from "./source/pages.ts";
+import { preparePages, prepareScan } from "./source/pages.ts";
 import { openQueue } from "./source/queue.ts";
 import { openSelectedQueue } from "./source/selected-queue.ts";
 
@@ -46,6 +47,22 @@ export function postgresDatabase(pool: PostgresPool): SqlDatabase {
         await client.query(`CREATE INDEX IF NOT EXISTS ${index} ON ${name} (locked_until)`);
       });
     },
+    createSchema: (name) =>
+      pool.transaction(async (client) => {
+        await creating(client);
+        // IF NOT EXISTS would require the CREATE privilege even for a schema that exists.
+        if ((await raw(client, "SELECT 1 FROM pg_namespace WHERE nspname = $1", [name])).rows.length > 0) return false;
+        await client.query(`CREATE SCHEMA ${quoteIdentifier(name)}`);
+        return true;
+      }),
+    schemaDialect: async () => ({
+      quote: quoteIdentifier,
+      nameProblem: (name) => (Buffer.byteLength(name) > 63 ? "is longer than 63 bytes" : undefined),
+      columnType: (type, native) => native ?? postgresType(type),
+      async changeType(table, column, type) {
+        await pool.use((client) => client.query(`ALTER TABLE ${table} ALTER ${quoteIdentifier(column)} TYPE ${type}`));
+      },
+    }),
     async prepareInsert(plan, signal) {
       if (plan.kind === "columns") return prepareColumns(pool, plan);
       return prepareTemplate(pool, plan, plan.copy && (await existing(plan.copy.table, signal)), signal);
@@ -59,6 +76,7 @@ export function postgresDatabase(pool: PostgresPool): SqlDatabase {
         async () => preparePages(pool, source, await existing(source.table)),
       );
     },
+    prepareScan: (source) => prepareScan(pool, source),
     async queue(table, select) {
       const info = await existing(table);
       return select === undefined ? openQueue(pool, info) : openSelectedQueue(pool, info, select);

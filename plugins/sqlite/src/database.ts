@@ -1,8 +1,11 @@
+import { isDeepStrictEqual } from "node:util";
 import {
   type Coercion,
   type ColumnInfo,
   followColumns,
   type OwnValue,
+  parseTableName,
+  qualifiedName,
   quoteIdentifier,
   type SqlDatabase,
   sqlErrors,
@@ -11,10 +14,11 @@ import {
 } from "@mqb/sql";
 import { passes } from "./client/classify.ts";
 import type { Session } from "./client/session.ts";
+import { neutralType, sqliteType } from "./column-types.ts";
 import { prepareInsert } from "./insert.ts";
 import { keyedTable } from "./keyed-table.ts";
 import { prepareLookup } from "./lookup.ts";
-import { preparePages } from "./pages.ts";
+import { preparePages, prepareScan } from "./pages.ts";
 import { openQueue } from "./queue.ts";
 import { affinityOf } from "./values.ts";
 
@@ -32,7 +36,7 @@ export function sqliteDatabase(session: Session): SqlDatabase {
   return {
     describe,
     async createQueueTable(table) {
-      const name = nameOf(table);
+      const name = qualifiedName(table);
       const index = quoteIdentifier(`idx_${table.table}_locked_until`);
       await session.transaction(() => {
         session
@@ -46,6 +50,11 @@ export function sqliteDatabase(session: Session): SqlDatabase {
           .run();
       });
     },
+    schemaDialect: async () => ({
+      quote: quoteIdentifier,
+      columnType: (type, native) => native ?? sqliteType(type),
+      changeType: (table, column, type) => session.transaction(() => changeType(session, table, column, type)),
+    }),
     async prepareInsert(plan) {
       const insert = prepareInsert(session, plan);
       if (plan.kind === "template") await prepared(session, plan.whole, "insert_query");
@@ -61,6 +70,7 @@ export function sqliteDatabase(session: Session): SqlDatabase {
         async () => JSON.stringify(await describe(source.table)),
         async () => preparePages(session, source, await existing(source.table)),
       ),
+    prepareScan: (source) => prepareScan(session, source),
     queue: async (table) => openQueue(session, await existing(table)),
     execute: (sql, values) => session.write(() => run(sql, values)),
     transaction: (work) => session.transaction(() => work(async (sql, values) => run(sql, values))),
@@ -79,23 +89,47 @@ async function prepared(session: Session, whole: readonly (string | number)[], f
   }
 }
 
+/** SQLite cannot alter a column, so the table is rebuilt with its indexes and triggers. */
+function changeType(session: Session, table: string, column: string, type: string): void {
+  const name = parseTableName(table, "table");
+  const { columns, primaryKey = [] } = describeTable(session, name)!;
+  const definitions = columns.map(
+    (one) => `${quoteIdentifier(one.name)} ${one.name === column ? type : one.type}${one.notNull ? " NOT NULL" : ""}`,
+  );
+  if (primaryKey.length > 0) definitions.push(`PRIMARY KEY (${primaryKey.map(quoteIdentifier).join(", ")})`);
+  const dependents = session
+    .prepare("SELECT sql FROM sqlite_schema WHERE tbl_name = ? AND type <> 'table' AND sql IS NOT NULL")
+    .all(name.table) as [string][];
+  for (const sql of [
+    `CREATE TABLE mqb_rebuilt (${definitions.join(", ")})`,
+    `INSERT INTO mqb_rebuilt SELECT * FROM ${table}`,
+    `DROP TABLE ${table}`,
+    `ALTER TABLE mqb_rebuilt RENAME TO ${quoteIdentifier(name.table)}`,
+    ...dependents.flat(),
+  ])
+    session.prepare(sql).run();
+}
+
 function describeTable(session: Session, table: TableName): TableInfo | undefined {
   const schema = table.schema ?? null;
   const rows = session
-    .prepare("SELECT name, type, hidden, pk FROM pragma_table_xinfo(?, ?) ORDER BY cid")
-    .all(table.table, schema ?? "main") as [string, string, bigint, bigint][];
+    .prepare("SELECT name, type, hidden, pk, \"notnull\" FROM pragma_table_xinfo(?, ?) ORDER BY cid")
+    .all(table.table, schema ?? "main") as [string, string, bigint, bigint, bigint][];
   if (rows.length === 0) return undefined;
   const columns = rows
     .filter(([, , hidden]) => hidden !== 1n)
     .map(
-      ([name, type, hidden]): ColumnInfo => ({
+      ([name, type, hidden, , notNull]): ColumnInfo => ({
         name,
         type,
+        neutral: neutralType(type),
+        portableType: /^[\w ]+(?:\([\d, ]+\))?$/.test(type) ? type : undefined,
+        notNull: notNull === 1n,
         generated: hidden === 2n || hidden === 3n,
         coercion: coercionOf(type),
       }),
     );
-  const primary = rows.filter(([, , , pk]) => pk > 0n).map(([name]) => name);
+  const primary = rows.filter(([, , , pk]) => pk > 0n).sort((a, b) => Number(a[3] - b[3])).map(([name]) => name);
   const indexes = session
     .prepare(`SELECT name FROM pragma_index_list(?, ?) WHERE "unique" = 1 AND partial = 0`)
     .all(table.table, schema ?? "main") as [string][];
@@ -106,16 +140,15 @@ function describeTable(session: Session, table: TableName): TableInfo | undefine
       ][]
     ).map(([name]) => name ?? ""),
   );
-  return { sql: nameOf(table), columns, uniqueKeys: primary.length > 0 ? [primary, ...unique] : unique };
+  // A primary key that is not the rowid has an index of its own.
+  const uniqueKeys = primary.length > 0 ? [primary, ...unique.filter((key) => !isDeepStrictEqual(key, primary))] : unique;
+  const hasForeignKeys = session.prepare("SELECT 1 FROM pragma_foreign_key_list(?, ?)").all(table.table, schema ?? "main").length > 0;
+  return { sql: qualifiedName(table), columns, uniqueKeys, primaryKey: primary, hasForeignKeys };
 }
 
 function coercionOf(type: string): Coercion | undefined {
   if (/^json/i.test(type)) return { type: "json", strings: "parse" };
   return affinityOf(type) === "real" ? { type: "float64" } : undefined;
-}
-
-function nameOf({ schema, table }: TableName): string {
-  return schema === undefined ? quoteIdentifier(table) : `${quoteIdentifier(schema)}.${quoteIdentifier(table)}`;
 }
 
 function ownValue(value: unknown): OwnValue {

@@ -31,6 +31,8 @@ export function keyedTable(session: Session, { sql: table }: TableInfo, key: rea
   return {
     quote: quoteIdentifier,
     encoder: columnEncoder,
+    identical: (column, value) => [`${quoteIdentifier(column.name)} COLLATE BINARY = `, { column, value }],
+    firstRow: (condition) => [`_rowid_ = (SELECT _rowid_ FROM ${table} WHERE `, ...condition, " LIMIT 1)"],
     isUniqueViolation: (error) => (error as Error).message.includes("UNIQUE constraint failed"),
     transaction: (work) => session.transaction(() => work(transaction)),
   };

@@ -1,76 +1,138 @@
 import type { Slab } from "@mqb/core/unstable";
 import {
   type ColumnInfo,
+  cursorColumns,
   type PageSource,
   type PreparedPages,
+  type PreparedScan,
+  positionValues,
+  type RowPage,
+  type ScanSource,
   quoteIdentifier,
   SparePages,
   sqlErrors,
   type TableInfo,
 } from "@mqb/sql";
+import { passes } from "./client/classify.ts";
 import type { Session } from "./client/session.ts";
+import { neutralType } from "./column-types.ts";
 import { quotingBytes, quotingText, RowJson } from "./row-json.ts";
 import { INEXACT, rowLine } from "./row-line.ts";
 import { RowPieces } from "./row-pieces.ts";
 import { affinityOf, holdsBytes } from "./values.ts";
 
 const NEWLINE = Buffer.from("\n");
+const SCAN_PAGE_BYTES = 1024 * 1024;
+const MAX_SCAN_ROWS = 16_384;
+const ROWID_NAMES = ["_rowid_", "rowid", "oid"];
 
 export async function preparePages(session: Session, source: PageSource, table: TableInfo): Promise<PreparedPages> {
-  const column = columnNamed(source.cursor, table, session.target);
-  const name = quoteIdentifier(column.name);
-  const kind = await kindOf(session, table.sql, column);
-  // Where a column compares without regard to case, rows of the other case would be passed over.
-  const cursor = `mqb_row.${name}${kind === "str" ? " COLLATE BINARY" : ""}`;
-  const pieces = new RowPieces(table.columns);
-  const values = new RowJson(table.columns, { textsAreJson: true });
-  const line = rowLine(table.columns);
-  // A step slower whenever a value is found that the database does not write exactly in this way.
-  let way: "lines" | "pieces" | "values" = "lines";
-  const from = `FROM ${table.sql} AS mqb_row WHERE`;
-  const tail = `ORDER BY ${cursor} LIMIT ?`;
-  const greatest = `SELECT ${name} ${from} ${name} IS NOT NULL ORDER BY ${cursor} DESC LIMIT 1`;
-  const all = table.columns.map((one) => quotingText(quoteIdentifier(one.name))).join(", ");
-  const allAsBytes = table.columns.map((one) => quotingBytes(quoteIdentifier(one.name))).join(", ");
-  const bound = (value: string): unknown => (kind === "int" ? BigInt(value) : value);
+  const key = cursorColumns(source.cursor, table, session.target);
+  const kinds = await Promise.all(key.map((column) => kindOf(session, table.sql, column)));
+  // With a collation that ignores case, rows that differ only in case would be skipped.
+  const cursor = key.map(({ name }, i) => `mqb_row.${quoteIdentifier(name)}${kinds[i] === "str" ? " COLLATE BINARY" : ""}`);
+  const from = `FROM ${table.sql} AS mqb_row WHERE ${cursor.map((name) => `${name} IS NOT NULL`).join(" AND ")}`;
+  const compare = (operator: string): string => ` AND (${cursor.join(", ")}) ${operator} (${cursor.map(() => "?").join(", ")})`;
+  const bind = (position: string | undefined): unknown[] =>
+    position === undefined ? [] : positionValues(position, key.length).map((value, i) => (kinds[i] === "int" && /^-?\d+$/.test(value) ? BigInt(value) : value));
   const spare = new SparePages();
+  const readRows = rowReader(session, table.columns, spare);
   return {
-    kind,
+    kind: key.length === 1 ? kinds[0]! : "str",
+    columns: key.map(({ name }) => name),
     giveBack: (page) => spare.giveBack(page),
-    async read(after, limit, _signal, upTo) {
-      const marks = [after, upTo].filter((value) => value !== undefined).map(bound);
-      const behind = after === undefined ? `${name} IS NOT NULL` : `${cursor} > ?`;
-      const before = upTo === undefined ? "" : ` AND ${cursor} <= ?`;
-      const select = (what: string): string => `SELECT ${what} ${from} ${behind}${before} ${tail}`;
-      const rows = (sql: string): Promise<unknown[][]> =>
-        session.use(() => session.prepare(sql).all(...marks, BigInt(limit)) as unknown[][]);
-      // U+FFFD may be the driver's replacement for invalid UTF-8, so such a page is read again as bytes.
-      const exact = async (text: string): Promise<Slab> => {
-        if (!text.includes("\ufffd")) return slabOf(text, spare);
-        const lines = Buffer.concat((await rows(select(allAsBytes))).flatMap((row) => [values.bytes(row), NEWLINE]));
-        const bytes = spare.take(lines.length);
-        return splitLines(bytes.subarray(0, lines.copy(bytes)));
-      };
-      if (way === "lines") {
-        // A subquery with a limit is never merged into an aggregate: its order stays.
-        const [page] = await rows(`SELECT group_concat(line, char(10)) FROM (${select(`${line} AS line`)})`);
-        const text = (page![0] as string | null) ?? "";
-        if (!text.includes(INEXACT)) return exact(text);
-        way = "pieces";
-      }
-      if (way === "pieces") {
-        const texts = textsOf(await rows(select(pieces.sql)), pieces);
-        if (texts) return exact(texts.join("\n"));
-        way = "values";
-      }
-      const found = await rows(select(all));
-      const page = await exact(found.map((row) => values.text(row)).join("\n"));
-      return Object.assign(page, { ambiguous: ambiguousColumns(found, table.columns) });
+    read(after, limit, _signal, upTo) {
+      const range = (after === undefined ? "" : compare(">")) + (upTo === undefined ? "" : compare("<="));
+      return readRows(`${from}${range} ORDER BY ${cursor.join(", ")} LIMIT ?`, [...bind(after), ...bind(upTo), BigInt(limit)]);
     },
     async last() {
+      const greatest = `SELECT ${cursor[0]} ${from} ORDER BY ${cursor[0]} DESC LIMIT 1`;
       const row = (await session.use(() => session.prepare(greatest).get())) as [unknown] | undefined;
       return row && String(row[0]);
     },
+  };
+}
+
+/**
+ * Reads a table in ranges of its rowid, and holds no lock in between, so that the sink can write to the same file. A
+ * query, a view or a table without a rowid is first copied to a temporary table.
+ */
+export async function prepareScan(session: Session, { from }: ScanSource): Promise<PreparedScan> {
+  const table = typeof from === "string" ? await describeQuery(session, from) : from;
+  const rowid = ROWID_NAMES.find((alias) => !table.columns.some(({ name }) => name.toLowerCase() === alias));
+  if (rowid === undefined) throw sqlErrors.STATEMENT({ field: "table", reason: "its columns hide the rowid; rename one in a query" });
+  const run = (sql: string, ...values: unknown[]) => session.use(() => session.prepare(sql).all(...values) as unknown[][]);
+  return {
+    table,
+    async run(onPage) {
+      let { sql } = table;
+      const first = await run(`SELECT ${rowid} FROM ${sql} LIMIT 1`).catch(() => undefined);
+      if (typeof from === "string" || typeof first?.[0]?.[0] !== "bigint") {
+        await run(`CREATE TEMP TABLE mqb_scan (${table.columns.map(({ name }) => quoteIdentifier(name)).join(", ")})`);
+        await run(`INSERT INTO temp.mqb_scan SELECT * FROM ${sql}`);
+        sql = "temp.mqb_scan";
+      }
+      const readRows = rowReader(session, table.columns, new SparePages());
+      // Rows that are added later are not read, or a copy of a table into itself would never end.
+      const [[lowest, highest]] = (await run(`SELECT (SELECT min(${rowid}) FROM ${sql}), (SELECT max(${rowid}) FROM ${sql})`)) as [[bigint | null, bigint]];
+      const range = `FROM ${sql} AS mqb_row WHERE ${rowid} BETWEEN ? AND ? ORDER BY ${rowid}`;
+      for (let start = lowest, limit = 16; start !== null; ) {
+        const [next] = (await run(`SELECT ${rowid} ${range} LIMIT 1 OFFSET ?`, start, highest, BigInt(limit))) as [bigint][];
+        const page = await readRows(`${range} LIMIT -1`, [start, next ? next[0] - 1n : highest]);
+        limit = Math.min(Math.ceil((limit * SCAN_PAGE_BYTES) / (page.bytes.length + 1)), 8 * limit, MAX_SCAN_ROWS);
+        start = next?.[0] ?? null;
+        await onPage(page);
+      }
+    },
+  };
+}
+
+async function describeQuery(session: Session, query: string): Promise<TableInfo> {
+  const columns = await session.use(() => session.prepare(query).columns()).catch((cause: Error) => {
+    if (passes(cause)) throw cause;
+    throw sqlErrors.STATEMENT({ field: "query", reason: cause.message }, { cause });
+  });
+  return {
+    sql: `(${query}\n)`,
+    columns: columns.map(({ name, type }) => ({ name, type: type ?? "", neutral: neutralType(type ?? ""), generated: false })),
+    uniqueKeys: [],
+  };
+}
+
+/** Returns a function that reads the rows of `SELECT … <from>` as JSON lines. */
+function rowReader(session: Session, columns: readonly ColumnInfo[], spare: SparePages): (from: string, values: readonly unknown[]) => Promise<RowPage> {
+  const pieces = new RowPieces(columns);
+  const json = new RowJson(columns, { textsAreJson: true });
+  const line = rowLine(columns);
+  const all = columns.map(({ name }) => quotingText(quoteIdentifier(name))).join(", ");
+  const allAsBytes = columns.map(({ name }) => quotingBytes(quoteIdentifier(name))).join(", ");
+  // Falls back to a slower strategy once a value is found that the faster one cannot format exactly.
+  let strategy: "lines" | "pieces" | "values" = "lines";
+  return async (from, values) => {
+    const select = (list: string): string => `SELECT ${list} ${from}`;
+    const rows = (sql: string): Promise<unknown[][]> => session.use(() => session.prepare(sql).all(...values) as unknown[][]);
+    // U+FFFD may be the driver's replacement for invalid UTF-8, so such a page is read again as bytes.
+    const exact = async (text: string): Promise<Slab> => {
+      if (!text.includes("\ufffd")) return slabOf(text, spare);
+      const lines = Buffer.concat((await rows(select(allAsBytes))).flatMap((row) => [json.bytes(row), NEWLINE]));
+      const bytes = spare.take(lines.length);
+      return splitLines(bytes.subarray(0, lines.copy(bytes)));
+    };
+    if (strategy === "lines") {
+      // A subquery with a limit is never merged into an aggregate, so it keeps its order.
+      const [page] = await rows(`SELECT group_concat(line, char(10)) FROM (${select(`${line} AS line`)})`);
+      const text = (page![0] as string | null) ?? "";
+      if (!text.includes(INEXACT)) return exact(text);
+      strategy = "pieces";
+    }
+    if (strategy === "pieces") {
+      const texts = textsOf(await rows(select(pieces.sql)), pieces);
+      if (texts) return exact(texts.join("\n"));
+      strategy = "values";
+    }
+    const found = await rows(select(all));
+    const page = await exact(found.map((row) => json.text(row)).join("\n"));
+    return Object.assign(page, { ambiguous: ambiguousColumns(found, columns) });
   };
 }
 
@@ -87,18 +149,6 @@ function ambiguousColumns(rows: readonly unknown[][], columns: readonly ColumnIn
         columns.filter((_, i) => isAmbiguous(row[i], i)).map(({ name }) => name),
       );
   return found;
-}
-
-function columnNamed(cursor: string, { columns }: TableInfo, target: string): ColumnInfo {
-  const lower = cursor.toLowerCase();
-  const column = columns.find(({ name }) => name.toLowerCase() === lower);
-  if (column) return column;
-  throw sqlErrors.NO_COLUMN({
-    field: "cursor_column",
-    column: cursor,
-    target,
-    columns: columns.map(({ name }) => name),
-  });
 }
 
 /** By the declared type, or, where it leaves that open, by what is in the column. */

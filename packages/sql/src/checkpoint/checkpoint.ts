@@ -10,7 +10,7 @@ import {
 } from "@mqb/sdk";
 import type { SqlxConfig } from "../config.ts";
 import type { SqlDatabase } from "../contract.ts";
-import { parseTableName } from "../table-name.ts";
+import { parsePlainTableName } from "../table-name.ts";
 import { CheckpointTable } from "./checkpoint-table.ts";
 
 /**
@@ -21,9 +21,9 @@ export function checkpointLocation({
   table,
   checkpoint_store: store,
 }: SqlxConfig): { url: string } | { table: string } {
-  if (store == null) return { table: cursorTable(table) };
+  if (store == null) return { table: cursorTable(table ?? "") };
   if (storeScheme(store) !== undefined) return { url: store };
-  return { table: parseTableName(store.replace(/^\//, ""), "checkpoint_store").table };
+  return { table: parsePlainTableName(store.replace(/^\//, ""), "checkpoint_store").table };
 }
 
 /** Returns the stored position of a cursor, or undefined without `cursor_id`. The caller closes the database. */
@@ -33,7 +33,7 @@ export function cursorCheckpoint(
   connect: () => Promise<SqlDatabase>,
 ): Checkpoint | undefined {
   const { table, cursor_column: column, cursor_id: id } = config;
-  if (column == null || id == null) return undefined;
+  if (table == null || column == null || id == null) return undefined;
   const location = checkpointLocation(config);
   const key = checkpointKey(table, id);
   return storedCheckpoint(

@@ -8,8 +8,6 @@ export interface Mapping {
   readonly members: readonly number[];
   /** Positions of the members without a column. */
   readonly unmapped: readonly number[];
-  /** Indices of the columns whose values must be checked, because the server would coerce them. */
-  readonly coerced: readonly number[];
   /** Every column has a member of exactly its name. */
   readonly isExact: boolean;
 }
@@ -64,7 +62,6 @@ export class ColumnMap {
     const extra = this.extra === undefined ? undefined : this.exact.get(this.extra);
     if (extra && unmapped.length > 0 && !found.has(extra)) found.set(extra, -1);
     const isExact = [...found].every(([column, member]) => names[member] === column.name);
-    const coerced = [...found].flatMap(([column, member], i) => (column.coercion && member >= 0 ? i : []));
-    return { columns: [...found.keys()], members: [...found.values()], unmapped, coerced, isExact };
+    return { columns: [...found.keys()], members: [...found.values()], unmapped, isExact };
   }
 }

@@ -1,5 +1,6 @@
-import { readString } from "@mqb/json";
+import { FieldKind, readString } from "@mqb/json";
 import { MAX_JSON_DEPTH, scanJsonString, scanJsonValue, skipJsonBlank } from "@mqb/kernel";
+import type { Kind } from "../contract.ts";
 
 const QUOTE = 0x22;
 const COMMA = 0x2c;
@@ -102,5 +103,25 @@ export class Members {
       this.shapes.set(key, (shape = { names }));
     }
     return shape;
+  }
+}
+
+/** Returns the kind of the JSON value that starts at `at`. */
+export function kindAt(bytes: Buffer, at: number): Kind {
+  switch (bytes[at]) {
+    case 0x22:
+      return FieldKind.string;
+    case 0x7b:
+      return FieldKind.object;
+    case 0x5b:
+      return FieldKind.array;
+    case 0x74:
+      return FieldKind.true;
+    case 0x66:
+      return FieldKind.false;
+    case 0x6e:
+      return FieldKind.null;
+    default:
+      return FieldKind.number;
   }
 }

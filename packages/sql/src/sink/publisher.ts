@@ -9,9 +9,11 @@ import {
   type Outcome,
   type Publisher,
   replied,
+  type TableDescription,
 } from "@mqb/sdk";
 import { errors } from "../errors.ts";
 import { Attempt, type BatchWriter } from "./attempt.ts";
+import type { Preparation } from "./schema/table-schema.ts";
 import type { SchemaCache } from "./schema-cache.ts";
 
 export interface PublisherSetup {
@@ -21,9 +23,19 @@ export interface PublisherSetup {
   /** Corrects the kind of an error using context that the driver lacks. */
   readonly reclassify: (error: unknown, batch: MessageBatch) => unknown;
   readonly release: () => Promise<void>;
+  readonly schema?: SchemaHooks;
 }
 
-/** The `sqlx` output. Retries the unwritten part of a batch when the schema changes. */
+/** See `TableSchema`. */
+interface SchemaHooks {
+  prepare(input: MessageBatch | TableDescription): Promise<Preparation>;
+  evolve(batch: MessageBatch): Promise<void>;
+  /** Describes the input if the table may still have to be created. */
+  describeInput(): Promise<readonly TableDescription[]>;
+  hasForeignKeys(): Promise<boolean>;
+}
+
+/** Writes to one table. Retries the unwritten part of a batch when the schema changes. */
 export class SqlPublisher implements Publisher {
   private readonly setup: PublisherSetup;
   private closing: Promise<void> | undefined;
@@ -44,6 +56,32 @@ export class SqlPublisher implements Publisher {
     return outcomes;
   }
 
+  /** Reports a missing table or an invalid statement at startup. */
+  async validate(signal: AbortSignal, createsTable: boolean): Promise<void> {
+    try {
+      await this.setup.writers.get(signal);
+    } catch (error) {
+      if (!createsTable || codeOf(error) !== "MQB_SQL_NO_TABLE") throw error;
+    }
+  }
+
+  /** Creates the table if necessary. Returns `false` if the input does not define any column. */
+  async prepare(input: MessageBatch | TableDescription): Promise<boolean> {
+    const result = await this.setup.schema?.prepare(input);
+    if (result === "prepared") this.setup.writers.invalidate();
+    return result !== "absent";
+  }
+
+  /** Creates the table for an input that had no rows. */
+  async flush(): Promise<void> {
+    const tables = (await this.setup.schema?.describeInput()) ?? [];
+    if (tables.length === 1) await this.prepare(tables[0]!);
+  }
+
+  async hasForeignKeys(): Promise<boolean> {
+    return (await this.setup.schema?.hasForeignKeys()) ?? false;
+  }
+
   close(): Promise<void> {
     return (this.closing ??= this.setup.release());
   }
@@ -59,11 +97,15 @@ export class SqlPublisher implements Publisher {
   }
 
   private async write(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
-    const { writers, reclassify } = this.setup;
+    const { writers, reclassify, schema } = this.setup;
+    if (!(await this.prepare(batch))) return undefined;
     const writer = await writers.get(signal);
     const attempt = new Attempt(
       signal,
-      () => writers.verify(writer, signal),
+      async () => {
+        await schema?.evolve(batch);
+        await writers.verify(writer, signal);
+      },
       (error) => reclassify(error, batch),
     );
     await writer(batch, attempt);

@@ -1,12 +1,13 @@
 import { isUtf8 } from "node:buffer";
 import { FieldKind } from "@mqb/json";
 import type { MessageBatch } from "@mqb/sdk";
-import type { ColumnInfo, Kind } from "../contract.ts";
+import type { ColumnInfo } from "../contract.ts";
 import { errors } from "../errors.ts";
 import { isJsonNull } from "../json-nulls.ts";
 import { ColumnMap, type Mapping } from "./column-map.ts";
+import { type Converter, converterFor, type FieldTypes, jsonStringsOf } from "./convert.ts";
 import type { ValueTaker } from "./encoded-row.ts";
-import { Members } from "./members.ts";
+import { kindAt, Members } from "./members.ts";
 import { payloadAt } from "./rows.ts";
 import { adaptValue, type Field, JSON_NULL, type ValueContext } from "./values.ts";
 import type { Warnings } from "./warnings.ts";
@@ -20,7 +21,16 @@ export interface RecordSetup {
   /** The column that collects fields without a column of their own. */
   readonly extra: string | undefined;
   readonly jsonStrings?: "parse" | "keep" | undefined;
+  readonly types?: FieldTypes;
   readonly warnings: Warnings;
+}
+
+/** A column whose values are converted or checked. */
+interface Check {
+  /** The index in `Mapping.columns`. */
+  readonly index: number;
+  readonly field: string;
+  readonly convert: Converter | undefined;
 }
 
 /** Maps the fields of a JSON object to columns. Holds one record at a time: call `read` again after an `await`. */
@@ -31,7 +41,10 @@ export class RecordReader {
   /** Fields that had no column even after a schema reload. */
   private readonly unknownFields = new Set<string>();
   private readonly verified = new WeakSet<Mapping>();
+  private readonly checks = new WeakMap<Mapping, readonly Check[]>();
   private bytes: Buffer = Buffer.alloc(0);
+  /** The field that is being checked. */
+  private field = "";
   /** Converted values of the current record, by index in `Mapping.columns`. */
   private replacements: Map<number, Field> | undefined;
 
@@ -53,7 +66,8 @@ export class RecordReader {
   read(batch: MessageBatch, index: number, isText: boolean, json?: Buffer): Mapping {
     const mapping = this.parse(batch, index, isText, json);
     this.replacements = undefined;
-    if (mapping.coerced.length > 0) this.adapt(mapping, batch, index);
+    const checks = this.checksOf(mapping);
+    if (checks.length > 0) this.adapt(mapping, checks, batch, index);
     if (mapping.unmapped.length === 0) return mapping;
     if (this.setup.extra !== undefined) this.collectExtra(mapping);
     else if (this.verified.has(mapping)) this.setup.warnings.count("omitted_fields", batch, index);
@@ -97,7 +111,8 @@ export class RecordReader {
     for (let i = 0; i < members.length; i++) {
       const replacement = replacements?.get(i);
       if (replacement) {
-        writer.field(i, replacement.kind, replacement.bytes, 0, replacement.bytes.length);
+        if (replacement.kind === FieldKind.null) writer.bound(i, null);
+        else writer.field(i, replacement.kind, replacement.bytes, 0, replacement.bytes.length);
         continue;
       }
       const member = members[i]!;
@@ -123,35 +138,59 @@ export class RecordReader {
     return this.map.of(this.members.shape);
   }
 
-  private adapt({ columns, members, coerced }: Mapping, batch: MessageBatch, index: number): void {
+  private checksOf(mapping: Mapping): readonly Check[] {
+    let checks = this.checks.get(mapping);
+    if (checks) return checks;
+    const { types } = this.setup;
+    checks = mapping.columns.flatMap((column, index) => {
+      const field = this.members.shape.names[mapping.members[index]!];
+      if (field === undefined) return [];
+      const convert = types && converterFor(field, column, types);
+      return convert || column.coercion ? { index, field, convert } : [];
+    });
+    this.checks.set(mapping, checks);
+    return checks;
+  }
+
+  private adapt({ columns, members }: Mapping, checks: readonly Check[], batch: MessageBatch, index: number): void {
     const { bytes } = this;
     const context = this.contextOf(batch, index);
-    for (const i of coerced) {
+    for (const { index: i, field, convert } of checks) {
       const start = this.members.starts[members[i]!]!;
       const end = this.members.ends[members[i]!]!;
       const kind = kindAt(bytes, start);
       const column = columns[i]!;
-      const keepsNull =
-        kind === FieldKind.null &&
-        column.coercion?.type === "json" &&
-        isJsonNull(batch.metadata(index), this.members.shape.names[members[i]!]!);
-      const replacement = keepsNull ? JSON_NULL : adaptValue(column, kind, bytes, start, end, context);
+      this.field = field;
+      let replacement: Field | undefined;
+      if (kind === FieldKind.null) {
+        if (column.coercion?.type === "json" && isJsonNull(batch.metadata(index), field)) replacement = JSON_NULL;
+      } else {
+        const converted = convert?.(kind, bytes, start, end);
+        replacement = converted
+          ? (adaptValue(column, converted.kind, converted.bytes, 0, converted.bytes.length, context) ?? converted)
+          : column.coercion && adaptValue(column, kind, bytes, start, end, context);
+      }
       if (replacement) (this.replacements ??= new Map()).set(i, replacement);
     }
   }
 
   private contextOf(batch: MessageBatch, index: number): ValueContext {
-    const { warnings, jsonStrings } = this.setup;
+    const { warnings, jsonStrings, types } = this.setup;
     return {
-      jsonStrings() {
-        if (jsonStrings) return jsonStrings;
+      jsonStrings: () => {
+        const mode = jsonStrings ?? (types && jsonStringsOf(this.field, types));
+        if (mode) return mode;
         const metadata = batch.metadata(index);
         if (metadata.has("mysql.operation")) return "parse";
         return metadata.has("postgres.operation") ? "keep" : undefined;
       },
       decodesHex: true,
       report: (loss, message) => warnings.report(loss, message, batch, index),
-      rounded: ({ name }) => warnings.rounded(name, batch, index),
+      rounded({ name, coercion }) {
+        if (types?.rejectsRounding && coercion?.type === "time")
+          throw errors.INEXACT({ column: name, reason: `it has more than ${coercion.scale} fractional digits` });
+        warnings.rounded(name, batch, index);
+      },
     };
   }
 
@@ -176,24 +215,5 @@ export class RecordReader {
     }
     const json = `{${[...fields].map(([name, value]) => `${JSON.stringify(name)}:${value}`).join(",")}}`;
     (this.replacements ??= new Map()).set(index, { kind: FieldKind.object, bytes: Buffer.from(json) });
-  }
-}
-
-function kindAt(bytes: Buffer, at: number): Kind {
-  switch (bytes[at]) {
-    case 0x22:
-      return FieldKind.string;
-    case 0x7b:
-      return FieldKind.object;
-    case 0x5b:
-      return FieldKind.array;
-    case 0x74:
-      return FieldKind.true;
-    case 0x66:
-      return FieldKind.false;
-    case 0x6e:
-      return FieldKind.null;
-    default:
-      return FieldKind.number;
   }
 }

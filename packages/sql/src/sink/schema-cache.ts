@@ -33,6 +33,11 @@ export class SchemaCache<T> {
     return this.loaded && this.clock.monotonic() - this.loadedAt < MAX_AGE_MS ? this.loaded.value : this.reload(signal);
   }
 
+  /** Makes the next `get` reload the value. */
+  invalidate(): void {
+    this.loadedAt = Number.NEGATIVE_INFINITY;
+  }
+
   /** Reloads the schema and throws `MQB_SQL_SCHEMA_CHANGED` if `value` is outdated. */
   async verify(value: T, signal: AbortSignal): Promise<void> {
     // A load in flight may have read the catalog before the migration.

@@ -62,6 +62,9 @@ export function adaptValue(
   if (coercion?.type === "label") return adaptLabel(name, coercion.labels, kind, textOf(kind, bytes, start, end));
   if (coercion?.type === "byte" && !ONE_BYTE.test(textOf(kind, bytes, start, end)))
     throw errors.INEXACT({ column: name, reason: "it is longer than one byte" });
+  // SQLite's encoder would store a boolean as 1 or 0.
+  if (coercion?.type === "json" && (kind === FieldKind.true || kind === FieldKind.false) && coercion.strings === "parse")
+    return { kind: FieldKind.object, bytes: bytes.subarray(start, end) };
   if (kind !== FieldKind.string && kind !== FieldKind.number) return undefined;
   if (coercion?.type === "float64" && coercion.scale === undefined && end - start <= DOUBLE_DIGITS) return undefined;
   if (coercion?.type === "decimal" && coercion.scale >= 0 && isInteger(bytes, start, end)) return undefined;
@@ -230,6 +233,6 @@ function adaptJsonString(
   return { kind: FieldKind.object, bytes: Buffer.from(mode === "parse" ? wellFormed(text) : JSON.stringify(text)) };
 }
 
-function stringField(text: string): Field {
+export function stringField(text: string): Field {
   return { kind: FieldKind.string, bytes: Buffer.from(JSON.stringify(text)) };
 }

@@ -1,20 +1,26 @@
 import type { Slab } from "@mqb/core/unstable";
 import { compileFields, type FieldFinder, FieldKind, numberText, readString } from "@mqb/json";
 
-/** Reads the value of the cursor column from rows. */
+/** Reads the position of a row from its cursor columns. */
 export class CursorValues {
   private readonly finder: FieldFinder;
+  private readonly columns: readonly string[];
 
-  constructor(column: string) {
-    this.finder = compileFields([[column]]);
+  constructor(columns: readonly string[]) {
+    this.finder = compileFields(columns.map((column) => [column]));
+    this.columns = columns;
   }
 
-  /** Undefined when the row has none, or one that is no cursor. */
+  /** Returns `undefined` unless every cursor value is a number or a string. */
   of({ bytes, starts, ends }: Slab, row: number): string | undefined {
     const { finder } = this;
     if (!finder.find(bytes, starts[row]!, ends[row]!)) return undefined;
-    const [start, end] = [finder.starts[0]!, finder.ends[0]!];
-    if (finder.kinds[0] === FieldKind.number) return numberText(bytes, start, end);
-    return finder.kinds[0] === FieldKind.string ? readString(bytes, start, end) : undefined;
+    const values = this.columns.map((_, i) => {
+      const [start, end] = [finder.starts[i]!, finder.ends[i]!];
+      if (finder.kinds[i] === FieldKind.number) return numberText(bytes, start, end);
+      return finder.kinds[i] === FieldKind.string ? readString(bytes, start, end) : undefined;
+    });
+    if (values.includes(undefined)) return undefined;
+    return values.length === 1 ? values[0] : JSON.stringify(values);
   }
 }

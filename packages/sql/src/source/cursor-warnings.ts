@@ -4,7 +4,7 @@ import type { PreparedPages, SqlDatabase, TableInfo } from "../contract.ts";
 import { driverFor } from "../driver.ts";
 import { lateRows } from "../late-rows.ts";
 import { quoteIdentifier, type TableName } from "../table-name.ts";
-import { isUnique } from "../unique.ts";
+import { findColumn, isUnique } from "./keyset.ts";
 
 const SESSION_KEY = "sqlx cursor warnings";
 /** The route name of an endpoint that `Bridge.openConsumer` opened. */
@@ -24,13 +24,14 @@ export async function warnAboutCursor(
   const driver = driverFor(config.url, context.service);
   const warn = (problem: string): void => log.warn(`cursor_column ${column} of ${target} ${problem}`, { route });
   const info = await client.describe(table);
-  if (info && (await hasNulls(client, info, column, driver.dialect)))
+  const columns = pages.columns ?? [column];
+  if (info && (await hasNulls(client, info, columns, driver.dialect)))
     warn("contains NULL, and those rows are skipped; use a NOT NULL column");
   // The other problems affect only rows that are inserted after the first pass.
   if (!draining || config.cursor_id != null) {
-    if (info && !isUnique(info, column))
+    if (info && !isUnique(info, columns))
       warn("has no unique index: a new row with a value that was already read is skipped");
-    if (pages.kind === "str" && UNORDERED_UUID.test((await pages.last(context.signal)) ?? ""))
+    if (pages.kind === "str" && columns.length === 1 && UNORDERED_UUID.test((await pages.last(context.signal)) ?? ""))
       warn("contains random UUIDs: most new rows sort before the position and are skipped; use an increasing column");
     // A route has already logged this when its configuration was checked.
     const late = route === NO_ROUTE ? lateRows(config, driver) : undefined;
@@ -40,12 +41,12 @@ export async function warnAboutCursor(
   session.set(SESSION_KEY, true);
 }
 
-async function hasNulls(database: SqlDatabase, info: TableInfo, column: string, dialect: string): Promise<boolean> {
-  const { name } =
-    info.columns.find(({ name }) => name === column) ??
-    info.columns.find(({ name }) => name.toLowerCase() === column.toLowerCase()) ??
-    {};
-  if (name === undefined) return false;
-  const quoted = dialect === "mysql" ? `\`${name.replaceAll("`", "``")}\`` : quoteIdentifier(name);
-  return (await database.execute(`SELECT 1 FROM ${info.sql} WHERE ${quoted} IS NULL LIMIT 1`, [])).length > 0;
+async function hasNulls(database: SqlDatabase, info: TableInfo, names: readonly string[], dialect: string): Promise<boolean> {
+  const conditions = names.flatMap((wanted) => {
+    const { name, notNull } = findColumn(info.columns, wanted) ?? {};
+    if (name === undefined || notNull) return [];
+    return `${dialect === "mysql" ? `\`${name.replaceAll("`", "``")}\`` : quoteIdentifier(name)} IS NULL`;
+  });
+  if (conditions.length === 0) return false;
+  return (await database.execute(`SELECT 1 FROM ${info.sql} WHERE ${conditions.join(" OR ")} LIMIT 1`, [])).length > 0;
 }

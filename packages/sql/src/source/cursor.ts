@@ -2,6 +2,7 @@ import { type ConnectorContext, type CursorReader, checkpointErrors, cursorSourc
 import { cursorCheckpoint } from "../checkpoint/checkpoint.ts";
 import type { SqlxConfig } from "../config.ts";
 import type { PreparedPages, SqlDatabase } from "../contract.ts";
+import { toDescription } from "../description.ts";
 import { driverFor } from "../driver.ts";
 import { Warnings } from "../sink/warnings.ts";
 import { parseTableName } from "../table-name.ts";
@@ -43,6 +44,10 @@ async function openCursor(context: Context, position: string | undefined): Promi
     intervalMs: config.polling_interval_ms ?? undefined,
     maxIntervalMs: config.max_polling_interval_ms ?? undefined,
     read: (after, max, signal) => reader.read(after?.slice(pages.kind.length + 1), max, signal),
+    async describe() {
+      const info = await client.describe(table);
+      return info ? [toDescription(info, driver)] : [];
+    },
     isDrained: () => !horizon?.isWaiting,
     close: () => reader.close(),
     details: () => ({

@@ -1,5 +1,5 @@
 import { type Slab, type SlabFields, slabBatch } from "@mqb/core/unstable";
-import type { Metadata, Page } from "@mqb/sdk";
+import type { MessageBatch, Metadata, Page } from "@mqb/sdk";
 import type { PreparedPages, RowPage } from "../contract.ts";
 import { errors } from "../errors.ts";
 import { JSON_NULLS } from "../json-nulls.ts";
@@ -51,7 +51,7 @@ export class PageReader {
 
   constructor(options: PageReaderOptions) {
     this.options = options;
-    this.values = new CursorValues(options.column);
+    this.values = new CursorValues(options.pages.columns ?? [options.column]);
   }
 
   /** Returns the next batch after a cursor value. The page's position is `int:VALUE` or `str:VALUE`. */
@@ -130,11 +130,7 @@ export class PageReader {
     const idMemory = pooled && pooled.length >= idBytes ? pooled : new Uint8Array(idBytes);
     rows.references += 1;
     const batch = slabBatch({ ...part, idMemory }, jsonNulls ? { metadata } : positions);
-    for (let row = start; ambiguous && row < end; row++)
-      for (const name of ambiguous.get(row) ?? []) {
-        const message = `column ${name} holds a blob but is not declared BLOB, or hexadecimal text but is declared BLOB; both are emitted as hexadecimal, so a copy confuses text and bytes; correct the declared type`;
-        this.options.warnings?.report("ambiguous_values", message, batch, row - start);
-      }
+    if (ambiguous && this.options.warnings) reportAmbiguous(this.options.warnings, ambiguous, batch, start);
     return {
       batch,
       position: `${pages.kind}:${this.after}`,
@@ -166,4 +162,13 @@ export class PageReader {
     if (value !== undefined && (pages.kind === "str" || /^-?\d+$/.test(value))) return value;
     throw errors.ROW({ target, reason: `its ${column} is not a valid cursor value` });
   }
+}
+
+/** @param start The row of the page that is the first message of `batch`. */
+export function reportAmbiguous(warnings: Warnings, rows: NonNullable<RowPage["ambiguous"]>, batch: MessageBatch, start: number): void {
+  for (let index = 0; index < batch.length; index++)
+    for (const name of rows.get(start + index) ?? []) {
+      const message = `column ${name} holds a blob but is not declared BLOB, or hexadecimal text but is declared BLOB; both are emitted as hexadecimal, so a copy confuses text and bytes; correct the declared type`;
+      warnings.report("ambiguous_values", message, batch, index);
+    }
 }

@@ -3,7 +3,7 @@ import { describeError } from "@mqb/core/plugin";
 import { cursorTable, fitIdentifier } from "@mqb/sdk";
 import type { SqlDatabase, TableInfo } from "../contract.ts";
 import { errors } from "../errors.ts";
-import { parseTableName, quoteIdentifier, type TableName } from "../table-name.ts";
+import { parsePlainTableName, quoteIdentifier, type TableName } from "../table-name.ts";
 import { AggregateStore } from "./aggregate-store.ts";
 import { CheckpointStore } from "./checkpoint-store.ts";
 import { DedupStore } from "./dedup-store.ts";
@@ -116,5 +116,5 @@ function defaultTable(url: string, options: StoreOptions | undefined): string {
 
 function storeTable(name: string, shown: string): TableName {
   if (!/^[A-Za-z0-9_]+$/.test(name)) throw errors.STORE_URL({ url: shown, reason: `"${name}" is no name for a table` });
-  return parseTableName(name, "table");
+  return parsePlainTableName(name, "table");
 }

@@ -17,11 +17,34 @@ export function checkSelect(
     const reason = "it fetches rows of a queue; for a cursor create a view and name it as table";
     throw errors.TOGETHER({ first: field, second: "cursor_column", reason });
   }
-  const code = Array.from(stretches(sql), ({ kind, start, end }) =>
-    kind === "code" ? sql.slice(start, end) : " ",
-  ).join("");
+  const code = codeOf(sql);
   const parameters = new Set(code.match(/(?<![\w$])\$\d+/g));
   if (parameters.size !== 1 || !parameters.has("$1"))
     throw errors.NEEDS({ field, needs: "$1 for the batch size, as in LIMIT $1, and no other parameter" });
   if (/;\s*\S/.test(code)) throw errors.STATEMENT({ field, reason: "it is more than one statement" });
+}
+
+/** Whether the configuration alone selects queue mode. Otherwise a table is a queue if it has the column `locked_until`. */
+export function isQueue(config: SqlxConfig): boolean {
+  return config.delete_after_read === true || config.select_query != null;
+}
+
+/**
+ * Returns `query` without a final semicolon, so that it can be a subquery.
+ * @throws A `config` error unless it is a single query, and the only way of reading that is configured.
+ */
+export function checkedQuery(config: SqlxConfig): string | undefined {
+  const { query } = config;
+  if (query == null) return undefined;
+  const other = (["cursor_column", "select_query", "delete_after_read"] as const).find((name) => config[name]);
+  if (other) throw errors.TOGETHER({ first: "query", second: other, reason: "a query runs once; to poll it, create a view and set table" });
+  const code = codeOf(query);
+  if (/;\s*\S/.test(code) || !/^[\s(]*(?:select|with|values|table)\b/i.test(code))
+    throw errors.STATEMENT({ field: "query", reason: "it must be a single SELECT statement" });
+  return code.includes(";") ? query.slice(0, code.indexOf(";")) : query;
+}
+
+/** Replaces literals, quoted names and comments with spaces. */
+function codeOf(sql: string): string {
+  return Array.from(stretches(sql), ({ kind, start, end }) => (kind === "code" ? sql.slice(start, end) : " ".repeat(end - start))).join("");
 }

@@ -21,6 +21,11 @@ export interface Field {
   readonly name: string;
   readonly columnType: number;
   readonly characterSet: number;
+  readonly columnLength?: number;
+  readonly decimals?: number;
+  readonly flags?: number;
+  /** MariaDB marks JSON columns with it. */
+  readonly extendedFormat?: string;
 }
 
 export interface Result {
@@ -89,6 +94,15 @@ export class Session {
   /** Hands the rows of a query over as bytes, without making a value of any. */
   rows(sql: string, sink: RowSink): Promise<void> {
     return encodeRows(this.connection, sql, sink);
+  }
+
+  /** Stops delivering rows until `resume`. */
+  pause(): void {
+    this.connection.pause();
+  }
+
+  resume(): void {
+    this.connection.resume();
   }
 
   /** Sends a command whose answer has no end. The session is good for nothing else from here on. */

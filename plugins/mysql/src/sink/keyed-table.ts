@@ -1,4 +1,4 @@
-import { type KeyedTable, type Sql, sqlErrors, type TableInfo } from "@mqb/sql";
+import { type Bound, type ColumnInfo, type KeyedTable, type Sql, sqlErrors, type TableInfo } from "@mqb/sql";
 import type { MysqlPool } from "../client/pool.ts";
 import { quoteName, textLiteral } from "../literal.ts";
 import { columnEncoder, kindOf } from "../types.ts";
@@ -10,6 +10,8 @@ export function keyedTable(pool: MysqlPool, { sql: table, uniqueKeys }: TableInf
   return {
     quote: quoteName,
     encoder: columnEncoder,
+    identical,
+    firstRow: (condition) => [...condition, " LIMIT 1"],
     isUniqueViolation: (error) => isDuplicate((error as Error).cause),
     transaction: (work, signal) =>
       pool.transaction(
@@ -30,6 +32,16 @@ export function keyedTable(pool: MysqlPool, { sql: table, uniqueKeys }: TableInf
         signal,
       ),
   };
+}
+
+function identical(column: ColumnInfo, value: Bound): Sql {
+  const name = quoteName(column.name);
+  const operand = { column, value };
+  // CAST(… AS JSON) does not exist in MariaDB.
+  if (column.base === "json") return [`JSON_EXTRACT(${name}, '$') = JSON_EXTRACT(`, operand, ", '$')"];
+  if (column.base === "float") return [`${name} = CAST(`, operand, " AS FLOAT)"];
+  if (!/^(?:varchar|\w*text)$/.test(column.base ?? "")) return [`${name} = `, operand];
+  return [`CAST(CONVERT(${name} USING utf8mb4) AS BINARY) = CAST(`, operand, " AS BINARY)"];
 }
 
 /** MySQL compares a string with a number as doubles, so `id = 'x'` would match row 0. Operands get the column's type. */

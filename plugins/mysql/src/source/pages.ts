@@ -1,4 +1,4 @@
-import { type PageSource, type PreparedPages, SparePages, sqlErrors } from "@mqb/sql";
+import { cursorColumns, isUnique, type PageSource, type PreparedPages, positionValues, SparePages, sqlErrors } from "@mqb/sql";
 import type { MysqlColumn, MysqlTable } from "../catalog.ts";
 import type { MysqlPool } from "../client/pool.ts";
 import { quoteName, textLiteral } from "../literal.ts";
@@ -12,30 +12,32 @@ export type PagePool = Pick<MysqlPool, "target" | "use">;
 
 /** Pages as lines of JSON, written from the bytes that the server sends. */
 export function preparePages(pool: PagePool, source: PageSource, table: MysqlTable): PreparedPages {
-  const column = columnNamed(source.cursor, table, pool.target);
-  const cursor = cursorOf(column, table, pool.target);
+  const key = cursorColumns(source.cursor, table, pool.target);
+  const keyNames = key.map(({ name }) => name);
+  const cursors = key.map((column) => cursorOf(column, isUnique(table, keyNames), pool.target));
+  const [column, cursor] = [key[0]!, cursors[0]!];
   const forms = table.columns.map(formOf);
   const names = table.columns.map(({ name }) => name);
-  const mode = DATES.test(column.base) ? ANY_DATE : "";
-  // mysql2 rejects a result with a column named like `__proto__`.
-  const values = table.columns.map((one, i) => selected(one) + (one.name.startsWith("__") ? ` AS mqb_${i}` : ""));
-  const from = `SELECT ${mode}${values.join(", ")} FROM ${table.sql}`;
-  const isThere = `${quoteName(column.name)} IS NOT NULL`;
+  const mode = key.some(({ base }) => DATES.test(base)) ? ANY_DATE : "";
+  const from = `SELECT ${mode}${selectList(table.columns)} FROM ${table.sql}`;
+  const hasKey = keyNames.map((name) => `${quoteName(name)} IS NOT NULL`).join(" AND ");
+  const order = cursors.map(({ sql }) => sql).join(", ");
   const spare = new SparePages();
   return {
-    kind: cursor.kind,
+    kind: key.length === 1 ? cursor.kind : "str",
+    columns: keyNames,
     giveBack: (page) => spare.giveBack(page),
     async read(after, limit, signal, upTo) {
-      const behind = after === undefined ? isThere : `${cursor.sql} > ${cursor.literal(after)}`;
-      const before = upTo === undefined ? "" : ` AND ${cursor.sql} <= ${cursor.literal(upTo)}`;
-      const sql = `${from} WHERE ${behind}${before} ORDER BY ${cursor.sql} LIMIT ${limit}`;
+      const lower = after === undefined ? "" : ` AND ${isAfter(cursors, positionValues(after, key.length))}`;
+      const upper = upTo === undefined ? "" : ` AND ${cursor.sql} <= ${cursor.literal(upTo)}`;
+      const sql = `${from} WHERE ${hasKey}${lower}${upper} ORDER BY ${order} LIMIT ${limit}`;
       const bytes = new RowBytes(names, forms, spare.take(FIRST_BYTES));
       await pool.use((session) => session.rows(sql, bytes), signal);
       return bytes.slab();
     },
     async last(signal) {
       const text = column.base === "float" ? quoteName(column.name) : selected(column);
-      const sql = `SELECT ${text} FROM ${table.sql} WHERE ${isThere} ORDER BY ${cursor.sql} DESC LIMIT 1`;
+      const sql = `SELECT ${text} FROM ${table.sql} WHERE ${hasKey} ORDER BY ${cursor.sql} DESC LIMIT 1`;
       const { rows } = await pool.use((session) => session.query(sql), signal);
       const value = rows[0]?.[0];
       return value == null ? undefined : String(value);
@@ -57,7 +59,7 @@ const DATES = /^(?:date|datetime|timestamp)$/;
 const ANY_DATE = "/*+ SET_VAR(sql_mode = 'ALLOW_INVALID_DATES') */ ";
 const TEXTS = /^(?:char|varchar|tinytext|text|mediumtext|longtext|enum|set)$/;
 
-function cursorOf(column: MysqlColumn, table: MysqlTable, target: string): Cursor {
+function cursorOf(column: MysqlColumn, isUniqueKey: boolean, target: string): Cursor {
   const { base, name, type } = column;
   const sql = quoteName(name);
   const unfit = (): Error =>
@@ -76,18 +78,22 @@ function cursorOf(column: MysqlColumn, table: MysqlTable, target: string): Curso
   if (!TEXTS.test(base)) throw sqlErrors.CURSOR_TYPE({ column: name, target, type });
   // Values that are each there once differ also by the rules of the column, whose index serves. Others that are the same
   // by those rules and not by their bytes would be passed over.
-  const isUnique = table.uniqueKeys.some((key) => key.length === 1 && key[0] === name);
-  if (isUnique && !/^(?:enum|set)$/.test(base)) return { kind: "str", sql, literal: textLiteral };
+  if (isUniqueKey && !/^(?:enum|set)$/.test(base)) return { kind: "str", sql, literal: textLiteral };
   const bytes = (text: string): string => `X'${Buffer.from(text).toString("hex")}'`;
   return { kind: "str", sql: `CAST(CONVERT(${sql} USING utf8mb4) AS BINARY)`, literal: bytes };
 }
 
-function columnNamed(cursor: string, { columns }: MysqlTable, target: string): MysqlColumn {
-  const lower = cursor.toLowerCase();
-  const column = columns.find(({ name }) => name.toLowerCase() === lower);
-  if (column) return column;
-  const names = columns.map(({ name }) => name);
-  throw sqlErrors.NO_COLUMN({ field: "cursor_column", column: cursor, target, columns: names });
+/** MySQL does not use an index for a row comparison such as `(a, b) > (1, 2)`, so it is expanded. */
+function isAfter([cursor, ...cursors]: readonly Cursor[], [value, ...values]: readonly string[]): string {
+  const { sql } = cursor!;
+  const literal = cursor!.literal(value!);
+  if (cursors.length === 0) return `${sql} > ${literal}`;
+  return `(${sql} > ${literal} OR (${sql} = ${literal} AND ${isAfter(cursors, values)}))`;
+}
+
+export function selectList(columns: readonly MysqlColumn[]): string {
+  // mysql2 rejects a result with a column named like `__proto__`.
+  return columns.map((column, i) => selected(column) + (column.name.startsWith("__") ? ` AS mqb_${i}` : "")).join(", ");
 }
 
 /** As the value is asked for: reals with all of their digits, numbers without leading zeros. */
@@ -97,7 +103,7 @@ function selected({ name, type, base }: MysqlColumn): string {
   return /^(?:smallint|int|bigint)\b.*zerofill/i.test(type) ? `${sql} + 0` : sql;
 }
 
-function formOf(column: MysqlColumn): ValueForm {
+export function formOf(column: MysqlColumn): ValueForm {
   if (/^(?:smallint|int|bigint)$/.test(column.base)) return "digits";
   switch (kindOf(column)) {
     case "real":

@@ -33,6 +33,11 @@ export class RowBytes implements RowSink {
     this.forms = forms;
   }
 
+  /** The size of the page in bytes. */
+  get size(): number {
+    return this.length;
+  }
+
   row(bytes: Buffer, at: number, end: number): void {
     const { keys, forms } = this;
     this.starts.push(this.length);

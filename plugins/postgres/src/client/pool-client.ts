@@ -1,7 +1,6 @@
 import type pg from "pg";
 import { lastRows, type PoolerAware } from "../raw.ts";
 import { type Candidate, establish, setStatements } from "./connect.ts";
-import { LendingSocket } from "./lending-socket.ts";
 
 /** Creates the client class for a pool. Each new client connects to the candidate that `current` returns. */
 export function poolClient(Client: typeof pg.Client, current: () => Candidate): new () => pg.Client {
@@ -11,7 +10,7 @@ export function poolClient(Client: typeof pg.Client, current: () => Candidate): 
 
     constructor() {
       const candidate = current();
-      super({ ...candidate.config, stream: () => new LendingSocket() });
+      super(candidate.config);
       this.candidate = candidate;
     }
 

@@ -2,6 +2,7 @@ import { isUtf8 } from "node:buffer";
 import type { ColumnInfo, InsertPlan, PreparedInsert, TableInfo } from "@mqb/sql";
 import { quoteIdentifier, sqlErrors } from "@mqb/sql";
 import { parameterTypes } from "../catalog.ts";
+import { copyIn } from "../client/copy.ts";
 import type { PostgresPool } from "../client/pool.ts";
 import { errors } from "../errors.ts";
 import { numbered, raw } from "../raw.ts";
@@ -17,7 +18,6 @@ import {
   withoutQuotes,
 } from "../types.ts";
 import { copiesAsInserts, payloadRows } from "./copy.ts";
-import { copyIn } from "./copy-in.ts";
 import { TextRows, type TextStatement } from "./text-rows.ts";
 import { statementName, unnested } from "./unnest.ts";
 

@@ -1,6 +1,4 @@
-import type { Slab } from "@mqb/core/unstable";
 import { type RowPage, sqlErrors } from "@mqb/sql";
-import type { RowTaker } from "./copy-out.ts";
 
 /** How the text of a value becomes JSON. */
 type How = "json" | "float" | "bool" | "hex" | "text";
@@ -21,9 +19,7 @@ const NULL = Buffer.from("null");
 const TRUE = Buffer.from("true");
 const FALSE = Buffer.from("false");
 const HEX = Buffer.from("0123456789abcdef");
-/** What a page has room for before it grows. */
-const FIRST_BYTES = 64 * 1024;
-const FIRST_ROWS = 1024;
+const LINE_FEED = 0x0a;
 /** Bytes that one byte of a text becomes at most. */
 const GROWTH = 6;
 /** Of a value beside its text: quotes, `.0`, null. */
@@ -42,48 +38,27 @@ for (const [byte, letter] of [
 ] as const)
   ESCAPES[byte] = letter.charCodeAt(0);
 
-/** What a page is written into: that of an earlier one, which nobody looks at any more. */
-export interface PageMemory {
-  readonly bytes: Buffer;
-  readonly starts: Uint32Array;
-  readonly ends: Uint32Array;
-}
-
-/** The memory of a page, all of it. */
-export function memoryOf({ bytes, starts, ends }: Slab): PageMemory {
-  const whole = (part: Uint32Array): Uint32Array => new Uint32Array(part.buffer);
-  return { bytes: Buffer.from(bytes.buffer), starts: whole(starts), ends: whole(ends) };
-}
-
-/** Room for so many bytes, and a little at least. */
-export function newMemory(bytes: number): PageMemory {
-  return {
-    bytes: Buffer.allocUnsafeSlow(Math.max(bytes, FIRST_BYTES)),
-    starts: new Uint32Array(FIRST_ROWS),
-    ends: new Uint32Array(FIRST_ROWS),
-  };
-}
-
-/** Rows of a COPY as JSON objects in one slab; no value is made. */
-export class PageRows implements RowTaker {
+/** Converts the output of a COPY to JSON lines in one buffer. */
+export class PageRows {
   private readonly hows: readonly How[];
   /** What stands before each value: `{"id":`, `,"name":`. */
   private readonly keys: readonly Buffer[];
   private readonly names: readonly string[];
-  private readonly jsonNulls = new Map<number, string[]>();
+  private jsonNulls = new Map<number, string[]>();
   private readonly fixed: number;
   private readonly target: string;
   private out: Buffer;
   private length = 0;
-  private starts: Uint32Array;
-  private ends: Uint32Array;
-  private count = 0;
+  private starts: number[] = [];
+  private ends: number[] = [];
+  /** The chunks of a row that is not complete yet. */
+  private readonly partial: Buffer[] = [];
+  /** The previous chunk ended inside a quoted field. */
+  private isQuoted = false;
 
-  /** Rows are written into `memory` as long as they fit. */
-  constructor(columns: readonly PageColumn[], target: string, memory: PageMemory) {
-    this.out = memory.bytes;
-    this.starts = memory.starts;
-    this.ends = memory.ends;
+  /** @param memory Holds the first page, as far as it fits. */
+  constructor(columns: readonly PageColumn[], target: string, memory: Buffer) {
+    this.out = memory;
     this.hows = columns.map(({ how }) => how);
     this.names = columns.map(({ name }) => name);
     this.keys = columns.map(({ name }, i) => Buffer.from(`${i === 0 ? "{" : ","}${JSON.stringify(name)}:`));
@@ -91,10 +66,49 @@ export class PageRows implements RowTaker {
     this.target = target;
   }
 
-  row(bytes: Buffer, from: number, to: number): void {
+  /** The size of the current page in bytes. */
+  get size(): number {
+    return this.length;
+  }
+
+  /** Converts every row that this chunk completes. */
+  write(chunk: Buffer): void {
+    let start = 0;
+    let quote = chunk.indexOf(QUOTE);
+    for (let end = chunk.indexOf(LINE_FEED); ; end = chunk.indexOf(LINE_FEED, end + 1)) {
+      for (; quote >= 0 && (quote < end || end < 0); quote = chunk.indexOf(QUOTE, quote + 1)) this.isQuoted = !this.isQuoted;
+      if (end < 0) break;
+      if (this.isQuoted) continue;
+      if (this.partial.length === 0) this.row(chunk, start, end + 1);
+      else {
+        const row = Buffer.concat([...this.partial.splice(0), chunk.subarray(start, end + 1)]);
+        this.row(row, 0, row.length);
+      }
+      start = end + 1;
+    }
+    if (start < chunk.length) this.partial.push(chunk.subarray(start));
+  }
+
+  /** Returns the complete rows, and starts a new page with a buffer of `capacity` bytes. */
+  take(capacity = 0): RowPage {
+    const { out, length, starts, ends, jsonNulls } = this;
+    this.out = Buffer.allocUnsafeSlow(capacity);
+    this.length = 0;
+    this.starts = [];
+    this.ends = [];
+    this.jsonNulls = new Map();
+    return {
+      bytes: out.subarray(0, length),
+      starts: new Uint32Array(starts),
+      ends: new Uint32Array(ends),
+      terminator: NEWLINE,
+      ...(jsonNulls.size > 0 && { jsonNulls }),
+    };
+  }
+
+  private row(bytes: Buffer, from: number, to: number): void {
     this.room((to - from) * GROWTH + this.fixed);
-    if (this.count === this.starts.length) this.moreRows();
-    this.starts[this.count] = this.length;
+    const row = this.starts.push(this.length) - 1;
     // The line break is no part of the last field.
     const end = to - 1;
     let at = from;
@@ -105,33 +119,14 @@ export class PageRows implements RowTaker {
       else if (at === end || bytes[at] === DELIMITER) this.put(NULL);
       else {
         if (this.hows[i] === "json" && bytes[at] === NULL[0])
-          this.jsonNulls.set(this.count, [...(this.jsonNulls.get(this.count) ?? []), this.names[i]!]);
+          this.jsonNulls.set(row, [...(this.jsonNulls.get(row) ?? []), this.names[i]!]);
         at = this.value(bytes, at, end, this.hows[i]!);
       }
     }
     if (at !== end) throw this.torn();
     this.out[this.length++] = 0x7d;
-    this.ends[this.count++] = this.length;
+    this.ends.push(this.length);
     this.out[this.length++] = 0x0a;
-  }
-
-  slab(): RowPage {
-    const { out, length, starts, ends, count, jsonNulls } = this;
-    return {
-      bytes: out.subarray(0, length),
-      starts: starts.subarray(0, count),
-      ends: ends.subarray(0, count),
-      terminator: NEWLINE,
-      ...(jsonNulls.size > 0 && { jsonNulls }),
-    };
-  }
-
-  private moreRows(): void {
-    const [starts, ends] = [this.starts, this.ends];
-    this.starts = new Uint32Array(2 * starts.length);
-    this.ends = new Uint32Array(2 * ends.length);
-    this.starts.set(starts);
-    this.ends.set(ends);
   }
 
   private room(size: number): void {

@@ -1,106 +1,109 @@
 import {
   type ColumnInfo,
+  cursorColumns,
   type PageSource,
   type PreparedPages,
+  type PreparedScan,
+  positionValues,
   quoteIdentifier,
+  type ScanSource,
+  SparePages,
   sqlErrors,
   type TableInfo,
 } from "@mqb/sql";
+import { columnTypes, describeQuery } from "../catalog.ts";
+import { copyOut } from "../client/copy.ts";
 import type { PostgresPool } from "../client/pool.ts";
 import { rawRows } from "../raw.ts";
 import { withoutQuotes } from "../types.ts";
 import { type UserType, UserTypes } from "../user-types.ts";
-import { copyOut } from "./copy-out.ts";
-import { COPY_FORMAT, memoryOf, newMemory, type PageMemory, PageRows } from "./page-rows.ts";
+import { COPY_FORMAT, type PageColumn, PageRows } from "./page-rows.ts";
 import { literal, pageColumns } from "./row-json.ts";
 import { writersOf } from "./writers.ts";
 
-const WHOLE = /^pg_catalog\.int[248]$/;
-/** Pages that a route with several workers has in flight; the memory of more of them, and of giant rows, is left to be collected. */
-const MOST_SPARE = 4;
-const SPARE_BYTES = 8 * 1024 * 1024;
-/** Rows of the next page may be a little longer. */
-const SLACK = 1.125;
+const INTEGER = /^pg_catalog\.int[248]$/;
 const NO_CURSOR = /^pg_catalog\.(?:float[48]|bytea|jsonb?|bool|point|line|lseg|box|path|polygon|circle|xml|_.*)$/;
+const FIRST_BYTES = 64 * 1024;
+const SCAN_PAGE_BYTES = 1024 * 1024;
 
-/** Pages as lines of JSON, made of the texts that the server copies out: no value is made here. */
+/** Reads pages with COPY and converts its output to JSON lines without creating a value per field. */
 export async function preparePages(pool: PostgresPool, source: PageSource, table: TableInfo): Promise<PreparedPages> {
-  const column = columnNamed(source.cursor, table, pool.target);
-  const type = column.base ?? withoutQuotes(column.type);
-  const kind = WHOLE.test(type) ? "int" : "str";
-  if (NO_CURSOR.test(type))
-    throw sqlErrors.CURSOR_TYPE({ column: column.name, target: pool.target, type: type.replace("pg_catalog.", "") });
-  const cursor = quoteIdentifier(column.name);
-  const columns = pageColumns(table.columns, source.rfc3339, await userTypesOf(pool, table));
-  // Sorted by the column of the row: its plain name would mean the text that is selected.
-  const values = columns.map(({ sql }) => sql).join(", ");
-  const spare: PageMemory[] = [];
-  let rowBytes = 0;
-  // By doubling it would take twice the page, and leave as much to be collected.
-  const memoryFor = (limit: number): PageMemory => {
-    const bytes = Math.min(limit * rowBytes, Math.floor(SPARE_BYTES / SLACK));
-    const kept = spare.pop();
-    return kept && kept.bytes.length >= bytes ? kept : newMemory(Math.ceil(bytes * SLACK));
+  const { target } = pool;
+  const key = cursorColumns(source.cursor, table, target);
+  const invalid = key.find((column) => NO_CURSOR.test(baseOf(column)));
+  if (invalid)
+    throw sqlErrors.CURSOR_TYPE({ column: invalid.name, target, type: baseOf(invalid).replace("pg_catalog.", "") });
+  const types = await pool.use((client) => columnTypes(client, table));
+  const columns = pageColumns(table.columns, source.rfc3339, await userTypesOf(pool, types));
+  // Qualified, because ORDER BY would otherwise sort by the selected text.
+  const cursor = key.map(({ name }) => `mqb_row.${quoteIdentifier(name)}`);
+  const hasKey = cursor.map((name) => `${name} IS NOT NULL`).join(" AND ");
+  const compare = (operator: string, position: string): string => {
+    const values = positionValues(position, key.length).map((value, i) => literalOf(value, key[i]!));
+    return ` AND (${cursor.join(", ")}) ${operator} (${values.join(", ")})`;
   };
+  const spare = new SparePages();
+  let pageBytes = 0;
   return {
-    kind,
-    giveBack(page) {
-      if (spare.length < MOST_SPARE && page.bytes.buffer.byteLength <= SPARE_BYTES) spare.push(memoryOf(page));
-    },
+    kind: key.length === 1 && INTEGER.test(baseOf(key[0]!)) ? "int" : "str",
+    columns: key.map(({ name }) => name),
+    giveBack: (page) => spare.giveBack(page),
     async read(after, limit, signal, upTo) {
-      const from = after === undefined ? `${cursor} IS NOT NULL` : `${cursor} > ${literalOf(after, kind, column)}`;
-      const to = upTo === undefined ? "" : ` AND ${cursor} <= ${literalOf(upTo, kind, column)}`;
-      const select = `SELECT ${values} FROM ${table.sql} AS mqb_row WHERE ${from}${to} ORDER BY mqb_row.${cursor} LIMIT ${limit}`;
-      const rows = new PageRows(columns, pool.target, memoryFor(limit));
-      await pool.use((client) => copyOut(client, `COPY (${select}) TO STDOUT WITH ${COPY_FORMAT}`, rows), signal);
-      const slab = rows.slab();
-      // Behind a page that is not full little is to be expected: a source that polls would take mebibytes each time.
-      rowBytes = slab.starts.length === limit ? slab.bytes.length / limit : 0;
-      return slab;
+      const where = hasKey + (after === undefined ? "" : compare(">", after)) + (upTo === undefined ? "" : compare("<=", upTo));
+      const sql = copyOf(columns, `${table.sql} AS mqb_row WHERE ${where} ORDER BY ${cursor.join(", ")} LIMIT ${limit}`);
+      const rows = new PageRows(columns, target, spare.take(Math.max(pageBytes, FIRST_BYTES)));
+      await pool.use((client) => copyOut(client, sql, target, (chunk) => rows.write(chunk)), signal);
+      const page = rows.take();
+      // After a partial page the source is polling, and the next page is probably small.
+      pageBytes = page.starts.length === limit ? page.bytes.length : 0;
+      return page;
     },
     async last(signal) {
-      const select = `SELECT ${cursor}::text FROM ${table.sql} AS mqb_row WHERE ${cursor} IS NOT NULL ORDER BY mqb_row.${cursor} DESC LIMIT 1`;
+      const select = `SELECT ${cursor[0]}::text FROM ${table.sql} AS mqb_row WHERE ${hasKey} ORDER BY ${cursor[0]} DESC LIMIT 1`;
       const [row] = await pool.use((client) => rawRows(client, select), signal);
       return row?.[0] ?? undefined;
     },
-    writers: writersOf(pool, table, column),
+    writers: writersOf(pool, table, key[0]!),
   };
 }
 
-const COLUMN_TYPES =
-  "SELECT attname, atttypid FROM pg_attribute WHERE attrelid = $1::text::regclass AND attnum > 0 AND NOT attisdropped";
+/** Reads a table or query with one COPY, so that all rows come from one snapshot. */
+export async function prepareScan(pool: PostgresPool, { from, rfc3339 }: ScanSource): Promise<PreparedScan> {
+  const { target } = pool;
+  const { table, types } = await pool.use(async (client) =>
+    typeof from === "string" ? describeQuery(client, from) : { table: from, types: await columnTypes(client, from) },
+  );
+  const columns = pageColumns(table.columns, rfc3339, await userTypesOf(pool, types));
+  return {
+    table,
+    async run(onPage, signal) {
+      const rows = new PageRows(columns, target, Buffer.alloc(0));
+      const onChunk = async (chunk: Buffer): Promise<void> => {
+        rows.write(chunk);
+        if (rows.size >= SCAN_PAGE_BYTES) await onPage(rows.take(Math.ceil(1.5 * SCAN_PAGE_BYTES)));
+      };
+      await pool.use((client) => copyOut(client, copyOf(columns, `${table.sql} AS mqb_row`), target, onChunk), signal);
+      await onPage(rows.take());
+    },
+  };
+}
 
-async function userTypesOf(pool: PostgresPool, { sql }: TableInfo): Promise<ReadonlyMap<string, UserType>> {
+function copyOf(columns: readonly PageColumn[], from: string): string {
+  return `COPY (SELECT ${columns.map(({ sql }) => sql).join(", ")} FROM ${from}) TO STDOUT WITH ${COPY_FORMAT}`;
+}
+
+/** @param columns The OID of each column's type. */
+async function userTypesOf(pool: PostgresPool, columns: ReadonlyMap<string, number>): Promise<ReadonlyMap<string, UserType>> {
   const types = new UserTypes();
-  const columns = await pool.use(async (client) => {
-    const found = await rawRows(client, COLUMN_TYPES, [sql]);
-    await types.ask(
-      client,
-      found.map(([, type]) => Number(type)),
-    );
-    return found;
-  });
-  const known = new Map<string, UserType>();
-  for (const [name, type] of columns) {
-    const user = types.of(Number(type));
-    if (user) known.set(name!, user);
-  }
-  return known;
+  await pool.use((client) => types.ask(client, columns.values()));
+  return new Map([...columns].flatMap(([name, oid]) => (types.of(oid) ? [[name, types.of(oid)!]] : [])));
 }
 
-/** COPY takes no parameters: the position is a literal of the column's type. */
-function literalOf(after: string, kind: "int" | "str", { type }: ColumnInfo): string {
-  return kind === "int" ? `${BigInt(after)}::int8` : `${literal(after)}::${type}`;
+function baseOf({ base, type }: ColumnInfo): string {
+  return base ?? withoutQuotes(type);
 }
 
-function columnNamed(cursor: string, { columns }: TableInfo, target: string): ColumnInfo {
-  const lower = cursor.toLowerCase();
-  const column = columns.find(({ name }) => name === cursor) ?? columns.find(({ name }) => name === lower);
-  if (column) return column;
-  throw sqlErrors.NO_COLUMN({
-    field: "cursor_column",
-    column: cursor,
-    target,
-    columns: columns.map(({ name }) => name),
-  });
+/** COPY takes no parameters, so a position is a literal of the column's type. */
+function literalOf(value: string, column: ColumnInfo): string {
+  return `${literal(value)}::${INTEGER.test(baseOf(column)) ? "int8" : column.type}`;
 }

@@ -24,7 +24,13 @@ export interface Write {
 }
 
 /** A message translated to an operation on the target table. */
-export type Change = (Write | { readonly type: "delete"; readonly key: Row } | { readonly type: "truncate" }) & {
+export type Change = (
+  | Write
+  | { readonly type: "delete"; readonly key: Row }
+  /** Deletes one row with exactly these values from a table without a key. */
+  | { readonly type: "remove"; readonly row: Row }
+  | { readonly type: "truncate" }
+) & {
   /** Identifies the event in the journal; absent if it has no log position. */
   readonly digest?: string;
 };
@@ -66,6 +72,7 @@ export class ChangeReader {
       );
     let change: Change;
     if (event?.operation === "truncate") change = { type: "truncate" };
+    else if (event && this.keyColumns.length === 0) change = await this.readKeyless(batch, index, event, verifySchema);
     else if (event?.operation === "delete") change = { type: "delete", key: this.deletedKey(batch, index, event) };
     else change = await this.readWrite(batch, index, event, verifySchema);
     if (event?.position === undefined) return change;
@@ -83,6 +90,23 @@ export class ChangeReader {
     const hint = "route each table to its own sink with a switch on mqb.change.table";
     warnings.warn(`${reason}; unless their keys are disjoint, ${hint}`);
     if (operation === "truncate") throw errors.CHANGE({ operation, reason, hint });
+  }
+
+  private async readKeyless(
+    batch: MessageBatch,
+    index: number,
+    { operation, key }: ChangeEvent,
+    verifySchema: () => Promise<void>,
+  ): Promise<Change> {
+    // Every such event would fail, so this must not drop them one by one.
+    if (operation === "update" || (operation === "delete" && key !== undefined))
+      throw errors.ENVIRONMENT({
+        target: this.setup.info.sql,
+        reason: `it has no primary key, so ${operation} events cannot be applied; add one, or set key`,
+      });
+    const write = await this.readWrite(batch, index, undefined, verifySchema);
+    if (write.row.size === 0) throw errors.NO_FIELD({ target: this.setup.info.sql });
+    return operation === "delete" ? { type: "remove", row: write.row } : write;
   }
 
   private async readWrite(

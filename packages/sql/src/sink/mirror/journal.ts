@@ -99,7 +99,8 @@ export class Journal {
 
   private async load(signal: AbortSignal): Promise<void> {
     const { database, name, info, table } = this.setup;
-    const sql = name.schema === undefined ? TABLE : `${info.sql.split(".")[0]}.${TABLE}`;
+    // The schema as the catalog resolved it, which may differ in case from the configured one.
+    const sql = name.schema === undefined ? TABLE : `${/^(?:"[^"]*")+|^(?:`[^`]*`)+/.exec(info.sql)![0]}.${TABLE}`;
     if (!(await database.describe({ ...name, table: TABLE }, signal)))
       await database.execute(`CREATE TABLE IF NOT EXISTS ${sql} (${COLUMNS})`, []);
     const from = `FROM ${sql} WHERE sink = '${this.sink}'`;

@@ -9,12 +9,12 @@ const MAX_DELETES = 200;
 export class ChangeStatements {
   private readonly transaction: TableTransaction;
   private readonly info: TableInfo;
-  private readonly quote: KeyedTable["quote"];
+  private readonly table: KeyedTable;
 
-  constructor(transaction: TableTransaction, info: TableInfo, quote: KeyedTable["quote"]) {
+  constructor(transaction: TableTransaction, info: TableInfo, table: KeyedTable) {
     this.transaction = transaction;
     this.info = info;
-    this.quote = quote;
+    this.table = table;
   }
 
   /** Applies the changes in order. Consecutive upserts or deletes share a statement. */
@@ -25,7 +25,8 @@ export class ChangeStatements {
       else if (change.type === "delete") next += await this.deleteRun(changes, next);
       else {
         // TRUNCATE would commit the transaction in MySQL, and needs another privilege in PostgreSQL.
-        await (change.type === "truncate" ? this.delete(["1 = 1"]) : this.update(change));
+        if (change.type === "truncate") await this.delete(["1 = 1"]);
+        else await (change.type === "remove" ? this.remove(change.row) : this.update(change));
         next++;
       }
     }
@@ -50,18 +51,21 @@ export class ChangeStatements {
 
   private async upsertRun(changes: readonly Change[], start: number, columns: readonly ColumnInfo[]): Promise<number> {
     const rows = new Map<string, Bound[]>();
-    for (let i = start; i < changes.length; i++) {
+    // Only a constraint could observe an intermediate version of a row.
+    const keepsLastOnly = this.info.uniqueKeys.length === 1 && !this.info.hasForeignKeys;
+    let i = start;
+    for (; i < changes.length; i++) {
       const change = changes[i]!;
-      if (!isUpsert(change) || rows.has(change.keyText)) break;
+      if (!isUpsert(change) || (rows.has(change.keyText) && !keepsLastOnly)) break;
       const { row } = change;
       if (row.size !== columns.length || !columns.every((column) => row.has(column))) break;
       rows.set(
-        change.keyText,
+        change.key.size === 0 ? String(i) : change.keyText,
         columns.map((column) => row.get(column)),
       );
     }
     await this.transaction.upsert(columns, [...rows.values()]);
-    return rows.size;
+    return i - start;
   }
 
   private async deleteRun(changes: readonly Change[], start: number): Promise<number> {
@@ -72,6 +76,12 @@ export class ChangeStatements {
     }
     await this.delete(join(conditions, " OR "));
     return conditions.length;
+  }
+
+  private async remove(row: Row): Promise<void> {
+    const { quote, identical, firstRow } = this.table;
+    const conditions = Array.from(row, ([column, value]) => (value === null ? [`${quote(column.name)} IS NULL`] : identical(column, value)));
+    await this.delete(firstRow(join(conditions, " AND ")));
   }
 
   /** Updates in place, which preserves unchanged and target-only columns and lets foreign keys cascade. */
@@ -99,7 +109,8 @@ export class ChangeStatements {
 
   /** PostgreSQL cannot update a GENERATED ALWAYS identity column. */
   private async reinsert(row: Row, where: Sql): Promise<void> {
-    const { info, quote } = this;
+    const { info } = this;
+    const { quote } = this.table;
     const columns = info.columns.filter(({ generated }) => !generated);
     const values = columns.map((column) => [row.has(column) ? { column, value: row.get(column) } : quote(column.name)]);
     await this.transaction.query([
@@ -124,7 +135,7 @@ export class ChangeStatements {
   }
 
   private equalities(values: Iterable<readonly [ColumnInfo, Bound]>): Sql[] {
-    return Array.from(values, ([column, value]) => [`${this.quote(column.name)} = `, { column, value }]);
+    return Array.from(values, ([column, value]) => [`${this.table.quote(column.name)} = `, { column, value }]);
   }
 }
 

@@ -61,7 +61,7 @@ export class ChangeWriter {
     if (changes.length === 0) return;
     const { table, info } = this.setup;
     await table.transaction(async (transaction) => {
-      const statements = new ChangeStatements(transaction, info, table.quote);
+      const statements = new ChangeStatements(transaction, info, table);
       if (conflicting) await statements.deleteConflicts(conflicting);
       await statements.apply(changes);
       await journal.record(transaction, changes);

@@ -1,0 +1,78 @@
+import { FieldKind, readString } from "@mqb/json";
+import type { ColumnType } from "@mqb/sdk";
+import type { ColumnInfo, Kind } from "../contract.ts";
+import { errors } from "../errors.ts";
+import { fitsInferred } from "./schema/infer.ts";
+import { type Field, readText, stringField } from "./values.ts";
+
+/** What is known about the types of the input's fields. */
+export interface FieldTypes {
+  /** The types that the input describes. */
+  readonly described: ReadonlyMap<string, ColumnType>;
+  /** The types of the columns that the sink created from a sample. */
+  readonly inferred: ReadonlyMap<string, ColumnType>;
+  /** Every value is a string, as in CSV. */
+  readonly untyped: boolean;
+  /** Reject a time with more fractional digits than its column has, instead of warning about it. */
+  readonly rejectsRounding: boolean;
+}
+
+/** Returns a replacement for a value that is not null, or `undefined` to keep it. Throws if the value does not fit. */
+export type Converter = (kind: Kind, bytes: Buffer, start: number, end: number) => Field | undefined;
+
+const NULL: Field = { kind: FieldKind.null, bytes: Buffer.from("null") };
+const TRUE: Field = { kind: FieldKind.true, bytes: Buffer.from("true") };
+const FALSE: Field = { kind: FieldKind.false, bytes: Buffer.from("false") };
+const BOOLEANS: ReadonlyMap<string, Field> = new Map([
+  ...["true", "t", "1", "\u0001"].map((text) => [text, TRUE] as const),
+  ...["false", "f", "0", "\u0000"].map((text) => [text, FALSE] as const),
+]);
+
+/** Returns the conversion from a field's type to its column's type, if the driver's encoder alone would get it wrong. */
+export function converterFor(field: string, column: ColumnInfo, types: FieldTypes): Converter | undefined {
+  const { untyped } = types;
+  const inferred = types.inferred.get(field);
+  const source = types.described.get(field) ?? inferred;
+  const target = column.neutral;
+  const takesStrings = (type: ColumnType | undefined): boolean => !type || type.kind === "string" || type.kind === "binary";
+  const isEmptyNull = untyped && !takesStrings(inferred ?? target);
+  const checked = takesStrings(inferred) || inferred?.kind === "json" ? undefined : inferred;
+  const convertString = stringConverter(source, target, untyped);
+  if (!isEmptyNull && !checked && !convertString) return undefined;
+  return (kind, bytes, start, end) => {
+    if (checked && !fitsInferred(checked, untyped, kind, bytes, start, end))
+      throw errors.INFERRED({ column: column.name, type: checked.kind });
+    if (kind !== FieldKind.string) return undefined;
+    return isEmptyNull && end - start === 2 ? NULL : convertString?.(kind, bytes, start, end);
+  };
+}
+
+function stringConverter(source: ColumnType | undefined, target: ColumnType | undefined, untyped: boolean): Converter | undefined {
+  if (target?.kind === "binary" && !target.latin1) {
+    if (source?.kind === "string") return (_kind, bytes, start, end) => hexField(readText(bytes, start, end), "utf8");
+    if (source?.kind === "binary" && !source.latin1) return withoutHexPrefix;
+  }
+  // MySQL's BIT columns take one character per byte.
+  if (source?.kind === "binary" && source.latin1 && !(target?.kind === "binary" && target.latin1))
+    return (_kind, bytes, start, end) => hexField(readString(bytes, start, end), "latin1");
+  const isBoolean = target?.kind === "boolean" || (target?.kind === "integer" && target.bits === 8);
+  if (source?.kind === "boolean" ? target?.kind !== "string" : untyped && isBoolean)
+    return (_kind, bytes, start, end) => BOOLEANS.get(readString(bytes, start, end));
+  return undefined;
+}
+
+function withoutHexPrefix(_kind: Kind, bytes: Buffer, start: number, end: number): Field | undefined {
+  if (bytes[start + 1] !== 0x5c) return undefined;
+  return stringField(readString(bytes, start, end).replace(/^\\x/, ""));
+}
+
+function hexField(text: string, encoding: "utf8" | "latin1"): Field {
+  return stringField(Buffer.from(text, encoding).toString("hex"));
+}
+
+/** Whether a string from this field is JSON text or a JSON string, if its type settles that. */
+export function jsonStringsOf(field: string, types: FieldTypes): "parse" | "keep" | undefined {
+  const type = types.described.get(field) ?? types.inferred.get(field);
+  if (type?.kind === "json") return type.serialized ? "parse" : "keep";
+  return type?.kind === "array" ? "keep" : undefined;
+}

@@ -1,0 +1,217 @@
+import {
+  CHANGE_METADATA,
+  codeOf,
+  describeError,
+  kindOf,
+  type MessageBatch,
+  type OpenContext,
+} from "@mqb/sdk";
+import type { ColumnInfo, PreparedInsert, TableInfo } from "../contract.ts";
+import { errors } from "../errors.ts";
+import { keyNames } from "../key.ts";
+import { AddedColumns } from "./added-columns.ts";
+import { type BatchWriter, rowWriter } from "./attempt.ts";
+import { ColumnMap } from "./column-map.ts";
+import { ColumnRows } from "./column-rows.ts";
+import type { FieldTypes } from "./convert.ts";
+import { lookupWriter } from "./lookup.ts";
+import { ChangeWriter, hasChangeEvents } from "./mirror/writer.ts";
+import { appliesChanges, writesColumns } from "./mode.ts";
+import { PayloadRows } from "./payload-rows.ts";
+import { SqlPublisher } from "./publisher.ts";
+import { type SchemaSetup, type SchemaState, TableSchema } from "./schema/table-schema.ts";
+import { type Loaded, SchemaCache } from "./schema-cache.ts";
+import { TemplateRows } from "./template-rows.ts";
+import { TokenValues } from "./token-values.ts";
+import { Warnings } from "./warnings.ts";
+import { insertedColumns, plainColumns, planInsert } from "../statement/insert.ts";
+import { parseStatement } from "../statement/parse.ts";
+import { parseTableName } from "../table-name.ts";
+
+/** The state of one table that survives reconnects. */
+export interface TableState {
+  readonly warnings: Warnings;
+  readonly sourceTables: Set<string>;
+  readonly addedColumns: AddedColumns;
+  readonly schemaState: SchemaState;
+}
+
+export interface TableSetup extends Omit<SchemaSetup, "schemaState"> {
+  readonly context: OpenContext;
+  readonly release: () => Promise<void>;
+}
+
+interface Sink extends TableSetup, TableState {
+  readonly schema: TableSchema;
+}
+
+const MAX_TABLE_STATES = 10_000;
+/** A NOT NULL violation in PostgreSQL, MySQL and SQLite. */
+const REQUIRED_COLUMN =
+  /(?:null value in column "|Field '(?=\w+' doesn't have a default)|NOT NULL constraint failed: \w+\.)(\w+)/;
+
+/** Creates the publisher for one table, without any I/O. */
+export function openTable(setup: TableSetup, states: Map<string, TableState>): SqlPublisher {
+  const { config, context, database, dialect, table, target, release } = setup;
+  const state: TableState = states.get(table.written) ?? {
+    warnings: new Warnings(context.log, target),
+    sourceTables: new Set<string>(),
+    addedColumns: new AddedColumns(),
+    schemaState: { samples: new Map(), inferred: new Map() },
+  };
+  if (states.size < MAX_TABLE_STATES) states.set(table.written, state);
+  const schema = new TableSchema({ ...setup, ...state });
+  const sink = { ...setup, ...state, schema };
+  // No message takes part in reading or changing the schema, so none may be rejected for it.
+  const asEnvironmentFault = (cause: unknown): never => {
+    if (kindOf(cause, "retryable") !== "permanent") throw cause;
+    throw errors.ENVIRONMENT({ target, reason: describeError(cause) }, { cause });
+  };
+  let needsQueueTable = config.auto_create_table === true && !writesColumns(config);
+  const load = async (signal: AbortSignal): Promise<Loaded<BatchWriter>> => {
+    if (needsQueueTable) await database.createQueueTable(table);
+    needsQueueTable = false;
+    return await loadWriter(sink, signal).catch(asEnvironmentFault);
+  };
+  let foreignKeys: boolean | undefined;
+  return new SqlPublisher({
+    writers: new SchemaCache(load, context.clock, target),
+    target,
+    details: () => ({ driver: dialect, ...state.warnings.counts }),
+    reclassify: (error, batch) =>
+      isEnvironmentFault(sink, error, batch)
+        ? errors.ENVIRONMENT({ target, reason: describeError(error) }, { cause: error })
+        : error,
+    release,
+    schema: {
+      prepare: (input) => schema.prepare(input).catch(asEnvironmentFault),
+      evolve: (batch) => schema.evolve(batch).catch(asEnvironmentFault),
+      describeInput: async () =>
+        writesColumns(config) && config.auto_create_table && !state.schemaState.writes ? context.describeInput() : [],
+      hasForeignKeys: async () => (foreignKeys ??= (await database.describe(table))?.hasForeignKeys === true),
+    },
+  });
+}
+
+function isEnvironmentFault({ config, addedColumns, schemaState }: Sink, error: unknown, batch: MessageBatch): boolean {
+  switch (kindOf(error, "retryable")) {
+    case "config":
+      // The configuration worked when the sink opened. A deleted SQLite file stays fatal: reopening would hide the loss.
+      return codeOf(error) !== "MQB_SQLITE_GONE" && codeOf(error) !== "MQB_SQL_DEFINITION";
+    case "retryable":
+      // Only a reconnect keeps later batches from overtaking nacked change events.
+      return appliesChanges(config) && hasChangeEvents(batch);
+    case "permanent":
+      if (addedColumns.isRequiredBy(error)) return true;
+      if (config.insert_query == null && config.lookup_query == null && overflowsDefault(error)) return true;
+      return schemaState.writes !== "columns" && omitsRequiredColumn(config.insert_query ?? config.lookup_query, error);
+    default:
+      return false;
+  }
+}
+
+/**
+ * PostgreSQL parses supplied values as their column's type, so a failed cast from bigint comes from a default: an
+ * integer key has outgrown its type, while its sequence has not.
+ */
+function overflowsDefault(error: unknown): boolean {
+  return /^int8[24]$/.test(String((error as { cause?: { routine?: unknown } }).cause?.routine));
+}
+
+/** No message can supply a value for a column that the statement does not list. */
+function omitsRequiredColumn(statement: string | null | undefined, error: unknown): boolean {
+  const column = REQUIRED_COLUMN.exec(describeError(error))?.[1]?.toLowerCase();
+  if (column === undefined) return false;
+  if (statement == null) return column !== "payload";
+  return /\binto\s+[^\s(]+\s*\(/i.test(statement) && !statement.toLowerCase().split(/\W+/).includes(column);
+}
+
+async function loadWriter(sink: Sink, signal: AbortSignal): Promise<Loaded<BatchWriter>> {
+  const { config, database, table, target } = sink;
+  if (config.lookup_query != null) return loadLookup(sink, config.lookup_query, signal);
+  if (config.insert_query != null) return loadTemplate(sink, config.insert_query, signal);
+  const info = await database.describe(table, signal);
+  if (!info) throw errors.NO_TABLE({ target });
+  if (!writesColumns(config) || sink.schemaState.writes === "payload")
+    return { value: await payloadWriter(sink, info, signal), signature: JSON.stringify(info) };
+  sink.addedColumns.update(info.columns);
+  const types = sink.schema.fieldTypes;
+  const signature = JSON.stringify([info, types, [...types.described], [...types.inferred]]);
+  return { value: columnWriter(sink, info, types), signature };
+}
+
+async function loadLookup(
+  { database, warnings }: Sink,
+  query: string,
+  signal: AbortSignal,
+): Promise<Loaded<BatchWriter>> {
+  const statement = parseStatement(query, "lookup_query");
+  const lookup = await database.prepareLookup(statement.pieces, signal);
+  const writes = /\b(?:insert|update|merge|replace\s+into)\b/i.test(statement.outline);
+  const values = new TokenValues(statement, lookup, writes ? warnings : undefined);
+  return { value: lookupWriter(lookup, values, warnings), signature: lookup.signature ?? "" };
+}
+
+async function loadTemplate(
+  { config, database, warnings }: Sink,
+  query: string,
+  signal: AbortSignal,
+): Promise<Loaded<BatchWriter>> {
+  const statement = parseStatement(query, "insert_query");
+  const plan = planInsert(statement);
+  const plain = config.bulk_copy ? plainColumns(statement) : undefined;
+  const copy = plain && { table: parseTableName(plain.table, "insert_query"), columns: plain.columns };
+  const insert = await database.prepareInsert(copy ? { ...plan, copy } : plan, signal);
+  const inserted = insertedColumns(statement);
+  const info = inserted && (await database.describe(parseTableName(inserted.table, "insert_query"), signal));
+  const map = new ColumnMap(info?.columns ?? [], undefined);
+  const columns = inserted?.columns.map((name) => map.find(name));
+  const rows = new TemplateRows(insert, new TokenValues(statement, insert, warnings, columns));
+  return { value: rowWriter(rows), signature: JSON.stringify([insert.signature, columns]) };
+}
+
+async function payloadWriter({ database }: Sink, { sql }: TableInfo, signal: AbortSignal): Promise<BatchWriter> {
+  const head = `INSERT INTO ${sql} (payload) VALUES `;
+  const repeated = { head, row: ["(", 0, ")"], tail: "" };
+  const plan = { kind: "template", values: 1, whole: [head, ...repeated.row], repeated, payloadsInto: sql } as const;
+  return rowWriter(new PayloadRows(await database.prepareInsert(plan, signal)));
+}
+
+function columnWriter(sink: Sink, info: TableInfo, types: FieldTypes): BatchWriter {
+  const { config, context, database, target, warnings, sourceTables } = sink;
+  const { sql, columns, uniqueKeys } = info;
+  const map = new ColumnMap(columns, undefined);
+  const resolve = (field: string, name: string): string => {
+    const column = map.find(name);
+    if (!column) throw errors.NO_COLUMN({ field, column: name, target, columns: columns.map((one) => one.name) });
+    return column.name;
+  };
+  const key = keyNames(config.key).map((name) => resolve("key", name));
+  if (key.length > 0 && !uniqueKeys.some((unique) => sameNames(unique, key)))
+    throw errors.NO_UNIQUE_KEY({ key, target });
+  const extra = config.extra_column == null ? undefined : resolve("extra_column", config.extra_column);
+  // A table that this route created has no rules or row security, which COPY would bypass.
+  const copy = config.bulk_copy ?? (sink.dialect === "postgres" && key.length === 0 && sink.schemaState.isCreated === true);
+  const prepare = (used: readonly ColumnInfo[]): Promise<PreparedInsert> =>
+    database.prepareInsert({ kind: "columns", table: sql, columns: used, key, copy });
+  const setup = { columns, key, extra, warnings, types, jsonStrings: config.json_strings ?? undefined };
+  const writeRows = rowWriter(new ColumnRows({ ...setup, prepare, target }));
+  if (config.apply_changes === false) return writeRows;
+  if (!appliesChanges(config))
+    return (batch, attempt) => {
+      if (batch.metadata(0).has(CHANGE_METADATA.position))
+        warnings.warn(
+          "every change event, even a delete, is inserted as a new row; set key to mirror the source table, or apply_changes: false to keep a change log",
+        );
+      return writeRows(batch, attempt);
+    };
+  const { route, log } = context;
+  const rowKey = key.length > 0 ? key : (info.primaryKey ?? []);
+  const table = database.keyedTable(info, rowKey);
+  const changes = new ChangeWriter({ ...setup, key: rowKey, database, name: sink.table, info, table, sourceTables, route, log });
+  return (batch, attempt) => (hasChangeEvents(batch) ? changes.write(batch, attempt) : writeRows(batch, attempt));
+}
+
+function sameNames(a: readonly string[], b: readonly string[]): boolean {
+  return a.length === b.length && a.every((name) => b.includes(name));
+}

@@ -1,0 +1,65 @@
+import type { ColumnDescription, TableDescription } from "@mqb/sdk";
+import type { Dialect, SchemaDialect, SqlDatabase } from "../../contract.ts";
+import { errors } from "../../errors.ts";
+import { qualifiedName, type TableName } from "../../table-name.ts";
+
+/** Creates and alters one table. */
+export class TableDdl {
+  private readonly database: SqlDatabase;
+  private readonly dialect: SchemaDialect;
+  private readonly system: Dialect;
+  private readonly name: TableName;
+  private readonly target: string;
+
+  constructor(database: SqlDatabase, dialect: SchemaDialect, system: Dialect, name: TableName, target: string) {
+    this.database = database;
+    this.dialect = dialect;
+    this.system = system;
+    this.name = name;
+    this.target = target;
+  }
+
+  /**
+   * Creates the table unless it exists, and returns its definition for the log.
+   * @throws A `config` error for a name that the database would reject or shorten.
+   */
+  async create({ columns, primaryKey }: TableDescription): Promise<string> {
+    const { quote, tableOptions = "" } = this.dialect;
+    for (const name of [this.name.schema ?? this.name.table, this.name.table]) this.checkName(name);
+    const parts = columns.map((column) => this.definition(column, primaryKey));
+    if (primaryKey.length > 0) parts.push(`PRIMARY KEY (${primaryKey.map(quote).join(", ")})`);
+    const definition = `(${parts.join(", ")})`;
+    await this.database.execute(`CREATE TABLE IF NOT EXISTS ${qualifiedName(this.name, quote)} ${definition}${tableOptions}`, []);
+    return definition;
+  }
+
+  /** Adds a nullable column and returns its definition for the log. */
+  async addColumn(table: string, column: ColumnDescription): Promise<string> {
+    const definition = this.definition({ ...column, nullable: true }, []);
+    await this.database.execute(`ALTER TABLE ${table} ADD COLUMN ${definition}`, []);
+    return definition;
+  }
+
+  /** Changes the type of a column that is not part of the key, and returns the new type. */
+  async widenColumn(table: string, column: ColumnDescription): Promise<string> {
+    const type = this.typeOf(column, []);
+    await this.dialect.changeType(table, column.name, type);
+    return type;
+  }
+
+  typeOf({ name, type, native }: ColumnDescription, key: readonly string[]): string {
+    const own = native?.system === this.system ? native.type : undefined;
+    return this.dialect.columnType(type, own, key.includes(name) ? key.length : 0);
+  }
+
+  private definition(column: ColumnDescription, key: readonly string[]): string {
+    this.checkName(column.name);
+    const isRequired = !column.nullable || key.includes(column.name);
+    return `${this.dialect.quote(column.name)} ${this.typeOf(column, key)}${isRequired ? " NOT NULL" : ""}`;
+  }
+
+  private checkName(name: string): void {
+    const problem = /^$|\0|\p{Surrogate}/u.test(name) ? "is empty or has an invalid character" : this.dialect.nameProblem?.(name);
+    if (problem) throw errors.DEFINITION({ target: this.target, reason: `the name ${JSON.stringify(name.slice(0, 80))} ${problem}` });
+  }
+}

@@ -1,0 +1,39 @@
+import type { ColumnInfo, TableInfo } from "../contract.ts";
+import { errors } from "../errors.ts";
+import { keyNames } from "../key.ts";
+
+/** Finds a column by its exact name, or else ignoring case. */
+export function findColumn<C extends ColumnInfo>(columns: readonly C[], name: string): C | undefined {
+  const lower = name.toLowerCase();
+  return columns.find((column) => column.name === name) ?? columns.find((column) => column.name.toLowerCase() === lower);
+}
+
+/**
+ * Resolves `cursor_column`: one column, or several separated by commas.
+ * @throws A `config` error for an unknown column.
+ */
+export function cursorColumns<C extends ColumnInfo>(cursor: string, { columns }: { columns: readonly C[] }, target: string): C[] {
+  return (findColumn(columns, cursor) || keyNames(cursor).length === 0 ? [cursor] : keyNames(cursor)).map((name) => {
+    const column = findColumn(columns, name);
+    if (column) return column;
+    throw errors.NO_COLUMN({ field: "cursor_column", column: name, target, columns: columns.map((one) => one.name) });
+  });
+}
+
+/** Splits a position into one value per cursor column. A composite position is a JSON array of strings. */
+export function positionValues(position: string, columns: number): string[] {
+  if (columns === 1) return [position];
+  try {
+    const values: unknown = JSON.parse(position);
+    if (Array.isArray(values) && values.length === columns && values.every((value) => typeof value === "string")) return values;
+  } catch {
+    // Reported below.
+  }
+  throw errors.STATEMENT({ field: "cursor_id", reason: `its position is not a list of ${columns} values` });
+}
+
+/** Whether a unique index guarantees that no two rows have the same values in these columns. */
+export function isUnique({ uniqueKeys }: Pick<TableInfo, "uniqueKeys">, columns: readonly string[]): boolean {
+  const wanted = columns.map((name) => name.toLowerCase());
+  return uniqueKeys.some((key) => key.every((name) => wanted.includes(name.toLowerCase())));
+}
