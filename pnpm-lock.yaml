@@ -1675,6 +1675,9 @@ importers:
       '@mqb/core':
         specifier: workspace:*
         version: link:../../packages/core
+      '@mqb/file':
+        specifier: workspace:*
+        version: link:../../plugins/file
       '@mqb/mysql':
         specifier: workspace:*
         version: link:../../plugins/mysql

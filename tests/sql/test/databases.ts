@@ -1,5 +1,7 @@
 import { randomUUID } from "node:crypto";
+import { endpointFromUri } from "@mqb/config";
 import { createBridge, createRegistry } from "@mqb/core";
+import file from "@mqb/file";
 import mysqlPlugin from "@mqb/mysql";
 import postgresPlugin from "@mqb/postgres";
 import { batchOf, describeError, kindOf, Message } from "@mqb/sdk";
@@ -11,7 +13,7 @@ import { createConnection } from "mysql2/promise";
 import pg from "pg";
 import { expect, onTestFinished } from "vitest";
 
-export const registry = createRegistry([standard, postgresPlugin, mysqlPlugin, sqlitePlugin]);
+export const registry = createRegistry([standard, file, postgresPlugin, mysqlPlugin, sqlitePlugin]);
 
 export type Server = "postgres" | "postgres18" | "postgres_primary" | "mariadb" | "mysql8" | "mysql9" | "sqlite";
 
@@ -132,6 +134,15 @@ export async function drain(config: object): Promise<void> {
   } finally {
     await bridge.stop();
   }
+}
+
+export function uri({ url }: Pick<Database, "url">, table: string): string {
+  return `${url}?table=${encodeURIComponent(table)}`;
+}
+
+/** Drains a route between two URIs. */
+export function copy(source: string, target: string, options: object = {}): Promise<void> {
+  return drain({ input: endpointFromUri(source, "input", registry), output: endpointFromUri(target, "output", registry), ...options });
 }
 
 /** A CDC input for table `t`, starting with a snapshot. */

@@ -1,5 +1,3 @@
-import { Readable } from "node:stream";
-import { pipeline } from "node:stream/promises";
 import { sqlErrors } from "@mqb/sql";
 import type pg from "pg";
 
@@ -10,12 +8,24 @@ const MESSAGE_BYTES = 1 << 20;
 export async function copyIn(client: pg.ClientBase, sql: string, parts: Iterable<Buffer>): Promise<void> {
   const { from } = await import("pg-copy-streams");
   const stream = client.query(from(sql));
+  let failure: unknown;
+  // Not `pipeline`: the stream emits a server error without closing, and must receive no write after it.
+  const done = new Promise<void>((resolve, reject) => {
+    stream.on("finish", resolve).on("error", (error) => {
+      // For COPY, the server does not report where an unknown name is, so `classify` needs the statement.
+      reject(failure ?? Object.assign(error, { statement: sql }));
+      stream.destroy();
+    });
+  });
   try {
-    await pipeline(Readable.from(messages(parts)), stream);
+    for (const message of messages(parts)) await Promise.race([new Promise((sent) => stream.write(message, sent)), done]);
+    stream.end();
   } catch (error) {
-    // For COPY, the server does not report where an unknown name is, so `classify` needs the statement.
-    throw Object.assign(error as Error, { statement: sql });
+    failure = error;
+    // Sends CopyFail, to which the server responds with an error.
+    stream.destroy(new Error("a row could not be encoded"));
   }
+  await done;
 }
 
 function* messages(parts: Iterable<Buffer>): Generator<Buffer> {
@@ -30,7 +40,10 @@ export async function copyOut(
   onChunk: (chunk: Buffer) => void | Promise<void>,
 ): Promise<void> {
   const { to } = await import("pg-copy-streams");
-  for await (const chunk of client.query(to(sql))) {
+  const stream = client.query(to(sql));
+  // The stream emits an error without closing, and may do so after its end.
+  stream.on("error", (error) => stream.destroy(error));
+  for await (const chunk of stream) {
     try {
       await onChunk(chunk as Buffer);
     } catch (cause) {

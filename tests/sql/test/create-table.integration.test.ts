@@ -1,0 +1,111 @@
+import { writeFile } from "node:fs/promises";
+import { type ChangeEvent, Message, writeChangeEvent } from "@mqb/sdk";
+import { TempDir } from "@mqb/testkit";
+import { describe, expect, it } from "vitest";
+import { copy, createDatabase, openSink, uri } from "./databases.ts";
+
+function change(table: string, operation: ChangeEvent["operation"], row: Record<string, unknown>): Message {
+  const metadata = new Map<string, string>();
+  writeChangeEvent(metadata, { operation, table, key: "id" in row ? JSON.stringify({ id: row["id"] }) : undefined });
+  return new Message(JSON.stringify(row), metadata);
+}
+
+describe.each(["postgres", "mariadb", "sqlite"] as const)("%s", (server) => {
+  async function loadCsv(csv: string, options: object, ...statements: string[]) {
+    await using dir = await TempDir.make();
+    await writeFile(dir.file("in.csv"), csv);
+    const database = await createDatabase(server, ...statements);
+    await copy(dir.file("in.csv"), uri(database, "t"), options);
+    return database;
+  }
+
+  it("infers types from CSV without changing a value", async () => {
+    const database = await loadCsv(
+      'id,zip,big,amount,day,ok,note\n10,01234,123456789012345678901,1.25,2031-04-05,true,""\n9,99999,1,"",,false,x\n',
+      {},
+    );
+    expect(await database.query("SELECT id, zip, big, amount, day, CASE WHEN ok THEN 1 ELSE 0 END, note FROM t ORDER BY id")).toEqual([
+      "9|99999|1|NULL|NULL|0|x",
+      "10|01234|123456789012345678901|1.25|2031-04-05|1|",
+    ]);
+  });
+
+  it("widens an inferred column for a later value", async () => {
+    const database = await loadCsv("id,code,amount,day\n1,7,5,2031-04-05\n2,007,1.125,2031-02-30\n3,8,12345678901234567890.125,soon\n", { batch_size: 1 });
+    const rows = await database.query("SELECT code, amount, day FROM t ORDER BY id");
+    expect(rows.map((row) => row.replace(".000", ""))).toEqual(["7|5|2031-04-05", "007|1.125|2031-02-30", "8|12345678901234567890.125|soon"]);
+  });
+
+  it("stores an empty CSV cell as NULL unless the column is a string", async () => {
+    const database = await loadCsv('id,amount,note\n4,"",""\n', {}, "CREATE TABLE t (id int, amount decimal(8,2), note text)");
+    expect(await database.query("SELECT * FROM t")).toEqual(["4|NULL|"]);
+  });
+
+  it("adds a column for a later field, and rejects a value that cannot be widened", async () => {
+    const database = await createDatabase(server);
+    const sink = await openSink(database, { columns: "auto", auto_create_table: true });
+    expect(await sink.send('{"id":1,"ok":true,"doc":{"a":1}}')).toEqual(["ok"]);
+    expect(await sink.send('{"id":2,"doc":"1","late":"007"}', '{"id":3,"ok":"yes"}')).toEqual(["ok", expect.stringMatching(/^permanent: column ok .*inferred/)]);
+    expect(await database.query("SELECT id, doc, late FROM t WHERE id > 1")).toEqual(['2|"1"|007']);
+  });
+
+  it("does not recreate a table that was dropped", async () => {
+    const database = await createDatabase(server);
+    const sink = await openSink(database, { columns: "auto", auto_create_table: true });
+    await sink.send('{"id":1}');
+    await database.query("DROP TABLE t");
+    expect(await sink.send('{"id":2}')).toEqual([expect.stringMatching(/^connection:/)]);
+  });
+
+  it("routes by a template, within its schema", async () => {
+    const database = await createDatabase(server);
+    const sink = await openSink(database, { table: "t_${payload:kind}", columns: "auto", auto_create_table: true });
+    const outcomes = await sink.send('{"kind":"a","n":1}', '{"kind":"b c","n":2}', '{"kind":"x.y"}', "{}", '{"kind":"a","n":3}');
+    expect(outcomes.map((outcome) => outcome.split(":")[0])).toEqual(["ok", "ok", "permanent", "permanent", "ok"]);
+    expect(await database.query("SELECT n FROM t_a ORDER BY n")).toEqual(["1", "3"]);
+  });
+
+  it("applies change events to the tables that they name", async () => {
+    const database = await createDatabase(server);
+    const sink = await openSink(database, { table: null });
+    const prefix = server === "postgres" ? "shop." : "";
+    const entry = { text: "a", doc: { k: [1] }, none: null };
+    const first = [
+      change("shop.empty", "truncate", {}),
+      ...["a", "A", "a "].map((id) => change("shop.users", "insert", { id, n: 1 })),
+      ...[entry, entry, { ...entry, text: "A" }].map((row) => change("shop.log", "insert", row)),
+      change("shop.users", "update", { id: "a", n: 2 }),
+    ];
+    expect(await sink.send(...first)).toEqual(first.map(() => "ok"));
+    const second = [change("shop.users", "delete", { id: "a " }), change("shop.log", "delete", entry), change("shop.users", "update", { id: "A", n: 3, added: "x" })];
+    expect(await sink.send(...second)).toEqual(["ok", "ok", "ok"]);
+    expect(await database.query(`SELECT * FROM ${prefix}users ORDER BY n`)).toEqual(["a|2|NULL", "A|3|x"]);
+    expect((await database.query(`SELECT text FROM ${prefix}log`)).sort()).toEqual(["A", "a"]);
+    expect(await sink.send('{"id":1}')).toEqual([expect.stringMatching(/^config: .*has no table/)]);
+  });
+
+  it("keeps the order across tables that have foreign keys", async () => {
+    const database = await createDatabase(
+      server,
+      "CREATE TABLE parent (id int PRIMARY KEY)",
+      "CREATE TABLE child (id int PRIMARY KEY, p int, FOREIGN KEY (p) REFERENCES parent (id))",
+    );
+    const sink = await openSink(database, { table: null });
+    const events = [
+      change("public.parent", "insert", { id: 1 }),
+      change("public.child", "insert", { id: 1, p: 1 }),
+      change("public.parent", "insert", { id: 2 }),
+      change("public.child", "update", { id: 1, p: 2 }),
+      change("public.parent", "delete", { id: 1 }),
+    ];
+    expect(await sink.send(...events)).toEqual(events.map(() => "ok"));
+    expect(await database.query("SELECT * FROM child")).toEqual(["1|2"]);
+  });
+
+  it("writes whole messages to a payload column, unless they have that field", async () => {
+    const queue = await loadCsv("a\n1\n", {}, "CREATE TABLE t (payload text)");
+    expect(await queue.query("SELECT concat(payload, '') FROM t")).toEqual(['{"a":"1"}']);
+    const events = await loadCsv("id,payload\n1,x\n", {}, "CREATE TABLE t (id int, payload text)");
+    expect(await events.query("SELECT * FROM t")).toEqual(["1|x"]);
+  });
+});
