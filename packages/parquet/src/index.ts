@@ -2,5 +2,5 @@
 
 export { parquetErrors } from "./errors.ts";
 export { ParquetReader, type ParquetSource } from "./reader.ts";
-export { parseRow, RowSchema } from "./schema.ts";
+export { parseRow, RowSchema, rowNormalizer } from "./schema.ts";
 export { CREATED_BY, type EncodedParquet, encodeParquet, ParquetWriter } from "./writer.ts";

@@ -1,5 +1,13 @@
-import { batchOf, isMqbError, Message, type MessageBatch, type Metadata } from "@mqb/core/plugin";
+import {
+  batchOf,
+  isMqbError,
+  Message,
+  type MessageBatch,
+  type Metadata,
+  type TableDescription,
+} from "@mqb/core/plugin";
 import type * as Library from "hyparquet";
+import { describeField } from "./column-types.ts";
 import { parquetErrors } from "./errors.ts";
 import { alias, type FieldPlan, planField } from "./to-json.ts";
 
@@ -31,6 +39,7 @@ interface RowGroup {
 export class ParquetReader {
   readonly rowCount: number;
   readonly createdBy: string | undefined;
+  readonly description: TableDescription;
   private readonly library: typeof Library;
   private readonly source: ParquetSource;
   private readonly metadata: Library.FileMetaData;
@@ -51,6 +60,7 @@ export class ParquetReader {
     this.rowCount = metadata.row_groups.reduce((sum, group) => sum + Number(group.num_rows), 0);
     if (this.rowCount !== Number(metadata.num_rows)) throw new Error("the row counts in the footer disagree");
     const tree = library.parquetSchema(metadata);
+    this.description = { columns: tree.children.flatMap((child) => describeField(child) ?? []), primaryKey: [] };
     this.fields = tree.children.map((child, index) => ({
       ...planField(child, index, source.name),
       name: child.element.name,

@@ -1,3 +1,4 @@
+import type { ColumnDescription, ColumnType } from "@mqb/core/plugin";
 import {
   isJsonArray,
   isJsonObject,
@@ -8,13 +9,13 @@ import {
   writeJson,
 } from "@mqb/json";
 import type { SchemaElement } from "hyparquet-writer";
+import { decimalDigits, decimalLeaf, type Leaf, leafOf, MAX_PRECISION } from "./column-types.ts";
 import { parquetErrors } from "./errors.ts";
 
 const MAX_COLUMNS = 4096;
 /** An object with more distinct keys, or a deeper value, is stored as JSON. */
 const MAX_FIELDS = 256;
 const MAX_DEPTH = 24;
-const MAX_PRECISION = 38;
 const LONE_SURROGATE = /\p{Surrogate}/u;
 const PLAIN_NUMBER = /^-?(\d+)(?:\.(\d+))?$/;
 
@@ -33,6 +34,35 @@ export function parseRow(payload: Uint8Array): JsonObject {
   return row;
 }
 
+/**
+ * Returns a function that converts serialized JSON to values and Latin-1 bytes to hex, which is how rows are read from
+ * Parquet. Returns `undefined` if no column needs that.
+ */
+export function rowNormalizer(columns: readonly ColumnDescription[]): ((row: JsonObject) => JsonObject) | undefined {
+  const encoded = columns.filter(
+    ({ type }) => (type.kind === "json" && type.serialized) || (type.kind === "binary" && type.latin1),
+  );
+  if (encoded.length === 0) return undefined;
+  return (row) => {
+    const result = new Map(row);
+    for (const { name, type } of encoded) {
+      const text = row.get(name);
+      if (typeof text !== "string") continue;
+      try {
+        result.set(
+          name,
+          type.kind === "json"
+            ? parseJson(Buffer.from(text), { duplicateKeys: "refuse" })
+            : Buffer.from(text, "latin1").toString("hex"),
+        );
+      } catch {
+        // SQLite does not validate its JSON columns, so this value stays a string.
+      }
+    }
+    return result;
+  };
+}
+
 /** The Parquet form of one field. */
 export interface Column {
   readonly name: string;
@@ -44,9 +74,17 @@ export interface Column {
   convert(value: JsonValue | undefined): unknown;
 }
 
-/** Infers the narrowest schema that represents every added row exactly. Add all rows before writing the first. */
+/**
+ * Finds a schema that represents every added row exactly. A field keeps its declared type if all of its values fit, and
+ * otherwise gets the narrowest type that they do fit. Add all rows before writing the first.
+ */
 export class RowSchema {
   private readonly fields = new Map<string, Shape>();
+  private readonly declared: ReadonlyMap<string, ColumnDescription>;
+
+  constructor(declared: ReadonlyMap<string, ColumnDescription> = new Map()) {
+    this.declared = declared;
+  }
 
   get isEmpty(): boolean {
     return this.fields.size === 0;
@@ -61,15 +99,26 @@ export class RowSchema {
       if (++columns > MAX_COLUMNS)
         throw parquetErrors.INVALID_ROW({ reason: `the file would have more than ${MAX_COLUMNS} columns` });
     }
-    addFields(this.fields, row, 0);
+    for (const [key, value] of row) {
+      if (!this.fields.has(key)) this.fields.set(key, this.shapeFor(key));
+      this.fields.get(key)!.add(value, 0);
+    }
   }
 
   columns(): Column[] {
     // The library's dictionaries do not distinguish 0 from -0.
-    return Array.from(this.fields, ([name, shape]) => ({
+    const fields = this.isEmpty
+      ? Array.from(this.declared.keys(), (name) => [name, this.shapeFor(name)] as const)
+      : this.fields;
+    return Array.from(fields, ([name, shape]) => ({
       ...shape.column(name),
       ...(shape.hasNegativeZero() && { encoding: "PLAIN" as const }),
     }));
+  }
+
+  private shapeFor(name: string): Shape {
+    const column = this.declared.get(name);
+    return new Shape(column?.native?.system === "parquet" ? undefined : column?.type);
   }
 }
 
@@ -89,9 +138,19 @@ class Shape {
   private numbers: NumberShape | undefined;
   private item: Shape | undefined;
   private fields: Map<string, Shape> | undefined;
+  /** Reset when a value does not fit. */
+  private declared: DeclaredType | undefined;
+
+  constructor(type?: ColumnType) {
+    if (type?.kind === "json") this.kind = "json";
+    else if (type?.kind === "array") [this.kind, this.item] = ["list", new Shape(type.element)];
+    else if (type) this.declared = new DeclaredType(type);
+  }
 
   add(value: JsonValue, depth: number): void {
-    if (value === null || this.kind === "json") return;
+    if (value === null) return;
+    if (this.declared?.accepts(value) === false) this.declared = undefined;
+    if (this.kind === "json") return;
     const kind = depth > MAX_DEPTH ? "json" : kindOf(value);
     this.kind = this.kind === "null" || this.kind === kind ? kind : "json";
     if (this.kind === "number") (this.numbers ??= new NumberShape()).add(value as JsonNumber);
@@ -106,11 +165,16 @@ class Shape {
 
   hasNegativeZero(): boolean {
     const children = [this.item, ...(this.fields?.values() ?? [])];
-    return this.numbers?.hasNegativeZero === true || children.some((child) => child?.hasNegativeZero());
+    return (
+      this.declared?.type.kind === "float" ||
+      this.numbers?.hasNegativeZero === true ||
+      children.some((child) => child?.hasNegativeZero())
+    );
   }
 
   column(name: string): Column {
-    const typed = this.typed(name);
+    const leaf = this.declared?.leaf();
+    const typed = leaf ? column(name, leaf.element, leaf.convert) : this.typed(name);
     // The annotation JSON is completed by the writer; see `ParquetWriter.finish`.
     return typed ?? column(name, { type: "BYTE_ARRAY", logical_type: { type: "JSON" } }, writeJson);
   }
@@ -135,6 +199,31 @@ class Shape {
       default:
         return undefined;
     }
+  }
+}
+
+/** A scalar type that the input declares. The scale of an unbounded decimal comes from its values. */
+class DeclaredType {
+  readonly type: ColumnType;
+  private readonly fixed: Leaf | undefined;
+  private integerDigits = 0;
+  private scale = 0;
+
+  constructor(type: ColumnType) {
+    this.type = type;
+    this.fixed = leafOf(type);
+  }
+
+  accepts(value: JsonValue): boolean {
+    if (this.fixed) return this.fixed.convert(value) !== undefined;
+    const digits = decimalDigits(value);
+    this.integerDigits = Math.max(this.integerDigits, digits?.integer.length ?? Infinity);
+    this.scale = Math.max(this.scale, digits?.fraction.length ?? 0);
+    return this.integerDigits + this.scale <= MAX_PRECISION;
+  }
+
+  leaf(): Leaf {
+    return this.fixed ?? decimalLeaf(MAX_PRECISION, this.scale);
   }
 }
 
@@ -185,11 +274,8 @@ class NumberShape {
     if (this.double) return column(name, { type: "DOUBLE" }, (number: JsonNumber) => number.toNumber());
     const { scale } = this;
     if (this.integerDigits + scale > MAX_PRECISION) return undefined;
-    const decimal = { converted_type: "DECIMAL", precision: MAX_PRECISION, scale } as const;
-    return column(name, { type: "FIXED_LEN_BYTE_ARRAY", type_length: 16, ...decimal }, (number: JsonNumber) => {
-      const [integer, fraction = ""] = (PLAIN_NUMBER.test(number.text) ? number.text : number.canonical()).split(".");
-      return BigInt(integer + fraction.padEnd(scale, "0"));
-    });
+    const { element, convert } = decimalLeaf(MAX_PRECISION, scale);
+    return column(name, element, convert);
   }
 }
 

@@ -11,7 +11,7 @@ export interface FieldPlan {
   readonly format: (value: unknown) => string;
 }
 
-const FRACTION_DIGITS: Readonly<Record<TimeUnit, number>> = { MILLIS: 3, MICROS: 6, NANOS: 9 };
+export const FRACTION_DIGITS: Readonly<Record<TimeUnit, number>> = { MILLIS: 3, MICROS: 6, NANOS: 9 };
 const DAYS_PER_400_YEARS = 146_097;
 const MAX_SCALE = 1000;
 
@@ -120,7 +120,7 @@ function floatText(value: number): string {
 }
 
 /** The shortest decimal that is the same 32-bit float, such as 0.1 for 0.10000000149011612. */
-function shortestFloat(value: number): number {
+export function shortestFloat(value: number): number {
   for (let precision = 1; precision <= 9 && value !== 0; precision++) {
     const candidate = Number(value.toPrecision(precision));
     if (Math.fround(candidate) === value) return candidate;

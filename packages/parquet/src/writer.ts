@@ -1,9 +1,9 @@
 import { type BlockCompressor, type CodecName, openBlockCompressor } from "@mqb/codecs";
-import type { MessageBatch } from "@mqb/core/plugin";
+import type { ColumnDescription, MessageBatch } from "@mqb/core/plugin";
 import type { JsonObject } from "@mqb/json";
 import type * as Library from "hyparquet-writer";
 import { parquetErrors } from "./errors.ts";
-import { type Column, parseRow, RowSchema } from "./schema.ts";
+import { type Column, parseRow, RowSchema, rowNormalizer } from "./schema.ts";
 
 /** The `created_by` of the files that `ParquetWriter` writes. */
 export const CREATED_BY = "mqb (hyparquet-writer)";
@@ -81,13 +81,18 @@ export interface EncodedParquet {
 }
 
 /** Encodes a batch as one file with a schema of its own. */
-export function encodeParquet(writer: ParquetWriter, batch: MessageBatch): EncodedParquet {
-  const schema = new RowSchema();
+export function encodeParquet(
+  writer: ParquetWriter,
+  batch: MessageBatch,
+  columns: readonly ColumnDescription[] = [],
+): EncodedParquet {
+  const schema = new RowSchema(new Map(columns.map((column) => [column.name, column])));
+  const normalize = rowNormalizer(columns) ?? ((row: JsonObject) => row);
   const rows: JsonObject[] = [];
   const errors = new Map<number, unknown>();
   for (let index = 0; index < batch.length; index++) {
     try {
-      const row = parseRow(batch.payload(index));
+      const row = normalize(parseRow(batch.payload(index)));
       schema.add(row);
       rows.push(row);
     } catch (error) {

@@ -57,7 +57,8 @@ function checkTable(config: SqlxConfig, side: Side): void {
   if (side === "input" && (table == null) === (query == null))
     throw errors.NEEDS({ field: "an input", needs: "either table or query" });
   if (table == null) {
-    if (side === "output" && hasStatement && config.auto_create_table) throw errors.NEEDS({ field: "auto_create_table", needs: "table" });
+    if (side === "output" && hasStatement && config.auto_create_table)
+      throw errors.NEEDS({ field: "auto_create_table", needs: "table" });
     return;
   }
   if (side === "input" || !isTemplated(config)) parseTableName(table, "table");
@@ -74,7 +75,8 @@ function checkOutput(config: SqlxConfig, driver: SqlDriver | undefined, refuse: 
     throw errors.TOGETHER({ first, second, reason });
   };
   if (writesColumns(config)) {
-    if (insert != null) refuse("columns", together(`columns: ${columns}`, "insert_query", "both define what is written"));
+    if (insert != null)
+      refuse("columns", together(`columns: ${columns}`, "insert_query", "both define what is written"));
     if (config.bulk_copy && keyNames(key).length > 0)
       refuse("bulk_copy", together("bulk_copy", "key", "COPY cannot update rows"));
   } else {

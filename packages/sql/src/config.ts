@@ -36,7 +36,8 @@ export const sqlxSchema = z
       .nullish()
       .meta({
         ...output,
-        description: "`auto`: write each top-level field of the JSON payload into the column of the same name. `detect`, the default in a URI: the same, unless the table has a `payload` column and the messages have no such field.",
+        description:
+          "`auto`: write each top-level field of the JSON payload into the column of the same name. `detect`, the default in a URI: the same, unless the table has a `payload` column and the messages have no such field.",
       }),
     key: text.meta({
       ...output,
@@ -183,7 +184,8 @@ export const sqlxSchema = z
   })
   .overwrite((config) => ({
     ...config,
-    auto_create_table: config.auto_create_table ?? (config.table ?? config.query ?? config.insert_query ?? config.lookup_query) == null,
+    auto_create_table:
+      config.auto_create_table ?? (config.table ?? config.query ?? config.insert_query ?? config.lookup_query) == null,
   }))
   .meta({
     "x-mqb-target": ["url", "table"],

@@ -5,12 +5,14 @@ import type { Dialect, TableInfo } from "./contract.ts";
 export function toDescription(table: TableInfo, system: Dialect, name?: string): TableDescription {
   return {
     name,
-    columns: table.columns.filter(({ neutral }) => neutral).map((column) => ({
-      name: column.name,
-      type: column.neutral!,
-      nullable: !column.notNull,
-      native: column.portableType === undefined ? undefined : { system, type: column.portableType },
-    })),
+    columns: table.columns
+      .filter(({ neutral }) => neutral)
+      .map((column) => ({
+        name: column.name,
+        type: column.neutral!,
+        nullable: !column.notNull,
+        native: column.portableType === undefined ? undefined : { system, type: column.portableType },
+      })),
     primaryKey: table.primaryKey ?? [],
   };
 }

@@ -54,7 +54,8 @@ export const sqlx = defineEndpoint<SqlxConfig>({
     }
     // A slot keeps its position, each under its own name.
     if (written["publication"] != null) return { slot_name: slotFor(id), ...written };
-    if (written["cursor_column"] == null) throw errors.RESUME({ reason: "only a cursor has a position; set table and cursor_column" });
+    if (written["cursor_column"] == null)
+      throw errors.RESUME({ reason: "only a cursor has a position; set table and cursor_column" });
     return { cursor_id: id, ...written };
   },
 });

@@ -70,7 +70,8 @@ export const errors = defineErrors("MQB_SQL", {
   }),
   INFERRED: errorRow<{ column: string; type: string }>({
     kind: "permanent",
-    message: (p) => `column ${p.column} cannot store the value exactly: its type, ${p.type}, was inferred from earlier rows`,
+    message: (p) =>
+      `column ${p.column} cannot store the value exactly: its type, ${p.type}, was inferred from earlier rows`,
     hint: "create the table first, with a text column for this field",
   }),
   NO_COLUMN: errorRow<{ field: string; column: string; target: string; columns: readonly string[] }>({

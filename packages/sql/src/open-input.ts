@@ -60,7 +60,12 @@ export async function openInput(config: SqlxConfig, context: OpenContext): Promi
 }
 
 /** Returns `undefined` if the table is a queue. */
-async function openScan(config: SqlxConfig, context: OpenContext, driver: SqlDriver, target: string): Promise<Consumer | undefined> {
+async function openScan(
+  config: SqlxConfig,
+  context: OpenContext,
+  driver: SqlDriver,
+  target: string,
+): Promise<Consumer | undefined> {
   const { session } = context;
   if (!session.has(SCAN)) session.set(SCAN, await startScan(config, context, driver, target));
   const scan = session.get(SCAN) as Scan | null;
@@ -71,12 +76,21 @@ async function openScan(config: SqlxConfig, context: OpenContext, driver: SqlDri
   });
 }
 
-async function startScan(config: SqlxConfig, context: OpenContext, driver: SqlDriver, target: string): Promise<Scan | null> {
+async function startScan(
+  config: SqlxConfig,
+  context: OpenContext,
+  driver: SqlDriver,
+  target: string,
+): Promise<Scan | null> {
   // A scan occupies its connection until it ends, so it does not share a pool.
-  const database = await driver.connect({ ...settingsOf(config, "input"), maxConnections: 1, minConnections: 0 }, context);
+  const database = await driver.connect(
+    { ...settingsOf(config, "input"), maxConnections: 1, minConnections: 0 },
+    context,
+  );
   let scan: Scan | null = null;
   try {
-    const from = checkedQuery(config) ?? (await database.describe(parseTableName(config.table, "table"), context.signal));
+    const from =
+      checkedQuery(config) ?? (await database.describe(parseTableName(config.table, "table"), context.signal));
     if (from === undefined) throw errors.NO_TABLE({ target });
     const has = (column: string): boolean => typeof from !== "string" && findColumn(from.columns, column) !== undefined;
     if (has("locked_until") && has("payload")) return null;

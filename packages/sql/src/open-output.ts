@@ -23,10 +23,15 @@ export async function openOutput(config: SqlxConfig, context: OpenContext): Prom
   const shared = await openDatabase(driver, config, context);
   const release = (): Promise<void> => shared.release();
   const open = (table: TableName) =>
-    openTable({ config, context, database: shared.value, dialect, table, target: `${target} ${table.written}`.trim(), release }, states);
+    openTable(
+      { config, context, database: shared.value, dialect, table, target: `${target} ${table.written}`.trim(), release },
+      states,
+    );
   try {
-    if (isMirror(config)) return new RoutingPublisher({ target, open, release, ...bySourceTable(context, dialect, target) });
-    if (isTemplated(config)) return new RoutingPublisher({ target, open, release, ...byTemplate(config.table!, context, target) });
+    if (isMirror(config))
+      return new RoutingPublisher({ target, open, release, ...bySourceTable(context, dialect, target) });
+    if (isTemplated(config))
+      return new RoutingPublisher({ target, open, release, ...byTemplate(config.table!, context, target) });
     const publisher = open(config.table == null ? { table: "", written: "" } : parseTableName(config.table, "table"));
     await publisher.validate(context.signal, writesColumns(config) && config.auto_create_table === true);
     return publisher;
@@ -53,7 +58,8 @@ function bySourceTable(context: OpenContext, dialect: string, target: string): R
   };
   return {
     resolve: (batch, index) => tableOf(batch.metadata(index).get(CHANGE_METADATA.table)),
-    expected: async () => (await context.describeInput()).map((description) => [tableOf(description.name), description]),
+    expected: async () =>
+      (await context.describeInput()).map((description) => [tableOf(description.name), description]),
   };
 }
 
@@ -67,5 +73,8 @@ function byTemplate(template: string, context: OpenContext, target: string): Rou
     if (RESERVED.test(table.table) || RESERVED.test(table.schema ?? "")) return "the name is reserved";
     return Buffer.byteLength(table.table) > 63 ? "the name is longer than 63 bytes" : undefined;
   });
-  return { resolve: (batch, index) => parseTableName(destination.resolve(batch, index), "table"), expected: async () => [] };
+  return {
+    resolve: (batch, index) => parseTableName(destination.resolve(batch, index), "table"),
+    expected: async () => [],
+  };
 }

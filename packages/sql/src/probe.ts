@@ -50,7 +50,12 @@ export async function probe(config: SqlxConfig, context: ProbeContext): Promise<
         });
       const late = context.side === "input" ? lateRows(config, driver) : undefined;
       if (late) findings.push({ check: "cursor", ok: true, detail: late });
-      if (info && context.side === "input" && config.cursor_column != null && !isUnique(info, keyNames(config.cursor_column))) {
+      if (
+        info &&
+        context.side === "input" &&
+        config.cursor_column != null &&
+        !isUnique(info, keyNames(config.cursor_column))
+      ) {
         const detail = `${config.cursor_column} has no unique index: rows that come later with a value that was read already are passed over`;
         findings.push({ check: "cursor", ok: true, detail });
       }
@@ -72,7 +77,11 @@ export async function probe(config: SqlxConfig, context: ProbeContext): Promise<
 /** A file that the route would make: nothing to be asked, and nothing to be made by a look at it. */
 function unmade(what: string, config: SqlxConfig, side: Side): ProbeResult {
   if (side === "output" && config.auto_create_table === true)
-    return { check: "exists", ok: true, detail: `${what}, and will be created${config.table == null ? "" : ` with the table ${config.table}`}` };
+    return {
+      check: "exists",
+      ok: true,
+      detail: `${what}, and will be created${config.table == null ? "" : ` with the table ${config.table}`}`,
+    };
   return {
     check: "exists",
     ok: false,

@@ -29,7 +29,11 @@ export function tryParseTableName(written: string): TableName | undefined {
 export function parseTableName(written: string | null | undefined, field: string): TableName {
   const name = tryParseTableName(written ?? "");
   if (name) return name;
-  throw errors.NAME({ field, name: written ?? "", rule: 'use table or schema.table, with "quotes" around a part that contains a dot' });
+  throw errors.NAME({
+    field,
+    name: written ?? "",
+    rule: 'use table or schema.table, with "quotes" around a part that contains a dot',
+  });
 }
 
 /** Parses the name of a table that mqb owns, which statements may use without quoting. */
@@ -46,7 +50,10 @@ export function parsePlainTableName(written: string, field: string): TableName {
 export function mirrorTableName(source: string, dialect: string): TableName {
   const dot = source.indexOf(".");
   const parsed = source.startsWith('"') ? tryParseTableName(source) : undefined;
-  const { schema, table } = parsed ?? { schema: dot < 0 ? undefined : source.slice(0, dot), table: source.slice(dot + 1) };
+  const { schema, table } = parsed ?? {
+    schema: dot < 0 ? undefined : source.slice(0, dot),
+    table: source.slice(dot + 1),
+  };
   return dialect === "postgres" && schema !== undefined
     ? { schema, table, written: `${schema}.${table}`, exact: true }
     : { table, written: table, exact: true };

@@ -27,6 +27,10 @@ export const schema = z.strictObject({
       description:
         "The value of each column: one token, such as `${payload:id}`, or a literal. Default: the payload is the row.",
     }),
+  auto_create_table: field(z.boolean(), false, {
+    ...OUTPUT,
+    description: "Create a missing table, as a MergeTree, with the column types of a SQL, Parquet or ClickHouse input.",
+  }),
   async_insert: field(z.boolean(), false, { ...OUTPUT, description: "Let the server combine small inserts." }),
   wait_for_async_insert: field(z.boolean(), true, {
     ...OUTPUT,
@@ -118,11 +122,18 @@ export function check(config: Config, { side }: CheckContext): Diagnostic[] {
       );
   } else if (config.lookup_query != null) {
     parseLookup(config.lookup_query);
-    for (const option of ["columns", "async_insert"] as const) {
+    for (const option of ["columns", "async_insert", "auto_create_table"] as const) {
       if (config[option])
         report("error", option, `${option} cannot be combined with lookup_query`, "remove one of them");
     }
   } else {
+    if (config.columns && config.auto_create_table)
+      report(
+        "error",
+        "auto_create_table",
+        "auto_create_table cannot be combined with columns",
+        "create the table first",
+      );
     if (config.columns && Object.keys(config.columns).length === 0)
       report("error", "columns", "columns is empty", "remove it to insert the payload's fields");
     for (const [name, value] of Object.entries(config.columns ?? {})) {

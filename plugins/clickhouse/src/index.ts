@@ -47,7 +47,7 @@ const plugin: Plugin = definePlugin({
     },
     async probe({ client, config, side, signal, target }) {
       if (side === "input") await describeCursor(client, config, signal);
-      else if (config.lookup_query != null || config.table.includes("${")) return [];
+      else if (config.lookup_query != null || config.table.includes("${") || config.auto_create_table) return [];
       else {
         const table = await loadTable(client, config.table, signal);
         const missing = Object.keys(config.columns ?? {}).find((name) => !table.columns.has(name));

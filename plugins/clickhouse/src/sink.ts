@@ -1,3 +1,4 @@
+import { isUtf8 } from "node:buffer";
 import { type JsonObject, type JsonValue, writeJson } from "@mqb/json";
 import {
   ACCEPTED,
@@ -10,11 +11,13 @@ import {
   type Outcome,
   readChangeEvent,
   type Sink,
+  type TableDescription,
   type Token,
   type Writer,
 } from "@mqb/sdk";
 import { type Change, ChangeWriter, changeVersion } from "./changes.ts";
-import type { Client, Settings } from "./client.ts";
+import { type Client, quoteTable, type Settings } from "./client.ts";
+import { createTableStatement, rowConverter } from "./column-types.ts";
 import { type Config, validateTableName } from "./config.ts";
 import { parseRow } from "./convert.ts";
 import { insertError } from "./errors.ts";
@@ -38,7 +41,7 @@ export const sink: Sink<Config, Client> = batchSink<Config, Client, Row>({
   async open(context) {
     const writer = new RowWriter(context);
     const { constant } = writer.destination;
-    if (constant !== undefined) await writer.reload(constant, context.signal);
+    if (constant !== undefined && !context.config.auto_create_table) await writer.reload(constant, context.signal);
     return writer;
   },
 });
@@ -52,6 +55,7 @@ class RowWriter implements Writer<Row> {
   private readonly settings: Settings;
   private readonly changes: ChangeWriter;
   private readonly tables = new Map<string, { readonly table: Table; readonly loadedAt: number }>();
+  private input: readonly TableDescription[] | undefined;
 
   constructor(context: ConnectorContext<Config, Client>) {
     const { columns, table, async_insert: isAsync, wait_for_async_insert: waits } = context.config;
@@ -93,12 +97,14 @@ class RowWriter implements Writer<Row> {
     return { table, fields };
   }
 
-  async write(rows: readonly Row[], signal: AbortSignal): Promise<Outcome[]> {
+  async write(records: readonly Row[], signal: AbortSignal): Promise<Outcome[]> {
     const { client, clock, target } = this.context;
-    const name = rows[0]!.table;
+    const name = records[0]!.table;
     const cached = this.tables.get(name);
     const isCached = cached !== undefined && clock.monotonic() - cached.loadedAt < SCHEMA_MAX_AGE_MS;
     let table = isCached ? cached.table : await this.reload(name, signal);
+    const convert = this.mapping ? undefined : rowConverter(await this.describeInput(), table.columns);
+    const rows = convert ? records.map((row) => withFields(row, convert(row.fields))) : records;
     const validate = () => rows.map(({ fields }) => validateRow(table, fields, target));
     let problems = validate();
     if (isCached && problems.some(Boolean)) {
@@ -117,8 +123,16 @@ class RowWriter implements Writer<Row> {
     return problems.map((problem) => (problem ? failed(problem) : ACCEPTED));
   }
 
+  /** Creates the table for an input that had no rows. */
+  async flush(): Promise<void> {
+    const { constant } = this.destination;
+    if (constant !== undefined && this.context.config.auto_create_table && (await this.describeInput())?.columns.length)
+      await this.createIfMissing(constant, this.context.signal);
+  }
+
   async reload(name: string, signal: AbortSignal): Promise<Table> {
-    const { client, clock, target } = this.context;
+    const { client, clock, config, target } = this.context;
+    if (config.auto_create_table) await this.createIfMissing(name, signal);
     const table = await loadTable(client, name, signal);
     const missing = this.mapping?.find(([column]) => !table.columns.has(column));
     if (missing) throw errors.NOT_FOUND({ target: `the column "${missing[0]}" of ${target}` });
@@ -127,9 +141,39 @@ class RowWriter implements Writer<Row> {
     return table;
   }
 
+  private async describeInput(): Promise<TableDescription | undefined> {
+    this.input ??= await this.context.describeInput();
+    return this.input.length === 1 ? this.input[0] : undefined;
+  }
+
+  /** Checks each table once per route, so that a table that is dropped later is an environment fault. */
+  private async createIfMissing(name: string, signal: AbortSignal): Promise<void> {
+    const { client, log, session, target } = this.context;
+    const key = `clickhouse table ${name}`;
+    if (session.has(key)) return;
+    const [found] = await client.objects<{ result: number }>(`EXISTS TABLE ${quoteTable(name)}`, { signal });
+    if (!found?.result) {
+      const source = await this.describeInput();
+      if (!source?.columns.length || source.name !== undefined) {
+        const reason = "auto_create_table needs the column types of a table, a query or a Parquet file as the input";
+        throw errors.INVALID_CONFIG({ target, reason }, { hint: "create the table first" });
+      }
+      const statement = createTableStatement(name, source);
+      await client.rows(statement, { signal });
+      log.info(`created ${target}: ${statement}`);
+    }
+    if (session.size < MAX_CACHED_TABLES) session.set(key, true);
+  }
+
   /** A missing value is NULL, or the column's default if it is not nullable. */
   private encode({ fields }: Row, table: Table): Buffer {
     const nulls = this.mapping!.filter(([name]) => !fields.has(name) && table.columns.get(name)!.nullable);
     return writeJson(new Map([...fields, ...nulls.map(([name]) => [name, null] as const)]));
   }
+}
+
+/** A row that is not UTF-8 was read as Latin-1, and is written the same way. */
+function withFields(row: Row, fields: JsonObject): Row {
+  const json = writeJson(fields);
+  return { ...row, fields, bytes: isUtf8(row.bytes!) ? json : Buffer.from(json.toString(), "latin1") };
 }

@@ -12,6 +12,7 @@ import {
   storedCheckpoint,
 } from "@mqb/sdk";
 import { type Client, quoteName, quoteTable, type Settings } from "./client.ts";
+import { type DescribedColumn, describeColumn } from "./column-types.ts";
 import type { Config } from "./config.ts";
 import { parseRow, parseType } from "./convert.ts";
 
@@ -46,7 +47,7 @@ export const source: Source<Config, Client> = cursorSource<Config, Client>({
   async open({ client, config, log, signal: opening, target }, restored) {
     const name = config.cursor_column!;
     const column = quoteName(name);
-    const { type, select, settings } = await describeCursor(client, config, opening);
+    const { type, select, settings, names } = await describeCursor(client, config, opening);
     const isInteger = type.name.includes("Int");
     const isTime = type.name.startsWith("DateTime");
     if (type.nullable) log.warn(`rows of ${target} whose cursor column "${name}" is NULL are not read`);
@@ -94,6 +95,14 @@ export const source: Source<Config, Client> = cursorSource<Config, Client>({
         }
         return { batch: batchOf(rows.map((row) => new Message(row))), position: positionOf(rows.at(-1)!) };
       },
+      async describe() {
+        const described = await client.objects<DescribedColumn>(`DESCRIBE TABLE ${quoteTable(config.table)}`, {
+          settings: { print_pretty_type_names: "0" },
+        });
+        const columns = names.flatMap((name) => described.find((one) => one.name === name) ?? []).map(describeColumn);
+        // A sorting key is not unique.
+        return [{ columns, primaryKey: [] }];
+      },
       async backlog() {
         const { from, params } = rowsAfter(position);
         return Number(
@@ -129,5 +138,5 @@ export async function describeCursor(client: Client, config: Config, signal: Abo
   const times = columns.flatMap((column) => [...column.type.matchAll(/DateTime(?:64)?(?:\([^')]*'([^']*)')?/g)]);
   const hasLocalTime = times.some(([, zone = client.server.timezone]) => !/^(?:Etc\/)?UTC$/.test(zone));
   const settings: Settings = hasLocalTime ? { date_time_output_format: "iso" } : {};
-  return { type, select, settings };
+  return { type, select, settings, names: columns.map((column) => column.name) };
 }

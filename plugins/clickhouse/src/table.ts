@@ -6,6 +6,7 @@ import { compileValidator, parseType, type Validator } from "./convert.ts";
 export interface Column {
   readonly type: string;
   readonly nullable: boolean;
+  readonly comment?: string | undefined;
   readonly validate: Validator;
 }
 
@@ -23,14 +24,19 @@ export async function loadTable(client: Client, name: string, signal: AbortSigna
     nullAsDefault: isEnabled("input_format_null_as_default"),
     wideDates: client.server.wideDates === 1,
   };
-  const described = await client.objects<{ name: string; type: string; default_type: string }>(
+  const described = await client.objects<{ name: string; type: string; default_type: string; comment: string }>(
     `DESCRIBE TABLE ${quoteTable(name)}`,
     { signal, settings: { print_pretty_type_names: "0" } },
   );
   const columns = new Map<string, Column>();
-  for (const { name, type, default_type: kind } of described) {
+  for (const { name, type, comment, default_type: kind } of described) {
     if (kind !== "MATERIALIZED" && kind !== "ALIAS")
-      columns.set(name, { type, nullable: parseType(type).nullable, validate: compileValidator(type, options) });
+      columns.set(name, {
+        type,
+        comment,
+        nullable: parseType(type).nullable,
+        validate: compileValidator(type, options),
+      });
   }
   return { name, columns, skipsUnknownFields: isEnabled("input_format_skip_unknown_fields") };
 }

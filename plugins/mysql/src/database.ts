@@ -1,4 +1,12 @@
-import { followColumns, type Kept, type OwnValue, type SchemaDialect, type SqlDatabase, sqlErrors, type TableName } from "@mqb/sql";
+import {
+  followColumns,
+  type Kept,
+  type OwnValue,
+  type SchemaDialect,
+  type SqlDatabase,
+  sqlErrors,
+  type TableName,
+} from "@mqb/sql";
 import { describe as describeTable, type MysqlTable, nameOf, uniqueKeys } from "./catalog.ts";
 import type { MysqlPool } from "./client/pool.ts";
 import type { Session } from "./client/session.ts";

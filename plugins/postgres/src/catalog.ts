@@ -32,7 +32,8 @@ JOIN pg_type b ON b.oid = ${BASE}
 JOIN pg_namespace bn ON bn.oid = b.typnamespace
 ORDER BY a.attnum`;
 
-const TABLE_ATTRIBUTES = "SELECT * FROM pg_attribute WHERE attrelid = $1::text::regclass AND attnum > 0 AND NOT attisdropped";
+const TABLE_ATTRIBUTES =
+  "SELECT * FROM pg_attribute WHERE attrelid = $1::text::regclass AND attnum > 0 AND NOT attisdropped";
 const QUERY_ATTRIBUTES = `
 SELECT *, ''::text AS attgenerated, ''::text AS attidentity, false AS attnotnull
 FROM unnest($1::text[], $2::oid[], $3::int[]) WITH ORDINALITY AS q(attname, atttypid, atttypmod, attnum)`;
@@ -72,20 +73,31 @@ export async function columnTypes(client: pg.ClientBase, { sql }: TableInfo): Pr
 }
 
 /** Describes the result of a query without running it. */
-export async function describeQuery(client: pg.ClientBase, query: string): Promise<{ table: TableInfo; types: Map<string, number> }> {
+export async function describeQuery(
+  client: pg.ClientBase,
+  query: string,
+): Promise<{ table: TableInfo; types: Map<string, number> }> {
   const sql = `(${query}\n)`;
-  const { fields } = await client.query(`SELECT * FROM ${sql} AS mqb_row LIMIT 0`).catch((cause: Error & { code?: string }) => {
-    if (!/^(?:0A|22|3F|42)/.test(cause.code ?? "")) throw cause;
-    throw sqlErrors.STATEMENT({ field: "query", reason: cause.message }, { cause });
-  });
-  const attributes = (["name", "dataTypeID", "dataTypeModifier"] as const).map((key) => fields.map((field) => field[key]));
+  const { fields } = await client
+    .query(`SELECT * FROM ${sql} AS mqb_row LIMIT 0`)
+    .catch((cause: Error & { code?: string }) => {
+      if (!/^(?:0A|22|3F|42)/.test(cause.code ?? "")) throw cause;
+      throw sqlErrors.STATEMENT({ field: "query", reason: cause.message }, { cause });
+    });
+  const attributes = (["name", "dataTypeID", "dataTypeModifier"] as const).map((key) =>
+    fields.map((field) => field[key]),
+  );
   return {
     table: { sql, columns: await readColumns(client, QUERY_ATTRIBUTES, attributes), uniqueKeys: [] },
     types: new Map(fields.map(({ name, dataTypeID }) => [name, dataTypeID])),
   };
 }
 
-async function readColumns(client: pg.ClientBase, attributes: string, values: readonly unknown[]): Promise<ColumnInfo[]> {
+async function readColumns(
+  client: pg.ClientBase,
+  attributes: string,
+  values: readonly unknown[],
+): Promise<ColumnInfo[]> {
   return (await rawRows(client, columnsOf(attributes), values)).map(
     ([column, type, base, generated, identity, declared, moneyScale, notNull, builtIn, isArray]): ColumnInfo => ({
       name: column!,

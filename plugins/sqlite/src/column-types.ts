@@ -14,7 +14,8 @@ export function neutralType(declared: string): ColumnType | undefined {
   if (affinity === "real") return { kind: "float", bits: 64 };
   if (affinity === "text") return { kind: "string" };
   if (/^bool/i.test(declared)) return { kind: "boolean" };
-  if (/^(?:datetime|timestamp)/i.test(declared)) return { kind: "timestamp", precision: 6, utc: /tz|with time zone/i.test(declared) };
+  if (/^(?:datetime|timestamp)/i.test(declared))
+    return { kind: "timestamp", precision: 6, utc: /tz|with time zone/i.test(declared) };
   if (/^date$/i.test(declared)) return { kind: "date" };
   return /^time$/i.test(declared) ? { kind: "time", precision: 6 } : undefined;
 }
@@ -27,7 +28,9 @@ export function sqliteType(type: ColumnType): string {
     case "float":
       return "REAL";
     case "decimal":
-      return (type.precision ?? Infinity) <= DOUBLE_DIGITS ? `DECIMAL(${type.precision},${type.scale ?? 0})` : "DECIMAL_TEXT";
+      return (type.precision ?? Infinity) <= DOUBLE_DIGITS
+        ? `DECIMAL(${type.precision},${type.scale ?? 0})`
+        : "DECIMAL_TEXT";
     case "string":
     case "uuid":
       return "TEXT";

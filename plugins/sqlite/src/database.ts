@@ -113,7 +113,7 @@ function changeType(session: Session, table: string, column: string, type: strin
 function describeTable(session: Session, table: TableName): TableInfo | undefined {
   const schema = table.schema ?? null;
   const rows = session
-    .prepare("SELECT name, type, hidden, pk, \"notnull\" FROM pragma_table_xinfo(?, ?) ORDER BY cid")
+    .prepare('SELECT name, type, hidden, pk, "notnull" FROM pragma_table_xinfo(?, ?) ORDER BY cid')
     .all(table.table, schema ?? "main") as [string, string, bigint, bigint, bigint][];
   if (rows.length === 0) return undefined;
   const columns = rows
@@ -129,7 +129,10 @@ function describeTable(session: Session, table: TableName): TableInfo | undefine
         coercion: coercionOf(type),
       }),
     );
-  const primary = rows.filter(([, , , pk]) => pk > 0n).sort((a, b) => Number(a[3] - b[3])).map(([name]) => name);
+  const primary = rows
+    .filter(([, , , pk]) => pk > 0n)
+    .sort((a, b) => Number(a[3] - b[3]))
+    .map(([name]) => name);
   const indexes = session
     .prepare(`SELECT name FROM pragma_index_list(?, ?) WHERE "unique" = 1 AND partial = 0`)
     .all(table.table, schema ?? "main") as [string][];
@@ -141,8 +144,10 @@ function describeTable(session: Session, table: TableName): TableInfo | undefine
     ).map(([name]) => name ?? ""),
   );
   // A primary key that is not the rowid has an index of its own.
-  const uniqueKeys = primary.length > 0 ? [primary, ...unique.filter((key) => !isDeepStrictEqual(key, primary))] : unique;
-  const hasForeignKeys = session.prepare("SELECT 1 FROM pragma_foreign_key_list(?, ?)").all(table.table, schema ?? "main").length > 0;
+  const uniqueKeys =
+    primary.length > 0 ? [primary, ...unique.filter((key) => !isDeepStrictEqual(key, primary))] : unique;
+  const hasForeignKeys =
+    session.prepare("SELECT 1 FROM pragma_foreign_key_list(?, ?)").all(table.table, schema ?? "main").length > 0;
   return { sql: qualifiedName(table), columns, uniqueKeys, primaryKey: primary, hasForeignKeys };
 }
 

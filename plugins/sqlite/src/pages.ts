@@ -30,11 +30,18 @@ export async function preparePages(session: Session, source: PageSource, table: 
   const key = cursorColumns(source.cursor, table, session.target);
   const kinds = await Promise.all(key.map((column) => kindOf(session, table.sql, column)));
   // With a collation that ignores case, rows that differ only in case would be skipped.
-  const cursor = key.map(({ name }, i) => `mqb_row.${quoteIdentifier(name)}${kinds[i] === "str" ? " COLLATE BINARY" : ""}`);
+  const cursor = key.map(
+    ({ name }, i) => `mqb_row.${quoteIdentifier(name)}${kinds[i] === "str" ? " COLLATE BINARY" : ""}`,
+  );
   const from = `FROM ${table.sql} AS mqb_row WHERE ${cursor.map((name) => `${name} IS NOT NULL`).join(" AND ")}`;
-  const compare = (operator: string): string => ` AND (${cursor.join(", ")}) ${operator} (${cursor.map(() => "?").join(", ")})`;
+  const compare = (operator: string): string =>
+    ` AND (${cursor.join(", ")}) ${operator} (${cursor.map(() => "?").join(", ")})`;
   const bind = (position: string | undefined): unknown[] =>
-    position === undefined ? [] : positionValues(position, key.length).map((value, i) => (kinds[i] === "int" && /^-?\d+$/.test(value) ? BigInt(value) : value));
+    position === undefined
+      ? []
+      : positionValues(position, key.length).map((value, i) =>
+          kinds[i] === "int" && /^-?\d+$/.test(value) ? BigInt(value) : value,
+        );
   const spare = new SparePages();
   const readRows = rowReader(session, table.columns, spare);
   return {
@@ -43,7 +50,11 @@ export async function preparePages(session: Session, source: PageSource, table: 
     giveBack: (page) => spare.giveBack(page),
     read(after, limit, _signal, upTo) {
       const range = (after === undefined ? "" : compare(">")) + (upTo === undefined ? "" : compare("<="));
-      return readRows(`${from}${range} ORDER BY ${cursor.join(", ")} LIMIT ?`, [...bind(after), ...bind(upTo), BigInt(limit)]);
+      return readRows(`${from}${range} ORDER BY ${cursor.join(", ")} LIMIT ?`, [
+        ...bind(after),
+        ...bind(upTo),
+        BigInt(limit),
+      ]);
     },
     async last() {
       const greatest = `SELECT ${cursor[0]} ${from} ORDER BY ${cursor[0]} DESC LIMIT 1`;
@@ -60,8 +71,10 @@ export async function preparePages(session: Session, source: PageSource, table: 
 export async function prepareScan(session: Session, { from }: ScanSource): Promise<PreparedScan> {
   const table = typeof from === "string" ? await describeQuery(session, from) : from;
   const rowid = ROWID_NAMES.find((alias) => !table.columns.some(({ name }) => name.toLowerCase() === alias));
-  if (rowid === undefined) throw sqlErrors.STATEMENT({ field: "table", reason: "its columns hide the rowid; rename one in a query" });
-  const run = (sql: string, ...values: unknown[]) => session.use(() => session.prepare(sql).all(...values) as unknown[][]);
+  if (rowid === undefined)
+    throw sqlErrors.STATEMENT({ field: "table", reason: "its columns hide the rowid; rename one in a query" });
+  const run = (sql: string, ...values: unknown[]) =>
+    session.use(() => session.prepare(sql).all(...values) as unknown[][]);
   return {
     table,
     async run(onPage) {
@@ -74,10 +87,14 @@ export async function prepareScan(session: Session, { from }: ScanSource): Promi
       }
       const readRows = rowReader(session, table.columns, new SparePages());
       // Rows that are added later are not read, or a copy of a table into itself would never end.
-      const [[lowest, highest]] = (await run(`SELECT (SELECT min(${rowid}) FROM ${sql}), (SELECT max(${rowid}) FROM ${sql})`)) as [[bigint | null, bigint]];
+      const [[lowest, highest]] = (await run(
+        `SELECT (SELECT min(${rowid}) FROM ${sql}), (SELECT max(${rowid}) FROM ${sql})`,
+      )) as [[bigint | null, bigint]];
       const range = `FROM ${sql} AS mqb_row WHERE ${rowid} BETWEEN ? AND ? ORDER BY ${rowid}`;
       for (let start = lowest, limit = 16; start !== null; ) {
-        const [next] = (await run(`SELECT ${rowid} ${range} LIMIT 1 OFFSET ?`, start, highest, BigInt(limit))) as [bigint][];
+        const [next] = (await run(`SELECT ${rowid} ${range} LIMIT 1 OFFSET ?`, start, highest, BigInt(limit))) as [
+          bigint,
+        ][];
         const page = await readRows(`${range} LIMIT -1`, [start, next ? next[0] - 1n : highest]);
         limit = Math.min(Math.ceil((limit * SCAN_PAGE_BYTES) / (page.bytes.length + 1)), 8 * limit, MAX_SCAN_ROWS);
         start = next?.[0] ?? null;
@@ -88,19 +105,30 @@ export async function prepareScan(session: Session, { from }: ScanSource): Promi
 }
 
 async function describeQuery(session: Session, query: string): Promise<TableInfo> {
-  const columns = await session.use(() => session.prepare(query).columns()).catch((cause: Error) => {
-    if (passes(cause)) throw cause;
-    throw sqlErrors.STATEMENT({ field: "query", reason: cause.message }, { cause });
-  });
+  const columns = await session
+    .use(() => session.prepare(query).columns())
+    .catch((cause: Error) => {
+      if (passes(cause)) throw cause;
+      throw sqlErrors.STATEMENT({ field: "query", reason: cause.message }, { cause });
+    });
   return {
     sql: `(${query}\n)`,
-    columns: columns.map(({ name, type }) => ({ name, type: type ?? "", neutral: neutralType(type ?? ""), generated: false })),
+    columns: columns.map(({ name, type }) => ({
+      name,
+      type: type ?? "",
+      neutral: neutralType(type ?? ""),
+      generated: false,
+    })),
     uniqueKeys: [],
   };
 }
 
 /** Returns a function that reads the rows of `SELECT … <from>` as JSON lines. */
-function rowReader(session: Session, columns: readonly ColumnInfo[], spare: SparePages): (from: string, values: readonly unknown[]) => Promise<RowPage> {
+function rowReader(
+  session: Session,
+  columns: readonly ColumnInfo[],
+  spare: SparePages,
+): (from: string, values: readonly unknown[]) => Promise<RowPage> {
   const pieces = new RowPieces(columns);
   const json = new RowJson(columns, { textsAreJson: true });
   const line = rowLine(columns);
@@ -110,7 +138,8 @@ function rowReader(session: Session, columns: readonly ColumnInfo[], spare: Spar
   let strategy: "lines" | "pieces" | "values" = "lines";
   return async (from, values) => {
     const select = (list: string): string => `SELECT ${list} ${from}`;
-    const rows = (sql: string): Promise<unknown[][]> => session.use(() => session.prepare(sql).all(...values) as unknown[][]);
+    const rows = (sql: string): Promise<unknown[][]> =>
+      session.use(() => session.prepare(sql).all(...values) as unknown[][]);
     // U+FFFD may be the driver's replacement for invalid UTF-8, so such a page is read again as bytes.
     const exact = async (text: string): Promise<Slab> => {
       if (!text.includes("\ufffd")) return slabOf(text, spare);

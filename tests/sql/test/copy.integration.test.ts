@@ -27,7 +27,9 @@ async function expectRows(target: Database): Promise<void> {
   const server = target.server as Server;
   const select = `SELECT tenant, id, CASE WHEN b THEN 'yes' END AS b, small, n, f, g, s, d, tod, ts, tz, ${hex(server, "y")}, j, js, jn, jb FROM t`;
   const where = server === "sqlite" ? select.replace(" id,", " CAST(id AS text),") : select;
-  const rows = (await target.query(`${where} ORDER BY small`)).map((row) => row.replace(/(\.\d*[1-9])0+\||\.0+\||\+00(?::00)?\|/g, "$1|").replace('": "', '":"'));
+  const rows = (await target.query(`${where} ORDER BY small`)).map((row) =>
+    row.replace(/(\.\d*[1-9])0+\||\.0+\||\+00(?::00)?\|/g, "$1|").replace('": "', '":"'),
+  );
   expect(rows).toEqual([
     `a|9007199254740993|yes|-5|12345678901234567890.0123456789|0.5|0.1|cafe|2031-04-05|06:07:08.5|2031-04-05 06:07:08.123456|2031-04-05 06:07:08|00ff|{"a":"x"}|"1"|null|true`,
     `A|9007199254740993|NULL|0|${"NULL|".repeat(8)}${server === "sqlite" ? "" : "NULL"}|NULL|NULL|NULL|NULL`,
@@ -36,22 +38,32 @@ async function expectRows(target: Database): Promise<void> {
 }
 
 describe.each(SERVERS)("from %s", (from) => {
-  it.each(SERVERS)("common types and the primary key survive in %s, in a new table and in an existing one", async (to) => {
-    const source = await createDatabase(from, ...SOURCES[from], "INSERT INTO t (tenant, id, small) VALUES ('A', 9007199254740993, 0)");
-    const created = await createDatabase(to);
-    await copy(uri(source, "t"), uri(created, "t"));
-    await expectRows(created);
-    await expect(created.query("INSERT INTO t (tenant, id, small) VALUES ('a', 9007199254740993, 1)")).rejects.toThrow(/unique|duplicate/i);
-    await expect(created.query("INSERT INTO t (tenant, id, small) VALUES ('b', 1, NULL)")).rejects.toThrow(/null/i);
+  it.each(SERVERS)(
+    "common types and the primary key survive in %s, in a new table and in an existing one",
+    async (to) => {
+      const source = await createDatabase(
+        from,
+        ...SOURCES[from],
+        "INSERT INTO t (tenant, id, small) VALUES ('A', 9007199254740993, 0)",
+      );
+      const created = await createDatabase(to);
+      await copy(uri(source, "t"), uri(created, "t"));
+      await expectRows(created);
+      await expect(
+        created.query("INSERT INTO t (tenant, id, small) VALUES ('a', 9007199254740993, 1)"),
+      ).rejects.toThrow(/unique|duplicate/i);
+      await expect(created.query("INSERT INTO t (tenant, id, small) VALUES ('b', 1, NULL)")).rejects.toThrow(/null/i);
 
-    await created.query("DROP TABLE t");
-    await created.query(SOURCES[to][0]!.replace("bit(1)", "boolean"));
-    await copy(uri(source, "t"), uri(created, "t"));
-    await expectRows(created);
-  });
+      await created.query("DROP TABLE t");
+      await created.query(SOURCES[to][0]!.replace("bit(1)", "boolean"));
+      await copy(uri(source, "t"), uri(created, "t"));
+      await expectRows(created);
+    },
+  );
 
   it("pages by a composite key, and reads a table without a key once", async () => {
-    const digits = "(SELECT 0 AS n UNION SELECT 1 UNION SELECT 2 UNION SELECT 3 UNION SELECT 4 UNION SELECT 5 UNION SELECT 6 UNION SELECT 7 UNION SELECT 8 UNION SELECT 9)";
+    const digits =
+      "(SELECT 0 AS n UNION SELECT 1 UNION SELECT 2 UNION SELECT 3 UNION SELECT 4 UNION SELECT 5 UNION SELECT 6 UNION SELECT 7 UNION SELECT 8 UNION SELECT 9)";
     const source = await createDatabase(
       from,
       "CREATE TABLE t (tenant varchar(8), id int, pad varchar(400), PRIMARY KEY (tenant, id))",
@@ -66,18 +78,28 @@ describe.each(SERVERS)("from %s", (from) => {
   });
 
   it("runs a query once, and creates a table for an empty result", async () => {
-    const source = await createDatabase(from, "CREATE TABLE t (id int, v varchar(5))", "INSERT INTO t VALUES (1, 'a;'), (2, 'a;'), (3, NULL)");
+    const source = await createDatabase(
+      from,
+      "CREATE TABLE t (id int, v varchar(5))",
+      "INSERT INTO t VALUES (1, 'a;'), (2, 'a;'), (3, NULL)",
+    );
     const target = await createDatabase("sqlite");
     const query = (sql: string): string => `${source.url}?query=${encodeURIComponent(sql)}`;
-    await copy(query("select v, count(*) as n from t where v = 'a;' or v is null group by v order by n desc;"), uri(target, "a"));
+    await copy(
+      query("select v, count(*) as n from t where v = 'a;' or v is null group by v order by n desc;"),
+      uri(target, "a"),
+    );
     expect(await target.query("SELECT v, n, typeof(n) FROM a")).toEqual(["a;|2|integer", "NULL|1|integer"]);
     await copy(query("select * from t where id = 0"), uri(target, "b"));
     expect(await target.query("SELECT count(v) FROM b")).toEqual(["0"]);
-    await expect(copy(query("select id, id from t"), uri(target, "c"))).rejects.toThrow(/two columns named id|Duplicate/);
+    await expect(copy(query("select id, id from t"), uri(target, "c"))).rejects.toThrow(
+      /two columns named id|Duplicate/,
+    );
   });
 
   it("accepts any legal table and column name", async () => {
-    const quote = (name: string): string => (from === "mariadb" ? `\`${name.replaceAll("`", "``")}\`` : `"${name.replaceAll('"', '""')}"`);
+    const quote = (name: string): string =>
+      from === "mariadb" ? `\`${name.replaceAll("`", "``")}\`` : `"${name.replaceAll('"', '""')}"`;
     const columns = ["Order ID", 'a"b`c', "é?$1", "select", "__proto__", "a.b,c"].map(quote);
     const database = await createDatabase(
       from,
@@ -85,6 +107,10 @@ describe.each(SERVERS)("from %s", (from) => {
       `INSERT INTO ${quote("My Table; --")} VALUES (1, 2, 3, 4, 5, 6)`,
     );
     await copy(uri(database, "My Table; --"), uri(database, `"v1.2 ""Ü"" '?"`));
-    expect(await database.query(`SELECT ${columns.map((name, i) => `${name} AS c${i}`).join(", ")} FROM ${quote(`v1.2 "Ü" '?`)}`)).toEqual(["1|2|3|4|5|6"]);
+    expect(
+      await database.query(
+        `SELECT ${columns.map((name, i) => `${name} AS c${i}`).join(", ")} FROM ${quote(`v1.2 "Ü" '?`)}`,
+      ),
+    ).toEqual(["1|2|3|4|5|6"]);
   });
 });

@@ -24,20 +24,30 @@ describe.each(["postgres", "mariadb", "sqlite"] as const)("%s", (server) => {
       'id,zip,big,amount,day,ok,note\n10,01234,123456789012345678901,1.25,2031-04-05,true,""\n9,99999,1,"",,false,x\n',
       {},
     );
-    expect(await database.query("SELECT id, zip, big, amount, day, CASE WHEN ok THEN 1 ELSE 0 END, note FROM t ORDER BY id")).toEqual([
-      "9|99999|1|NULL|NULL|0|x",
-      "10|01234|123456789012345678901|1.25|2031-04-05|1|",
-    ]);
+    expect(
+      await database.query("SELECT id, zip, big, amount, day, CASE WHEN ok THEN 1 ELSE 0 END, note FROM t ORDER BY id"),
+    ).toEqual(["9|99999|1|NULL|NULL|0|x", "10|01234|123456789012345678901|1.25|2031-04-05|1|"]);
   });
 
   it("widens an inferred column for a later value", async () => {
-    const database = await loadCsv("id,code,amount,day\n1,7,5,2031-04-05\n2,007,1.125,2031-02-30\n3,8,12345678901234567890.125,soon\n", { batch_size: 1 });
+    const database = await loadCsv(
+      "id,code,amount,day\n1,7,5,2031-04-05\n2,007,1.125,2031-02-30\n3,8,12345678901234567890.125,soon\n",
+      { batch_size: 1 },
+    );
     const rows = await database.query("SELECT code, amount, day FROM t ORDER BY id");
-    expect(rows.map((row) => row.replace(".000", ""))).toEqual(["7|5|2031-04-05", "007|1.125|2031-02-30", "8|12345678901234567890.125|soon"]);
+    expect(rows.map((row) => row.replace(".000", ""))).toEqual([
+      "7|5|2031-04-05",
+      "007|1.125|2031-02-30",
+      "8|12345678901234567890.125|soon",
+    ]);
   });
 
   it("stores an empty CSV cell as NULL unless the column is a string", async () => {
-    const database = await loadCsv('id,amount,note\n4,"",""\n', {}, "CREATE TABLE t (id int, amount decimal(8,2), note text)");
+    const database = await loadCsv(
+      'id,amount,note\n4,"",""\n',
+      {},
+      "CREATE TABLE t (id int, amount decimal(8,2), note text)",
+    );
     expect(await database.query("SELECT * FROM t")).toEqual(["4|NULL|"]);
   });
 
@@ -45,7 +55,10 @@ describe.each(["postgres", "mariadb", "sqlite"] as const)("%s", (server) => {
     const database = await createDatabase(server);
     const sink = await openSink(database, { columns: "auto", auto_create_table: true });
     expect(await sink.send('{"id":1,"ok":true,"doc":{"a":1}}')).toEqual(["ok"]);
-    expect(await sink.send('{"id":2,"doc":"1","late":"007"}', '{"id":3,"ok":"yes"}')).toEqual(["ok", expect.stringMatching(/^permanent: column ok .*inferred/)]);
+    expect(await sink.send('{"id":2,"doc":"1","late":"007"}', '{"id":3,"ok":"yes"}')).toEqual([
+      "ok",
+      expect.stringMatching(/^permanent: column ok .*inferred/),
+    ]);
     expect(await database.query("SELECT id, doc, late FROM t WHERE id > 1")).toEqual(['2|"1"|007']);
   });
 
@@ -60,7 +73,13 @@ describe.each(["postgres", "mariadb", "sqlite"] as const)("%s", (server) => {
   it("routes by a template, within its schema", async () => {
     const database = await createDatabase(server);
     const sink = await openSink(database, { table: "t_${payload:kind}", columns: "auto", auto_create_table: true });
-    const outcomes = await sink.send('{"kind":"a","n":1}', '{"kind":"b c","n":2}', '{"kind":"x.y"}', "{}", '{"kind":"a","n":3}');
+    const outcomes = await sink.send(
+      '{"kind":"a","n":1}',
+      '{"kind":"b c","n":2}',
+      '{"kind":"x.y"}',
+      "{}",
+      '{"kind":"a","n":3}',
+    );
     expect(outcomes.map((outcome) => outcome.split(":")[0])).toEqual(["ok", "ok", "permanent", "permanent", "ok"]);
     expect(await database.query("SELECT n FROM t_a ORDER BY n")).toEqual(["1", "3"]);
   });
@@ -77,7 +96,11 @@ describe.each(["postgres", "mariadb", "sqlite"] as const)("%s", (server) => {
       change("shop.users", "update", { id: "a", n: 2 }),
     ];
     expect(await sink.send(...first)).toEqual(first.map(() => "ok"));
-    const second = [change("shop.users", "delete", { id: "a " }), change("shop.log", "delete", entry), change("shop.users", "update", { id: "A", n: 3, added: "x" })];
+    const second = [
+      change("shop.users", "delete", { id: "a " }),
+      change("shop.log", "delete", entry),
+      change("shop.users", "update", { id: "A", n: 3, added: "x" }),
+    ];
     expect(await sink.send(...second)).toEqual(["ok", "ok", "ok"]);
     expect(await database.query(`SELECT * FROM ${prefix}users ORDER BY n`)).toEqual(["a|2|NULL", "A|3|x"]);
     expect((await database.query(`SELECT text FROM ${prefix}log`)).sort()).toEqual(["A", "a"]);

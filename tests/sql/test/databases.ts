@@ -142,7 +142,11 @@ export function uri({ url }: Pick<Database, "url">, table: string): string {
 
 /** Drains a route between two URIs. */
 export function copy(source: string, target: string, options: object = {}): Promise<void> {
-  return drain({ input: endpointFromUri(source, "input", registry), output: endpointFromUri(target, "output", registry), ...options });
+  return drain({
+    input: endpointFromUri(source, "input", registry),
+    output: endpointFromUri(target, "output", registry),
+    ...options,
+  });
 }
 
 /** A CDC input for table `t`, starting with a snapshot. */

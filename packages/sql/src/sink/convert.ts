@@ -34,7 +34,8 @@ export function converterFor(field: string, column: ColumnInfo, types: FieldType
   const inferred = types.inferred.get(field);
   const source = types.described.get(field) ?? inferred;
   const target = column.neutral;
-  const takesStrings = (type: ColumnType | undefined): boolean => !type || type.kind === "string" || type.kind === "binary";
+  const takesStrings = (type: ColumnType | undefined): boolean =>
+    !type || type.kind === "string" || type.kind === "binary";
   const isEmptyNull = untyped && !takesStrings(inferred ?? target);
   const checked = takesStrings(inferred) || inferred?.kind === "json" ? undefined : inferred;
   const convertString = stringConverter(source, target, untyped);
@@ -47,7 +48,11 @@ export function converterFor(field: string, column: ColumnInfo, types: FieldType
   };
 }
 
-function stringConverter(source: ColumnType | undefined, target: ColumnType | undefined, untyped: boolean): Converter | undefined {
+function stringConverter(
+  source: ColumnType | undefined,
+  target: ColumnType | undefined,
+  untyped: boolean,
+): Converter | undefined {
   if (target?.kind === "binary" && !target.latin1) {
     if (source?.kind === "string") return (_kind, bytes, start, end) => hexField(readText(bytes, start, end), "utf8");
     if (source?.kind === "binary" && !source.latin1) return withoutHexPrefix;

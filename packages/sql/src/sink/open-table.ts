@@ -1,11 +1,4 @@
-import {
-  CHANGE_METADATA,
-  codeOf,
-  describeError,
-  kindOf,
-  type MessageBatch,
-  type OpenContext,
-} from "@mqb/sdk";
+import { CHANGE_METADATA, codeOf, describeError, kindOf, type MessageBatch, type OpenContext } from "@mqb/sdk";
 import type { ColumnInfo, PreparedInsert, TableInfo } from "../contract.ts";
 import { errors } from "../errors.ts";
 import { keyNames } from "../key.ts";
@@ -191,7 +184,8 @@ function columnWriter(sink: Sink, info: TableInfo, types: FieldTypes): BatchWrit
     throw errors.NO_UNIQUE_KEY({ key, target });
   const extra = config.extra_column == null ? undefined : resolve("extra_column", config.extra_column);
   // A table that this route created has no rules or row security, which COPY would bypass.
-  const copy = config.bulk_copy ?? (sink.dialect === "postgres" && key.length === 0 && sink.schemaState.isCreated === true);
+  const copy =
+    config.bulk_copy ?? (sink.dialect === "postgres" && key.length === 0 && sink.schemaState.isCreated === true);
   const prepare = (used: readonly ColumnInfo[]): Promise<PreparedInsert> =>
     database.prepareInsert({ kind: "columns", table: sql, columns: used, key, copy });
   const setup = { columns, key, extra, warnings, types, jsonStrings: config.json_strings ?? undefined };
@@ -208,7 +202,17 @@ function columnWriter(sink: Sink, info: TableInfo, types: FieldTypes): BatchWrit
   const { route, log } = context;
   const rowKey = key.length > 0 ? key : (info.primaryKey ?? []);
   const table = database.keyedTable(info, rowKey);
-  const changes = new ChangeWriter({ ...setup, key: rowKey, database, name: sink.table, info, table, sourceTables, route, log });
+  const changes = new ChangeWriter({
+    ...setup,
+    key: rowKey,
+    database,
+    name: sink.table,
+    info,
+    table,
+    sourceTables,
+    route,
+    log,
+  });
   return (batch, attempt) => (hasChangeEvents(batch) ? changes.write(batch, attempt) : writeRows(batch, attempt));
 }
 

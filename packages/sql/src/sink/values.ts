@@ -63,7 +63,11 @@ export function adaptValue(
   if (coercion?.type === "byte" && !ONE_BYTE.test(textOf(kind, bytes, start, end)))
     throw errors.INEXACT({ column: name, reason: "it is longer than one byte" });
   // SQLite's encoder would store a boolean as 1 or 0.
-  if (coercion?.type === "json" && (kind === FieldKind.true || kind === FieldKind.false) && coercion.strings === "parse")
+  if (
+    coercion?.type === "json" &&
+    (kind === FieldKind.true || kind === FieldKind.false) &&
+    coercion.strings === "parse"
+  )
     return { kind: FieldKind.object, bytes: bytes.subarray(start, end) };
   if (kind !== FieldKind.string && kind !== FieldKind.number) return undefined;
   if (coercion?.type === "float64" && coercion.scale === undefined && end - start <= DOUBLE_DIGITS) return undefined;

@@ -41,7 +41,12 @@ export async function warnAboutCursor(
   session.set(SESSION_KEY, true);
 }
 
-async function hasNulls(database: SqlDatabase, info: TableInfo, names: readonly string[], dialect: string): Promise<boolean> {
+async function hasNulls(
+  database: SqlDatabase,
+  info: TableInfo,
+  names: readonly string[],
+  dialect: string,
+): Promise<boolean> {
   const conditions = names.flatMap((wanted) => {
     const { name, notNull } = findColumn(info.columns, wanted) ?? {};
     if (name === undefined || notNull) return [];

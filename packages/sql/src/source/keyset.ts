@@ -5,14 +5,20 @@ import { keyNames } from "../key.ts";
 /** Finds a column by its exact name, or else ignoring case. */
 export function findColumn<C extends ColumnInfo>(columns: readonly C[], name: string): C | undefined {
   const lower = name.toLowerCase();
-  return columns.find((column) => column.name === name) ?? columns.find((column) => column.name.toLowerCase() === lower);
+  return (
+    columns.find((column) => column.name === name) ?? columns.find((column) => column.name.toLowerCase() === lower)
+  );
 }
 
 /**
  * Resolves `cursor_column`: one column, or several separated by commas.
  * @throws A `config` error for an unknown column.
  */
-export function cursorColumns<C extends ColumnInfo>(cursor: string, { columns }: { columns: readonly C[] }, target: string): C[] {
+export function cursorColumns<C extends ColumnInfo>(
+  cursor: string,
+  { columns }: { columns: readonly C[] },
+  target: string,
+): C[] {
   return (findColumn(columns, cursor) || keyNames(cursor).length === 0 ? [cursor] : keyNames(cursor)).map((name) => {
     const column = findColumn(columns, name);
     if (column) return column;
@@ -25,7 +31,8 @@ export function positionValues(position: string, columns: number): string[] {
   if (columns === 1) return [position];
   try {
     const values: unknown = JSON.parse(position);
-    if (Array.isArray(values) && values.length === columns && values.every((value) => typeof value === "string")) return values;
+    if (Array.isArray(values) && values.length === columns && values.every((value) => typeof value === "string"))
+      return values;
   } catch {
     // Reported below.
   }

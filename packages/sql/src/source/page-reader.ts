@@ -165,7 +165,12 @@ export class PageReader {
 }
 
 /** @param start The row of the page that is the first message of `batch`. */
-export function reportAmbiguous(warnings: Warnings, rows: NonNullable<RowPage["ambiguous"]>, batch: MessageBatch, start: number): void {
+export function reportAmbiguous(
+  warnings: Warnings,
+  rows: NonNullable<RowPage["ambiguous"]>,
+  batch: MessageBatch,
+  start: number,
+): void {
   for (let index = 0; index < batch.length; index++)
     for (const name of rows.get(start + index) ?? []) {
       const message = `column ${name} holds a blob but is not declared BLOB, or hexadecimal text but is declared BLOB; both are emitted as hexadecimal, so a copy confuses text and bytes; correct the declared type`;

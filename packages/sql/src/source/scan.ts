@@ -47,7 +47,13 @@ export class Scan {
   private end: { readonly error?: unknown } | undefined;
 
   /** Takes ownership of `database`. */
-  constructor(database: SqlDatabase, scan: PreparedScan, description: TableDescription, target: string, context: Context) {
+  constructor(
+    database: SqlDatabase,
+    scan: PreparedScan,
+    description: TableDescription,
+    target: string,
+    context: Context,
+  ) {
     this.database = database;
     this.description = description;
     this.target = target;

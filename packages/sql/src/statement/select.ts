@@ -37,7 +37,12 @@ export function checkedQuery(config: SqlxConfig): string | undefined {
   const { query } = config;
   if (query == null) return undefined;
   const other = (["cursor_column", "select_query", "delete_after_read"] as const).find((name) => config[name]);
-  if (other) throw errors.TOGETHER({ first: "query", second: other, reason: "a query runs once; to poll it, create a view and set table" });
+  if (other)
+    throw errors.TOGETHER({
+      first: "query",
+      second: other,
+      reason: "a query runs once; to poll it, create a view and set table",
+    });
   const code = codeOf(query);
   if (/;\s*\S/.test(code) || !/^[\s(]*(?:select|with|values|table)\b/i.test(code))
     throw errors.STATEMENT({ field: "query", reason: "it must be a single SELECT statement" });
@@ -46,5 +51,7 @@ export function checkedQuery(config: SqlxConfig): string | undefined {
 
 /** Replaces literals, quoted names and comments with spaces. */
 function codeOf(sql: string): string {
-  return Array.from(stretches(sql), ({ kind, start, end }) => (kind === "code" ? sql.slice(start, end) : " ".repeat(end - start))).join("");
+  return Array.from(stretches(sql), ({ kind, start, end }) =>
+    kind === "code" ? sql.slice(start, end) : " ".repeat(end - start),
+  ).join("");
 }

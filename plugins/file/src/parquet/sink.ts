@@ -2,10 +2,11 @@ import { createReadStream } from "node:fs";
 import { mkdir, realpath, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import { createDecoder, csvSettings } from "@mqb/formats";
-import type { JsonObject } from "@mqb/json";
-import { CREATED_BY, ParquetWriter, parquetErrors, parseRow, RowSchema } from "@mqb/parquet";
+import { type JsonObject, writeJson } from "@mqb/json";
+import { CREATED_BY, ParquetWriter, parquetErrors, parseRow, RowSchema, rowNormalizer } from "@mqb/parquet";
 import {
   ACCEPTED,
+  type ColumnDescription,
   failed,
   isMqbError,
   type MessageBatch,
@@ -13,6 +14,7 @@ import {
   type Outcome,
   once,
   type Publisher,
+  type TableDescription,
 } from "@mqb/sdk";
 import { acquireFileLock } from "@mqb/state";
 import { type FileConfig, pathOf } from "../config.ts";
@@ -50,15 +52,30 @@ export async function openParquetPublisher(config: FileConfig, context: OpenCont
   let sending = 0;
   let hasSent = false;
   let closed = false;
+  let description: TableDescription | undefined;
+  let isDescribed = false;
+  const describe = async (): Promise<void> => {
+    if (isDescribed) return;
+    const tables = await context.describeInput();
+    description = tables.length === 1 ? tables[0] : undefined;
+    isDescribed = true;
+    if (description) file.declare(description.columns);
+  };
   return {
     async send(batch) {
       if (closed) throw fileErrors.CLOSED({ path: config.path });
       hasSent = true;
       sending += 1;
-      return await file.append(batch).finally(() => (sending -= 1));
+      return await describe()
+        .then(() => file.append(batch, description))
+        .finally(() => (sending -= 1));
     },
     // A flush during a send only asks for that send to settle, which it does by itself.
-    flush: async () => (sending === 0 ? await file.finish() : undefined),
+    async flush() {
+      if (sending > 0) return;
+      await describe();
+      await file.finish();
+    },
     close: once(async () => {
       closed = true;
       try {
@@ -84,7 +101,8 @@ class JournaledParquet {
   private readonly lock: { release(): Promise<void> };
   private readonly mutex = new PathLock();
   private journal: { readonly fd: number; size: number } | undefined;
-  private schema = new RowSchema();
+  private readonly declared = new Map<string, ColumnDescription>();
+  private schema = new RowSchema(this.declared);
   /** Whether the file or the journal has rows that `schema` has not seen. */
   private hasUnseenRows = false;
   private hasRejected = false;
@@ -105,6 +123,7 @@ class JournaledParquet {
 
   static async open(path: string, config: FileConfig, context: OpenContext): Promise<JournaledParquet> {
     const writer = await ParquetWriter.load(config.compression === "none" ? undefined : config.compression);
+    let columns: readonly ColumnDescription[] = [];
     if (await sizeOf(path)) {
       // Rewriting another tool's file would change column types, such as timestamps.
       const existing = await openParquetFile(path, config.path).catch((cause: unknown) => {
@@ -114,6 +133,10 @@ class JournaledParquet {
       });
       await existing.close();
       if (existing.reader.createdBy !== CREATED_BY) throw fileErrors.FOREIGN_PARQUET({ path: config.path });
+      // The other types are inferred again, so that an appended "1" does not become a number or a boolean.
+      columns = existing.reader.description.columns.filter(
+        ({ type }) => !/^(?:integer|float|boolean|array)$/.test(type.kind),
+      );
     }
     const lock = await mkdir(dirname(path), { recursive: true })
       .then(() => acquireFileLock(path, 0))
@@ -125,16 +148,24 @@ class JournaledParquet {
       context.log.info(
         `${config.path} is written when the route stops; until then, rows are in ${journalOf(config.path)}`,
       );
-    return new JournaledParquet(path, config, context.log, writer, lock);
+    const file = new JournaledParquet(path, config, context.log, writer, lock);
+    file.declare(columns);
+    return file;
   }
 
-  append(batch: MessageBatch): Promise<readonly Outcome[] | undefined> {
+  /** Sets the preferred type of these columns. */
+  declare(columns: readonly ColumnDescription[]): void {
+    for (const column of columns) this.declared.set(column.name, column);
+  }
+
+  append(batch: MessageBatch, source: TableDescription | undefined): Promise<readonly Outcome[] | undefined> {
     return this.mutex.run(async () => {
       let outcomes: Outcome[] | undefined;
       const lines: Uint8Array[] = [];
+      const normalize = rowNormalizer(source?.columns ?? []);
       for (let index = 0; index < batch.length; index++) {
         try {
-          lines.push(this.toLine(batch.payload(index)), NEWLINE);
+          lines.push(this.toLine(batch.payload(index), normalize), NEWLINE);
         } catch (error) {
           (outcomes ??= new Array<Outcome>(batch.length).fill(ACCEPTED))[index] = failed(error);
           this.hasRejected = true;
@@ -167,7 +198,7 @@ class JournaledParquet {
         this.journal ??= await this.openJournal();
         if (this.journal.size > 0) {
           if (this.hasUnseenRows) {
-            this.schema = new RowSchema();
+            this.schema = new RowSchema(this.declared);
             for await (const batch of this.rows())
               for (let index = 0; index < batch.length; index++) this.schema.add(parseRow(batch.payload(index)));
           }
@@ -191,10 +222,11 @@ class JournaledParquet {
     });
   }
 
-  private toLine(payload: Uint8Array): Uint8Array {
-    const row = parseRow(payload);
+  private toLine(payload: Uint8Array, normalize: ((row: JsonObject) => JsonObject) | undefined): Uint8Array {
+    const row = normalize ? normalize(parseRow(payload)) : parseRow(payload);
     this.schema.add(row);
     if (this.schema.isEmpty) throw parquetErrors.INVALID_ROW({ reason: "it has no fields" });
+    if (normalize) return writeJson(row);
     // In valid JSON, a line break is whitespace.
     return payload.includes(0x0a) ? Uint8Array.from(payload, (byte) => (byte === 0x0a ? 0x20 : byte)) : payload;
   }
@@ -212,7 +244,7 @@ class JournaledParquet {
       if (size > 0) this.log.info(`recovered ${size} bytes of rows from ${name}`);
       if (!this.hasUnseenRows && found > 0) this.log.warn(`discarded ${name}, because its Parquet file was removed`);
       if (this.hasUnseenRows) await syncDirectory(dirname(this.path));
-      else await this.replaceFile(new RowSchema(), []);
+      else await this.replaceFile(new RowSchema(this.declared), []);
       return { fd, size };
     } catch (error) {
       await close(fd);

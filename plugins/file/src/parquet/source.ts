@@ -61,6 +61,7 @@ const source = cursorSource<FileConfig, ParquetFile>({
         return { batch: stamp ? withPositions(batch, start) : batch, position: `${start + batch.length} ${version}` };
       },
       isFinished: () => true,
+      describe: async () => [reader.description],
     };
   },
 });

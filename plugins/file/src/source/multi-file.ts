@@ -1,8 +1,10 @@
 import { stat } from "node:fs/promises";
 import { resolve } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import { codecOfPath, csvConfig, formatExtension } from "@mqb/formats";
 import {
   batchOf,
+  type ColumnDescription,
   type Consumer,
   type Delivery,
   type EndpointStatus,
@@ -12,13 +14,14 @@ import {
   Notifier,
   type OpenContext,
   once,
+  type TableDescription,
 } from "@mqb/sdk";
 import { deletes, type FileConfig, modeOf, pathOf } from "../config.ts";
 import { fileErrors, reasonOf } from "../errors.ts";
 import { formatOfPath, LOSSLESS_CSV } from "../extensions.ts";
 import { Losses } from "../losses.ts";
 import { outputPaths } from "../output-paths.ts";
-import { openParquetConsumer } from "../parquet/source.ts";
+import { openParquetConsumer, openParquetFile } from "../parquet/source.ts";
 import { listFiles } from "./file-list.ts";
 import { openConsumer } from "./open.ts";
 
@@ -57,8 +60,23 @@ export async function openSource(config: FileConfig, context: OpenContext): Prom
   return new MultiFileConsumer(config.path, members, context);
 }
 
-function openFile(config: FileConfig, context: OpenContext): Promise<Consumer> {
-  return (config.format === "parquet" ? openParquetConsumer : openConsumer)(config, context);
+async function openFile(config: FileConfig, context: OpenContext): Promise<Consumer> {
+  if (config.format === "parquet") return await openParquetConsumer(config, context);
+  return Object.assign(await openConsumer(config, context), { describe: () => describeFiles([config], context) });
+}
+
+/** Describes what all files have in common. */
+async function describeFiles(files: readonly FileConfig[], context: OpenContext): Promise<TableDescription[]> {
+  if (files.every(({ format }) => format === "csv")) return [{ columns: [], primaryKey: [], untyped: true }];
+  if (files.some(({ format }) => format !== "parquet")) return [];
+  let common: readonly ColumnDescription[] | undefined;
+  for (const config of files) {
+    const file = await openParquetFile(pathOf(config, context), config.path);
+    await file.close();
+    const { columns } = file.reader.description;
+    common = (common ?? columns).filter((column) => columns.some((other) => isDeepStrictEqual(column, other)));
+  }
+  return [{ columns: common ?? [], primaryKey: [] }];
 }
 
 /** The configuration for one file of a source. */
@@ -109,6 +127,13 @@ class MultiFileConsumer implements Consumer {
     this.losses = new Losses(target, context);
     this.committed = new Notifier(context.clock);
   }
+
+  readonly describe = once(() =>
+    describeFiles(
+      this.members.map(({ config }) => config),
+      this.context,
+    ),
+  );
 
   async receive(max: number, signal: AbortSignal): Promise<Delivery> {
     while (!this.closed && !signal.aborted) {

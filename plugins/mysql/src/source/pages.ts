@@ -1,4 +1,12 @@
-import { cursorColumns, isUnique, type PageSource, type PreparedPages, positionValues, SparePages, sqlErrors } from "@mqb/sql";
+import {
+  cursorColumns,
+  isUnique,
+  type PageSource,
+  type PreparedPages,
+  positionValues,
+  SparePages,
+  sqlErrors,
+} from "@mqb/sql";
 import type { MysqlColumn, MysqlTable } from "../catalog.ts";
 import type { MysqlPool } from "../client/pool.ts";
 import { quoteName, textLiteral } from "../literal.ts";

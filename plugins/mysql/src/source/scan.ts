@@ -33,7 +33,8 @@ const TYPE_NAMES: Readonly<Record<number, string>> = {
 
 /** Streams the result of one statement, so that all rows come from one snapshot. */
 export async function prepareScan(pool: MysqlPool, { from }: ScanSource): Promise<PreparedScan> {
-  const table = typeof from === "string" ? await pool.use((session) => describeQuery(session, from)) : (from as MysqlTable);
+  const table =
+    typeof from === "string" ? await pool.use((session) => describeQuery(session, from)) : (from as MysqlTable);
   // Wrapping a query can lose its order, but the server prints a FLOAT with only six digits, and ZEROFILL is not JSON.
   const isVerbatim = typeof from === "string" && !table.columns.some(({ type }) => /^float|int\(.*zerofill/.test(type));
   const sql = isVerbatim ? from : `SELECT ${selectList(table.columns)} FROM ${table.sql}`;
@@ -75,7 +76,8 @@ async function describeQuery(session: Session, query: string): Promise<MysqlTabl
 
 function columnOf(field: Field): MysqlColumn {
   const { name, columnType, columnLength = 0, decimals = 0, flags = 0 } = field;
-  const base = field.extendedFormat === "json" ? "json" : (TYPE_NAMES[columnType] ?? (holdsBytes(field) ? "blob" : "text"));
+  const base =
+    field.extendedFormat === "json" ? "json" : (TYPE_NAMES[columnType] ?? (holdsBytes(field) ? "blob" : "text"));
   const size = { decimal: `(65,${decimals})`, bit: `(${columnLength})` }[base] ?? `(${Math.min(decimals, 6)})`;
   const type = `${base}${size}${flags & UNSIGNED_FLAG ? " unsigned" : ""}${flags & ZEROFILL_FLAG ? " zerofill" : ""}`;
   return { name, base, type, neutral: neutralType(base, type), generated: false };

@@ -18,7 +18,8 @@ export async function copyIn(client: pg.ClientBase, sql: string, parts: Iterable
     });
   });
   try {
-    for (const message of messages(parts)) await Promise.race([new Promise((sent) => stream.write(message, sent)), done]);
+    for (const message of messages(parts))
+      await Promise.race([new Promise((sent) => stream.write(message, sent)), done]);
     stream.end();
   } catch (error) {
     failure = error;
@@ -29,7 +30,8 @@ export async function copyIn(client: pg.ClientBase, sql: string, parts: Iterable
 }
 
 function* messages(parts: Iterable<Buffer>): Generator<Buffer> {
-  for (const part of parts) for (let at = 0; at < part.length; at += MESSAGE_BYTES) yield part.subarray(at, at + MESSAGE_BYTES);
+  for (const part of parts)
+    for (let at = 0; at < part.length; at += MESSAGE_BYTES) yield part.subarray(at, at + MESSAGE_BYTES);
 }
 
 /** Runs `COPY … TO STDOUT` and passes its output to `onChunk`, with backpressure. Chunks do not end at row boundaries. */

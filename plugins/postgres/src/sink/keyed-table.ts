@@ -12,8 +12,16 @@ export function keyedTable(pool: PostgresPool, { sql: table }: TableInfo, key: r
     quote: quoteIdentifier,
     encoder: (column) => columnEncoder(typeOf(column), column.name),
     // Types such as json and point have no equality operator.
-    identical: (column, value) => [`${quoteIdentifier(column.name)}::text = `, { column, value }, `::${column.portableType ?? column.type}::text`],
-    firstRow: (condition) => [`(tableoid, ctid) = (SELECT tableoid, ctid FROM ${table} WHERE `, ...condition, " LIMIT 1)"],
+    identical: (column, value) => [
+      `${quoteIdentifier(column.name)}::text = `,
+      { column, value },
+      `::${column.portableType ?? column.type}::text`,
+    ],
+    firstRow: (condition) => [
+      `(tableoid, ctid) = (SELECT tableoid, ctid FROM ${table} WHERE `,
+      ...condition,
+      " LIMIT 1)",
+    ],
     isUniqueViolation: (error) => (error as { cause?: { code?: unknown } }).cause?.code === UNIQUE_VIOLATION,
     transaction: (work, signal) =>
       pool.transaction(

@@ -76,7 +76,8 @@ export class PageRows {
     let start = 0;
     let quote = chunk.indexOf(QUOTE);
     for (let end = chunk.indexOf(LINE_FEED); ; end = chunk.indexOf(LINE_FEED, end + 1)) {
-      for (; quote >= 0 && (quote < end || end < 0); quote = chunk.indexOf(QUOTE, quote + 1)) this.isQuoted = !this.isQuoted;
+      for (; quote >= 0 && (quote < end || end < 0); quote = chunk.indexOf(QUOTE, quote + 1))
+        this.isQuoted = !this.isQuoted;
       if (end < 0) break;
       if (this.isQuoted) continue;
       if (this.partial.length === 0) this.row(chunk, start, end + 1);

@@ -49,8 +49,12 @@ export async function preparePages(pool: PostgresPool, source: PageSource, table
     columns: key.map(({ name }) => name),
     giveBack: (page) => spare.giveBack(page),
     async read(after, limit, signal, upTo) {
-      const where = hasKey + (after === undefined ? "" : compare(">", after)) + (upTo === undefined ? "" : compare("<=", upTo));
-      const sql = copyOf(columns, `${table.sql} AS mqb_row WHERE ${where} ORDER BY ${cursor.join(", ")} LIMIT ${limit}`);
+      const where =
+        hasKey + (after === undefined ? "" : compare(">", after)) + (upTo === undefined ? "" : compare("<=", upTo));
+      const sql = copyOf(
+        columns,
+        `${table.sql} AS mqb_row WHERE ${where} ORDER BY ${cursor.join(", ")} LIMIT ${limit}`,
+      );
       const rows = new PageRows(columns, target, spare.take(Math.max(pageBytes, FIRST_BYTES)));
       await pool.use((client) => copyOut(client, sql, target, (chunk) => rows.write(chunk)), signal);
       const page = rows.take();
@@ -93,7 +97,10 @@ function copyOf(columns: readonly PageColumn[], from: string): string {
 }
 
 /** @param columns The OID of each column's type. */
-async function userTypesOf(pool: PostgresPool, columns: ReadonlyMap<string, number>): Promise<ReadonlyMap<string, UserType>> {
+async function userTypesOf(
+  pool: PostgresPool,
+  columns: ReadonlyMap<string, number>,
+): Promise<ReadonlyMap<string, UserType>> {
   const types = new UserTypes();
   await pool.use((client) => types.ask(client, columns.values()));
   return new Map([...columns].flatMap(([name, oid]) => (types.of(oid) ? [[name, types.of(oid)!]] : [])));

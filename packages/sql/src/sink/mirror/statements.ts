@@ -80,7 +80,9 @@ export class ChangeStatements {
 
   private async remove(row: Row): Promise<void> {
     const { quote, identical, firstRow } = this.table;
-    const conditions = Array.from(row, ([column, value]) => (value === null ? [`${quote(column.name)} IS NULL`] : identical(column, value)));
+    const conditions = Array.from(row, ([column, value]) =>
+      value === null ? [`${quote(column.name)} IS NULL`] : identical(column, value),
+    );
     await this.delete(firstRow(join(conditions, " AND ")));
   }
 

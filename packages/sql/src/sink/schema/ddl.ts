@@ -29,7 +29,10 @@ export class TableDdl {
     const parts = columns.map((column) => this.definition(column, primaryKey));
     if (primaryKey.length > 0) parts.push(`PRIMARY KEY (${primaryKey.map(quote).join(", ")})`);
     const definition = `(${parts.join(", ")})`;
-    await this.database.execute(`CREATE TABLE IF NOT EXISTS ${qualifiedName(this.name, quote)} ${definition}${tableOptions}`, []);
+    await this.database.execute(
+      `CREATE TABLE IF NOT EXISTS ${qualifiedName(this.name, quote)} ${definition}${tableOptions}`,
+      [],
+    );
     return definition;
   }
 
@@ -59,7 +62,13 @@ export class TableDdl {
   }
 
   private checkName(name: string): void {
-    const problem = /^$|\0|\p{Surrogate}/u.test(name) ? "is empty or has an invalid character" : this.dialect.nameProblem?.(name);
-    if (problem) throw errors.DEFINITION({ target: this.target, reason: `the name ${JSON.stringify(name.slice(0, 80))} ${problem}` });
+    const problem = /^$|\0|\p{Surrogate}/u.test(name)
+      ? "is empty or has an invalid character"
+      : this.dialect.nameProblem?.(name);
+    if (problem)
+      throw errors.DEFINITION({
+        target: this.target,
+        reason: `the name ${JSON.stringify(name.slice(0, 80))} ${problem}`,
+      });
   }
 }

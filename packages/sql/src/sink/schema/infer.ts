@@ -87,7 +87,14 @@ export function inferFields(batch: MessageBatch, fields: Map<string, InferredTyp
 }
 
 /** Whether a column of an inferred type stores the value exactly. A server would, for example, read `007` as 7. */
-export function fitsInferred(type: ColumnType, untyped: boolean, kind: Kind, bytes: Buffer, start: number, end: number): boolean {
+export function fitsInferred(
+  type: ColumnType,
+  untyped: boolean,
+  kind: Kind,
+  bytes: Buffer,
+  start: number,
+  end: number,
+): boolean {
   const value = classify(kind, bytes, start, end, untyped);
   if (value === undefined) return true;
   if (!isDigits(value)) return value === type;
@@ -110,7 +117,13 @@ function isNumeric({ kind }: ColumnType): boolean {
 }
 
 /** Returns `undefined` for a value that fits every type. */
-function classify(kind: Kind, bytes: Buffer, start: number, end: number, untyped: boolean): ColumnType | Digits | undefined {
+function classify(
+  kind: Kind,
+  bytes: Buffer,
+  start: number,
+  end: number,
+  untyped: boolean,
+): ColumnType | Digits | undefined {
   switch (kind) {
     case FieldKind.null:
       return undefined;
@@ -158,7 +171,8 @@ function plainDigits(bytes: Buffer, start: number, end: number): Digits | undefi
   if (integerDigits === 0 || point === end - 1 || (isZero && first > start)) return undefined;
   if (integerDigits > 1 && bytes[first] === ZERO) return undefined;
   if (point < end) return { integerDigits, scale: end - point - 1, isInt64: false };
-  const isInt64 = integerDigits <= SAFE_INTEGER_DIGITS || (integerDigits === 19 && fitsInt64(bytes.toString("latin1", start, end)));
+  const isInt64 =
+    integerDigits <= SAFE_INTEGER_DIGITS || (integerDigits === 19 && fitsInt64(bytes.toString("latin1", start, end)));
   return { integerDigits, scale: 0, isInt64 };
 }
 
@@ -169,5 +183,9 @@ function fitsInt64(text: string): boolean {
 function scientificDigits(text: string): Digits {
   const [, whole = "", fraction = "", exponent = "0"] = /^-?(\d+)(?:\.(\d+))?(?:e(.+))?$/i.exec(text) ?? [];
   const shift = Number(exponent);
-  return { integerDigits: Math.max(1, whole.length + shift), scale: Math.max(0, fraction.length - shift), isInt64: false };
+  return {
+    integerDigits: Math.max(1, whole.length + shift),
+    scale: Math.max(0, fraction.length - shift),
+    isInt64: false,
+  };
 }

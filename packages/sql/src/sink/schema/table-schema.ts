@@ -137,7 +137,8 @@ export class TableSchema {
       columns.push({ name: extra, type: { kind: "json" }, nullable: true });
     const primaryKey = this.primaryKey(batch);
     const missing = primaryKey.find((key) => !columns.some(({ name }) => name === key));
-    if (missing !== undefined) throw errors.DEFINITION({ target, reason: `the messages have no field for the key column ${missing}` });
+    if (missing !== undefined)
+      throw errors.DEFINITION({ target, reason: `the messages have no field for the key column ${missing}` });
     const ddl = await this.ddl();
     if (table.schema !== undefined && (await database.createSchema?.(table.schema)))
       context.log.info(`created the schema ${table.schema} for ${target}`);
@@ -193,7 +194,11 @@ export class TableSchema {
       } else if (inferred ? !canWiden(inferred, column.type) : !this.isOutgrown(existing, column)) continue;
       else if (!inferred || ddl.typeOf(column, []) !== existing.portableType) {
         // A key of another type would compare differently.
-        if (info.primaryKey?.includes(existing.name) && (column.type.kind === "string" || this.setup.dialect === "sqlite")) continue;
+        if (
+          info.primaryKey?.includes(existing.name) &&
+          (column.type.kind === "string" || this.setup.dialect === "sqlite")
+        )
+          continue;
         const type = await ddl.widenColumn(info.sql, { ...column, name: existing.name });
         log.warn(`changed the column ${existing.name} of ${target} to ${type}, because a value did not fit`);
       }
@@ -205,10 +210,16 @@ export class TableSchema {
   private isOutgrown({ neutral }: ColumnInfo, { name, type }: ColumnDescription): boolean {
     if (!this.hasChanges || !neutral || !this.isDescribed(name) || this.setup.dialect === "sqlite") return false;
     if (neutral.kind === "integer" && type.kind === "integer") return type.bits > neutral.bits;
-    if (neutral.kind === "string" && type.kind === "string") return (type.length ?? Infinity) > (neutral.length ?? Infinity);
+    if (neutral.kind === "string" && type.kind === "string")
+      return (type.length ?? Infinity) > (neutral.length ?? Infinity);
     if (neutral.kind !== "decimal" || type.kind !== "decimal" || neutral.precision === undefined) return false;
     const [scale, digits] = [type.scale ?? 0, (type.precision ?? 0) - (type.scale ?? 0)];
-    return scale >= neutral.scale! && digits >= neutral.precision - neutral.scale! && type.precision! > neutral.precision && type.precision! <= 65;
+    return (
+      scale >= neutral.scale! &&
+      digits >= neutral.precision - neutral.scale! &&
+      type.precision! > neutral.precision &&
+      type.precision! <= 65
+    );
   }
 
   private isDescribed(field: string): boolean {
