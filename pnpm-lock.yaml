@@ -93,6 +93,9 @@ catalogs:
     aws4:
       specifier: 1.13.2
       version: 1.13.2
+    commander:
+      specifier: 14.0.3
+      version: 14.0.3
     dependency-cruiser:
       specifier: 17.3.9
       version: 17.3.9
@@ -310,6 +313,9 @@ importers:
       '@mqb/file':
         specifier: workspace:*
         version: link:../../plugins/file
+      '@mqb/host':
+        specifier: workspace:*
+        version: link:../../packages/host
       '@mqb/lookup':
         specifier: workspace:*
         version: link:../../plugins/lookup
@@ -319,6 +325,9 @@ importers:
       '@mqb/transform':
         specifier: workspace:*
         version: link:../../plugins/transform
+      commander:
+        specifier: 'catalog:'
+        version: 14.0.3
       fs-native-extensions:
         specifier: 'catalog:'
         version: 1.5.0
@@ -337,19 +346,10 @@ importers:
       lz4-napi:
         specifier: 'catalog:'
         version: 2.10.0
-      prom-client:
-        specifier: 'catalog:'
-        version: 15.1.3
       proper-lockfile:
         specifier: 'catalog:'
         version: 4.1.2
     devDependencies:
-      '@mqb/net':
-        specifier: workspace:*
-        version: link:../../packages/net
-      '@mqb/state':
-        specifier: workspace:*
-        version: link:../../packages/state
       '@mqb/testkit':
         specifier: workspace:*
         version: link:../../packages/testkit
@@ -484,6 +484,49 @@ importers:
       zod:
         specifier: 'catalog:'
         version: 4.6.7
+
+  packages/host:
+    dependencies:
+      '@mqb/config':
+        specifier: workspace:*
+        version: link:../config
+      '@mqb/net':
+        specifier: workspace:*
+        version: link:../net
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../sdk
+      '@mqb/state':
+        specifier: workspace:*
+        version: link:../state
+      jiti:
+        specifier: 'catalog:'
+        version: 2.7.0
+      prom-client:
+        specifier: 'catalog:'
+        version: 15.1.3
+      yaml:
+        specifier: 'catalog:'
+        version: 2.9.1
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
+    devDependencies:
+      '@mqb/core':
+        specifier: workspace:*
+        version: link:../core
+      '@mqb/expression':
+        specifier: workspace:*
+        version: link:../../plugins/expression
+      '@mqb/file':
+        specifier: workspace:*
+        version: link:../../plugins/file
+      '@mqb/standard':
+        specifier: workspace:*
+        version: link:../../plugins/standard
+      '@mqb/testkit':
+        specifier: workspace:*
+        version: link:../testkit
 
   packages/json:
     dependencies:

@@ -53,6 +53,7 @@ catalog:
   fs-native-extensions: 1.5.0 # 1.6.0 crashes on Node 20
   github-slugger: 2.0.0
   fzstd: 0.1.1
+  commander: 14.0.3
   esbuild: 0.28.2
   hyparquet: 1.33.0
   hyparquet-compressors: 1.1.2

@@ -109,13 +109,8 @@ async function configurationSchemaOf(plugins) {
 
 /** docs/reference/cli.md, from the declarations of the commands. */
 async function commandPage() {
-  /** @param {string} file */
-  const built = (file) => import(pathToFileURL(join(root, "apps/cli/dist", file)).href);
-  const [{ commandReference }, { COMMANDS, PROGRAM }] = await Promise.all([
-    built("args/reference.js"),
-    built("commands.js"),
-  ]);
-  return commandReference(PROGRAM, COMMANDS);
+  const { commandReference } = await import(pathToFileURL(join(root, "apps/cli/dist/reference.js")).href);
+  return commandReference();
 }
 
 /** @param {string} folder */

@@ -1,4 +1,5 @@
-/** Exit codes of the command. */
+import type { Problem } from "@mqb/host";
+
 export const EXIT = {
   ok: 0,
   failed: 1,
@@ -10,16 +11,19 @@ export const EXIT = {
   terminated: 143,
 } as const;
 
-export type Exit = keyof typeof EXIT;
-
-/** When the command ends with each; the help and the reference print it. */
-export const EXIT_MEANINGS: Readonly<Record<Exit, string>> = {
-  ok: "done, or stopped by a signal, also where what was in flight did not finish in its 5 s and went back to its source; also when the reader of standard output has closed it",
-  failed: "the configuration, a URI or a route is wrong; a route or copy failed, or messages were dropped permanently",
-  usage: "the arguments are wrong: an unknown flag, a number out of its range, flags that exclude each other",
-  pluginsMissing: "nothing is wrong but that a plugin is not installed",
-  unreachable: "a system cannot be reached, refused us, or lacks what the configuration names",
-  warnings: "there are warnings and no errors, and --strict was given",
-  interrupted: "a second SIGINT ended the process at once",
-  terminated: "a second SIGTERM ended the process at once",
+export const EXIT_MEANINGS: Readonly<Record<keyof typeof EXIT, string>> = {
+  ok: "success, a graceful stop, or the reader closed standard output",
+  failed: "invalid configuration or URI, a failed route or copy, or dropped messages",
+  usage: "invalid arguments",
+  pluginsMissing: "the only problem is a plugin that is not installed",
+  unreachable: "a probe of `mqb doctor` failed",
+  warnings: "`mqb check --strict` found warnings",
+  interrupted: "ended immediately by a second SIGINT",
+  terminated: "ended immediately by a second SIGTERM",
 };
+
+export function exitCodeFor(problems: readonly Problem[], strict = false): number {
+  const errors = problems.filter(({ level }) => level === "error");
+  if (errors.length > 0) return errors.every((error) => error.missing_plugin) ? EXIT.pluginsMissing : EXIT.failed;
+  return strict && problems.some(({ level }) => level === "warning") ? EXIT.warnings : EXIT.ok;
+}

@@ -1,137 +1,96 @@
-import { createRedactor, type Redactor } from "@mqb/config/uri";
-import { codeOf, describeError, isMqbError } from "@mqb/core/plugin";
-import { withInstallCommands } from "./plugins/install-command.ts";
-import { printable } from "./printable.ts";
+import { createRedactor, exactJson, type Redactor } from "@mqb/config";
+import { codeOf, describeError } from "@mqb/core/plugin";
+import { errorChain, hintOf, withInstallCommands } from "@mqb/host";
+import { printable } from "./format.ts";
 
-/** The streams that a command writes to. Asking for one may open it, so they are asked for only when something is written. */
+/** The streams are accessed lazily, because opening `process.stdout` makes a pipe non-blocking for the file sink too. */
 export interface Streams {
   stdout(): NodeJS.WritableStream;
   stderr(): NodeJS.WritableStream;
-  /** stderr is a terminal. */
+  /** Whether standard error is a terminal. */
   readonly terminal: boolean;
 }
 
-/** What everything that prints in a process shares, also when it crashes. */
-export interface Diagnostics {
-  readonly redactor: Redactor;
-  /** Whether a message shows where in the code it comes from: at the level debug only. */
-  stacks: boolean;
-}
+const COLORS = { debug: 90, info: 32, note: 36, warn: 33, warning: 33, error: 31 } as const;
+const STACK_LINES = 6;
 
-export function newDiagnostics(): Diagnostics {
-  return { redactor: createRedactor(), stacks: false };
-}
-
-/** Where a command writes. Results go to stdout, everything else to stderr; no secret passes. */
-export interface Output {
-  readonly redactor: Redactor;
-  readonly color: boolean;
-  /** stderr is a terminal. */
+/** Results go to standard output and everything else to standard error. */
+export class Output {
+  readonly redactor: Redactor = createRedactor();
   readonly terminal: boolean;
-  /** To stdout, as it is. */
-  result(text: string): void;
-  /** To stderr, without a line break of its own. */
-  notice(text: string): void;
-  /** `error[CODE]: …` with its hint, to stderr. */
-  error(error: unknown): void;
-  /** From now on, errors show where in the code they come from. */
-  showStacks(): void;
-  /** Something was given to `result`. */
-  readonly hasResult: boolean;
-  /** Why something could not be written, other than that nobody reads it any more. */
-  readonly failure: unknown;
-  /** Resolves when everything written so far has left the process, or nobody reads any more. */
-  flushed(): Promise<void>;
-}
+  color: boolean;
+  /** Whether errors include stack traces. */
+  stacks = false;
+  /** Whether `print` writes JSON. */
+  json = false;
+  hasResult = false;
+  /** The first write error, other than a closed pipe. */
+  failure: unknown;
+  private readonly streams: Streams;
+  private readonly environment: NodeJS.ProcessEnv;
+  private readonly used = new Set<NodeJS.WritableStream>();
 
-export type ColorChoice = "auto" | "always" | "never";
+  constructor(streams: Streams, environment: NodeJS.ProcessEnv) {
+    this.streams = streams;
+    this.environment = environment;
+    this.terminal = streams.terminal;
+    this.color = streams.terminal && !environment["NO_COLOR"];
+  }
 
-export function createOutput(
-  streams: Streams,
-  color: ColorChoice,
-  environment: NodeJS.ProcessEnv,
-  diagnostics: Diagnostics = newDiagnostics(),
-): Output {
-  const { redactor } = diagnostics;
-  let hasResult = false;
-  let failure: unknown;
-  const noColor = environment["NO_COLOR"] !== undefined && environment["NO_COLOR"] !== "";
-  const colored = color === "always" || (color === "auto" && streams.terminal && !noColor);
-  const used = new Set<NodeJS.WritableStream>();
-  const write = (stream: NodeJS.WritableStream, text: string): void => {
-    // Who closes the other end of a pipe has seen enough; that is no failure.
-    if (!used.has(stream))
-      stream.on("error", (error) => {
-        if ((error as NodeJS.ErrnoException).code !== "EPIPE") failure ??= error;
+  /** Writes to standard output. The text must already be redacted, as the results of operations are. */
+  result(text: string): void {
+    this.hasResult = true;
+    this.write(this.streams.stdout(), text);
+  }
+
+  /** Writes a result as JSON if `--json` was given, and otherwise as lines of text. */
+  print<T>(value: T, render: (value: T) => readonly string[]): void {
+    const lines = this.json ? [exactJson(value, 2)] : render(value);
+    this.result(lines.map((line) => `${line}\n`).join(""));
+  }
+
+  /** Redacts the text and writes it to standard error. */
+  notice(text: string): void {
+    this.write(this.streams.stderr(), this.redactor.text(text));
+  }
+
+  error(error: unknown): void {
+    const code = codeOf(error);
+    const hint = hintOf(error);
+    const message = `${describeError(error)}${hint === undefined ? "" : `\n  hint: ${hint}`}`;
+    const text = withInstallCommands(message, this.environment) + (this.stacks ? stackOf(error) : "");
+    const label = this.paint("error", code === undefined ? "error:" : `error[${code}]:`);
+    this.write(this.streams.stderr(), `${label} ${printable(this.redactor.text(text))}\n`);
+  }
+
+  paint(level: keyof typeof COLORS, text: string): string {
+    return this.color ? `\x1b[${COLORS[level]}m${text}\x1b[0m` : text;
+  }
+
+  /** Resolves when everything has been written, or the readers are gone. */
+  async flush(): Promise<void> {
+    const flushOne = (stream: NodeJS.WritableStream): Promise<void> =>
+      new Promise((resolve) => {
+        // A failed stream emits its error on a later tick.
+        if (stream.writable) stream.write("", () => resolve());
+        else setImmediate(resolve);
       });
-    used.add(stream);
+    await Promise.all([...this.used].map(flushOne));
+  }
+
+  private write(stream: NodeJS.WritableStream, text: string): void {
+    if (!this.used.has(stream)) {
+      this.used.add(stream);
+      stream.on("error", (error: NodeJS.ErrnoException) => {
+        if (error.code !== "EPIPE") this.failure ??= error;
+      });
+    }
     stream.write(text);
-  };
-  return {
-    redactor,
-    color: colored,
-    terminal: streams.terminal,
-    get hasResult() {
-      return hasResult;
-    },
-    result: (text) => {
-      hasResult = true;
-      write(streams.stdout(), text);
-    },
-    notice: (text) => write(streams.stderr(), redactor.text(text)),
-    error: (error) => {
-      const code = codeOf(error);
-      const label = code === undefined ? "error:" : `error[${code}]:`;
-      const shown = colored ? `\x1b[31m${label}\x1b[0m` : label;
-      const text = withInstallCommands(errorText(error), environment);
-      const stack = diagnostics.stacks ? stackOf(error) : "";
-      write(streams.stderr(), `${shown} ${printable(redactor.text(text + stack))}\n`);
-    },
-    showStacks: () => {
-      diagnostics.stacks = true;
-    },
-    get failure() {
-      return failure;
-    },
-    flushed: async () => {
-      await Promise.all([...used].map(drained));
-    },
-  };
-}
-
-/** The messages of an error and its causes, and the first hint among them on a line of its own. */
-function errorText(error: unknown): string {
-  const hint = hintOf(error);
-  return hint === undefined ? describeError(error) : `${describeError(error)}\n  hint: ${hint}`;
-}
-
-function hintOf(error: unknown): string | undefined {
-  for (let link = error, depth = 0; link !== undefined && link !== null && depth < 16; depth++) {
-    if (isMqbError(link) && link.hint !== undefined) return link.hint;
-    link = (link as { cause?: unknown }).cause;
   }
-  return undefined;
 }
 
-/** Where an error was made, and its causes: a few lines of each. */
+/** The first stack frames of an error and of each cause. */
 export function stackOf(error: unknown): string {
-  const lines: string[] = [];
-  for (let link = error, depth = 0; link instanceof Error && depth < 16; depth++) {
-    lines.push(
-      ...(link.stack ?? "")
-        .split("\n")
-        .filter((line) => /^\s+at /.test(line))
-        .slice(0, 6),
-    );
-    link = link.cause;
-  }
-  return lines.map((line) => `\n${line}`).join("");
-}
-
-function drained(stream: NodeJS.WritableStream): Promise<void> {
-  return new Promise((resolve) => {
-    // A failure is told a moment after it has happened.
-    if (!stream.writable) setImmediate(resolve);
-    else stream.write("", () => resolve());
-  });
+  const frames = (link: unknown): string[] => (link as Error).stack?.match(/\n\s+at .*/g)?.slice(0, STACK_LINES) ?? [];
+  return errorChain(error).flatMap(frames).join("");
 }

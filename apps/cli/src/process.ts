@@ -3,77 +3,79 @@ import { isatty } from "node:tty";
 import { describeError } from "@mqb/core/plugin";
 import { cliErrors } from "./errors.ts";
 import { EXIT } from "./exit.ts";
-import { main } from "./main.ts";
-import { type Diagnostics, newDiagnostics, stackOf } from "./output.ts";
-import { printable } from "./printable.ts";
-import { onHangup, stopOnSignal } from "./signals.ts";
+import { printable } from "./format.ts";
+import { main, type Process } from "./main.ts";
+import { Output, stackOf } from "./output.ts";
 
-const DOTENV = ".env";
-
-/** Runs a command line as this process: signals, the environment, the exit code. Ends the process, whatever is left open. */
+/** Runs a command line with the signals, streams and environment of this process, then exits. */
 export async function runProcess(argv: readonly string[]): Promise<never> {
-  const diagnostics = newDiagnostics();
-  const crashed = (error: unknown): void => crash(error, diagnostics);
-  process.on("unhandledRejection", crashed);
-  process.on("uncaughtException", crashed);
-  const { signal } = stopOnSignal((code) => process.exit(code));
-  // Node would open its debugger at this signal, to everybody on this machine.
+  // By default, this signal opens the inspector to every user of the machine.
   process.on("SIGUSR1", () => {});
-  // A route that waits for an in-process topic holds nothing open, and Node would take the process for finished.
+  // A route that waits on an in-process topic holds no handle that would keep Node running.
   setInterval(() => {}, 2 ** 30);
-  // As Node 21 and later say it. Without it `pg` makes a `Response` to learn where it runs, which loads all of `fetch`.
+  // Node 21 defines this. Without it, `pg` constructs a `Response` to detect its runtime, which loads all of `fetch`.
   (globalThis as { navigator?: object }).navigator ??= { userAgent: "Node.js/20" };
-  // What the environment has already wins over the file.
-  if (existsSync(DOTENV)) process.loadEnvFile(DOTENV);
-  const code = await main({
+  if (existsSync(".env")) process.loadEnvFile(".env");
+
+  const current: Process = {
     argv,
-    // Node makes the descriptor of a pipe non-blocking when it opens process.stdout, which a sink that writes rows to
-    // standard output has to be spared.
     stdout: () => process.stdout,
     stderr: () => process.stderr,
     terminal: isatty(2),
     environment: process.env,
-    // Asked for by commands that need it, so that the help is shown also where the folder is gone.
+    // A getter, so that help works in a deleted directory.
     get cwd() {
-      return workingFolder();
+      try {
+        return process.cwd();
+      } catch {
+        throw cliErrors.NO_FOLDER({});
+      }
     },
-    stop: signal,
-    onHangup: (listener) => onHangup(listener, isatty(0) || isatty(1) || isatty(2)),
-    diagnostics,
-    ...(isatty(0) && isatty(2) ? { ask: askOnTerminal } : {}),
-  });
-  process.exit(code);
+    stop: stopSignal(),
+    onHangup,
+    ...(isatty(0) && isatty(2) ? { ask } : {}),
+  };
+  const output = new Output(current, process.env);
+  process.on("unhandledRejection", (error) => crash(error, output));
+  process.on("uncaughtException", (error) => crash(error, output));
+  process.exit(await main(current, output));
 }
 
-function workingFolder(): string {
-  try {
-    return process.cwd();
-  } catch {
-    throw cliErrors.NO_FOLDER({});
-  }
+/** Aborts on the first SIGINT or SIGTERM. The second one exits immediately. */
+function stopSignal(): AbortSignal {
+  const controller = new AbortController();
+  for (const [name, code] of Object.entries({ SIGINT: EXIT.interrupted, SIGTERM: EXIT.terminated }))
+    process.on(name, () => (controller.signal.aborted ? process.exit(code) : controller.abort(name)));
+  return controller.signal;
 }
 
-/** A fault in mqb or a plugin that nobody caught. Going on would mean not knowing what was lost. */
-function crash(error: unknown, { redactor, stacks }: Diagnostics): void {
-  const where = stacks ? stackOf(error) : "\n  hint: RUST_LOG=debug shows where";
+/** On a terminal, SIGHUP means that the terminal has closed, so it keeps its default action. */
+function onHangup(listener: () => void): () => void {
+  if ([0, 1, 2].some(isatty) || process.platform === "win32") return () => {};
+  process.on("SIGHUP", listener);
+  return () => void process.off("SIGHUP", listener);
+}
+
+/** After an uncaught error the state of the routes is unknown, so continuing could lose messages. */
+function crash(error: unknown, { redactor, stacks }: Output): void {
+  const details = stacks ? stackOf(error) : "\n  hint: RUST_LOG=debug shows the stack trace";
   try {
-    writeSync(2, `error: unexpected: ${printable(redactor.text(describeError(error) + where))}\n`);
+    writeSync(2, `error: unexpected: ${printable(redactor.text(describeError(error) + details))}\n`);
   } finally {
     process.exit(EXIT.failed);
   }
 }
 
-/** Asks one question. Ctrl-C ends the process, as a terminal that is being asked sends no signal; Ctrl-D is no answer. */
-async function askOnTerminal(question: string): Promise<string> {
+async function ask(question: string): Promise<string> {
   const { createInterface } = await import("node:readline/promises");
   const lines = createInterface({ input: process.stdin, output: process.stderr });
+  // In raw mode, Ctrl-C does not send a signal to the process.
   lines.once("SIGINT", () => process.exit(EXIT.interrupted));
-  const closed = new Promise<never>((_, reject) => {
-    lines.once("close", () => reject(cliErrors.USAGE({ message: "there was no answer" })));
-  });
-  closed.catch(() => {});
   try {
-    return await Promise.race([lines.question(question), closed]);
+    return await new Promise((resolve, reject) => {
+      lines.once("close", () => reject(cliErrors.USAGE({ message: "the input ended before an answer" })));
+      lines.question(question).then(resolve, reject);
+    });
   } finally {
     lines.close();
   }

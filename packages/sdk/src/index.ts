@@ -8,9 +8,11 @@ export { acquireClient, type ClientDefinition } from "./connector/connection.ts"
 export { type Connector, type ConnectorOptions, defineConnector, probeClient } from "./connector/define.ts";
 export type * from "./connector/types.ts";
 export type { UriOptions } from "./connector/uri.ts";
+export type { Durations } from "./durations.ts";
 export * from "./errors.ts";
 export { decimal, type FieldMeta, field, integer, MAX_TIMER_MS, milliseconds } from "./fields.ts";
 export { outgoingMetadata, SOURCE_PREFIX } from "./metadata.ts";
+export { METRICS, MetricsRegistry, type SideMetrics } from "./metrics.ts";
 export * from "./middleware.ts";
 export { ReconnectingPublisher, type ReconnectingPublisherOptions } from "./reconnecting-publisher.ts";
 export { type BatchSinkOptions, batchSink, type WriteLimits, type Writer } from "./sink/batch-sink.ts";

@@ -1,6 +1,7 @@
 export { stateErrors } from "./errors.ts";
 export { locateStateFile } from "./file/location.ts";
 export { fileStore } from "./file/store.ts";
+export type { KeyDirectories, StateReport } from "./key-directories.ts";
 export { acquireFileLock, type FileLockResult } from "./lock.ts";
 export { memoryStore } from "./memory.ts";
 export { currentProcess, hasExited, type ProcessIdentity } from "./process-identity.ts";

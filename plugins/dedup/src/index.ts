@@ -1,5 +1,6 @@
 import { API_VERSION, definePlugin, type Plugin } from "@mqb/core/plugin";
 import { deduplication } from "./definition.ts";
+import { keyDirectories } from "./key-directories.ts";
 
 export type { DeduplicationConfig, DeduplicationSettings } from "./config.ts";
 export { errors } from "./errors.ts";
@@ -13,5 +14,6 @@ const plugin: Plugin = definePlugin({
   name: "@mqb/dedup",
   apiVersion: API_VERSION,
   middlewares: { deduplication },
+  services: { keyDirectories },
 });
 export default plugin;

@@ -135,6 +135,10 @@ export class Connection {
     else this.lifetime.abort(coreErrors.STOPPED({ route: this.settings.plan.name }));
   }
 
+  wake(): void {
+    this.pump?.wake();
+  }
+
   /** Abandons the batches in flight, so that a stuck endpoint cannot block shutdown. */
   abort(reason: unknown): void {
     this.aborting.abort(reason);

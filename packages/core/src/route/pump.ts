@@ -44,6 +44,8 @@ export interface PumpSettings {
   readonly recycleBuffers: boolean;
   /** Returns how many more messages the route's `limit` allows. */
   readonly remaining: () => number;
+  /** While this returns `true`, no further batch is requested. Call `wake` when it changes. */
+  readonly isPaused?: () => boolean;
   /** Called after a commit advances the source. */
   readonly onProgress: () => void;
   readonly accounting: Accounting;
@@ -128,6 +130,10 @@ export class Pump {
     } else this.flushPendingSends();
   }
 
+  wake(): void {
+    this.wakeReader?.();
+  }
+
   /** Aborts pending sends and, after a short grace period, abandons the batches in flight. */
   abort(reason: unknown): void {
     if (this.state.phase === "done") return;
@@ -157,7 +163,7 @@ export class Pump {
     while (!this.state.end) {
       const allowed = this.settings.remaining() - this.inFlight.messages;
       if (allowed <= 0 && this.inFlight.batches === 0) this.stop({ reason: "limit" });
-      else if (allowed > 0 && this.hasCapacity()) await this.read(allowed);
+      else if (allowed > 0 && this.hasCapacity() && !this.settings.isPaused?.()) await this.read(allowed);
       else {
         if (allowed <= 0) this.beginFlushing();
         await this.nextSettlement();

@@ -58,6 +58,7 @@ export class Route {
   private current: RouteState = "idle";
   private connection: Connection | undefined;
   private wasConnected = false;
+  private isPaused = false;
   private reconnects = 0;
   private startedAt: number | undefined;
   private lastError: unknown;
@@ -86,6 +87,7 @@ export class Route {
       onHandlerError,
       health,
       remaining,
+      isPaused: () => this.isPaused,
       onProgress,
     };
     this.done = new Promise((resolve) => void (this.resolveDone = resolve));
@@ -136,6 +138,20 @@ export class Route {
       }
     }
     return await this.done;
+  }
+
+  get paused(): boolean {
+    return this.isPaused;
+  }
+
+  /** Stops reading until `resume`. The endpoints stay open, and a read that is already pending still completes. */
+  pause(): void {
+    this.isPaused = true;
+  }
+
+  resume(): void {
+    this.isPaused = false;
+    this.connection?.wake();
   }
 
   status(): RouteStatus {

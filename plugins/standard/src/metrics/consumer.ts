@@ -1,7 +1,7 @@
 import { type Clock, type Consumer, type Delivery, isEndOfInput, kindOf } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
+import type { SideMetrics } from "@mqb/sdk";
 import { wrapConsumer } from "@mqb/sdk";
-import type { SideMetrics } from "./registry.ts";
 
 /** Counts what is received, and follows it to its commit. All of it once per batch. */
 export function measuredConsumer(inner: Consumer, side: SideMetrics, clock: Clock): Consumer {

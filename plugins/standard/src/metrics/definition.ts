@@ -1,9 +1,9 @@
 import { defineMiddleware, type OpenContext } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
+import { METRICS, MetricsRegistry, type SideMetrics } from "@mqb/sdk";
 import * as z from "zod";
 import { measuredConsumer } from "./consumer.ts";
 import { measuredPublisher } from "./publisher.ts";
-import { METRICS, MetricsRegistry, type SideMetrics } from "./registry.ts";
 
 const metricsSchema = z.strictObject({});
 

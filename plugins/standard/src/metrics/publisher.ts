@@ -1,6 +1,6 @@
 import { type Clock, kindOf, type MessageBatch, type Outcome, type Publisher } from "@mqb/core/plugin";
+import type { SideMetrics } from "@mqb/sdk";
 import { wrapPublisher } from "@mqb/sdk";
-import type { SideMetrics } from "./registry.ts";
 
 /** Counts what is sent, once per batch; looks at messages one by one only when the sink says something of each. */
 export function measuredPublisher(inner: Publisher, side: SideMetrics, clock: Clock): Publisher {

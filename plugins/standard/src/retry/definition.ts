@@ -1,5 +1,5 @@
 import { defineMiddleware } from "@mqb/core/plugin";
-import { METRICS, MetricsRegistry } from "../metrics/registry.ts";
+import { METRICS, MetricsRegistry } from "@mqb/sdk";
 import { retrySchema } from "./config.ts";
 import { retryPublisher } from "./publisher.ts";
 

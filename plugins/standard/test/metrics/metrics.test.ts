@@ -1,7 +1,8 @@
 import { failed } from "@mqb/core/plugin";
+import { METRICS, MetricsRegistry } from "@mqb/sdk";
 import { CollectingPublisher, FakeScope, fakeContext, messageBatch, ScriptedConsumer } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import standard, { METRICS, MetricsRegistry } from "../../src/index.ts";
+import standard from "../../src/index.ts";
 import { busy } from "../failures.ts";
 import { NEVER } from "../opened.ts";
 

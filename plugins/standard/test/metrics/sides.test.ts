@@ -1,6 +1,7 @@
+import { METRICS, MetricsRegistry } from "@mqb/sdk";
 import { CollectingPublisher, FakeScope, fakeContext, messageBatch, ScriptedConsumer } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import standard, { METRICS, MetricsRegistry } from "../../src/index.ts";
+import standard from "../../src/index.ts";
 import { NEVER } from "../opened.ts";
 
 const metrics = standard.middlewares!["metrics"]!;

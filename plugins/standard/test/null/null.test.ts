@@ -1,7 +1,8 @@
 import { createBridge, createRegistry } from "@mqb/core";
+import { METRICS, MetricsRegistry } from "@mqb/sdk";
 import { fakePlugin, messageBatch, ScriptedConsumer, within } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import standard, { METRICS, MetricsRegistry } from "../../src/index.ts";
+import standard from "../../src/index.ts";
 import { fakeExpressions } from "../fake-expressions.ts";
 
 it.each([

@@ -1,0 +1,131 @@
+import { coreErrors } from "@mqb/core";
+import { codeOf } from "@mqb/core/plugin";
+import { describeCounts, groupDigits, type OutputOf, operations, type Progress } from "@mqb/host";
+import { Argument, Option } from "commander";
+import { defineCommand, integerOption, PLUGIN_OPTION } from "../command.ts";
+import { cliErrors } from "../errors.ts";
+import { formatDuration } from "../format.ts";
+
+interface CopyOptions {
+  readonly from?: string;
+  readonly to?: string;
+  readonly filter?: string;
+  readonly limit?: number;
+  readonly drain?: true;
+  readonly follow?: true;
+  readonly overwrite?: true;
+  readonly append?: true;
+  readonly wait?: number;
+  readonly concurrency?: number;
+  readonly batchSize?: number;
+  readonly resume?: boolean;
+  readonly startupTimeout?: number;
+  readonly verbose?: true;
+}
+
+const CLEAR_LINE = "\r\x1b[K";
+
+export const copy = defineCommand<CopyOptions>({
+  name: "copy",
+  summary: "Copy messages from one endpoint to another",
+  description: `An endpoint is a path or a URI: \`scheme:rest[?field=value&...][|middleware[?field=value&...]]...\`. \`mqb list\` shows the schemes.
+
+The extension of a path selects its format: .csv, .tsv or .jsonl, optionally followed by .gz, .zst or .lz4, or .parquet. A target path that has content requires --overwrite or --append. \`-\` is standard input or output, with one payload per line. A \`file:\` URI has the defaults of a configuration: it reads and writes message envelopes, follows the file and appends.
+
+Set a nested field with a dot (\`csv.separator=auto\`) or as JSON. \`$VAR\` and \`\${VAR}\` expand to environment variables. Write %24 for a literal $, %26 for & and %7C for |, also in a nested URI: \`fanout:?to=file:a.jsonl&to=file:b.txt%3Fformat=raw\`.`,
+  arguments: [
+    new Argument("[source]", "the file or endpoint URI to read from"),
+    new Argument("[target]", "the file or endpoint URI to write to"),
+  ],
+  options: [
+    new Option("--from <source>", "the source, instead of the argument"),
+    new Option("--to <target>", "the target, instead of the argument"),
+    new Option("--filter <expr>", "copy only the messages for which the expression is true"),
+    integerOption("--limit <n>", "stop after n delivered messages", 1),
+    new Option("--drain", "stop when the source is empty; the default for a path, while URIs run until a signal"),
+    new Option("--follow", "keep reading a path as it grows, like tail -f").conflicts(["drain", "wait"]),
+    integerOption("--wait <secs>", "like --drain, but wait this long for the first message", 0, 31_536_000),
+    new Option("--overwrite", "replace the target file").conflicts("append"),
+    new Option("--append", "add to the target file; the default for a file: URI"),
+    integerOption("--concurrency <n>", "batches in flight (default: 4)", 1, 1_000_000),
+    integerOption("--batch-size <n>", "messages per batch (default: the target's preference, or 1024)", 1, 100_000_000),
+    new Option("--resume", "continue the previous copy with the same source, target and filter; not for files"),
+    new Option("--no-resume", "neither read nor store the source's position"),
+    integerOption(
+      "--startup-timeout <secs>",
+      "how long to wait for both endpoints to connect (default: 15)",
+      1,
+      86_400,
+    ),
+    new Option("-v, --verbose", "log at the info level"),
+    PLUGIN_OPTION,
+  ],
+  examples: [
+    "mqb copy orders.csv orders.jsonl",
+    "mqb copy 'in.csv?csv.separator=auto' out.jsonl.gz",
+    "producer | mqb copy - 'log.txt|retry?max_attempts=5|dlq?endpoint=file:rejected.jsonl'",
+  ],
+  async run({ args, options, host, output, runtime }) {
+    const { filter, limit, wait, concurrency, resume } = options;
+    const input = {
+      ...endpointsOf(args, options),
+      filter,
+      limit,
+      wait,
+      concurrency,
+      resume,
+      drain: options.follow ? false : options.drain,
+      if_exists: (["overwrite", "append"] as const).find((mode) => options[mode]),
+      batch_size: options.batchSize,
+      startup_timeout: options.startupTimeout,
+    };
+    let hasProgressLine = false;
+    const showProgress = (progress: Progress): void => {
+      hasProgressLine = true;
+      output.notice(CLEAR_LINE + progressLine(progress));
+    };
+    const onProgress = output.terminal && !options.verbose ? showProgress : undefined;
+    const result = await host
+      .execute(operations.copy, input, { signal: runtime.stop, onProgress })
+      .finally(() => hasProgressLine && output.notice(CLEAR_LINE))
+      .catch((error: unknown) => {
+        if (codeOf(error) === coreErrors.START_TIMEOUT.code)
+          output.notice("for mqb copy, the startup timeout is set with --startup-timeout SECS\n");
+        throw error;
+      });
+    if (result.outcome === "output_closed") return;
+    if (result.uses_stdout) output.notice(`${summaryLine(result)}\n`);
+    else output.result(`${summaryLine(result)}\n`);
+  },
+});
+
+function endpointsOf(args: readonly string[], { from, to }: CopyOptions): { source: string; target: string } {
+  const invalid = (message: string): Error => cliErrors.COPY_ARGUMENTS({ message });
+  if (args.length > 0 && (from ?? to) !== undefined) throw invalid("arguments cannot be mixed with --from and --to");
+  const [source = from, target = to] = args;
+  if (source === undefined)
+    throw invalid(to === undefined ? "a copy needs a source and a target" : "--from is missing");
+  if (target === undefined) throw invalid(from === undefined ? "the target is missing" : "--to is missing");
+  return { source, target };
+}
+
+/** `copied 1_000 rows in 65ms (15_385 rows/s)` */
+export function summaryLine(result: Omit<OutputOf<typeof operations.copy>, "uses_stdout">): string {
+  const { outcome, read, delivered, elapsed_ms: ms } = result;
+  const verb = outcome === "stopped" ? "stopped after copying" : "copied";
+  const duration = ms < 1000 ? `${Math.floor(ms)}ms` : `${(ms / 1000).toFixed(2)}s`;
+  return `${verb} ${describeCounts(result)} in ${duration} (${rate(Math.max(read, delivered), ms)})`;
+}
+
+/** `2_500 rows (1_500 rows/s), 40%, 12s left` */
+export function progressLine({ delivered, elapsedMs, fraction }: Progress): string {
+  const line = `${describeCounts({ read: delivered, delivered, dead_lettered: 0 })} (${rate(delivered, elapsedMs)})`;
+  if (fraction === undefined) return line;
+  const remainingMs = Math.max(1000, Math.round((elapsedMs / fraction - elapsedMs) / 1000) * 1000);
+  const left = fraction > 0 && fraction < 1 ? `, ${formatDuration(remainingMs)} left` : "";
+  return `${line}, ${Math.floor(fraction * 100)}%${left}`;
+}
+
+function rate(rows: number, ms: number): string {
+  return `${groupDigits(Math.round((rows * 1000) / Math.max(ms, 1)))} rows/s`;
+}

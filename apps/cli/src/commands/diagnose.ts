@@ -1,0 +1,132 @@
+import { type OutputOf, operations } from "@mqb/host";
+import { Argument, Option } from "commander";
+import { CONFIG_OPTIONS, defineCommand, integerOption, JSON_OPTION } from "../command.ts";
+import { EXIT, exitCodeFor } from "../exit.ts";
+import { indent, plural } from "../format.ts";
+
+type DoctorRoute = OutputOf<typeof operations.doctor>["routes"][number];
+type ExplainedRoute = OutputOf<typeof operations.explain>["routes"][number];
+
+const ROUTES = new Argument("[route...]", "route names (default: all enabled routes)");
+
+export const check = defineCommand<{ readonly strict?: true }>({
+  name: "check",
+  summary: "Validate a configuration without connecting",
+  description: "Checks every enabled route against the installed plugins, and lists all problems with their location.",
+  options: [...CONFIG_OPTIONS, new Option("--strict", "also fail on warnings"), JSON_OPTION],
+  examples: ["mqb check -c mqb.yaml", "mqb check -c mqb.yaml --strict --json"],
+  async run({ options, host, output }) {
+    const result = await host.execute(operations.check, {});
+    const { source, problems, routes, errors, warnings, notes } = result;
+    const code = exitCodeFor(problems, options.strict);
+    const counts = Object.entries({ error: errors, warning: warnings, note: notes })
+      .filter(([, count]) => count > 0)
+      .map(([level, count]) => plural(count, level));
+    const disabled = routes.filter(({ enabled }) => !enabled).length;
+    output.print({ ...result, exit_code: code }, () => [
+      ...problems.map(({ level, code, text, excerpt }) => {
+        return `${output.paint(level, `${level}[${code}]`)} ${text}\n${excerpt && `${excerpt}\n`}`;
+      }),
+      `${source}: ${counts.join(", ") || "no problems"}; ${plural(routes.length, "route")}${disabled > 0 ? `, ${disabled} disabled` : ""}`,
+    ]);
+    return code;
+  },
+});
+
+export const doctor = defineCommand<{ readonly timeout?: number }>({
+  name: "doctor",
+  summary: "Probe the endpoints and state stores of the routes",
+  description:
+    "Checks connectivity, credentials, permissions, the existence of topics, tables and files, clock skew, and whether a route reads its own output. Nothing is written or consumed.",
+  arguments: [ROUTES],
+  options: [
+    ...CONFIG_OPTIONS,
+    integerOption("--timeout <secs>", "how long to wait for each probe (default: 5)", 1, 3600),
+    JSON_OPTION,
+  ],
+  examples: ["mqb doctor -c mqb.yaml", "mqb doctor -c mqb.yaml orders --timeout 20 --json"],
+  async run({ args, options, host, output, runtime }) {
+    const input = { routes: [...args], timeout: options.timeout };
+    const result = await host.execute(operations.doctor, input, { signal: runtime.stop });
+    const { routes } = result;
+    const checks = routes.flatMap(({ targets }) => targets).flatMap((target) => target.checks);
+    const failed = checks.filter(({ ok }) => !ok).length;
+    const invalid = routes.filter(({ problems }) => problems.length > 0).length;
+    const configCode = exitCodeFor(routes.flatMap(({ problems }) => problems));
+    const code = configCode !== EXIT.failed && failed > 0 ? EXIT.unreachable : configCode;
+    const summary = [
+      `${plural(routes.length, "route")} probed`,
+      failed > 0 && `${plural(failed, "check")} failed`,
+      invalid > 0 && `${invalid} cannot start`,
+      result.ok && "no problems",
+    ];
+    output.print({ ...result, exit_code: code }, () => [
+      ...routes.flatMap(renderProbes),
+      summary.filter(Boolean).join("; "),
+    ]);
+    return code;
+  },
+});
+
+function renderProbes({ name, problems, targets }: DoctorRoute): string[] {
+  const lines = targets.flatMap(({ path, name: type, probed, checks }) => {
+    if (!probed) return `?     ${path}: not probed: ${type} has no probe`;
+    return checks.flatMap(({ check, ok, detail, hint }) => [
+      `${ok ? "ok    " : "FAILED"} ${path} ${check}: ${detail}`,
+      ...(hint === undefined || ok ? [] : [`      ${hint}`]),
+    ]);
+  });
+  return [`route ${name}`, ...indent([...problems.map(({ text }) => `cannot start: ${text}`), ...lines]), ""];
+}
+
+export const explain = defineCommand({
+  name: "explain",
+  summary: "Describe how a route processes a message, and its delivery guarantee",
+  description:
+    "Lists the steps in execution order, what can be duplicated or lost, and the behavior on drain, stop and reconnect. Nothing is opened.",
+  arguments: [ROUTES],
+  options: [...CONFIG_OPTIONS, JSON_OPTION],
+  examples: ["mqb explain -c mqb.yaml orders"],
+  async run({ args, host, output }) {
+    const result = await host.execute(operations.explain, { routes: [...args] });
+    output.print(result, ({ routes }) => routes.flatMap(renderExplanation).slice(0, -1));
+    return exitCodeFor(result.routes.flatMap(({ problems }) => problems));
+  },
+});
+
+const VERBS = { source: "is read from", middleware: "passes", sink: "is written to", nested: "may go to" } as const;
+
+function renderExplanation({ name, problems, explanation }: ExplainedRoute): string[] {
+  const section = (title: string, lines: readonly string[]): string[] => indent([title, ...indent(lines), ""]);
+  if (!explanation)
+    return [
+      `route ${name}`,
+      "",
+      ...section(
+        "It cannot start:",
+        problems.map(({ text }) => text),
+      ),
+    ];
+  const { description, steps, guarantee } = explanation;
+  let number = 0;
+  const path = steps.map((step) => {
+    return `${step.kind === "nested" ? "     " : `${++number}. `}${VERBS[step.kind]} ${step.name} at ${step.path}: ${step.text}`;
+  });
+  path.push(`${++number}. is acknowledged at the source`);
+  const onFailure = steps.filter((step) => step.kind === "middleware" && step.path.startsWith("output")).toReversed();
+  if (onFailure.length > 0)
+    path.push(`A failed send returns through ${onFailure.map((step) => step.name).join(", then ")}.`);
+  const required = guarantee.required === null ? "" : ` (required: ${guarantee.required})`;
+  return [
+    `route ${name}${description && `: ${description}`}`,
+    "",
+    ...section("A message", path),
+    ...section("Guarantee", [`${guarantee.level}${required}: ${guarantee.reason}.`]),
+    ...section("Order", explanation.order),
+    ...section("What can be duplicated", explanation.duplicated),
+    ...section("What can be lost", explanation.lost),
+    ...section("Drain", explanation.drain),
+    ...section("Stop", explanation.stop),
+    ...section("Reconnect", explanation.reconnect),
+  ];
+}

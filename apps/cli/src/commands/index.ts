@@ -1,0 +1,34 @@
+import type { CommandDefinition } from "../command.ts";
+import { describe, list, pluginsInfo, pluginsList } from "./catalog.ts";
+import { completion } from "./completion.ts";
+import { configShow, schema, toCli } from "./config.ts";
+import { copy } from "./copy.ts";
+import { check, doctor, explain } from "./diagnose.ts";
+import { init } from "./init.ts";
+import { run } from "./run.ts";
+import { checkpointReset, checkpointSet, checkpointShow, stateCheck, stateRepair } from "./state.ts";
+import { status } from "./status.ts";
+
+/** In the order of the help. */
+export const COMMANDS: readonly CommandDefinition[] = [
+  run,
+  copy,
+  init,
+  check,
+  doctor,
+  explain,
+  list,
+  describe,
+  configShow,
+  pluginsList,
+  pluginsInfo,
+  schema,
+  status,
+  checkpointShow,
+  checkpointReset,
+  checkpointSet,
+  stateCheck,
+  stateRepair,
+  toCli,
+  completion(() => COMMANDS),
+];

@@ -1,0 +1,98 @@
+import { type OutputOf, operations } from "@mqb/host";
+import { Option } from "commander";
+import { CONFIG_OPTIONS, defineCommand, integerOption, JSON_OPTION } from "../command.ts";
+import { cliErrors } from "../errors.ts";
+import { EXIT } from "../exit.ts";
+import { plural, printable } from "../format.ts";
+import { writeSchema } from "./config.ts";
+
+type DryRunReport = OutputOf<typeof operations.dryRun>[number];
+
+interface RunOptions {
+  readonly drain?: boolean;
+  readonly watch?: boolean;
+  readonly ui: boolean;
+  readonly metrics: boolean;
+  readonly metricsAddr?: string;
+  readonly schema?: string;
+  readonly dryRun?: boolean;
+  readonly limit?: number;
+}
+
+const MAX_PAYLOAD_LENGTH = 400;
+
+export const run = defineCommand<RunOptions>({
+  name: "run",
+  summary: "Run the routes of a configuration",
+  description: `The whole configuration is validated before anything is opened. A route whose plugin is not installed fails on its own, and a route that cannot connect keeps trying as long as another one runs. Relative paths are resolved against the working directory, except for those under \`plugins\`, which are relative to the file.
+
+mqb exits when all routes have ended. SIGINT or SIGTERM stops reading and finishes the batches in flight (5 s per route, 10 s in total); a second signal exits immediately.
+
+SIGHUP (without a terminal) and --watch reload the configuration and restart only the routes that changed. An invalid configuration is ignored.`,
+  options: [
+    ...CONFIG_OPTIONS,
+    new Option("--drain", "end each route when its source is empty"),
+    new Option("--watch", "reload the configuration when the file changes").conflicts("dryRun"),
+    new Option(
+      "--metrics-addr <host:port>",
+      "serve /metrics and /health here (default: metrics_addr or 127.0.0.1:9090)",
+    ).conflicts("metrics"),
+    new Option("--no-metrics", "do not serve metrics"),
+    new Option("--no-ui", "do not serve the web console"),
+    new Option("--schema <path>", "write the JSON Schema of the configuration and exit, like `mqb schema`"),
+    new Option("--dry-run", "trace the first messages of each route without writing or acknowledging them"),
+    integerOption("--limit <n>", "messages per route for --dry-run (default: 10)", 1, 100_000),
+    JSON_OPTION,
+  ],
+  examples: [
+    "mqb run -c mqb.yaml",
+    "mqb run -c mqb.yaml --drain",
+    "mqb run --config-str '{input: {file: {path: a}}, output: {file: {path: b}}}' --drain",
+  ],
+  async run(invocation) {
+    const { options, host, output, runtime } = invocation;
+    if (options.schema !== undefined) return await writeSchema(options.schema, invocation);
+    if (options.dryRun) {
+      const reports = await host.execute(operations.dryRun, { limit: options.limit }, { signal: runtime.stop });
+      output.print(reports, () => reports.flatMap(renderDryRun));
+      return reports.some(({ error }) => error !== undefined) ? EXIT.failed : EXIT.ok;
+    }
+    if (options.limit !== undefined) throw cliErrors.USAGE({ message: "--limit requires --dry-run" });
+    const unsubscribe = runtime.onHangup?.(() => host.supervisor.requestReload());
+    try {
+      return await host.supervisor.run({
+        signal: runtime.stop,
+        drain: options.drain,
+        watch: options.watch,
+        metrics: options.metrics && options.metricsAddr,
+        onLoaded({ services }, log) {
+          const address = services["ui_addr"];
+          if (address !== undefined && options.ui)
+            log.warn(`"ui_addr" is not available yet: nothing is served at ${address}`);
+        },
+      });
+    } finally {
+      unsubscribe?.();
+    }
+  },
+});
+
+function renderDryRun({ route, messages, error }: DryRunReport): string[] {
+  return [
+    `route ${route}: traced ${plural(messages.length, "message")}, nothing was written`,
+    ...messages.flatMap(({ outcome, reason, before, after }, index) => [
+      `  ${index + 1}. ${outcome}${reason ? `: ${reason}` : ""}`,
+      `     before  ${renderMessage(before)}`,
+      ...after.map(({ sink, type, message }) => `     after   ${renderMessage(message)}  -> ${sink} (${type})`),
+    ]),
+    ...(error === undefined ? [] : [`  the route failed: ${error}`]),
+  ].map(printable);
+}
+
+function renderMessage({ payload, encoding, metadata }: DryRunReport["messages"][number]["before"]): string {
+  const { length } = payload;
+  const text =
+    length > MAX_PAYLOAD_LENGTH ? `${payload.slice(0, MAX_PAYLOAD_LENGTH)}… (${length} characters)` : payload;
+  const headers = Object.keys(metadata).length === 0 ? "" : `  ${JSON.stringify(metadata)}`;
+  return `${encoding === "base64" ? "base64:" : ""}${text}${headers}`;
+}

@@ -1,0 +1,76 @@
+import { isatty } from "node:tty";
+import { sleep, systemClock } from "@mqb/core/plugin";
+import { type InstanceRecord, operations, type Summary } from "@mqb/host";
+import { InvalidArgumentError, Option } from "commander";
+import { defineCommand, JSON_OPTION } from "../command.ts";
+import { columns, formatDuration, printable } from "../format.ts";
+
+const CLEAR_SCREEN = "\x1b[H\x1b[2J";
+const HEADER = ["INSTANCE", "NAME", "FLOW", "STATE", "RATE", "AVG", "TOTAL", "PENDING", "UPTIME"];
+
+export const status = defineCommand<{ readonly watch?: number | false }>({
+  name: "status",
+  summary: "Show the routes of this user's running mqb processes",
+  description:
+    "Each process updates a status file every 2 s. Errors are shown only as `error`, unless MQB_STATUS_SHOW_ERRORS=1 is set for both the process and this command.",
+  options: [
+    new Option("--watch [secs]", "refresh at this interval; the default on a terminal")
+      .preset("1")
+      .argParser(parseInterval),
+    new Option("--no-watch", "print once, even on a terminal"),
+    JSON_OPTION,
+  ],
+  examples: ["mqb status", "mqb status --json"],
+  async run({ options: { json, watch = !json && isatty(1) && 1 }, host, output, runtime }) {
+    do {
+      const instances = await host.execute(operations.instances, {});
+      if (json) output.result(`${JSON.stringify(instances, null, watch ? 0 : 2)}\n`);
+      else output.result((watch ? CLEAR_SCREEN : "") + statusTable(instances, Date.now()));
+    } while (watch && (await sleep(systemClock, watch * 1000, runtime.stop)));
+  },
+});
+
+function parseInterval(text: string): number {
+  if (/^\d+(?:\.\d+)?$/.test(text) && Number(text) >= 0.1 && Number(text) <= 86_400) return Number(text);
+  throw new InvalidArgumentError("Expected seconds from 0.1 to 86400.");
+}
+
+export function statusTable(instances: readonly InstanceRecord[], now: number): string {
+  if (instances.length === 0) return "No running mq-bridge instances.\n";
+  return printable(`${columns([HEADER, ...instances.flatMap((instance) => rowsOf(instance, now))]).join("\n")}\n`);
+}
+
+function rowsOf(instance: InstanceRecord, now: number): string[][] {
+  const { kind, workspace_label, pid, started_at_ms, routes, consumers, publishers } = instance;
+  const name = `${kind} ${workspace_label} [${pid}]`;
+  const entries = [
+    ...routes.map((route) => ({ ...route, endpoint: `${route.input.endpoint} -> ${route.output.endpoint}` })),
+    ...consumers,
+    ...publishers,
+  ];
+  if (entries.length === 0) return [[name, "-", "-", "idle", "-", "-", "-", "-", formatDuration(now - started_at_ms)]];
+  const rate = (perSecond: number): string => (perSecond > 0 ? `${perSecond.toFixed(1)}/s` : "-");
+  return entries.map(({ label, endpoint, summary }) => [
+    name,
+    label,
+    endpoint,
+    stateOf(summary),
+    rate(summary.running ? summary.throughput : 0),
+    rate(summary.average_throughput ?? 0),
+    String(summary.message_sequence),
+    backlog(summary),
+    formatDuration(now - (summary.started_at_ms ?? started_at_ms)),
+  ]);
+}
+
+export function stateOf(summary: Summary): string {
+  if (summary.outcome === "completed") return summary.error ? "completed (error)" : "completed";
+  if (summary.outcome) return summary.outcome;
+  if (summary.running) return summary.healthy ? "running" : "unhealthy";
+  return summary.started_at_ms ? "unhealthy" : "idle";
+}
+
+function backlog({ pending, capacity }: Summary): string {
+  if (typeof pending !== "number") return "-";
+  return typeof capacity === "number" ? `${pending}/${capacity}` : String(pending);
+}

@@ -1,0 +1,81 @@
+import { LEVELS, type LogFilter, levelOf, parseFilter, type Redactor } from "@mqb/config";
+import { describeError, type LogFields, type Logger } from "@mqb/core/plugin";
+import { hostErrors } from "@mqb/host";
+import { printable } from "./format.ts";
+
+type Level = "debug" | "info" | "warn" | "error";
+
+export interface LoggerOptions {
+  readonly filter: LogFilter;
+  readonly format: "plain" | "json";
+  /** Colors the name of a level. */
+  readonly paint?: ((level: Level, text: string) => string) | undefined;
+  readonly redactor: Redactor;
+  readonly write: (line: string) => void;
+  readonly now: () => number;
+}
+
+/** Writes one redacted line per entry: `2026-01-31T12:00:00.000Z WARN  message key=value`, or a JSON object. */
+export function createLogger(options: LoggerOptions): Logger {
+  const formatLine = options.format === "json" ? jsonLine : plainLine;
+  const modules = new Map<string | undefined, Logger>();
+  const module = (name?: string): Logger => {
+    const cached = modules.get(name);
+    if (cached) return cached;
+    const threshold = LEVELS.indexOf(levelOf(options.filter, name));
+    const method = (level: Level): Logger["info"] =>
+      LEVELS.indexOf(level) < threshold
+        ? () => {}
+        : (message, fields) => options.write(formatLine(level, message, fields, options));
+    const logger = {
+      debug: method("debug"),
+      info: method("info"),
+      warn: method("warn"),
+      error: method("error"),
+      module,
+    };
+    modules.set(name, logger);
+    return logger;
+  };
+  return module();
+}
+
+/**
+ * The filter in `RUST_LOG`, which overrides all other settings.
+ * @throws A `config` error if it is invalid.
+ */
+export function environmentFilter(environment: NodeJS.ProcessEnv): LogFilter | undefined {
+  const value = environment["RUST_LOG"];
+  if (!value) return undefined;
+  const filter = parseFilter(value);
+  if (filter) return filter;
+  throw hostErrors.BAD_VARIABLE({ name: "RUST_LOG", value, expected: `${LEVELS.join(", ")}, or info,kafka=debug` });
+}
+
+function plainLine(level: Level, message: string, fields: LogFields | undefined, options: LoggerOptions): string {
+  const { redactor, paint } = options;
+  const name = level.toUpperCase().padEnd(5);
+  const pairs = Object.entries(fields ?? {}).map(([key, value]) => ` ${key}=${formatField(value, redactor)}`);
+  const text = redactor.text(`${message}${pairs.join("")}`).replaceAll("\r\n", "\n");
+  // Continuation lines are indented, so that untrusted text cannot forge an entry.
+  const body = printable(text).replaceAll("\n", "\n  ");
+  return `${new Date(options.now()).toISOString()} ${paint?.(level, name) ?? name} ${body}\n`;
+}
+
+function jsonLine(level: Level, message: string, fields: LogFields | undefined, options: LoggerOptions): string {
+  return `${toJson({ time: new Date(options.now()).toISOString(), level, message, ...fields }, options.redactor)}\n`;
+}
+
+function formatField(value: unknown, redactor: Redactor): string {
+  if (typeof value === "string" && /^[^\s"=]+$/.test(value)) return value;
+  return typeof value === "number" || value === undefined ? String(value) : toJson(value, redactor);
+}
+
+/** Redacts each value before it is quoted, because an escaped secret may not be recognized. */
+function toJson(data: unknown, redactor: Redactor): string {
+  return JSON.stringify(data, (_, value: unknown) => {
+    if (value instanceof Error) return redactor.text(describeError(value));
+    if (typeof value === "bigint") return String(redactor.json(value));
+    return typeof value === "string" || typeof value === "number" ? redactor.json(value) : value;
+  });
+}

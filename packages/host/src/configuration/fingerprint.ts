@@ -1,0 +1,14 @@
+import { exactJson } from "@mqb/config";
+
+/** Canonical JSON for comparing and hashing configurations: keys are sorted, and null or undefined fields are omitted. */
+export function fingerprint(value: unknown): string {
+  return exactJson(normalize(value));
+}
+
+function normalize(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(normalize);
+  if (typeof value !== "object" || value === null) return value;
+  const fields = Object.entries(value).filter(([, field]) => field !== null && field !== undefined);
+  fields.sort(([a], [b]) => (a < b ? -1 : 1));
+  return Object.fromEntries(fields.map(([name, field]) => [name, normalize(field)]));
+}

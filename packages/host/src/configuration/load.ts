@@ -1,0 +1,137 @@
+import {
+  type CheckedConfiguration,
+  type Configuration,
+  type ConfiguredRoute,
+  checkConfiguration,
+  concernsOneRoute,
+  type DocumentProblem,
+  locate,
+  type Names,
+  namesInRoutes,
+  type Redactor,
+  renderProblem,
+  secretsOfPlans,
+} from "@mqb/config";
+import { isMap, isMqbError, type Registry, suggest } from "@mqb/core";
+import type { HostContext } from "../context.ts";
+import { hostErrors } from "../errors.ts";
+import { discoverPlugins, type FoundPlugin } from "../plugins/discover.ts";
+import { loadRegistry } from "../plugins/load.ts";
+import { type ConfigurationDocument, parseSubmitted, readConfiguration } from "./read.ts";
+
+/** Concurrency above 1 can reorder messages, so a route has to opt in. */
+export const ROUTE_DEFAULTS = { concurrency: 1, batch_size: 512 };
+
+/** A configuration after all checks that need no connection. */
+export interface LoadedConfiguration extends ConfigurationDocument, CheckedConfiguration {
+  readonly registry: Registry;
+}
+
+export interface LoadOptions {
+  /** A submitted configuration to use instead of the host's. */
+  readonly document?: string | undefined;
+  /** Sets `exit_on_empty` on every route. */
+  readonly drain?: boolean | undefined;
+}
+
+/**
+ * Reads and checks a configuration, imports the plugins that it uses, and registers its secrets with the redactor.
+ * Invalid content and missing plugins are returned as `problems`.
+ * @throws A `config` error if the file cannot be read or a plugin cannot be imported.
+ */
+export async function load(context: HostContext, options: LoadOptions = {}): Promise<LoadedConfiguration> {
+  const document =
+    options.document === undefined ? await readConfiguration(context) : parseSubmitted(options.document, context.cwd);
+  const configuration = options.drain ? withExitOnEmpty(document.configuration) : document.configuration;
+  learnSecrets(context.redactor, configuration);
+  const missing: DocumentProblem[] = [];
+  const available = configuration.settings.plugins.filter((plugin, index) => {
+    try {
+      discoverPlugins({ ...context, plugins: [] }, document.folder, [plugin]);
+      return true;
+    } catch (error) {
+      if (!isMqbError(error)) throw error;
+      const { code, message, hint } = error;
+      const path = ["plugins", index];
+      const at = locate(configuration.place, path, "value");
+      missing.push({ level: "error", code, message, path, at, ...(hint === undefined ? {} : { hint }) });
+      return false;
+    }
+  });
+  const found = discoverPlugins(context, document.folder, available);
+  const registry = await loadRegistry(found, namesUsedBy(configuration));
+  const checked = checkConfiguration(configuration, registry, ROUTE_DEFAULTS);
+  context.redactor.addLater(() => secretsOfPlans(checked.routes.flatMap((route) => route.plan ?? [])));
+  return { ...document, configuration, ...checked, registry, problems: [...missing, ...checked.problems] };
+}
+
+/**
+ * Like {@link load}, for callers that open routes.
+ * @throws A `config` error that lists all errors, unless each only prevents a single route from starting.
+ */
+export async function loadRunnable(context: HostContext, options: LoadOptions = {}): Promise<LoadedConfiguration> {
+  const loaded = await load(context, options);
+  const errors = errorsOf(loaded);
+  if (!errors.every(concernsOneRoute)) throw invalidConfiguration(loaded.name, errors);
+  return loaded;
+}
+
+/** The plugins that are available to the host's configuration. None is imported. */
+export async function availablePlugins(context: HostContext): Promise<readonly FoundPlugin[]> {
+  const { configuration, folder } = await readConfiguration(context);
+  return discoverPlugins(context, folder, configuration.settings.plugins);
+}
+
+/**
+ * Returns the enabled routes with these names, or all if `names` is empty.
+ * @throws A `config` error for an unknown name, or if the document has errors outside its routes.
+ */
+export function selectRoutes(loaded: LoadedConfiguration, names: readonly string[]): readonly ConfiguredRoute[] {
+  const { routes, configuration } = loaded;
+  const keyOf = ({ code, path }: DocumentProblem): string => JSON.stringify([code, path]);
+  const ofRoutes = new Set(routes.flatMap((route) => route.problems.map(keyOf)));
+  const ofDocument = errorsOf(loaded).filter((problem) => !ofRoutes.has(keyOf(problem)));
+  if (ofDocument.length > 0) throw invalidConfiguration(loaded.name, ofDocument);
+  if (names.length === 0) return routes;
+  return names.map((name) => {
+    const found = routes.find((route) => route.name === name);
+    if (found) return found;
+    const disabled = configuration.routes.some((route) => route.name === name);
+    const known = routes.map((route) => route.name);
+    const hint = disabled ? "it is not enabled" : suggest(name, known);
+    throw hostErrors.NO_ROUTE({ route: name, source: loaded.name, hint });
+  });
+}
+
+export function errorsOf({ problems }: { readonly problems: readonly DocumentProblem[] }): DocumentProblem[] {
+  return problems.filter((problem) => problem.level === "error");
+}
+
+export function invalidConfiguration(source: string, errors: readonly DocumentProblem[]): Error {
+  return hostErrors.CONFIG_INVALID({ source, problems: errors.map((problem) => renderProblem(problem)) });
+}
+
+/** Whether installing a package would solve the problem. */
+export function isMissingPlugin(problem: DocumentProblem): boolean {
+  if (problem.code === hostErrors.PLUGIN_MISSING.code) return true;
+  return concernsOneRoute(problem) && problem.hint?.startsWith("install ") === true;
+}
+
+function namesUsedBy({ routes, publishers }: Configuration): Names {
+  const enabled = routes.filter((route) => route.enabled).map((route) => route.config);
+  return namesInRoutes([...enabled, ...publishers.map(({ endpoint }) => ({ input: endpoint, output: endpoint }))]);
+}
+
+function learnSecrets(redactor: Redactor, { document, routes, publishers, secrets }: Configuration): void {
+  // Names are omitted, because a route called "tokens" does not make its values secret.
+  redactor.learn([...routes.map((route) => route.config), ...publishers.map(({ endpoint }) => endpoint)]);
+  if (isMap(document)) redactor.learn([document["env_vars"], document["envVars"]]);
+  for (const secret of secrets) redactor.add(secret);
+}
+
+function withExitOnEmpty(configuration: Configuration): Configuration {
+  const routes = configuration.routes.map((route) =>
+    isMap(route.config) ? { ...route, config: { ...route.config, exit_on_empty: true } } : route,
+  );
+  return { ...configuration, routes };
+}

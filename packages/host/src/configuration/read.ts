@@ -1,0 +1,102 @@
+import { existsSync, statSync } from "node:fs";
+import { dirname, resolve } from "node:path";
+import { pathToFileURL } from "node:url";
+import { type Configuration, loadConfiguration, readSource, type SourceText, type SourceValue } from "@mqb/config";
+import { isMap } from "@mqb/core";
+import type { HostContext } from "../context.ts";
+import { hostErrors } from "../errors.ts";
+
+const DEFAULT_FILE = "config.yml";
+const DEFAULT_FILES = [
+  DEFAULT_FILE,
+  "mqb.yaml",
+  "mqb.yml",
+  ...["ts", "mts", "js", "mjs"].map((extension) => `mqb.config.${extension}`),
+];
+
+/** A parsed configuration and its origin. */
+export interface ConfigurationDocument {
+  readonly configuration: Configuration;
+  /** The directory from which plugins are resolved: that of the file, or the working directory. */
+  readonly folder: string;
+  /** The name used in messages. */
+  readonly name: string;
+  /** The absolute path of the main file, which need not exist. */
+  readonly file?: string;
+}
+
+/**
+ * Reads the host's configuration. A file that was named explicitly must exist unless there is another source.
+ * @throws A `config` error if a file cannot be read.
+ */
+export async function readConfiguration({
+  source,
+  cwd,
+  environment,
+}: Pick<HostContext, "source" | "cwd" | "environment">): Promise<ConfigurationDocument> {
+  if (source.file === "") throw hostErrors.INVALID_INPUT({ message: "--config is empty: expected a file name" });
+  const variable = (name: string): string | undefined => environment[name] || undefined;
+  const inline = (given: string | undefined, flag: string, name: string): SourceText | undefined => {
+    const text = given ?? variable(name);
+    return text === undefined ? undefined : { name: given === undefined ? name : flag, text, format: "yaml" };
+  };
+  const exists = (path: string): boolean => existsSync(resolve(cwd, path));
+
+  const named = source.file ?? variable("CONFIG_FILE");
+  const main = named ?? DEFAULT_FILES.find(exists) ?? DEFAULT_FILE;
+  const overlay = inline(source.text, "--config-str", "CONFIG_STRING");
+  const initialText = inline(source.initialText, "--init-config-str", "INIT_CONFIG_STRING");
+  const initialFile = source.initialFile ?? variable("INIT_CONFIG_FILE");
+  const file = exists(main) ? main : (initialFile ?? (initialText || overlay ? undefined : named));
+  const base = file === undefined ? initialText : await readFile(resolve(cwd, file), file);
+  const sources = [base, overlay].filter((one) => one !== undefined);
+  return {
+    configuration: loadConfiguration(sources, environment),
+    folder: file === undefined ? cwd : dirname(resolve(cwd, file)),
+    name: sources[0]?.name ?? "the configuration",
+    file: resolve(cwd, main),
+  };
+}
+
+/**
+ * Parses a configuration that a caller submitted. It sees no environment variables.
+ * @throws A `config` error if it lists plugins, which would let the caller load code.
+ */
+export function parseSubmitted(text: string, cwd: string): ConfigurationDocument {
+  const name = "the submitted configuration";
+  const configuration = loadConfiguration([{ name, text, format: "yaml" }], {});
+  if (configuration.settings.plugins.length > 0)
+    throw hostErrors.INVALID_INPUT({ message: `${name} must not contain "plugins"` });
+  return { configuration, folder: cwd, name };
+}
+
+/** Whether a default file or an environment variable provides a configuration. */
+export function isConfigured(cwd: string, environment: NodeJS.ProcessEnv): boolean {
+  const isSource = (name: string): boolean => /^(?:MQB__|(?:INIT_)?CONFIG_(?:FILE|STRING)$)/.test(name);
+  const inEnvironment = Object.entries(environment).some(([name, value]) => isSource(name) && value);
+  return inEnvironment || DEFAULT_FILES.some((file) => existsSync(resolve(cwd, file)));
+}
+
+async function readFile(path: string, name: string): Promise<SourceText | SourceValue> {
+  if (!/\.[mc]?[jt]s$/i.test(path) || !existsSync(path)) return { ...(await readSource(path)), name };
+  const exported = await importDefault(path).catch((error: unknown) => {
+    throw hostErrors.CONFIG_MODULE({ path: name, reason: (error as Error).message });
+  });
+  if (!isMap(exported))
+    throw hostErrors.CONFIG_MODULE({ path: name, reason: "its default export is not a configuration" });
+  // `defineConfig` calls named endpoints `endpoints`; the document format calls them `publishers`.
+  const { endpoints, ...rest } = exported;
+  return { name, value: endpoints === undefined ? rest : { ...rest, publishers: endpoints } };
+}
+
+/** A modified file is imported again, but the modules that it imports are not. */
+async function importDefault(path: string): Promise<unknown> {
+  const url = pathToFileURL(path).href;
+  const stripsTypes = (process.features as { readonly typescript?: unknown }).typescript;
+  if (/\.m?ts$/i.test(path) && !stripsTypes) {
+    const { createJiti } = await import("jiti");
+    return await createJiti(url, { moduleCache: false }).import(path, { default: true });
+  }
+  const module = (await import(`${url}?changed=${statSync(path).mtimeMs}`)) as { readonly default?: unknown };
+  return module.default;
+}

@@ -1,0 +1,48 @@
+import type { LogFilter, Redactor } from "@mqb/config";
+import type { Clock, Logger } from "@mqb/core/plugin";
+
+/** The application that embeds the host. */
+export interface Installation {
+  readonly version: string;
+  /** The application's package directory. The plugins among its dependencies are built in. */
+  readonly folder: string;
+  /** Imports a built-in plugin by package name. Default: the entry point in its package.json. */
+  readonly importPlugin?: (name: string) => Promise<unknown>;
+}
+
+/** Where the configuration is read from. Each field falls back to the environment variable that it names. */
+export interface ConfigurationSource {
+  /** `CONFIG_FILE`. Default: the first existing file of config.yml, mqb.yaml, mqb.yml and mqb.config.*. */
+  readonly file?: string | undefined;
+  /** `CONFIG_STRING`: YAML that is merged over the file. */
+  readonly text?: string | undefined;
+  /** `INIT_CONFIG_FILE`: used if `file` does not exist. */
+  readonly initialFile?: string | undefined;
+  /** `INIT_CONFIG_STRING`: used if `file` does not exist and there is no `initialFile`. */
+  readonly initialText?: string | undefined;
+}
+
+export interface LoggerRequest {
+  /** The `log_level` and `logger` settings of the configuration, when its routes are run. */
+  readonly filter?: LogFilter;
+  readonly format?: "plain" | "json";
+  /** Standard output carries data, so the logger must not write to it. */
+  readonly stdoutInUse?: boolean;
+}
+
+/** The settings of a host, with defaults applied. They are trusted and never come from the input of an operation. */
+export interface HostContext {
+  readonly installation: Installation;
+  /** The base directory for relative paths. */
+  readonly cwd: string;
+  readonly environment: NodeJS.ProcessEnv;
+  readonly source: ConfigurationSource;
+  /** Packages or paths to load in addition to the discovered plugins. */
+  readonly plugins: readonly string[];
+  readonly clock: Clock;
+  /** Learns the secrets of every configuration that the host reads. */
+  readonly redactor: Redactor;
+  readonly createLogger: (request: LoggerRequest) => Logger;
+  /** The options that all bridges of the host share. */
+  readonly bridgeOptions: { readonly clock: Clock; readonly baseDir: string; readonly drainIdleMs?: number };
+}

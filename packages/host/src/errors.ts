@@ -1,0 +1,192 @@
+import type { Redactor } from "@mqb/config";
+import { codeOf, defineErrors, describeError, errorRow, isMqbError } from "@mqb/core/plugin";
+
+const MAX_CAUSES = 16;
+
+/** An error followed by its causes. */
+export function errorChain(error: unknown): unknown[] {
+  const chain: unknown[] = [];
+  for (let link = error; link !== undefined && link !== null && chain.length < MAX_CAUSES; ) {
+    chain.push(link);
+    link = (link as { cause?: unknown }).cause;
+  }
+  return chain;
+}
+
+/** The first hint of an error or its causes. */
+export function hintOf(error: unknown): string | undefined {
+  return errorChain(error).flatMap((link) => (isMqbError(link) ? (link.hint ?? []) : []))[0];
+}
+
+/** An error as redacted, serializable data. */
+export interface ErrorReport {
+  readonly code: string | null;
+  readonly message: string;
+  readonly hint?: string;
+}
+
+export function reportError(error: unknown, redactor: Redactor): ErrorReport {
+  const hint = hintOf(error);
+  const message = redactor.text(describeError(error));
+  return { code: codeOf(error) ?? null, message, ...(hint === undefined ? {} : { hint: redactor.text(hint) }) };
+}
+
+/** The message of a file system error without the system call and the path. */
+export function systemReason(error: unknown): string {
+  return (error as Error).message.replace(/, \w+ '.*'$/s, "");
+}
+
+function list(lines: readonly string[]): string {
+  return lines.map((line) => `\n  ${line}`).join("");
+}
+
+export const hostErrors = defineErrors("MQB_HOST", {
+  INVALID_INPUT: errorRow<{ message: string }>({ kind: "config", message: (p) => p.message }),
+  BAD_VARIABLE: errorRow<{ name: string; value: string; expected: string }>({
+    kind: "config",
+    message: (p) => `invalid value "${p.value}" for ${p.name}: expected ${p.expected}`,
+  }),
+  CANNOT_WRITE: errorRow<{ path: string; reason: string }>({
+    kind: "config",
+    message: (p) => `cannot write ${p.path}: ${p.reason}`,
+  }),
+
+  CONFIG_INVALID: errorRow<{ source: string; problems: readonly string[] }>({
+    kind: "config",
+    message: (p) =>
+      `${p.source} is not valid, nothing was started (${p.problems.length} problem${p.problems.length === 1 ? "" : "s"})${list(p.problems)}`,
+  }),
+  CONFIG_MODULE: errorRow<{ path: string; reason: string }>({
+    kind: "config",
+    message: (p) => `cannot load a configuration from ${p.path}: ${p.reason}`,
+    hint: "export default defineConfig({ routes: { … } }), with defineConfig from @mqb/core",
+  }),
+  NO_ROUTE: errorRow<{ route: string; source: string; hint: string }>({
+    kind: "config",
+    message: (p) => `${p.source} has no enabled route "${p.route}"`,
+    hint: (p) => p.hint,
+  }),
+  NO_COPY: errorRow<{ reason: string }>({
+    kind: "config",
+    message: (p) => `this configuration cannot be written as \`mqb copy\`: ${p.reason}`,
+    hint: "omit --copy: `mqb --config-str` accepts any configuration",
+  }),
+
+  COPY_ROUTE: errorRow<{ problems: readonly string[] }>({
+    kind: "config",
+    message: (p) => `the copy cannot start: ${p.problems.join("\n  ")}`,
+  }),
+  TARGET_EXISTS: errorRow<{ path: string }>({
+    kind: "config",
+    message: (p) => `${p.path} already exists and is not empty`,
+    hint: "pass --overwrite to replace it, or --append to add to it",
+  }),
+  SOURCE_HAS_ENVELOPES: errorRow<{ path: string }>({
+    kind: "config",
+    message: (p) => `${p.path} contains message envelopes (id, payload and metadata), not plain records`,
+    hint: (p) =>
+      `read the messages with "file:${p.path}" and --drain, or the lines unchanged with "${p.path}?format=raw"`,
+  }),
+  FILTER_MISSING: errorRow<Record<string, never>>({
+    kind: "config",
+    message: () => "--filter requires the expression language, which is not installed",
+    hint: "install @mqb/expression",
+  }),
+  FILTER_INVALID: errorRow<{ expression: string }>({
+    kind: "config",
+    message: (p) => `invalid filter expression "${p.expression}"`,
+  }),
+  COPY_DROPPED: errorRow<{ rows: string; causes: string; delivered: number }>({
+    kind: "permanent",
+    message: (p) => `copy did not deliver every row it read (${p.rows}): ${p.causes}`,
+    hint: (p) =>
+      `${p.delivered === 0 ? "no row arrived: check that the target accepts the source's format; " : ""}append |dlq?endpoint=file:dead.jsonl to the target to keep rejected rows`,
+  }),
+  RESUME_UNSUPPORTED: errorRow<{ source: string }>({
+    kind: "config",
+    message: (p) => `source \`${p.source}\` does not support resumable copy`,
+    hint: "omit --resume; a file stores its own position with mode=group_subscribe&group_id=NAME",
+  }),
+  NO_RESUME_UNSUPPORTED: errorRow<{ field: string }>({
+    kind: "config",
+    message: (p) => `--no-resume is not supported for a source with \`${p.field}\``,
+    hint: (p) => `remove \`${p.field}\` from the URI`,
+  }),
+
+  NO_CHECKPOINT: errorRow<{ source: string; owner: string }>({
+    kind: "config",
+    message: (p) => `${p.owner} has no checkpoint: its source is \`${p.source}\``,
+    hint: "a file stores one with mode: group_subscribe, a table with cursor_column",
+  }),
+  CHECKPOINT_IN_USE: errorRow<{ route: string; pid: number }>({
+    kind: "config",
+    message: (p) => `route ${p.route} is running in process ${p.pid}, which would overwrite the checkpoint`,
+    hint: "stop it first, or use --force",
+  }),
+  STATUS_FOLDER: errorRow<{ reason: string }>({
+    kind: "permanent",
+    message: (p) => `cannot list running processes: ${p.reason}`,
+    hint: "set XDG_RUNTIME_DIR or TMPDIR to a directory that you own",
+  }),
+
+  METRICS_ADDRESS: errorRow<{ address: string; reason: string }>({
+    kind: "config",
+    message: (p) => `cannot serve metrics: ${p.address} ${p.reason}`,
+    hint: "choose another address, or pass --no-metrics",
+  }),
+  RELOAD_REJECTED: errorRow<{ reason: string; hint: string }>({
+    kind: "config",
+    message: (p) => p.reason,
+    hint: (p) => p.hint,
+  }),
+  NOT_RUNNING: errorRow<{ what: string }>({ kind: "config", message: (p) => `${p.what} is not running` }),
+  NONE_STARTED: errorRow<{ count: number; reasons: readonly string[] }>({
+    kind: "config",
+    message: (p) =>
+      `${p.count === 1 ? "the only enabled route could not" : `none of the ${p.count} enabled routes could`} be started${list(p.reasons)}`,
+  }),
+  ROUTES_FAILED: errorRow<{ reasons: readonly string[] }>({
+    kind: "permanent",
+    message: (p) => `not every route succeeded${list(p.reasons)}`,
+  }),
+  STOP_TIMEOUT: errorRow<{ seconds: number }>({
+    kind: "permanent",
+    message: (p) => `the routes did not stop within ${p.seconds} s and were abandoned`,
+  }),
+
+  PLUGIN_MISSING: errorRow<{ plugin: string; from: string }>({
+    kind: "config",
+    message: (p) => `the plugin ${p.plugin} is not installed (searched from ${p.from})`,
+    hint: (p) => (/^[./\\]|^file:/.test(p.plugin) ? "check the path" : `install ${p.plugin}`),
+  }),
+  PLUGIN_UNKNOWN: errorRow<{ name: string; hint: string; installable: boolean }>({
+    kind: "config",
+    message: (p) =>
+      p.installable ? `the plugin that provides "${p.name}" is not installed` : `no plugin provides "${p.name}"`,
+    hint: (p) => p.hint,
+  }),
+  PLUGIN_SCHEMA: errorRow<{ plugin: string; path: string }>({
+    kind: "config",
+    message: (p) => `the plugin ${p.plugin} has no readable schema at ${p.path}`,
+    hint: "reinstall the plugin, or report this to its author",
+  }),
+  PLUGIN_NATIVE: errorRow<{ plugin: string }>({
+    kind: "config",
+    message: (p) => `the plugin ${p.plugin} is a native library of mq-bridge, which mqb cannot load`,
+    hint: "use an npm package or the path of a JavaScript module",
+  }),
+  PLUGIN_LOAD: errorRow<{ plugin: string }>({
+    kind: "config",
+    message: (p) => `the plugin ${p.plugin} could not be loaded`,
+  }),
+  PLUGIN_MANIFEST: errorRow<{ plugin: string; what: string; name: string }>({
+    kind: "config",
+    message: (p) => `the manifest of ${p.plugin} lists the ${p.what} "${p.name}", but the plugin does not provide it`,
+    hint: "report this to the plugin's author",
+  }),
+  PLUGIN_UNDECLARED: errorRow<{ plugin: string; what: string; name: string; list: string }>({
+    kind: "config",
+    message: (p) => `the plugin ${p.plugin} provides the ${p.what} "${p.name}", but its manifest does not list it`,
+    hint: (p) => `add "${p.name}" to "mqb.${p.list}" in the plugin's package.json`,
+  }),
+});

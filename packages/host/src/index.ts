@@ -1,0 +1,21 @@
+/** Plugin discovery, route supervision and the operations that the CLI and other front ends expose. */
+
+export { isConfigured } from "./configuration/read.ts";
+export type { ConfigurationSource, Installation, LoggerRequest } from "./context.ts";
+export { type ErrorReport, errorChain, hintOf, hostErrors, reportError, systemReason } from "./errors.ts";
+export { createHost, type ExecuteOptions, type Host, type HostOptions } from "./host.ts";
+export type { InstanceRecord, Summary } from "./instances/record.ts";
+export {
+  defineOperation,
+  type InputOf,
+  type Operation,
+  type OperationContext,
+  type OutputOf,
+  type Progress,
+} from "./operation.ts";
+export { type CopyCounts, describeCounts, groupDigits } from "./operations/copy/counts.ts";
+export * as operations from "./operations/index.ts";
+export type { Problem } from "./operations/problems.ts";
+export type { Field } from "./plugins/fields.ts";
+export { withInstallCommands } from "./plugins/install-command.ts";
+export type { RunOptions, Supervisor } from "./supervisor/supervisor.ts";

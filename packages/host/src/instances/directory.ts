@@ -1,0 +1,94 @@
+import {
+  closeSync,
+  constants,
+  fstatSync,
+  lstatSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  unlinkSync,
+} from "node:fs";
+import { dirname, join } from "node:path";
+import { hasExited } from "./liveness.ts";
+import { EXPIRES_MS, type InstanceRecord, instanceSchema, isFresh, MAX_RECORD_BYTES } from "./record.ts";
+
+/** The directory of this user's status files, if the system has a private location for it. */
+export function instancesFolder(environment: NodeJS.ProcessEnv): string | undefined {
+  const { LOCALAPPDATA, XDG_RUNTIME_DIR, TMPDIR } = environment;
+  const base = process.platform === "win32" ? LOCALAPPDATA : XDG_RUNTIME_DIR || TMPDIR;
+  return base ? join(base, "mq-bridge-app", "instances") : undefined;
+}
+
+/**
+ * Creates the directory with access for its owner only.
+ * @throws If it is a link or belongs to another user.
+ */
+export function claimFolder(folder: string): void {
+  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  checkFolder(folder);
+}
+
+/** Throws if another user could control the directory or its parent. */
+function checkFolder(folder: string): void {
+  for (const one of [dirname(folder), folder]) {
+    const found = lstatSync(one);
+    if (!found.isDirectory()) throw new Error(`${one} is not a folder`);
+    if (process.getuid === undefined) continue;
+    if (found.uid !== process.getuid()) throw new Error(`${one} belongs to another user`);
+    const others = one === folder ? 0o077 : 0o022;
+    if ((found.mode & others) !== 0) throw new Error(`${one} can be read or written by others`);
+  }
+}
+
+/**
+ * Lists the running processes. Only expired records are removed, because a process that appears to have exited may be
+ * running in another container.
+ * @throws If the directory is not private.
+ */
+export function listInstances(folder: string, now: number, exited = hasExited): InstanceRecord[] {
+  if (lstatSync(folder, { throwIfNoEntry: false }) === undefined) return [];
+  checkFolder(folder);
+  const found: InstanceRecord[] = [];
+  for (const name of readdirSync(folder)) {
+    const path = join(folder, name);
+    if (name.endsWith(".json")) {
+      const record = readInstance(path);
+      if (!record) continue;
+      if (!isFresh(record, now)) remove(path);
+      else if (!exited(record)) found.push(record);
+    } else if (TEMPORARY.test(name) && isOld(path, now)) remove(path);
+  }
+  return found.sort((a, b) => (a.instance_id < b.instance_id ? -1 : 1));
+}
+
+/** The file that a process leaves if it is killed between writing and renaming. */
+const TEMPORARY = /^\.[0-9a-f-]{36}\.[0-9a-f-]{36}\.tmp$/;
+
+/** Returns `undefined` unless the path is a regular file with a record of this version. */
+function readInstance(path: string): InstanceRecord | undefined {
+  let fd: number | undefined;
+  try {
+    fd = openSync(path, constants.O_RDONLY | (constants.O_NOFOLLOW ?? 0) | (constants.O_NONBLOCK ?? 0));
+    const stats = fstatSync(fd);
+    if (!stats.isFile() || stats.size > MAX_RECORD_BYTES) return undefined;
+    return instanceSchema.safeParse(JSON.parse(readFileSync(fd, "utf8"))).data;
+  } catch {
+    return undefined;
+  } finally {
+    if (fd !== undefined) closeSync(fd);
+  }
+}
+
+function isOld(path: string, now: number): boolean {
+  const stats = lstatSync(path, { throwIfNoEntry: false });
+  return stats?.isFile() === true && now - stats.mtimeMs > EXPIRES_MS;
+}
+
+function remove(path: string): void {
+  try {
+    unlinkSync(path);
+  } catch {
+    // Another process removed it.
+  }
+}

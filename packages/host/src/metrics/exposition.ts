@@ -1,0 +1,211 @@
+import type { RouteStatus } from "@mqb/core";
+import type { Durations, SideMetrics } from "@mqb/sdk";
+import { Counter, Gauge, type MetricObjectWithValues, type MetricValue, Registry, Summary } from "prom-client";
+
+/** The counters of the routes and of their `metrics` middlewares. */
+export interface Measurements {
+  readonly version: string;
+  readonly routes: readonly RouteStatus[];
+  readonly sides: readonly SideMetrics[];
+  /** The number of messages that a route's `retry` middlewares have resent. */
+  readonly retries: (route: string) => number;
+  /** Monotonic time in milliseconds. */
+  readonly now: number;
+}
+
+const QUANTILES = [0.5, 0.9, 0.95, 0.99, 0.999];
+
+/** Values of the `fate` label, with their keys in the accounting. */
+const OUTCOMES = [
+  ["delivered", "delivered"],
+  ["replied", "replied"],
+  ["filtered", "filtered"],
+  ["deduplicated", "deduplicated"],
+  ["dead_lettered", "deadLettered"],
+  ["rejected", "rejected"],
+  ["dropped", "dropped"],
+  ["nacked", "nacked"],
+] as const;
+
+/**
+ * Builds a prom-client registry for one scrape, so that its values are consistent. The first three metrics are those of
+ * mq-bridge. Metrics without samples are omitted, and labels never depend on message content.
+ */
+export function exposition({ version, routes, sides, retries, now }: Measurements): Registry {
+  const inputs = sides.filter(({ endpoint }) => endpoint === "input");
+  const registry = new Registry();
+  const family = (name: string, type: keyof typeof TYPES, help: string, samples: readonly Sample[]): void => {
+    if (samples.length > 0) TYPES[type](name, help, samples, registry);
+  };
+  family("mq_bridge_app_info", "gauge", "Application version", [{ labels: { version }, value: 1 }]);
+  family(
+    "queue_messages_processed_total",
+    "counter",
+    "Messages processed successfully by an endpoint with the metrics middleware",
+    perSide(sides, (side) => side.processed),
+  );
+  family(
+    "queue_message_processing_duration_seconds",
+    "summary",
+    "Seconds per message; for an input, this includes waiting for messages",
+    sides.flatMap((side) => durations(side, side.durations)),
+  );
+  family(
+    "mqb_endpoint_bytes_total",
+    "counter",
+    "Payload bytes processed successfully",
+    perSide(sides, (one) => one.bytes),
+  );
+  family(
+    "mqb_endpoint_failures_total",
+    "counter",
+    "Failed messages of an output, or failed reads and commits of an input, by error kind",
+    sides.flatMap((one) => [...one.failures].map(([kind, value]) => ({ labels: { ...labelsOf(one), kind }, value }))),
+  );
+  family(
+    "mqb_endpoint_in_flight_messages",
+    "gauge",
+    "Messages awaiting the response of an output or the commit of an input",
+    perSide(sides, (one) => one.inFlight),
+  );
+  family(
+    "mqb_commit_duration_seconds",
+    "summary",
+    "Seconds from the receipt of a batch to its commit",
+    inputs.flatMap((side) => durations(side, side.commits)),
+  );
+  family(
+    "mqb_oldest_uncommitted_seconds",
+    "gauge",
+    "Age of the oldest uncommitted batch",
+    perSide(inputs, (one) => one.oldest(now) / 1000),
+  );
+  family(
+    "mqb_route_up",
+    "gauge",
+    "1 while the route is connected and healthy",
+    perRoute(routes, (one) => Number(one.healthy)),
+  );
+  family(
+    "mqb_route_received_total",
+    "counter",
+    "Messages received from the source",
+    perRoute(routes, (one) => one.accounting.received),
+  );
+  family(
+    "mqb_route_messages_total",
+    "counter",
+    "Received messages by outcome",
+    routes.flatMap((one) =>
+      OUTCOMES.map(([fate, key]) => ({ labels: { route: one.name, fate }, value: one.accounting[key] })),
+    ),
+  );
+  family(
+    "mqb_route_drops_total",
+    "counter",
+    "Messages that failed permanently and were dropped, by error code",
+    routes.flatMap((one) => one.drops.map(({ code, count }) => ({ labels: { route: one.name, code }, value: count }))),
+  );
+  family(
+    "mqb_route_retries_total",
+    "counter",
+    "Messages resent by a retry middleware",
+    perRoute(routes, (one) => retries(one.name)),
+  );
+  family(
+    "mqb_route_in_flight_messages",
+    "gauge",
+    "Messages received and not settled yet",
+    perRoute(routes, (one) => one.accounting.inFlight),
+  );
+  family(
+    "mqb_route_in_flight_bytes",
+    "gauge",
+    "Payload bytes received and not settled yet",
+    perRoute(routes, (one) => one.inFlight.bytes),
+  );
+  family(
+    "mqb_route_reconnects_total",
+    "counter",
+    "Reconnections",
+    perRoute(routes, (one) => one.reconnects),
+  );
+  family(
+    "mqb_endpoint_pending_messages",
+    "gauge",
+    "Lag, backlog or depth of an endpoint, if known",
+    routes.flatMap(pending),
+  );
+  return registry;
+}
+
+type Labels = Readonly<Record<string, string>>;
+
+interface Sample {
+  /** Set for the sum and count of a summary. */
+  readonly suffix?: "_sum" | "_count";
+  readonly labels: Labels;
+  readonly value: number;
+}
+
+type Family = (name: string, help: string, samples: readonly Sample[], registry: Registry) => void;
+
+const TYPES = {
+  counter(name, help, samples, registry) {
+    const counter = new Counter({ name, help, labelNames: namesOf(samples), registers: [registry] });
+    for (const { labels, value } of samples) counter.inc(labels, value);
+  },
+  gauge(name, help, samples, registry) {
+    const gauge = new Gauge({ name, help, labelNames: namesOf(samples), registers: [registry] });
+    for (const { labels, value } of samples) gauge.set(labels, value);
+  },
+  summary(name, help, samples, registry) {
+    registry.registerMetric(new PrecomputedSummary(name, help, samples));
+  },
+} satisfies Record<string, Family>;
+
+/** Reports existing quantiles. The summary of prom-client would need every observation. */
+class PrecomputedSummary extends Summary {
+  private readonly measured: MetricObjectWithValues<MetricValue<string>>;
+
+  constructor(name: string, help: string, samples: readonly Sample[]) {
+    super({ name, help, registers: [] });
+    const values = samples.map(({ suffix = "", labels, value }) => ({ metricName: name + suffix, labels, value }));
+    this.measured = { name, help, type: "summary", aggregator: "sum", values } as unknown as typeof this.measured;
+  }
+
+  override get(): Promise<MetricObjectWithValues<MetricValue<string>>> {
+    return Promise.resolve(this.measured);
+  }
+}
+
+function namesOf([first]: readonly Sample[]): string[] {
+  return Object.keys(first!.labels);
+}
+
+function labelsOf({ route, endpoint }: SideMetrics): Labels {
+  return { route, endpoint };
+}
+
+function durations(side: SideMetrics, measured: Durations): Sample[] {
+  const labels = labelsOf(side);
+  return [
+    ...QUANTILES.map((share) => ({ labels: { ...labels, quantile: String(share) }, value: measured.quantile(share) })),
+    { suffix: "_sum", labels, value: measured.sum },
+    { suffix: "_count", labels, value: measured.count },
+  ];
+}
+
+function perSide(sides: readonly SideMetrics[], value: (side: SideMetrics) => number): Sample[] {
+  return sides.map((side) => ({ labels: labelsOf(side), value: value(side) }));
+}
+
+function perRoute(routes: readonly RouteStatus[], value: (route: RouteStatus) => number): Sample[] {
+  return routes.map((route) => ({ labels: { route: route.name }, value: value(route) }));
+}
+
+function pending({ name, input, output }: RouteStatus): Sample[] {
+  return [["input", input?.pending] as const, ["output", output?.pending] as const].flatMap(([side, value]) =>
+    value === undefined ? [] : [{ labels: { route: name, side }, value }],
+  );
+}

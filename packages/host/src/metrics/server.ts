@@ -1,0 +1,84 @@
+import { once } from "node:events";
+import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
+import type { AddressInfo } from "node:net";
+import type { RouteStatus } from "@mqb/core";
+import type { Logger } from "@mqb/core/plugin";
+import { formatAddress, isLoopback, parseAddress } from "@mqb/net";
+import { hostErrors } from "../errors.ts";
+import type { Measurements } from "./exposition.ts";
+
+const DEFAULT_ADDRESS = "127.0.0.1:9090";
+const BIND_ERRORS: Readonly<Record<string, string>> = {
+  EADDRINUSE: "is already in use",
+  EADDRNOTAVAIL: "is not an address of this machine",
+  EACCES: "is not permitted for this user",
+};
+
+/**
+ * Serves `/metrics` and `/health`. If the default address is unavailable, it only logs a warning.
+ * @returns A function that closes the server.
+ * @throws A `config` error if the `configured` address is invalid or cannot be bound.
+ */
+export async function startMetricsServer(
+  configured: string | undefined,
+  measure: () => Measurements,
+  log: Logger,
+): Promise<() => Promise<void>> {
+  const text = configured ?? DEFAULT_ADDRESS;
+  const address = parseAddress(text);
+  if (!address) throw hostErrors.METRICS_ADDRESS({ address: text, reason: "is not of the form host:port" });
+  const local = isLoopback(address.host);
+  const server = createServer((request, response) => {
+    respond(request, response, local, measure).catch(() => response.destroy());
+  }).unref();
+  try {
+    await once(server.listen(address.port, address.host), "listening");
+  } catch (error) {
+    const { code = "", message } = error as NodeJS.ErrnoException;
+    const reason = BIND_ERRORS[code] ?? `cannot be bound: ${message}`;
+    if (configured !== undefined) throw hostErrors.METRICS_ADDRESS({ address: text, reason });
+    log.warn(`cannot serve metrics: ${text} ${reason}`, { hint: "--metrics-addr or --no-metrics" });
+    return async () => {};
+  }
+  server.on("error", (error) => log.warn(`metrics server: ${error.message}`));
+  const { port } = server.address() as AddressInfo;
+  log.info(`metrics at http://${formatAddress({ ...address, port })}/metrics`);
+  if (!local) log.warn("the metrics are readable from other machines without authentication");
+  return () =>
+    new Promise((resolve) => {
+      server.close(() => resolve());
+      server.closeAllConnections();
+    });
+}
+
+async function respond(
+  request: IncomingMessage,
+  response: ServerResponse,
+  local: boolean,
+  measure: () => Measurements,
+): Promise<void> {
+  // The request target need not be a valid URL.
+  const [path] = (request.url ?? "/").split(/[?#]/, 1);
+  const send = (status: number, body: string, type = "text/plain; charset=utf-8"): void => {
+    response.writeHead(status, { "content-type": type, "cache-control": "no-store" });
+    response.end(request.method === "HEAD" ? undefined : body);
+  };
+  // Checking the Host header prevents DNS rebinding.
+  if (local && !isLoopback((request.headers.host ?? "").replace(/:\d+$/, ""))) send(403, "unknown host\n");
+  else if (request.method !== "GET" && request.method !== "HEAD") send(405, "method not allowed\n");
+  else if (path === "/metrics") {
+    const { exposition } = await import("./exposition.ts");
+    const registry = exposition(measure());
+    send(200, await registry.metrics(), registry.contentType);
+  } else if (path === "/health") {
+    const unhealthy = measure().routes.filter((route) => !route.healthy);
+    if (unhealthy.length === 0) send(200, "OK\n");
+    else send(503, unhealthy.map((route) => `${route.name}: ${reasonOf(route)}\n`).join(""));
+  } else send(404, "not found; use /metrics or /health\n");
+}
+
+function reasonOf({ state, error }: RouteStatus): string {
+  if (error === undefined) return state;
+  const cause = error.replace(/\s+/g, " ");
+  return state === "running" ? cause : `${state}: ${cause}`;
+}

@@ -1,0 +1,138 @@
+import { isMap, type Plugin } from "@mqb/core";
+import { type ConfigSchema, type EndpointDefinition, jsonSchemaOf, type SchemeDefinition } from "@mqb/core/plugin";
+import * as z from "zod";
+import { availablePlugins } from "../configuration/load.ts";
+import { defineOperation, verbatim } from "../operation.ts";
+import { fieldSchema, fieldsOf } from "../plugins/fields.ts";
+import { importPlugin } from "../plugins/load.ts";
+import { unknownName } from "./plugins.ts";
+
+const CATEGORIES = ["broker", "database", "storage", "http", "structural", "extension"] as const;
+
+/** The categories of the endpoint types that mq-bridge defines. Other types are `structural` or `extension`. */
+const ENDPOINTS_BY_CATEGORY: Readonly<Record<string, readonly string[]>> = {
+  broker: ["amqp", "aws", "ibmmq", "kafka", "memory", "mqtt", "nats", "redis_streams", "zeromq"],
+  database: ["clickhouse", "mongodb", "mysql_cdc", "postgres_cdc", "sled", "sqlx"],
+  storage: ["dir_spool", "file", "object_store"],
+  http: ["grpc", "http", "http_bulk", "websocket"],
+  structural: ["null", "response", "static", "stream_buffer"],
+};
+
+const paramsSchema = z.array(
+  fieldSchema
+    .pick({ type: true, required: true, values: true, default: true, description: true })
+    .extend({ name: z.string() }),
+);
+type Params = z.input<typeof paramsSchema>;
+
+const endpointSchema = z.object({
+  scheme: z.string().describe("The URI scheme, or the endpoint type if it has no URI form"),
+  endpoint: z.string().describe("The key in a configuration"),
+  category: z.enum(CATEGORIES),
+  summary: z.string(),
+  aliases: z.array(z.string()),
+  uri: z.string().describe("The URI syntax; empty if there is no URI form"),
+  example: z.string(),
+  unknown_params: z.enum(["driver_option", "rejected"]),
+  params: paramsSchema,
+});
+type EndpointEntry = z.input<typeof endpointSchema>;
+
+const middlewareSchema = z.object({ name: z.string(), summary: z.string(), spec: z.string(), params: paramsSchema });
+
+export const describe = defineOperation({
+  name: "describe",
+  description: "Return the installed endpoints and middlewares with their URI syntax and parameters",
+  mutates: false,
+  input: z.strictObject({
+    name: z.string().optional().describe("A scheme, alias, endpoint or middleware. Default: all."),
+  }),
+  output: verbatim(z.object({ endpoints: z.array(endpointSchema), middlewares: z.array(middlewareSchema) })),
+  async run({ name }, context) {
+    const found = await availablePlugins(context);
+    const matches = (...names: readonly string[]): boolean => name === undefined || names.includes(name);
+    const candidates = found.filter(({ manifest, problem, origin }) =>
+      manifest && origin !== "listed"
+        ? matches(...manifest.endpoints, ...manifest.schemes, ...manifest.middlewares)
+        : !problem,
+    );
+    const plugins = await Promise.all(candidates.map(importPlugin));
+    const endpoints = plugins
+      .flatMap(endpointEntries)
+      .filter(({ scheme, endpoint, aliases }) => matches(scheme, endpoint, ...aliases))
+      .sort(
+        (a, b) => CATEGORIES.indexOf(a.category) - CATEGORIES.indexOf(b.category) || a.scheme.localeCompare(b.scheme),
+      );
+    const middlewares = plugins
+      .flatMap((plugin) => Object.entries(plugin.middlewares ?? {}))
+      .filter(([key, { aliases = [] }]) => matches(key, ...aliases))
+      .map(([key, { description, schema }]) => {
+        const params = paramsOf(schema);
+        return { name: key, summary: description, spec: `|${key}${requiredQuery(params)}`, params };
+      })
+      .sort((a, b) => a.name.localeCompare(b.name));
+    if (name !== undefined && endpoints.length + middlewares.length === 0) throw unknownName(name, found);
+    return { endpoints, middlewares };
+  },
+});
+
+/** One entry per endpoint. The first scheme that selects it names the entry, and the others are aliases. */
+function endpointEntries({ endpoints = {}, schemes = {} }: Plugin): EndpointEntry[] {
+  return Object.entries(endpoints).map(([endpoint, definition]) => {
+    const [first, ...others] = Object.entries(schemes).filter(([, scheme]) => scheme.endpoint === endpoint);
+    const scheme = first?.[0] ?? endpoint;
+    const params = paramsOf(definition.schema);
+    const aliases = new Set([...others.map(([alias]) => alias), ...(definition.aliases ?? [])]);
+    return {
+      scheme,
+      endpoint,
+      category: categoryOf(endpoint, definition),
+      summary: definition.description,
+      aliases: [...aliases].filter((alias) => alias !== scheme),
+      ...(first ? uriSyntax(scheme, first[1], params) : { uri: "", example: "" }),
+      unknown_params: first?.[1].driverParams === undefined ? "rejected" : "driver_option",
+      params,
+    };
+  });
+}
+
+function categoryOf(endpoint: string, { structural }: EndpointDefinition): EndpointEntry["category"] {
+  const known = CATEGORIES.find((category) => ENDPOINTS_BY_CATEGORY[category]?.includes(endpoint));
+  return known ?? (structural ? "structural" : "extension");
+}
+
+/** Infers the syntax from the fields that the scheme derives from a sample URI. */
+function uriSyntax(scheme: string, definition: SchemeDefinition, params: Params): { uri: string; example: string } {
+  const derived = Object.entries(sampleConfig(scheme, definition));
+  const fieldWith = (pattern: RegExp): string | undefined =>
+    derived.find(([, value]) => typeof value === "string" && pattern.test(value))?.[0];
+  const local = fieldWith(/^\/*host\/path$/);
+  const path = fieldWith(/^\/?path$/) ?? (fieldWith(/host\/path/) && "path");
+  const remote = fieldWith(/host/) ? `//HOST${path ? `/${path.toUpperCase()}` : ""}` : "";
+  const base = `${scheme}:${local?.toUpperCase() ?? remote}`;
+  const missing = params.filter((param) => !derived.some(([field]) => field === param.name));
+  return {
+    uri: params.length > 0 ? `${base}[?PARAMETER=VALUE&...]` : base,
+    example: base.replace("HOST", "localhost") + (definition.ownParams ? "" : requiredQuery(missing)),
+  };
+}
+
+function sampleConfig(scheme: string, definition: SchemeDefinition): object {
+  try {
+    const config = definition.config({ scheme, body: "//host/path", params: [] }, "output");
+    return isMap(config) ? config : {};
+  } catch {
+    // The scheme accepts no host or path.
+    return {};
+  }
+}
+
+function paramsOf(schema: ConfigSchema): Params {
+  const json = jsonSchemaOf(schema);
+  return (json ? fieldsOf(json) : []).map((field) => ({ ...field, name: field.path }));
+}
+
+function requiredQuery(params: Params): string {
+  const required = params.filter(({ name, required }) => required && /^\w+$/.test(name));
+  return required.map(({ name }, index) => `${index === 0 ? "?" : "&"}${name}=${name.toUpperCase()}`).join("");
+}

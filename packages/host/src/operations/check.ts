@@ -1,0 +1,45 @@
+import * as z from "zod";
+import { load } from "../configuration/load.ts";
+import { defineOperation } from "../operation.ts";
+import { documentInput, problemSchema, toProblems } from "./problems.ts";
+
+export const check = defineOperation({
+  name: "check",
+  description: "Validate a configuration without connecting",
+  mutates: false,
+  input: z.strictObject({ document: documentInput }),
+  output: z.object({
+    source: z.string(),
+    ok: z.boolean(),
+    errors: z.number(),
+    warnings: z.number(),
+    notes: z.number(),
+    routes: z.array(
+      z.object({
+        name: z.string(),
+        enabled: z.boolean(),
+        ok: z.boolean(),
+        guarantee: z.string().optional(),
+        guarantee_reason: z.string().optional(),
+      }),
+    ),
+    problems: z.array(problemSchema),
+  }),
+  async run(input, context) {
+    const { name: source, folder, configuration, routes, problems } = await load(context, input);
+    const count = (level: string): number => problems.filter((problem) => problem.level === level).length;
+    return {
+      source,
+      ok: count("error") === 0,
+      errors: count("error"),
+      warnings: count("warning"),
+      notes: count("note"),
+      routes: configuration.routes.map(({ name, enabled }) => {
+        const plan = routes.find((route) => route.name === name)?.plan;
+        const guarantee = plan && { guarantee: plan.guarantee.level, guarantee_reason: plan.guarantee.reason };
+        return { name, enabled, ok: !enabled || plan !== undefined, ...guarantee };
+      }),
+      problems: toProblems(problems, folder, context),
+    };
+  },
+});

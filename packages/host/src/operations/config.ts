@@ -1,0 +1,73 @@
+import { resolve } from "node:path";
+import { type Command, configurationSchema, listValues, toCommand, toCopyCommand } from "@mqb/config";
+import { formatPath } from "@mqb/core";
+import * as z from "zod";
+import { availablePlugins, errorsOf, invalidConfiguration, isMissingPlugin, load } from "../configuration/load.ts";
+import { hostErrors } from "../errors.ts";
+import { defineOperation, verbatim } from "../operation.ts";
+import { loadAll } from "../plugins/load.ts";
+import { documentInput, problemSchema, toProblems } from "./problems.ts";
+
+export const configShow = defineOperation({
+  name: "config_show",
+  description: "List every value of the effective configuration with its origin",
+  mutates: false,
+  input: z.strictObject({ document: documentInput }),
+  output: z.object({
+    values: z.array(z.object({ path: z.string(), value: z.unknown(), origin: z.string(), secret: z.boolean() })),
+    errors: z.array(problemSchema),
+  }),
+  async run(input, context) {
+    const loaded = await load(context, input);
+    return {
+      values: listValues(loaded.configuration, loaded).map((value) => ({ ...value, path: formatPath(value.path) })),
+      errors: toProblems(errorsOf(loaded), loaded.folder, context),
+    };
+  },
+});
+
+export const configSchema = defineOperation({
+  name: "config_schema",
+  description: "Return the JSON Schema of a configuration for the installed plugins",
+  mutates: false,
+  input: z.strictObject({}),
+  output: verbatim(z.record(z.string(), z.unknown())),
+  run: async (_, context) => ({ ...configurationSchema(await loadAll(await availablePlugins(context))) }),
+});
+
+export const toCli = defineOperation({
+  name: "to_cli",
+  description: "Convert a configuration to an equivalent command line, with variables in place of secrets",
+  mutates: false,
+  input: z.strictObject({
+    document: documentInput,
+    copy: z.boolean().default(false).describe("Produce `mqb copy`. Requires one route whose endpoints have URI forms."),
+  }),
+  output: verbatim(
+    z.object({
+      command: z.string().describe("Quoted for a POSIX shell"),
+      required_env: z.array(z.string()),
+      encoded_env: z.array(z.string()).describe("The variables whose values must be percent-encoded"),
+    }),
+  ),
+  async run({ document, copy }, context) {
+    const loaded = await load(context, { document });
+    const errors = errorsOf(loaded).filter((problem) => !isMissingPlugin(problem));
+    if (errors.length > 0) throw invalidConfiguration(loaded.name, errors);
+    const environment = document === undefined ? context.environment : {};
+    let result: Command;
+    if (copy) {
+      const converted = toCopyCommand(loaded, loaded.registry, environment);
+      if ("refused" in converted) throw hostErrors.NO_COPY({ reason: converted.refused });
+      result = converted;
+    } else {
+      // Plugin paths are relative to the configuration file, which the command does not have.
+      const { configuration, folder } = loaded;
+      const plugins = configuration.settings.plugins.map((one) =>
+        /^\.\.?[/\\]/.test(one) ? resolve(folder, one) : one,
+      );
+      result = toCommand({ ...configuration, settings: { ...configuration.settings, plugins } }, loaded, environment);
+    }
+    return { command: result.command, required_env: [...result.requiredEnv], encoded_env: [...result.encodedEnv] };
+  },
+});

@@ -1,0 +1,120 @@
+import { createBridge, type Route, type RouteResult } from "@mqb/core";
+import { describeError, type Logger, sleep } from "@mqb/core/plugin";
+import * as z from "zod";
+import { errorChain, hostErrors } from "../../errors.ts";
+import { defineOperation, type OperationContext } from "../../operation.ts";
+import { countsOf, countsSchema, describeCounts } from "./counts.ts";
+import { overwriting } from "./files.ts";
+import { type CopyInput, copyInput } from "./input.ts";
+import { COPY_ROUTE, type PreparedCopy, prepareCopy } from "./prepare.ts";
+
+const WAIT_POLL_MS = 250;
+const PROGRESS_INTERVAL_MS = 2000;
+
+export const copy = defineOperation({
+  name: "copy",
+  description: "Copy messages from one endpoint to another",
+  mutates: true,
+  privileged: true,
+  input: copyInput,
+  output: countsSchema.extend({
+    outcome: z.enum(["completed", "stopped", "output_closed"]),
+    elapsed_ms: z.number(),
+    uses_stdout: z.boolean().describe("The target is standard output"),
+  }),
+  async run(input, context) {
+    const prepared = await prepareCopy(input, context);
+    const log = context.createLogger({ stdoutInUse: prepared.usesStdout });
+    log.info("copy route started", {
+      ...prepared.redacted,
+      filtered: input.filter !== undefined,
+      resume: prepared.resume,
+      drain: prepared.draining,
+      ...(input.wait === undefined ? {} : { wait_secs: input.wait }),
+    });
+    for (const warning of prepared.warnings) log.warn(warning);
+
+    const started = context.clock.monotonic();
+    const result = await runCopy(prepared, input, log, context);
+    const counts = countsOf(result.accounting);
+    const summary = { ...counts, elapsed_ms: context.clock.monotonic() - started, uses_stdout: prepared.usesStdout };
+    if (prepared.usesStdout && isBrokenPipe(result.error)) return { ...summary, outcome: "output_closed" as const };
+    const rows = describeCounts(counts);
+    if (result.outcome === "failed")
+      throw new Error(`copy failed after ${rows}: ${describeError(result.error)}`, { cause: result.error });
+    const tolerated = result.drops.reduce((sum, drop) => sum + (drop.tolerated ? drop.count : 0), 0);
+    if (counts.dropped > tolerated) {
+      const causes = result.drops.map((drop) => drop.cause).join("; ");
+      throw hostErrors.COPY_DROPPED({ rows, causes, delivered: counts.delivered });
+    }
+    return { ...summary, outcome: context.signal.aborted && isEmpty(result) ? ("stopped" as const) : result.outcome };
+  },
+});
+
+/** Runs the route, and again while the source is empty and `wait` has not elapsed. */
+async function runCopy(
+  prepared: PreparedCopy,
+  { limit, wait = 0 }: CopyInput,
+  log: Logger,
+  context: OperationContext,
+): Promise<RouteResult> {
+  const { clock, signal, onProgress } = context;
+  // The failure of the route is thrown, so logging it as an error would report it twice.
+  const error: Logger["error"] = (message, fields) =>
+    log[message.startsWith(`route ${COPY_ROUTE} failed`) ? "info" : "error"](message, fields);
+  const bridge = createBridge({ ...context.bridgeOptions, registry: prepared.registry, log: { ...log, error } });
+  const createRoute = (): Route => bridge.route(COPY_ROUTE, prepared.config, limit === undefined ? {} : { limit });
+  const started = clock.monotonic();
+  const remaining = (): number => started + wait * 1000 - clock.monotonic();
+
+  let route = createRoute();
+  let cancelProgress = (): void => {};
+  const scheduleProgress = (): void => {
+    cancelProgress = clock.timer(PROGRESS_INTERVAL_MS, () => {
+      onProgress?.({ ...progressOf(route), elapsedMs: clock.monotonic() - started });
+      scheduleProgress();
+    });
+  };
+  if (onProgress) scheduleProgress();
+  try {
+    let result = await runToEnd(route, prepared.overwrites, context);
+    while (isEmpty(result) && remaining() > 0 && (await sleep(clock, Math.min(WAIT_POLL_MS, remaining()), signal))) {
+      route = createRoute();
+      result = await runToEnd(route, undefined, context);
+    }
+    return result;
+  } finally {
+    cancelProgress();
+  }
+}
+
+async function runToEnd(
+  route: Route,
+  overwrites: string | undefined,
+  { signal, clock }: OperationContext,
+): Promise<RouteResult> {
+  const stop = (): void => void route.stop();
+  signal.addEventListener("abort", stop);
+  if (signal.aborted) stop();
+  try {
+    await (overwrites === undefined ? route.start() : overwriting(overwrites, route, clock));
+  } catch (error) {
+    // A failure to start is part of the route's result.
+    if (!route.hasEnded) throw error;
+  }
+  return await route.done.finally(() => signal.removeEventListener("abort", stop));
+}
+
+function progressOf(route: Route): { readonly delivered: number; readonly fraction?: number } {
+  const { accounting, input } = route.status();
+  const { position = 0, total = 0 } = input?.progress ?? {};
+  return { delivered: countsOf(accounting).delivered, ...(total > 0 && { fraction: Math.min(1, position / total) }) };
+}
+
+function isEmpty(result: RouteResult): boolean {
+  return result.outcome === "completed" && result.accounting.received === 0;
+}
+
+function isBrokenPipe(error: unknown): boolean {
+  return errorChain(error).some((link) => (link as { code?: unknown }).code === "EPIPE");
+}

@@ -1,0 +1,120 @@
+import {
+  chmodSync,
+  closeSync,
+  openSync,
+  readSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
+import { basename, dirname, join, resolve } from "node:path";
+import type { ParsedUri } from "@mqb/config";
+import type { ResolvedEndpoint, Route, RoutePlan } from "@mqb/core";
+import { type Clock, sleep } from "@mqb/core/plugin";
+import { hostErrors, systemReason } from "../../errors.ts";
+import type { CopyInput } from "./input.ts";
+
+/** The beginning of a record in the formats `normal`, `json` and `text`. */
+const ENVELOPE = /^\{"message_id":"[\da-f-]{36}","payload(?:_base64)?":/;
+const SNIFF_BYTES = 128;
+const FIRST_ROW_POLL_MS = 100;
+
+/** Whether a source is read once by default: a bare path, unless its `mode` parameter selects other behavior. */
+export function endsAtEof(source: ParsedUri): boolean {
+  return source.bare === true && !source.body.startsWith("///dev/std") && !hasParam(source, "mode");
+}
+
+/**
+ * Rejects the mistakes that bare paths invite, before anything is opened: appending to the result of an earlier copy,
+ * and reading message envelopes, such as dead letters, as if they were payloads.
+ * @returns The absolute path of the file that `--overwrite` replaces, if it has content.
+ * @throws A `config` error.
+ */
+export function checkFiles(
+  { source, target }: { readonly source: ParsedUri; readonly target: ParsedUri },
+  plan: RoutePlan,
+  { if_exists: flag, resume }: CopyInput,
+  cwd: string,
+): string | undefined {
+  const from = pathOf(plan.input);
+  if (from !== undefined && source.bare && !hasParam(source, "format") && startsWithEnvelope(resolve(cwd, from)))
+    throw hostErrors.SOURCE_HAS_ENVELOPES({ path: from });
+
+  const to = pathOf(plan.output);
+  if (flag === "overwrite" && to !== undefined && /\$\{\w+:/.test(to))
+    throw hostErrors.INVALID_INPUT({ message: "--overwrite requires a target that is a single file, not a template" });
+  if (flag !== undefined && (to === undefined || plan.output.output?.requiresPositions !== undefined))
+    throw hostErrors.INVALID_INPUT({ message: `--${flag} requires a target that is a single file` });
+  if (to === undefined || !hasContent(resolve(cwd, to))) return undefined;
+  if (flag === "overwrite") return resolve(cwd, to);
+  if (target.bare && flag === undefined && !resume) throw hostErrors.TARGET_EXISTS({ path: to });
+  return undefined;
+}
+
+/**
+ * Empties the file at `path` and starts `route`. The previous content is restored if the route does not start, or fails
+ * before it has delivered a message, so that a source that cannot be read does not destroy the target.
+ */
+export async function overwriting(path: string, route: Route, clock: Clock): Promise<void> {
+  const file = realpathSync(path);
+  const backup = join(dirname(file), `.${basename(file)}.${process.pid}.old`);
+  try {
+    const { mode } = statSync(file);
+    renameSync(file, backup);
+    writeFileSync(file, "", { mode });
+    chmodSync(file, mode);
+  } catch (cause) {
+    if (hasContent(backup)) renameSync(backup, file);
+    throw hostErrors.CANNOT_WRITE({ path, reason: systemReason(cause) });
+  }
+  try {
+    await route.start();
+  } catch (error) {
+    renameSync(backup, file);
+    throw error;
+  }
+  const isUnwritten = (): boolean => route.status().accounting.delivered === 0 && !hasContent(file);
+  const ended = new AbortController();
+  void route.done.then(() => ended.abort());
+  while (isUnwritten() && (await sleep(clock, FIRST_ROW_POLL_MS, ended.signal)));
+  const result = isUnwritten() ? await route.done : undefined;
+  if (result && (result.outcome === "failed" || result.drops.some((drop) => !drop.tolerated))) renameSync(backup, file);
+  else rmSync(backup);
+}
+
+function hasParam(uri: ParsedUri, name: string): boolean {
+  return uri.params.some(([key]) => key === name);
+}
+
+/** The path of a file endpoint. Standard streams are excluded, because the shell may have redirected them to a file. */
+function pathOf({ type, config }: ResolvedEndpoint): string | undefined {
+  const path = type === "file" ? (config as { readonly path: string }).path : undefined;
+  return path === undefined || /^(?:-$|\/dev\/(?:std|fd\/))/.test(path) ? undefined : path;
+}
+
+function hasContent(path: string): boolean {
+  try {
+    const stats = statSync(path);
+    return stats.isFile() && stats.size > 0;
+  } catch {
+    // The file endpoint reports why a path cannot be opened.
+    return false;
+  }
+}
+
+function startsWithEnvelope(path: string): boolean {
+  if (!hasContent(path)) return false;
+  const head = Buffer.alloc(SNIFF_BYTES);
+  let descriptor: number | undefined;
+  try {
+    descriptor = openSync(path, "r");
+    readSync(descriptor, head);
+    return ENVELOPE.test(head.toString("latin1"));
+  } catch {
+    return false;
+  } finally {
+    if (descriptor !== undefined) closeSync(descriptor);
+  }
+}

@@ -1,0 +1,142 @@
+import {
+  checkWithDefaults,
+  endpointFromUri,
+  exactJson,
+  explainProblems,
+  lintRoute,
+  namesInUri,
+  parseUri,
+  secretsOfPlan,
+} from "@mqb/config";
+import { formatPath, type Problem, type Registry, type ResolvedEndpoint, type RoutePlan } from "@mqb/core";
+import type { HostContext } from "../../context.ts";
+import { hostErrors } from "../../errors.ts";
+import { discoverPlugins } from "../../plugins/discover.ts";
+import { loadRegistry } from "../../plugins/load.ts";
+import { checkFiles, endsAtEof } from "./files.ts";
+import type { CopyInput } from "./input.ts";
+import { copyIdentity, type ResumeKind, resumeInput, withoutPosition } from "./resume.ts";
+
+export const COPY_ROUTE = "copy";
+const DEFAULTS = { concurrency: 4, batch_size: 1024 };
+const STARTUP_TIMEOUT_SECS = 15;
+
+/** A validated copy. Nothing has been opened. */
+export interface PreparedCopy {
+  readonly registry: Registry;
+  /** The argument for `Bridge.route`. */
+  readonly config: unknown;
+  readonly plan: RoutePlan;
+  /** The URIs without their secrets. */
+  readonly redacted: { readonly from: string; readonly to: string };
+  readonly resume: ResumeKind;
+  readonly warnings: readonly string[];
+  readonly usesStdout: boolean;
+  readonly draining: boolean;
+  /** The file to empty before the copy starts. */
+  readonly overwrites: string | undefined;
+}
+
+type Endpoint = Readonly<Record<string, unknown>>;
+
+/**
+ * Converts the two URIs to a route and registers its secrets with the redactor.
+ * @throws A `config` error.
+ */
+export async function prepareCopy(options: CopyInput, context: HostContext): Promise<PreparedCopy> {
+  const { environment, redactor } = context;
+  const { filter } = options;
+  redactor.learn([options.source, options.target]);
+  if (options.resume && (options.limit !== undefined || options.if_exists === "overwrite"))
+    throw hostErrors.INVALID_INPUT({ message: "--resume cannot be used with --limit or --overwrite" });
+  const source = parseUri(options.source, "input", environment);
+  const target = parseUri(options.target, "output", environment);
+  const forFilter = filter === undefined ? {} : { middlewares: ["filter"], expressions: true };
+  const names = [namesInUri(source, "input"), namesInUri(target, "output"), forFilter];
+  const registry = await loadRegistry(discoverPlugins(context), ...names);
+  const unfiltered = endpointFromUri(options.source, "input", registry, environment);
+  const input = filter === undefined ? unfiltered : withFilter(unfiltered, filter, registry);
+  const output = endpointFromUri(options.target, "output", registry, environment);
+  redactor.learn([unfiltered, output]);
+
+  const draining = options.wait !== undefined || (options.drain ?? endsAtEof(source));
+  const { concurrency, batch_size, startup_timeout = STARTUP_TIMEOUT_SECS } = options;
+  const check = (from: Endpoint): ReturnType<typeof checkRoute> =>
+    checkRoute(registry, {
+      input: from,
+      output,
+      exit_on_empty: draining,
+      ...(concurrency !== undefined && { concurrency }),
+      ...(batch_size !== undefined && { batch_size }),
+      startup_timeout_ms: startup_timeout * 1000,
+    });
+  let route: ReturnType<typeof checkRoute>;
+  let resume: ResumeKind = "off";
+  if (options.resume) {
+    // The id excludes secrets, and only a checked route identifies them.
+    const draft = check(resumeInput(input, COPY_ROUTE, registry).input);
+    const id = copyIdentity({ source: unfiltered, destination: output, filter }, draft.plan);
+    const resumed = resumeInput(input, id, registry);
+    resume = resumed.kind;
+    route = check(resumed.input);
+  } else route = check(options.resume === false ? withoutPosition(input, registry) : input);
+  const { plan } = route;
+  redactor.addLater(() => secretsOfPlan(plan));
+  return {
+    registry,
+    ...route,
+    redacted: { from: source.shown, to: target.shown },
+    resume,
+    warnings: [...route.warnings, ...lossWarnings(plan)],
+    usesStdout: exactJson(output).includes('"/dev/stdout"'),
+    draining,
+    overwrites: checkFiles({ source, target }, plan, options, context.cwd),
+  };
+}
+
+function checkRoute(registry: Registry, route: Endpoint): Pick<PreparedCopy, "config" | "plan" | "warnings"> {
+  const { config, checked } = checkWithDefaults(registry, COPY_ROUTE, route, DEFAULTS);
+  const { plan } = checked;
+  const lints = plan ? lintRoute({ name: COPY_ROUTE, config, plan }) : [];
+  const errors = [...checked.problems, ...lints].filter((problem) => problem.level === "error");
+  const warnings = lints
+    .filter(({ code }) => code === "MQB_LINT_LOOP" || code === "MQB_LINT_TEMPLATE")
+    .map(formatProblem);
+  if (plan && errors.length === 0) return { config, plan, warnings };
+  throw hostErrors.COPY_ROUTE({ problems: explainProblems(errors, config, registry).map(formatProblem) });
+}
+
+function lossWarnings({ input, output }: RoutePlan): string[] {
+  const warnings = memoryTopics(output).map(
+    (topic) => `the memory topic "${topic}" has no reader, so its rows are lost when this process exits`,
+  );
+  if (output.type === "response" && input.input?.replies === false)
+    warnings.push(`the source "${input.type}" does not support replies: everything sent to "response:" is dropped`);
+  return warnings;
+}
+
+/** The in-process topics that an output or its nested endpoints write to. */
+function memoryTopics({ type, config, children }: ResolvedEndpoint): string[] {
+  const memory = type === "memory" ? (config as { readonly topic: string; readonly ipc?: unknown }) : undefined;
+  const own = memory && memory.ipc === undefined ? [memory.topic] : [];
+  return [...own, ...children.flatMap(memoryTopics)];
+}
+
+/** Adds the filter so that it runs before all middlewares except `buffer`. The last entry of the list runs first. */
+function withFilter(input: Endpoint, expression: string, registry: Registry): Endpoint {
+  if (!registry.expressions || !registry.middleware("filter")) throw hostErrors.FILTER_MISSING({});
+  try {
+    registry.expressions.predicate(expression);
+  } catch (cause) {
+    throw hostErrors.FILTER_INVALID({ expression }, { cause });
+  }
+  const middlewares = (input["middlewares"] as readonly Endpoint[] | undefined) ?? [];
+  const index = middlewares.findLastIndex((middleware) => !Object.hasOwn(middleware, "buffer")) + 1;
+  return { ...input, middlewares: middlewares.toSpliced(index, 0, { filter: expression }) };
+}
+
+function formatProblem({ path, message, hint }: Problem): string {
+  const side = path[0] === "input" ? "source" : path[0] === "output" ? "target" : undefined;
+  const location = formatPath(side === undefined ? path : [side, ...path.slice(1)]);
+  return `${location}: ${message}${hint === undefined ? "" : `; ${hint}`}`;
+}

@@ -1,0 +1,67 @@
+import { createHash } from "node:crypto";
+import { withoutSecrets } from "@mqb/config";
+import type { Registry, RoutePlan } from "@mqb/core";
+import { fingerprint } from "../../configuration/fingerprint.ts";
+import { hostErrors } from "../../errors.ts";
+
+type Endpoint = Readonly<Record<string, unknown>>;
+
+/** Where the position of a copy is stored. `native`: by the source itself, such as a consumer group. */
+export type ResumeKind = "off" | "native" | "cursor" | "external-checkpoint";
+
+export interface Resumed {
+  readonly input: Endpoint;
+  readonly kind: ResumeKind;
+}
+
+export interface CopyKey {
+  readonly source: unknown;
+  readonly destination: unknown;
+  readonly filter: string | undefined;
+}
+
+/**
+ * The id under which a copy stores its position. It depends on the source, destination and filter, but not on their
+ * secrets, so that rotating a password keeps the position.
+ */
+export function copyIdentity({ source, destination, filter }: CopyKey, plan: RoutePlan): string {
+  const identity = {
+    source: withoutSecrets(source, plan, ["input"]),
+    destination: withoutSecrets(destination, plan, ["output"]),
+    ...(filter === undefined ? {} : { filter }),
+  };
+  const digest = createHash("sha256").update(fingerprint(identity)).digest("hex");
+  return `copy-${digest.slice(0, 32)}`;
+}
+
+/**
+ * Configures the input to store its position under `id`.
+ * @throws A `config` error if the source cannot resume.
+ */
+export function resumeInput(input: Endpoint, id: string, registry: Registry): Resumed {
+  const { type, config, definition } = partsOf(input, registry);
+  if (type === "file" || !definition?.resume) throw hostErrors.RESUME_UNSUPPORTED({ source: type });
+  const resumed = definition.resume(config, id);
+  return { input: { ...input, [type]: resumed }, kind: kindOf(config, resumed) };
+}
+
+/** Configures the input to neither read nor store a position. */
+export function withoutPosition(input: Endpoint, registry: Registry): Endpoint {
+  const { type, config, definition } = partsOf(input, registry);
+  if (definition?.resume) return { ...input, [type]: definition.resume(config, undefined) };
+  const field = ["cursor_id", "checkpoint_store"].find((name) => Object.hasOwn(config, name));
+  if (field !== undefined) throw hostErrors.NO_RESUME_UNSUPPORTED({ field });
+  return input;
+}
+
+function partsOf(input: Endpoint, registry: Registry) {
+  const [type = "", value] = Object.entries(input).find(([key]) => key !== "middlewares") ?? [];
+  const config = typeof value === "object" && value !== null ? (value as Endpoint) : {};
+  return { type, config, definition: registry.endpoint(type)?.definition };
+}
+
+function kindOf(before: Endpoint, after: Endpoint): ResumeKind {
+  if (after === before) return "native";
+  const isNew = (name: string): boolean => after[name] !== undefined && after[name] !== null;
+  return isNew("checkpoint_store") ? "external-checkpoint" : isNew("cursor_id") ? "cursor" : "native";
+}

@@ -1,0 +1,165 @@
+import { formatPath, type ResolvedEndpoint, type ResolvedMiddleware, type RoutePlan } from "@mqb/core";
+import { jsonSchemaOf } from "@mqb/core/plugin";
+import * as z from "zod";
+import { errorsOf, load, selectRoutes } from "../configuration/load.ts";
+import { defineOperation } from "../operation.ts";
+import { documentInput, problemSchema, routesInput, toProblems } from "./problems.ts";
+
+const stepSchema = z.object({
+  path: z.string().describe("The location in the route, such as output.middlewares[0].dlq"),
+  name: z.string(),
+  kind: z.enum(["source", "middleware", "sink", "nested"]),
+  text: z.string(),
+});
+type Step = z.output<typeof stepSchema>;
+
+const sentences = z.array(z.string());
+const explanationSchema = z.object({
+  description: z.string(),
+  steps: z.array(stepSchema).describe("In execution order"),
+  guarantee: z.object({ level: z.string(), reason: z.string(), required: z.string().nullable() }),
+  order: sentences,
+  duplicated: sentences,
+  lost: sentences,
+  drain: sentences,
+  stop: sentences,
+  reconnect: sentences,
+});
+
+export const explain = defineOperation({
+  name: "explain",
+  description: "Describe how each route processes a message, and its delivery guarantee",
+  mutates: false,
+  input: z.strictObject({ document: documentInput, routes: routesInput }),
+  output: z.object({
+    routes: z.array(
+      z.object({
+        name: z.string(),
+        ok: z.boolean(),
+        problems: z.array(problemSchema),
+        explanation: explanationSchema.optional().describe("Absent if the route cannot start"),
+      }),
+    ),
+  }),
+  async run({ document, routes }, context) {
+    const loaded = await load(context, { document });
+    return {
+      routes: selectRoutes(loaded, routes).map((route) => ({
+        name: route.name,
+        ok: route.plan !== undefined,
+        problems: toProblems(errorsOf(route), loaded.folder, context),
+        ...(route.plan && { explanation: explainPlan(route.plan) }),
+      })),
+    };
+  },
+});
+
+function explainPlan(plan: RoutePlan): z.input<typeof explanationSchema> {
+  const { options, input, guarantee } = plan;
+  const durable = input.input!.redelivery === "durable";
+  return {
+    description: options.description,
+    steps: stepsOf(plan),
+    guarantee: { level: guarantee.level, reason: guarantee.reason, required: options.requiredDelivery ?? null },
+    order: ordering(plan),
+    duplicated: duplicates(plan),
+    lost: losses(plan),
+    drain: [drain(plan)],
+    stop: [
+      `A signal stops reading. Batches in flight get 5 s to finish, then the output is flushed and both endpoints close. Unfinished messages are ${durable ? "redelivered" : "lost"}.`,
+    ],
+    reconnect: [
+      `After a connection failure both endpoints are reopened, with a backoff that doubles from ${options.reconnectIntervalMs} ms to 10 s. Unacknowledged messages are ${durable ? "" : "not "}redelivered.`,
+    ],
+  };
+}
+
+/** The last entry of a middleware list runs first. */
+function stepsOf({ input, output }: RoutePlan): Step[] {
+  return [
+    ...endpointSteps(input, "source"),
+    ...input.middlewares.toReversed().flatMap(middlewareSteps),
+    ...output.middlewares.toReversed().flatMap(middlewareSteps),
+    ...endpointSteps(output, "sink"),
+  ];
+}
+
+function endpointSteps(endpoint: ResolvedEndpoint, kind: Step["kind"]): Step[] {
+  const ofMiddlewares = new Set(endpoint.middlewares.flatMap(({ children }) => children));
+  const nested = endpoint.children.filter((child) => !ofMiddlewares.has(child));
+  return [endpointStep(endpoint, kind), ...nested.map((child) => endpointStep(child, "nested"))];
+}
+
+function middlewareSteps({ name, path, definition, children }: ResolvedMiddleware): Step[] {
+  const step: Step = { path: formatPath(path), name, kind: "middleware", text: definition.description };
+  return [step, ...children.map((child) => endpointStep(child, "nested"))];
+}
+
+function endpointStep(endpoint: ResolvedEndpoint, kind: Step["kind"]): Step {
+  const { type, configPath, definition } = endpoint;
+  const settings = identifyingSettings(endpoint);
+  const text = settings === "" ? definition.description : `${definition.description} (${settings})`;
+  return { path: formatPath(configPath), name: type, kind, text };
+}
+
+/** The required fields and the name field, or else the first string field that is set. Secrets are omitted. */
+function identifyingSettings({ definition, config }: ResolvedEndpoint): string {
+  const schema = jsonSchemaOf(definition.schema);
+  const properties = schema?.properties ?? {};
+  const values = (config ?? {}) as Readonly<Record<string, unknown>>;
+  const format = (name: string): string[] => {
+    const value = values[name];
+    if (properties[name]?.["secret"] === true) return [];
+    return (typeof value === "string" && value !== "") || typeof value === "number" ? [`${name}: ${value}`] : [];
+  };
+  const required = (schema?.["required"] as readonly string[] | undefined) ?? [];
+  const identifying = [...new Set(required.concat(definition.nameField ?? []))].flatMap(format);
+  const strings = Object.keys(properties).filter((name) => properties[name]?.type === "string");
+  return (identifying.length > 0 ? identifying : strings.flatMap(format).slice(0, 1)).join(", ");
+}
+
+function ordering({ options: { concurrency, batchSize }, input, output }: RoutePlan): string[] {
+  const batches = concurrency === 1 ? "One batch is" : `Up to ${concurrency} batches are`;
+  const result = [`${batches} processed at a time, each with at most ${batchSize} messages.`];
+  if (output.output!.ordered) result.push(`The output "${output.type}" writes batches in the order of receipt.`);
+  else if (concurrency > 1) result.push("A batch may reach the output before an older one.");
+  if (input.input!.orderedCommit) result.push(`The input "${input.type}" is acknowledged in the order of receipt.`);
+  return result;
+}
+
+function duplicates({ input, output, guarantee }: RoutePlan): string[] {
+  if (input.input!.redelivery !== "durable") return [`None: the input "${input.type}" does not redeliver.`];
+  if (guarantee.level === "effectively_once") return [`None: redeliveries are recognized, since ${guarantee.reason}.`];
+  const result = ["Messages that were written but not yet acknowledged when the process or a connection fails."];
+  if (!output.output!.idempotent)
+    result.push(`Messages that are resent because the response of the output "${output.type}" was lost.`);
+  return result;
+}
+
+function losses({ input, output }: RoutePlan): string[] {
+  const result: string[] = [];
+  if (input.input!.redelivery !== "durable")
+    result.push(
+      `Messages in flight when the process, a connection or a send fails: the input "${input.type}" does not redeliver.`,
+    );
+  if (!output.output!.confirms)
+    result.push(`Messages that the output "${output.type}" has not written when it fails: it does not confirm writes.`);
+  const deadLetters = output.middlewares.find(({ name }) => name === "dlq")?.children[0];
+  result.push(
+    deadLetters
+      ? `Permanent failures are not lost: \`dlq\` sends them to "${deadLetters.type}".`
+      : "Messages that fail permanently: without `dlq` they are logged, counted and dropped.",
+  );
+  if (input.middlewares.length + output.middlewares.length > 0)
+    result.push("Messages that a middleware removes by design. They are acknowledged at the source.");
+  return result;
+}
+
+function drain({ options, input }: RoutePlan): string {
+  const condition = input.input!.bounded
+    ? `the input "${input.type}" was read to its end`
+    : `the input "${input.type}" has been idle for one second (see MQ_BRIDGE_DRAIN_IDLE_TIMEOUT_MS)`;
+  return options.exitOnEmpty
+    ? `This route drains: it ends when ${condition}.`
+    : `This route runs until it is stopped. With --drain or exit_on_empty it would end when ${condition}.`;
+}

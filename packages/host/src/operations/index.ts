@@ -1,0 +1,24 @@
+// Every export of this module is an operation, and is listed in `Host.operations`.
+export { describe } from "./catalog.ts";
+export { check } from "./check.ts";
+export { checkpointReset, checkpointSet, checkpointShow } from "./checkpoint.ts";
+export { configSchema, configShow, toCli } from "./config.ts";
+export { copy } from "./copy/copy.ts";
+export { doctor } from "./doctor.ts";
+export { dryRun } from "./dry-run/dry-run.ts";
+export { explain } from "./explain.ts";
+export { init } from "./init.ts";
+export { instances } from "./instances.ts";
+export { pluginsInfo, pluginsList } from "./plugins.ts";
+export {
+  configApply,
+  configReload,
+  metrics,
+  routePause,
+  routeResume,
+  routeStart,
+  routeStatus,
+  routeStop,
+  routesList,
+} from "./routes.ts";
+export { stateCheck, stateRepair } from "./state/state.ts";

@@ -1,0 +1,27 @@
+import * as z from "zod";
+import { hostErrors } from "../errors.ts";
+import { instancesFolder, listInstances } from "../instances/directory.ts";
+import { type InstanceRecord, instanceSchema } from "../instances/record.ts";
+import { defineOperation } from "../operation.ts";
+
+export const instances = defineOperation({
+  name: "instances",
+  description: "List the running mqb processes of this user and their routes",
+  mutates: false,
+  input: z.strictObject({}),
+  output: z.array(instanceSchema),
+  async run(_, { environment, clock }) {
+    const folder = instancesFolder(environment);
+    if (folder === undefined) throw hostErrors.STATUS_FOLDER({ reason: "neither XDG_RUNTIME_DIR nor TMPDIR is set" });
+    let records: InstanceRecord[];
+    try {
+      records = listInstances(folder, clock.now());
+    } catch (error) {
+      throw hostErrors.STATUS_FOLDER({ reason: (error as Error).message });
+    }
+    if (environment["MQB_STATUS_SHOW_ERRORS"] === "1") return records;
+    // The process that wrote a record may have opted in, but the reader has to as well.
+    const hideErrors = (key: string, value: unknown): unknown => (key === "error" && value !== null ? "error" : value);
+    return JSON.parse(JSON.stringify(records, hideErrors)) as InstanceRecord[];
+  },
+});

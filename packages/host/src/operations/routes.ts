@@ -1,0 +1,152 @@
+import type { EndpointStatus } from "@mqb/core/plugin";
+import * as z from "zod";
+import { defineOperation, type Operation, verbatim } from "../operation.ts";
+import type { SupervisedRoute } from "../supervisor/route-set.ts";
+import type { Supervisor } from "../supervisor/supervisor.ts";
+
+const endpointSchema = z.object({
+  type: z.string(),
+  healthy: z.boolean().optional(),
+  target: z.string().optional(),
+  pending: z.number().optional().describe("Lag or backlog in messages"),
+  capacity: z.number().optional(),
+  error: z.string().optional(),
+});
+
+const routeSchema = z.object({
+  name: z.string(),
+  state: z.enum(["idle", "connecting", "running", "reconnecting", "stopping", "completed", "stopped", "failed"]),
+  paused: z.boolean(),
+  healthy: z.boolean(),
+  error: z.string().optional(),
+  guarantee: z.string().optional(),
+  started_at_ms: z.number().optional(),
+  reconnects: z.number(),
+  messages: verbatim(z.record(z.string(), z.number())).describe("Messages received, and their counts by outcome"),
+  drops: z.array(z.object({ code: z.string(), count: z.number(), cause: z.string() })),
+  input: endpointSchema.optional(),
+  output: endpointSchema.optional(),
+});
+
+const changesSchema = z.object({
+  added: z.array(z.string()),
+  changed: z.array(z.string()),
+  removed: z.array(z.string()),
+  unchanged: z.array(z.string()),
+  failed: z.array(z.object({ name: z.string(), error: z.string() })),
+});
+
+const routeInput = z.strictObject({ name: z.string().describe("The route's name") });
+
+function toStatus({ configured: { name }, route, failure }: SupervisedRoute): z.input<typeof routeSchema> {
+  if (!route)
+    return {
+      name,
+      state: "failed",
+      paused: false,
+      healthy: false,
+      error: failure,
+      reconnects: 0,
+      messages: {},
+      drops: [],
+    };
+  const status = route.status();
+  const { deadLettered, inFlight, ...counts } = status.accounting;
+  const endpoint = (type: string, details: EndpointStatus | undefined) => ({ type, ...details });
+  return {
+    ...status,
+    paused: route.paused,
+    started_at_ms: status.startedAt,
+    messages: { ...counts, dead_lettered: deadLettered, in_flight: inFlight },
+    drops: [...status.drops],
+    input: endpoint(route.plan.input.type, status.input),
+    output: endpoint(route.plan.output.type, status.output),
+  };
+}
+
+function routeAction(
+  name: string,
+  description: string,
+  action: (supervisor: Supervisor, route: string) => unknown,
+): Operation<typeof routeInput, typeof routeSchema> {
+  return {
+    name,
+    description,
+    mutates: true,
+    input: routeInput,
+    output: routeSchema,
+    async run(input, { supervisor }) {
+      await action(supervisor, input.name);
+      return toStatus(supervisor.get(input.name));
+    },
+  };
+}
+
+export const routesList = defineOperation({
+  name: "routes_list",
+  description: "Return the status of every route of this process",
+  mutates: false,
+  input: z.strictObject({}),
+  output: z.array(routeSchema),
+  run: async (_, { supervisor }) => supervisor.list().map(toStatus),
+});
+
+export const routeStatus = defineOperation({
+  name: "route_status",
+  description: "Return the status of a route",
+  mutates: false,
+  input: routeInput,
+  output: routeSchema,
+  run: async ({ name }, { supervisor }) => toStatus(supervisor.get(name)),
+});
+
+export const routeStart = routeAction("route_start", "Start a route that has ended", (supervisor, name) =>
+  supervisor.start(name),
+);
+
+export const routeStop = routeAction("route_stop", "Stop a route after its batches in flight", (supervisor, name) =>
+  supervisor.stop(name),
+);
+
+export const routePause = routeAction("route_pause", "Stop reading and keep the connections", (supervisor, name) =>
+  supervisor.setPaused(name, true),
+);
+
+export const routeResume = routeAction("route_resume", "Continue reading after a pause", (supervisor, name) =>
+  supervisor.setPaused(name, false),
+);
+
+export const configApply = defineOperation({
+  name: "config_apply",
+  description: "Start or replace the routes of a submitted configuration, until the next reload or restart",
+  mutates: true,
+  privileged: true,
+  input: z.strictObject({
+    document: z.string().describe("A YAML or JSON configuration. It cannot list plugins or expand variables."),
+    prune: z.boolean().default(false).describe("Remove the routes that the document does not contain"),
+  }),
+  output: changesSchema,
+  run: ({ document, prune }, { supervisor }) => supervisor.apply(document, prune),
+});
+
+export const configReload = defineOperation({
+  name: "config_reload",
+  description: "Read the configuration again and restart the routes that changed",
+  mutates: true,
+  input: z.strictObject({}),
+  output: changesSchema,
+  run: (_, { supervisor }) => supervisor.reload(),
+});
+
+export const metrics = defineOperation({
+  name: "metrics",
+  description: "Return the metrics of this process in the Prometheus text format",
+  mutates: false,
+  input: z.strictObject({}),
+  output: verbatim(z.object({ content_type: z.string(), text: z.string() })),
+  async run(_, { supervisor }) {
+    const { exposition } = await import("../metrics/exposition.ts");
+    const registry = exposition(supervisor.measure());
+    return { content_type: registry.contentType, text: await registry.metrics() };
+  },
+});

@@ -1,0 +1,231 @@
+import { type ConfiguredRoute, renderProblem } from "@mqb/config";
+import { type Bridge, createBridge, type Registry, type Route, type RouteResult, suggest } from "@mqb/core";
+import { describeError, type Logger } from "@mqb/core/plugin";
+import { fingerprint } from "../configuration/fingerprint.ts";
+import { errorsOf, type LoadedConfiguration } from "../configuration/load.ts";
+import type { HostContext } from "../context.ts";
+import { hostErrors } from "../errors.ts";
+import { withInstallCommands } from "../plugins/install-command.ts";
+
+export interface SupervisedRoute {
+  readonly configured: ConfiguredRoute;
+  readonly registry: Registry;
+  /** The latest run. Absent if the route's configuration has errors. */
+  readonly route?: Route;
+  /** Resolves after the end of the run was logged. */
+  readonly ended?: Promise<void>;
+  /** Why the route could not start, failed or dropped messages. */
+  failure?: string;
+  /** An operator stopped the route and may start it again, so the process keeps running. */
+  held?: boolean;
+}
+
+/** The route names that applying a configuration affected. */
+export interface Changes {
+  readonly added: string[];
+  readonly changed: string[];
+  readonly removed: string[];
+  readonly unchanged: string[];
+  /** Added or changed routes that could not start. A changed route then keeps its previous configuration. */
+  readonly failed: { readonly name: string; readonly error: string }[];
+}
+
+/** The routes of one bridge. Callers must not overlap the asynchronous methods, except for `stopAll`. */
+export class RouteSet {
+  readonly bridge: Bridge;
+  readonly log: Logger;
+  private readonly context: HostContext;
+  private readonly entries = new Map<string, SupervisedRoute>();
+  private readonly onEnd: () => void;
+  /** The registry of the route that is being created, or of the last one. */
+  private registry: Registry;
+  private stopping = false;
+
+  constructor(initial: LoadedConfiguration, context: HostContext, log: Logger, onEnd: () => void) {
+    this.context = context;
+    this.log = log;
+    this.onEnd = onEnd;
+    this.registry = initial.registry;
+    const registry = layeredRegistry(() => [this.registry, ...this.list().map((entry) => entry.registry)]);
+    this.bridge = createBridge({ ...context.bridgeOptions, registry, endpoints: initial.endpoints, log });
+  }
+
+  list(): SupervisedRoute[] {
+    return [...this.entries.values()];
+  }
+
+  /** @throws A `config` error if there is no such route. */
+  get(name: string): SupervisedRoute {
+    const entry = this.entries.get(name);
+    if (entry) return entry;
+    throw hostErrors.NO_ROUTE({ route: name, source: "this process", hint: suggest(name, [...this.entries.keys()]) });
+  }
+
+  /** Whether there were routes to run and all of them ended by themselves. */
+  get allEnded(): boolean {
+    const started = this.list().filter((entry) => entry.route);
+    return started.length > 0 && started.every(({ route, held }) => route!.hasEnded && !held);
+  }
+
+  failures(): string[] {
+    return this.list().flatMap(({ configured, failure }) => (failure ? [`route ${configured.name}: ${failure}`] : []));
+  }
+
+  /**
+   * Starts the initial routes. A route that cannot connect keeps trying if another one is running.
+   * @throws A `config` error if none is running.
+   */
+  async startAll({ routes, registry }: LoadedConfiguration): Promise<void> {
+    // A short route can end before its start is logged, so the log line for its end waits.
+    let reported = (): void => {};
+    const startsReported = new Promise<void>((resolve) => void (reported = resolve));
+    try {
+      const entries = routes.map((route) => this.create(route, registry, startsReported));
+      const starts = await this.bridge.start();
+      if (this.stopping) return;
+      const running = starts.filter(({ state }) => state === "running").length;
+      if (running === 0) {
+        for (const { route, error } of starts) {
+          const reason = error === undefined ? this.bridge.get(route).status().error : describeError(error);
+          this.get(route).failure = reason ?? "not connected";
+        }
+        throw hostErrors.NONE_STARTED({ count: routes.length, reasons: this.failures() });
+      }
+      for (const { configured, failure = "" } of entries.filter(({ route }) => !route)) {
+        const reason = withInstallCommands(failure, this.context.environment);
+        this.log.error(`route ${configured.name} could not be started: ${reason}`);
+      }
+      const connecting = starts.filter(({ state }) => state === "connecting").map(({ route }) => route);
+      const summary = `Started ${running} of ${routes.length} enabled routes`;
+      if (running === routes.length) this.log.info(summary);
+      else this.log.warn(summary, connecting.length > 0 ? { connecting: connecting.join(",") } : {});
+    } finally {
+      reported();
+    }
+  }
+
+  /** Restarts the routes whose configuration differs and starts new ones. With `prune`, removes all others. */
+  async apply({ routes, registry }: LoadedConfiguration, prune: boolean): Promise<Changes> {
+    const previous = new Map(this.entries);
+    const names = (selected: readonly ConfiguredRoute[]): string[] => selected.map(({ name }) => name);
+    const added = routes.filter(({ name }) => !previous.get(name)?.route);
+    const existing = routes.filter((route) => !added.includes(route));
+    const changed = existing.filter(
+      ({ name, config }) => fingerprint(config) !== fingerprint(previous.get(name)!.configured.config),
+    );
+    const removed = prune ? [...previous.keys()].filter((name) => !names(routes).includes(name)) : [];
+    // Stop first, so that files and ports are free for the routes that start.
+    await Promise.all([...removed.map((name) => this.remove(name)), ...changed.map(({ name }) => this.stop(name))]);
+    const failed: Changes["failed"] = [];
+    await Promise.all(
+      [...changed, ...added].map(async (route) => {
+        const error = await this.start(route, registry);
+        if (error === undefined) return;
+        failed.push({ name: route.name, error });
+        const before = previous.get(route.name);
+        if (!before?.route) return;
+        this.log.warn(`route ${route.name} continues with its previous configuration`);
+        await this.start(before.configured, before.registry);
+      }),
+    );
+    const unchanged = names(existing.filter((route) => !changed.includes(route)));
+    return { added: names(added), changed: names(changed), removed, unchanged, failed };
+  }
+
+  /** @returns Why the route could not start, if so. */
+  async start(configured: ConfiguredRoute, registry: Registry): Promise<string | undefined> {
+    if (this.stopping) return "the process is stopping";
+    const { name } = configured;
+    let reported = (): void => {};
+    try {
+      const { route, failure } = this.create(configured, registry, new Promise((resolve) => void (reported = resolve)));
+      if (!route) throw new Error(failure);
+      if ((await route.start()) === "running") this.log.info(`route ${name} started`);
+      else this.log.warn(`route ${name} is not connected yet and keeps trying`);
+      return undefined;
+    } catch (error) {
+      this.log.error(`route ${name} could not be started: ${describeError(error)}`);
+      return describeError(error);
+    } finally {
+      reported();
+    }
+  }
+
+  async stop(name: string): Promise<void> {
+    const { route, ended } = this.get(name);
+    await route?.stop();
+    await ended;
+  }
+
+  /** Stops all routes and prevents further starts. */
+  async stopAll(graceMs?: number): Promise<void> {
+    this.stopping = true;
+    await this.bridge.stop(graceMs === undefined ? {} : { graceMs });
+    await Promise.all(this.list().flatMap(({ ended }) => ended ?? []));
+  }
+
+  private async remove(name: string): Promise<void> {
+    await this.stop(name);
+    this.entries.delete(name);
+    this.log.info(`route ${name} is no longer in the configuration and was stopped`);
+  }
+
+  private create(configured: ConfiguredRoute, registry: Registry, startReported: Promise<void>): SupervisedRoute {
+    const { name, config, plan } = configured;
+    const errors = errorsOf(configured);
+    let entry: SupervisedRoute;
+    if (!plan || errors.length > 0) {
+      entry = { configured, registry, failure: errors.map((problem) => renderProblem(problem)).join("; ") };
+    } else {
+      this.registry = registry;
+      // A continuous route waits for an unreachable server, but a drain fails promptly.
+      const route = this.bridge.route(name, config, { unreachable: plan.options.exitOnEmpty ? "fail" : "keep" });
+      const ended = Promise.all([route.done, startReported]).then(([result]) => this.reportEnd(entry, result));
+      entry = { configured, registry, route, ended };
+    }
+    this.entries.set(name, entry);
+    return entry;
+  }
+
+  private reportEnd(entry: SupervisedRoute, { outcome, error, drops, accounting }: RouteResult): void {
+    const { received, delivered, inFlight: _, ...others } = accounting;
+    const counts = { received, delivered, ...Object.fromEntries(Object.entries(others).filter(([, n]) => n > 0)) };
+    const lost = drops
+      .filter((drop) => !drop.tolerated)
+      .map((drop) => `dropped ${drop.count} messages: ${drop.cause}`)
+      .join("; ");
+    const message = `route ${entry.configured.name} ${outcome}`;
+    if (outcome === "failed") entry.failure = describeError(error);
+    else if (lost) entry.failure = lost;
+    // The route has already logged why it failed.
+    if (outcome === "failed" || !lost) this.log.info(message, counts);
+    else this.log.error(`${message}: ${lost}`, counts);
+    this.onEnd();
+  }
+}
+
+/** Looks names up in several registries, because each configuration imports only the plugins that it uses. */
+function layeredRegistry(layers: () => readonly Registry[]): Registry {
+  const find = <T>(lookup: (registry: Registry) => T | undefined): T | undefined => {
+    for (const layer of layers()) {
+      const found = lookup(layer);
+      if (found !== undefined) return found;
+    }
+    return undefined;
+  };
+  return {
+    get plugins() {
+      return layers()[0]!.plugins;
+    },
+    get expressions() {
+      return find((registry) => registry.expressions);
+    },
+    endpoint: (name) => find((registry) => registry.endpoint(name)),
+    middleware: (name) => find((registry) => registry.middleware(name)),
+    store: (scheme) => find((registry) => registry.store(scheme)),
+    scheme: (name) => find((registry) => registry.scheme(name)),
+    service: (name) => find((registry) => registry.service(name)),
+    names: (what) => layers()[0]!.names(what),
+    packageFor: (what, name) => layers()[0]!.packageFor(what, name),
+  };
+}

@@ -1,0 +1,271 @@
+import { existsSync } from "node:fs";
+import { type AppSettings, parseFilter, renderProblem } from "@mqb/config";
+import type { Route } from "@mqb/core";
+import { describeError, type Logger } from "@mqb/core/plugin";
+import { METRICS, MetricsRegistry } from "@mqb/sdk";
+import { fingerprint } from "../configuration/fingerprint.ts";
+import { errorsOf, invalidConfiguration, type LoadedConfiguration, loadRunnable } from "../configuration/load.ts";
+import type { HostContext } from "../context.ts";
+import { hostErrors } from "../errors.ts";
+import { announceRoutes } from "../instances/announce.ts";
+import type { Measurements } from "../metrics/exposition.ts";
+import { startMetricsServer } from "../metrics/server.ts";
+import { type Changes, RouteSet, type SupervisedRoute } from "./route-set.ts";
+import { watchForChanges } from "./watch.ts";
+
+const STOP_TIMEOUT_MS = 10_000;
+
+export interface RunOptions {
+  /** Stops all routes gracefully when it aborts. */
+  readonly signal: AbortSignal;
+  /** Ends each route when its source is empty. */
+  readonly drain?: boolean | undefined;
+  /** Reloads the configuration when its file changes. */
+  readonly watch?: boolean | undefined;
+  /** Runs until `signal` aborts, even if all routes have ended or none could start. */
+  readonly keepAlive?: boolean | undefined;
+  /** Where to serve `/metrics` and `/health`, or `false` for nowhere. Default: `metrics_addr`, or 127.0.0.1:9090. */
+  readonly metrics?: string | false | undefined;
+  /** Called before the routes start. From then on, the other methods of the supervisor can be used. */
+  readonly onLoaded?: (settings: AppSettings, log: Logger) => void | Promise<void>;
+}
+
+interface Session {
+  readonly routes: RouteSet;
+  readonly drain: boolean | undefined;
+  /** The configuration file, if it existed at startup. */
+  readonly file: string | undefined;
+  loaded: LoadedConfiguration;
+}
+
+/** Runs the routes of the host's configuration and changes them at runtime. Changes are applied one at a time. */
+export class Supervisor {
+  private readonly context: HostContext;
+  private session: Session | undefined;
+  private queue: Promise<unknown> = Promise.resolve();
+  private pending = 0;
+  private onChange: () => void = () => {};
+
+  constructor(context: HostContext) {
+    this.context = context;
+  }
+
+  /**
+   * Runs until all routes have ended or `signal` aborts.
+   * @throws If the configuration is invalid, no route starts, or a route fails or drops messages.
+   */
+  async run(options: RunOptions): Promise<void> {
+    const { context } = this;
+    const loaded = await loadRunnable(context, { drain: options.drain });
+    const { settings, problems } = loaded.configuration;
+    const log = context.createLogger({ filter: parseFilter(settings.logLevel)!, format: settings.logger });
+    // The bridge logs the warnings about individual routes.
+    for (const problem of problems) if (problem.level === "warning") log.warn(renderProblem(problem));
+    const routes = new RouteSet(loaded, context, log, () => this.onChange());
+    const file = loaded.file !== undefined && existsSync(loaded.file) ? loaded.file : undefined;
+    this.session = { routes, loaded, file, drain: options.drain };
+
+    const cleanups: (() => unknown)[] = [];
+    try {
+      if (options.metrics !== false) {
+        const address = options.metrics ?? settings.services["metrics_addr"];
+        cleanups.push(await startMetricsServer(address, () => this.measure(), log));
+      }
+      const announcement = announceRoutes(loaded.file ?? context.cwd, () => this.activeRoutes(), context, log);
+      cleanups.push(() => announcement?.close());
+      if (options.watch && loaded.file !== undefined)
+        cleanups.push(watchForChanges(loaded.file, context.clock, () => this.requestReload()));
+      await this.supervise(routes, options, async () => {
+        await options.onLoaded?.(settings, log);
+        await this.startRoutes(routes, loaded, options);
+        announcement?.renew();
+      });
+    } finally {
+      this.session = undefined;
+      for (const cleanup of cleanups) await cleanup();
+    }
+  }
+
+  /** All routes, including those that have ended or could not start. */
+  list(): readonly SupervisedRoute[] {
+    return this.session?.routes.list() ?? [];
+  }
+
+  /** @throws A `config` error if there is no such route. */
+  get(name: string): SupervisedRoute {
+    return this.current.routes.get(name);
+  }
+
+  /** Starts a route that has ended. Its counters restart, and its source resumes as after a restart of the process. */
+  start(name: string): Promise<void> {
+    return this.serialize(async ({ routes }) => {
+      const { route, configured, registry } = routes.get(name);
+      if (route && !route.hasEnded) return;
+      await routes.start(configured, registry);
+      routes.get(name).held = routes.get(name).route?.hasEnded === true;
+    });
+  }
+
+  /** Finishes the batches in flight and closes the route's endpoints. */
+  stop(name: string): Promise<void> {
+    return this.serialize(async ({ routes }) => {
+      routes.get(name).held = true;
+      await routes.stop(name);
+    });
+  }
+
+  /** Stops or continues reading. The endpoints stay open. */
+  setPaused(name: string, paused: boolean): void {
+    const { route } = this.get(name);
+    if (!route || route.hasEnded) throw hostErrors.NOT_RUNNING({ what: `route ${name}` });
+    if (paused) route.pause();
+    else route.resume();
+  }
+
+  /**
+   * Applies the routes of a submitted configuration, without storing it. With `prune`, all other routes are removed.
+   * @throws A `config` error if it is invalid, in which case nothing changes.
+   */
+  apply(document: string, prune: boolean): Promise<Changes> {
+    return this.serialize(async (session) => {
+      const next = await loadRunnable(this.context, { document, drain: session.drain });
+      checkApplicable(next, Object.keys(next.endpoints).length > 0 ? session.loaded : next);
+      return await session.routes.apply(next, prune);
+    });
+  }
+
+  /**
+   * Reads the host's configuration again and restarts the routes that differ.
+   * @throws A `config` error if it is invalid, in which case nothing changes.
+   */
+  reload(): Promise<Changes> {
+    return this.serialize(async (session) => {
+      const { routes, file, drain, loaded } = session;
+      // An editor may have removed the file and not yet written its replacement.
+      if (file !== undefined && !existsSync(file))
+        throw hostErrors.RELOAD_REJECTED({ reason: `${file} no longer exists`, hint: "restore the file" });
+      const next = await loadRunnable(this.context, { drain });
+      if (next.configuration.routes.length === 0 && routes.list().length > 0) {
+        const hint = "to stop a route and keep the process running, set enabled: false";
+        throw hostErrors.RELOAD_REJECTED({ reason: "the new configuration has no routes", hint });
+      }
+      checkApplicable(next, loaded);
+      const ignored = changedSettings(loaded.configuration.settings, next.configuration.settings);
+      if (ignored.length > 0) routes.log.warn(`changes to ${ignored.join(", ")} take effect after a restart`);
+      session.loaded = next;
+      const changes = await routes.apply(next, true);
+      const counts = (["added", "changed", "removed", "unchanged"] as const).map((key) => [key, changes[key].length]);
+      routes.log.info("configuration reloaded", Object.fromEntries(counts));
+      return changes;
+    });
+  }
+
+  /** Reloads in the background and logs a failure. Does nothing unless the supervisor is running. */
+  requestReload(): void {
+    const log = this.session?.routes.log;
+    if (!log) return;
+    this.reload().catch((error: unknown) => {
+      log.error(`the configuration was not reloaded, all routes continue unchanged: ${describeError(error)}`);
+    });
+  }
+
+  /** The current counters, with redacted errors. */
+  measure(): Measurements {
+    const { installation, clock, redactor } = this.context;
+    const registry = this.current.routes.bridge.local(METRICS, () => new MetricsRegistry());
+    const statuses = this.activeRoutes().map((route) => route.status());
+    return {
+      version: installation.version,
+      routes: statuses.map((status) => (status.error ? { ...status, error: redactor.text(status.error) } : status)),
+      sides: registry.list(),
+      retries: (route) => registry.retries(route),
+      now: clock.monotonic(),
+    };
+  }
+
+  private get current(): Session {
+    if (!this.session) throw hostErrors.NOT_RUNNING({ what: "the supervisor" });
+    return this.session;
+  }
+
+  private activeRoutes(): Route[] {
+    return this.list().flatMap(({ route }) => route ?? []);
+  }
+
+  private serialize<T>(change: (session: Session) => Promise<T>): Promise<T> {
+    this.pending += 1;
+    const result = this.queue
+      .then(() => change(this.current))
+      .finally(() => {
+        this.pending -= 1;
+        this.onChange();
+      });
+    this.queue = result.catch(() => {});
+    return result;
+  }
+
+  private async startRoutes(routes: RouteSet, loaded: LoadedConfiguration, options: RunOptions): Promise<void> {
+    if (options.signal.aborted) return;
+    if (loaded.routes.length === 0) {
+      const next = options.drain ? "nothing to drain" : "waiting for a signal";
+      routes.log.warn(`nothing to run: the configuration has no enabled route (mqb init writes one); ${next}`);
+      return;
+    }
+    await routes.startAll(loaded).catch((error: unknown) => {
+      if (!options.keepAlive) throw error;
+      routes.log.error(describeError(error));
+    });
+  }
+
+  private async supervise(routes: RouteSet, options: RunOptions, start: () => Promise<void>): Promise<void> {
+    const { signal, drain, keepAlive } = options;
+    const isDone = (): boolean => routes.allEnded || (drain === true && routes.list().length === 0);
+    const notify = (): void => this.onChange();
+    signal.addEventListener("abort", notify);
+    try {
+      await new Promise<void>((resolve, reject) => {
+        this.onChange = () => {
+          if (signal.aborted || (!keepAlive && this.pending === 0 && isDone())) resolve();
+        };
+        this.serialize(() => start().catch(reject)).catch(reject);
+      });
+    } catch (error) {
+      await routes.stopAll(0);
+      throw error;
+    } finally {
+      signal.removeEventListener("abort", notify);
+    }
+    if (signal.aborted) return await this.shutDown(routes);
+    await routes.stopAll();
+    const reasons = routes.failures();
+    if (reasons.length > 0) throw hostErrors.ROUTES_FAILED({ reasons });
+  }
+
+  private shutDown(routes: RouteSet): Promise<void> {
+    routes.log.info("stopping all routes");
+    return new Promise((resolve, reject) => {
+      const onTimeout = (): void => reject(hostErrors.STOP_TIMEOUT({ seconds: STOP_TIMEOUT_MS / 1000 }));
+      const cancel = this.context.clock.timer(STOP_TIMEOUT_MS, onTimeout);
+      routes.stopAll().finally(cancel).then(resolve, reject);
+    });
+  }
+}
+
+function checkApplicable(next: LoadedConfiguration, current: LoadedConfiguration): void {
+  const errors = errorsOf(next);
+  if (errors.length > 0) throw invalidConfiguration(next.name, errors);
+  if (fingerprint(next.endpoints) !== fingerprint(current.endpoints))
+    throw hostErrors.RELOAD_REJECTED({ reason: "the named endpoints have changed", hint: "restart mqb to apply them" });
+}
+
+/** The process-wide settings that differ. A reload does not apply them. */
+function changedSettings(before: AppSettings, after: AppSettings): string[] {
+  const flatten = ({ logLevel, logger, plugins, services }: AppSettings): Record<string, unknown> => ({
+    log_level: logLevel,
+    logger,
+    plugins,
+    ...services,
+  });
+  const [a, b] = [flatten(before), flatten(after)];
+  return Object.keys({ ...a, ...b }).filter((key) => fingerprint(a[key]) !== fingerprint(b[key]));
+}
