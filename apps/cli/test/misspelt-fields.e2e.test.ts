@@ -11,7 +11,14 @@ it("a copy whose filter reads a field that no message has says so at its end", a
   expect(misspelt.code).toBe(0);
   expect(misspelt.stdout).toContain("copied 0 of 2 rows");
   expect(misspelt.stderr).toContain(
-    "the filter has kept none of 2 message(s): they have no amout; is a name misspelt?",
+    "the filter matched none of 2 message(s) and reads amout, which none of 2 sampled message(s) has; check the spelling",
   );
-  expect((await copy("amount > 30")).stderr).not.toContain("misspelt");
+  expect((await copy("amount > 30")).stderr).not.toContain("spelling");
+});
+
+it("a filter on CSV compares booleans, and warns about an unknown field although rows match", async () => {
+  folder.write("in.csv", "customer,paid\nx,true\ny,false\n");
+  const { stdout, stderr } = await folder.mqb(["copy", "in.csv", "-", "--filter", 'custmer != "x" and paid == true']);
+  expect(stdout).toBe('{"customer":"x","paid":"true"}\n');
+  expect(stderr).toContain("the filter reads custmer, which none of 2 sampled message(s) has");
 });

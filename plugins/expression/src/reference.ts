@@ -91,6 +91,17 @@ const FUNCTION_WORDS: Words = {
   isNumeric: ["whether it is a number, or a text that writes one", "isNumeric('12a')", "false"],
   keys: ["the names of the members, or the positions in the list", "keys({a: 1})", '["a"]'],
   values: ["the values of the members", "values({a: 1})", "[1]"],
+  flatten: ["the array with the items of nested arrays, one level deep", "flatten([[1, 2], 3])", "[1,2,3]"],
+  merge: [
+    "the objects combined, where later fields win, or the arrays concatenated",
+    "merge([{a: 1}, {b: 2}])",
+    '{"a":1,"b":2}',
+  ],
+  mergeDeep: [
+    "the objects combined recursively; nested arrays are concatenated",
+    "mergeDeep([{a: {b: 1}}, {a: {c: 2}}])",
+    '{"a":{"b":1,"c":2}}',
+  ],
   date: ["Unix seconds of the text, in UTC", "date('2024-03-15 10:20:30')", "1710498030"],
   time: ["seconds since midnight", "time('10:20:30')", "37230"],
   duration: ["seconds of the length of time", "duration('1h 30m')", "5400"],

@@ -1,12 +1,13 @@
 import { METHODS } from "../dates/methods.ts";
 import { Moment } from "../dates/moment.ts";
 import { expressionErrors } from "../errors.ts";
+import { assign } from "../functions/collections.ts";
 import { FUNCTIONS } from "../functions/index.ts";
 import { toText } from "../functions/types.ts";
 import { negate } from "../number/arithmetic.ts";
 import { numberFromText, readNumberText } from "../number/text.ts";
-import type { Node } from "../syntax/tree.ts";
-import { Interval, isList, isNumber, type Value } from "../value.ts";
+import type { Assignment, CallNode, Node } from "../syntax/tree.ts";
+import { Interval, isList, isNumber, isObject, type Value } from "../value.ts";
 import { member, slice } from "./access.ts";
 import { type BulkTest, bulkTest } from "./bulk.ts";
 import { chainOf, type Fields } from "./fields.ts";
@@ -49,6 +50,9 @@ class Compiler {
   private readonly to: Compilation;
   /** Names that assignments have made so far. */
   private readonly locals = new Set<string>();
+
+  /** The element names of the enclosing loops, outermost first. */
+  private readonly aliases: (string | undefined)[] = [];
 
   constructor(to: Compilation) {
     this.to = to;
@@ -94,7 +98,7 @@ class Compiler {
         return (frame) => parts.map((part) => (typeof part === "string" ? part : toText(part(frame)))).join("");
       }
       case "call":
-        return this.call(node.name, node.inputs, node.at);
+        return this.call(node);
       case "method":
         return this.method(node.name, this.code(node.of), node.inputs, node.at);
       case "block":
@@ -119,7 +123,7 @@ class Compiler {
     const slot = this.slotOf(node);
     if (slot !== undefined) return (frame) => frame.source.field(slot);
     const chain = chainOf(node);
-    if (chain?.name !== "meta" || this.locals.has("meta")) return this.member(node);
+    if (chain?.name !== "meta" || this.isVariable("meta")) return this.member(node);
     if (typeof chain.path[0] === "string") this.to.fields.meta.add(chain.path[0]);
     return metadata(chain.path);
   }
@@ -127,9 +131,12 @@ class Compiler {
   /** The slot of the payload's field that a node reads; undefined when it reads something else. */
   slotOf(node: Node): number | undefined {
     const chain = chainOf(node);
-    if (!chain || OWN_NAMES.has(chain.name) || this.locals.has(chain.name) || this.to.given.has(chain.name))
-      return undefined;
+    if (!chain || OWN_NAMES.has(chain.name) || this.isVariable(chain.name)) return undefined;
     return this.to.fields.slot([chain.name, ...chain.path]);
+  }
+
+  private isVariable(name: string): boolean {
+    return this.locals.has(name) || this.aliases.includes(name) || this.to.given.has(name);
   }
 
   /** Has the values of a slot read as numbers; their place among those that are. */
@@ -144,9 +151,16 @@ class Compiler {
     }
     const name = node.type === "name" ? node.name : "";
     if (name === "#") return (frame) => frame.elements.at(-1) ?? null;
+    const depth = this.aliases.lastIndexOf(name);
+    if (depth >= 0) return (frame) => frame.elements[depth] ?? null;
     if (name === "$root") {
       this.to.fields.whole = true;
-      return (frame) => frame.source.root();
+      const assigned = [...this.locals];
+      return (frame) => {
+        const root = frame.source.root();
+        if (assigned.length === 0 || !isObject(root)) return root;
+        return new Map([...root, ...assigned.map((key) => [key, frame.locals.get(key) ?? null] as const)]);
+      };
     }
     return (frame) => frame.locals.get(name) ?? null;
   }
@@ -173,6 +187,12 @@ class Compiler {
       if (test) return operator === "==" ? test : (frame) => !test(frame);
     }
     const [a, b] = [this.code(left), this.code(right)];
+    // CSV fields and metadata are strings: a boolean literal implies that the other side is meant as a boolean.
+    if (operator === "==" || operator === "!=") {
+      const equals = OPERATORS[operator]!;
+      if (isReading(left) && isBoolean(right)) return (frame) => equals(asBoolean(a(frame)), b(frame));
+      if (isReading(right) && isBoolean(left)) return (frame) => equals(a(frame), asBoolean(b(frame)));
+    }
     if (operator === "and") return (frame) => (truth(a(frame)) ? b(frame) : false);
     if (operator === "or") return (frame) => (truth(a(frame)) ? true : b(frame));
     if (operator === "??") return (frame) => a(frame) ?? b(frame);
@@ -214,15 +234,19 @@ class Compiler {
     };
   }
 
-  private call(name: string, inputs: readonly Node[], at: number): Code {
+  private call({ name, inputs, alias, at }: CallNode): Code {
     if (Object.hasOwn(LOOPS, name)) {
       if (inputs.length !== 2) throw this.fault(at, `${name} takes 2 inputs, not ${inputs.length}`);
-      const [list, inside] = [this.code(inputs[0]!), this.code(inputs[1]!)];
+      const list = this.code(inputs[0]!);
+      this.aliases.push(alias);
+      const inside = this.code(inputs[1]!);
+      this.aliases.pop();
       const loop = LOOPS[name]!;
       return (frame) => loop(elementsOf(list(frame), frame), inside, frame);
     }
     const found = Object.hasOwn(FUNCTIONS, name) ? FUNCTIONS[name]! : undefined;
     if (!found) throw this.fault(at, `there is no function "${name}"`);
+    if (alias !== undefined) throw this.fault(at, `${name} is not a loop, so it does not support "as"`);
     this.checkCount(name, found.inputs, inputs.length, at);
     const codes = inputs.map((input) => this.code(input));
     const constants = inputs.map((input) => (input.type === "literal" ? input.value : undefined));
@@ -253,16 +277,24 @@ class Compiler {
     };
   }
 
-  private block(sets: readonly (readonly [string, Node])[], result: Node | undefined): Code {
-    const steps = sets.map(([name, node]) => {
-      const code = this.code(node);
+  /** Without a final expression, the value is an object of what was assigned. */
+  private block(sets: readonly Assignment[], result: Node | undefined): Code {
+    const steps = sets.map(([path, node]) => {
+      const [name, ...keys] = path;
+      const value = this.code(node);
+      const current = keys.length > 0 ? this.code({ type: "name", at: node.at, name }) : undefined;
       this.locals.add(name);
-      return [name, code] as const;
+      return { path, name, keys, value, current };
     });
     const end = result && this.code(result);
     return (frame) => {
-      for (const [name, code] of steps) frame.locals.set(name, code(frame));
-      return end ? end(frame) : new Map(steps.map(([name]) => [name, frame.locals.get(name) ?? null]));
+      let assigned: Value = null;
+      for (const { path, name, keys, value, current } of steps) {
+        const computed = value(frame);
+        frame.locals.set(name, current ? assign(current(frame), keys, computed) : computed);
+        if (!end) assigned = assign(assigned, path, computed);
+      }
+      return end ? end(frame) : assigned;
     };
   }
 
@@ -306,6 +338,14 @@ function interval(from: Value, to: Value, closed: readonly [boolean, boolean]): 
 
 function isNumeral(node: Node): boolean {
   return node.type === "number" || (node.type === "unary" && node.operator !== "not" && node.of.type === "number");
+}
+
+function isBoolean(node: Node): boolean {
+  return node.type === "literal" && typeof node.value === "boolean";
+}
+
+function asBoolean(value: Value): Value {
+  return typeof value === "string" && /^(?:true|false)$/i.test(value) ? value.length === "true".length : value;
 }
 
 function isReading(node: Node): boolean {

@@ -2,14 +2,27 @@ import { toDouble } from "../number/arithmetic.ts";
 import { isNumber, type Value } from "../value.ts";
 import { Moment } from "./moment.ts";
 import { parseTime } from "./parse.ts";
-import { UTC } from "./zone.ts";
+import { epochOf, offsetAt, UTC } from "./zone.ts";
 
-/** `d(value)`: a text is a time in the zone, a number is Unix milliseconds; everything else is an invalid date. */
+/** `d(value)`: a time in the zone, Unix milliseconds, or a zone name for the current time there. Otherwise an invalid date. */
 export function makeMoment(value: Value, zone: string = UTC): Moment {
   if (value instanceof Moment) return value;
   if (isNumber(value)) return new Moment(Math.trunc(toDouble(value)), zone);
   const parsed = typeof value === "string" ? parseTime(value) : undefined;
-  // The original ignores an offset in the text; who writes one means it.
-  if (parsed?.offset) return new Moment(parsed.wall - parsed.offset, zone);
-  return parsed ? new Moment(Number.NaN, zone).at(parsed.wall) : new Moment(Number.NaN, zone);
+  if (!parsed)
+    return typeof value === "string" && isZoneName(value)
+      ? new Moment(Date.now(), value)
+      : new Moment(Number.NaN, zone);
+  // Unlike in mq-bridge, an offset in the string is honored.
+  return new Moment(parsed.offset ? parsed.wall - parsed.offset : epochOf(parsed.wall, zone), zone, parsed.nanos);
+}
+
+function isZoneName(text: string): boolean {
+  if (!/^(?:UTC|[A-Z][a-z]{1,15}\/[\w/+-]{1,40})$/.test(text)) return false;
+  try {
+    offsetAt(0, text);
+    return true;
+  } catch {
+    return false;
+  }
 }

@@ -47,9 +47,9 @@ const shift = (sign: 1 | -1): Method => ({
     return of.at(amounts.reduce((wall, one) => shifted(wall, sign * one.amount, one.unit), of.wall));
   },
 });
-const toUnit = (compute: (wall: number, unit: Unit) => number): Method => ({
+const toUnit = (compute: (wall: number, unit: Unit) => number, nanos: number): Method => ({
   inputs: [1, 1],
-  call: (of, [unit = null]) => of.at(compute(of.wall, unitOf(text(unit)))),
+  call: (of, [unit = null]) => of.at(compute(of.wall, unitOf(text(unit))), nanos),
 });
 
 /** The methods of moments, `d(…).name(…)`. */
@@ -57,14 +57,14 @@ export const METHODS: Readonly<Record<string, Method>> = {
   add: shift(1),
   sub: shift(-1),
   set: { inputs: [2, 2], call: (of, [unit = null, value = null]) => of.at(changed(of.wall, text(unit), value)) },
-  startOf: toUnit(startOf),
-  endOf: toUnit(endOf),
+  startOf: toUnit(startOf, 0),
+  endOf: toUnit((wall, unit) => endOf(wall, unit) + 999, 999_999),
   diff: { inputs: [1, 2], call: difference },
   format: {
     inputs: [0, 1],
-    call: (of, [pattern]) => of.format(pattern === undefined ? "%Y-%m-%d %H:%M:%S %Z" : text(pattern)),
+    call: (of, [pattern]) => of.format(pattern === undefined ? "%Y-%m-%d %H:%M:%S%.f %Z" : text(pattern)),
   },
-  tz: { inputs: [1, 1], call: (of, [zone = null]) => new Moment(of.epoch, knownZone(text(zone))) },
+  tz: { inputs: [1, 1], call: (of, [zone = null]) => new Moment(of.epoch, knownZone(text(zone)), of.nanos) },
   isSame: test((a, b) => a === b),
   isBefore: test((a, b) => a < b),
   isAfter: test((a, b) => a > b),

@@ -6,8 +6,11 @@ export class Moment {
   /** Unix milliseconds; NaN for a text that is no time. */
   readonly epoch: number;
   readonly zone: string;
+  /** Nanoseconds within the millisecond. They are only formatted, not compared. */
+  readonly nanos: number;
 
-  constructor(epoch: number, zone: string = UTC) {
+  constructor(epoch: number, zone: string = UTC, nanos = 0) {
+    this.nanos = nanos;
     this.epoch = epoch;
     this.zone = zone;
   }
@@ -21,16 +24,16 @@ export class Moment {
     return offsetAt(this.epoch, this.zone);
   }
 
-  at(wall: number): Moment {
-    return new Moment(epochOf(wall, this.zone), this.zone);
+  at(wall: number, nanos = this.nanos): Moment {
+    return new Moment(epochOf(wall, this.zone), this.zone, nanos);
   }
 
   format(pattern: string): string {
-    return Number.isNaN(this.epoch) ? "Invalid date" : strftime(pattern, this.wall, this.offset, this.zone);
+    return Number.isNaN(this.epoch) ? "Invalid date" : strftime(pattern, this.wall, this.offset, this.zone, this.nanos);
   }
 
   toString(): string {
     if (Number.isNaN(this.epoch)) return "Invalid date";
-    return this.format("%Y-%m-%dT%H:%M:%S") + (this.zone === UTC ? "Z" : offsetText(this.offset));
+    return this.format("%Y-%m-%dT%H:%M:%S") + (this.offset === 0 ? "Z" : offsetText(this.offset));
   }
 }

@@ -63,7 +63,7 @@ function secondsOf(value: Value): number {
   if (typeof value !== "string") throw cannot(`date: a ${typeName(value)} is no date`);
   const time = parseTime(value);
   if (!time || WITHOUT_SECONDS.test(value)) throw cannot("date: not a date and time");
-  return (time.wall - (time.offset ?? 0)) / 1000;
+  return Math.floor((time.wall - (time.offset ?? 0)) / 1000);
 }
 
 function timeOfDay(value: Value): Value {

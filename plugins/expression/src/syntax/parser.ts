@@ -1,6 +1,6 @@
 import { expressionErrors } from "../errors.ts";
 import { type Token, tokenize } from "./lexer.ts";
-import type { Node } from "./tree.ts";
+import type { Assignment, Node } from "./tree.ts";
 
 /** How tightly each operator holds; those of one level are read from the left, `^` from the right. */
 const LEVELS: Readonly<Record<string, number>> = {
@@ -37,7 +37,7 @@ export function parseExpression(source: string): Node {
 }
 
 /**
- * Parses a unary expression, which is about one value, `$`: tests with commas between them, of which one must hold. A
+ * Parses a unary expression, which is about one value, `$`: tests joined by `and`, `or` or commas, which mean `or`. A
  * test is a comparison without its left side (`> 5`, `in ["a"]`), a range, any expression with `$` in it, or a value.
  */
 export function parseUnary(source: string): Node {
@@ -59,14 +59,12 @@ class Parser {
 
   program(): Node {
     const start = this.token.at;
-    const sets: [string, Node][] = [];
+    const sets: Assignment[] = [];
     let result: Node | undefined;
     while (this.token.kind !== "end") {
-      if (this.token.kind === "name" && this.peekIs(1, "=")) {
-        const name = this.take().text;
-        this.take();
-        sets.push([name, this.expression()]);
-      } else {
+      const path = this.assignmentTarget();
+      if (path) sets.push([path, this.expression()]);
+      else {
         result = this.expression();
         break;
       }
@@ -78,13 +76,30 @@ class Parser {
     return { type: "block", at: start, sets, ...(result ? { result } : {}) };
   }
 
+  /** Consumes `a.b =` if it comes next. */
+  private assignmentTarget(): Assignment[0] | undefined {
+    if (this.token.kind !== "name") return undefined;
+    const path: [string, ...string[]] = [this.token.text];
+    let ahead = 1;
+    for (; this.peekIs(ahead, ".") && this.tokens[this.at + ahead + 1]!.kind === "name"; ahead += 2)
+      path.push(this.tokens[this.at + ahead + 1]!.text);
+    if (!this.peekIs(ahead, "=")) return undefined;
+    this.at += ahead + 1;
+    return path;
+  }
+
   tests(): Node {
-    let any = this.test();
-    while (this.takes(",")) {
-      any = { type: "binary", at: any.at, operator: "or", left: any, right: this.test() };
-    }
+    let left = this.conjunction();
+    while (this.takes(",") || this.takes("or"))
+      left = { type: "binary", at: left.at, operator: "or", left, right: this.conjunction() };
     this.end();
-    return any;
+    return left;
+  }
+
+  private conjunction(): Node {
+    let left = this.test();
+    while (this.takes("and")) left = { type: "binary", at: left.at, operator: "and", left, right: this.test() };
+    return left;
   }
 
   private test(): Node {
@@ -93,7 +108,7 @@ class Parser {
     const operator = this.comparison();
     if (operator !== undefined) return { type: "binary", at, operator, left: subject, right: this.binary(4) };
     this.readsSubject = false;
-    const value = this.expression();
+    const value = this.choice(LEVELS["=="]);
     if (this.readsSubject) return value;
     return { type: "binary", at, operator: value.type === "interval" ? "in" : "==", left: subject, right: value };
   }
@@ -112,8 +127,8 @@ class Parser {
     return node;
   }
 
-  private choice(): Node {
-    const when = this.binary(1);
+  private choice(level = 1): Node {
+    const when = this.binary(level);
     if (!this.takes("?")) return when;
     const then = this.expression();
     this.expect(":");
@@ -210,8 +225,22 @@ class Parser {
     if (text === "true" || text === "false") return { type: "literal", at, value: text === "true" };
     if (text === "null") return { type: "literal", at, value: null };
     if (text === "$") this.readsSubject = true;
-    if (this.takes("(")) return { type: "call", at, name: text, inputs: this.list(")") };
+    if (this.takes("(")) return this.call(text, at);
     return { type: "name", at, name: text };
+  }
+
+  private call(name: string, at: number): Node {
+    if (this.takes(")")) return { type: "call", at, name, inputs: [] };
+    const inputs = [this.expression()];
+    let alias: string | undefined;
+    if (this.token.kind === "name" && this.token.text === "as") {
+      this.take();
+      if (this.token.kind !== "name") throw this.unexpected("a name");
+      alias = this.take().text;
+    }
+    while (this.takes(",")) inputs.push(this.expression());
+    this.expect(")");
+    return { type: "call", at, name, inputs, ...(alias === undefined ? {} : { alias }) };
   }
 
   /** A parenthesis or a list, either of which may turn out to be a range: `(1..5]`. */

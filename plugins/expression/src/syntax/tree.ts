@@ -12,14 +12,26 @@ export type Node =
   | { readonly type: "object"; readonly at: number; readonly members: readonly (readonly [Node, Node])[] }
   | IntervalNode
   | { readonly type: "template"; readonly at: number; readonly parts: readonly (string | Node)[] }
-  | { readonly type: "call"; readonly at: number; readonly name: string; readonly inputs: readonly Node[] }
+  | CallNode
   | MethodNode
   | {
       readonly type: "block";
       readonly at: number;
-      readonly sets: readonly (readonly [string, Node])[];
+      readonly sets: readonly Assignment[];
       readonly result?: Node;
     };
+
+/** `a.b = value` has the path `["a", "b"]`. */
+export type Assignment = readonly [path: readonly [string, ...string[]], value: Node];
+
+export interface CallNode {
+  readonly type: "call";
+  readonly at: number;
+  readonly name: string;
+  readonly inputs: readonly Node[];
+  /** The name of the element in `map(items as item, …)`. */
+  readonly alias?: string;
+}
 
 export interface BinaryNode {
   readonly type: "binary";

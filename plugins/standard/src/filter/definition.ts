@@ -19,5 +19,5 @@ export const filter = defineMiddleware({
 });
 
 function sieve(settings: FilterSettings, context: OpenContext): Sieve {
-  return new Sieve(settings, context.expressions(), context.log, context.route);
+  return new Sieve(settings, context.expressions(), context.log, context.route, context.draining);
 }

@@ -6,7 +6,7 @@ import {
   type Predicate,
 } from "@mqb/core/plugin";
 import { errors } from "../errors.ts";
-import { NeverTrue } from "../expressions/never-true.ts";
+import { MissingFields } from "../expressions/missing-fields.ts";
 import type { FilterSettings } from "./config.ts";
 
 export interface Sifted {
@@ -19,16 +19,18 @@ export interface Sifted {
 /** The compiled expression of a filter, with what happens to messages that it cannot be evaluated for. */
 export class Sieve {
   private readonly predicate: Predicate;
-  private readonly never: NeverTrue;
+  private readonly missing: MissingFields;
   private readonly settings: FilterSettings;
   private readonly log: Logger;
   private readonly route: string;
+  private readonly draining: boolean;
   private ended = false;
 
   /** Throws what the compiler throws. */
-  constructor(settings: FilterSettings, compiler: ExpressionCompiler, log: Logger, route: string) {
+  constructor(settings: FilterSettings, compiler: ExpressionCompiler, log: Logger, route: string, draining: boolean) {
+    this.draining = draining;
     this.predicate = compiler.predicate(settings.expression);
-    this.never = new NeverTrue(this.predicate);
+    this.missing = new MissingFields(this.predicate);
     this.settings = settings;
     this.log = log;
     this.route = route;
@@ -37,7 +39,8 @@ export class Sieve {
   /** @throws FILTER_FAILED, which fails the route, with `on_error: fail`. */
   keep(batch: MessageBatch): Sifted {
     const { matched, failed } = this.predicate.test(batch);
-    this.never.note(batch, matched.length);
+    this.missing.note(batch, matched.length);
+    if (!this.draining && this.missing.hasFullSample) this.end();
     if (failed && failed.length > 0) {
       const [first] = failed;
       const reason = describeError(first!.error);
@@ -54,12 +57,12 @@ export class Sieve {
     return { kept: matched.length === batch.length ? undefined : matched, rejected: failed ?? [] };
   }
 
-  /** At the end of everything that there was: says so when nothing was kept because a field is nowhere. */
+  /** Warns once about fields that no sampled message has: at the end of a drain, or else when the sample is full. */
   end(): void {
-    const why = this.ended ? undefined : this.never.explain();
+    const why = this.ended ? undefined : this.missing.explain();
     this.ended = true;
     if (why === undefined) return;
     const { route, settings } = this;
-    this.log.warn(`the filter has kept ${why}; is a name misspelt?`, { route, expression: settings.expression });
+    this.log.warn(`the filter ${why}`, { route, expression: settings.expression });
   }
 }

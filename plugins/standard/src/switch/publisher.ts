@@ -57,7 +57,7 @@ export class SwitchPublisher implements Publisher {
   close(): Promise<void> {
     const { router, draining, log, route } = this.setup;
     if (draining && !this.closed) {
-      for (const line of router.neverTrue()) log.warn(`switch: ${line}; is a name misspelt?`, { route });
+      for (const line of router.missingFields()) log.warn(`switch: ${line}`, { route });
     }
     this.closed = true;
     return closeAll(this.publishers);

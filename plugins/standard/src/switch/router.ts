@@ -1,6 +1,6 @@
 import type { ExpressionCompiler, MessageBatch, Predicate } from "@mqb/core/plugin";
 import { range } from "../batch/range.ts";
-import { NeverTrue } from "../expressions/never-true.ts";
+import { MissingFields } from "../expressions/missing-fields.ts";
 import type { SwitchSettings } from "./config.ts";
 
 /** Where the messages of a batch go: to one destination, or each to its own. */
@@ -16,8 +16,8 @@ export type Routed =
 export interface Router {
   /** Picks destinations by their position in `destinationsOf`. */
   readonly route: (batch: MessageBatch) => Routed;
-  /** Why expressions have never been true, a line for each that reads a field which no message had. */
-  readonly neverTrue: () => readonly string[];
+  /** A warning for each expression that reads a field which no sampled message has. */
+  readonly missingFields: () => readonly string[];
 }
 
 /** No destination: dropped. */
@@ -31,26 +31,26 @@ export function routerOf(settings: SwitchSettings, expressions: () => Expression
     const tested = (when ?? []).map((one) => caseOf(one.if, expressions()));
     return {
       route: (batch) => byExpression(batch, tested, fallback(tested.length)),
-      neverTrue: () =>
-        tested.flatMap(({ source, never }) => {
-          const why = never.explain();
-          return why === undefined ? [] : [`\`if: ${source}\` was true for ${why}`];
+      missingFields: () =>
+        tested.flatMap(({ source, missing }) => {
+          const why = missing.explain();
+          return why === undefined ? [] : [`\`if: ${source}\` ${why}`];
         }),
     };
   }
   const values = new Map(Object.keys(cases ?? {}).map((value, index) => [value, index]));
-  return { route: (batch) => byValue(batch, key, values, fallback(values.size)), neverTrue: () => [] };
+  return { route: (batch) => byValue(batch, key, values, fallback(values.size)), missingFields: () => [] };
 }
 
 interface Case {
   readonly source: string;
   readonly predicate: Predicate;
-  readonly never: NeverTrue;
+  readonly missing: MissingFields;
 }
 
 function caseOf(source: string, compiler: ExpressionCompiler): Case {
   const predicate = compiler.predicate(source);
-  return { source, predicate, never: new NeverTrue(predicate) };
+  return { source, predicate, missing: new MissingFields(predicate) };
 }
 
 function byValue(batch: MessageBatch, key: string, values: ReadonlyMap<string, number>, other: number): Routed {
@@ -67,11 +67,11 @@ function byExpression(batch: MessageBatch, cases: readonly Case[], other: number
   const each = new Int32Array(batch.length).fill(other);
   const failed: { index: number; error: unknown }[] = [];
   let open = range(0, batch.length);
-  for (const [destination, { predicate, never }] of cases.entries()) {
+  for (const [destination, { predicate, missing }] of cases.entries()) {
     if (open.length === 0) break;
     const rest = open.length === batch.length ? batch : batch.select(open);
     const tested = predicate.test(rest);
-    never.note(rest, tested.matched.length);
+    missing.note(rest, tested.matched.length);
     const settled = new Uint8Array(open.length);
     for (const at of tested.matched) {
       each[open[at]!] = destination;

@@ -51,7 +51,9 @@ describe("a filter that has kept nothing", () => {
     expect(said()).toEqual([]);
     await publisher.close();
     await publisher.close();
-    expect(said()).toEqual(["the filter has kept none of 3 message(s): they have no amout; is a name misspelt?"]);
+    expect(said()).toEqual([
+      "the filter matched none of 3 message(s) and reads amout, which none of 3 sampled message(s) has; check the spelling",
+    ]);
   });
 
   it.each<[string, string[][]]>([
@@ -81,6 +83,12 @@ describe("a filter that has kept nothing", () => {
     expect(looks).toHaveLength(101);
   });
 
+  it("warns once in a continuous route when the sample is full", async () => {
+    const { publisher, said } = await filteredSink(false);
+    for (let n = 0; n < 3; n++) await publisher.send(some(...new Array<string>(60).fill("a")), NEVER);
+    expect(said()).toEqual([expect.stringContaining("reads amout, which none of 100 sampled")]);
+  });
+
   it("says so on an input too", async () => {
     const source = new ScriptedConsumer();
     const context = fakeContext({ plugins: [language().plugin], draining: true });
@@ -89,7 +97,7 @@ describe("a filter that has kept nothing", () => {
     await (await consumer.receive(10, NEVER)).commit();
     await consumer.close();
     expect(context.log.at("warn")).toEqual([
-      "the filter has kept none of 2 message(s): they have no amout; is a name misspelt?",
+      "the filter matched none of 2 message(s) and reads amout, which none of 2 sampled message(s) has; check the spelling",
     ]);
   });
 });
@@ -115,8 +123,8 @@ describe("a switch", () => {
     await other.close();
     await other.close();
     expect(context.log.at("warn")).toEqual([
-      "switch: `if: kind` was true for none of 1 message(s): they have no kind; is a name misspelt?",
-      "switch: `if: b` was true for none of 1 message(s): they have no b; is a name misspelt?",
+      "switch: `if: kind` matched none of 1 message(s) and reads kind, which none of 1 sampled message(s) has; check the spelling",
+      "switch: `if: b` matched none of 1 message(s) and reads b, which none of 1 sampled message(s) has; check the spelling",
     ]);
   });
 });

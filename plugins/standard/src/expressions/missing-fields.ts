@@ -1,0 +1,43 @@
+import type { MessageBatch, Predicate } from "@mqb/core/plugin";
+
+/** This many messages are inspected at first, and then one per batch. */
+const SAMPLE_SIZE = 100;
+
+/** Detects fields that a predicate reads but no message has. A misspelled field is null, which is not an error. */
+export class MissingFields {
+  private readonly predicate: Predicate;
+  private seen = 0;
+  private sampled = 0;
+  private wasTrue = false;
+  /** The fields that all inspected messages lack; undefined before the first. */
+  private missing: readonly string[] | undefined;
+
+  constructor(predicate: Predicate) {
+    this.predicate = predicate;
+  }
+
+  /** Whether enough messages were inspected to report before the end of the input. */
+  get hasFullSample(): boolean {
+    return this.sampled >= SAMPLE_SIZE;
+  }
+
+  /** Records a tested batch and its number of matches. */
+  note(batch: MessageBatch, matched: number): void {
+    this.wasTrue ||= matched > 0;
+    this.seen += batch.length;
+    const count = Math.min(batch.length, Math.max(1, SAMPLE_SIZE - this.sampled));
+    for (let index = 0; index < count && this.missing?.length !== 0; index++) {
+      const absent = this.predicate.absent?.(batch, index) ?? [];
+      this.missing = this.missing ? this.missing.filter((name) => absent.includes(name)) : absent;
+      this.sampled += 1;
+    }
+  }
+
+  /** Completes a sentence about the expression, or returns `undefined` if no field is missing. */
+  explain(): string | undefined {
+    const { missing, sampled, seen, wasTrue } = this;
+    if (!missing || missing.length === 0) return undefined;
+    const result = wasTrue ? "" : `matched none of ${seen} message(s) and `;
+    return `${result}reads ${missing.join(", ")}, which none of ${sampled} sampled message(s) has; check the spelling`;
+  }
+}
