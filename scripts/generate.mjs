@@ -62,7 +62,7 @@ async function documents() {
   const configuration = await configurationSchemaOf(plugins);
   await reference(outputs, plugins.filter(isPublic), configuration);
   outputs.file("docs/reference/mqb.schema.json", `${JSON.stringify(configuration, undefined, 2)}\n`);
-  for (const page of ["docs", "docs/guides", "docs/recipes"].flatMap(markdownFiles))
+  for (const page of ["deploy", "docs", "docs/guides", "docs/recipes"].flatMap(markdownFiles))
     outputs.file(page, withSnippets(page));
   outputs.file("README.md", withConnectors(withSnippets("README.md"), plugins.filter(isPublic)));
   return outputs;

@@ -4,8 +4,8 @@ import { read } from "./outputs.mjs";
 /** @import { WorkspacePackage } from "../workspace.mjs" */
 
 /**
- * Gives every published package the root's license file and repository links, and a `prepack` check. Also updates
- * `manifest` for the generators that run later.
+ * Gives every published package the root's license file and repository links, and a `prepack` check, and makes
+ * `@mqb/all` depend on every plugin. Also updates `manifest` for the generators that run later.
  * @param {import("./outputs.mjs").Outputs} outputs
  * @param {WorkspacePackage[]} packages
  * @throws If the published packages have different versions.
@@ -22,6 +22,11 @@ export function generateMetadata(outputs, packages) {
       bugs: `${homepage}/issues`,
       repository: { ...repository, directory: folder },
     });
+    if (manifest.name === "@mqb/all") {
+      const plugins = published.filter((found) => found.folder.startsWith("plugins/")).map(({ name }) => name);
+      const names = [...new Set([...Object.keys(manifest.dependencies), ...plugins])].sort();
+      manifest.dependencies = Object.fromEntries(names.map((name) => [name, "workspace:*"]));
+    }
     manifest.scripts = { ...manifest.scripts, prepack: `node ${posix.relative(folder, "scripts/prepack.mjs")}` };
     outputs.json(`${folder}/package.json`, manifest);
     outputs.file(`${folder}/LICENSE`, read("LICENSE") ?? "");

@@ -1,0 +1,17 @@
+# Build from the repository root: docker build -f deploy/Dockerfile -t mqb .
+FROM node:24-bookworm-slim AS build
+WORKDIR /src
+COPY . .
+RUN node scripts/bootstrap.mjs
+RUN .cache/pnpm-*/node_modules/.bin/pnpm --filter @mqb/all deploy --legacy --prod /opt/mqb
+
+FROM node:24-bookworm-slim
+COPY --from=build /opt/mqb /opt/mqb
+RUN ln -s /opt/mqb/mqb.js /usr/local/bin/mqb && install -d -o 1000 -g 1000 /data
+# Numeric, so that Kubernetes can verify runAsNonRoot.
+USER 1000:1000
+WORKDIR /data
+ENV NODE_ENV=production
+EXPOSE 9090
+ENTRYPOINT ["mqb"]
+CMD ["run", "--config", "/etc/mqb/mqb.yaml", "--metrics-addr", "0.0.0.0:9090"]

@@ -1,0 +1,13 @@
+image: { repository: registry.example.com/mqb, tag: "0.1.0" }
+replicas: 3
+existingSecrets: [orders-database] # provides DATABASE_URL
+config:
+  routes:
+    orders:
+      input:
+        kafka: { url: "kafka:9092", topic: orders, group_id: orders-to-postgres }
+      output:
+        sqlx: { url: "${DATABASE_URL}", table: orders, columns: auto, key: id }
+        middlewares:
+          - retry: { max_attempts: 5 }
+          - dlq: { endpoint: { kafka: { url: "kafka:9092", topic: orders-dead-letters } } }

@@ -1,0 +1,6 @@
+apiVersion: v2
+name: mqb
+description: Runs mqb routes
+type: application
+version: 0.1.0
+kubeVersion: ">=1.25.0-0"

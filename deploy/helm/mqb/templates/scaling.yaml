@@ -1,0 +1,32 @@
+{{- if or .Values.keda.enabled (gt (int .Values.replicas) 1) }}
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  {{- include "mqb.metadata" . | nindent 2 }}
+spec:
+  maxUnavailable: {{ .Values.podDisruptionBudget.maxUnavailable }}
+  selector:
+    matchLabels:
+      {{- include "mqb.selector" . | nindent 6 }}
+{{- end }}
+{{- if .Values.keda.enabled }}
+---
+apiVersion: keda.sh/v1alpha1
+kind: ScaledObject
+metadata:
+  {{- include "mqb.metadata" . | nindent 2 }}
+spec:
+  scaleTargetRef: { name: {{ include "mqb.name" . }} }
+  minReplicaCount: {{ .Values.keda.minReplicas }}
+  maxReplicaCount: {{ .Values.keda.maxReplicas }}
+  triggers:
+    {{- with .Values.keda.triggers }}
+    {{- toYaml . | nindent 4 }}
+    {{- else }}
+    - type: prometheus
+      metadata:
+        serverAddress: {{ required "set `keda.prometheusAddress` or `keda.triggers`" .Values.keda.prometheusAddress }}
+        query: sum(max by (route) (mqb_endpoint_pending_messages{side="input",namespace="{{ .Release.Namespace }}",job="{{ include "mqb.name" . }}"}))
+        threshold: {{ int .Values.keda.backlogPerReplica | quote }}
+    {{- end }}
+{{- end }}

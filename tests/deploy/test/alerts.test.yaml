@@ -1,0 +1,27 @@
+rule_files: [../../../deploy/monitoring/alerts.yaml]
+tests:
+  - interval: 1m
+    input_series:
+      - { series: 'mqb_route_up{job="mqb",route="a"}', values: 1 0x20 }
+      - { series: 'mqb_route_up{job="mqb",route="b"}', values: 1x21 }
+      - { series: 'mqb_endpoint_pending_messages{job="mqb",route="a",side="input"}', values: 5x21 }
+      - { series: 'mqb_endpoint_pending_messages{job="mqb",route="b",side="input"}', values: 5x21 }
+      - { series: 'mqb_route_messages_total{job="mqb",route="a",fate="delivered"}', values: 7x21 }
+      - { series: 'mqb_route_messages_total{job="mqb",route="a",fate="nacked"}', values: 0+3x21 }
+      - { series: 'mqb_route_messages_total{job="mqb",route="b",fate="dropped"}', values: 0+1x21 }
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MqbRouteUnhealthy
+        exp_alerts:
+          - exp_labels: { job: mqb, route: a, severity: critical }
+            exp_annotations: { summary: Route a is unhealthy; /health gives the cause }
+      - eval_time: 20m
+        alertname: MqbRouteStalled
+        exp_alerts:
+          - exp_labels: { job: mqb, route: a, severity: critical }
+            exp_annotations: { summary: Route a has a backlog and delivers nothing }
+      - eval_time: 20m
+        alertname: MqbMessagesDropped
+        exp_alerts:
+          - exp_labels: { job: mqb, route: b, severity: critical }
+            exp_annotations: { summary: Route b dropped failed messages; add a dlq middleware to keep them }
