@@ -284,6 +284,15 @@ importers:
         specifier: 'catalog:'
         version: 4.1.12(@opentelemetry/api@1.10.0)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(vite@8.4.0(@types/node@20.19.43)(esbuild@0.28.2)(jiti@2.7.0)(tsx@4.23.15)(yaml@2.9.1))
 
+  apps/all:
+    dependencies:
+      '@mqb/cli':
+        specifier: workspace:*
+        version: link:../cli
+      '@mqb/core':
+        specifier: workspace:*
+        version: link:../../packages/core
+
   apps/cli:
     dependencies:
       '@foxglove/wasm-zstd':
@@ -1685,6 +1694,12 @@ importers:
       pg:
         specifier: 'catalog:'
         version: 8.23.1
+
+  tests/deploy:
+    dependencies:
+      '@mqb/testkit':
+        specifier: workspace:*
+        version: link:../../packages/testkit
 
   tests/mongodb:
     dependencies:
