@@ -1,10 +1,15 @@
 import type { Checkpoint, StateStore } from "@mqb/core/plugin";
+import { CheckpointLease, type LeasedRecord, type LeaseHolder } from "./checkpoint-lease.ts";
 import { checkpointErrors } from "./errors.ts";
 
 /** String values by key: a state store, or a table in the source's own database. */
 export interface CheckpointStorage {
   read(key: string): Promise<string | undefined>;
   write(key: string, value: string): Promise<void>;
+  /**
+   * Atomically replaces the value if it is `expected`, and returns whether it did. `undefined` stands for an absent key.
+   */
+  compareAndSet(key: string, expected: string | undefined, value: string | undefined): Promise<boolean>;
   clear(key: string): Promise<void>;
   close(): Promise<void>;
 }
@@ -30,10 +35,28 @@ export function checkpointKey(sourceName: string, cursorId: string): string {
 
 /** Adapts a state store, which it closes. */
 export function stateStorage(store: StateStore): CheckpointStorage {
+  /** The last entry read or written, which saves a read before each write. */
+  let last: { key: string; text: string | undefined; version: string | null } | undefined;
+  const load = async (key: string): Promise<NonNullable<typeof last>> => {
+    const [entry] = await store.getMany([key]);
+    last = { key, text: entry && Buffer.from(entry.value).toString("utf8"), version: entry?.version ?? null };
+    return last;
+  };
   return {
-    async read(key) {
-      const [entry] = await store.getMany([key]);
-      return entry && Buffer.from(entry.value).toString("utf8");
+    read: async (key) => (await load(key)).text,
+    async compareAndSet(key, expected, value) {
+      // Stores have no conditional delete, so read first to make the window for a race as short as possible.
+      const current = value !== undefined && last?.key === key && last.text === expected ? last : await load(key);
+      if (current.text !== expected) return false;
+      last = undefined;
+      if (value === undefined) {
+        await store.deleteMany([key]);
+        return true;
+      }
+      const [result] = await store.putMany([{ key, value: Buffer.from(value), expectedVersion: current.version }]);
+      if (result?.type !== "written") return false;
+      last = { key, text: value, version: result.version };
+      return true;
     },
     async write(key, value) {
       await store.putMany([{ key, value: Buffer.from(value) }]);
@@ -45,32 +68,51 @@ export function stateStorage(store: StateStore): CheckpointStorage {
 
 /**
  * Creates a checkpoint in mq-bridge's format: `{"mqb_checkpoint":1,"source":…,"value":…,"updated_at_ms":…}`. A bare
- * value written by an older version is also read.
+ * value written by an older version is also read. While a route holds the checkpoint, the record also has a `lease`.
  */
 export function storedCheckpoint(options: CheckpointOptions, now: () => number): Checkpoint {
   const { key, source } = options;
   const parse = (value: string): string => options.parse?.(value) ?? value;
   let opening: Promise<CheckpointStorage> | undefined;
+  let lease: CheckpointLease | undefined;
   const storage = (): Promise<CheckpointStorage> => (opening ??= options.open());
+  const decode = (text: string | undefined): Partial<Envelope> => {
+    if (text === undefined) return {};
+    const envelope = parseEnvelope(text, key) ?? { source, value: text };
+    if (envelope.source !== source) throw checkpointErrors.WRONG_SOURCE({ id: key, stored: envelope.source, source });
+    return envelope;
+  };
+  const record: LeasedRecord = {
+    key,
+    read: async () => await (await storage()).read(key),
+    compareAndSet: async (expected, value) => await (await storage()).compareAndSet(key, expected, value),
+    holderOf: (text) => decode(text).lease,
+    withHolder(text, holder) {
+      const { value, updated_at_ms } = decode(text);
+      if (value === undefined && holder === undefined) return undefined;
+      return JSON.stringify({ mqb_checkpoint: 1, source, value, updated_at_ms: updated_at_ms ?? now(), lease: holder });
+    },
+  };
   return {
     source,
     async read() {
-      const text = await (await storage()).read(key);
-      if (text === undefined) return undefined;
-      const envelope = parseEnvelope(text, key);
-      if (!envelope) return { value: parse(text) };
-      if (envelope.source !== source) throw checkpointErrors.WRONG_SOURCE({ id: key, stored: envelope.source, source });
-      const { value, updated_at_ms: updatedAt } = envelope;
+      const { value, updated_at_ms: updatedAt } = decode(await record.read());
+      if (value === undefined) return undefined;
       return { value: parse(value), ...(typeof updatedAt === "number" && { updatedAt }) };
     },
     async write(value) {
-      const envelope = { mqb_checkpoint: 1, source, value: parse(value), updated_at_ms: now() };
-      await (await storage()).write(key, JSON.stringify(envelope));
+      const text = JSON.stringify({ mqb_checkpoint: 1, source, value: parse(value), updated_at_ms: now() });
+      await (lease ? lease.write(text) : (await storage()).write(key, text));
     },
     async clear() {
       await (await storage()).clear(key);
     },
+    async acquire(context) {
+      lease = await CheckpointLease.acquire(record, context);
+    },
     async close() {
+      // A lease that cannot be released expires.
+      await lease?.release().catch(() => {});
       await (await opening?.catch(() => undefined))?.close();
     },
   };
@@ -78,8 +120,10 @@ export function storedCheckpoint(options: CheckpointOptions, now: () => number):
 
 interface Envelope {
   readonly source: string;
-  readonly value: string;
+  /** Absent until the holder of the lease has stored a position. */
+  readonly value?: string;
   readonly updated_at_ms?: unknown;
+  readonly lease?: LeaseHolder;
 }
 
 /** Returns `undefined` for a bare value, which may itself be JSON, as a MongoDB resume token is. */
@@ -93,7 +137,7 @@ function parseEnvelope(text: string, id: string): Envelope | undefined {
   }
   const { mqb_checkpoint: version, source, value } = parsed;
   if (version === undefined) return undefined;
-  if (version === 1 && typeof source === "string" && typeof value === "string") return { ...parsed, source, value };
+  if (version === 1 && typeof source === "string" && (typeof value === "string" || parsed.lease)) return { ...parsed, source };
   throw checkpointErrors.INVALID({ id, reason: "its format is not supported" });
 }
 

@@ -74,6 +74,15 @@ export const checkpointErrors = defineErrors("MQB_CHECKPOINT", {
     message: (p) => `the checkpoint "${p.id}" is invalid: ${p.reason}`,
     hint: "replace it with mqb checkpoint set, or delete it with mqb checkpoint reset",
   }),
+  IN_USE: errorRow<{ id: string; route: string; host: string; pid: number }>({
+    kind: "config",
+    message: (p) => `the checkpoint "${p.id}" is in use by the route ${p.route} (process ${p.pid} on ${p.host})`,
+    hint: "stop that process, or use another cursor_id to read independently",
+  }),
+  LEASE_LOST: errorRow<{ id: string }>({
+    kind: "connection",
+    message: (p) => `another process has taken over or changed the checkpoint "${p.id}"`,
+  }),
 });
 
 /** Maps a client library's error to a common code or a complete error. Return `undefined` for unknown errors. */

@@ -19,6 +19,7 @@ export { type BatchSinkOptions, batchSink, type WriteLimits, type Writer } from 
 export { Destination, type NameValidator } from "./sink/destination.ts";
 export * from "./sink/templated-publisher.ts";
 export type { AckHandlers } from "./source/buffered-source.ts";
+export { currentProcess, hasExited, type ProcessIdentity } from "./process-identity.ts";
 export { Checkpointer } from "./source/checkpointer.ts";
 export { type CursorReader, type CursorSourceOptions, cursorSource, type Page } from "./source/cursor.ts";
 export { type Poller, type PollInterval, type PollSourceOptions, pollSource } from "./source/poll.ts";

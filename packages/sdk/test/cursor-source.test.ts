@@ -23,6 +23,11 @@ function setup(reader: Partial<CursorReader> = {}, draining = true) {
       if (storage.error) throw storage.error;
       storage.value = value;
     },
+    async compareAndSet(key: string, expected: string | undefined, value: string) {
+      if (storage.value !== expected) return false;
+      await this.write(key, value);
+      return true;
+    },
     clear: async () => {},
     close: async () => {},
   });
@@ -59,7 +64,7 @@ describe("cursorSource", () => {
     const [first, second] = [await consumer.receive(1, never), await consumer.receive(1, never)];
     await first.commit([NACK]);
     await second.commit();
-    expect(storage.value).toBeUndefined();
+    expect(storage.value).not.toContain('"value"');
     expect(texts((await consumer.receive(1, never)).batch)).toEqual(["1"]);
   });
 
@@ -83,8 +88,9 @@ describe("cursorSource", () => {
 
   it("retries a failed checkpoint write while the commit waits", async () => {
     const { openSource, storage, clock, checkpoint, context } = setup();
+    const consumer = await openSource();
     storage.error = new Error("the store is down");
-    const committing = (await (await openSource()).receive(1, never)).commit();
+    const committing = (await consumer.receive(1, never)).commit();
     await clock.advance(2000);
     expect(await isPending(committing)).toBe(true);
     storage.error = undefined;
@@ -95,8 +101,8 @@ describe("cursorSource", () => {
 
   it("logs a checkpoint that cannot be written for ten seconds, and writes it after a reconnect", async () => {
     const { openSource, storage, clock, checkpoint, context } = setup();
-    storage.error = new Error("the store is down");
     const consumer = await openSource();
+    storage.error = new Error("the store is down");
     const committing = (await consumer.receive(1, never)).commit();
     await clock.advance(10_000);
     await committing;
@@ -108,11 +114,11 @@ describe("cursorSource", () => {
     expect((await checkpoint.read())?.value).toBe("2");
   });
 
-  it("does not retry a permanent checkpoint error", async () => {
+  it("reads without a lease or retries if the checkpoint can never be written", async () => {
     const { openSource, storage, context } = setup();
     storage.error = errors.INVALID_CONFIG({ target: "the store" });
     await (await (await openSource()).receive(1, never)).commit();
-    expect(context.log.at("warn")).toHaveLength(1);
+    expect(context.log.at("warn")).toEqual([expect.stringContaining("lease"), expect.stringContaining("position")]);
   });
 
   it.each([

@@ -4,5 +4,4 @@ export { fileStore } from "./file/store.ts";
 export type { KeyDirectories, StateReport } from "./key-directories.ts";
 export { acquireFileLock, type FileLockResult } from "./lock.ts";
 export { memoryStore } from "./memory.ts";
-export { currentProcess, hasExited, type ProcessIdentity } from "./process-identity.ts";
 export { isLocalStore } from "./state-url.ts";

@@ -4,7 +4,6 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { TempDir } from "@mqb/testkit";
 import { assert, expect, it } from "vitest";
 import { acquireFileLock, tryFallbackLock } from "../src/lock.ts";
-import { currentProcess, hasExited } from "../src/process-identity.ts";
 
 /** Above the largest pid on Linux, so it looks like a pid from another namespace. */
 const INVISIBLE_PID = 2 ** 22 + 1;
@@ -61,10 +60,4 @@ it("takes over an expired fallback lock", async () => {
   await utimes(dir.file("a.lock"), 0, 0);
   await using _ = await acquire(dir.file("a"));
   expect(await acquireFileLock(dir.file("a"), 0)).toHaveProperty("holder");
-});
-
-it("does not assume that a lease holder in another PID namespace has exited", async () => {
-  const holder = { ...(await currentProcess()), pid: INVISIBLE_PID };
-  expect(await hasExited(holder)).toBe(true);
-  expect(await hasExited({ ...holder, pidNamespace: "pid:[1]" })).toBe(false);
 });

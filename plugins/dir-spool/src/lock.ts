@@ -1,7 +1,8 @@
 import { readFile, rm, writeFile } from "node:fs/promises";
 import { hostname } from "node:os";
 import { type ConnectorContext, errors, once } from "@mqb/sdk";
-import { acquireFileLock, hasExited } from "@mqb/state";
+import { hasExited } from "@mqb/sdk";
+import { acquireFileLock } from "@mqb/state";
 import type { Config } from "./config.ts";
 import { codeOf } from "./errors.ts";
 import { GUARD_SUFFIX } from "./names.ts";

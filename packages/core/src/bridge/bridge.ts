@@ -67,7 +67,7 @@ export interface Bridge {
 
 export interface StartResult {
   readonly route: string;
-  readonly state: "running" | "connecting" | "failed";
+  readonly state: "running" | "standby" | "connecting" | "failed";
   readonly error?: unknown;
 }
 
@@ -172,6 +172,7 @@ async function openDirect<E extends Closable>(bridge: BridgeScope, opening: (sco
     allowFaultInjection: false,
     willReconnect: () => false,
     reachedEnd: () => false,
+    standby: () => () => {},
     positions: false,
   };
   try {

@@ -41,6 +41,7 @@ export interface OpenScope
     | "accounting"
     | "willReconnect"
     | "reachedEnd"
+    | "standby"
   > {
   readonly bridge: BridgeScope;
   /** By path; outlives reconnects. */

@@ -59,6 +59,13 @@ export interface EndpointHints {
   readonly defaultBatchSize?: number | undefined;
   /** Output: one request produces the replies for a whole batch, so callers need not send messages individually. */
   readonly batchedReplies?: boolean | undefined;
+  /**
+   * Input: what happens when several processes run the route.
+   * - `shared`: they divide the messages, as in a queue, a consumer group or behind a load balancer.
+   * - `standby`: one reads, and another takes over when it stops. See `OpenContext.standby`.
+   * - `independent` (default): they do not coordinate.
+   */
+  readonly scaling?: "shared" | "standby" | "independent" | undefined;
   /** Input: the setting that would make redelivery durable, such as `enable_nack: true`. Used in error hints. */
   readonly durableSetting?: string | undefined;
   /** Input: the active setting that makes the source retain nothing between runs, which defeats `pin`. */

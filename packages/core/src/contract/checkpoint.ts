@@ -2,7 +2,12 @@ import type { OpenContext } from "./context.ts";
 
 export type CheckpointContext = Pick<OpenContext, "route" | "log" | "clock" | "baseDir" | "openStore" | "service">;
 
-/** A stored source position, for `mqb checkpoint`. Stop the route before changing it: the last write wins. */
+export interface LeaseContext extends Pick<OpenContext, "route" | "clock" | "signal" | "draining" | "standby"> {
+  /** Called once if another process takes the lease. The source must fail with this `connection` error. */
+  onLost(error: Error): void;
+}
+
+/** A stored source position. */
 export interface Checkpoint {
   /** A display name without secrets, such as `sqlx:orders:id`. */
   readonly source: string;
@@ -18,6 +23,11 @@ export interface Checkpoint {
   write(value: string): Promise<void>;
   /** Deletes the position, so that the source is read from the beginning. */
   clear(): Promise<void>;
+  /**
+   * Waits until no other process uses the checkpoint, and holds a lease on it until `close`. If the lease is lost,
+   * `write` rejects and changes nothing.
+   */
+  acquire?(context: LeaseContext): Promise<void>;
   close?(): Promise<void>;
 }
 

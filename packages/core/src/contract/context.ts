@@ -54,6 +54,11 @@ export interface OpenContext {
    * in between does not declare `preservesPayload`.
    */
   describeInput(table?: string): Promise<readonly TableDescription[]>;
+  /**
+   * For a source that allows one reader and is waiting in `open` for another process to release it. Until the returned
+   * function is called, the route is in the healthy state `standby` and the startup timeout does not apply.
+   */
+  standby(reason: string): () => void;
   /** Returns the bridge-wide value for `key`, creating it on first use. */
   local<T>(key: string, create: () => T): T;
   /**

@@ -36,6 +36,8 @@ export class Connection {
   private readonly aborting = new AbortController();
   private willReconnect = (): boolean => false;
   private reachedEnd = false;
+  /** Set while the input is opening. */
+  private standby: ((reason: string) => () => void) | undefined;
   private pump: Pump | undefined;
   private consumer: Consumer | undefined;
   private publisher: Publisher | undefined;
@@ -60,6 +62,7 @@ export class Connection {
       sessions,
       willReconnect: () => this.willReconnect(),
       reachedEnd: () => this.reachedEnd,
+      standby: (reason) => this.standby?.(reason) ?? (() => {}),
       describeInput: settings.handler ? undefined : async (table) => (await this.consumer?.describe?.(table)) ?? [],
     };
   }
@@ -78,15 +81,26 @@ export class Connection {
     return { inFlight: this.pump?.load ?? NO_LOAD, ...(input ? { input } : {}), ...(output ? { output } : {}) };
   }
 
-  /** Opens both ends. Rejects with the cause, or with a timeout that has `lastError` as its cause. */
-  async open(ms: number, lastError: unknown): Promise<void> {
+  /**
+   * Opens both ends. Rejects with the cause, or with a timeout that has `lastError` as its cause.
+   * @param onStandby Called when the input starts to wait for another process, which suspends the timeout.
+   */
+  async open(ms: number, lastError: unknown, onStandby: (reason: string) => void): Promise<void> {
     const { plan, bridge } = this.settings;
     const { name: route, options } = plan;
     let waitingFor = "the output";
-    const cancel = bridge.clock.timer(Math.max(1, ms), () => {
+    const expire = (): void => {
       const params = { route, ms: options.startupTimeoutMs, waitingFor };
       this.lifetime.abort(coreErrors.START_TIMEOUT(params, lastError === undefined ? {} : { cause: lastError }));
-    });
+    };
+    let cancel = bridge.clock.timer(Math.max(1, ms), expire);
+    this.standby = (reason) => {
+      cancel();
+      onStandby(reason);
+      return () => {
+        if (this.standby) cancel = bridge.clock.timer(Math.max(1, ms, options.startupTimeoutMs), expire);
+      };
+    };
     try {
       reserveInput(plan.input, this.scope);
       // Open the output first, so that nothing is consumed while it is unavailable.
@@ -100,6 +114,7 @@ export class Connection {
       waitingFor = "the input";
       this.consumer = await openConsumer(plan.input, this.scope);
     } finally {
+      this.standby = undefined;
       cancel();
     }
   }

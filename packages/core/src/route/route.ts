@@ -38,7 +38,7 @@ const DEFAULT_GRACE_MS = 5000;
 /** The reopen timeout if `startup_timeout_ms` is 0. */
 const REOPEN_MS = 5000;
 
-type StartOutcome = "running" | "connecting" | { readonly error: unknown };
+type StartOutcome = "running" | "standby" | "connecting" | { readonly error: unknown };
 
 /** A route, created by `Bridge.route`. It can be started once. */
 export class Route {
@@ -103,10 +103,11 @@ export class Route {
 
   /**
    * Opens the endpoints and starts moving messages.
-   * @returns `running` once connected, or `connecting` after a timeout with `unreachable: "keep"`.
+   * @returns `running` once connected, `standby` if another process is reading the source, or `connecting` after a
+   * timeout with `unreachable: "keep"`.
    * @throws A `config` error immediately, or the last connection error after `startup_timeout_ms`.
    */
-  async start(): Promise<"running" | "connecting"> {
+  async start(): Promise<"running" | "standby" | "connecting"> {
     if (this.current !== "idle") throw coreErrors.ALREADY_STARTED({ route: this.name });
     this.current = "connecting";
     this.startedAt = this.bridge.clock.now();
@@ -197,7 +198,7 @@ export class Route {
         if (this.unreachable !== "keep") break;
         reportOnce("connecting");
       }
-      end = await this.connectOnce(starting ? left : startupTimeoutMs || REOPEN_MS, () => reportOnce("running"));
+      end = await this.connectOnce(starting ? left : startupTimeoutMs || REOPEN_MS, reportOnce);
       if (end.reason !== "connection") break;
       const { error } = end;
       end = { reason: "stopped" };
@@ -221,17 +222,24 @@ export class Route {
   }
 
   /** One connection: opens both ends, pumps, closes both. */
-  private async connectOnce(openMs: number, opened: () => void): Promise<PumpEnd> {
+  private async connectOnce(openMs: number, opened: (state: "running" | "standby") => void): Promise<PumpEnd> {
     const connection = new Connection(this.settings);
     this.connection = connection;
     let end: PumpEnd;
     try {
-      await connection.open(openMs, this.lastError);
+      await connection.open(openMs, this.lastError, (reason) => {
+        this.bridge.log.info(`route ${this.name} is on standby: ${reason}`);
+        this.lastError = undefined;
+        this.settings.health.connected();
+        if (!this.stopping.signal.aborted) this.current = "standby";
+        opened("standby");
+      });
+      if (this.current === "standby") this.bridge.log.info(`route ${this.name} has taken over`);
       this.wasConnected = true;
       this.settings.health.connected();
       this.lastError = undefined;
       if (!this.stopping.signal.aborted) this.current = "running";
-      opened();
+      opened("running");
       end = await connection.run();
     } catch (error) {
       end = this.stopping.signal.aborted ? { reason: "stopped" } : toPumpEnd(error);

@@ -2,7 +2,7 @@ import type { EndpointStatus } from "../contract/endpoint.ts";
 import type { AccountingSnapshot } from "./accounting.ts";
 import type { DropCount } from "./drops.ts";
 
-export type RouteState = RouteResult["outcome"] | "idle" | "connecting" | "running" | "reconnecting" | "stopping";
+export type RouteState = RouteResult["outcome"] | "idle" | "connecting" | "standby" | "running" | "reconnecting" | "stopping";
 
 /** How a route ended. */
 export interface RouteResult {
@@ -35,4 +35,4 @@ export interface RouteStatus {
 }
 
 /** The states in which a route can be healthy. */
-export const HEALTHY_STATES: readonly RouteState[] = ["running", "stopping", "completed", "stopped"];
+export const HEALTHY_STATES: readonly RouteState[] = ["standby", "running", "stopping", "completed", "stopped"];

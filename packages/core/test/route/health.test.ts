@@ -107,3 +107,24 @@ it.each([
   await h.clock.run(ends ? h.route.done : h.route.stop());
   expect(seen).toEqual([ends]);
 });
+
+it.each(["takes over", "is stopped"])("a standby is healthy beyond the startup timeout until it %s", async (end) => {
+  const released = deferred();
+  const h = harness({
+    consumer: async (context) => {
+      const endStandby = context.standby("another process is reading");
+      await released.promise;
+      endStandby();
+      return new FakeConsumer([["a"]]);
+    },
+  });
+  expect(await h.route.start()).toBe("standby");
+  await h.clock.advance(600_000);
+  expect(h.route.status()).toMatchObject({ state: "standby", healthy: true, reconnects: 0 });
+  if (end === "takes over") {
+    released.resolve();
+    await h.clock.advance(1);
+    expect(h.route.status()).toMatchObject({ state: "running", accounting: { delivered: 1 } });
+  }
+  expect((await h.clock.run(h.route.stop())).outcome).toBe("stopped");
+});

@@ -1,9 +1,12 @@
-import { type Checkpoint, kindOf, type OpenContext, sleep } from "@mqb/core/plugin";
+import { type Checkpoint, codeOf, kindOf, type LeaseContext, type OpenContext, sleep } from "@mqb/core/plugin";
+import { checkpointErrors } from "../errors.ts";
 
 /** Timeout and retry interval for checkpoint writes. */
 const WRITE_TIMEOUT_MS = 10_000;
 const RETRY_INTERVAL_MS = 250;
 const SESSION_KEY = "sdk position";
+
+type Context = Pick<OpenContext, "session" | "log"> & Omit<LeaseContext, "onLost">;
 
 /** Records the acked position of a source in the route's session and, if there is one, in a checkpoint. */
 export class Checkpointer {
@@ -12,19 +15,31 @@ export class Checkpointer {
   /** The latest position that was written to the checkpoint. */
   saved: string | undefined;
   private readonly checkpoint: Checkpoint | undefined;
-  private readonly context: Pick<OpenContext, "session" | "clock" | "log">;
+  private readonly context: Context;
   private readonly closing = new AbortController();
   private failingSince: number | undefined;
 
-  constructor(checkpoint: Checkpoint | undefined, context: Pick<OpenContext, "session" | "clock" | "log">) {
+  constructor(checkpoint: Checkpoint | undefined, context: Context) {
     this.checkpoint = checkpoint;
     this.context = context;
   }
 
-  /** Restores the position. After a reconnect the session's value wins, because its last write may have failed. */
-  async load(): Promise<string | undefined> {
+  /**
+   * Acquires the checkpoint's lease, waiting as a standby if necessary, and restores the position. After a reconnect the
+   * session's position wins, because its last write may have failed, unless another process has moved the checkpoint.
+   * @param onLost Called if another process takes the lease.
+   */
+  async load(onLost: LeaseContext["onLost"]): Promise<string | undefined> {
+    await this.checkpoint?.acquire?.({ ...this.context, onLost }).catch((error: unknown) => {
+      const isOwnError = codeOf(error)?.startsWith("MQB_CHECKPOINT_") === true;
+      // A store that can never be written cannot coordinate readers either, so read without a lease.
+      if (isOwnError || this.context.signal.aborted || isTransient(error)) throw error;
+      this.context.log.warn(`failed to lease the checkpoint of ${this.checkpoint?.source}`, { error });
+    });
     this.saved = (await this.checkpoint?.read())?.value;
-    this.acked = (this.context.session.get(SESSION_KEY) as string | undefined) ?? this.saved;
+    const previous = this.context.session.get(SESSION_KEY) as Checkpointer | undefined;
+    this.acked = previous && previous.saved === this.saved ? previous.acked : this.saved;
+    this.context.session.set(SESSION_KEY, this);
     if (this.acked !== undefined && this.acked !== this.saved) await this.save(this.acked);
     return this.acked;
   }
@@ -32,11 +47,11 @@ export class Checkpointer {
   /**
    * Records a position. Calls must not overlap. A transient write failure is retried for ten seconds and then logged:
    * a stale checkpoint causes duplicates after a restart, but no loss.
+   * @throws `MQB_CHECKPOINT_LEASE_LOST`.
    */
   async save(position: string): Promise<void> {
     const { checkpoint, context } = this;
     this.acked = position;
-    context.session.set(SESSION_KEY, position);
     while (checkpoint) {
       try {
         await checkpoint.write(position);
@@ -44,6 +59,7 @@ export class Checkpointer {
         this.failingSince = undefined;
         return;
       } catch (error) {
+        if (codeOf(error) === checkpointErrors.LEASE_LOST.code) throw error;
         if (await this.backOff(error)) continue;
         context.log.warn(`failed to store the position of ${checkpoint.source}; a restart will repeat messages`, {
           error,
@@ -61,10 +77,14 @@ export class Checkpointer {
   /** Resolves with whether to try again. */
   private async backOff(error: unknown): Promise<boolean> {
     const { clock } = this.context;
-    const kind = kindOf(error, "retryable");
-    if (kind === "permanent" || kind === "config") return false;
+    if (!isTransient(error)) return false;
     this.failingSince ??= clock.monotonic();
     const expired = clock.monotonic() - this.failingSince >= WRITE_TIMEOUT_MS;
     return !expired && sleep(clock, RETRY_INTERVAL_MS, this.closing.signal);
   }
+}
+
+function isTransient(error: unknown): boolean {
+  const kind = kindOf(error, "retryable");
+  return kind !== "permanent" && kind !== "config";
 }

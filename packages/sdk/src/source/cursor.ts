@@ -56,7 +56,7 @@ export interface CursorSourceOptions<Config, Client>
 
 /**
  * Creates a source that reads a log or a sorted table from a position. A nack rewinds to the last acked position.
- * `checkpoint` makes the position survive a restart, and enables `mqb checkpoint`; `--resume` sets `cursor_id` unless
+ * `checkpoint` makes the position survive a restart, makes further processes standbys, and enables `mqb checkpoint`; `--resume` sets `cursor_id` unless
  * `resume` is given. The capabilities default to `redelivery: "durable"` and `bounded: true`.
  *
  * @example
@@ -86,8 +86,11 @@ export function cursorSource<Config, Client>(options: CursorSourceOptions<Config
         const checkpoint = options.checkpoint?.(config, context, async () => opened.client);
         const checkpointer = new Checkpointer(checkpoint, context);
         try {
-          const reader = await options.open(opened, await checkpointer.load());
-          return new CursorConsumer(reader, checkpointer, connection, context);
+          let consumer: CursorConsumer | undefined;
+          // If the lease is lost before the consumer exists, its first commit fails.
+          const position = await checkpointer.load((error) => consumer?.fail(error));
+          consumer = new CursorConsumer(await options.open(opened, position), checkpointer, connection, context);
+          return consumer;
         } catch (error) {
           await bestEffort(context.clock, CLOSE_STEP_MS, () => checkpointer.close());
           throw error;
@@ -217,7 +220,7 @@ class CursorConsumer implements Consumer {
     this.changed.notify();
   }
 
-  private fail(error: unknown): void {
+  fail(error: unknown): void {
     if (!this.closing.signal.aborted) this.failure ??= this.connection.classify(error);
     this.changed.notify();
   }

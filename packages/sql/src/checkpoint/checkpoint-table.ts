@@ -2,7 +2,7 @@ import type { CheckpointStorage } from "@mqb/sdk";
 import type { SqlDatabase } from "../contract.ts";
 import { quoteIdentifier } from "../table-name.ts";
 
-/** A table of positions in the layout of the original: `cursor_id`, `last_value`. Made at the first write. */
+/** Positions in mq-bridge's table layout (`cursor_id`, `last_value`). The first write creates the table. */
 export class CheckpointTable implements CheckpointStorage {
   private readonly database: SqlDatabase;
   private readonly name: string;
@@ -29,6 +29,20 @@ export class CheckpointTable implements CheckpointStorage {
     await this.database.execute(upsert, [key, value]);
   }
 
+  async compareAndSet(key: string, expected: string | undefined, value: string | undefined): Promise<boolean> {
+    if (!(await this.exists())) await this.create();
+    const matches = `"cursor_id" = ? AND "last_value" = ?`;
+    const changes = async (statement: string, ...values: string[]): Promise<boolean> =>
+      (await this.database.execute(`${statement} RETURNING "cursor_id"`, values)).length > 0;
+    if (expected === undefined) {
+      if (value === undefined) return (await this.read(key)) === undefined;
+      const insert = `INSERT INTO ${this.table} ("cursor_id", "last_value") VALUES (?, ?) ON CONFLICT ("cursor_id")`;
+      return changes(`${insert} DO UPDATE SET "last_value" = excluded."last_value" WHERE ${this.table}."last_value" IS NULL`, key, value);
+    }
+    if (value === undefined) return changes(`DELETE FROM ${this.table} WHERE ${matches}`, key, expected);
+    return changes(`UPDATE ${this.table} SET "last_value" = ? WHERE ${matches}`, value, key, expected);
+  }
+
   async clear(key: string): Promise<void> {
     if (await this.exists()) await this.database.execute(`DELETE FROM ${this.table} WHERE "cursor_id" = ?`, [key]);
   }
@@ -41,7 +55,12 @@ export class CheckpointTable implements CheckpointStorage {
 
   private async create(): Promise<void> {
     const columns = `("cursor_id" VARCHAR(255) PRIMARY KEY, "last_value" TEXT)`;
-    await this.database.execute(`CREATE TABLE IF NOT EXISTS ${this.table} ${columns}`, []);
+    try {
+      await this.database.execute(`CREATE TABLE IF NOT EXISTS ${this.table} ${columns}`, []);
+    } catch (error) {
+      // In PostgreSQL, IF NOT EXISTS fails if another process creates the table concurrently.
+      if (!(await this.exists())) throw error;
+    }
     this.isThere = true;
   }
 }

@@ -73,6 +73,7 @@ export function fakeContext<C extends Clock = FakeClock, L extends Logger = Reco
     session: new Map(),
     willReconnect: () => false,
     reachedEnd: () => false,
+    standby: () => () => {},
     describeInput: async () => [],
     local: (key, make) => scope.local(key, make),
     share: (key, make, dispose) => scope.share(key, make, dispose),

@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import type { Clock, StateStore, WriteResult } from "@mqb/core/plugin";
-import { currentProcess, hasExited, type ProcessIdentity } from "@mqb/state";
+import { currentProcess, hasExited, type ProcessIdentity } from "@mqb/sdk";
 import { errors } from "../errors.ts";
 
 /** How long a lease is good for when its holder says nothing more; on another host nobody can tell that it has ended. */

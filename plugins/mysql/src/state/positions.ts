@@ -13,9 +13,9 @@ export function isPosition(key: string): string {
 }
 
 /** Writes a position. Fails with error 1242 where the row is of a key that only the collation takes for the same. */
-export function upsertPosition(table: string, key: string, value: string): string {
+export function upsertPosition(table: string, key: string, value: string, update = "VALUES(`last_value`)"): string {
   const own = "BINARY `cursor_id` = BINARY VALUES(`cursor_id`)";
-  const taken = `IF(${own}, VALUES(\`last_value\`), (SELECT 'a' UNION ALL SELECT 'b'))`;
+  const taken = `IF(${own}, ${update}, (SELECT 'a' UNION ALL SELECT 'b'))`;
   return `INSERT INTO ${table} (\`cursor_id\`, \`last_value\`) VALUES (${textLiteral(key)}, ${textLiteral(value)}) ON DUPLICATE KEY UPDATE \`last_value\` = ${taken}`;
 }
 
@@ -39,10 +39,7 @@ export class PositionTable implements CheckpointStorage {
   }
 
   async write(key: string, value: string): Promise<void> {
-    if (!(await this.exists())) {
-      await this.ask(`CREATE TABLE IF NOT EXISTS ${this.table} (${POSITION_COLUMNS})`);
-      this.isThere = true;
-    }
+    await this.create();
     try {
       await this.ask(upsertPosition(this.table, key, value));
     } catch (error) {
@@ -50,11 +47,31 @@ export class PositionTable implements CheckpointStorage {
     }
   }
 
+  async compareAndSet(key: string, expected: string | undefined, value: string | undefined): Promise<boolean> {
+    await this.create();
+    if (expected !== undefined) {
+      const change = value === undefined ? `DELETE FROM ${this.table}` : `UPDATE ${this.table} SET \`last_value\` = ${textLiteral(value)}`;
+      await this.ask(`${change} WHERE ${isPosition(key)} AND BINARY \`last_value\` = ${textLiteral(expected)}`);
+    } else if (value !== undefined) {
+      await this.ask(upsertPosition(this.table, key, value, "COALESCE(`last_value`, VALUES(`last_value`))")).catch((error: unknown) => {
+        throw ofAnotherKey(error, key);
+      });
+    }
+    // MySQL has no RETURNING. Each leased value is unique, so reading it back identifies the writer.
+    return (await this.read(key)) === value;
+  }
+
   async clear(key: string): Promise<void> {
     if (await this.exists()) await this.ask(`DELETE FROM ${this.table} WHERE ${isPosition(key)}`);
   }
 
   async close(): Promise<void> {}
+
+  private async create(): Promise<void> {
+    if (await this.exists()) return;
+    await this.ask(`CREATE TABLE IF NOT EXISTS ${this.table} (${POSITION_COLUMNS})`);
+    this.isThere = true;
+  }
 
   private async exists(): Promise<boolean> {
     const { name } = this;
