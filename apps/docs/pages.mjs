@@ -46,7 +46,10 @@ export const sections = [
     ],
   },
   { title: "Recipes", pages: docsIn("recipes") },
-  { title: "Guides", pages: [...docsIn("guides").filter((one) => !isAuthoring(one)), page("deploy/README.md", "deploy.md")] },
+  {
+    title: "Guides",
+    pages: [...docsIn("guides").filter((one) => !isAuthoring(one)), page("deploy/README.md", "deploy.md")],
+  },
   { title: "Connectors", pages: plugins.filter(({ isConnector }) => isConnector) },
   { title: "Middlewares", pages: plugins.filter(({ isConnector }) => !isConnector) },
   {

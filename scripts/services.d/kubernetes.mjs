@@ -40,7 +40,9 @@ export default {
     );
     const etcd = `http://127.0.0.1:${means.ports["etcd"]}`;
     const peer = `--listen-peer-urls=http://127.0.0.1:${means.ports["peer"]}`;
-    await means.spawn(["etcd", `--listen-client-urls=${etcd}`, `--advertise-client-urls=${etcd}`, peer], { role: "etcd" });
+    await means.spawn(["etcd", `--listen-client-urls=${etcd}`, `--advertise-client-urls=${etcd}`, peer], {
+      role: "etcd",
+    });
     await means.spawn([
       "kube-apiserver",
       `--etcd-servers=${etcd}`,

@@ -67,7 +67,12 @@ export class CheckpointLease {
         const holder = record.holderOf(text);
         const wasRenewed = seen !== undefined && seen.text !== text;
         if (seen === undefined || wasRenewed) seen = { text, at: clock.monotonic() };
-        if (!holder || isSameRoute(holder, own) || clock.monotonic() - seen.at >= LEASE_MS || (await hasExited(holder))) {
+        if (
+          !holder ||
+          isSameRoute(holder, own) ||
+          clock.monotonic() - seen.at >= LEASE_MS ||
+          (await hasExited(holder))
+        ) {
           const leased = record.withHolder(text, own);
           if (await record.compareAndSet(text, leased)) return new CheckpointLease(record, context, own, leased);
         } else {

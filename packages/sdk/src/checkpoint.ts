@@ -137,7 +137,8 @@ function parseEnvelope(text: string, id: string): Envelope | undefined {
   }
   const { mqb_checkpoint: version, source, value } = parsed;
   if (version === undefined) return undefined;
-  if (version === 1 && typeof source === "string" && (typeof value === "string" || parsed.lease)) return { ...parsed, source };
+  if (version === 1 && typeof source === "string" && (typeof value === "string" || parsed.lease))
+    return { ...parsed, source };
   throw checkpointErrors.INVALID({ id, reason: "its format is not supported" });
 }
 

@@ -23,7 +23,14 @@ function sharedStorage() {
   function contender(route: string, draining = false) {
     const clock = new FakeClock();
     const checkpoint = storedCheckpoint({ key: "k", source: "s", open: async () => storage }, () => 5);
-    const context = { route, clock, draining, signal: new AbortController().signal, standby: vi.fn(() => () => {}), onLost: vi.fn() };
+    const context = {
+      route,
+      clock,
+      draining,
+      signal: new AbortController().signal,
+      standby: vi.fn(() => () => {}),
+      onLost: vi.fn(),
+    };
     return { ...context, checkpoint, acquire: () => checkpoint.acquire!(context) };
   }
   return { state, contender };

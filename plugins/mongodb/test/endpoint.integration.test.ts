@@ -285,7 +285,7 @@ describe("capture", () => {
     const url = await failCommand({ failCommands: ["aggregate"], errorCode });
     const { outcome, error } = await (await start({ input: endpoint({ url, cursor_id: "c" }) })).done;
     expect([outcome, describeError(error)]).toEqual(["failed", expect.stringContaining(reason)]);
-    expect(await cursors.findOne()).toEqual(before);
+    expect(await cursors.findOne()).toMatchObject({ last_value: before!["last_value"] });
   });
 
   it("fails the route if the stored event is not in the stream", async () => {

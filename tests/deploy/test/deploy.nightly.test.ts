@@ -27,14 +27,18 @@ function sh(command: string, input = "", cwd = root): string {
 async function scrape(mqb: string, directory: TempDir): Promise<string> {
   await directory.write("in.txt", "a\n");
   const input = { file: { path: "in.txt", format: "raw" }, middlewares: [{ metrics: {} }] };
-  await directory.write("mqb.yaml", JSON.stringify({ routes: { a: { input, output: { file: { path: "out.txt" } } } } }));
+  await directory.write(
+    "mqb.yaml",
+    JSON.stringify({ routes: { a: { input, output: { file: { path: "out.txt" } } } } }),
+  );
   const child = spawn(mqb, ["run", "--metrics-addr", "127.0.0.1:0"], { cwd: directory.path });
   let log = "";
   child.stderr.on("data", (chunk: Buffer) => (log += chunk.toString()));
   try {
     await expect.poll(() => log).toMatch(/http:\/\/127\.0\.0\.1:\d+/);
     const [origin] = /http:\/\/127\.0\.0\.1:\d+/.exec(log)!;
-    for (const probe of ["live", "ready"]) await expect.poll(async () => (await fetch(`${origin}/${probe}`)).status).toBe(200);
+    for (const probe of ["live", "ready"])
+      await expect.poll(async () => (await fetch(`${origin}/${probe}`)).status).toBe(200);
     return await (await fetch(`${origin}/metrics`)).text();
   } finally {
     child.kill();
@@ -57,15 +61,19 @@ describe.skipIf(prefix === undefined)("deployment files", () => {
     await using directory = await TempDir.make();
     sh(`./mqb check -c ${await directory.write("mqb.yaml", config)}`);
 
-    sh(`helm upgrade orders deploy/helm/mqb -n ${namespace} --set image.repository=r,image.tag=1 --set-file config=deploy/compose/mqb.yaml`);
+    sh(
+      `helm upgrade orders deploy/helm/mqb -n ${namespace} --set image.repository=r,image.tag=1 --set-file config=deploy/compose/mqb.yaml`,
+    );
     expect(sh(`kubectl -n ${namespace} get configmap orders-mqb -o yaml`)).toContain("/data/dead-letters.jsonl");
   });
 
   it("the chart renders its optional resources", () => {
-    const options = "keda.enabled=true,keda.prometheusAddress=http://p,serviceMonitor.enabled=true,persistence.existingClaim=c";
+    const options =
+      "keda.enabled=true,keda.prometheusAddress=http://p,serviceMonitor.enabled=true,persistence.existingClaim=c";
     sh(`helm lint --strict ${CHART} --set ${options}`);
     const rendered = sh(`helm template orders ${CHART} --set ${options}`);
-    for (const text of ["kind: ScaledObject", "kind: ServiceMonitor", "type: Recreate"]) expect(rendered).toContain(text);
+    for (const text of ["kind: ScaledObject", "kind: ServiceMonitor", "type: Recreate"])
+      expect(rendered).toContain(text);
     expect(rendered).not.toContain("replicas: 3");
   });
 
@@ -80,7 +88,9 @@ describe.skipIf(prefix === undefined)("deployment files", () => {
     const rules = panels
       .flatMap(({ targets }) => targets)
       .map(({ expr }, i) => ({ record: `query${i}`, expr: expr.replaceAll("$__rate_interval", "1m") }));
-    sh(`promtool check rules ${await directory.write("rules.yaml", JSON.stringify({ groups: [{ name: "g", rules }] }))}`);
+    sh(
+      `promtool check rules ${await directory.write("rules.yaml", JSON.stringify({ groups: [{ name: "g", rules }] }))}`,
+    );
     const alerts = readFileSync(`${root}/deploy/monitoring/alerts.yaml`, "utf8");
     for (const name of (dashboard + alerts).match(/mqb_\w+/g)!) expect(metrics).toContain(`# TYPE ${name} `);
   });
@@ -103,7 +113,9 @@ describe.skipIf(prefix === undefined)("deployment files", () => {
     sh(`rm -r ${source}`);
     symlinkSync(directory.file("opt/mqb.js"), directory.file("mqb"));
 
-    expect(execFileSync(directory.file("mqb"), ["plugins", "list"], { cwd: directory.path }).toString()).toContain("@mqb/kafka");
+    expect(execFileSync(directory.file("mqb"), ["plugins", "list"], { cwd: directory.path }).toString()).toContain(
+      "@mqb/kafka",
+    );
     sh(`./mqb check -c ${root}/deploy/compose/mqb.yaml`, "", directory.path);
     expect(await scrape(directory.file("mqb"), directory)).toContain('mqb_route_up{route="a"} 1');
   });

@@ -2,7 +2,14 @@ import type { EndpointStatus } from "../contract/endpoint.ts";
 import type { AccountingSnapshot } from "./accounting.ts";
 import type { DropCount } from "./drops.ts";
 
-export type RouteState = RouteResult["outcome"] | "idle" | "connecting" | "standby" | "running" | "reconnecting" | "stopping";
+export type RouteState =
+  | RouteResult["outcome"]
+  | "idle"
+  | "connecting"
+  | "standby"
+  | "running"
+  | "reconnecting"
+  | "stopping";
 
 /** How a route ended. */
 export interface RouteResult {

@@ -37,7 +37,11 @@ export class CheckpointTable implements CheckpointStorage {
     if (expected === undefined) {
       if (value === undefined) return (await this.read(key)) === undefined;
       const insert = `INSERT INTO ${this.table} ("cursor_id", "last_value") VALUES (?, ?) ON CONFLICT ("cursor_id")`;
-      return changes(`${insert} DO UPDATE SET "last_value" = excluded."last_value" WHERE ${this.table}."last_value" IS NULL`, key, value);
+      return changes(
+        `${insert} DO UPDATE SET "last_value" = excluded."last_value" WHERE ${this.table}."last_value" IS NULL`,
+        key,
+        value,
+      );
     }
     if (value === undefined) return changes(`DELETE FROM ${this.table} WHERE ${matches}`, key, expected);
     return changes(`UPDATE ${this.table} SET "last_value" = ? WHERE ${matches}`, value, key, expected);

@@ -50,12 +50,17 @@ export class PositionTable implements CheckpointStorage {
   async compareAndSet(key: string, expected: string | undefined, value: string | undefined): Promise<boolean> {
     await this.create();
     if (expected !== undefined) {
-      const change = value === undefined ? `DELETE FROM ${this.table}` : `UPDATE ${this.table} SET \`last_value\` = ${textLiteral(value)}`;
+      const change =
+        value === undefined
+          ? `DELETE FROM ${this.table}`
+          : `UPDATE ${this.table} SET \`last_value\` = ${textLiteral(value)}`;
       await this.ask(`${change} WHERE ${isPosition(key)} AND BINARY \`last_value\` = ${textLiteral(expected)}`);
     } else if (value !== undefined) {
-      await this.ask(upsertPosition(this.table, key, value, "COALESCE(`last_value`, VALUES(`last_value`))")).catch((error: unknown) => {
-        throw ofAnotherKey(error, key);
-      });
+      await this.ask(upsertPosition(this.table, key, value, "COALESCE(`last_value`, VALUES(`last_value`))")).catch(
+        (error: unknown) => {
+          throw ofAnotherKey(error, key);
+        },
+      );
     }
     // MySQL has no RETURNING. Each leased value is unique, so reading it back identifies the writer.
     return (await this.read(key)) === value;
