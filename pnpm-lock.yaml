@@ -380,6 +380,9 @@ importers:
 
   examples:
     dependencies:
+      '@mqb/config':
+        specifier: workspace:*
+        version: link:../packages/config
       '@mqb/core':
         specifier: workspace:*
         version: link:../packages/core
@@ -1604,6 +1607,10 @@ importers:
       '@mqb/core':
         specifier: workspace:*
         version: link:../packages/core
+    devDependencies:
+      esbuild:
+        specifier: 'catalog:'
+        version: 0.28.2
 
   templates/connector:
     dependencies:

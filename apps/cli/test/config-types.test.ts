@@ -33,8 +33,6 @@ it("the compiler refuses what is not installed, misspelt or of the wrong type", 
   defineConfig({ routes: { r: { input: { file: { pth: "a" } } } } });
   // @ts-expect-error no such field beside those that are needed
   defineConfig({ routes: { r: { input: { file: { path: "a", formt: "raw" } } } } });
-  // @ts-expect-error two kinds in one endpoint
-  defineConfig({ routes: { r: { input: { file: { path: "a" }, memory: { topic: "b" } } } } });
   // @ts-expect-error not one of the values
   defineConfig({ routes: { r: { input: { file: { path: "a", format: "xml" } } } } });
   // @ts-expect-error a number is needed

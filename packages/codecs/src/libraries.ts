@@ -4,6 +4,12 @@ import { codecErrors } from "./errors.ts";
 export type Lz4 = typeof import("lz4-napi");
 export type Zstd = typeof import("@foxglove/wasm-zstd");
 
+/** Imports a CommonJS package that loads native or WebAssembly files. Bundlers skip it, because its name is a variable. */
+export async function importOptional<Exports>(name: string): Promise<Exports> {
+  const module = (await import(/* @vite-ignore */ /* webpackIgnore: true */ name)) as { readonly default?: Exports };
+  return module.default ?? (module as Exports);
+}
+
 /**
  * Loads the native lz4 module. Like mq-bridge, it writes independent blocks without checksums.
  *
@@ -11,7 +17,7 @@ export type Zstd = typeof import("@foxglove/wasm-zstd");
  */
 export async function loadLz4(): Promise<Lz4> {
   try {
-    return (await import("lz4-napi")).default as never;
+    return await importOptional<Lz4>("lz4-napi");
   } catch (cause) {
     throw codecErrors.NO_CODEC({ codec: "lz4", package: "lz4-napi" }, { cause });
   }
@@ -24,7 +30,7 @@ export async function loadLz4(): Promise<Lz4> {
  */
 export async function loadZstd(): Promise<Zstd> {
   try {
-    const zstd = (await import("@foxglove/wasm-zstd")).default as unknown as Zstd;
+    const zstd = await importOptional<Zstd>("@foxglove/wasm-zstd");
     await zstd.isLoaded;
     return zstd;
   } catch (cause) {

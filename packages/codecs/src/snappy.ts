@@ -1,5 +1,6 @@
 import { codecErrors } from "./errors.ts";
 import type { GrowingBuffer } from "./growing-buffer.ts";
+import { importOptional } from "./libraries.ts";
 
 /** Upper bound: a 3-byte snappy element expands to at most 64 bytes. */
 const SNAPPY_RATIO = 64;
@@ -15,7 +16,7 @@ export interface SnappyCodec {
 
 /** Rejects with a `config` error if the `snappy` package cannot be loaded. */
 export async function loadSnappy(): Promise<SnappyCodec> {
-  const { compressSync, uncompressSync } = await import("snappy").catch((cause: unknown) => {
+  const { compressSync, uncompressSync } = await importOptional<typeof import("snappy")>("snappy").catch((cause: unknown) => {
     throw codecErrors.NO_CODEC({ codec: "snappy", package: "snappy" }, { cause });
   });
   // The library allocates the declared size before validating the block.

@@ -17,4 +17,5 @@ export { shellQuoted } from "./to-cli/shell.ts";
 export { endpointFromUri } from "./uri/endpoint.ts";
 export { namesInUri } from "./uri/named.ts";
 export { type ParsedUri, parseUri, type UriMiddleware } from "./uri/parse.ts";
+export { uris } from "./uri/plugin.ts";
 export { toUri } from "./uri/write.ts";

@@ -7,6 +7,7 @@ import {
   type Delivery,
   type Disposition,
   type EndpointConfig,
+  type UriConfig,
   type EndpointStatus,
   kindOf,
   type Message,
@@ -39,7 +40,7 @@ const DEFAULT_MAX = 512;
 /** Opens a source for code to read, with the middlewares of its configuration. */
 export async function openReceiver(
   bridge: Pick<Bridge, "openConsumer">,
-  endpoint: EndpointConfig,
+  endpoint: EndpointConfig<"input"> | UriConfig,
   { clock = systemClock }: { readonly clock?: Clock } = {},
 ): Promise<Receiver> {
   return new Receiver(await bridge.openConsumer(endpoint), clock);

@@ -2,6 +2,7 @@ import type { Bridge } from "@mqb/core";
 import {
   batchOf,
   type EndpointConfig,
+  type UriConfig,
   type EndpointStatus,
   failed,
   kindOf,
@@ -18,7 +19,7 @@ export interface SendOptions {
 }
 
 /** Opens a sink for code to send to, with the middlewares of its configuration. `{ ref: name }` opens one of the bridge's. */
-export async function openSender(bridge: Pick<Bridge, "openPublisher">, endpoint: EndpointConfig): Promise<Sender> {
+export async function openSender(bridge: Pick<Bridge, "openPublisher">, endpoint: EndpointConfig<"output"> | UriConfig): Promise<Sender> {
   const sender = new Sender(() => bridge.openPublisher(endpoint));
   await sender.open();
   return sender;

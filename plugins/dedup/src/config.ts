@@ -61,4 +61,7 @@ declare module "@mqb/core/plugin" {
   interface MiddlewareConfigs {
     readonly deduplication: DeduplicationConfig;
   }
+  interface MiddlewareSides {
+    readonly deduplication: "input";
+  }
 }

@@ -124,11 +124,11 @@ export type CacheSettings = NonNullable<LookupSettings["cache"]>;
 export type EntrySettings = z.output<typeof entrySchema>;
 
 type Written = z.input<typeof lookupSchema>;
-type WrittenEntry = Omit<z.input<typeof entrySchema>, "from"> & { readonly from: EndpointConfig };
+type WrittenEntry = Omit<z.input<typeof entrySchema>, "from"> & { readonly from: EndpointConfig<"output"> };
 
 /** A lookup as written. */
 export type LookupConfig = Omit<Written, "from" | "entries"> & {
-  readonly from?: EndpointConfig;
+  readonly from?: EndpointConfig<"output">;
   readonly entries?: readonly WrittenEntry[] | null;
 };
 

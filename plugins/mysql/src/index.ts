@@ -13,6 +13,9 @@ declare module "@mqb/core/plugin" {
   interface EndpointConfigs {
     readonly mysql_cdc: CdcOptions;
   }
+  interface EndpointSides {
+    readonly mysql_cdc: "input";
+  }
 }
 
 const store = sqlStateStore({

@@ -13,6 +13,9 @@ declare module "@mqb/core/plugin" {
   interface EndpointConfigs {
     readonly postgres_cdc: CdcOptions;
   }
+  interface EndpointSides {
+    readonly postgres_cdc: "input";
+  }
 }
 
 const store = sqlStateStore({

@@ -78,4 +78,22 @@ declare module "@mqb/core/plugin" {
     cookie_jar: CookieJarConfig;
     random_panic: RandomPanicConfig;
   }
+  interface EndpointSides {
+    readonly sequence: "input";
+    readonly null: "output";
+    readonly response: "output";
+    readonly fanout: "output";
+    readonly switch: "output";
+    readonly request: "output";
+    readonly reader: "output";
+  }
+  interface MiddlewareSides {
+    readonly unpack: "input";
+    readonly id: "input";
+    readonly weak_join: "input";
+    readonly retry: "output";
+    readonly dlq: "output";
+    readonly pack: "output";
+    readonly timeout: "output";
+  }
 }

@@ -16,6 +16,9 @@ declare module "@mqb/core/plugin" {
     readonly split: SplitConfig;
     readonly handler: HandlerConfig;
   }
+  interface MiddlewareSides {
+    readonly handler: "output";
+  }
 }
 
 /** The middlewares `transform`, `edit`, `split` and `handler`. */

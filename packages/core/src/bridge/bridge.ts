@@ -1,5 +1,6 @@
 import { type CheckedRoute, checkRoute } from "../config/check-route.ts";
 import { type Clock, systemClock } from "../contract/clock.ts";
+import type { RouteArgument } from "../contract/config-types.ts";
 import type { References } from "../contract/definition.ts";
 import type { Consumer, Publisher } from "../contract/endpoint.ts";
 import { type Logger, stderrLogger } from "../contract/log.ts";
@@ -37,10 +38,10 @@ export interface Bridge {
   /** Validates a route configuration without creating the route. */
   check(name: string, config: unknown): CheckedRoute;
   /**
-   * Creates a route without starting it.
+   * Creates a route without starting it. The imported plugins determine the type of `config`.
    * @throws A `config` error if the configuration is invalid or the name is in use.
    */
-  route(name: string, config: unknown, options?: RouteRunOptions): Route;
+  route<Config>(name: string, config: RouteArgument<Config>, options?: RouteRunOptions): Route;
   /**
    * Returns the most recently created route with this name.
    * @throws A `config` error if there is none.

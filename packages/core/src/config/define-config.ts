@@ -1,8 +1,15 @@
 import type { EndpointConfig, RouteConfig } from "../contract/config-types.ts";
 
+/** A route of a configuration document, where endpoints are not URIs. */
+interface DocumentRoute extends RouteConfig {
+  readonly input: EndpointConfig<"input">;
+  readonly output?: EndpointConfig<"output"> | null;
+  readonly enabled?: boolean;
+}
+
 /** The default export of `mqb.config.ts`, typed by the installed plugins. `Name` is the union of the route names. */
 export interface BridgeConfig<Name extends string = string> {
-  readonly routes: Readonly<Record<Name, RouteConfig & { readonly enabled?: boolean }>>;
+  readonly routes: Readonly<Record<Name, DocumentRoute>>;
   /** Endpoints by name, for `ref`. */
   readonly endpoints?: Readonly<Record<string, EndpointConfig>>;
   /** Plugin package names or paths. CLI only. */

@@ -1,5 +1,7 @@
+import type { Side } from "./context.ts";
+
 /**
- * The configuration types of the installed endpoints, by key. Plugins augment it for `defineConfig`.
+ * The configuration types of the installed endpoints, by key. Plugins augment it for `Bridge.route` and `defineConfig`.
  * @example
  * declare module "@mqb/core/plugin" { interface EndpointConfigs { file: FileConfig } }
  */
@@ -10,17 +12,49 @@ export interface EndpointConfigs {}
 // biome-ignore lint/suspicious/noEmptyInterface: filled by plugins
 export interface MiddlewareConfigs {}
 
-/** Exactly one of the keys. */
-type OneOf<T> = {
-  [K in keyof T]: { readonly [P in K]: T[K] } & { readonly [P in Exclude<keyof T, K>]?: never };
-}[keyof T];
+/**
+ * The endpoints that support only one side. Augmented by plugins.
+ * @example
+ * declare module "@mqb/core/plugin" { interface EndpointSides { postgres_cdc: "input" } }
+ */
+// biome-ignore lint/suspicious/noEmptyInterface: filled by plugins
+export interface EndpointSides {}
 
-export type MiddlewareConfig = OneOf<MiddlewareConfigs> | { readonly custom: CustomConfig };
+/** The middlewares that support only one side. Augmented by plugins. */
+// biome-ignore lint/suspicious/noEmptyInterface: filled by plugins
+export interface MiddlewareSides {}
+
+/** Augment it with `uncheckedRoutes: true` to make `Bridge.route` accept any configuration, as tests of plugins may need. */
+// biome-ignore lint/suspicious/noEmptyInterface: filled by applications
+export interface TypeOptions {}
+
+/** The components of a side as optional keys. A union would enforce a single key, but its errors do not name the field. */
+type Components<Configs, Sides, S extends Side> = {
+  readonly [K in keyof Configs as K extends keyof Sides ? (Sides[K] extends S ? K : never) : K]?: Configs[K];
+};
+
+/** A middleware configuration: exactly one key, its name. */
+export type MiddlewareConfig<S extends Side = Side> = Components<MiddlewareConfigs, MiddlewareSides, S> & {
+  readonly custom?: CustomConfig;
+};
 
 /** An endpoint configuration: exactly one type key and an optional `middlewares` list. */
-export type EndpointConfig = (OneOf<EndpointConfigs> | { readonly custom: CustomConfig }) & {
-  readonly middlewares?: readonly MiddlewareConfig[];
+export type EndpointConfig<S extends Side = Side> = Components<EndpointConfigs, EndpointSides, S> & {
+  readonly custom?: CustomConfig;
+  readonly middlewares?: readonly MiddlewareConfig<S>[];
 };
+
+/** An endpoint as a URI or a path. Requires the `uris` plugin of `@mqb/config/uri`. */
+export type UriConfig = string;
+
+/** `RouteConfig`, unless `Config` is `unknown` or a plain record, which is validated only at run time. */
+export type RouteArgument<Config> = "uncheckedRoutes" extends keyof TypeOptions
+  ? unknown
+  : unknown extends Config
+    ? Config
+    : string extends keyof Config
+      ? Config
+      : RouteConfig;
 
 export interface CustomConfig {
   readonly name: string;
@@ -32,9 +66,9 @@ export type Guarantee = "at_most_once" | "at_least_once" | "effectively_once";
 
 /** A route configuration. */
 export interface RouteConfig {
-  readonly input: EndpointConfig;
+  readonly input: EndpointConfig<"input"> | UriConfig;
   /** Default: `null`, which discards messages. */
-  readonly output?: EndpointConfig | null;
+  readonly output?: EndpointConfig<"output"> | UriConfig | null;
   readonly description?: string;
   /** Maximum number of batches processed concurrently. Default: 1. */
   readonly concurrency?: number;

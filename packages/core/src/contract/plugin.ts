@@ -1,4 +1,4 @@
-import type { OpenContext } from "./context.ts";
+import type { OpenContext, Side } from "./context.ts";
 import type { EndpointDefinition, MiddlewareDefinition, ProbeResult } from "./definition.ts";
 import type { ExpressionCompiler } from "./expression.ts";
 import type { MaybePromise } from "./maybe-promise.ts";
@@ -22,8 +22,10 @@ export interface StoreDefinition {
 }
 
 /** Services that plugins provide to each other, by name. The package that defines a service augments this interface. */
-// biome-ignore lint/suspicious/noEmptyInterface: filled by packages
-export interface PluginServices {}
+export interface PluginServices {
+  /** Converts a URI to an endpoint configuration. `registry` is the `Registry`, whose module imports this one. */
+  readonly uris: { endpoint(uri: string, side: Side, registry: object): object };
+}
 
 /** Returns a service, or `undefined` if no plugin provides it. */
 export type FindService = <K extends keyof PluginServices>(name: K) => PluginServices[K] | undefined;

@@ -11,7 +11,8 @@ export const NO_METADATA: Metadata = new Map();
 
 /** Changes for `Message.with`. Omitted properties are unchanged. */
 export interface MessageChanges {
-  readonly payload?: Uint8Array;
+  /** A string is encoded as UTF-8. */
+  readonly payload?: Uint8Array | string;
   /** Pairs to set; `undefined` removes a key. */
   readonly metadata?: Iterable<readonly [string, string | undefined]> | Readonly<Record<string, string | undefined>>;
   readonly id?: MessageId;
@@ -33,12 +34,12 @@ export class Message {
   private index = 0;
 
   /** @throws A `permanent` error if the payload is neither bytes nor a string. */
-  constructor(payload: Uint8Array | string, metadata?: Metadata, id?: MessageId) {
+  constructor(payload: Uint8Array | string, metadata?: Metadata | Readonly<Record<string, string>>, id?: MessageId) {
     if (typeof payload !== "string" && (payload as Uint8Array | undefined)?.BYTES_PER_ELEMENT !== 1)
       throw coreErrors.NOT_BYTES({ what: typeName(payload) });
     this.bytes = typeof payload === "string" ? Buffer.from(payload) : payload;
     this.key = id;
-    this.pairs = metadata;
+    this.pairs = !metadata || isMetadata(metadata) ? metadata : new Map(Object.entries(metadata));
   }
 
   /** A message that reads its parts from a batch. Called by batches only. */
@@ -98,6 +99,10 @@ export class Message {
   detach(): Message {
     return new Message(Buffer.from(this.payload), this.metadata, this.id);
   }
+}
+
+function isMetadata(value: object): value is Metadata {
+  return value instanceof Map || Symbol.iterator in value;
 }
 
 const EMPTY = new Uint8Array(0);

@@ -1,5 +1,5 @@
 import { type Clock, sleep } from "../contract/clock.ts";
-import type { EndpointConfig } from "../contract/config-types.ts";
+import type { EndpointConfig, UriConfig } from "../contract/config-types.ts";
 import { ACCEPTED, DEAD_LETTERED, failed, type Outcome } from "../contract/disposition.ts";
 import type { Publisher } from "../contract/endpoint.ts";
 import type { MaybePromise } from "../contract/maybe-promise.ts";
@@ -36,7 +36,7 @@ export interface HandlerErrorPolicy {
    * The output endpoint that receives the original message after the last attempt, with the cause in the metadata
    * `mq_bridge.dlq.error`. If that write fails, the message is nacked. A `connection` error is never dead-lettered.
    */
-  readonly deadLetter: EndpointConfig;
+  readonly deadLetter: EndpointConfig<"output"> | UriConfig;
 }
 
 /** A policy whose dead-letter endpoint is open. */

@@ -60,14 +60,14 @@ export class RouteLab {
       output: { testkit_sink: {} },
     };
     const bridge = this.bridge(fakePlugin({ testkit_sink: { publisher: () => sink } }, more));
-    return bridge.route("test", route, { ...(handler && { handler }), ...(limit !== undefined && { limit }) });
+    return bridge.route<unknown>("test", route, { ...(handler && { handler }), ...(limit !== undefined && { limit }) });
   }
 
   /** A route from a fake source into the tested sink. */
   into(source: Consumer, options: Options & { readonly config?: unknown } = {}): Route {
     const { config = this.place.output, ...rest } = options;
     const input = { orderedCommit: true, bounded: true, positions: "transient" } as const;
-    return this.bridge(fakePlugin({ testkit_source: { consumer: () => source, input } })).route("test", {
+    return this.bridge(fakePlugin({ testkit_source: { consumer: () => source, input } })).route<unknown>("test", {
       ...rest,
       input: { testkit_source: {} },
       output: { [this.tested.endpoint]: config },

@@ -37,7 +37,7 @@ export class RouteLab {
     const bridge = createBridge({ registry, clock: this.clock, endpoints: references, ...place });
     const raw = typeof tested.config === "function" ? (tested.config as (side: Side) => unknown)(side) : tested.config;
     const middlewares = [{ [tested.middleware]: raw ?? {} }];
-    this.route = bridge.route("test", {
+    this.route = bridge.route<unknown>("test", {
       input: { testkit_source: {}, ...(side === "input" && { middlewares }) },
       output: { testkit_sink: {}, ...(side === "output" && { middlewares }) },
       concurrency,

@@ -58,7 +58,7 @@ export const dlqSchema = fields
   });
 
 export interface DlqConfig {
-  readonly endpoint: EndpointConfig | null;
+  readonly endpoint: EndpointConfig<"output"> | null;
   readonly stop_window?: number | null;
   readonly stop_threshold?: number | string | null;
   readonly stop_after?: number | null;

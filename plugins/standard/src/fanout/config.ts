@@ -13,4 +13,4 @@ export const fanoutSchema = z
   .min(1, { error: "expected at least one endpoint" })
   .meta({ description: "the endpoints that each get every message; the first one that answers a message counts" });
 
-export type FanoutConfig = readonly (EndpointConfig | null)[];
+export type FanoutConfig = readonly (EndpointConfig<"output"> | null)[];

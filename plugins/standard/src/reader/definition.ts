@@ -12,7 +12,7 @@ const readerSchema = z
     "x-mqb-endpoint": "input",
   });
 
-export type ReaderConfig = EndpointConfig;
+export type ReaderConfig = EndpointConfig<"input">;
 
 export const reader = defineEndpoint({
   description: "Answers each message with the next message of a source, which is acknowledged at once",

@@ -15,8 +15,8 @@ export const requestSchema = z.strictObject({
 });
 
 export interface RequestConfig {
-  readonly to: EndpointConfig | null;
-  readonly forward_to: EndpointConfig | null;
+  readonly to: EndpointConfig<"output"> | null;
+  readonly forward_to: EndpointConfig<"output"> | null;
 }
 
 export type RequestSettings = z.output<typeof requestSchema>;

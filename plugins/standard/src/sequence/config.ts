@@ -38,7 +38,7 @@ export type SequenceSettings = z.output<typeof sequenceSchema>;
 
 export interface SequenceConfig {
   /** The inputs, in the order in which they are read. */
-  readonly endpoints: readonly EndpointConfig[];
+  readonly endpoints: readonly EndpointConfig<"input">[];
   /** Name under which the phase that was reached is kept. */
   readonly cursor_id?: string | null;
   /** State store that keeps it, by URL or path. */

@@ -50,9 +50,9 @@ export const switchSchema = z
 /** A switch as written: `metadata_key` with `cases`, or `when`. */
 export interface SwitchConfig {
   readonly metadata_key?: string | null;
-  readonly cases?: Readonly<Record<string, EndpointConfig | null>> | null;
-  readonly when?: readonly { readonly if: string; readonly to: EndpointConfig | null }[] | null;
-  readonly default?: EndpointConfig | null;
+  readonly cases?: Readonly<Record<string, EndpointConfig<"output"> | null>> | null;
+  readonly when?: readonly { readonly if: string; readonly to: EndpointConfig<"output"> | null }[] | null;
+  readonly default?: EndpointConfig<"output"> | null;
 }
 
 export type SwitchSettings = z.output<typeof switchSchema>;

@@ -57,7 +57,7 @@ async function traceRoute(
   bridge.local("mqb:dry-run", () => true);
   // With one message in flight, every event can be attributed to it.
   const serial = { batch_size: 1, concurrency: 1, commit_concurrency_limit: 1, exit_on_empty: true };
-  const route: ReturnType<typeof bridge.route> = bridge.route(name, { ...(config as object), ...serial });
+  const route: ReturnType<typeof bridge.route> = bridge.route<unknown>(name, { ...(config as object), ...serial });
   const stop = (): void => void route.stop({ graceMs: 0 });
   signal.addEventListener("abort", stop);
   // A failure to start is part of the route's result.

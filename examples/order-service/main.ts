@@ -1,0 +1,27 @@
+import { uris } from "@mqb/config/uri";
+import { createBridge, createRegistry } from "@mqb/core";
+import file from "@mqb/file";
+import standard from "@mqb/standard";
+import { price } from "./price.ts";
+
+async function main(): Promise<void> {
+  const bridge = createBridge({ registry: createRegistry([standard, file, uris]) });
+  const route = bridge.route(
+    "orders",
+    {
+      input: process.env["ORDERS"] ?? "orders.jsonl", // any URI of an installed connector
+      output: { file: { path: "out/totals.jsonl", format: "raw" }, middlewares: [{ retry: { max_attempts: 5 } }] },
+      exit_on_empty: process.argv.includes("--drain"),
+    },
+    { handler: price, onHandlerError: { maxAttempts: 3, deadLetter: "out/invalid.jsonl" } },
+  );
+
+  // Stopping finishes the messages in flight, and then resolves route.done.
+  for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => void bridge.stop());
+  await route.start();
+  const { outcome, accounting } = await route.done;
+  console.log(`${outcome}: ${accounting.delivered} delivered, ${accounting.deadLettered} dead-lettered`);
+  if (outcome === "failed") process.exitCode = 1;
+}
+
+void main();

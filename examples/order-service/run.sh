@@ -1,0 +1,4 @@
+set -eu
+rm -rf out
+tsx --test price.test.ts
+tsx main.ts --drain

@@ -1,0 +1,63 @@
+import { copyFileSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { build } from "esbuild";
+import { expect, it, onTestFinished } from "vitest";
+import { root } from "../workspace.mjs";
+import { ran } from "./workspace-copy.ts";
+
+function scratch(): string {
+  const folder = mkdtempSync(join(tmpdir(), "mqb-library-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  return folder;
+}
+
+const FILE = '{ file: { path: "a" } }';
+
+/** Arguments of `bridge.route`, and what the compiler's error must name; nothing for valid ones. */
+const ROUTES: readonly (readonly [args: string, named?: string])[] = [
+  [`{ input: { file: { path: "a", format: "csv" }, middlewares: [{ filter: "a" }] }, output: { null: null } }`],
+  [`{ input: "a.csv", output: "-" }, { onHandlerError: { deadLetter: "dead.jsonl" } }`],
+  [`JSON.parse("{}") as unknown`],
+  [`{ input: ${FILE} }, { handler: () => new Message("x", { a: "b" }).with({ payload: "y" }) }`],
+  ["{ inptu: 5 }", "'inptu'"],
+  [`{ output: ${FILE} }`, "'input' is missing"],
+  [`{ input: { memory: { topci: "a" } } }`, "'topci'"],
+  [`{ input: { file: { path: "a", csv: { seperator: ";" } } } }`, "'seperator'"],
+  [`{ input: { file: {} } }`, "'path' is missing"],
+  [`{ input: { file: { path: "a", format: "xml" } } }`, '"xml"'],
+  [`{ input: { kafka: {} } }`, "'kafka'"],
+  [`{ input: { file: { path: "a" }, middlewares: [{ dlq: { endpoint: ${FILE} } }] } }`, "'dlq'"],
+  [`{ input: ${FILE}, output: { sequence: { endpoints: [] } } }`, "'sequence'"],
+  [`{ input: ${FILE}, output: { middlewares: [{ retry: { max_atempts: 1 } }] } }`, "'max_atempts'"],
+  [`{ input: ${FILE}, output: { middlewares: [{ dlq: { endpoint: { file: { pth: "a" } } } }] } }`, "'pth'"],
+];
+
+it("the compiler names the wrong field of a route", async () => {
+  const folder = scratch();
+  symlinkSync(join(root, "examples/node_modules"), join(folder, "node_modules"));
+  const head = `import { createBridge, createRegistry, Message } from "@mqb/core"; import file from "@mqb/file"; import standard from "@mqb/standard"; const bridge = createBridge({ registry: createRegistry([standard, file]) });`;
+  writeFileSync(join(folder, "app.mts"), [head, ...ROUTES.map(([args]) => `bridge.route("r", ${args});`)].join("\n"));
+  const compilerOptions = { strict: true, noEmit: true, skipLibCheck: true, module: "nodenext", types: [] };
+  writeFileSync(join(folder, "tsconfig.json"), JSON.stringify({ compilerOptions, files: ["app.mts"] }));
+  const { output } = await ran(join(root, "node_modules/.bin/tsc"), ["--pretty", "false"], folder, process.env);
+  const errors = output.split(/^(?=\S)/m);
+  const errorOf = (line: number) => errors.find((error) => error.startsWith(`app.mts(${line},`));
+  expect([errorOf(1), ...ROUTES.map((_, index) => errorOf(index + 2))]).toEqual([
+    undefined,
+    ...ROUTES.map(([, named]) => named && expect.stringContaining(named)),
+  ]);
+});
+
+it.each(["esm", "cjs"] as const)("the example service runs as an esbuild bundle without node_modules (%s)", async (format) => {
+  const [folder, example] = [scratch(), join(root, "examples/order-service")];
+  const outfile = join(folder, format === "esm" ? "service.mjs" : "service.cjs");
+  const options = { bundle: true, platform: "node", format, outfile, logLevel: "silent" } as const;
+  const define = format === "cjs" ? { "import.meta.url": "__filename" } : {};
+  await build({ ...options, define, entryPoints: [join(example, "main.ts")] });
+  copyFileSync(join(example, "orders.jsonl"), join(folder, "orders.jsonl"));
+  const result = await ran(process.execPath, [outfile, "--drain"], folder, { ORDERS: "order*.jsonl" });
+  expect(result).toMatchObject({ code: 0, output: "completed: 2 delivered, 1 dead-lettered\n" });
+  const totals = (directory: string) => readFileSync(join(directory, "totals.jsonl"), "utf8");
+  expect(totals(join(folder, "out"))).toBe(totals(join(example, "expected")));
+});
