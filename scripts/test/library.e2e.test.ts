@@ -49,15 +49,18 @@ it("the compiler names the wrong field of a route", async () => {
   ]);
 });
 
-it.each(["esm", "cjs"] as const)("the example service runs as an esbuild bundle without node_modules (%s)", async (format) => {
-  const [folder, example] = [scratch(), join(root, "examples/order-service")];
-  const outfile = join(folder, format === "esm" ? "service.mjs" : "service.cjs");
-  const options = { bundle: true, platform: "node", format, outfile, logLevel: "silent" } as const;
-  const define = format === "cjs" ? { "import.meta.url": "__filename" } : {};
-  await build({ ...options, define, entryPoints: [join(example, "main.ts")] });
-  copyFileSync(join(example, "orders.jsonl"), join(folder, "orders.jsonl"));
-  const result = await ran(process.execPath, [outfile, "--drain"], folder, { ORDERS: "order*.jsonl" });
-  expect(result).toMatchObject({ code: 0, output: "completed: 2 delivered, 1 dead-lettered\n" });
-  const totals = (directory: string) => readFileSync(join(directory, "totals.jsonl"), "utf8");
-  expect(totals(join(folder, "out"))).toBe(totals(join(example, "expected")));
-});
+it.each(["esm", "cjs"] as const)(
+  "the example service runs as an esbuild bundle without node_modules (%s)",
+  async (format) => {
+    const [folder, example] = [scratch(), join(root, "examples/order-service")];
+    const outfile = join(folder, format === "esm" ? "service.mjs" : "service.cjs");
+    const options = { bundle: true, platform: "node", format, outfile, logLevel: "silent" } as const;
+    const define = format === "cjs" ? { "import.meta.url": "__filename" } : {};
+    await build({ ...options, define, entryPoints: [join(example, "main.ts")] });
+    copyFileSync(join(example, "orders.jsonl"), join(folder, "orders.jsonl"));
+    const result = await ran(process.execPath, [outfile, "--drain"], folder, { ORDERS: "order*.jsonl" });
+    expect(result).toMatchObject({ code: 0, output: "completed: 2 delivered, 1 dead-lettered\n" });
+    const totals = (directory: string) => readFileSync(join(directory, "totals.jsonl"), "utf8");
+    expect(totals(join(folder, "out"))).toBe(totals(join(example, "expected")));
+  },
+);

@@ -16,9 +16,11 @@ export interface SnappyCodec {
 
 /** Rejects with a `config` error if the `snappy` package cannot be loaded. */
 export async function loadSnappy(): Promise<SnappyCodec> {
-  const { compressSync, uncompressSync } = await importOptional<typeof import("snappy")>("snappy").catch((cause: unknown) => {
-    throw codecErrors.NO_CODEC({ codec: "snappy", package: "snappy" }, { cause });
-  });
+  const { compressSync, uncompressSync } = await importOptional<typeof import("snappy")>("snappy").catch(
+    (cause: unknown) => {
+      throw codecErrors.NO_CODEC({ codec: "snappy", package: "snappy" }, { cause });
+    },
+  );
   // The library allocates the declared size before validating the block.
   const append = (bytes: Buffer, out: GrowingBuffer, maxBytes: number): void => {
     const size = uncompressedSize(bytes);

@@ -7,13 +7,13 @@ import {
   type Delivery,
   type Disposition,
   type EndpointConfig,
-  type UriConfig,
   type EndpointStatus,
   kindOf,
   type Message,
   NACK,
   nack,
   systemClock,
+  type UriConfig,
 } from "@mqb/core/plugin";
 import { errors } from "./errors.ts";
 

@@ -2,13 +2,13 @@ import type { Bridge } from "@mqb/core";
 import {
   batchOf,
   type EndpointConfig,
-  type UriConfig,
   type EndpointStatus,
   failed,
   kindOf,
   type Message,
   type Outcome,
   type Publisher,
+  type UriConfig,
 } from "@mqb/core/plugin";
 import { type Body, messageOf } from "./body.ts";
 import { errors } from "./errors.ts";
@@ -19,7 +19,10 @@ export interface SendOptions {
 }
 
 /** Opens a sink for code to send to, with the middlewares of its configuration. `{ ref: name }` opens one of the bridge's. */
-export async function openSender(bridge: Pick<Bridge, "openPublisher">, endpoint: EndpointConfig<"output"> | UriConfig): Promise<Sender> {
+export async function openSender(
+  bridge: Pick<Bridge, "openPublisher">,
+  endpoint: EndpointConfig<"output"> | UriConfig,
+): Promise<Sender> {
   const sender = new Sender(() => bridge.openPublisher(endpoint));
   await sender.open();
   return sender;

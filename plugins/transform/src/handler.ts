@@ -3,11 +3,11 @@ import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { type CommandResult, command, parseJson } from "@mqb/handlers";
 import {
+  ACCEPTED,
+  batchOf,
   defineMiddleware,
   FILTERED,
   failed,
-  batchOf,
-  ACCEPTED,
   type Handler,
   kindOf,
   Message,

@@ -38,8 +38,11 @@ describe("the structure of an endpoint", () => {
     [[{ memory: {} }], "a list"],
     [true, "a boolean"],
   ])("is a map, and what else it was is not repeated: %j", (output, what) => {
+    const uriHint = String(output).includes("://")
+      ? "; in a program, URIs require the uris plugin of @mqb/config/uri"
+      : "";
     expect(errorsOf({ output })).toEqual([
-      `TYPE output: an endpoint is a map with one endpoint key, not ${what} (e.g. { memory: { topic: a } })`,
+      `TYPE output: an endpoint is a map with one endpoint key, not ${what} (e.g. { memory: { topic: a } }${uriHint})`,
     ]);
   });
 
