@@ -28,7 +28,7 @@ async function parent(total, runs, only) {
   const manager = await client.jetstreamManager();
   const anew = async (stream) => {
     await manager.streams.delete(stream).catch(() => {});
-    await manager.streams.add({ name: stream, subjects: [`${stream}.>`], allow_batched: true });
+    await manager.streams.add({ name: stream, subjects: [`${stream}.>`] });
   };
   const check = (text, found) => {
     if (found !== total) throw new Error(`${text}: ${found} of ${total} messages`);

@@ -1,6 +1,6 @@
 import { isPending, texts } from "@mqb/testkit";
 import { describe, expect, it, vi } from "vitest";
-import { ACK, isEndOfInput, Message, NACK, type Poller, pollSource } from "../src/index.ts";
+import { ACK, isEndOfInput, Message, NACK, nack, type Poller, pollSource } from "../src/index.ts";
 import { type Config, type FakeClient, fakeConnector, never } from "./support.ts";
 
 function setup(poller: Poller<string>, draining = false) {
@@ -39,12 +39,19 @@ describe("pollSource", () => {
   });
 
   it("passes nacked items to nack, and unsettled and buffered ones to close", async () => {
-    const [ack, nack, close] = [vi.fn(), vi.fn(), vi.fn()];
-    const consumer = await setup({ poll: async () => ["a", "b", "c", "d"], ack, nack, close }).openSource();
+    const [ack, requeue, close] = [vi.fn(), vi.fn(), vi.fn()];
+    const consumer = await setup({ poll: async () => ["a", "b", "c", "d"], ack, nack: requeue, close }).openSource();
     await (await consumer.receive(2, never)).commit([ACK, NACK]);
     await consumer.receive(1, never);
     await consumer.close();
-    expect([ack.mock.calls, nack.mock.calls, close.mock.calls]).toEqual([[[["a"]]], [[["b"]]], [[["c", "d"]]]]);
+    expect([ack.mock.calls, requeue.mock.calls, close.mock.calls]).toEqual([[[["a"]]], [[["b"]]], [[["c", "d"]]]]);
+  });
+
+  it("redelivers from memory only the nacked items that release declines", async () => {
+    const poll = vi.fn(async () => ["c"]).mockResolvedValueOnce(["a", "b"]);
+    const consumer = await setup({ poll, release: (_, error) => error !== undefined }).openSource();
+    await (await consumer.receive(2, never)).commit([nack(new Error("invalid")), NACK]);
+    expect(texts((await consumer.receive(2, never)).batch)).toEqual(["b"]);
   });
 
   it("renews the lease of unsettled items, and survives a failed renewal", async () => {

@@ -1,86 +1,97 @@
-import type { CheckContext, Diagnostic, MqbError } from "@mqb/core/plugin";
 import { checkTls } from "@mqb/net";
-import { parseServers } from "./client/servers.ts";
-import { errors } from "./errors.ts";
-import { streamFault, subjectFault } from "./names.ts";
-import type { NatsConfig } from "./schema.ts";
+import { type CheckContext, type Diagnostic, errors, type MqbError } from "@mqb/sdk";
+import type { NatsConfig } from "./config.ts";
+import { parseServers } from "./servers.ts";
+import { isTemplate, nameProblem, subjectProblem } from "./subjects.ts";
 
 type Field = keyof NatsConfig;
 
-/** Fields that work only together with, or only without, another one. */
-const WITHOUT_JETSTREAM: readonly Field[] = ["deduplicate", "delayed_ack", "deliver_policy"];
-const WITH_REQUESTS: readonly Field[] = ["deduplicate", "delayed_ack", "stream"];
-const LOGINS: readonly Field[] = ["creds_file", "nkey_seed", "token"];
-const OF_STREAM: readonly Field[] = ["stream_max_messages", "stream_max_bytes", "stream_replicas"];
+const STREAM_FIELDS = [
+  "deduplicate",
+  "delayed_ack",
+  "stream_max_messages",
+  "stream_max_bytes",
+  "stream_replicas",
+] as const;
 
-/** What is wrong with a configuration of the right shape. Touches no network. */
-export function checkNats(config: NatsConfig, { side }: CheckContext): readonly Diagnostic[] {
-  const found: Diagnostic[] = [...names(config), ...logins(config), ...checkTls(config.tls, ["tls"], "client")];
+export function check(config: NatsConfig, { side }: CheckContext): readonly Diagnostic[] {
+  return [
+    ...checkUrl(config),
+    ...checkNames(config, side),
+    ...checkCredentials(config),
+    ...checkTls(config.tls, ["tls"], "client"),
+    ...(side === "input" ? checkInput(config) : []),
+    ...checkUnused(config, side),
+  ];
+}
+
+function* checkUrl({ url }: NatsConfig): Iterable<Diagnostic> {
   try {
-    parseServers(config.url);
+    parseServers(url);
   } catch (error) {
-    found.push(finding("url", error as MqbError));
+    const { code, message, hint } = error as MqbError;
+    yield { level: "error", path: ["url"], code, message, ...(hint && { hint }) };
   }
-  if (side === "input" && config.stream == null) {
-    found.push(finding("stream", errors.NO_STREAM_NAME({ core: config.no_jetstream === true })));
+}
+
+function* checkNames(config: NatsConfig, side: CheckContext["side"]): Iterable<Diagnostic> {
+  const checkSubject = (subject: string): string | undefined => {
+    if (!isTemplate(subject)) return subjectProblem(subject, { wildcards: true });
+    if (side === "input") return "only an output can use a template";
+    return subjectProblem(subject.replace(/\$\{[^}]*\}/g, "x"));
+  };
+  for (const field of ["subject", "stream", "durable"] as const) {
+    const value = config[field];
+    const problem = value && (field === "subject" ? checkSubject(value) : nameProblem(value));
+    if (problem) yield invalid(field, `nats.${field} ${JSON.stringify(value)} is invalid: ${problem}`);
   }
-  if (side === "input" && config.no_jetstream && config.max_deliveries != null)
-    found.push(finding("max_deliveries", errors.NO_REDELIVERY({})));
-  const conflict = (["no_jetstream", "subscriber_mode"] as const).find((field) => config[field]);
-  if (side === "input" && config.durable != null && conflict)
-    found.push(finding("durable", errors.DURABLE_CONFLICT({ field: conflict })));
-  return [...found, ...withoutEffect(config, side)];
 }
 
-function names({ subject, stream, durable }: NatsConfig): Diagnostic[] {
-  const found: Diagnostic[] = [];
-  const wrongSubject = subject == null ? undefined : subjectFault(subject, true);
-  if (wrongSubject !== undefined)
-    found.push(finding("subject", errors.NAME({ field: "subject", value: subject!, reason: wrongSubject })));
-  const wrongStream = stream == null ? undefined : streamFault(stream);
-  if (wrongStream !== undefined)
-    found.push(finding("stream", errors.NAME({ field: "stream", value: stream!, reason: wrongStream })));
-  const wrongDurable = durable == null ? undefined : streamFault(durable);
-  if (wrongDurable !== undefined)
-    found.push(finding("durable", errors.NAME({ field: "durable", value: durable!, reason: wrongDurable })));
-  return found;
+function* checkCredentials(config: NatsConfig): Iterable<Diagnostic> {
+  const methods = ["creds_file", "nkey_seed", "token", "username"] as const;
+  const [first, second] = methods.filter((field) => config[field] != null);
+  if (first === "token" && second) yield noEffect(second, "token takes precedence");
+  else if (second)
+    yield invalid(second, `nats.${first} and nats.${second} are mutually exclusive`, "remove one of them");
+  else if (config.password != null && config.username == null) yield noEffect("password", "username is not set");
 }
 
-/** A token beside a user name is taken instead of it; other logins exclude each other. */
-function logins(config: NatsConfig): Diagnostic[] {
-  const [first, second] = LOGINS.filter((name) => config[name] != null);
-  if (first !== undefined && second !== undefined) return [finding(second, errors.TWO_LOGINS({ first, second }))];
-  const strong = config.creds_file == null ? "nkey_seed" : "creds_file";
-  if (config[strong] != null && config.username != null)
-    return [finding("username", errors.TWO_LOGINS({ first: strong, second: "username" }))];
-  if (config.token != null && config.username != null)
-    return [noEffect("username", "a token is set, which wins over user name and password")];
-  return config.password != null && config.username == null
-    ? [noEffect("password", "there is no username beside it")]
-    : [];
-}
-
-function withoutEffect(config: NatsConfig, side: "input" | "output"): Diagnostic[] {
-  const found: Diagnostic[] = [];
-  const set = (field: Field): boolean => config[field] != null && config[field] !== false;
-  if (config.no_jetstream) {
-    for (const field of [...WITHOUT_JETSTREAM, ...OF_STREAM].filter(set))
-      found.push(noEffect(field, "no_jetstream is set, and there is no stream"));
+function* checkInput(config: NatsConfig): Iterable<Diagnostic> {
+  if (config.stream == null) {
+    const hint = config.no_jetstream
+      ? "with no_jetstream any name will do: it names the queue group that the readers share"
+      : "name the JetStream stream that captures the subject";
+    yield invalid("stream", "a nats input needs a stream: nats.stream is missing", hint);
   }
-  if (side === "output" && config.request_reply) {
-    const fields = config.no_jetstream ? WITH_REQUESTS.slice(0, 0) : [...WITH_REQUESTS, ...OF_STREAM];
-    for (const field of fields.filter(set)) found.push(noEffect(field, "request_reply asks over core NATS"));
+  const conflicts = [
+    ["max_deliveries", "no_jetstream"],
+    ["durable", "no_jetstream"],
+    ["durable", "subscriber_mode"],
+  ] as const;
+  for (const [field, other] of conflicts) {
+    if (config[field] != null && config[other])
+      yield invalid(field, `nats.${field} cannot be combined with ${other}`, "remove one of them");
   }
-  if (side === "output" && !config.request_reply && config.request_timeout_ms != null)
-    found.push(noEffect("request_timeout_ms", "request_reply is not set"));
-  return found;
 }
 
-function finding(field: Field, { code, message, hint }: MqbError): Diagnostic {
-  return { level: "error", path: [field], code, message, ...(hint === undefined ? {} : { hint }) };
+function checkUnused(config: NatsConfig, side: CheckContext["side"]): Diagnostic[] {
+  const unused = (fields: readonly Field[], reason: string): Diagnostic[] =>
+    fields.filter((field) => config[field]).map((field) => noEffect(field, reason));
+  const found = config.no_jetstream ? unused([...STREAM_FIELDS, "deliver_policy"], "no_jetstream is set") : [];
+  if (side === "input") return found;
+  if (!config.request_reply) return [...found, ...unused(["request_timeout_ms"], "request_reply is not set")];
+  return config.no_jetstream ? found : unused([...STREAM_FIELDS, "stream"], "request_reply uses core NATS");
 }
 
-function noEffect(field: Field, why: string): Diagnostic {
-  const message = `nats.${field} has no effect here: ${why}`;
-  return { level: "warning", path: [field], code: "MQB_NATS_NO_EFFECT", message };
+function invalid(field: Field, message: string, hint?: string): Diagnostic {
+  return { level: "error", path: [field], code: errors.INVALID_CONFIG.code, message, ...(hint && { hint }) };
+}
+
+function noEffect(field: Field, reason: string): Diagnostic {
+  return {
+    level: "warning",
+    path: [field],
+    code: "MQB_NATS_NO_EFFECT",
+    message: `nats.${field} has no effect: ${reason}`,
+  };
 }

@@ -1,11 +1,16 @@
-import { API_VERSION, definePlugin } from "@mqb/core/plugin";
-import { nats } from "./endpoint.ts";
-import type { NatsOptions } from "./schema.ts";
-import { natsScheme } from "./uri.ts";
+import { API_VERSION, defineConnector, definePlugin, errors } from "@mqb/sdk";
+import { check } from "./check.ts";
+import { client, type NatsClient } from "./client.ts";
+import { type NatsConfig, type NatsOptions, natsSchema } from "./config.ts";
+import { coreSource } from "./core-source.ts";
+import { classify } from "./errors.ts";
+import { probe } from "./probe.ts";
+import { parseServers } from "./servers.ts";
+import { sink } from "./sink.ts";
+import { streamSource } from "./source.ts";
 
-export { nats } from "./endpoint.ts";
-export { errors as natsErrors } from "./errors.ts";
-export type { NatsConfig, NatsOptions } from "./schema.ts";
+export type { NatsConfig, NatsOptions } from "./config.ts";
+export { natsErrors } from "./errors.ts";
 
 declare module "@mqb/core/plugin" {
   interface EndpointConfigs {
@@ -13,9 +18,33 @@ declare module "@mqb/core/plugin" {
   }
 }
 
+const sourceFor = (config: NatsConfig) => (config.no_jetstream ? coreSource : streamSource);
+
 export default definePlugin({
   name: "@mqb/nats",
   apiVersion: API_VERSION,
-  endpoints: { nats },
-  schemes: { nats: natsScheme },
+  ...defineConnector<NatsConfig, NatsClient>({
+    name: "nats",
+    description: "NATS JetStream streams and core NATS subjects, with request/reply",
+    schema: natsSchema,
+    nameField: "subject",
+    uri: { schemes: ["nats"], path: "subject" },
+    target: ({ url, subject }) => `the NATS subject ${subject} at ${parseServers(url).list.join(",")}`,
+    client,
+    classify,
+    check,
+    probe,
+    source: {
+      capabilities: (config, context) => sourceFor(config).capabilities(config, context),
+      open: (config, context, connect) => sourceFor(config).open(config, context, connect),
+      resume(config, id) {
+        if (id === undefined) return config;
+        throw errors.INVALID_CONFIG(
+          { target: "the nats input", reason: "it does not support --resume" },
+          { hint: "omit --resume: the durable consumer stores the position on the server" },
+        );
+      },
+    },
+    sink,
+  }),
 });

@@ -1,4 +1,4 @@
-/** What the codes of problems mean that the nats endpoint finds in a configuration; for the reference. */
+/** Descriptions of this plugin's diagnostic codes, for the generated reference. */
 export const problemCodes = {
-  MQB_NATS_NO_EFFECT: "a field that does nothing beside another one",
+  MQB_NATS_NO_EFFECT: "a field has no effect in combination with another one",
 };

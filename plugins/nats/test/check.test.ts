@@ -64,7 +64,7 @@ describe("a nats configuration", () => {
 
   it("cannot be resumed, and says why", () => {
     const { nats } = plugin.endpoints!;
-    expect(() => nats!.resume!({ url }, "copy-1")).toThrow(expect.objectContaining({ code: "MQB_NATS_NO_RESUME" }));
+    expect(() => nats!.resume!({ url }, "copy-1")).toThrow(expect.objectContaining({ code: "MQB_INVALID_CONFIG" }));
     const written = { url };
     expect(nats!.resume!(written, undefined)).toBe(written);
   });

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { Ends } from "./ends.ts";
+import { Endpoints } from "./endpoints.ts";
 import { hasBinary, PrivateServer } from "./private-server.ts";
 import { RawClient } from "./raw-client.ts";
 
@@ -27,13 +27,13 @@ it.skipIf(!hasBinary)(
       url = server.url;
     }
     await using client = await RawClient.to(url);
-    await using ends = new Ends();
+    await using endpoints = new Endpoints();
     const create = (stream: string, options = {}) =>
-      vi.waitFor(() => ends.output({ url, stream, subject: `${stream}.a`, ...options }), {
+      vi.waitFor(() => endpoints.output({ url, stream, subject: `${stream}.a`, ...options }), {
         timeout: 60_000,
         interval: 500,
       });
-    const warnings = () => JSON.stringify(ends.context.log.entries);
+    const warnings = () => JSON.stringify(endpoints.context.log.entries);
     await create("three", { stream_replicas: 3 });
     expect(await client.api("STREAM.INFO.three")).toMatchObject({ config: { num_replicas: 3 } });
     expect(warnings()).not.toContain("one replica");

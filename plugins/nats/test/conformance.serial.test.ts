@@ -6,7 +6,7 @@ import { type ConnectorUnderTest, testConnector } from "@mqb/testkit";
 import { describe, it } from "vitest";
 import plugin from "../src/index.ts";
 import { addressOf, freshName, NATS_URL, SPARE_URL, serverUrl, urlOf, withServer } from "./servers.ts";
-import { changeSubjects, makeConsumer, removeConsumer, removeStream, request } from "./system.ts";
+import { changeSubjects, createConsumer, removeConsumer, removeStream, request } from "./system.ts";
 
 /** What is on the way when a connection breaks comes again after this time; 30 seconds in a consumer that is made here. */
 const ACK_WAIT_MS = 1000;
@@ -56,7 +56,7 @@ function streamed(url: string): ConnectorUnderTest {
       fresh: async () => {
         const stream = freshName();
         const side = { stream, subject: `${stream}.a` };
-        await makeConsumer(url, side.stream, side.subject, ACK_WAIT_MS);
+        await createConsumer(url, side.stream, side.subject, ACK_WAIT_MS);
         return {
           input: { url, ...side },
           output: { url, ...side },

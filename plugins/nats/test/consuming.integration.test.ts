@@ -4,12 +4,12 @@ import standard from "@mqb/standard";
 import { CollectingPublisher, eventually, FaultProxy, fakePlugin, within } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import plugin from "../src/index.ts";
-import { durableName } from "../src/names.ts";
-import { Ends, isSilent, take } from "./ends.ts";
-import { Place } from "./place.ts";
+import { durableName } from "../src/subjects.ts";
+import { Endpoints, isSilent, take } from "./endpoints.ts";
+import { TestStream } from "./test-stream.ts";
 import { RawClient } from "./raw-client.ts";
 import { addressOf, freshName, NATS_URL, urlOf, withServer } from "./servers.ts";
-import { makeConsumer } from "./system.ts";
+import { createConsumer } from "./system.ts";
 
 const url = NATS_URL;
 const ack = (): Disposition => ({ type: "ack" });
@@ -19,38 +19,38 @@ const range = (count: number): string[] => Array.from({ length: count }, (_, n) 
 await withServer("nats", url, () => {
   describe("an input from a stream", () => {
     it("keeps what it works on for longer than the ack wait, also what it has only read ahead", async () => {
-      await using place = await Place.with(6);
-      await makeConsumer(url, place.stream, place.subject, 1000);
-      await using ends = new Ends();
-      await using others = new Ends();
-      const consumer = await ends.input({ ...place.config, shared: false });
+      await using fixture = await TestStream.with(6);
+      await createConsumer(url, fixture.stream, fixture.subject, 1000);
+      await using endpoints = new Endpoints();
+      await using others = new Endpoints();
+      const consumer = await endpoints.input({ ...fixture.config, shared: false });
       const { deliveries } = await take(consumer, 3, undefined, 3);
-      const other = await others.input(place.config);
+      const other = await others.input(fixture.config);
       expect(await isSilent(other, 3000)).toBe(true);
       for (const delivery of deliveries) await delivery.commit();
       expect((await take(consumer, 3, ack)).texts).toEqual(["3", "4", "5"]);
-      expect((await place.consumer()).num_redelivered).toBe(0);
+      expect((await fixture.consumer()).num_redelivered).toBe(0);
     });
 
     it("reads on when fewer messages may be unacknowledged than a batch holds", async () => {
-      await using place = await Place.with(50);
-      await using ends = new Ends();
-      const consumer = await ends.input({ ...place.config, prefetch_count: 5 });
+      await using fixture = await TestStream.with(50);
+      await using endpoints = new Endpoints();
+      const consumer = await endpoints.input({ ...fixture.config, prefetch_count: 5 });
       const { texts } = await take(consumer, 50, ack, 100);
       expect(texts).toEqual(range(50));
-      expect((await place.consumer()).config["max_ack_pending"]).toBe(5);
+      expect((await fixture.consumer()).config["max_ack_pending"]).toBe(5);
     });
 
     it("leaves a consumer that somebody has tuned as it is", async () => {
-      await using place = await Place.with(1);
-      await makeConsumer(url, place.stream, place.subject, 7000);
-      await using ends = new Ends();
-      await ends.input(place.config);
-      expect((await place.consumer()).config["ack_wait"]).toBe(7e9);
-      await ends.input({ ...place.config, prefetch_count: 9, deliver_policy: "all" });
-      expect((await place.consumer()).config).toMatchObject({ ack_wait: 7e9, max_ack_pending: 9 });
-      await expect(ends.input({ ...place.config, deliver_policy: "new" })).rejects.toMatchObject({
-        code: "MQB_NATS_CONSUMER",
+      await using fixture = await TestStream.with(1);
+      await createConsumer(url, fixture.stream, fixture.subject, 7000);
+      await using endpoints = new Endpoints();
+      await endpoints.input(fixture.config);
+      expect((await fixture.consumer()).config["ack_wait"]).toBe(7e9);
+      await endpoints.input({ ...fixture.config, prefetch_count: 9, deliver_policy: "all" });
+      expect((await fixture.consumer()).config).toMatchObject({ ack_wait: 7e9, max_ack_pending: 9 });
+      await expect(endpoints.input({ ...fixture.config, deliver_policy: "new" })).rejects.toMatchObject({
+        code: "MQB_INVALID_CONFIG",
         kind: "config",
         message: expect.stringContaining("deliver_policy"),
       });
@@ -59,10 +59,10 @@ await withServer("nats", url, () => {
     it.each([{ max_expires: 2e9 }, { max_bytes: 1024 * 1024 }, { max_batch: 2 }])(
       "reads a durable consumer that permits only %j at once",
       async (limits) => {
-        await using place = await Place.with(5);
-        const { stream, subject } = place;
+        await using fixture = await TestStream.with(5);
+        const { stream, subject } = fixture;
         const name = durableName(stream, subject);
-        await place.client.api(`CONSUMER.CREATE.${stream}.${name}.${subject}`, {
+        await fixture.client.api(`CONSUMER.CREATE.${stream}.${name}.${subject}`, {
           stream_name: stream,
           config: {
             durable_name: name,
@@ -72,140 +72,130 @@ await withServer("nats", url, () => {
             ...limits,
           },
         });
-        await using ends = new Ends();
-        expect((await take(await ends.input(place.config), 5, ack)).texts).toEqual(range(5));
+        await using endpoints = new Endpoints();
+        expect((await take(await endpoints.input(fixture.config), 5, ack)).texts).toEqual(range(5));
       },
     );
 
     it("does not wait for a subject that the stream does not hold", async () => {
-      await using place = await Place.with(0);
-      await using ends = new Ends();
-      await expect(ends.input({ ...place.config, subject: "elsewhere.a" })).rejects.toMatchObject({
-        code: "MQB_NATS_STREAM_SUBJECT",
+      await using fixture = await TestStream.with(0);
+      await using endpoints = new Endpoints();
+      await expect(endpoints.input({ ...fixture.config, subject: "elsewhere.a" })).rejects.toMatchObject({
+        code: "MQB_INVALID_CONFIG",
         kind: "config",
       });
     });
 
-    it("gives a message that always fails back with growing pauses, and the good one behind it goes through", async () => {
-      await using place = await Place.with(0);
-      await place.publish(["bad", "good"]);
-      await using ends = new Ends();
-      const consumer = await ends.input(place.config);
-      const seen: string[] = [];
-      const end = performance.now() + 1500;
-      while (performance.now() < end) {
-        const delivery = await consumer.receive(10, AbortSignal.timeout(200));
-        const texts = Array.from(delivery.batch, (message) => message.text());
-        seen.push(...texts);
-        await delivery.commit(texts.map((text) => (text === "bad" ? nack(new Error("always")) : ack())));
-      }
-      expect(seen.filter((text) => text === "good")).toHaveLength(1);
-      const tries = seen.filter((text) => text === "bad").length;
-      expect(tries).toBeGreaterThanOrEqual(3);
-      expect(tries).toBeLessThanOrEqual(7);
+    it("delivers the next message while a failing one is redelivered", async () => {
+      await using fixture = await TestStream.with(0);
+      await fixture.publish(["bad", "good"]);
+      await using endpoints = new Endpoints();
+      const consumer = await endpoints.input(fixture.config);
+      const { texts } = await take(consumer, 4, (text) => (text === "bad" ? nack(new Error("always")) : ack()), 1);
+      expect(texts.sort()).toEqual(["bad", "bad", "bad", "good"]);
     });
 
     it("acks nothing by a delivery of a closed consumer", async () => {
-      await using place = await Place.with(3);
-      await using ends = new Ends();
-      const consumer = await ends.input(place.config);
+      await using fixture = await TestStream.with(3);
+      await using endpoints = new Endpoints();
+      const consumer = await endpoints.input(fixture.config);
       const { deliveries } = await take(consumer, 3);
       await consumer.close();
       await expect(deliveries[0]!.commit()).rejects.toMatchObject({ kind: "connection" });
-      const again = await ends.input(place.config);
+      const again = await endpoints.input(fixture.config);
       expect((await take(again, 3, ack)).texts.sort()).toEqual(["0", "1", "2"]);
     });
 
     it("gets what it held back long before the ack wait when its connection was cut", async () => {
-      await using place = await Place.with(5);
+      await using fixture = await TestStream.with(5);
       await using proxy = await FaultProxy.to(addressOf(url));
-      await using ends = new Ends();
-      const consumer = await ends.input({ ...place.config, url: urlOf(proxy.address) });
+      await using endpoints = new Endpoints();
+      const consumer = await endpoints.input({ ...fixture.config, url: urlOf(proxy.address) });
       const { deliveries } = await take(consumer, 5);
       proxy.cut();
       await eventually(() => consumer.status?.().healthy === false, "the loss to be noticed");
-      await expect(deliveries[0]!.commit()).rejects.toMatchObject({ code: "MQB_NATS_LOST", kind: "connection" });
+      await expect(deliveries[0]!.commit()).rejects.toMatchObject({ code: "MQB_CONNECTION_LOST", kind: "connection" });
       await consumer.close();
-      await eventually(async () => (await place.consumer()).num_waiting === 0, "the server to notice it, too");
-      const again = await ends.input(place.config);
+      await eventually(async () => (await fixture.consumer()).num_waiting === 0, "the server to notice it, too");
+      const again = await endpoints.input(fixture.config);
       const { texts } = await take(again, 5, ack);
       expect(texts.sort()).toEqual(range(5));
     });
 
     it("says that its consumer was deleted, and begins with a new one", async () => {
-      await using place = await Place.with(2);
-      await using ends = new Ends();
-      const consumer = await ends.input(place.config);
+      await using fixture = await TestStream.with(2);
+      await using endpoints = new Endpoints();
+      const consumer = await endpoints.input(fixture.config);
       await take(consumer, 2, ack);
       const waiting = consumer.receive(10, AbortSignal.timeout(10_000));
       waiting.catch(() => {});
-      await place.client.api(`CONSUMER.DELETE.${place.stream}.${durableName(place.stream, place.subject)}`);
-      await expect(waiting).rejects.toMatchObject({ code: "MQB_NATS_CONSUMER_GONE", kind: "connection" });
+      await fixture.client.api(`CONSUMER.DELETE.${fixture.stream}.${durableName(fixture.stream, fixture.subject)}`);
+      await expect(waiting).rejects.toMatchObject({ code: "MQB_NOT_FOUND", kind: "connection" });
       expect(consumer.status?.()).toMatchObject({ healthy: false });
-      const again = await ends.input(place.config);
-      await place.publish(["2"]);
+      const again = await endpoints.input(fixture.config);
+      await fixture.publish(["2"]);
       expect((await take(again, 3, ack)).texts).toContain("2");
     });
 
     it("with subscriber_mode goes on after a reconnect, although its consumer is gone", async () => {
-      await using place = await Place.with(5);
-      await using ends = new Ends();
-      const config = { ...place.config, subscriber_mode: true };
-      const consumer = await ends.input(config);
+      await using fixture = await TestStream.with(5);
+      await using endpoints = new Endpoints();
+      const config = { ...fixture.config, subscriber_mode: true };
+      const consumer = await endpoints.input(config);
       await take(consumer, 3, ack, 3);
       const { consumer: name } = consumer.status!().details as { consumer: string };
       await consumer.close();
-      await place.client.api(`CONSUMER.DELETE.${place.stream}.${name}`);
-      await place.publish(["5"]);
-      const again = await ends.input(config);
+      await fixture.client.api(`CONSUMER.DELETE.${fixture.stream}.${name}`);
+      await fixture.publish(["5"]);
+      const again = await endpoints.input(config);
       const { texts } = await take(again, 3, ack);
       expect(texts.sort()).toEqual(["3", "4", "5"]);
     });
 
     it("with subscriber_mode and new misses nothing that comes before the first read", async () => {
-      await using place = await Place.with(2);
-      await using ends = new Ends();
-      const config = { ...place.config, subscriber_mode: true, deliver_policy: "new" as const };
-      const consumer = await ends.input(config);
-      await place.publish(["2"]);
+      await using fixture = await TestStream.with(2);
+      await using endpoints = new Endpoints();
+      const config = { ...fixture.config, subscriber_mode: true, deliver_policy: "new" as const };
+      const consumer = await endpoints.input(config);
+      await fixture.publish(["2"]);
       await consumer.close();
-      await place.publish(["3"]);
-      const again = await ends.input(config);
+      await fixture.publish(["3"]);
+      const again = await endpoints.input(config);
       expect((await take(again, 2, ack)).texts).toEqual(["2", "3"]);
     });
 
     it("stamps messages with where they were read, and lets nobody else do so", async () => {
-      await using place = await Place.with(0);
-      await place.publish(
+      await using fixture = await TestStream.with(0);
+      await fixture.publish(
         ["a"],
         [
           ["mqb.src.nats_subject", "forged"],
           ["k", "v"],
         ],
       );
-      await using ends = new Ends();
-      const consumer = await ends.input({ ...place.config, source_metadata: true });
+      await using endpoints = new Endpoints();
+      const consumer = await endpoints.input({ ...fixture.config, source_metadata: true });
       const { deliveries } = await take(consumer, 1);
       expect([...deliveries[0]!.batch.at(0).metadata].sort()).toEqual([
         ["k", "v"],
         ["mqb.src.nats_stream_sequence", "1"],
-        ["mqb.src.nats_subject", place.subject],
+        ["mqb.src.nats_subject", fixture.subject],
       ]);
     });
 
     it("does not let a header turn a reply into an order to the server", async () => {
-      await using place = await Place.with(0);
-      const orders = await place.client.collect(`${place.stream}x.reply`);
-      await place.publish(["evil"], [["reply_to", `$JS.API.STREAM.DELETE.${place.stream}`]]);
-      await place.publish(["wild"], [["reply_to", "a.>"]]);
-      await place.publish(["good"], [["reply_to", `${place.stream}x.reply`]]);
-      await using ends = new Ends();
-      const consumer = await ends.input(place.config);
+      await using fixture = await TestStream.with(0);
+      const orders = await fixture.client.collect(`${fixture.stream}x.reply`);
+      await fixture.publish(["evil"], [["reply_to", `$JS.API.STREAM.DELETE.${fixture.stream}`]]);
+      await fixture.publish(["wild"], [["reply_to", "a.>"]]);
+      await fixture.publish(["good"], [["reply_to", `${fixture.stream}x.reply`]]);
+      await using endpoints = new Endpoints();
+      const consumer = await endpoints.input(fixture.config);
       await take(consumer, 3, () => reply(new Message("answer", new Map([["kind", "x"]]))));
       await eventually(() => orders.length === 1, "the reply");
       expect(orders[0]!.payload.toString()).toBe("answer");
       expect(orders[0]!.headers!.toString()).toContain("kind: x");
-      expect((await place.consumer()).num_ack_pending).toBe(0);
+      expect((await fixture.consumer()).num_ack_pending).toBe(0);
       expect(consumer.status?.().details).toMatchObject({ failedReplies: 2 });
     });
   });
@@ -217,10 +207,10 @@ await withServer("nats", url, () => {
       });
 
     it("that is stopped in the middle has given back what it had only read, and acked what it has sent", async () => {
-      await using place = await Place.with(2000);
+      await using fixture = await TestStream.with(2000);
       const [first, second] = [new CollectingPublisher(), new CollectingPublisher()];
       const route = bridge(first).route("r", {
-        input: { nats: { ...place.config, prefetch_count: 500 } },
+        input: { nats: { ...fixture.config, prefetch_count: 500 } },
         output: { sink: {} },
         batch_size: 20,
       });
@@ -229,10 +219,10 @@ await withServer("nats", url, () => {
       await within(route.stop({ graceMs: 5000 }), "the stop", 8000);
       const sent = first.messages.map((message) => message.text());
       // What is not acknowledged is exactly what was not sent.
-      const { num_pending: waiting, num_ack_pending: given } = await place.consumer();
+      const { num_pending: waiting, num_ack_pending: given } = await fixture.consumer();
       expect(waiting + given).toBe(2000 - sent.length);
       const rest = bridge(second).route("r", {
-        input: { nats: place.config },
+        input: { nats: fixture.config },
         output: { sink: {} },
         exit_on_empty: true,
       });
@@ -245,10 +235,10 @@ await withServer("nats", url, () => {
     });
 
     it("drains a stream to its end", async () => {
-      await using place = await Place.with(10);
+      await using fixture = await TestStream.with(10);
       const sink = new CollectingPublisher();
       const route = bridge(sink).route("r", {
-        input: { nats: place.config },
+        input: { nats: fixture.config },
         output: { sink: {} },
         exit_on_empty: true,
       });
@@ -261,15 +251,15 @@ await withServer("nats", url, () => {
   describe("inputs of core NATS", () => {
     it("share the messages of a queue group, and get all of them with subscriber_mode", async () => {
       await using client = await RawClient.to(url);
-      await using ends = new Ends();
+      await using endpoints = new Endpoints();
       const subject = freshName();
       const config = { url, stream: "group", subject, no_jetstream: true };
       // Of different routes: what waits for a route belongs to its session.
       const [a, b] = [
-        await ends.input(config, { session: new Map() }),
-        await ends.input(config, { session: new Map() }),
+        await endpoints.input(config, { session: new Map() }),
+        await endpoints.input(config, { session: new Map() }),
       ];
-      const all = await ends.input({ ...config, subscriber_mode: true }, { session: new Map() });
+      const all = await endpoints.input({ ...config, subscriber_mode: true }, { session: new Map() });
       for (let n = 0; n < 40; n++) client.publish({ subject, payload: `${n}` });
       expect((await take(all, 40)).texts).toEqual(range(40));
       const shared: string[] = [];
@@ -285,13 +275,13 @@ await withServer("nats", url, () => {
 
     it("drop what they cannot hold, and say how much", async () => {
       await using client = await RawClient.to(url);
-      await using ends = new Ends();
+      await using endpoints = new Endpoints();
       const subject = freshName();
-      const consumer = await ends.input({ url, stream: "s", subject, no_jetstream: true, prefetch_count: 10 });
+      const consumer = await endpoints.input({ url, stream: "s", subject, no_jetstream: true, prefetch_count: 10 });
       for (let n = 0; n < 25; n++) client.publish({ subject, payload: `${n}` });
       await client.flush();
       await eventually(() => consumer.status?.().details?.["dropped"] === 15, "the drops");
-      expect(ends.context.log.at("warn").join()).toContain("dropped");
+      expect(endpoints.context.log.at("warn").join()).toContain("dropped");
       expect((await take(consumer, 10)).texts).toEqual(range(10));
       expect(consumer.status?.().pending).toBe(0);
     });

@@ -2,8 +2,8 @@ import { createBridge, createRegistry } from "@mqb/core";
 import { batchOf, Message } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
 import plugin, { type NatsOptions } from "../src/index.ts";
-import { Ends, forever, take } from "./ends.ts";
-import { Place } from "./place.ts";
+import { Endpoints, forever, take } from "./endpoints.ts";
+import { TestStream } from "./test-stream.ts";
 import { hasBinary, PrivateServer } from "./private-server.ts";
 import { RawClient } from "./raw-client.ts";
 import { NATS_URL, withServer } from "./servers.ts";
@@ -29,13 +29,12 @@ async function contentOf(client: RawClient, stream: string): Promise<object[]> {
 
 await withServer("nats", NATS_URL, () => {
   describe("a copy between streams", () => {
-    it.skipIf(!hasBinary)("preserves subjects and repeated, empty and binary headers", async () => {
-      await using from = await Place.with(1);
+    it.skipIf(!hasBinary)("preserves subjects and repeated and empty headers", async () => {
+      await using from = await TestStream.with(1);
       await using server = await PrivateServer.start("jetstream { store_dir: @STORE@ }");
       await using to = await RawClient.to(server.url);
       const { stream } = from;
-      const block =
-        "NATS/1.0\r\nNats-Msg-Id: x\r\nc: 1,2\r\nu: voil\xc3\xa0\r\nr: 1\r\nr: 2\r\ne: \r\nb: \xff\xfe\r\n\r\n";
+      const block = "NATS/1.0\r\nNats-Msg-Id: x\r\nc: 1,2\r\nu: voil\xc3\xa0\r\nr: 1\r\nr: 2\r\ne: \r\n\r\n";
       from.client.write(`HPUB ${stream}.b.c ${block.length} ${block.length + 1}\r\n${block}x\r\n`);
       await expect.poll(() => contentOf(from.client, stream)).toHaveLength(2);
       const subject = `${stream}.>`;
@@ -44,9 +43,9 @@ await withServer("nats", NATS_URL, () => {
     });
 
     it("keeps messages of two streams that have the same sequence, and deduplicates a second reading", async () => {
-      await using first = await Place.with(3);
-      await using second = await Place.with(3);
-      await using to = await Place.with(0);
+      await using first = await TestStream.with(3);
+      await using second = await TestStream.with(3);
+      await using to = await TestStream.with(0);
       for (const { config } of [first, second, first]) {
         await copy({ ...config, subscriber_mode: true }, { ...to.config, deduplicate: true });
       }
@@ -54,10 +53,10 @@ await withServer("nats", NATS_URL, () => {
     });
 
     it("sends no message whose subject is missing, invalid, outside the pattern or an API", async () => {
-      await using place = await Place.with(0);
-      await using ends = new Ends();
-      const publisher = await ends.output({ url: NATS_URL, subject: "*.a", no_jetstream: true });
-      const subjects = [undefined, "x.b", "*.a", "x 0\r\n\r\nPUB y.a", "$SYS.a", place.subject];
+      await using fixture = await TestStream.with(0);
+      await using endpoints = new Endpoints();
+      const publisher = await endpoints.output({ url: NATS_URL, subject: "*.a", no_jetstream: true });
+      const subjects = [undefined, "x.b", "*.a", "x 0\r\n\r\nPUB y.a", "$SYS.a", fixture.subject];
       const messages = subjects.map(
         (subject) => new Message("x", new Map(subject ? [["mqb.nats.subject", subject]] : [])),
       );
@@ -66,47 +65,47 @@ await withServer("nats", NATS_URL, () => {
         ...Array.from({ length: 5 }, () => rejected),
         { type: "accepted" },
       ]);
-      await expect.poll(() => contentOf(place.client, place.stream)).toHaveLength(1);
+      await expect.poll(() => contentOf(fixture.client, fixture.stream)).toHaveLength(1);
     });
   });
 
   describe("durable", () => {
-    async function workQueue(more: object = {}): Promise<Place> {
-      const place = await Place.with(0);
-      const { stream, client } = place;
+    async function workQueue(more: object = {}): Promise<TestStream> {
+      const fixture = await TestStream.with(0);
+      const { stream, client } = fixture;
       await client.api(`STREAM.DELETE.${stream}`);
       await client.api(`STREAM.CREATE.${stream}`, { name: stream, subjects: [`${stream}.>`], retention: "workqueue" });
       const config = { durable_name: "billing", ack_policy: "explicit", max_ack_pending: 7, ...more };
       await client.api(`CONSUMER.CREATE.${stream}.billing`, { stream_name: stream, config });
-      await place.publish(["a", "b"]);
-      return place;
+      await fixture.publish(["a", "b"]);
+      return fixture;
     }
 
     it.each([false, true])("uses an existing consumer unchanged (subject given: %s)", async (isGiven) => {
-      await using place = await workQueue();
-      await using ends = new Ends();
-      const before = (await place.consumer("billing")).config;
-      const subject = isGiven ? `${place.stream}.>` : ends.context.route;
-      const consumer = await ends.input({ ...place.config, subject, durable: "billing" });
+      await using fixture = await workQueue();
+      await using endpoints = new Endpoints();
+      const before = (await fixture.consumer("billing")).config;
+      const subject = isGiven ? `${fixture.stream}.>` : endpoints.context.route;
+      const consumer = await endpoints.input({ ...fixture.config, subject, durable: "billing" });
       const { texts, deliveries } = await take(consumer, 2, () => undefined);
       expect(texts).toEqual(["a", "b"]);
-      expect(deliveries[0]!.batch.metadata(0).get("mqb.nats.subject")).toBe(place.subject);
-      expect((await place.consumer("billing")).config).toEqual(before);
+      expect(deliveries[0]!.batch.metadata(0).get("mqb.nats.subject")).toBe(fixture.subject);
+      expect((await fixture.consumer("billing")).config).toEqual(before);
     });
 
     it("rejects a consumer that delivers other subjects or no payloads", async () => {
       await using unfiltered = await workQueue();
       await using empty = await workQueue({ headers_only: true });
-      await using ends = new Ends();
-      await expect(ends.input({ ...unfiltered.config, durable: "billing" })).rejects.toThrow("filter_subject");
-      await expect(ends.input({ ...empty.config, durable: "billing" })).rejects.toThrow("headers_only");
+      await using endpoints = new Endpoints();
+      await expect(endpoints.input({ ...unfiltered.config, durable: "billing" })).rejects.toThrow("filter_subject");
+      await expect(endpoints.input({ ...empty.config, durable: "billing" })).rejects.toThrow("headers_only");
     });
 
     it("creates a missing consumer under that name", async () => {
-      await using place = await Place.with(1);
-      await using ends = new Ends();
-      await ends.input({ ...place.config, durable: "audit" });
-      expect((await place.consumer("audit")).config).toMatchObject({ filter_subject: place.subject });
+      await using fixture = await TestStream.with(1);
+      await using endpoints = new Endpoints();
+      await endpoints.input({ ...fixture.config, durable: "audit" });
+      expect((await fixture.consumer("audit")).config).toMatchObject({ filter_subject: fixture.subject });
     });
   });
 });

@@ -1,128 +1,83 @@
+import { fakeContext } from "@mqb/testkit";
+import { MsgHdrsImpl } from "nats";
 import { describe, expect, it } from "vitest";
-import { dedupHeader, headerLines, idHeader, readHeaders } from "../src/wire/headers.ts";
+import { deliveryInfo, HeaderCodec, messageSize } from "../src/convert.ts";
 
-const block = (...lines: string[]): Buffer =>
-  Buffer.from(`NATS/1.0\r\n${lines.map((line) => `${line}\r\n`).join("")}\r\n`);
+function setup() {
+  const context = fakeContext();
+  const codec = new HeaderCodec(context);
+  const encode = (metadata: Record<string, string>) => ({ ...codec.encode(new Map(Object.entries(metadata))) });
+  const decode = (...lines: string[]) =>
+    Object.fromEntries(
+      codec.decode({
+        subject: "s",
+        get headers() {
+          return MsgHdrsImpl.decode(Buffer.from(`NATS/1.0\r\n${lines.join("\r\n")}\r\n\r\n`, "latin1"));
+        },
+      }),
+    );
+  return { encode, decode, warnings: () => context.log.at("warn") };
+}
 
-describe("metadata as headers", () => {
-  const withheld: string[] = [];
-  const lines = (pairs: [string, string][]): string =>
-    Buffer.from(
-      headerLines(new Map(pairs), (name) => withheld.push(name)),
-      "latin1",
-    ).toString();
-
-  it("keeps names, values and blanks as they are", () => {
-    expect(
-      lines([
-        ["UPPER-Case", "U"],
-        ["sp", " lead and trail "],
-        ["empty", ""],
-        ["uni", "grüße €😀"],
-      ]),
-    ).toBe("UPPER-Case: U\r\nsp:  lead and trail \r\nempty: \r\nuni: grüße €😀\r\n");
+describe("encoding headers", () => {
+  it("omits source metadata and a second id", () => {
+    expect(setup().encode({ "mqb.src.x": "s", "mq_bridge.message_id": "x", sp: " a " })).toEqual({ sp: [" a "] });
   });
 
-  it("does not send what says where a message was read, nor a second id", () => {
-    expect(
-      lines([
-        ["mqb.src.nats_subject", "s"],
-        ["mq_bridge.message_id", "x"],
-        ["mqb.id", "1"],
-      ]),
-    ).toBe("mqb.id: 1\r\n");
-  });
-
-  it.each<[string, string]>([
+  it.each([
     ["a b", "1"],
     ["a:b", "1"],
     ["", "1"],
     ["größe", "1"],
     ["v", "a\r\nX-Admin: 1"],
-    ["v", "a\nb"],
-  ])("withholds %j: %j, so that it cannot become another header", (name, value) => {
-    withheld.length = 0;
-    expect(
-      lines([
-        [name, value],
-        ["ok", "1"],
-      ]),
-    ).toBe("ok: 1\r\n");
-    expect(withheld).toEqual([name]);
+    ["Nats-Rollup", "all"],
+  ])("omits %j: %j with a warning", (name, value) => {
+    const { encode, warnings } = setup();
+    expect(encode({ [name]: value, "Nats-Msg-Id": "1" })).toEqual({ "Nats-Msg-Id": ["1"] });
+    expect(warnings()).toHaveLength(1);
   });
 
-  it.each(["Nats-Rollup", "Nats-Expected-Last-Sequence", "Nats-TTL"])(
-    "withholds the order %s to the stream",
-    (name) => {
-      withheld.length = 0;
-      expect(
-        lines([
-          [name, "all"],
-          ["Nats-Msg-Id", "own"],
-        ]),
-      ).toBe("Nats-Msg-Id: own\r\n");
-      expect(withheld).toEqual([name]);
-    },
-  );
-});
-
-describe("headers as metadata", () => {
-  it("joins repeated names, trims values, drops empty ones and tells names apart by case", () => {
-    const found = readHeaders(block("r: 1", "r: 2", "R: 3", "sp:   x  ", "empty: ", "noblank:y"));
-    expect([...found]).toEqual([
-      ["r", "1,2"],
-      ["R", "3"],
-      ["sp", "x"],
-      ["noblank", "y"],
-      ["mqb.nats.headers", '[["r",["1","2"]],["empty",[""]]]'],
-    ]);
+  it("restores exact headers unless their metadata was changed or removed", () => {
+    const exact = '[["a",["1","2"]],["b",["1","2"]],["c",["1","2"]]]';
+    expect(setup().encode({ a: "1,2", b: "new", "mqb.nats.headers": exact })).toEqual({ a: ["1", "2"], b: ["new"] });
   });
 
-  it("does not believe a stranger where a message was read", () => {
-    expect([...readHeaders(block("mqb.src.nats_subject: forged", "mqb.id: 1"))]).toEqual([["mqb.id", "1"]]);
+  it("validates exact headers", () => {
+    const { encode } = setup();
+    expect(encode({ "mqb.nats.headers": '[["Nats-Rollup",[""]],["b\\r\\nc",[""]]]' })).toEqual({});
+    expect(encode({ a: "1", "mqb.nats.headers": '{"a":2}' })).toEqual({ a: ["1"] });
   });
 
-  it("reads what no library would write", () => {
-    expect([...readHeaders(block("no colon", ": no name", "größe: 7", "__proto__: polluted"))]).toEqual([
-      ["größe", "7"],
-      ["__proto__", "polluted"],
-    ]);
-    expect([...readHeaders(Buffer.from("NATS/1.0"))]).toEqual([]);
-    expect([...readHeaders(Buffer.from("NATS/1.0 503\r\n\r\n"))]).toEqual([]);
-    expect([...readHeaders(Buffer.alloc(0))]).toEqual([]);
-  });
-
-  it("finds ids without reading the rest", () => {
-    const given = block("a: mq_bridge.message_id: no", "mq_bridge.message_id:  0190aaaa000070008000000000000001 ");
-    expect(idHeader(given)).toBe("0190aaaa000070008000000000000001");
-    expect(dedupHeader(given)).toBeUndefined();
-    expect(dedupHeader(block("Nats-Msg-Id: d1"))).toBe("d1");
+  it("computes the size that the client sends", () => {
+    const headers = { a: ["grüße", ""], bb: ["2"] };
+    expect(messageSize(new Uint8Array(3), headers)).toBe(
+      3 + (MsgHdrsImpl.fromRecord(headers) as MsgHdrsImpl).encode().length,
+    );
   });
 });
 
-describe("exact headers", () => {
-  const lines = (pairs: [string, string][]): string => headerLines(new Map(pairs), () => {});
-  const exact = (value: unknown): [string, string] => ["mqb.nats.headers", JSON.stringify(value)];
-
-  it("yield to metadata that was changed or removed", () => {
-    expect(
-      lines([
-        ["a", "new"],
-        exact([
-          ["a", ["1", "2"]],
-          ["b", ["1", "2"]],
-        ]),
-      ]),
-    ).toBe("a: new\r\n");
+describe("decoding headers", () => {
+  it("joins repeated headers, omits empty ones and ignores reserved names", () => {
+    expect(setup().decode("r: 1", "r: 2", "R: 3", "empty: ", "mqb.src.nats_subject: forged")).toEqual({
+      r: "1,2",
+      R: "3",
+      "mqb.nats.headers": '[["r",["1","2"]],["empty",[""]]]',
+    });
   });
 
-  it("cannot inject lines or commands", () => {
-    const forged = [
-      ["a", ["1\u010d\u010aNats-Rollup: all"]],
-      ["Nats-Rollup", [""]],
-      ["b\r\nc", [""]],
-    ];
-    expect(lines([["a", "1\r\nNats-Rollup: all"], exact(forged)])).toBe("");
-    expect(lines([["a", "1"], exact({ a: 2 })])).toBe("a: 1\r\n");
+  it.each([
+    ["b: \xff", "invalid UTF-8"],
+    ["bad name: 1", "invalid header name"],
+  ])("warns about %j instead of failing", (line, warning) => {
+    const { decode, warnings } = setup();
+    decode(line);
+    expect(warnings()).toEqual([expect.stringContaining(warning)]);
   });
 });
+
+it.each(["$JS.ACK.s.c.2.7.9.1700000000123456789.5", "$JS.ACK._.hash.s.c.2.7.9.1700000000123456789.5.token"])(
+  "parses the ack subject %s",
+  (subject) => {
+    expect(deliveryInfo(subject)).toEqual({ deliveries: 2, sequence: 7, storedAt: 1700000000123456789n, pending: 5 });
+  },
+);

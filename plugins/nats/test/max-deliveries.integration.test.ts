@@ -1,13 +1,12 @@
 import { createBridge, createRegistry } from "@mqb/core";
-import { NACK, nack } from "@mqb/core/plugin";
+import { errors, NACK, nack } from "@mqb/sdk";
 import standard from "@mqb/standard";
 import { CollectingPublisher, eventually, fakePlugin, recordingLogger } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { errors } from "../src/errors.ts";
 import plugin from "../src/index.ts";
-import { durableName } from "../src/names.ts";
-import { Ends, take } from "./ends.ts";
-import { Place } from "./place.ts";
+import { durableName } from "../src/subjects.ts";
+import { Endpoints, take } from "./endpoints.ts";
+import { TestStream } from "./test-stream.ts";
 import { NATS_URL, withServer } from "./servers.ts";
 
 /** A drain whose sink never takes the first message. */
@@ -27,9 +26,9 @@ await withServer("nats", NATS_URL, () => {
       ["whose retries are used up", {}, [{ retry: { max_attempts: 3, initial_interval_ms: 1 } }]],
       ["of a subscriber", { subscriber_mode: true }, []],
     ])("terminates, logs and counts a message %s, and the one behind it arrives", async (_, more, middlewares) => {
-      await using place = await Place.with(2);
-      const told = await place.client.collect(`$JS.EVENT.ADVISORY.CONSUMER.MSG_TERMINATED.${place.stream}.*`);
-      const { route, sink, log } = failing({ ...place.config, ...more, max_deliveries: 2 }, middlewares);
+      await using fixture = await TestStream.with(2);
+      const told = await fixture.client.collect(`$JS.EVENT.ADVISORY.CONSUMER.MSG_TERMINATED.${fixture.stream}.*`);
+      const { route, sink, log } = failing({ ...fixture.config, ...more, max_deliveries: 2 }, middlewares);
       await route.start();
       expect((await route.done).outcome).toBe("completed");
       expect(sink.messages.map((message) => message.text())).toEqual(["1"]);
@@ -46,39 +45,59 @@ await withServer("nats", NATS_URL, () => {
     });
 
     it.each([
-      ["for a lost connection", nack(errors.LOST({ target: "the sink", reason: "cut" }))],
+      ["for a lost connection", nack(errors.CONNECTION_LOST({ target: "the sink", reason: "cut" }))],
       ["untried", NACK],
     ])("spares a message that goes back %s, until it fails by itself", async (_, disposition) => {
-      await using place = await Place.with(1);
-      await using ends = new Ends();
-      const consumer = await ends.input({ ...place.config, max_deliveries: 1 });
+      await using fixture = await TestStream.with(1);
+      await using endpoints = new Endpoints();
+      const consumer = await endpoints.input({ ...fixture.config, max_deliveries: 1 });
       await take(consumer, 1, () => disposition);
-      expect(ends.context.accounting.get("dropped")).toBe(0);
+      expect(endpoints.context.accounting.get("dropped")).toBe(0);
       await take(consumer, 1, () => nack(new Error("no")));
-      await eventually(async () => (await place.consumer()).num_ack_pending === 0, "the end of the message");
+      await eventually(async () => (await fixture.consumer()).num_ack_pending === 0, "the end of the message");
+    });
+
+    it.each([
+      ["lost connections", errors.CONNECTION_LOST({ target: "the sink" })],
+      ["throttling", errors.THROTTLED({ target: "the sink" })],
+    ])("is not used up by %s of the sink", async (_, outage) => {
+      await using fixture = await TestStream.with(1);
+      const sink = new CollectingPublisher();
+      const failures = [outage, outage, new Error("once")];
+      sink.failWhen(() => failures.shift());
+      const registry = createRegistry([plugin, fakePlugin({ sink: { publisher: () => sink } })]);
+      const route = createBridge({ registry, log: recordingLogger() }).route("r", {
+        input: { nats: { ...fixture.config, max_deliveries: 2 } },
+        output: { sink: {} },
+        reconnect_interval_ms: 1,
+      });
+      await route.start();
+      await eventually(() => sink.messages.length + route.status().accounting.dropped > 0, "an outcome");
+      await route.stop();
+      expect(route.status().accounting).toMatchObject({ delivered: 1, dropped: 0 });
     });
 
     it("spares a message whose retries are cut off by a stop", async () => {
-      await using place = await Place.with(1);
+      await using fixture = await TestStream.with(1);
       const retry = { max_attempts: 3, initial_interval_ms: 5000 };
-      const { route, sink } = failing({ ...place.config, max_deliveries: 1 }, [{ retry }]);
+      const { route, sink } = failing({ ...fixture.config, max_deliveries: 1 }, [{ retry }]);
       await route.start();
       await eventually(() => sink.sends.length > 0, "the first attempt");
       await route.stop({ graceMs: 1 });
       expect(route.status().accounting).toMatchObject({ nacked: 1, dropped: 0 });
-      await using ends = new Ends();
-      expect((await take(await ends.input(place.config), 1)).texts).toEqual(["0"]);
+      await using endpoints = new Endpoints();
+      expect((await take(await endpoints.input(fixture.config), 1)).texts).toEqual(["0"]);
     });
 
     it.each([
       ["a transient failure", new Error("busy")],
-      ["a lost connection", errors.LOST({ target: "the sink", reason: "cut" })],
+      ["a lost connection", errors.CONNECTION_LOST({ target: "the sink", reason: "cut" })],
     ])("is not needed to keep a message through %s at the consumer's max_deliver", async (_, error) => {
-      await using place = await Place.with(2);
-      const name = durableName(place.stream, place.subject);
-      const config = { ack_policy: "explicit", filter_subject: place.subject, max_deliver: 1, ack_wait: 3e9 };
-      await place.client.api(`CONSUMER.DURABLE.CREATE.${place.stream}.${name}`, {
-        stream_name: place.stream,
+      await using fixture = await TestStream.with(2);
+      const name = durableName(fixture.stream, fixture.subject);
+      const config = { ack_policy: "explicit", filter_subject: fixture.subject, max_deliver: 1, ack_wait: 3e9 };
+      await fixture.client.api(`CONSUMER.DURABLE.CREATE.${fixture.stream}.${name}`, {
+        stream_name: fixture.stream,
         config: { durable_name: name, ...config },
       });
       const sink = new CollectingPublisher();
@@ -86,7 +105,7 @@ await withServer("nats", NATS_URL, () => {
       sink.failWhen((message) => (message.text() === "0" && failures-- > 0 ? error : undefined));
       const registry = createRegistry([plugin, fakePlugin({ sink: { publisher: () => sink } })]);
       const route = createBridge({ registry, log: recordingLogger() }).route("r", {
-        input: { nats: place.config },
+        input: { nats: fixture.config },
         output: { sink: {} },
         exit_on_empty: true,
         reconnect_interval_ms: 10,
@@ -97,15 +116,15 @@ await withServer("nats", NATS_URL, () => {
     });
 
     it("is refused for a consumer that the server stops serving sooner", async () => {
-      await using place = await Place.with(0);
-      const name = durableName(place.stream, place.subject);
-      await place.client.api(`CONSUMER.DURABLE.CREATE.${place.stream}.${name}`, {
-        stream_name: place.stream,
-        config: { durable_name: name, ack_policy: "explicit", filter_subject: place.subject, max_deliver: 2 },
+      await using fixture = await TestStream.with(0);
+      const name = durableName(fixture.stream, fixture.subject);
+      await fixture.client.api(`CONSUMER.DURABLE.CREATE.${fixture.stream}.${name}`, {
+        stream_name: fixture.stream,
+        config: { durable_name: name, ack_policy: "explicit", filter_subject: fixture.subject, max_deliver: 2 },
       });
-      await using ends = new Ends();
-      await ends.input({ ...place.config, max_deliveries: 2 });
-      const opening = ends.input({ ...place.config, max_deliveries: 3 });
+      await using endpoints = new Endpoints();
+      await endpoints.input({ ...fixture.config, max_deliveries: 2 });
+      const opening = endpoints.input({ ...fixture.config, max_deliveries: 3 });
       await expect(opening).rejects.toMatchObject({
         kind: "config",
         message: expect.stringContaining("max_deliver 2"),

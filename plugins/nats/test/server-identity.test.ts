@@ -1,6 +1,6 @@
 import type { PeerCertificate } from "node:tls";
 import { describe, expect, it } from "vitest";
-import { identityOf } from "../src/client/server-identity.ts";
+import { identityCheck } from "../src/servers.ts";
 
 const certificate = (names: string) => ({ subject: { CN: "x" }, subjectaltname: names }) as unknown as PeerCertificate;
 
@@ -15,6 +15,6 @@ describe("the name that a certificate must hold", () => {
     [["[::1]:4222", "localhost:4222"], "localhost", "DNS:localhost", true],
     [["10.0.0.5:4222", "10.0.0.6:4222"], "localhost", "IP Address:10.0.0.6", true],
   ])("of %j, told as %s, with %s: %s", (list, name, names, isTaken) => {
-    expect(identityOf(list)(name, certificate(names)) === undefined).toBe(isTaken);
+    expect(identityCheck(list)(name, certificate(names)) === undefined).toBe(isTaken);
   });
 });

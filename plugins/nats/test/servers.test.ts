@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { parseServers } from "../src/client/servers.ts";
+import { parseServers } from "../src/servers.ts";
 
 describe("the servers of a url", () => {
   it.each([
@@ -9,7 +9,7 @@ describe("the servers of a url", () => {
     ["nats://a:1,nats://b:2, c", ["a:1", "b:2", "c:4222"]],
     ["nats://[::1]:4222/", ["[::1]:4222"]],
   ])("%s", (url, list) => {
-    expect(parseServers(url)).toMatchObject({ list, tls: false, target: list.join(",") });
+    expect(parseServers(url)).toMatchObject({ list, tls: false });
   });
 
   it("takes tls:// of any of them for all", () => {
@@ -19,7 +19,7 @@ describe("the servers of a url", () => {
   it("takes the login out, so that neither the driver nor a message has it", () => {
     const servers = parseServers("nats://us%20er:pa,ss:1@h:4222,nats://other");
     expect(servers).toMatchObject({ user: "us er", password: "pa,ss:1", list: ["h:4222", "other:4222"] });
-    expect(parseServers("nats://s3cr3t@h")).toMatchObject({ token: "s3cr3t", target: "h:4222" });
+    expect(parseServers("nats://s3cr3t@h")).toMatchObject({ token: "s3cr3t", list: ["h:4222"] });
   });
 
   it.each([
@@ -28,10 +28,10 @@ describe("the servers of a url", () => {
     ["", "no server"],
     ["nats://", "no host"],
     ["nats://h:70000", "70000"],
-    ["nats://h/orders", "a field"],
+    ["nats://h/orders", "subject field"],
   ])("refuses %j", (url, why) => {
     expect(() => parseServers(url)).toThrow(
-      expect.objectContaining({ code: "MQB_NATS_URL", kind: "config", message: expect.stringContaining(why) }),
+      expect.objectContaining({ code: "MQB_INVALID_URL", kind: "config", message: expect.stringContaining(why) }),
     );
   });
 

@@ -1,6 +1,6 @@
 import { Message } from "@mqb/core/plugin";
 import { AckPolicy, connect, headers, type NatsConnection, nanos } from "nats";
-import { durableName } from "../src/names.ts";
+import { durableName } from "../src/subjects.ts";
 import { addressOf } from "./servers.ts";
 
 /** An ordinary client of the server, as a stranger would use it. */
@@ -15,7 +15,7 @@ export async function withClient<T>(url: string, work: (client: NatsConnection) 
 }
 
 /** A stream with the durable consumer that the endpoint looks for, as somebody may have tuned it. */
-export async function makeConsumer(url: string, stream: string, subject: string, ackWaitMs: number): Promise<void> {
+export async function createConsumer(url: string, stream: string, subject: string, ackWaitMs: number): Promise<void> {
   await withClient(url, async (client) => {
     const manager = await client.jetstreamManager();
     await manager.streams.add({ name: stream, subjects: [`${stream}.>`] });

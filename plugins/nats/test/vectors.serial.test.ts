@@ -57,7 +57,6 @@ function serversFor(operations: readonly { readonly op: string }[]): VectorServe
 
 /** What depends on the moment at which it is looked at, and what is different in every stream that is made. */
 function settled(member: string, value: unknown, name: string): unknown {
-  if (member === "stream") return ignoreFastIngest(value as never);
   if (member === "connections") return (value as { subs: unknown }[]).map(({ subs }) => ({ subs }));
   if (!member.startsWith("consumers")) return value;
   return (value as Record<string, never>[]).map(({ num_waiting: _, ...consumer }) => {
@@ -66,13 +65,6 @@ function settled(member: string, value: unknown, name: string): unknown {
       for (const place of ["delivered", "ack_floor"]) delete (consumer[place] as never)["consumer_seq"];
     return consumer;
   });
-}
-
-/** A stream that is made here may confirm many messages at once, which is a later feature of the server. */
-function ignoreFastIngest(stream: { config: Record<string, unknown> }): unknown {
-  const { allow_batched: _, metadata, ...config } = stream.config;
-  const { "_nats.req.level": __, ...rest } = metadata as Record<string, unknown>;
-  return { ...stream, config: { ...config, metadata: rest } };
 }
 
 function ignoreIdleTime(seen: Record<string, unknown>): void {

@@ -28,6 +28,11 @@ export interface AckHandlers<Item> extends StatusHandlers {
    * broker's delivery limit.
    */
   nack?(items: readonly Item[]): MaybePromise<unknown>;
+  /**
+   * For a source without `nack`: lets it return or discard a nacked item depending on the error. Must not throw.
+   * @returns `false` to redeliver the item from memory.
+   */
+  release?(item: Item, error: unknown): boolean;
   /** Sends a reply to the sender of an item. Called before `ack`. */
   reply?(item: Item, message: Message): MaybePromise<unknown>;
   /** Extends the visibility timeout or lock of all unsettled items periodically. A failure is logged. */
@@ -241,8 +246,8 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
     const replies: [Item, Message][] = [];
     for (const [i, entry] of entries.entries()) {
       const disposition = dispositions?.[i];
-      if (disposition?.type === "nack") nacked.push(entry);
-      else acked.push(entry.item);
+      if (disposition?.type !== "nack") acked.push(entry.item);
+      else if (!handlers.release?.(entry.item, disposition.error)) nacked.push(entry);
       if (disposition?.type === "reply") replies.push([entry.item, disposition.message]);
     }
     if (nacked.length > 0 && !handlers.nack && this.redelivers) {

@@ -36,7 +36,7 @@ export class NatsStream {
   ): Promise<NatsStream> {
     const stream = new NatsStream(server, name);
     // As a route makes it: many messages are confirmed at once.
-    const config = { name, subjects: [`${name}.>`], storage: "file", retention, max_msgs: -1, allow_batched: true };
+    const config = { name, subjects: [`${name}.>`], storage: "file", retention, max_msgs: -1 };
     await stream.with((client) => client.api(`STREAM.CREATE.${name}`, config));
     return stream;
   }

@@ -1,0 +1,195 @@
+import {
+  freshId,
+  idFromBigInt,
+  idFromText,
+  Message,
+  type MessageId,
+  type Metadata,
+  type OpenContext,
+  SOURCE_PREFIX,
+} from "@mqb/sdk";
+import type { Msg } from "nats";
+import * as z from "zod";
+
+/** The message id as 32 hexadecimal digits. */
+export const ID_HEADER = "mq_bridge.message_id";
+export const DEDUP_HEADER = "Nats-Msg-Id";
+export const REPLY_TO = "reply_to";
+/** Metadata with the subject of a message that was read through a wildcard. */
+const SUBJECT_METADATA = "mqb.nats.subject";
+const SOURCE_SUBJECT = `${SOURCE_PREFIX}nats_subject`;
+/** Metadata with the repeated and empty headers, as JSON: `[[name, [value, …]], …]`. */
+const EXACT_HEADERS = "mqb.nats.headers";
+
+const HEADER_NAME = /^[!-9;-~]+$/;
+const HEX_ID = /^[0-9a-f]{32}$/i;
+const UUID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
+const MAX_WARNINGS = 16;
+const exactSchema = z.array(z.tuple([z.string(), z.array(z.string())]));
+
+/** Header values by name, in an object without a prototype. */
+export type HeaderRecord = Record<string, string[]>;
+
+/** Converts between metadata and headers. Whatever cannot be converted is counted, and logged once per cause. */
+export class HeaderCodec {
+  private readonly context: Pick<OpenContext, "log" | "route">;
+  private readonly warnings = new Set<string>();
+  private losses = 0;
+
+  constructor(context: Pick<OpenContext, "log" | "route">) {
+    this.context = context;
+  }
+
+  /** Fields for the endpoint's status. */
+  get details(): Record<string, number> {
+    return this.losses > 0 ? { unconvertedHeaders: this.losses } : {};
+  }
+
+  /** Omits the id header, which the caller sets. */
+  encode(metadata: Metadata): HeaderRecord {
+    const headers = Object.create(null) as HeaderRecord;
+    const exact = parseExact(metadata.get(EXACT_HEADERS));
+    const add = (name: string, values: string[]): void => {
+      if (name === ID_HEADER || isReserved(name)) return;
+      const problem = headerProblem(name, values);
+      if (problem) this.report(`the metadata ${quote(name)} is not sent to NATS: ${problem}`);
+      else headers[name] = values;
+    };
+    for (const [name, value] of metadata) if (!exact?.has(name)) add(name, [value]);
+    for (const [name, values] of exact ?? []) {
+      const current = metadata.get(name);
+      // A value that was changed or removed since the message was read takes precedence.
+      if (current === joinValues(values)) add(name, values);
+      else if (current !== undefined) add(name, [current]);
+    }
+    return headers;
+  }
+
+  /** Like mq-bridge, omits empty values and joins repeated ones with commas. `EXACT_HEADERS` keeps the originals. */
+  decode(msg: Pick<Msg, "headers" | "subject">): Map<string, string> {
+    const metadata = new Map<string, string>();
+    const exact: [string, string[]][] = [];
+    try {
+      for (const [name, values] of msg.headers ?? []) {
+        if (isReserved(name)) continue;
+        const text = joinValues(values);
+        if (text !== undefined) metadata.set(name, text);
+        if (values.length > 1 || text === undefined) exact.push([name, values]);
+        if (text?.includes("\ufffd"))
+          this.report(`the NATS header ${quote(name)} contains invalid UTF-8, which is replaced`);
+      }
+    } catch {
+      this.report(`a message of ${quote(msg.subject)} has an invalid header name, and is read without headers`);
+    }
+    if (exact.length > 0) metadata.set(EXACT_HEADERS, JSON.stringify(exact));
+    return metadata;
+  }
+
+  private report(warning: string): void {
+    this.losses += 1;
+    if (this.warnings.has(warning) || this.warnings.size >= MAX_WARNINGS) return;
+    this.warnings.add(warning);
+    this.context.log.warn(warning, { route: this.context.route });
+  }
+}
+
+export function quote(untrusted: string): string {
+  return JSON.stringify(untrusted.slice(0, 100));
+}
+
+function headerProblem(name: string, values: readonly string[]): string | undefined {
+  if (!HEADER_NAME.test(name)) return "it is not a valid header name";
+  // `Nats-Rollup`, for example, purges the stream.
+  if (name.startsWith("Nats-") && name !== DEDUP_HEADER) return "the server would interpret it as a command";
+  return values.some((value) => /[\r\n]/.test(value)) ? "its value contains a line break" : undefined;
+}
+
+/** Metadata that is never mapped to or from a header, so that a publisher cannot forge it. */
+function isReserved(name: string): boolean {
+  return name === SUBJECT_METADATA || name === EXACT_HEADERS || name.startsWith(SOURCE_PREFIX);
+}
+
+function parseExact(json: string | undefined): ReadonlyMap<string, string[]> | undefined {
+  if (json === undefined) return undefined;
+  try {
+    return new Map(exactSchema.parse(JSON.parse(json)));
+  } catch {
+    return undefined;
+  }
+}
+
+function joinValues(values: readonly string[]): string | undefined {
+  return values.filter((value) => value !== "").join(",") || undefined;
+}
+
+/** The size that the server compares with `max_payload`. */
+export function messageSize(payload: Uint8Array, headers: HeaderRecord): number {
+  let size = payload.length + "NATS/1.0\r\n\r\n".length;
+  for (const name in headers) for (const value of headers[name]!) size += name.length + Buffer.byteLength(value) + 4;
+  return size;
+}
+
+/** The code of a status message from the server, such as 503 for "no responders"; otherwise 0. */
+export function statusOf(msg: Msg): number {
+  try {
+    return msg.data.length === 0 ? (msg.headers?.code ?? 0) : 0;
+  } catch {
+    return 0;
+  }
+}
+
+/** The subject from which a message was read, if it is known. */
+export function originalSubject(metadata: Metadata): string | undefined {
+  return metadata.get(SUBJECT_METADATA) ?? metadata.get(SOURCE_SUBJECT);
+}
+
+/** The JetStream metadata of a delivery. */
+export interface DeliveryInfo {
+  readonly deliveries: number;
+  readonly sequence: number;
+  /** Nanoseconds since the epoch. */
+  readonly storedAt: bigint;
+  /** Messages that the consumer has yet to deliver. */
+  readonly pending: number;
+}
+
+/** Parses `$JS.ACK.[<domain>.<account>.]<stream>.<consumer>.<deliveries>.<sequence>.<consumer sequence>.<time>.<pending>`. */
+export function deliveryInfo(ackSubject: string): DeliveryInfo {
+  const tokens = ackSubject.split(".");
+  const [deliveries, sequence, , time, pending] = tokens.slice(tokens.length === 9 ? 4 : 6);
+  return {
+    deliveries: Number(deliveries),
+    sequence: Number(sequence),
+    storedAt: BigInt(time!),
+    pending: Number(pending),
+  };
+}
+
+export interface ReadOptions {
+  readonly codec: HeaderCodec;
+  /** Add the `mqb.src.*` metadata. */
+  readonly sourceMetadata: boolean;
+  /** The input reads several subjects, so each message carries its own. */
+  readonly multipleSubjects: boolean;
+}
+
+/** @param info Present for a message from a stream. */
+export function toMessage(msg: Msg, options: ReadOptions, info?: DeliveryInfo): Message {
+  const metadata = options.codec.decode(msg);
+  if (!info && msg.reply && !metadata.has(REPLY_TO)) metadata.set(REPLY_TO, msg.reply);
+  if (options.multipleSubjects) metadata.set(SUBJECT_METADATA, msg.subject);
+  if (options.sourceMetadata) {
+    metadata.set(SOURCE_SUBJECT, msg.subject);
+    if (info) metadata.set(`${SOURCE_PREFIX}nats_stream_sequence`, `${info.sequence}`);
+  }
+  return new Message(msg.data, metadata, messageId(metadata, info));
+}
+
+function messageId(metadata: Metadata, info: DeliveryInfo | undefined): MessageId {
+  const own = metadata.get(ID_HEADER)?.split(",", 1)[0];
+  if (own && HEX_ID.test(own)) return idFromText(own);
+  // Sequences repeat in other streams and in a recreated stream, so the id includes the storage time.
+  if (info) return idFromBigInt((info.storedAt << 64n) | BigInt(info.sequence));
+  const dedup = metadata.get(DEDUP_HEADER);
+  return dedup && UUID.test(dedup) ? idFromText(dedup) : freshId();
+}

@@ -1,0 +1,73 @@
+import { type Message, type MqbError, pushSource } from "@mqb/sdk";
+import { type NatsClient, permissionDenied } from "./client.ts";
+import { type NatsConfig, required } from "./config.ts";
+import { HeaderCodec, toMessage } from "./convert.ts";
+import { Replier } from "./replier.ts";
+import { hasWildcard } from "./subjects.ts";
+
+const MAX_BUFFERED_MESSAGES = 65_536;
+const MAX_BUFFERED_BYTES = 64 * 1024 * 1024;
+const WARNING_INTERVAL_MS = 5000;
+
+/** Subscribes to a core NATS subject. There is no backpressure, so messages are dropped while the buffer is full. */
+export const coreSource = pushSource<NatsConfig, NatsClient, Message>({
+  capabilities: () => ({ redelivery: "none", orderedCommit: false, replies: true }),
+  toMessage: (message) => message,
+  async subscribe(context, inbox) {
+    const { client, config, clock, log, route, target } = context;
+    const subject = required(config, "subject");
+    const queue = config.subscriber_mode ? undefined : `mq-bridge-${required(config, "stream")}`;
+    const codec = new HeaderCodec(context);
+    const replier = new Replier(context, codec);
+    const sourceMetadata = config.source_metadata === true || context.positions;
+    const options = { codec, sourceMetadata, multipleSubjects: hasWildcard(subject) };
+    const capacity = config.prefetch_count ?? MAX_BUFFERED_MESSAGES;
+    let isFull = false;
+    let dropped = 0;
+    let warnAt = -Infinity;
+    let denied: MqbError | undefined;
+
+    function drop(): void {
+      dropped += 1;
+      if (clock.monotonic() < warnAt) return;
+      warnAt = clock.monotonic() + WARNING_INTERVAL_MS;
+      log.warn(`the receive buffer of ${target} is full: ${dropped} messages dropped so far`, { route, dropped });
+    }
+
+    const subscription = client.connection.subscribe(subject, {
+      ...(queue && { queue }),
+      callback(error, msg) {
+        if (error) inbox.fail((denied ??= permissionDenied(target, { operation: "subscribe", subject })));
+        else if (isFull) drop();
+        else inbox.push(toMessage(msg, options));
+      },
+    });
+    const stopListening = client.onDenied((denial) => {
+      if (denial.operation === "publish") replier.denied(denial);
+      else if (denial.subject === subject) inbox.fail((denied ??= permissionDenied(target, denial)));
+    });
+    const close = (): void => {
+      stopListening();
+      subscription.unsubscribe();
+    };
+    try {
+      await client.flush();
+      if (denied) throw denied;
+    } catch (error) {
+      close();
+      throw error;
+    }
+    return {
+      capacity,
+      flow: {
+        maxMessages: capacity,
+        maxBytes: MAX_BUFFERED_BYTES,
+        pause: () => (isFull = true),
+        resume: () => (isFull = false),
+      },
+      reply: (request, message) => replier.reply(request, message),
+      details: () => ({ ...(queue && { queueGroup: queue }), ...(dropped > 0 && { dropped }), ...replier.details }),
+      close,
+    };
+  },
+});

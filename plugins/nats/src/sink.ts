@@ -1,0 +1,227 @@
+import {
+  ACCEPTED,
+  batchSink,
+  type ConnectorContext,
+  Destination,
+  describeError,
+  errors,
+  failed,
+  Message,
+  type MessageId,
+  Notifier,
+  type Outcome,
+  type Publisher,
+  replied,
+  type Sink,
+  type Writer,
+  wrapPublisher,
+} from "@mqb/sdk";
+import type { ApiError, Msg } from "nats";
+import { type NatsClient, permissionDenied } from "./client.ts";
+import { DEFAULTS, type NatsConfig, required } from "./config.ts";
+import { DEDUP_HEADER, HeaderCodec, ID_HEADER, messageSize, originalSubject, statusOf } from "./convert.ts";
+import { classifyPublishError, natsErrors } from "./errors.ts";
+import { MAX_IN_FLIGHT, type Outgoing, publish, Requests } from "./requests.ts";
+import { Streams } from "./streams.ts";
+import { covers, hasWildcard, patternOf, untrustedSubjectProblem } from "./subjects.ts";
+
+const ACK_TIMEOUT_MS = 5000;
+const MAX_WRITE_BYTES = 16 * 1024 * 1024;
+
+type Context = ConnectorContext<NatsConfig, NatsClient>;
+
+interface NatsRecord extends Outgoing {
+  readonly id: MessageId;
+}
+
+/** The part of a writer that depends on how messages are confirmed. */
+type Transport = Pick<Writer<NatsRecord>, "write" | "flush" | "details" | "close">;
+
+const publishing = batchSink<NatsConfig, NatsClient, NatsRecord>({
+  capabilities: ({ no_jetstream, delayed_ack, request_reply }) => ({
+    confirms: request_reply === true || (!no_jetstream && !delayed_ack),
+    replies: request_reply === true,
+    ordered: false,
+  }),
+  async open(context) {
+    const { client, config } = context;
+    const subject = required(config, "subject");
+    const pattern = patternOf(subject);
+    const destination = hasWildcard(subject)
+      ? undefined
+      : new Destination(subject, context, (name) => untrustedSubjectProblem(name, pattern));
+    const usesStream = !config.request_reply && !config.no_jetstream;
+    if (usesStream) await (await Streams.of(context)).ensureForOutput();
+    const codec = new HeaderCodec(context);
+    const transport = openTransport(context, codec);
+    return {
+      ...transport,
+      limits: { messages: MAX_IN_FLIGHT, bytes: MAX_WRITE_BYTES, messageBytes: client.maxPayload },
+      sizeOf: ({ payload, headers }) => messageSize(payload, headers),
+      toRecord(batch, index) {
+        const [id, metadata] = [batch.id(index), batch.metadata(index)];
+        const headers = codec.encode(metadata);
+        headers[ID_HEADER] = [id.replaceAll("-", "")];
+        if (usesStream && config.deduplicate && !headers[DEDUP_HEADER]?.[0]) headers[DEDUP_HEADER] = headers[ID_HEADER];
+        const to = destination?.resolve(batch, index) ?? originalSubject(metadata)!;
+        return { id, subject: to, payload: batch.payload(index), headers };
+      },
+      details: () => ({ ...transport.details?.(), ...codec.details }),
+    };
+  },
+});
+
+export const sink: Sink<NatsConfig, NatsClient> = {
+  ...publishing,
+  async open(config, context, connect) {
+    const subject = required(config, "subject");
+    const publisher = await publishing.open(config, context, connect);
+    return hasWildcard(subject) ? withSubjectCheck(publisher, subject) : publisher;
+  },
+};
+
+/** Passes on the messages whose original subject matches `pattern`. A mismatch must not block the rest of the batch. */
+function withSubjectCheck(inner: Publisher, pattern: string): Publisher {
+  return wrapPublisher(inner, {
+    async send(batch, signal) {
+      const allowed: number[] = [];
+      const outcomes = Array.from({ length: batch.length }, (_, index): Outcome => {
+        const subject = originalSubject(batch.metadata(index));
+        const reason = subject === undefined ? "it has none" : untrustedSubjectProblem(subject, pattern);
+        // The pattern may be wrong, so the message is dead-lettered or nacked, but never dropped.
+        if (reason) return failed(natsErrors.SUBJECT_MISMATCH({ pattern, reason }, { exhausted: true }));
+        allowed.push(index);
+        return ACCEPTED;
+      });
+      if (allowed.length === batch.length) return await inner.send(batch, signal);
+      const sent = await inner.send(batch.select(Uint32Array.from(allowed)), signal);
+      for (const [i, outcome] of sent?.entries() ?? []) outcomes[allowed[i]!] = outcome;
+      return outcomes;
+    },
+  });
+}
+
+function openTransport(context: Context, codec: HeaderCodec): Transport {
+  const { config, target } = context;
+  if (config.request_reply) {
+    const ms = config.request_timeout_ms ?? DEFAULTS.requestTimeoutMs;
+    return confirmed(
+      context,
+      new Requests<NatsRecord>(context, {
+        timeoutMs: ms,
+        isIdleTimeout: false,
+        timeoutError: ({ subject }) => natsErrors.REQUEST_TIMEOUT({ subject, ms }),
+        toOutcome: (response, { subject, id }) =>
+          statusOf(response) === 503
+            ? failed(natsErrors.NO_RESPONDER({ subject }))
+            : replied(new Message(response.data, codec.decode(response), id)),
+      }),
+    );
+  }
+  if (config.no_jetstream) return unconfirmed(context);
+  if (config.delayed_ack) return delayedAcks(context);
+  return confirmed(
+    context,
+    new Requests<NatsRecord>(context, {
+      timeoutMs: ACK_TIMEOUT_MS,
+      isIdleTimeout: true,
+      timeoutError: () => errors.TIMEOUT({ target, reason: `the stream sent no ack for ${ACK_TIMEOUT_MS} ms` }),
+      toOutcome: (response) => ackOutcome(response, target),
+    }),
+  );
+}
+
+/** Returns `undefined` for a response that is not from a stream: core subscribers of the subject can reply too. */
+function ackOutcome(response: Msg, target: string): Outcome | undefined {
+  if (statusOf(response) === 503)
+    return failed(
+      errors.UNAVAILABLE({ target, reason: "no stream captures the subject, or the stream has no leader" }),
+    );
+  try {
+    const { error, stream, seq } = response.json<{ error?: ApiError; stream?: unknown; seq?: unknown }>();
+    if (error) return typeof error.code === "number" ? failed(classifyPublishError(error, target)) : undefined;
+    return typeof stream === "string" && typeof seq === "number" ? ACCEPTED : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** A write completes when every message has a response. */
+function confirmed({ client, target }: Context, requests: Requests<NatsRecord>): Transport {
+  const stopListening = client.onDenied((denial) => {
+    if (denial.operation === "publish")
+      requests.failWhere(permissionDenied(target, denial), ({ subject }) => subject === denial.subject);
+  });
+  return {
+    write: (records, signal) => requests.send(records, signal),
+    close() {
+      stopListening();
+      requests.close();
+    },
+  };
+}
+
+/** A write completes when the server has read the messages. */
+function unconfirmed({ client, config, target }: Context, reply?: string): Transport {
+  const pattern = patternOf(required(config, "subject"));
+  return {
+    async write(records) {
+      const denied = new Set<string>();
+      const stopListening = client.onDenied(({ operation, subject }) => {
+        if (operation === "publish" && covers(pattern, subject)) denied.add(subject);
+      });
+      try {
+        for (const record of records) publish(client, record, reply);
+        await client.flush();
+      } finally {
+        stopListening();
+      }
+      if (denied.size === 0) return undefined;
+      return records.map(({ subject }) =>
+        denied.has(subject) ? failed(permissionDenied(target, { operation: "publish", subject })) : ACCEPTED,
+      );
+    },
+  };
+}
+
+/** Does not wait for the stream's acks, but reports the messages that it rejects or never acknowledges. */
+function delayedAcks(context: Context): Transport {
+  const { client, clock, log, route, target } = context;
+  const inbox = client.nats.createInbox();
+  const transport = unconfirmed(context, inbox);
+  const allAcked = new Notifier(clock);
+  let unacked = 0;
+  let rejected = 0;
+  let inboxError: Error | undefined;
+  const subscription = client.connection.subscribe(inbox, {
+    callback(error, response) {
+      inboxError ??= error ?? undefined;
+      const outcome = error ? undefined : ackOutcome(response, target);
+      if (outcome?.type === "failed")
+        log.error(`a message sent with delayed_ack is lost: ${describeError(outcome.error)}`, {
+          route,
+          lost: ++rejected,
+        });
+      if (outcome && --unacked <= 0) allAcked.notify();
+    },
+  });
+  return {
+    async write(records, signal) {
+      if (inboxError) throw inboxError;
+      unacked += records.length;
+      const outcomes = (await transport.write(records, signal)) ?? undefined;
+      unacked -= outcomes?.filter(({ type }) => type === "failed").length ?? 0;
+      return outcomes;
+    },
+    async flush() {
+      if (unacked > 0) await allAcked.wait(client.closed, ACK_TIMEOUT_MS);
+    },
+    details: () => ({ unacknowledged: unacked, ...(rejected > 0 && { rejected }) }),
+    close() {
+      subscription.unsubscribe();
+      allAcked.notify();
+      if (unacked > 0)
+        log.warn(`${unacked} messages sent with delayed_ack were not acknowledged and may be lost`, { route });
+    },
+  };
+}

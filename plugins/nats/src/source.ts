@@ -1,0 +1,263 @@
+import { type ConnectorContext, errors, findMqbError, kindOf, type Message, type Poller, pollSource } from "@mqb/sdk";
+import type { ConsumerInfo, Msg } from "nats";
+import { type NatsClient, permissionDenied } from "./client.ts";
+import { DEFAULTS, type NatsConfig } from "./config.ts";
+import { EphemeralPosition, hasMultipleSubjects, openDurable } from "./consumers.ts";
+import { type DeliveryInfo, deliveryInfo, HeaderCodec, type ReadOptions, toMessage } from "./convert.ts";
+import { natsErrors } from "./errors.ts";
+import { Puller } from "./pull.ts";
+import { Replier } from "./replier.ts";
+import { Streams } from "./streams.ts";
+
+const STATE_KEY = "nats source";
+const DRAIN_POLL_MS = 50;
+const FIRST_NAK_DELAY_MS = 100;
+const MAX_NAK_DELAY_MS = 30_000;
+const MAX_TRACKED_FAILURES = 100_000;
+const MAX_LOGGED_SEQUENCES = 100;
+
+type Context = ConnectorContext<NatsConfig, NatsClient>;
+
+interface Received extends DeliveryInfo {
+  readonly message: Message;
+  readonly ackSubject: string;
+}
+
+/** State that survives reconnects. */
+class SourceState {
+  readonly position = new EphemeralPosition();
+  /** Failures by storage time and sequence. The server's delivery count would include outages and restarts. */
+  readonly failures = new Map<string, number>();
+  /** Messages that a closed connection could not return to the server, and when it closed. */
+  orphans: readonly Received[] = [];
+  orphanedAt = 0;
+}
+
+/** Reads a JetStream pull consumer and acknowledges each message individually. */
+export const streamSource = pollSource<NatsConfig, NatsClient, Received>({
+  capabilities: () => ({ redelivery: "durable", orderedCommit: false, replies: true, stableIds: true, bounded: true }),
+  toMessage: ({ message }) => message,
+  async open(context) {
+    const { config, session } = context;
+    const state = (session.get(STATE_KEY) as SourceState | undefined) ?? new SourceState();
+    session.set(STATE_KEY, state);
+    const streams = await Streams.of(context);
+    const consumer = await (config.subscriber_mode
+      ? state.position.open(streams, context)
+      : openDurable(streams, context));
+    return new StreamPoller(context, streams, consumer, state);
+  },
+});
+
+class StreamPoller implements Poller<Received> {
+  readonly intervalMs = 0;
+  readonly capacity: number;
+  readonly lease: Poller<Received>["lease"];
+  private readonly context: Context;
+  private readonly streams: Streams;
+  private readonly consumer: ConsumerInfo;
+  private readonly state: SourceState;
+  private readonly position: EphemeralPosition | undefined;
+  private readonly readOptions: ReadOptions;
+  private readonly replier: Replier;
+  private readonly puller: Puller<Received>;
+  private readonly stopListening: () => void;
+  /** All received and unsettled messages by stream sequence, including prefetched ones. */
+  private readonly unsettled = new Map<number, Received>();
+  /** The consumer's backlog according to the latest message. */
+  private pending = 0;
+
+  constructor(context: Context, streams: Streams, consumer: ConsumerInfo, state: SourceState) {
+    const { client, clock, config, target } = context;
+    const { ack_wait: ackWaitNanos = 30e9, max_ack_pending: maxAckPending = 0 } = consumer.config;
+    const codec = new HeaderCodec(context);
+    this.context = context;
+    this.streams = streams;
+    this.consumer = consumer;
+    this.state = state;
+    this.position = config.subscriber_mode ? state.position : undefined;
+    this.capacity = maxAckPending > 0 ? maxAckPending : DEFAULTS.prefetchCount;
+    this.readOptions = {
+      codec,
+      sourceMetadata: config.source_metadata === true || context.positions,
+      multipleSubjects: hasMultipleSubjects(consumer.config),
+    };
+    this.replier = new Replier(context, codec);
+    this.puller = new Puller(context, consumer, (msg) => this.accept(msg));
+    this.stopListening = client.onDenied((denial) => {
+      const { subject } = denial;
+      if (subject === this.puller.subject || this.isAckSubject(subject))
+        this.puller.fail(permissionDenied(target, denial));
+      else this.replier.denied(denial);
+    });
+    this.lease = {
+      renewEveryMs: ackWaitNanos / 1e6 / 3,
+      renew: async () => {
+        if (!client.closed.aborted) for (const item of this.unsettled.values()) this.respond(item, "+WPI");
+      },
+    };
+    this.recoverOrphans(clock.monotonic() - state.orphanedAt < ackWaitNanos / 1e6);
+  }
+
+  poll(max: number, signal: AbortSignal): Promise<Received[]> {
+    const expectsMore = (): boolean => this.pending > 0 && this.unsettled.size < this.capacity;
+    return this.puller.next(max, signal, expectsMore, this.context.draining ? DRAIN_POLL_MS : undefined);
+  }
+
+  async ack(items: readonly Received[]): Promise<void> {
+    for (const { sequence } of items) this.unsettled.delete(sequence);
+    try {
+      for (const item of items) this.respond(item, "");
+      await this.context.client.flush();
+    } catch (error) {
+      // The acks may not have arrived.
+      for (const item of items) this.unsettled.set(item.sequence, item);
+      throw error;
+    }
+    for (const item of items) this.forget(item);
+  }
+
+  /** Returns a failed message to the server, so that it does not block the others. After an outage it stays in memory. */
+  release(item: Received, error: unknown): boolean {
+    const { accounting, client } = this.context;
+    if (!isMessageFailure(error) || accounting.isClosing || client.closed.aborted || client.connection.isClosed())
+      return false;
+    if (this.countFailure(item) >= (this.context.config.max_deliveries ?? Infinity)) this.terminate(item, error);
+    else if (this.isLastDelivery(item)) return false;
+    else this.respond(item, delayedNak(item.deliveries));
+    this.unsettled.delete(item.sequence);
+    return true;
+  }
+
+  reply({ message }: Received, response: Message): Promise<void> {
+    return this.replier.reply(message, response);
+  }
+
+  /** Messages that other readers hold, or that wait for a delayed redelivery, may still arrive. */
+  async isDrained(): Promise<boolean> {
+    const { num_pending, num_ack_pending } = await this.info();
+    return num_pending === 0 && num_ack_pending <= this.unsettled.size && this.puller.length === 0;
+  }
+
+  async backlog(): Promise<number> {
+    return (await this.info()).num_pending + this.puller.length;
+  }
+
+  details(): Record<string, unknown> {
+    return { consumer: this.consumer.name, unacknowledged: this.unsettled.size, ...this.replier.details };
+  }
+
+  /** Nacks all unsettled messages, which the server would otherwise redeliver only after `ack_wait`. */
+  async close(): Promise<void> {
+    const { state, context } = this;
+    this.stopListening();
+    this.saveOrphans();
+    this.logLastDeliveries();
+    if (context.client.closed.aborted) return;
+    await this.puller.stop();
+    this.saveOrphans();
+    if (state.orphans.length === 0) return;
+    // This makes nats-server 2.9 discard the abandoned pull request, which would receive the nacked messages.
+    await this.info();
+    for (const item of state.orphans) if (!this.isLastDelivery(item)) this.respond(item, "-NAK");
+    await context.client.flush();
+    state.orphans = state.orphans.filter((item) => this.isLastDelivery(item));
+  }
+
+  private accept(msg: Msg): Received {
+    const ackSubject = msg.reply!;
+    const info = deliveryInfo(ackSubject);
+    const item = { ...info, ackSubject, message: toMessage(msg, this.readOptions, info) };
+    this.pending = info.pending;
+    this.unsettled.set(info.sequence, item);
+    this.position?.received(info.sequence);
+    return item;
+  }
+
+  private respond({ ackSubject }: Received, body: string): void {
+    this.context.client.connection.publish(ackSubject, body || undefined);
+  }
+
+  private isAckSubject(subject: string): boolean {
+    return subject.startsWith("$JS.ACK.") && subject.includes(`.${this.consumer.stream_name}.${this.consumer.name}.`);
+  }
+
+  private info(): Promise<ConsumerInfo> {
+    return this.streams.manager.consumers.info(this.consumer.stream_name, this.consumer.name);
+  }
+
+  /** Whether the consumer's `max_deliver` prevents the server from delivering the message again. */
+  private isLastDelivery({ deliveries }: Received): boolean {
+    const { max_deliver: limit = -1 } = this.consumer.config;
+    return limit > 0 && deliveries >= limit;
+  }
+
+  private countFailure(item: Received): number {
+    const { failures } = this.state;
+    const count = (failures.get(failureKey(item)) ?? 0) + 1;
+    failures.set(failureKey(item), count);
+    // An entry is left over if another reader processes the message.
+    if (failures.size > MAX_TRACKED_FAILURES) failures.delete(failures.keys().next().value!);
+    return count;
+  }
+
+  private terminate(item: Received, cause: unknown): void {
+    const { accounting, config } = this.context;
+    const facts = { stream: this.consumer.stream_name, sequence: item.sequence, failures: config.max_deliveries! };
+    this.respond(item, "+TERM");
+    this.forget(item);
+    // The message was already counted as nacked, so it is counted as received once more.
+    accounting.receive(1);
+    accounting.drop(1, item.message.id, natsErrors.TERMINATED(facts, { cause }));
+  }
+
+  private forget(item: Received): void {
+    this.position?.settled(item.sequence);
+    if (this.state.failures.size > 0) this.state.failures.delete(failureKey(item));
+  }
+
+  private saveOrphans(): void {
+    this.state.orphans = [...this.unsettled.values()];
+    this.state.orphanedAt = this.context.clock.monotonic();
+  }
+
+  /** @param isRecent Whether `ack_wait` is still running; afterwards another reader may hold the messages. */
+  private recoverOrphans(isRecent: boolean): void {
+    for (const item of this.state.orphans) {
+      if (this.isLastDelivery(item)) {
+        this.unsettled.set(item.sequence, item);
+        this.puller.add(item, item.message.payload.length);
+      } else if (isRecent) this.respond(item, "-NAK");
+    }
+    this.state.orphans = [];
+  }
+
+  private logLastDeliveries(): void {
+    const sequences = this.state.orphans.filter((item) => this.isLastDelivery(item)).map(({ sequence }) => sequence);
+    if (sequences.length === 0) return;
+    const { log, route } = this.context;
+    log.error(
+      `${sequences.length} unacknowledged messages of the stream ${this.consumer.stream_name} have reached the consumer's max_deliver; unless the route reconnects, republish the sequences ${sequences.slice(0, MAX_LOGGED_SEQUENCES).join(", ")}`,
+      { route },
+    );
+  }
+}
+
+function failureKey({ storedAt, sequence }: Received): string {
+  return `${storedAt} ${sequence}`;
+}
+
+/** Whether a nack blames the message. A nack without an error means that the message was not attempted. */
+function isMessageFailure(error: unknown): boolean {
+  if (error === undefined) return false;
+  if (findMqbError(error, ({ code }) => code === errors.THROTTLED.code || code === errors.ABORTED.code)) return false;
+  const kind = kindOf(error, "retryable");
+  return kind === "retryable" || kind === "permanent";
+}
+
+/** The first redelivery is immediate, as in mq-bridge. Later ones back off exponentially. */
+function delayedNak(deliveries: number): string {
+  if (deliveries <= 1) return "-NAK";
+  const ms = Math.min(MAX_NAK_DELAY_MS, FIRST_NAK_DELAY_MS * 2 ** (deliveries - 2));
+  return `-NAK ${JSON.stringify({ delay: ms * 1e6 })}`;
+}
