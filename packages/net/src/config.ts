@@ -1,11 +1,11 @@
 import * as z from "zod";
 
-/** The `tls` block of every endpoint that has one, but `ibmmq`. Null stands for left out. */
+/** The `tls` block of an endpoint. Null is equivalent to an omitted field. */
 export const tlsSchema = z.strictObject({
   required: z.boolean().nullish().meta({
     default: false,
     description:
-      "Speak TLS. Where nothing else asks for it, as `https://` in a URL does, the other fields have no effect without it.",
+      "Enable TLS. The other fields have no effect unless this or the URL scheme, such as `https://`, enables it.",
   }),
   ca_file: z
     .string()
@@ -13,7 +13,7 @@ export const tlsSchema = z.strictObject({
     .nullish()
     .meta({
       description:
-        "PEM file of the authorities that the other side's certificate may come from, instead of the system's. On a listener: clients need a certificate of one of them.",
+        "PEM file of trusted certificate authorities, replacing the system's. On a listener, clients must present a certificate issued by one of them.",
       examples: ["/etc/ssl/private-ca.pem"],
     }),
   cert_file: z
@@ -21,7 +21,7 @@ export const tlsSchema = z.strictObject({
     .min(1)
     .nullish()
     .meta({
-      description: "PEM file of the own certificate, with the ones in between behind it. Needs key_file.",
+      description: "PEM file of this endpoint's certificate, followed by any intermediates. Requires key_file.",
       examples: ["/etc/ssl/mqb.pem"],
     }),
   key_file: z
@@ -29,7 +29,7 @@ export const tlsSchema = z.strictObject({
     .min(1)
     .nullish()
     .meta({
-      description: "PEM file of the private key that belongs to cert_file.",
+      description: "PEM file of the private key for cert_file.",
       examples: ["/etc/ssl/mqb.key"],
     }),
   cert_password: z.string().nullish().meta({ secret: true, description: "The password of an encrypted key_file." }),
@@ -39,8 +39,7 @@ export const tlsSchema = z.strictObject({
   }),
 });
 
-/** The block as written. */
 export type TlsConfig = z.input<typeof tlsSchema>;
 
-/** Who has the block: the side that connects, or the one that is connected to. */
+/** Whether the endpoint connects or accepts connections. */
 export type TlsRole = "client" | "listener";

@@ -2,23 +2,23 @@ import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
 import { createSecureContext, type SecureContext } from "node:tls";
-import { missingHalf } from "./check.ts";
+import { missingIdentityField } from "./check.ts";
 import type { TlsConfig, TlsRole } from "./config.ts";
 import { errors } from "./errors.ts";
 import { systemAuthorities } from "./system-authorities.ts";
 
-/** Where a block stands and who has it. */
-export interface TlsPlace {
-  /** Folder that relative paths begin at. */
+/** The location and role of a `tls` block. */
+export interface TlsLocation {
+  /** The directory that relative paths are resolved against. */
   readonly baseDir: string;
-  /** Of the block, for messages: `output.kafka.tls`. */
+  /** The config path for errors, such as `output.kafka.tls`. */
   readonly path: string;
   readonly role: TlsRole;
 }
 
 /**
- * What `node:tls` takes, and every driver that hands its options on. Texts are PEM. Of a client, `secureContext` holds
- * the same once more, ready for many connections.
+ * Options for `node:tls` and the client libraries that forward them. Strings are PEM. For a client, `secureContext`
+ * contains the same material, ready for reuse across connections.
  */
 export interface TlsMaterial {
   readonly ca?: string | string[];
@@ -26,63 +26,66 @@ export interface TlsMaterial {
   readonly key?: string;
   readonly passphrase?: string;
   readonly rejectUnauthorized: boolean;
-  /** Of a listener with authorities: each client shows a certificate of one of them. */
+  /** Set for a listener with `ca_file`, which requires client certificates. */
   readonly requestCert?: true;
   readonly secureContext?: SecureContext;
 }
 
 /**
- * Reads the files of a block and looks whether they fit together; called at each opening, so that a renewed certificate
- * is taken. Undefined where TLS is not required. Throws `config` errors that name the field and the file.
+ * Reads and validates the files of a `tls` block. Call it on every connect, so that a renewed certificate is used.
+ * Returns `undefined` if TLS is not required, and throws `config` errors that name the field and the file.
  */
-export async function readTls(tls: TlsConfig | null | undefined, place: TlsPlace): Promise<TlsMaterial | undefined> {
+export async function readTls(
+  tls: TlsConfig | null | undefined,
+  location: TlsLocation,
+): Promise<TlsMaterial | undefined> {
   if (!tls?.required) return undefined;
-  const missing = missingHalf(tls, place.role);
+  const missing = missingIdentityField(tls, location.role);
   if (missing) {
-    throw errors.IDENTITY({ field: `${place.path}.${missing.of}`, missing: missing.needs }, { hint: missing.hint });
+    throw errors.IDENTITY({ field: `${location.path}.${missing.of}`, missing: missing.needs }, { hint: missing.hint });
   }
-  const ca = await authorities(tls, place);
-  const identity = await readIdentity(tls, place);
-  if (place.role === "listener") {
+  const ca = await authorities(tls, location);
+  const identity = await readIdentity(tls, location);
+  if (location.role === "listener") {
     return { ...identity, ...(ca && { ca, requestCert: true }), rejectUnauthorized: ca !== undefined };
   }
-  // They take a tenth of a second, which is lost where nothing is checked.
+  // Loading the system's authorities takes about 100 ms, so skip it if nothing is verified.
   const trusted = ca ?? (tls.accept_invalid_certs === true ? undefined : await systemAuthorities());
   const material = { ...identity, ...(trusted && { ca: trusted }) };
   const secureContext = createSecureContext(material);
   return { ...material, rejectUnauthorized: tls.accept_invalid_certs !== true, secureContext };
 }
 
-async function authorities(tls: TlsConfig, place: TlsPlace): Promise<string | undefined> {
+async function authorities(tls: TlsConfig, location: TlsLocation): Promise<string | undefined> {
   if (!tls.ca_file) return undefined;
-  const text = await read(place, "ca_file", tls.ca_file);
+  const text = await read(location, "ca_file", tls.ca_file);
   if (certificateIn(text) === undefined) {
-    throw errors.NOT_PEM({ field: `${place.path}.ca_file`, file: tls.ca_file, what: "certificate" });
+    throw errors.NOT_PEM({ field: `${location.path}.ca_file`, file: tls.ca_file, what: "certificate" });
   }
   return text;
 }
 
 async function readIdentity(
   tls: TlsConfig,
-  place: TlsPlace,
+  location: TlsLocation,
 ): Promise<Pick<TlsMaterial, "cert" | "key" | "passphrase">> {
   if (!tls.cert_file || !tls.key_file) return {};
   const [cert, key] = await Promise.all([
-    read(place, "cert_file", tls.cert_file),
-    read(place, "key_file", tls.key_file),
+    read(location, "cert_file", tls.cert_file),
+    read(location, "key_file", tls.key_file),
   ]);
   const certificate = certificateIn(cert);
   if (certificate === undefined) {
-    throw errors.NOT_PEM({ field: `${place.path}.cert_file`, file: tls.cert_file, what: "certificate" });
+    throw errors.NOT_PEM({ field: `${location.path}.cert_file`, file: tls.cert_file, what: "certificate" });
   }
-  const field = `${place.path}.key_file`;
+  const field = `${location.path}.key_file`;
   if (!certificate.checkPrivateKey(openKey(key, tls, field))) {
     throw errors.KEY_MISMATCH({ field, file: tls.key_file, certificate: tls.cert_file });
   }
   return { cert, key, ...(tls.cert_password && { passphrase: tls.cert_password }) };
 }
 
-/** An encrypted key with a password that does not open it is told from a file that is no key. */
+/** Distinguishes a wrong password from a file that is not a key. */
 function openKey(key: string, tls: TlsConfig, field: string): KeyObject {
   const file = tls.key_file ?? "";
   const isEncrypted = /ENCRYPTED/.test(key);
@@ -94,12 +97,12 @@ function openKey(key: string, tls: TlsConfig, field: string): KeyObject {
   }
 }
 
-async function read(place: TlsPlace, field: keyof TlsConfig, file: string): Promise<string> {
+async function read(location: TlsLocation, field: keyof TlsConfig, file: string): Promise<string> {
   try {
-    return await readFile(resolve(place.baseDir, file), "latin1");
+    return await readFile(resolve(location.baseDir, file), "latin1");
   } catch (cause) {
     const reason = (cause as Error).message.replace(/, \w+ '.*'$|, \w+$/, "");
-    throw errors.FILE({ field: `${place.path}.${field}`, file, reason }, { cause });
+    throw errors.FILE({ field: `${location.path}.${field}`, file, reason }, { cause });
   }
 }
 

@@ -11,7 +11,7 @@ afterAll(() => folder[Symbol.asyncDispose]());
 
 const identity = { cert_file: pem.client.cert, key_file: pem.client.key };
 
-describe("the files of a block", () => {
+describe("TLS files", () => {
   it("are not read where TLS is not required", async () => {
     expect(await read({ ca_file: "/nowhere" })).toBeUndefined();
     expect(await read({ required: null, ca_file: "/nowhere" })).toBeUndefined();
@@ -32,13 +32,13 @@ describe("the files of a block", () => {
       "does not open",
     ],
     ["a key alone", { key_file: pem.client.key }, "MQB_TLS_IDENTITY", "needs cert_file"],
-  ])("are refused: %s", async (_what, tls, code, text) => {
+  ])("are rejected: %s", async (_what, tls, code, text) => {
     const error = await read({ required: true, ...tls }).catch((thrown: unknown) => thrown);
     expect(error).toMatchObject({ code, kind: "config", message: expect.stringContaining(text) });
     expect(String(error)).not.toContain("hunter2-wrong");
   });
 
-  it("are found from the folder of the configuration", async () => {
+  it("are resolved against the configuration's directory", async () => {
     await folder.write("empty.pem", "");
     const error = await readTls(
       { required: true, ca_file: "empty.pem" },
@@ -47,7 +47,7 @@ describe("the files of a block", () => {
     expect(error).toMatchObject({ code: "MQB_TLS_NOT_PEM" });
   });
 
-  it("of the system are SSL_CERT_FILE and NODE_EXTRA_CA_CERTS, where they are set", async () => {
+  it("default to SSL_CERT_FILE and NODE_EXTRA_CA_CERTS", async () => {
     const [ca, extra] = [pem.ca, pem.otherCa].map((file) => readFileSync(file, "latin1"));
     expect(await systemAuthorities({ SSL_CERT_FILE: pem.ca })).toEqual([ca]);
     expect(await systemAuthorities({ SSL_CERT_FILE: pem.ca, NODE_EXTRA_CA_CERTS: pem.otherCa })).toEqual([ca, extra]);
@@ -55,8 +55,8 @@ describe("the files of a block", () => {
   });
 });
 
-describe("the check", () => {
-  it("asks for both halves of an identity", () => {
+describe("checkTls", () => {
+  it("requires a certificate and its key together", () => {
     expect(checkTls({ key_file: "k" }, ["tls"], "client")).toMatchObject([
       { level: "error", path: ["tls", "key_file"] },
     ]);
@@ -65,12 +65,12 @@ describe("the check", () => {
     expect(checkTls(undefined, ["tls"], "listener")).toEqual([]);
   });
 
-  it("asks a listener for its identity", () => {
+  it("requires a certificate for a listener", () => {
     expect(checkTls({ required: true }, ["tls"], "listener")).toMatchObject([{ path: ["tls", "required"] }]);
     expect(checkTls({ required: true, ...identity }, ["tls"], "listener")).toEqual([]);
   });
 
-  it("takes null for left out, and no unknown field", () => {
+  it("accepts null and rejects unknown fields", () => {
     expect(tlsSchema.safeParse({ required: null, ca_file: null }).success).toBe(true);
     expect(tlsSchema.safeParse({ requierd: true }).success).toBe(false);
   });

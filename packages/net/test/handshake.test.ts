@@ -14,19 +14,19 @@ afterEach(() => {
 });
 
 describe("a client", () => {
-  it("connects to a server of the authority in ca_file, without a certificate of its own", async () => {
+  it("connects to a server trusted by ca_file", async () => {
     const port = await listen(pem.server);
     expect(await handshake(port, { ca_file: pem.ca })).toBe("connected");
   });
 
-  it("refuses an unknown authority, and names its own ca_file", async () => {
+  it("rejects an unknown authority and names ca_file", async () => {
     const port = await listen(pem.server);
     expect(await handshake(port, {})).toMatchObject({ code: "MQB_TLS_UNTRUSTED", kind: "config" });
     const wrong = await handshake(port, { ca_file: pem.otherCa });
     expect(wrong).toMatchObject({ code: "MQB_TLS_UNTRUSTED", message: expect.stringContaining(pem.otherCa) });
   });
 
-  it("refuses a certificate for another name", async () => {
+  it("rejects a certificate for another name", async () => {
     const port = await listen(pem.otherName);
     expect(await handshake(port, { ca_file: pem.ca })).toMatchObject({
       code: "MQB_TLS_WRONG_NAME",
@@ -34,23 +34,23 @@ describe("a client", () => {
     });
   });
 
-  it("refuses a certificate out of its time", async () => {
+  it("rejects an expired certificate", async () => {
     const port = await listen(pem.expired);
     expect(await handshake(port, { ca_file: pem.ca })).toMatchObject({ code: "MQB_TLS_NOT_VALID_NOW" });
   });
 
-  it("takes any certificate where it is told to", async () => {
+  it("accepts any certificate with accept_invalid_certs", async () => {
     const port = await listen(pem.expired);
     expect(await handshake(port, { accept_invalid_certs: true })).toBe("connected");
   });
 
-  it("shows its certificate, whose key may be encrypted", async () => {
+  it("presents its certificate, with a plain or encrypted key", async () => {
     const port = await listen(pem.server, pem.ca);
     const identity = { cert_file: pem.client.cert, key_file: pem.encryptedKey, cert_password: pem.keyPassword };
     expect(await handshake(port, { ca_file: pem.ca, ...identity })).toBe("connected");
   });
 
-  it("is told that the server asks for a certificate", async () => {
+  it("reports that the server requires a certificate", async () => {
     const port = await listen(pem.server, pem.ca);
     expect(await handshake(port, { ca_file: pem.ca })).toMatchObject({
       code: "MQB_TLS_REFUSED",
@@ -58,12 +58,12 @@ describe("a client", () => {
     });
   });
 
-  it("is told that the port does not speak TLS", async () => {
+  it("reports a port without TLS", async () => {
     const server = createPlainServer((socket) => socket.on("error", () => {}).end("HTTP/1.1 400 Bad Request\r\n\r\n"));
     expect(await handshake(await portOf(server), { ca_file: pem.ca })).toMatchObject({ code: "MQB_TLS_NOT_TLS" });
   });
 
-  it("understands the reason of OpenSSL in a failed write of the handshake", () => {
+  it("classifies a handshake failure during a write", () => {
     const text =
       "write EPROTO 80CC:error:0A00010B:SSL routines:ssl3_get_record:wrong version number:ssl3_record.c:350:";
     const error = tlsFailure(Object.assign(new Error(text), { code: "EPROTO" }), "localhost:1");
@@ -72,7 +72,7 @@ describe("a client", () => {
     expect(tlsFailure(broken, "localhost:1")).toBeUndefined();
   });
 
-  it("takes a closed connection for a lost one, not for a wrong configuration", async () => {
+  it("does not treat a closed connection as a configuration error", async () => {
     const port = await portOf(createPlainServer((socket) => socket.destroy()));
     expect(await handshake(port, { ca_file: pem.ca })).toBe("lost");
   });
@@ -97,7 +97,7 @@ async function portOf(server: Server): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-/** The coded error of a connection, or that it was made: TLS 1.3 refuses a client's certificate behind the handshake. */
+/** Connects and returns the classified error, if any. TLS 1.3 rejects a client certificate only after the handshake. */
 async function handshake(port: number, tls: TlsConfig): Promise<unknown> {
   const material = await readTls({ required: true, ...tls }, { baseDir: "/", path: "output.x.tls", role: "client" });
   const socket = connect({ port, host: "127.0.0.1", ...material });

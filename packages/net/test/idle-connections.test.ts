@@ -4,7 +4,7 @@ import { systemClock } from "@mqb/core/plugin";
 import { expect, it } from "vitest";
 import { HttpServer } from "../src/http-listener/server.ts";
 
-it("a session of HTTP/2 ends when it is idle, also when its time ran out while it still had a stream", async () => {
+it("closes an idle HTTP/2 session even if its timeout first fired during a stream", async () => {
   const settings = { tls: undefined, protocol: "http2_only", headTimeoutMs: 1000, reusePort: false } as const;
   let ranOut = false;
   const server = new HttpServer({ ...settings, keepAliveMs: 150 }, systemClock, {

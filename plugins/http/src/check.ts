@@ -6,7 +6,6 @@ import type { HttpConfig } from "./schema.ts";
 import { checkStreamable } from "./source/streamable.ts";
 import { encodeValue, FRAMING } from "./wire/headers.ts";
 
-/** What can be said of a configuration before anything is opened. */
 export function checkHttp(config: HttpConfig, { side }: CheckContext): Diagnostic[] {
   const role = side === "input" ? "listener" : "client";
   return [
@@ -17,8 +16,8 @@ export function checkHttp(config: HttpConfig, { side }: CheckContext): Diagnosti
 }
 
 function checkInput(config: HttpConfig): Diagnostic[] {
-  const found = coded("url", () => parseListenAddress(config.url));
-  found.push(...coded("receive_streamable", () => checkStreamable(config)));
+  const found = diagnose("url", () => parseListenAddress(config.url));
+  found.push(...diagnose("receive_streamable", () => checkStreamable(config)));
   if (config.workers > 0) {
     found.push({
       level: "note",
@@ -33,7 +32,7 @@ function checkInput(config: HttpConfig): Diagnostic[] {
       level: "error",
       path: ["url"],
       code: "MQB_HTTP_TLS",
-      message: `"url" begins with https://, but nothing turns TLS on`,
+      message: `"url" begins with https://, but TLS is not enabled`,
       hint: "set tls.required, cert_file and key_file",
     });
   }
@@ -41,7 +40,7 @@ function checkInput(config: HttpConfig): Diagnostic[] {
 }
 
 function checkOutput(config: HttpConfig): Diagnostic[] {
-  const found = coded("url", () => parseTarget(config.url));
+  const found = diagnose("url", () => parseTarget(config.url));
   const hasHeader = Object.keys(config.custom_headers ?? {}).some((name) => name.toLowerCase() === "authorization");
   if (config.oauth2 && (config.basic_auth || hasHeader)) {
     const message = `"oauth2" cannot be combined with "basic_auth" or an Authorization header in "custom_headers"`;
@@ -64,7 +63,7 @@ function checkHeaders(config: HttpConfig, side: Side): Diagnostic[] {
     const isTwice = name.toLowerCase() === "authorization" && side === "output" && config.basic_auth != null;
     if (isTwice) {
       const message = `"basic_auth" and the header "${name}" of custom_headers are both credentials`;
-      const hint = "leave out one of the two";
+      const hint = "remove one of them";
       return [{ level: "error", path: ["custom_headers", name], code: "MQB_HTTP_HEADER", message, hint }];
     }
     const framing = FRAMING.has(name.toLowerCase()) || name.toLowerCase() === "host";
@@ -75,7 +74,7 @@ function checkHeaders(config: HttpConfig, side: Side): Diagnostic[] {
   });
 }
 
-function coded(field: string, read: () => unknown): Diagnostic[] {
+function diagnose(field: string, read: () => unknown): Diagnostic[] {
   try {
     read();
     return [];

@@ -6,7 +6,7 @@ import { type HttpConfig, httpSchema } from "./schema.ts";
 import { openSource, reserveSource } from "./source/open.ts";
 
 export const http = defineEndpoint<HttpConfig>({
-  description: "An HTTP server that takes requests as messages, or a client that sends messages as requests",
+  description: "An HTTP server that receives requests as messages, or a client that sends messages as requests",
   schema: httpSchema,
   check: checkHttp,
   probe: probeHttp,
@@ -15,7 +15,7 @@ export const http = defineEndpoint<HttpConfig>({
     side === "output" && to !== undefined ? [{ path: "stream_response_to", side: "output", endpoint: to }] : [],
   input: {
     capabilities: (config): InputCapabilities => ({
-      // The client is told, and sends it again.
+      // The client receives an error status and retries.
       redelivery: config.fire_and_forget ? "none" : "durable",
       orderedCommit: false,
       replies: !config.fire_and_forget,

@@ -23,8 +23,8 @@ export const errors = defineErrors("MQB_HTTP", {
   }),
   STREAMED: errorRow<{ field: string; reason: string }>({
     kind: "config",
-    message: (p) => `"${p.field}" does not go with receive_streamable: ${p.reason}`,
-    hint: "leave out one of the two",
+    message: (p) => `"${p.field}" cannot be combined with receive_streamable: ${p.reason}`,
+    hint: "remove one of them",
   }),
   LISTENER_FAILED: errorRow<{ address: string; reason: string }>({
     kind: "connection",
@@ -36,7 +36,7 @@ export const errors = defineErrors("MQB_HTTP", {
   }),
   GONE: errorRow<{ target: string }>({
     kind: "connection",
-    message: (p) => `the requests of this batch were answered when ${p.target} was closed`,
+    message: (p) => `the requests of this batch were already rejected when ${p.target} closed`,
   }),
   UNREACHABLE: errorRow<{ target: string; reason: string }>({
     kind: "retryable",

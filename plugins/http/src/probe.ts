@@ -2,8 +2,8 @@ import { createServer } from "node:net";
 import type { ProbeContext, ProbeResult } from "@mqb/core/plugin";
 import { type Address, formatAddress, readTls } from "@mqb/net";
 import { HttpClient } from "@mqb/net/http-client";
-import { codeOf, describeError, errors } from "@mqb/sdk";
 import { parseListenAddress } from "@mqb/net/http-listener";
+import { codeOf, describeError, errors } from "@mqb/sdk";
 import { parseTarget, type Target } from "./client/target.ts";
 import { reasonOf } from "./errors.ts";
 import type { HttpConfig } from "./schema.ts";
@@ -25,17 +25,16 @@ async function probeListener(config: HttpConfig, context: ProbeContext): Promise
   } catch (error) {
     found.push({ check: "certificate", ok: false, detail: reasonOf(error) });
   }
-  const reason = await cannotListen(address);
-  if (reason === undefined)
-    found.push({ check: "reachable", ok: true, detail: `${shown} is free to listen on`, identity });
+  const reason = await listenError(address);
+  if (reason === undefined) found.push({ check: "reachable", ok: true, detail: `${shown} is available`, identity });
   else {
-    const hint = "stop what listens there, or use another port";
-    found.push({ check: "reachable", ok: false, detail: `${shown} cannot be listened on: ${reason}`, hint, identity });
+    const hint = "stop the other program, or use another port";
+    found.push({ check: "reachable", ok: false, detail: `cannot listen on ${shown}: ${reason}`, hint, identity });
   }
   return found;
 }
 
-function cannotListen({ host, port }: Address): Promise<string | undefined> {
+function listenError({ host, port }: Address): Promise<string | undefined> {
   return new Promise((resolve) => {
     const server = createServer();
     server.once("error", (error) => resolve(reasonOf(error)));

@@ -24,47 +24,46 @@ export const httpSchema = z.strictObject({
     .string()
     .nullish()
     .meta({
-      description: "The exact path of the requests to take. Without it any path that no other route names.",
+      description: "The exact path to serve. Default: all paths that no other route serves.",
       examples: ["/orders"],
       ...input,
     }),
   method: methodName.nullish().meta({
-    description: "Input: the method to take, others get 405 [any]. Output: the method to send with [POST].",
+    description: "Input: the method to serve; others get 405. Default: any. Output: the request method. Default: POST.",
     examples: ["POST"],
   }),
   tls: tlsSchema.nullish().meta({
     description:
-      "Input: needs cert_file and key_file; with ca_file clients have to show a certificate. Output: files for an https URL.",
+      "Input: needs cert_file and key_file; with ca_file, clients must present a certificate. Output: files for an https URL.",
   }),
   workers: field(integer(0), 0, {
-    description: "Threads of the server in the original. Without effect here: one thread serves all connections.",
+    description: "Accepted for compatibility with mq-bridge. It has no effect: one thread serves all connections.",
     ...input,
   }),
   message_id_header: field(name, "message-id", {
-    description: "The header that holds the id of the message: a UUID, hex digits with `0x`, or decimal digits.",
+    description: "The header that contains the message id: a UUID, hex digits with `0x`, or decimal digits.",
     ...input,
   }),
   idempotency_key_header: name.nullish().meta({
     description:
-      "Our addition. Input: a header whose text gives a message without an id one, always the same for the same text. Output: the header to send the id in, which makes it safe to send a request again.",
+      "Input: a header from which a stable id is derived if the request has no message id. Output: the header to send the id in, which makes it safe to send a request again.",
     examples: ["idempotency-key"],
   }),
   request_id_header: name.nullish().meta({
-    description:
-      "Our addition: a header of every answer of the route. It holds what the request had there, or else the id of its message.",
+    description: "A header to add to every response, with the request's value for it or else the message id.",
     examples: ["x-request-id"],
     ...input,
   }),
   request_timeout_ms: field(milliseconds(1), 30_000, {
     description:
-      "Input: longest wait for the body, and for the route. Output: longest time of a request with its answer.",
+      "Input: timeout for receiving the body, and for the route's result. Output: longest time of a request with its answer.",
   }),
   internal_buffer_size: field(integer(1), 100, {
-    description: "Requests that are accepted before the route reads them. Others wait a moment, and then get 503.",
+    description: "Number of requests buffered for the route. Further requests wait up to two seconds and then get 503.",
     ...input,
   }),
   fire_and_forget: field(z.boolean(), false, {
-    description: "Answer 202 before the route has the message: it is lost if the route fails.",
+    description: "Respond with 202 before the message is delivered. It is lost if the route fails.",
     ...input,
   }),
   pass_through_status: field(z.boolean(), false, {
@@ -72,15 +71,15 @@ export const httpSchema = z.strictObject({
       "Output: every status is a reply, including 404 and 500. On either side: an HTTP input responds to a transient failure with 502 instead of 500.",
   }),
   receive_streamable: field(z.boolean(), false, {
-    description: "Make messages of a body while it arrives: lines of NDJSON, events of an event stream, else chunks.",
+    description: "Split a body into messages as it arrives: NDJSON lines, server-sent events, or else chunks.",
     ...input,
   }),
   inline_response_fast_path: field(z.boolean(), true, {
-    description: "Leave headers out of an answer that are the request's own. `false` sends them all back.",
+    description: "Omit response headers that merely echo the request. `false` returns all of them.",
     ...input,
   }),
   server_protocol: field(z.enum(["auto", "http1_only", "http2_only"]), "auto", {
-    description: "Protocols that are spoken. Without TLS, HTTP/2 is taken by prior knowledge (h2c).",
+    description: "The HTTP versions to serve. Without TLS, HTTP/2 requires prior knowledge (h2c).",
     ...input,
   }),
   stream_response_to: z
@@ -110,17 +109,17 @@ export const httpSchema = z.strictObject({
   }),
   compression_enabled: z.boolean().nullish().meta({
     default: false,
-    description: "Output: gzip for the request bodies. Input: compress answers as the client accepts it.",
+    description: "Output: gzip for the request bodies. Input: compress responses according to Accept-Encoding.",
   }),
   compression_threshold_bytes: field(integer(0), 1024, { description: "Smaller bodies are not compressed." }),
   concurrency_limit: field(integer(1), 100, {
-    description: "Requests that are worked on at once. Others wait a moment, and then get 503.",
+    description: "Maximum number of concurrent requests. Further requests wait up to two seconds and then get 503.",
     ...input,
   }),
   header_read_timeout_ms: milliseconds(1)
     .nullish()
     .meta({
-      description: "How long a client may take to send the head of a request [60000].",
+      description: "Timeout for receiving the request headers. Default: 60,000.",
       ...input,
     }),
   max_body_bytes: field(integer(1), 268_435_456, {
@@ -130,14 +129,14 @@ export const httpSchema = z.strictObject({
   basic_auth: z
     .tuple([z.string().meta({ secret: true }), z.string().meta({ secret: true })])
     .nullish()
-    .meta({ description: "User and password. Input: clients have to give them. Output: they are sent." }),
+    .meta({ description: "User and password. Input: clients must send them. Output: they are sent." }),
   oauth2: oauth2Schema.nullish().meta({
     description: "OAuth2 client credentials. The token is cached, and renewed before it expires or after a 401.",
     ...output,
   }),
   proxy: proxySchema.meta({ ...proxySchema.meta(), ...output }),
   webhook_signature: signatureSchema.nullish().meta({
-    description: "Our addition. Input: requests have to be signed with the secret, others get 401. Output: sign them.",
+    description: "Input: verify request signatures, and respond with 401 if one is invalid. Output: sign requests.",
   }),
   custom_headers: z
     .record(name, z.string().meta({ secret: true }))

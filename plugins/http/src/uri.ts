@@ -1,8 +1,7 @@
 import type { EndpointUri, SchemeDefinition, Side } from "@mqb/core/plugin";
 
-/** `http://host:port/path`: where an output sends to, and what an input listens on and takes. */
+/** `http://host:port/path`: the URL of an output, or the listen address and path of an input. */
 export const httpScheme: SchemeDefinition = scheme("http");
-/** The same with TLS. */
 export const httpsScheme: SchemeDefinition = scheme("https");
 
 function scheme(name: "http" | "https"): SchemeDefinition {
@@ -22,7 +21,7 @@ function scheme(name: "http" | "https"): SchemeDefinition {
   };
 }
 
-/** Undefined for what belongs to the other scheme. */
+/** Returns `undefined` if the configuration belongs to the other scheme. */
 function uriOf(config: Readonly<Record<string, unknown>>, side: Side, name: string): EndpointUri | undefined {
   const { url, path, tls } = config;
   if (typeof url !== "string") return undefined;

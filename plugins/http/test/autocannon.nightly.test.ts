@@ -10,7 +10,7 @@ const COMMAND = require.resolve("autocannon");
 const AMOUNT = 6400;
 const CONNECTIONS = 64;
 
-/** What the load generator counted. `mismatches` are answers with another body than the expected one. */
+/** The load generator's counts. `mismatches` are responses with an unexpected body. */
 interface Counted {
   readonly "2xx": number;
   readonly non2xx: number;
@@ -28,17 +28,17 @@ async function fire(url: string, ...args: readonly string[]): Promise<Counted> {
 }
 
 describe(`autocannon, over ${CONNECTIONS} connections`, () => {
-  it.each([1, 10])("gets its own body back, with %i requests at once on each", async (pipelining) => {
+  it.each([1, 10])("receives its own body with %i pipelined requests", async (pipelining) => {
     await using server = await listening({}, { response: {} });
     const body = `{"text":"${"x".repeat(170)}"}`;
-    // It counts none of the answers behind the first one of its last turn on a connection: those of a bare server neither.
+    // autocannon counts only the first response of the last pipelined round on each connection.
     const uncounted = CONNECTIONS * (pipelining - 1);
     const pipelined = ["--pipelining", String(pipelining)];
     const counted = await fire(server.url, ...pipelined, "--body", body, "--expectBody", body);
     expect(counted).toMatchObject({ ...ALL_WELL, "2xx": AMOUNT - uncounted });
   });
 
-  it("is told of each request that it is taken when the sink has it, once", async () => {
+  it("receives one 202 per delivered request", async () => {
     const sink = new CollectingPublisher();
     const plugins = [fakePlugin({ sink: { publisher: () => sink } })];
     await using server = await listening({}, { sink: {} }, { plugins });

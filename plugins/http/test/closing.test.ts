@@ -21,7 +21,7 @@ async function client(port: number, bytes: string) {
 }
 
 describe("a source that is closed", () => {
-  it("answers what it has accepted and ends every connection: idle, silent, slow or waiting", async () => {
+  it("responds to accepted requests and closes idle, silent, slow and waiting connections", async () => {
     await using opened = await source({ server_protocol: "auto" });
     const { end, port } = opened;
     const idle = await client(port, "GET / HTTP/1.1\r\nHost: h\r\n\r\n");
@@ -39,7 +39,7 @@ describe("a source that is closed", () => {
     expect(await waiting.closed).toMatch(/^HTTP\/1.1 503 [\s\S]*retry-after: 1/i);
   });
 
-  it("answers what the route has not settled, and a late commit says that it came too late", async () => {
+  it("rejects unsettled requests, and a late commit fails", async () => {
     await using opened = await source({});
     const { end, port } = opened;
     const one = await client(port, `${head}ab`);
@@ -51,7 +51,7 @@ describe("a source that is closed", () => {
     await expect(end.receive(1, forever())).rejects.toMatchObject({ code: "MQB_HTTP_CLOSED" });
   });
 
-  it("says what was answered with 202 and is lost", async () => {
+  it("logs lost requests that were acknowledged with 202", async () => {
     await using opened = await source({ fire_and_forget: true });
     const one = await client(opened.port, `${head}ab`);
     await expect.poll(() => opened.end.status!().pending).toBe(1);
@@ -60,7 +60,7 @@ describe("a source that is closed", () => {
     expect(opened.log.text()).toContain("1 request(s) that were answered with 202 are lost");
   });
 
-  it("lets a compressed answer out that its delivery has committed", async () => {
+  it("finishes a committed compressed response", async () => {
     const opened = await source({ compression_enabled: true });
     const text = "a text that is worth it ".repeat(50_000);
     const asking = ask(`http://127.0.0.1:${opened.port}`, { headers: { "accept-encoding": "gzip" } });
@@ -72,7 +72,7 @@ describe("a source that is closed", () => {
     expect(gunzipSync(answer.bytes).toString()).toBe(text);
   });
 
-  it("ends streams of HTTP/2", async () => {
+  it("closes HTTP/2 streams", async () => {
     await using opened = await source({});
     const session = connectH2(`http://127.0.0.1:${opened.port}`);
     const stream = session.request({ ":method": "POST" });
@@ -86,7 +86,7 @@ describe("a source that is closed", () => {
     await closed;
   });
 
-  it("lets a route that stops finish what it works on", async () => {
+  it("lets a stopping route finish its requests", async () => {
     const sink = new CollectingPublisher();
     sink.stall();
     await using server = await listening({}, { sink: {} }, { plugins: [fakePlugin({ sink: { publisher: sink } })] });

@@ -15,7 +15,7 @@ function into(publisher: CollectingPublisher, input = {}): Promise<Listening> {
 const encoded = (body: Buffer, coding: string) => ({ body, headers: { "content-encoding": coding } });
 
 describe("a compressed request", () => {
-  it("is unfolded, whatever its coding", async () => {
+  it("is decompressed with every supported encoding", async () => {
     const sink = new CollectingPublisher();
     await using server = await into(sink);
     const bytes = Buffer.from(text);
@@ -36,7 +36,7 @@ describe("a compressed request", () => {
     expect(sink.messages).toHaveLength(bodies.length);
   });
 
-  it("that is damaged is refused with 400, and one that unfolds too far with 413", async () => {
+  it("gets 400 if it is corrupt, and 413 if it expands beyond the limit", async () => {
     await using server = await into(new CollectingPublisher(), { max_body_bytes: 100_000 });
     const whole = gzipSync(text);
     expect((await ask(server.url, encoded(whole.subarray(0, -9), "gzip"))).status).toBe(400);
@@ -50,7 +50,7 @@ describe("a compressed request", () => {
     expect((await ask(server.url, { body: "alive" })).status).toBe(202);
   });
 
-  it("may be sent back without its coding", async () => {
+  it("is echoed without its Content-Encoding", async () => {
     await using server = await listening({ inline_response_fast_path: false }, { response: {} });
     const answer = await ask(server.url, encoded(gzipSync(text), "gzip"));
     expect(answer.headers).not.toHaveProperty("content-encoding");
@@ -58,8 +58,8 @@ describe("a compressed request", () => {
   });
 });
 
-describe("an answer", () => {
-  it("is compressed as the client likes it, when it is large enough", async () => {
+describe("a response", () => {
+  it("is compressed according to Accept-Encoding above the threshold", async () => {
     await using server = await listening({ compression_enabled: true }, { response: {} });
     const like = (accept: string) => ask(server.url, { body: text, headers: { "accept-encoding": accept } });
     const gzip = await like("gzip, deflate, br");
@@ -76,7 +76,7 @@ describe("an answer", () => {
     expect(small.headers).not.toHaveProperty("content-encoding");
   });
 
-  it("is left alone where it has a coding already, or nobody asked for it", async () => {
+  it("is unchanged if it is already encoded or the client accepts no encoding", async () => {
     const publisher = new CollectingPublisher();
     publisher.replyWith(() => new Message(gzipSync(text), new Map([["content-encoding", "gzip"]])));
     await using server = await into(publisher, { compression_enabled: true, compression_threshold_bytes: 1 });
@@ -113,7 +113,7 @@ describe("a sink", () => {
     },
   );
 
-  it("takes compression_enabled for gzip, and does not touch answers when it does not compress", async () => {
+  it("uses gzip for compression_enabled, and leaves responses unchanged without compression", async () => {
     await using server = await answering((request, _, response) => {
       response.writeHead(200, { "content-encoding": "gzip", "x-got": request.headers["content-encoding"] ?? "none" });
       response.end(gzipSync("answer"));
@@ -130,7 +130,7 @@ describe("a sink", () => {
     expect(plain.message.metadata.get("content-encoding")).toBe("gzip");
   });
 
-  it("refuses an answer that unfolds too far, or is larger than it may be", async () => {
+  it("rejects a response that exceeds the limit before or after decompression", async () => {
     const bomb = gzipSync(Buffer.alloc(5_000_000));
     await using server = await answering((request, _, response) => {
       if (request.url === "/bomb") response.setHeader("content-encoding", "gzip");

@@ -6,7 +6,7 @@ import plugin, { type HttpOptions } from "../src/index.ts";
 
 const bridge = createBridge({ registry: createRegistry([plugin, standard]) });
 
-/** What a check finds, as `level code path`. */
+/** Returns each problem as `level code path`. */
 function found(side: Side, http: object): string[] {
   const other = side === "input" ? { output: null } : { input: { memory: { topic: "t" } } };
   const { problems } = bridge.check("r", { ...other, [side]: { http } });
@@ -22,7 +22,7 @@ describe("a configuration", () => {
     ["output", { url: "https://api.example:8443/orders?x=1" }],
     ["output", { url: "http://user:pw@localhost/", stream_response_to: { stream_buffer: { topic: "t" } } }],
     ["output", { url: "http://h", compression: "lz4", custom_headers: { "X-A": "b" } }],
-  ] as const)("of an %s is fine: %j", (side, http) => {
+  ] as const)("of an %s is valid: %j", (side, http) => {
     expect(found(side, http)).toEqual([]);
   });
 
@@ -73,7 +73,7 @@ describe("a configuration", () => {
       { url: "http://h", custom_headers: { host: "evil" } },
       "error MQB_HTTP_HEADER output.http.custom_headers.host",
     ],
-  ] as const)("of an %s says what is wrong: %j", (side, http, wanted) => {
+  ] as const)("of an %s is invalid: %j", (side, http, wanted) => {
     expect(found(side, http)).toContain(wanted);
   });
 
@@ -89,7 +89,7 @@ describe("a configuration", () => {
     { url: "h:1", webhook_signature: { scheme: "standard", secret: "whsec_" } },
     { url: "h:1", webhook_signature: { scheme: "standard", secret: ["whsec_a2V5", "whsec_?"] } },
     {},
-  ])("is refused by its form: %j", (http) => {
+  ])("is rejected by the schema: %j", (http) => {
     expect(found("input", http).some((line) => line.startsWith("error"))).toBe(true);
   });
 
@@ -115,7 +115,7 @@ describe("a configuration", () => {
     expect(wrong.url).toBe("h:1");
   });
 
-  it("tells the guarantee of a route", () => {
+  it("determines the route's delivery guarantee", () => {
     const guarantee = (http: object): string | undefined =>
       bridge.check("r", { input: { http }, output: null }).plan?.guarantee.level;
     expect(guarantee({ url: "h:1" })).toBe("at_least_once");

@@ -67,7 +67,7 @@ for (const { name, input, output } of kinds) {
         waitTimeoutMs: 30_000,
         timeoutMs: 120_000,
         invalidConfigs: bad,
-        // What cannot be a header is left out with a warning; see headers.test.ts.
+        // Metadata that cannot be a header is omitted with a warning.
         preserves: { nonAsciiMetadata: false, metadataCase: false, metadataSpaces: false },
         sharesConnection: ["output"],
         listenAddress: (place) => ({

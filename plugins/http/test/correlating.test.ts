@@ -4,8 +4,8 @@ import { describe, expect, it } from "vitest";
 import plugin from "../src/index.ts";
 import { ANY_PORT, ask, portOf } from "./support.ts";
 
-describe("a hundred clients at once", () => {
-  it("each get the answer to their own request, through a topic and another route", async () => {
+describe("100 concurrent clients", () => {
+  it("receive their own replies through a topic and another route", async () => {
     const bridge = createBridge({ registry: createRegistry([plugin, standard]) });
     const back = bridge.route("back", {
       input: { memory: { topic: "questions" } },
@@ -28,7 +28,7 @@ describe("a hundred clients at once", () => {
     await back.stop();
   });
 
-  it("are told when the one that should answer is gone", async () => {
+  it("receive an error if the responder has stopped", async () => {
     const bridge = createBridge({ registry: createRegistry([plugin, standard]) });
     const front = bridge.route("front", {
       input: { http: { url: ANY_PORT } },

@@ -15,7 +15,7 @@ const version = (() => {
   }
 })();
 
-/** Body, and what curl says of the answer. */
+/** Returns the body and curl's summary of the response. */
 async function curl(...args: string[]) {
   const format = "\n%{json}";
   const { stdout } = await run("curl", ["-sS", "--max-time", "20", "-w", format, ...args], {
@@ -30,18 +30,18 @@ async function curl(...args: string[]) {
 const echo = (input = {}): Promise<Listening> => listening(input, { response: {} });
 
 describe.skipIf(version === "")("curl", () => {
-  it("speaks HTTP/1.1 and 1.0", async () => {
+  it("uses HTTP/1.1 and 1.0", async () => {
     await using server = await echo();
     expect(await curl("-d", "hello", server.url)).toEqual({ body: Buffer.from("hello"), status: 200, http: "1.1" });
     expect(await curl("-0", "-d", "old", server.url)).toMatchObject({ body: Buffer.from("old"), status: 200 });
     expect((await curl("-I", server.url)).status).toBe(200);
   });
 
-  it.skipIf(!version.includes("HTTP2"))("speaks HTTP/2 over TLS and by prior knowledge", async () => {
+  it.skipIf(!version.includes("HTTP2"))("uses HTTP/2 over TLS and by prior knowledge", async () => {
     await using plain = await echo();
     const h2c = await curl("--http2-prior-knowledge", "-d", "h2c", plain.url);
     expect(h2c).toEqual({ body: Buffer.from("h2c"), status: 200, http: "2" });
-    // An offer to upgrade that is not taken up.
+    // The server ignores this upgrade offer.
     expect(await curl("--http2", "-d", "offer", plain.url)).toMatchObject({ body: Buffer.from("offer"), http: "1.1" });
     const pem = testCertificates();
     await using secure = await echo({ tls: { required: true, cert_file: pem.server.cert, key_file: pem.server.key } });
@@ -54,7 +54,7 @@ describe.skipIf(version === "")("curl", () => {
     expect(await curl("--cacert", pem.ca, "--http1.1", "-d", "x", url)).toMatchObject({ http: "1.1", status: 200 });
   });
 
-  it("sends chunks, waits for 100 Continue, and is refused before it has sent a body that is too large", async () => {
+  it("sends chunks, waits for 100 Continue, and is rejected before it sends an oversized body", async () => {
     await using dir = await TempDir.make();
     const file = dir.file("large");
     await writeFile(file, Buffer.alloc(3_000_000, "x"));
@@ -70,7 +70,7 @@ describe.skipIf(version === "")("curl", () => {
     expect(unexpected.status).toBe(413);
   });
 
-  it("sends and takes gzip", async () => {
+  it("sends and accepts gzip", async () => {
     await using dir = await TempDir.make();
     const file = dir.file("zipped");
     const text = "a line of it\n".repeat(500);
@@ -82,7 +82,7 @@ describe.skipIf(version === "")("curl", () => {
     expect(gunzipSync(packed.body).toString()).toBe(text);
   });
 
-  it("sends a body slowly, and the others do not wait for it", async () => {
+  it("sends a body slowly without blocking other clients", async () => {
     const sink = new CollectingPublisher();
     await using server = await listening({}, { sink: {} }, { plugins: [fakePlugin({ sink: { publisher: sink } })] });
     const slow = spawn("curl", ["-sS", "-T", "-", "-X", "POST", "-H", "Expect:", server.url]);

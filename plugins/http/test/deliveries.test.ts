@@ -9,22 +9,22 @@ function entry(
   settle: (disposition: Disposition | undefined) => Promise<void> | undefined,
 ) {
   const nothing = (): void => {};
-  const spoil = (): void => void log.push(`spoilt ${name}`);
+  const abort = (): void => void log.push(`spoilt ${name}`);
   const message = new Message(name);
   return {
     message,
     since: 0,
-    isVoid: false,
-    isPaced: false,
+    isCanceled: false,
+    isStreamed: false,
     accepted: nothing,
-    refuse: nothing,
+    reject: nothing,
     settle,
-    spoil,
+    abort,
   } satisfies Entry;
 }
 
-describe("the answers of one delivery", () => {
-  it("are all written, also when one of them cannot be, and the commit waits for those that take time", async () => {
+describe("the responses of one delivery", () => {
+  it("are all written even if one fails, and the commit waits for slow ones", async () => {
     const log: string[] = [];
     let write: () => void = () => {};
     const slow = new Promise<void>((resolve) => {

@@ -8,7 +8,7 @@ import { ask, portOf, stub } from "./support.ts";
 
 const registry = createRegistry([plugin, standard]);
 
-/** Several routes of one bridge; each answers with its name. */
+/** Routes of one bridge, each of which replies with its name. */
 async function routes(inputs: Readonly<Record<string, Partial<HttpOptions>>>) {
   const probe = await stub(() => {});
   const { port } = probe;
@@ -32,7 +32,7 @@ async function routes(inputs: Readonly<Record<string, Partial<HttpOptions>>>) {
 }
 
 describe("routes that share a listener", () => {
-  it("get what fits them best", async () => {
+  it("receive the requests that they match most specifically", async () => {
     await using set = await routes({
       any: {},
       put: { method: "PUT" },
@@ -46,7 +46,7 @@ describe("routes that share a listener", () => {
     expect((await ask(`${set.url}/else`)).text).toBe("any");
   });
 
-  it("are refused when two want the same, and both are named", async () => {
+  it("are rejected, with both names, if they serve the same path and method", async () => {
     await using set = await routes({ one: { path: "/x", method: "POST" }, two: { path: "x", method: "post" } });
     const [one, two] = set.all;
     await one!.start();
@@ -59,7 +59,7 @@ describe("routes that share a listener", () => {
     expect((await ask(`${set.url}/x`)).text).toBe("one");
   });
 
-  it("are refused when they differ in what a listener has once", async () => {
+  it("are rejected if their listener settings differ", async () => {
     await using set = await routes({ one: { path: "/x" }, two: { path: "/y", server_protocol: "http1_only" } });
     await set.all[0]!.start();
     await expect(set.all[1]!.start()).rejects.toThrow(
@@ -67,7 +67,7 @@ describe("routes that share a listener", () => {
     );
   });
 
-  it("come and go alone: the others stay, and the path of a stopped one is free", async () => {
+  it("start and stop independently, and free their paths", async () => {
     await using set = await routes({ one: { path: "/x" }, two: { path: "/y" }, three: { path: "/x" } });
     const [one, two, three] = set.all;
     await one!.start();
@@ -79,7 +79,7 @@ describe("routes that share a listener", () => {
     expect((await ask(`${set.url}/x`)).text).toBe("three");
   });
 
-  it("have a path that is 503, not 404, while they reconnect", async () => {
+  it("respond with 503 instead of 404 while they reconnect", async () => {
     const probe = await stub(() => {});
     const { port } = probe;
     await probe[Symbol.asyncDispose]();
@@ -119,7 +119,7 @@ describe("routes that share a listener", () => {
     expect((await ask(`${set.url}/y`)).status).toBe(404);
   });
 
-  it("close it together, and it can be opened again at once", async () => {
+  it("close it when the last one stops, and can reopen it immediately", async () => {
     await using set = await routes({ one: {} });
     await set.all[0]!.start();
     expect((await ask(set.url)).text).toBe("one");
@@ -136,7 +136,7 @@ describe("routes that share a listener", () => {
 });
 
 describe("an address", () => {
-  it("that another program has is a connection error that names it, so that the route tries again", async () => {
+  it("in use is a connection error that names it", async () => {
     await using other = await stub(() => {});
     const route = createBridge({ registry }).route("r", {
       input: { http: { url: `127.0.0.1:${other.port}` } },
@@ -146,7 +146,7 @@ describe("an address", () => {
     await route.stop();
   });
 
-  it("may be IPv6, and any free port", async () => {
+  it("can be IPv6 with port 0", async () => {
     const route = createBridge({ registry }).route("r", {
       input: { http: { url: "[::1]:0" } },
       output: { response: {} },

@@ -8,7 +8,7 @@ const END = "\r\n\r\n";
 const head = (...lines: string[]): string => ["POST / HTTP/1.1", ...lines].join("\r\n") + END;
 const close = "Connection: close";
 
-/** What two servers in a row could read in two ways, and what is no HTTP at all. */
+/** Request smuggling attempts and invalid HTTP. */
 const MALFORMED: Readonly<Record<string, string>> = {
   "a length and chunks": `${head("Host: h", close, "Content-Length: 6", "Transfer-Encoding: chunked")}0\r\n\r\nG`,
   "two lengths": `${head("Host: h", close, "Content-Length: 1", "Content-Length: 2")}ab`,
@@ -54,7 +54,7 @@ const MALFORMED: Readonly<Record<string, string>> = {
   "bytes of any kind": Buffer.from(Array.from({ length: 256 }, (_, n) => (n * 97 + 13) % 256)).toString("latin1"),
 };
 
-/** Requests that end before their body does. */
+/** Requests with a truncated body. */
 const BROKEN_OFF: Readonly<Record<string, string>> = {
   "its length": `${head("Host: h", "Content-Length: 10")}half`,
   "its last chunk": `${head("Host: h", "Transfer-Encoding: chunked")}4\r\nhalf\r\n`,
@@ -77,12 +77,12 @@ function frame(type: number, flags: number, stream: number, payload: Uint8Array)
 }
 
 const SETTINGS = frame(4, 0, 0, Buffer.alloc(0));
-/** `POST /` over `http` to an authority without a name, with the static table of HPACK alone. */
+/** `POST /` with an empty authority, encoded with the static HPACK table. */
 const REQUEST = Buffer.from([0x83, 0x84, 0x86, 0x41, 0x01, 0x68]);
 const [END_STREAM, END_HEADERS] = [1, 4];
 const [CANCEL, FLOOD] = [8, 2000];
 
-/** The server says over HTTP/2 that it goes away, or goes. */
+/** Waits for GOAWAY or a disconnect. */
 function refusal(socket: Socket): Promise<void> {
   let bytes = Buffer.alloc(0);
   return new Promise((resolve) => {
@@ -98,7 +98,7 @@ function refusal(socket: Socket): Promise<void> {
 }
 
 describe("a listener", () => {
-  it.each(Object.entries(MALFORMED))("refuses %s, and the route sees nothing of it", async (_, bytes) => {
+  it.each(Object.entries(MALFORMED))("rejects %s without delivering a message", async (_, bytes) => {
     const sink = new CollectingPublisher();
     await using server = await listening({}, { sink: {} }, { plugins: [fakePlugin({ sink: { publisher: sink } })] });
     const answer = (await raw(server.port, Buffer.from(bytes, "latin1"))).toString("latin1");
@@ -107,14 +107,14 @@ describe("a listener", () => {
     expect(sink.messages).toEqual([]);
   });
 
-  it("drops no header of a head that it takes, however many there are", async () => {
+  it("keeps all headers, regardless of their number", async () => {
     const sink = new CollectingPublisher();
     await using server = await listening({}, { sink: {} }, { plugins: [fakePlugin({ sink: { publisher: sink } })] });
     await raw(server.port, head("Host: h", close, ...Array.from({ length: 3000 }, () => "a:"), "Last: here"));
     expect(sink.messages[0]!.metadata.get("last")).toBe("here");
   });
 
-  it("takes no second request out of a body", async () => {
+  it("does not parse a second request from a body", async () => {
     const sink = new CollectingPublisher();
     await using server = await listening({}, { sink: {} }, { plugins: [fakePlugin({ sink: { publisher: sink } })] });
     const inner = "GET /admin HTTP/1.1\r\nHost: h\r\n\r\n";
@@ -122,7 +122,7 @@ describe("a listener", () => {
     expect(sink.messages.map((message) => message.text())).toEqual([inner]);
   });
 
-  it("goes on for the others", async () => {
+  it("keeps serving other clients", async () => {
     await using server = await listening({}, { response: {} });
     await Promise.all(Object.values(MALFORMED).map((bytes) => raw(server.port, Buffer.from(bytes, "latin1"))));
     const answer = await raw(server.port, `${head("Host: h", close, "Content-Length: 4")}fine`);
@@ -136,7 +136,7 @@ describe("a listener", () => {
     ["data of a stream that is not open", Buffer.from([0, 0, 1, 0, 1, 0, 0, 0, 9, 0x61])],
     ["a header block that cannot be read", Buffer.from([0, 0, 4, 1, 5, 0, 0, 0, 1, 0xff, 0xff, 0xff, 0xff])],
     ["a window beyond all bounds", Buffer.from([0, 0, 4, 8, 0, 0, 0, 0, 0, 0x7f, 0xff, 0xff, 0xff])],
-  ])("is not harmed by HTTP/2 with %s", async (_, frames) => {
+  ])("survives HTTP/2 with %s", async (_, frames) => {
     await using server = await listening({}, { response: {} });
     const socket = connect(server.port, "127.0.0.1");
     socket.write(Buffer.concat([PREFACE, SETTINGS, frames]));
@@ -146,23 +146,26 @@ describe("a listener", () => {
     expect(answer.toString()).toMatch(/fine$/);
   });
 
-  it.each(Object.entries(BROKEN_OFF))("makes no message of a request that breaks off before %s", async (_, bytes) => {
-    const sink = new CollectingPublisher();
-    await using server = await listening({}, { sink: {} }, { plugins: [fakePlugin({ sink: { publisher: sink } })] });
-    const socket = connect({ port: server.port, host: "127.0.0.1", allowHalfOpen: true });
-    const closed = once(
-      socket.resume().on("error", () => {}),
-      "close",
-    );
-    socket.end(Buffer.from(bytes, "latin1"));
-    await once(socket, "end");
-    socket.destroy();
-    await closed;
-    await raw(server.port, `${head("Host: h", close, "Content-Length: 4")}next`);
-    expect(sink.messages.map((message) => message.text())).toEqual(["next"]);
-  });
+  it.each(Object.entries(BROKEN_OFF))(
+    "delivers no message for a request that is truncated before %s",
+    async (_, bytes) => {
+      const sink = new CollectingPublisher();
+      await using server = await listening({}, { sink: {} }, { plugins: [fakePlugin({ sink: { publisher: sink } })] });
+      const socket = connect({ port: server.port, host: "127.0.0.1", allowHalfOpen: true });
+      const closed = once(
+        socket.resume().on("error", () => {}),
+        "close",
+      );
+      socket.end(Buffer.from(bytes, "latin1"));
+      await once(socket, "end");
+      socket.destroy();
+      await closed;
+      await raw(server.port, `${head("Host: h", close, "Content-Length: 4")}next`);
+      expect(sink.messages.map((message) => message.text())).toEqual(["next"]);
+    },
+  );
 
-  it("ends a connection of HTTP/2 that opens and resets streams without an end", async () => {
+  it("closes an HTTP/2 connection that keeps resetting streams", async () => {
     const sink = new CollectingPublisher();
     await using server = await listening({}, { sink: {} }, { plugins: [fakePlugin({ sink: { publisher: sink } })] });
     const code = Buffer.from([0, 0, 0, CANCEL]);
@@ -179,12 +182,12 @@ describe("a listener", () => {
     expect(sink.messages.map((message) => message.text())).toEqual(["next"]);
   });
 
-  it("ends a connection of HTTP/2 whose header block does not end", async () => {
+  it("closes an HTTP/2 connection with an endless header block", async () => {
     const sink = new CollectingPublisher();
     await using server = await listening({}, { sink: {} }, { plugins: [fakePlugin({ sink: { publisher: sink } })] });
     const socket = connect(server.port, "127.0.0.1");
     const refused = refusal(socket);
-    // A literal header without indexing, again and again.
+    // Repeats a literal header without indexing.
     const field = Buffer.concat([Buffer.from([0, 1, 0x61, 0x7f, 0x81, 0x01]), Buffer.alloc(256, 0x62)]);
     const more = Array.from({ length: 1000 }, () => frame(9, 0, 1, Buffer.concat(Array(50).fill(field))));
     socket.write(Buffer.concat([PREFACE, SETTINGS, frame(1, END_STREAM, 1, REQUEST), ...more]));
@@ -194,7 +197,7 @@ describe("a listener", () => {
     expect(sink.messages.map((message) => message.text())).toEqual(["next"]);
   });
 
-  it("takes requests that follow one another on one connection, each for itself", async () => {
+  it("handles pipelined requests individually", async () => {
     await using server = await listening({}, { response: {} }, { route: { concurrency: 4, batch_size: 1 } });
     const one = (n: number, more = ""): string => `POST / HTTP/1.1\r\nHost: h\r\n${more}Content-Length: 1\r\n\r\n${n}`;
     const answer = await raw(server.port, one(1) + one(2) + one(3, "Connection: close\r\n"));

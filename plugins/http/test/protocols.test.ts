@@ -35,7 +35,7 @@ async function askSecure(port: number, options: RequestOptions): Promise<{ statu
 }
 
 describe("without TLS", () => {
-  it("one port speaks HTTP/1.1 and HTTP/2 by prior knowledge", async () => {
+  it("one port serves HTTP/1.1 and HTTP/2 by prior knowledge", async () => {
     await using server = await listening({}, { response: {} });
     expect((await ask(server.url, { body: "one" })).text).toBe("one");
     const session = connectH2(server.url);
@@ -45,7 +45,7 @@ describe("without TLS", () => {
     session.destroy();
   });
 
-  it("HTTP/2 is told by its first bytes, however they come", async () => {
+  it("the HTTP/2 preface is detected even if it is fragmented", async () => {
     await using server = await listening({}, { response: {} });
     const socket = connect(server.port, "127.0.0.1");
     await once(socket, "connect");
@@ -61,13 +61,13 @@ describe("without TLS", () => {
     socket.destroy();
   });
 
-  it("a request that begins like the other protocol is one", async () => {
+  it("an HTTP/1 request that starts like the preface is served", async () => {
     await using server = await listening({}, { response: {} });
     const answer = await raw(server.port, "PROPFIND /x HTTP/1.1\r\nHost: h\r\nConnection: close\r\n\r\n");
     expect(answer.toString()).toMatch(/^HTTP\/1.1 200 /);
   });
 
-  it("http1_only and http2_only take the one that they name", async () => {
+  it("http1_only and http2_only serve only that version", async () => {
     await using one = await listening({ server_protocol: "http1_only" }, { response: {} });
     expect((await ask(one.url, { body: "x" })).text).toBe("x");
     const refused = connectH2(one.url);
@@ -79,7 +79,7 @@ describe("without TLS", () => {
     await expect(ask(two.url)).rejects.toThrow();
   });
 
-  it("metadata says which one it was, and holds no pseudo header", async () => {
+  it("metadata has the version and no pseudo-headers", async () => {
     const sink = new CollectingPublisher();
     await using server = await listening({}, { sink: {} }, { plugins: [fakePlugin({ sink: { publisher: sink } })] });
     const session = connectH2(server.url);
@@ -98,7 +98,7 @@ describe("without TLS", () => {
 });
 
 describe("with TLS", () => {
-  it("the client chooses the protocol, and metadata says what protects the connection", async () => {
+  it("the client selects the protocol, and metadata has the TLS parameters", async () => {
     const sink = new CollectingPublisher();
     await using server = await listening(
       { tls },
@@ -120,14 +120,14 @@ describe("with TLS", () => {
     expect(sink.messages[0]!.metadata.get("tls_cipher_suite")).toMatch(/^TLS_AES/);
   });
 
-  it("a client without a certificate of the authority is turned away", async () => {
+  it("a client without a trusted certificate is rejected", async () => {
     await using server = await listening({ tls: { ...tls, ca_file: pem.ca } }, { response: {} });
     await expect(askSecure(server.port, {})).rejects.toThrow();
     const identity = { cert: readFileSync(pem.client.cert), key: readFileSync(pem.client.key) };
     expect(await askSecure(server.port, identity)).toEqual({ status: 200, text: "secure" });
   });
 
-  it("closing does not wait for who has not finished the handshake", async () => {
+  it("closing does not wait for unfinished handshakes", async () => {
     await using server = await source({ tls });
     const socket = connect(server.port, "127.0.0.1");
     await once(socket, "connect");
@@ -138,7 +138,7 @@ describe("with TLS", () => {
 });
 
 describe("sharing the port between processes", () => {
-  it("is possible with MQ_BRIDGE_HTTP_REUSEPORT, or refused by name where Node cannot", async () => {
+  it("works with MQ_BRIDGE_HTTP_REUSEPORT, or fails clearly on an older Node", async () => {
     const [major = 0, minor = 0] = process.versions.node.split(".").map(Number);
     const can = major > 23 || (major === 23 && minor >= 1) || (major === 22 && minor >= 12);
     process.env["MQ_BRIDGE_HTTP_REUSEPORT"] = "1";

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { createSplitter, formatOfStream, ItemTooLarge, type StreamFormat } from "../src/stream/splitter.ts";
 
-/** The items of a body, cut at every place, and at all of them. */
+/** Splits the body at each offset, and byte by byte. */
 function items(format: StreamFormat, body: string): string[][] {
   const bytes = Buffer.from(body);
   const cuts = [[], [...bytes.keys()], ...Array.from(bytes.keys(), (at) => [at])];
@@ -17,7 +17,7 @@ function items(format: StreamFormat, body: string): string[][] {
   return [results[0]!];
 }
 
-describe("a body in pieces", () => {
+describe("a fragmented body", () => {
   it.each([
     ["a\nb\n", ["a", "b"]],
     ["a\r\n\r\n\nb", ["a", "b"]],
@@ -41,7 +41,7 @@ describe("a body in pieces", () => {
     expect(items("sse", body)).toEqual([wanted]);
   });
 
-  it("holds no more than it may", () => {
+  it("is buffered only up to the limit", () => {
     for (const format of ["ndjson", "sse"] as const) {
       const splitter = createSplitter(format, 10);
       expect(() => splitter.push(Buffer.from(`data: ${"x".repeat(20)}`))).toThrow(ItemTooLarge);
@@ -52,7 +52,7 @@ describe("a body in pieces", () => {
     }
   });
 
-  it("gives what it has found before an item that is too large", () => {
+  it("yields the items that precede an oversized one", () => {
     for (const [format, body] of [
       ["ndjson", "a\nb\n0123456789a"],
       ["sse", "data: a\n\ndata: b\n\ndata: 0123456789a"],
@@ -67,18 +67,18 @@ describe("a body in pieces", () => {
     }
   });
 
-  it.each(["ndjson", "sse"] as const)("costs no more the longer its item becomes: %s", (format) => {
+  it.each(["ndjson", "sse"] as const)("is split in linear time: %s", (format) => {
     const splitter = createSplitter(format, 1e9);
     const chunk = Buffer.alloc(64 * 1024, "a");
     const started = process.cpuUsage();
     for (let i = 0; i < 300; i++) splitter.push(chunk);
     expect(splitter.end().length).toBe(format === "sse" ? 0 : 1);
-    // To look at all that has come again with each chunk takes thirty times as long.
-    // CPU time includes the other test threads, so only the nightly run checks it.
+    // Rescanning the buffer for each chunk takes 30 times as long. CPU time includes other test threads, so only the
+    // nightly run checks it.
     if (process.env["MQB_TEST_NIGHTLY"]) expect(process.cpuUsage(started).user / 1e6).toBeLessThan(4);
   });
 
-  it("is cut as its type says", () => {
+  it("is split according to its content type", () => {
     expect(formatOfStream("Text/Event-Stream; charset=utf-8")).toBe("sse");
     for (const type of ["application/x-ndjson", "application/ndjson", "application/jsonl", "application/json-lines"]) {
       expect(formatOfStream(type)).toBe("ndjson");

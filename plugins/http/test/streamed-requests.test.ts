@@ -15,8 +15,8 @@ const ndjson = { headers: { "content-type": "application/x-ndjson" } };
 const sse = { headers: { "content-type": "text/event-stream" } };
 const upper = (message: Message): Message => message.with({ payload: Buffer.from(message.text().toUpperCase()) });
 
-describe("a body that is read while it comes", () => {
-  it("becomes messages before it has ended", async () => {
+describe("a streamed request body", () => {
+  it("yields messages before it ends", async () => {
     const sink = new CollectingPublisher();
     await using server = await into(sink);
     const request = send(server.url, { method: "POST", agent: false, ...ndjson });
@@ -32,7 +32,7 @@ describe("a body that is read while it comes", () => {
     expect([a!.get("http_stream_index"), b!.get("http_stream_index")]).toEqual(["0", "1"]);
   });
 
-  it("is answered with the replies, in the order of its items and in its format", async () => {
+  it("gets its replies in order and in its format", async () => {
     const sink = new CollectingPublisher();
     sink.replyWith(upper);
     await using server = await into(sink, {}, { concurrency: 4, batch_size: 1 });
@@ -45,7 +45,7 @@ describe("a body that is read while it comes", () => {
     expect((await ask(server.url, { body: "raw" })).text).toBe("RAW");
   });
 
-  it("tells of failures: by the status where nothing was answered yet, else within the answer", async () => {
+  it("reports failures in the status, or in the response once it has started", async () => {
     const sink = new CollectingPublisher();
     sink.failWhen((message) => (message.text() === "bad" ? new MqbError("X", "retryable", "later") : undefined));
     await using silent = await into(sink);
@@ -59,7 +59,7 @@ describe("a body that is read while it comes", () => {
     expect(events.text).toBe("data: GOOD\n\nevent: error\ndata: Message processing failed\n\n");
   });
 
-  it("tells of failures before the first reply too: in their place, or by the status where there is no place", async () => {
+  it("reports failures before the first reply in order, or in the status for raw chunks", async () => {
     const sink = new CollectingPublisher();
     sink.failWhen((message) => (message.text() === "bad" ? new MqbError("X", "retryable", "later") : undefined));
     sink.replyWith(upper);
@@ -78,7 +78,7 @@ describe("a body that is read while it comes", () => {
     expect([response.statusCode, text]).toEqual([502, "Message processing failed: 1 of 2"]);
   });
 
-  it("is answered whole when its first reply has a status without a body", async () => {
+  it("gets all replies even if the first has a bodyless status", async () => {
     const sink = new CollectingPublisher();
     sink.replyWith((one) =>
       one.text() === "a" ? new Message("", new Map([["http_status_code", "204"]])) : upper(one),
@@ -87,7 +87,7 @@ describe("a body that is read while it comes", () => {
     expect(await ask(server.url, { ...ndjson, body: "a\nb\n" })).toMatchObject({ status: 200, text: "\nB\n" });
   });
 
-  it("is not read faster than the route takes it", async () => {
+  it("is read no faster than the route consumes it", async () => {
     const sink = new CollectingPublisher();
     sink.stall();
     await using server = await into(sink, { internal_buffer_size: 4 }, { batch_size: 1 });
@@ -97,7 +97,7 @@ describe("a body that is read while it comes", () => {
     request.end();
     const answered = once(request, "response") as Promise<[IncomingMessage]>;
     await expect.poll(() => sink.inFlight).toBe(1);
-    // What is not read waits in the sockets, and in the client.
+    // Unread data stays in the socket buffers and the client.
     await expect.poll(() => server.route.status().input!.pending).toBeGreaterThanOrEqual(3);
     expect(server.route.status().input!.pending).toBeLessThan(40);
     expect(request.writableLength).toBeGreaterThan(64 * 1024);
@@ -108,7 +108,7 @@ describe("a body that is read while it comes", () => {
     expect(sink.messages).toHaveLength(400);
   });
 
-  it("is not read on either while a client of HTTP/2 does not read its answer", async () => {
+  it("is paused while an HTTP/2 client does not read the response", async () => {
     await using opened = await source({ receive_streamable: true });
     const session = connectH2(`http://127.0.0.1:${opened.port}`);
     await once(session, "connect");
@@ -135,7 +135,7 @@ describe("a body that is read while it comes", () => {
     session.destroy();
   });
 
-  it("waits for a slow route, however many items have come at once", async () => {
+  it("waits for a slow route after a burst of items", async () => {
     const clock = new FakeClock();
     await using opened = await source({ receive_streamable: true, internal_buffer_size: 2 }, clock);
     const body = "0\n1\n2\n3\n4\n5\n6\n7\n";
@@ -144,7 +144,7 @@ describe("a body that is read while it comes", () => {
     while (seen.length < body.length) {
       const delivery = await opened.end.receive(1, forever());
       expect(opened.end.status!().pending).toBeLessThanOrEqual(2);
-      // Longer than a request may wait for room, shorter than the route may take.
+      // Longer than the queue timeout, and shorter than the request timeout.
       await clock.advance(5000);
       for (const message of delivery.batch) seen += `${message.text()}\n`;
       await delivery.commit();
@@ -153,7 +153,7 @@ describe("a body that is read while it comes", () => {
     expect(seen).toBe(body);
   });
 
-  it("may be endless, but none of its items", async () => {
+  it("has no size limit, but its items do", async () => {
     const sink = new CollectingPublisher();
     await using server = await into(sink, { max_body_bytes: 10 });
     expect((await ask(server.url, { ...ndjson, body: "123456789\n".repeat(5) })).status).toBe(200);

@@ -7,7 +7,7 @@ import { ask, forever, source } from "./support.ts";
 
 const active = (opened: Awaited<ReturnType<typeof source>>): unknown => opened.end.status!().details!["requests"];
 
-describe("requests that wait for their turn", () => {
+describe("queued requests", () => {
   it.each([
     ["are refused", { webhook_signature: { scheme: "github", secret: "s" } as const }, /^HTTP\/1.1 401 /],
     ["are accepted", { fire_and_forget: true, internal_buffer_size: 10_000 }, /^HTTP\/1.1 202 /],
@@ -38,7 +38,7 @@ describe("requests that wait for their turn", () => {
     20_000,
   );
 
-  it("are no more than there is room for: others are told to come again at once", async () => {
+  it("are bounded, and further ones get 503 immediately", async () => {
     await using opened = await source({ concurrency_limit: 1 });
     const first = connect(opened.port, "127.0.0.1");
     first.write("GET / HTTP/1.1\r\nHost: h\r\n\r\n".repeat(1001));
@@ -49,7 +49,7 @@ describe("requests that wait for their turn", () => {
     first.destroy();
   });
 
-  it("and that were reset meanwhile hold no place, nor does a HEAD that is reset later", async () => {
+  it("free their slots when they are reset, including HEAD requests", async () => {
     await using opened = await source({ concurrency_limit: 1 });
     const first = ask(`http://127.0.0.1:${opened.port}`, { body: "first" });
     const delivery = await opened.end.receive(1, forever());
@@ -69,7 +69,7 @@ describe("requests that wait for their turn", () => {
     session.destroy();
   });
 
-  it("wait for answers that are not read, until nothing of those goes out any more", async () => {
+  it("wait for unread responses until those time out", async () => {
     await using opened = await source({ concurrency_limit: 1, request_timeout_ms: 100 });
     const lazy = connect(opened.port, "127.0.0.1").pause();
     lazy.write("GET / HTTP/1.1\r\nHost: h\r\n\r\n");
@@ -80,7 +80,7 @@ describe("requests that wait for their turn", () => {
     lazy.destroy();
   });
 
-  it("wait for them over HTTP/2, too, where the other streams of the session go on", async () => {
+  it("wait for unread HTTP/2 responses while other streams continue", async () => {
     await using opened = await source({ concurrency_limit: 2, request_timeout_ms: 100 });
     const session = connectH2(`http://127.0.0.1:${opened.port}`);
     const lazy = session.request({ ":method": "GET" }).pause();
@@ -98,7 +98,7 @@ describe("requests that wait for their turn", () => {
     session.destroy();
   });
 
-  it("behind another one on a connection that ends free their places", async () => {
+  it("free their slots when their pipelined connection closes", async () => {
     await using opened = await source({ request_timeout_ms: 1000 });
     const client = connect(opened.port, "127.0.0.1");
     client.write("GET / HTTP/1.1\r\nHost: h\r\n\r\nPOST /b HTTP/1.1\r\nHost: h\r\nContent-Length: 5\r\n\r\nab");

@@ -13,7 +13,7 @@ const SECRET = "It's a Secret to Everybody";
 const hex = (secret: string, text: string): string => createHmac("sha256", secret).update(text).digest("hex");
 
 describe("a signed request", () => {
-  it("is taken as GitHub signs it; every other one is 401, and the route does not see it", async () => {
+  it("is verified with the GitHub scheme, and gets 401 otherwise", async () => {
     const publisher = new CollectingPublisher();
     await using server = await into(publisher, { webhook_signature: { scheme: "github", secret: SECRET } });
     // The example of GitHub's documentation.
@@ -33,12 +33,12 @@ describe("a signed request", () => {
     expect(server.log.text()).not.toContain(SECRET);
   });
 
-  it("is not expected of a body that is read while it comes: the source does not open", async () => {
+  it("cannot be combined with receive_streamable", async () => {
     const options = { receive_streamable: true, webhook_signature: { scheme: "github", secret: SECRET } } as const;
     await expect(source(options)).rejects.toMatchObject({ code: "MQB_HTTP_STREAMED", kind: "config" });
   });
 
-  it("is taken as Stripe signs it, with any of its signatures, and not when it is too old", () => {
+  it("is verified with the Stripe scheme, including multiple signatures and expiry", () => {
     const check = signatureCheck({ scheme: "stripe", secret: ["old", "new"] });
     const now = 1_700_000_000_000;
     const at = (seconds: number, secret = "new"): string =>
@@ -53,7 +53,7 @@ describe("a signed request", () => {
     expect(verdict("v1=abc")).toBe("Malformed signature");
   });
 
-  it("may be as old as tolerance_ms says, and stand in another header", () => {
+  it("honors tolerance_ms and header", () => {
     const check = signatureCheck({ scheme: "stripe", secret: "s", tolerance_ms: 1000, header: "X-Signed" });
     const header = `t=1700000000,v1=${hex("s", "1700000000.{}")}`;
     const verdict = (name: string, now: number) =>
@@ -63,7 +63,7 @@ describe("a signed request", () => {
     expect(verdict("stripe-signature", 1_700_000_000_000)).toBe("Missing signature");
   });
 
-  it("is taken as the standard signs it", () => {
+  it("is verified with the Standard Webhooks scheme", () => {
     // The example of standardwebhooks.com.
     const check = signatureCheck({ scheme: "standard", secret: "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw" });
     const headers: Record<string, string> = {
@@ -79,7 +79,7 @@ describe("a signed request", () => {
     expect(verdict({ ...headers, "webhook-timestamp": "1614265331" })).toBe("Invalid signature");
   });
 
-  it.each(["github", "stripe", "standard"] as const)("is made by a sink and taken by a source: %s", async (scheme) => {
+  it.each(["github", "stripe", "standard"] as const)("from a sink is accepted by a source: %s", async (scheme) => {
     const publisher = new CollectingPublisher();
     const webhook_signature = { scheme, secret: ["whsec_c2VjcmV0", "older"] };
     await using server = await into(publisher, { webhook_signature });
@@ -94,7 +94,7 @@ describe("a signed request", () => {
     expect(publisher.messages.map((message) => message.text()).sort()).toEqual(["", "payload"]);
   });
 
-  it("cannot be made to say something else by metadata", () => {
+  it("cannot be overridden by metadata", () => {
     const sign = signer({ scheme: "standard", secret: "s" });
     const headers = Object.fromEntries(sign(Buffer.from("x"), "id-1", 5000));
     expect(headers).toMatchObject({ "webhook-id": "id-1", "webhook-timestamp": "5" });
@@ -102,7 +102,7 @@ describe("a signed request", () => {
 });
 
 describe("an Idempotency-Key", () => {
-  it("gives the same request the same id, so that deduplication knows it", async () => {
+  it("gives a repeated request the same id", async () => {
     const publisher = new CollectingPublisher();
     await using server = await into(publisher, { idempotency_key_header: "Idempotency-Key" });
     const send = (headers: Record<string, string>) => ask(server.url, { headers });

@@ -15,33 +15,33 @@ const PASSWORD = process.env["MQB_TEST_NATS_PASSWORD"] ?? "test-password";
 const TOKEN = process.env["MQB_TEST_NATS_TOKEN"] ?? "test-token";
 const SEED = process.env["MQB_TEST_NATS_NKEY_SEED"] ?? "SUAFH6IX5VOFGZDKEHB3XFIUXU4N3PXGUWSRITNT6RNICPUTZW73LG4N4Q";
 
-async function logsIn(config: Omit<NatsOptions, "subject">): Promise<void> {
+async function authenticate(config: Omit<NatsOptions, "subject">): Promise<void> {
   await using endpoints = new Endpoints();
   const publisher = await endpoints.output({ subject: freshName(), no_jetstream: true, ...config });
   expect(publisher.status?.().healthy).toBe(true);
 }
 
 await withServer("nats-auth", URL_AUTH, () => {
-  describe("a login", () => {
+  describe("authentication", () => {
     it.each<[string, Omit<NatsOptions, "subject">]>([
       ["user and password", { url: URL_AUTH, username: USER, password: PASSWORD }],
       ["user and password in the url", { url: URL_AUTH.replace("//", `//${USER}:${PASSWORD}@`) }],
       ["fields before the url", { url: URL_AUTH.replace("//", "//a:b@"), username: USER, password: PASSWORD }],
       ["a token", { url: URL_TOKEN, token: TOKEN }],
-      ["a token beside a user, which it goes before", { url: URL_TOKEN, token: TOKEN, username: "u" }],
+      ["a token, which overrides a user", { url: URL_TOKEN, token: TOKEN, username: "u" }],
       ["a token in the url", { url: URL_TOKEN.replace("//", `//${TOKEN}@`) }],
       ["an nkey", { url: URL_AUTH, nkey_seed: SEED }],
-    ])("with %s is taken", (_, config) => logsIn(config));
+    ])("succeeds with %s", (_, config) => authenticate(config));
 
     it.each<[string, Omit<NatsOptions, "subject">, string]>([
       ["a wrong password", { url: URL_AUTH, username: USER, password: "hunter2" }, "MQB_AUTH_FAILED"],
       ["no credentials", { url: URL_AUTH }, "MQB_AUTH_FAILED"],
       ["a wrong token", { url: URL_TOKEN, token: "hunter2" }, "MQB_AUTH_FAILED"],
-      ["an nkey that nobody knows", { url: URL_AUTH, nkey_seed: userSeed() }, "MQB_AUTH_FAILED"],
-      ["a seed that is none", { url: URL_AUTH, nkey_seed: "SUhunter2" }, "MQB_INVALID_CONFIG"],
-      ["a credentials file that is not there", { url: URL_AUTH, creds_file: "/none.creds" }, "MQB_INVALID_CONFIG"],
-    ])("with %s is refused at once, without the secret in any text", async (_, config, code) => {
-      const error = await logsIn(config).catch((thrown: unknown) => thrown);
+      ["an unknown nkey", { url: URL_AUTH, nkey_seed: userSeed() }, "MQB_AUTH_FAILED"],
+      ["an invalid seed", { url: URL_AUTH, nkey_seed: "SUhunter2" }, "MQB_INVALID_CONFIG"],
+      ["a missing credentials file", { url: URL_AUTH, creds_file: "/none.creds" }, "MQB_INVALID_CONFIG"],
+    ])("fails with %s, without revealing the secret", async (_, config, code) => {
+      const error = await authenticate(config).catch((thrown: unknown) => thrown);
       expect(error).toMatchObject({ code });
       const text = JSON.stringify([String(error), (error as Error).stack, (error as { cause?: unknown }).cause]);
       expect(text).not.toContain("hunter2");
@@ -50,10 +50,10 @@ await withServer("nats-auth", URL_AUTH, () => {
   });
 
   describe("a list of servers", () => {
-    it("is gone through until one takes us, and nothing is left of it when none does", async () => {
+    it("is tried until one accepts the connection", async () => {
       const there = URL_TOKEN.replace("nats://", "");
-      for (let n = 0; n < 4; n++) await logsIn({ url: `nats://127.0.0.1:1,${there},127.0.0.1:2`, token: TOKEN });
-      await expect(logsIn({ url: "nats://127.0.0.1:1,127.0.0.1:2" })).rejects.toMatchObject({
+      for (let n = 0; n < 4; n++) await authenticate({ url: `nats://127.0.0.1:1,${there},127.0.0.1:2`, token: TOKEN });
+      await expect(authenticate({ url: "nats://127.0.0.1:1,127.0.0.1:2" })).rejects.toMatchObject({
         code: "MQB_CONNECT_FAILED",
         kind: "connection",
       });
@@ -61,23 +61,25 @@ await withServer("nats-auth", URL_AUTH, () => {
   });
 
   describe.skipIf(!hasBinary)("a credentials file", () => {
-    it("is taken by a server that knows its account, and refused by another", async () => {
+    it("is accepted only by a server that knows its account", async () => {
       const [known, stranger] = [accounts(), accounts()];
       await using server = await PrivateServer.start(known.config);
       const file = join(server.dir, "user.creds");
       await writeFile(file, known.creds.replaceAll("\n", "\r\n"));
-      await logsIn({ url: server.url, creds_file: file });
+      await authenticate({ url: server.url, creds_file: file });
       await writeFile(file, stranger.creds);
-      await expect(logsIn({ url: server.url, creds_file: file })).rejects.toMatchObject({ code: "MQB_AUTH_FAILED" });
+      await expect(authenticate({ url: server.url, creds_file: file })).rejects.toMatchObject({
+        code: "MQB_AUTH_FAILED",
+      });
       await writeFile(file, "nothing of it");
-      await expect(logsIn({ url: server.url, creds_file: file })).rejects.toMatchObject({
+      await expect(authenticate({ url: server.url, creds_file: file })).rejects.toMatchObject({
         code: "MQB_INVALID_CONFIG",
       });
     });
   });
 
-  describe.skipIf(!hasBinary)("what a login does not permit", () => {
-    it("is an error that names it", async () => {
+  describe.skipIf(!hasBinary)("missing permissions", () => {
+    it("fail a subscription with an error that names the subject", async () => {
       const permissions = 'publish: { deny: ["secret.>"] }, subscribe: { deny: ["secret.>"] }';
       await using server = await PrivateServer.start(
         `authorization { users: [{ user: "u", password: "p", permissions: { ${permissions} } }] }`,
@@ -90,7 +92,7 @@ await withServer("nats-auth", URL_AUTH, () => {
       });
     });
 
-    it("is never taken for sent, over core NATS and into a stream", async () => {
+    it("fail a send in every mode", async () => {
       const user = '{ user: "u", password: "p", permissions: { publish: { deny: ["secret.>"] } } }';
       await using server = await PrivateServer.start(
         `jetstream { store_dir: @STORE@ }\nauthorization { users: [${user}] }`,
@@ -108,7 +110,7 @@ await withServer("nats-auth", URL_AUTH, () => {
       }
     });
 
-    it("is an error of the configuration when there is no JetStream", async () => {
+    it("are distinct from disabled JetStream, which is a configuration error", async () => {
       await using server = await PrivateServer.start("");
       await using endpoints = new Endpoints();
       for (const open of [endpoints.input.bind(endpoints), endpoints.output.bind(endpoints)]) {
@@ -125,7 +127,7 @@ function userSeed(): string {
   return Buffer.from(nkeys.createUser().getSeed()).toString();
 }
 
-/** An operator with one account and one user of it: the server's configuration and the user's credentials file. */
+/** Creates an operator, an account and a user. Returns the server configuration and the user's credentials file. */
 function accounts(): { readonly config: string; readonly creds: string } {
   const [operator, account, user] = [nkeys.createOperator(), nkeys.createAccount(), nkeys.createUser()];
   type Pair = typeof operator;

@@ -31,7 +31,7 @@ describe("a nats configuration", () => {
     ["input", "max_deliveries", { stream: "a", max_deliveries: 0 }],
     ["input", "max_deliveries", { stream: "a", max_deliveries: 3, no_jetstream: true }],
     ["output", "subjekt", { subjekt: "a" }],
-  ])("of an %s is refused for its %s", (side, field, config) => {
+  ])("of an %s is rejected for its %s", (side, field, config) => {
     const errors = problems(side, config).filter(({ level }) => level === "error");
     expect(errors.some(({ path, message }) => path.includes(field) || message.includes(field))).toBe(true);
   });
@@ -44,17 +44,17 @@ describe("a nats configuration", () => {
     ["input", "deliver_policy", { stream: "s", no_jetstream: true, deliver_policy: "new" }],
     ["input", "username", { stream: "s", token: "t", username: "u" }],
     ["input", "password", { stream: "s", password: "p" }],
-  ])("of an %s is told that its %s does nothing", (side, field, config) => {
+  ])("of an %s warns that %s has no effect", (side, field, config) => {
     const found = problems(side, config);
     expect(found.filter(({ level }) => level === "error")).toEqual([]);
     expect(found.filter(({ code }) => code === "MQB_NATS_NO_EFFECT").map(({ path }) => path.at(-1))).toContain(field);
   });
 
-  it("takes the route's name for the subject", () => {
+  it("defaults the subject to the route name", () => {
     expect(problems("output", {})).toEqual([]);
   });
 
-  it("is not taken for one that stores what it sends when it does not", () => {
+  it("does not declare confirms for core NATS", () => {
     const { plan } = bridge.check("r", {
       input: { memory: { topic: "t" } },
       output: { nats: { url, no_jetstream: true } },
@@ -62,7 +62,7 @@ describe("a nats configuration", () => {
     expect(plan?.output.output?.confirms).toBe(false);
   });
 
-  it("cannot be resumed, and says why", () => {
+  it("rejects --resume", () => {
     const { nats } = plugin.endpoints!;
     expect(() => nats!.resume!({ url }, "copy-1")).toThrow(expect.objectContaining({ code: "MQB_INVALID_CONFIG" }));
     const written = { url };

@@ -8,10 +8,10 @@ import plugin from "../src/index.ts";
 import { addressOf, freshName, NATS_URL, SPARE_URL, serverUrl, urlOf, withServer } from "./servers.ts";
 import { changeSubjects, createConsumer, removeConsumer, removeStream, request } from "./system.ts";
 
-/** What is on the way when a connection breaks comes again after this time; 30 seconds in a consumer that is made here. */
+/** Shortens the redelivery of messages that are in transit when a connection breaks. */
 const ACK_WAIT_MS = 1000;
 
-/** A stream of its own for each test. */
+/** Uses a new stream for each test. */
 function streamed(url: string): ConnectorUnderTest {
   return {
     plugin,
@@ -69,7 +69,7 @@ function streamed(url: string): ConnectorUnderTest {
   };
 }
 
-/** What the server does not take, since it has a limit of two mebibytes. */
+/** Exceeds the test server's max_payload of 2 MiB. */
 function tooLarge(): Message {
   return new Message(Buffer.alloc(3 * 1024 * 1024));
 }
@@ -81,7 +81,6 @@ const service = (verb: string) => async (): Promise<void> => {
   await promisify(execFile)(services, [verb, "nats-spare"]);
 };
 
-/** Core NATS: what is sent while nobody listens is gone. */
 const core: ConnectorUnderTest = {
   plugin,
   endpoint: "nats",

@@ -18,7 +18,7 @@ const range = (count: number): string[] => Array.from({ length: count }, (_, n) 
 
 await withServer("nats", url, () => {
   describe("an input from a stream", () => {
-    it("keeps what it works on for longer than the ack wait, also what it has only read ahead", async () => {
+    it("extends ack_wait for delivered and prefetched messages", async () => {
       await using fixture = await TestStream.with(6);
       await createConsumer(url, fixture.stream, fixture.subject, 1000);
       await using endpoints = new Endpoints();
@@ -32,7 +32,7 @@ await withServer("nats", url, () => {
       expect((await fixture.consumer()).num_redelivered).toBe(0);
     });
 
-    it("reads on when fewer messages may be unacknowledged than a batch holds", async () => {
+    it("works with a prefetch_count below the batch size", async () => {
       await using fixture = await TestStream.with(50);
       await using endpoints = new Endpoints();
       const consumer = await endpoints.input({ ...fixture.config, prefetch_count: 5 });
@@ -41,7 +41,7 @@ await withServer("nats", url, () => {
       expect((await fixture.consumer()).config["max_ack_pending"]).toBe(5);
     });
 
-    it("leaves a consumer that somebody has tuned as it is", async () => {
+    it("keeps the settings of an existing consumer", async () => {
       await using fixture = await TestStream.with(1);
       await createConsumer(url, fixture.stream, fixture.subject, 7000);
       await using endpoints = new Endpoints();
@@ -77,7 +77,7 @@ await withServer("nats", url, () => {
       },
     );
 
-    it("does not wait for a subject that the stream does not hold", async () => {
+    it("rejects a subject that the stream does not capture", async () => {
       await using fixture = await TestStream.with(0);
       await using endpoints = new Endpoints();
       await expect(endpoints.input({ ...fixture.config, subject: "elsewhere.a" })).rejects.toMatchObject({
@@ -95,7 +95,7 @@ await withServer("nats", url, () => {
       expect(texts.sort()).toEqual(["bad", "bad", "bad", "good"]);
     });
 
-    it("acks nothing by a delivery of a closed consumer", async () => {
+    it("rejects a commit after close", async () => {
       await using fixture = await TestStream.with(3);
       await using endpoints = new Endpoints();
       const consumer = await endpoints.input(fixture.config);
@@ -106,7 +106,7 @@ await withServer("nats", url, () => {
       expect((await take(again, 3, ack)).texts.sort()).toEqual(["0", "1", "2"]);
     });
 
-    it("gets what it held back long before the ack wait when its connection was cut", async () => {
+    it("gets its unacked messages back before ack_wait after a disconnect", async () => {
       await using fixture = await TestStream.with(5);
       await using proxy = await FaultProxy.to(addressOf(url));
       await using endpoints = new Endpoints();
@@ -122,7 +122,7 @@ await withServer("nats", url, () => {
       expect(texts.sort()).toEqual(range(5));
     });
 
-    it("says that its consumer was deleted, and begins with a new one", async () => {
+    it("reports a deleted consumer and recreates it", async () => {
       await using fixture = await TestStream.with(2);
       await using endpoints = new Endpoints();
       const consumer = await endpoints.input(fixture.config);
@@ -137,7 +137,7 @@ await withServer("nats", url, () => {
       expect((await take(again, 3, ack)).texts).toContain("2");
     });
 
-    it("with subscriber_mode goes on after a reconnect, although its consumer is gone", async () => {
+    it("with subscriber_mode resumes after its consumer is deleted", async () => {
       await using fixture = await TestStream.with(5);
       await using endpoints = new Endpoints();
       const config = { ...fixture.config, subscriber_mode: true };
@@ -152,7 +152,7 @@ await withServer("nats", url, () => {
       expect(texts.sort()).toEqual(["3", "4", "5"]);
     });
 
-    it("with subscriber_mode and new misses nothing that comes before the first read", async () => {
+    it("with subscriber_mode and deliver_policy new misses nothing before the first read", async () => {
       await using fixture = await TestStream.with(2);
       await using endpoints = new Endpoints();
       const config = { ...fixture.config, subscriber_mode: true, deliver_policy: "new" as const };
@@ -164,7 +164,7 @@ await withServer("nats", url, () => {
       expect((await take(again, 2, ack)).texts).toEqual(["2", "3"]);
     });
 
-    it("stamps messages with where they were read, and lets nobody else do so", async () => {
+    it("adds source metadata that a publisher cannot forge", async () => {
       await using fixture = await TestStream.with(0);
       await fixture.publish(
         ["a"],
@@ -183,7 +183,7 @@ await withServer("nats", url, () => {
       ]);
     });
 
-    it("does not let a header turn a reply into an order to the server", async () => {
+    it("does not reply to system subjects or wildcards", async () => {
       await using fixture = await TestStream.with(0);
       const orders = await fixture.client.collect(`${fixture.stream}x.reply`);
       await fixture.publish(["evil"], [["reply_to", `$JS.API.STREAM.DELETE.${fixture.stream}`]]);
@@ -206,7 +206,7 @@ await withServer("nats", url, () => {
         registry: createRegistry([plugin, standard, fakePlugin({ sink: { publisher: () => sink } })]),
       });
 
-    it("that is stopped in the middle has given back what it had only read, and acked what it has sent", async () => {
+    it("nacks prefetched messages and acks sent ones when it stops", async () => {
       await using fixture = await TestStream.with(2000);
       const [first, second] = [new CollectingPublisher(), new CollectingPublisher()];
       const route = bridge(first).route("r", {
@@ -218,7 +218,7 @@ await withServer("nats", url, () => {
       await first.collected(300);
       await within(route.stop({ graceMs: 5000 }), "the stop", 8000);
       const sent = first.messages.map((message) => message.text());
-      // What is not acknowledged is exactly what was not sent.
+      // Exactly the unsent messages remain.
       const { num_pending: waiting, num_ack_pending: given } = await fixture.consumer();
       expect(waiting + given).toBe(2000 - sent.length);
       const rest = bridge(second).route("r", {
@@ -248,13 +248,13 @@ await withServer("nats", url, () => {
     });
   });
 
-  describe("inputs of core NATS", () => {
-    it("share the messages of a queue group, and get all of them with subscriber_mode", async () => {
+  describe("core NATS inputs", () => {
+    it("share messages in a queue group, and receive all with subscriber_mode", async () => {
       await using client = await RawClient.to(url);
       await using endpoints = new Endpoints();
       const subject = freshName();
       const config = { url, stream: "group", subject, no_jetstream: true };
-      // Of different routes: what waits for a route belongs to its session.
+      // Separate sessions, as in separate routes.
       const [a, b] = [
         await endpoints.input(config, { session: new Map() }),
         await endpoints.input(config, { session: new Map() }),
@@ -273,7 +273,7 @@ await withServer("nats", url, () => {
       expect(shared.sort((x, y) => Number(x) - Number(y))).toEqual(range(40));
     });
 
-    it("drop what they cannot hold, and say how much", async () => {
+    it("drop and count messages when the buffer is full", async () => {
       await using client = await RawClient.to(url);
       await using endpoints = new Endpoints();
       const subject = freshName();

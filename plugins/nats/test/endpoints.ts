@@ -15,7 +15,7 @@ const nats = plugin.endpoints!["nats"]!;
 
 type Overrides = FakeContextOverrides<Clock, RecordingLogger>;
 
-/** Opens and closes ends of the endpoint as a route would, with the real clock. */
+/** Opens and closes sources and sinks as a route would, with the real clock. */
 export class Endpoints implements AsyncDisposable {
   readonly context: FakeContext<Clock>;
   private readonly opened: { close(): Promise<void> }[] = [];
@@ -47,7 +47,7 @@ function parsed(config: NatsOptions): NatsConfig {
 
 export const forever: AbortSignal = new AbortController().signal;
 
-/** Receives until so many messages are there; with `decide` each delivery is committed. */
+/** Receives `count` messages. With `decide`, commits each delivery. */
 export async function take(
   consumer: Consumer,
   count: number,
@@ -68,7 +68,7 @@ export async function take(
   return { texts, deliveries };
 }
 
-/** Whether nothing comes for so long. */
+/** Whether no message arrives within `ms`. */
 export async function isSilent(consumer: Consumer, ms: number): Promise<boolean> {
   const { batch } = await consumer.receive(10, AbortSignal.timeout(ms));
   return batch.length === 0;

@@ -9,7 +9,7 @@ import { Endpoints, take } from "./endpoints.ts";
 import { TestStream } from "./test-stream.ts";
 import { NATS_URL, withServer } from "./servers.ts";
 
-/** A drain whose sink never takes the first message. */
+/** A drain whose sink always fails the first message. */
 function failing(nats: object, middlewares: readonly object[]) {
   const sink = new CollectingPublisher();
   sink.failWhen((message) => (message.text() === "0" ? new Error("not this one") : undefined));
@@ -25,7 +25,7 @@ await withServer("nats", NATS_URL, () => {
       ["that always fails", {}, []],
       ["whose retries are used up", {}, [{ retry: { max_attempts: 3, initial_interval_ms: 1 } }]],
       ["of a subscriber", { subscriber_mode: true }, []],
-    ])("terminates, logs and counts a message %s, and the one behind it arrives", async (_, more, middlewares) => {
+    ])("terminates, logs and counts a message %s, and delivers the next one", async (_, more, middlewares) => {
       await using fixture = await TestStream.with(2);
       const told = await fixture.client.collect(`$JS.EVENT.ADVISORY.CONSUMER.MSG_TERMINATED.${fixture.stream}.*`);
       const { route, sink, log } = failing({ ...fixture.config, ...more, max_deliveries: 2 }, middlewares);
@@ -45,9 +45,9 @@ await withServer("nats", NATS_URL, () => {
     });
 
     it.each([
-      ["for a lost connection", nack(errors.CONNECTION_LOST({ target: "the sink", reason: "cut" }))],
-      ["untried", NACK],
-    ])("spares a message that goes back %s, until it fails by itself", async (_, disposition) => {
+      ["lost connection", nack(errors.CONNECTION_LOST({ target: "the sink", reason: "cut" }))],
+      ["not attempted", NACK],
+    ])("does not count a nack (%s)", async (_, disposition) => {
       await using fixture = await TestStream.with(1);
       await using endpoints = new Endpoints();
       const consumer = await endpoints.input({ ...fixture.config, max_deliveries: 1 });
@@ -77,7 +77,7 @@ await withServer("nats", NATS_URL, () => {
       expect(route.status().accounting).toMatchObject({ delivered: 1, dropped: 0 });
     });
 
-    it("spares a message whose retries are cut off by a stop", async () => {
+    it("does not count retries that a stop interrupts", async () => {
       await using fixture = await TestStream.with(1);
       const retry = { max_attempts: 3, initial_interval_ms: 5000 };
       const { route, sink } = failing({ ...fixture.config, max_deliveries: 1 }, [{ retry }]);
@@ -115,7 +115,7 @@ await withServer("nats", NATS_URL, () => {
       expect(new Set(sink.messages.map((message) => message.text()))).toEqual(new Set(["0", "1"]));
     });
 
-    it("is refused for a consumer that the server stops serving sooner", async () => {
+    it("is rejected for a consumer with a lower max_deliver", async () => {
       await using fixture = await TestStream.with(0);
       const name = durableName(fixture.stream, fixture.subject);
       await fixture.client.api(`CONSUMER.DURABLE.CREATE.${fixture.stream}.${name}`, {

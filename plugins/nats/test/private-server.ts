@@ -12,10 +12,10 @@ const BINARY = process.env["MQB_TEST_NATS_SERVER"] ?? join(CACHE, "mqb-services"
 /** Whether `scripts/services install nats` has built the server. */
 export const hasBinary: boolean = existsSync(BINARY);
 
-/** A server of one test's own, on a free port, with a configuration of its own. */
+/** A server for one test, on a free port. */
 export class PrivateServer implements AsyncDisposable {
   readonly port: number;
-  /** Its folder; what is written there goes with it. */
+  /** A temporary directory that is removed with the server. */
   readonly dir: string;
   private child: ChildProcess;
   private readonly folder: TempDir;
@@ -36,7 +36,7 @@ export class PrivateServer implements AsyncDisposable {
     return new PrivateServer(port, child, folder);
   }
 
-  /** Kills it without a warning, and starts it on the same port with what it has stored. */
+  /** Kills the server and restarts it on the same port with its data. */
   async restart(): Promise<void> {
     await kill(this.child);
     ({ child: this.child } = await run(join(this.dir, "nats.conf"), this.port));
@@ -71,7 +71,7 @@ async function kill(child: ChildProcess): Promise<void> {
   await ended;
 }
 
-/** Port -1 is any free one. */
+/** Port -1 selects a free port. */
 async function run(file: string, wanted: number): Promise<{ readonly port: number; readonly child: ChildProcess }> {
   const child = spawn(BINARY, ["-c", file, "-a", "127.0.0.1", "-p", `${wanted}`], {
     stdio: ["ignore", "ignore", "pipe"],

@@ -33,7 +33,7 @@ async function payloads(client: RawClient, stream: string, count: number): Promi
 
 await withServer("nats", url, () => {
   describe("an output to a stream", () => {
-    it("lets a message that is too large fail alone and permanently, with the limit in the text", async () => {
+    it("fails only the messages that exceed max_payload", async () => {
       await using endpoints = new Endpoints();
       await using client = await RawClient.to(url);
       const stream = freshName();
@@ -57,7 +57,7 @@ await withServer("nats", url, () => {
       await client.api(`STREAM.DELETE.${stream}`);
     });
 
-    it("waits for a stream that is full and keeps what it has", async () => {
+    it("reports a full stream as retryable", async () => {
       await using endpoints = new Endpoints();
       await using client = await RawClient.to(url);
       const stream = freshName();
@@ -76,7 +76,7 @@ await withServer("nats", url, () => {
       await client.api(`STREAM.DELETE.${stream}`);
     });
 
-    it("gives a message that the stream refuses up, and only that", async () => {
+    it("fails only the message that exceeds the stream's size limit", async () => {
       await using endpoints = new Endpoints();
       await using client = await RawClient.to(url);
       const stream = freshName();
@@ -88,7 +88,7 @@ await withServer("nats", url, () => {
       await client.api(`STREAM.DELETE.${stream}`);
     });
 
-    it("takes a stream that is deleted for a lost connection, and makes it again", async () => {
+    it("reports a deleted stream as a connection error and recreates it", async () => {
       await using endpoints = new Endpoints();
       await using client = await RawClient.to(url);
       const stream = freshName();
@@ -102,7 +102,7 @@ await withServer("nats", url, () => {
       await client.api(`STREAM.DELETE.${stream}`);
     });
 
-    it("stores a batch in its order, also one that is larger than what may be on the way", async () => {
+    it("stores a batch in order, even beyond the in-flight limit", async () => {
       await using endpoints = new Endpoints();
       await using client = await RawClient.to(url);
       const stream = freshName();
@@ -137,7 +137,7 @@ await withServer("nats", url, () => {
       await client.api(`STREAM.DELETE.${stream}`);
     });
 
-    it("does not take the reply of a core subscriber for the stream's ack", async () => {
+    it("ignores the reply of a core subscriber while it waits for the stream's ack", async () => {
       await using endpoints = new Endpoints();
       await using client = await RawClient.to(url);
       const stream = freshName();
@@ -149,7 +149,7 @@ await withServer("nats", url, () => {
       await client.api(`STREAM.DELETE.${stream}`);
     });
 
-    it("stores a message once that is sent twice with deduplicate", async () => {
+    it("stores a resent message once with deduplicate", async () => {
       await using endpoints = new Endpoints();
       await using client = await RawClient.to(url);
       const stream = freshName();
@@ -162,7 +162,7 @@ await withServer("nats", url, () => {
       await client.api(`STREAM.DELETE.${stream}`);
     });
 
-    it("says what is lost with delayed_ack", async () => {
+    it("logs a message that is lost with delayed_ack", async () => {
       await using endpoints = new Endpoints();
       await using client = await RawClient.to(url);
       const stream = freshName();
@@ -177,7 +177,7 @@ await withServer("nats", url, () => {
       expect(publisher.status?.().details).toMatchObject({ rejected: 1 });
     });
 
-    it("goes to whichever stream holds the subject, and does not start when none does", async () => {
+    it("uses the stream that captures the subject, and fails to open without one", async () => {
       await using endpoints = new Endpoints();
       await using client = await RawClient.to(url);
       const [stream, other] = [freshName(), freshName()];
@@ -198,7 +198,7 @@ await withServer("nats", url, () => {
       await client.api(`STREAM.DELETE.${stream}`);
     });
 
-    it("never lets metadata become another header, and says once what it does not send", async () => {
+    it("omits unsafe metadata and warns once per name", async () => {
       await using endpoints = new Endpoints();
       await using client = await RawClient.to(url);
       const subject = freshName();
@@ -221,7 +221,7 @@ await withServer("nats", url, () => {
   });
 
   describe("a request", () => {
-    it("is answered by whoever listens, each of a hundred by its own answer", async () => {
+    it("is matched with its own response", async () => {
       await using endpoints = new Endpoints();
       await using client = await RawClient.to(url);
       const subject = freshName();
@@ -240,7 +240,7 @@ await withServer("nats", url, () => {
       }
     });
 
-    it("that nobody answers, or not in time, is retryable", async () => {
+    it("is retryable without a responder or after a timeout", async () => {
       await using endpoints = new Endpoints();
       await using client = await RawClient.to(url);
       const subject = freshName();
@@ -252,7 +252,7 @@ await withServer("nats", url, () => {
       expect(failure(late![0])).toMatchObject({ code: "MQB_NATS_REQUEST_TIMEOUT", kind: "retryable" });
     });
 
-    it("whose replier is lost with the connection fails as a lost connection", async () => {
+    it("fails with a connection error if the connection breaks", async () => {
       await using endpoints = new Endpoints();
       await using client = await RawClient.to(url);
       await using proxy = await FaultProxy.to(addressOf(url));
@@ -267,8 +267,8 @@ await withServer("nats", url, () => {
     });
   });
 
-  describe("a route that asks over NATS and answers over NATS", () => {
-    it("brings a hundred answers to their requests", async () => {
+  describe("a responder route", () => {
+    it("replies to each of 100 requests", async () => {
       const bridge = createBridge({ registry: createRegistry([plugin, standard]) });
       const subject = freshName();
       const answering = bridge.route(

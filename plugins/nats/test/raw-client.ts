@@ -6,7 +6,7 @@ import { addressOf } from "./servers.ts";
 export interface RawMessage {
   readonly subject: string;
   readonly reply: string | undefined;
-  /** The header block with its first and its empty last line; undefined when there is none. */
+  /** The raw header block, if any. */
   readonly headers: Buffer | undefined;
   readonly payload: Buffer;
 }
@@ -20,7 +20,7 @@ export interface Publish {
 
 type Listener = (message: RawMessage) => void;
 
-/** The protocol over a socket, without any library: shows what is on the wire, and sends what no library would. */
+/** An independent NATS client that exposes the wire format and can send invalid input. */
 export class RawClient implements AsyncDisposable {
   private readonly socket: Socket;
   private readonly listeners = new Map<number, Listener>();
@@ -77,7 +77,7 @@ export class RawClient implements AsyncDisposable {
     this.socket.write(`SUB ${subject} ${sid}\r\n`);
   }
 
-  /** Everything that comes there from now on. */
+  /** Subscribes and returns a growing list of messages. */
   async collect(subject: string): Promise<RawMessage[]> {
     const messages: RawMessage[] = [];
     this.subscribe(subject, (message) => messages.push(message));
@@ -93,7 +93,7 @@ export class RawClient implements AsyncDisposable {
     });
   }
 
-  /** Asks JetStream; an error is an answer. */
+  /** Calls the JetStream API. An error response is returned, not thrown. */
   async api(call: string, body?: unknown): Promise<Record<string, unknown>> {
     const payload = body === undefined ? "" : JSON.stringify(body);
     const answer = await this.request({ subject: `$JS.API.${call}`, payload });
@@ -116,7 +116,7 @@ export class RawClient implements AsyncDisposable {
     }
   }
 
-  /** Returns how many bytes the command has, or -1 when it has not come to its end. */
+  /** Returns the length of the command, or -1 if it is incomplete. */
   private command(line: string, start: number): number {
     const [name = "", ...words] = line.split(/[ \t]+/);
     if (name === "PING") this.socket.write("PONG\r\n");

@@ -4,7 +4,7 @@ import { identityCheck } from "../src/servers.ts";
 
 const certificate = (names: string) => ({ subject: { CN: "x" }, subjectaltname: names }) as unknown as PeerCertificate;
 
-describe("the name that a certificate must hold", () => {
+describe("the TLS host name check", () => {
   it.each<[string[], string, string, boolean]>([
     [["n1:4222"], "n1", "DNS:n1", true],
     [["n1:4222"], "n1", "DNS:n2", false],
@@ -14,7 +14,7 @@ describe("the name that a certificate must hold", () => {
     [["10.0.0.5:4222"], "localhost", "DNS:localhost", false],
     [["[::1]:4222", "localhost:4222"], "localhost", "DNS:localhost", true],
     [["10.0.0.5:4222", "10.0.0.6:4222"], "localhost", "IP Address:10.0.0.6", true],
-  ])("of %j, told as %s, with %s: %s", (list, name, names, isTaken) => {
-    expect(identityCheck(list)(name, certificate(names)) === undefined).toBe(isTaken);
+  ])("for servers %j, name %s and certificate %s: %s", (list, name, names, isValid) => {
+    expect(identityCheck(list)(name, certificate(names)) === undefined).toBe(isValid);
   });
 });

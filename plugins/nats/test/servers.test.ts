@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { parseServers } from "../src/servers.ts";
 
-describe("the servers of a url", () => {
+describe("parseServers", () => {
   it.each([
     ["nats://localhost:4222", ["localhost:4222"]],
     ["localhost", ["localhost:4222"]],
@@ -12,11 +12,11 @@ describe("the servers of a url", () => {
     expect(parseServers(url)).toMatchObject({ list, tls: false });
   });
 
-  it("takes tls:// of any of them for all", () => {
+  it("enables TLS if any server has tls://", () => {
     expect(parseServers("nats://a,tls://b").tls).toBe(true);
   });
 
-  it("takes the login out, so that neither the driver nor a message has it", () => {
+  it("separates credentials from the hosts", () => {
     const servers = parseServers("nats://us%20er:pa,ss:1@h:4222,nats://other");
     expect(servers).toMatchObject({ user: "us er", password: "pa,ss:1", list: ["h:4222", "other:4222"] });
     expect(parseServers("nats://s3cr3t@h")).toMatchObject({ token: "s3cr3t", list: ["h:4222"] });
@@ -29,7 +29,7 @@ describe("the servers of a url", () => {
     ["nats://", "no host"],
     ["nats://h:70000", "70000"],
     ["nats://h/orders", "subject field"],
-  ])("refuses %j", (url, why) => {
+  ])("rejects %j", (url, why) => {
     expect(() => parseServers(url)).toThrow(
       expect.objectContaining({ code: "MQB_INVALID_URL", kind: "config", message: expect.stringContaining(why) }),
     );

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { describe } from "vitest";
 
-/** The address of a server as the environment gives it, or where `scripts/services` starts it. */
+/** The URL from the environment, or the default of `scripts/services`. */
 export function serverUrl(name: string, fallback: string): string {
   return process.env[`MQB_TEST_${name.replaceAll("-", "_").toUpperCase()}_URL`] ?? fallback;
 }
@@ -9,11 +9,11 @@ export function serverUrl(name: string, fallback: string): string {
 export const NATS_URL: string = serverUrl("nats", "nats://127.0.0.1:24222");
 
 export const MONITOR_URL: string = process.env["MQB_TEST_NATS_MONITOR_URL"] ?? "http://127.0.0.1:24322";
-/** One that tests stop, kill and restart. */
+/** The server that tests may stop, kill and restart. */
 export const SPARE_URL: string = serverUrl("nats-spare", "nats://127.0.0.1:24232");
 export const SPARE_MONITOR_URL = "http://127.0.0.1:24332";
 
-/** A name that nobody has used, for a stream or the first word of a subject. */
+/** A unique name for a stream or subject prefix. */
 export function freshName(): string {
   return `t${randomBytes(6).toString("hex")}`;
 }
@@ -27,7 +27,7 @@ export function urlOf({ host, port }: { readonly host: string; readonly port: nu
   return `nats://${host}:${port}`;
 }
 
-/** Tests that need a server: skipped where it is missing, a failure where `MQB_TEST_REQUIRE` names it. */
+/** Skips the tests if the server is not running, unless `MQB_TEST_REQUIRE` names it. */
 export async function withServer(service: string, url: string, tests: () => void): Promise<void> {
   const { connect } = await import("nats");
   const required = (process.env["MQB_TEST_REQUIRE"] ?? "").split(/[\s,]+/).includes(service);

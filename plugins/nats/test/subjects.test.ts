@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { covers, durableName, overlap, nameProblem, subjectProblem, patternOf } from "../src/subjects.ts";
 
-describe("names that the original shares", () => {
-  it("writes the durable consumer as the original does", () => {
+describe("derived names", () => {
+  it("names the durable consumer like mq-bridge", () => {
     expect(durableName("orders", "orders.a.b")).toBe("mq-bridge-orders-orders-a-b");
     expect(durableName("v", "v.>")).toBe("mq-bridge-v-v-_all_");
     expect(durableName("v", "foo.*")).toBe("mq-bridge-v-foo-_any_");
@@ -13,7 +13,7 @@ describe("names that the original shares", () => {
   });
 });
 
-describe("whether a pattern holds a subject", () => {
+describe("covers", () => {
   it.each([
     ["s.>", "s.a", true],
     ["s.>", "s.a.b", true],
@@ -31,7 +31,7 @@ describe("whether a pattern holds a subject", () => {
   });
 });
 
-describe("texts that are no names", () => {
+describe("invalid names", () => {
   it.each(["a b", "a\r\nPUB x 0", "a..b", ".a", "a.", "a.>.b", "a\u0000"])("the subject %j", (subject) => {
     expect(subjectProblem(subject, { wildcards: true })).toBeDefined();
   });
@@ -46,7 +46,7 @@ describe("texts that are no names", () => {
   });
 });
 
-describe("whether two patterns have a subject in common", () => {
+describe("overlap", () => {
   it.each([
     ["s.>", "s.a", true],
     ["s.*", "s.>", true],

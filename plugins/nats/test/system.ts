@@ -3,7 +3,7 @@ import { AckPolicy, connect, headers, type NatsConnection, nanos } from "nats";
 import { durableName } from "../src/subjects.ts";
 import { addressOf } from "./servers.ts";
 
-/** An ordinary client of the server, as a stranger would use it. */
+/** Runs `work` with a plain client. */
 export async function withClient<T>(url: string, work: (client: NatsConnection) => Promise<T>): Promise<T> {
   const { host, port } = addressOf(url);
   const client = await connect({ servers: `${host}:${port}`, name: "test" });
@@ -14,7 +14,7 @@ export async function withClient<T>(url: string, work: (client: NatsConnection) 
   }
 }
 
-/** A stream with the durable consumer that the endpoint looks for, as somebody may have tuned it. */
+/** Creates a stream and the endpoint's durable consumer with a custom `ack_wait`. */
 export async function createConsumer(url: string, stream: string, subject: string, ackWaitMs: number): Promise<void> {
   await withClient(url, async (client) => {
     const manager = await client.jetstreamManager();
@@ -29,7 +29,7 @@ export async function createConsumer(url: string, stream: string, subject: strin
   });
 }
 
-/** Makes a stream stop holding its subjects. Resolves with a function that restores them. */
+/** Replaces the subjects of a stream. Resolves with a function that restores them. */
 export async function changeSubjects(url: string, stream: string): Promise<() => Promise<void>> {
   const update = (pattern: string) =>
     withClient(url, async (client) => {
@@ -51,7 +51,7 @@ export async function removeStream(url: string, stream: string): Promise<void> {
   });
 }
 
-/** Sends a request and waits for its answer; `native`: at the reply subject of core NATS, `header`: where a header says. */
+/** Sends a request and waits for the reply, at the core NATS reply subject (`native`) or the `reply_to` header. */
 export function request(url: string, subject: string, message: Message, how: "native" | "header"): Promise<Message> {
   return withClient(url, async (client) => {
     const inbox = `_INBOX.test.${Math.random().toString(36).slice(2)}`;

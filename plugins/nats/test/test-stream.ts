@@ -4,7 +4,7 @@ import { freshName, NATS_URL } from "./servers.ts";
 
 const url = NATS_URL;
 
-/** A stream with some messages, and a client that looks at it. */
+/** A stream with test messages, and a client to inspect it. */
 export class TestStream implements AsyncDisposable {
   readonly stream = freshName();
   readonly subject = `${this.stream}.a`;

@@ -22,9 +22,9 @@ describe.skipIf(!hasBinary)("TLS", () => {
   it.each<[string, string, Partial<NatsOptions>, string?]>([
     ["an authority alone", tls(pem.server), { tls: { ca_file: pem.ca } }],
     ["tls.required with nats://", tls(pem.server), { tls: { required: true, ca_file: pem.ca } }, "nats"],
-    ["any certificate, where that is asked for", tls(pem.expired), { tls: { accept_invalid_certs: true } }],
+    ["accept_invalid_certs", tls(pem.expired), { tls: { accept_invalid_certs: true } }],
     [
-      "a certificate of our own with an encrypted key",
+      "a client certificate with an encrypted key",
       tls(pem.server, `, ca_file: "${pem.ca}", verify: true`),
       {
         tls: {
@@ -43,16 +43,10 @@ describe.skipIf(!hasBinary)("TLS", () => {
     ["no authority for it", tls(pem.server), {}, "MQB_TLS_UNTRUSTED", "localhost"],
     ["another authority", tls(pem.server), { tls: { ca_file: pem.otherCa } }, "MQB_TLS_UNTRUSTED", pem.otherCa],
     ["another name", tls(pem.otherName), { tls: { ca_file: pem.ca } }, "MQB_TLS_WRONG_NAME", "localhost"],
-    [
-      "a certificate out of its time",
-      tls(pem.expired),
-      { tls: { ca_file: pem.ca } },
-      "MQB_TLS_NOT_VALID_NOW",
-      "localhost",
-    ],
-    ["a file that is not there", tls(pem.server), { tls: { ca_file: "/none.pem" } }, "MQB_TLS_FILE", "/none.pem"],
+    ["an expired certificate", tls(pem.expired), { tls: { ca_file: pem.ca } }, "MQB_TLS_NOT_VALID_NOW", "localhost"],
+    ["a missing file", tls(pem.server), { tls: { ca_file: "/none.pem" } }, "MQB_TLS_FILE", "/none.pem"],
     ["a server without TLS", "", { tls: { ca_file: pem.ca } }, "MQB_INVALID_CONFIG", "localhost"],
-  ])("ends the start with %s", async (_, server, config, code, named) => {
+  ])("fails to start with %s", async (_, server, config, code, named) => {
     await expect(connects(server, config)).rejects.toMatchObject({
       code,
       kind: "config",
@@ -60,14 +54,14 @@ describe.skipIf(!hasBinary)("TLS", () => {
     });
   });
 
-  it("takes an address that the certificate holds for the name", async () => {
+  it("accepts an IP address that the certificate lists", async () => {
     await using started = await PrivateServer.start(tls(pem.server));
     await using endpoints = new Endpoints();
     const url = `tls://127.0.0.1:${started.port}`;
     await endpoints.output({ url, subject: "a", no_jetstream: true, tls: { ca_file: pem.ca } });
   });
 
-  it("ends the start when the server wants a certificate of ours", async () => {
+  it("suggests cert_file if the server requires a client certificate", async () => {
     const verifying = tls(pem.server, `, ca_file: "${pem.ca}", verify: true`);
     await expect(connects(verifying, { tls: { ca_file: pem.ca } })).rejects.toMatchObject({
       hint: expect.stringContaining("cert_file"),

@@ -28,20 +28,20 @@ const services = fileURLToPath(new URL("../../../scripts/services", import.meta.
 export interface VectorServers {
   readonly url: string;
   readonly monitor: string;
-  /** `host:port` of a server that wants another password. */
+  /** `host:port` of a server that rejects the vector's password. */
   readonly guarded: string;
-  /** The name that `scripts/services` has for the server, where it may be restarted. */
+  /** The name in `scripts/services` of a server that may be restarted. */
   readonly service?: string;
 }
 
 export interface VectorResult {
   readonly exitCode: number;
-  /** By the names in `expected.json`; what differs from run to run is masked. */
+  /** Results by their names in `expected.json`, with variable values masked. */
   readonly seen: Readonly<Record<string, unknown>>;
   readonly files: Readonly<Record<string, string>>;
 }
 
-/** Runs a recorded configuration, with the calls of its clients. */
+/** Runs a recorded configuration and replays its client operations. */
 export async function runVector(name: string, servers: VectorServers): Promise<VectorResult> {
   await using dir = await TempDir.make();
   await using client = await RawClient.to(servers.url);
@@ -95,7 +95,7 @@ class VectorRun {
     for (const stream of await this.streams()) await this.client.api(`STREAM.DELETE.${stream}`);
   }
 
-  /** Streams that belong to the vector: others may use the server, too. */
+  /** Only the vector's own streams, because the server is shared. */
   private async streams(): Promise<string[]> {
     const { streams } = (await this.client.api("STREAM.NAMES")) as { streams?: string[] | null };
     return (streams ?? []).filter((stream) => stream === `v${this.vector.id}`);
@@ -163,7 +163,7 @@ class VectorRun {
         await eventually(() => this.collected.length >= n, `${n} messages`);
         return this.collected.map(shownMessage);
       case "nats.respond":
-        // Answers nothing: what is recorded is a request that times out.
+        // Never responds: the vector records a timeout.
         this.requests = await this.client.collect(subject);
         return undefined;
       case "nats.requests_seen":
@@ -185,7 +185,7 @@ class VectorRun {
     }
   }
 
-  /** The recorded program had a moment to subscribe, or to answer; ours is there when it has started, so answers are left. */
+  /** Replaces a recorded sleep by waiting for the expected replies. */
   private async reached(): Promise<void> {
     const { before, after } = this.vector;
     if (!before.some(({ op }) => op === "nats.collect")) return;
@@ -255,7 +255,7 @@ class VectorRun {
     });
   }
 
-  /** Who listens to subjects of the vector. */
+  /** The subscriptions to the vector's subjects. */
   private async subscriptions(): Promise<unknown> {
     const answer = await fetch(`${this.servers.monitor}/connz?subs=detail`);
     const { connections } = (await answer.json()) as {

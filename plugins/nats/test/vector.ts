@@ -4,7 +4,7 @@ import type { RawMessage } from "./raw-client.ts";
 
 const vectors = new URL("./vectors/", import.meta.url);
 
-/** One call of a client while a recorded route ran; `as` names its result in `expected.json`. */
+/** A recorded client operation; `as` names its result in `expected.json`. */
 export interface Operation {
   readonly op: string;
   readonly as?: string;
@@ -56,7 +56,7 @@ export function bytesOf(value: Value | undefined): Buffer {
   return "b64" in value ? Buffer.from(value.b64, "base64") : Buffer.alloc(value.len, value.fill);
 }
 
-/** As the recordings write header blocks: the values with the blank that is on the wire, in the order of their names. */
+/** Formats headers like the recordings: sorted by name, with the leading space of each value. */
 export function shownHeaders(block: Buffer | undefined): unknown {
   if (!block) return null;
   const [line, ...lines] = block.toString("utf8").split("\r\n");
@@ -78,7 +78,7 @@ export function shownMessage({ subject, reply, headers, payload }: RawMessage): 
 
 const TODAY_V7 = /\b01[0-9a-f]{6}-?[0-9a-f]{4}-?7[0-9a-f]{3}-?[89ab][0-9a-f]{3}-?[0-9a-f]{12}\b/g;
 
-/** What differs from run to run is written as the recordings write it. Given ids begin with `0190aaaa`. */
+/** Masks variable values like the recordings. Fixed ids begin with `0190aaaa`. */
 export function masked(text: string): string {
   return text
     .replace(TODAY_V7, (id) => (id.startsWith("0190aaaa") ? id : id.includes("-") ? "<UUID7>" : "<HEX-UUID7>"))
@@ -87,7 +87,7 @@ export function masked(text: string): string {
     .replace(/(\["mq_bridge\.dlq\.timestamp_ms",)" \d+"/g, '$1" <MS>"');
 }
 
-/** Lines of JSON with the keys of their metadata in order. */
+/** Parses JSON lines and sorts their metadata keys. */
 export function sortedLines(text: string): string[] {
   const lines = text.split("\n").filter((line) => line !== "");
   return lines.map((line) => {

@@ -4,31 +4,31 @@ import { MONITOR_URL, NATS_URL, SPARE_MONITOR_URL, SPARE_URL, serverUrl, withSer
 import { readText, readVector, sortedLines } from "./vector.ts";
 import { runVector, type VectorServers } from "./vector-run.ts";
 
-/** What is kept different from the recorded runs of the original, and why; see docs/compatibility.md. */
+/** Deliberate differences from mq-bridge; see docs/compatibility.md. */
 const DIFFERENCES: Readonly<Record<string, (seen: Record<string, unknown>) => void>> = {
-  // It has to be there after a reconnect, which may take longer than the five seconds of the server.
+  // The consumer must survive a reconnect, which can exceed the server's default of five seconds.
   "433-nats-in-subscriber-mode": ignoreIdleTime,
-  // A reply has the metadata of the answer as headers, as a message would; the original loses it without a word.
+  // mqb sends a reply's metadata as headers; mq-bridge drops it.
   "435-nats-in-core-reply": ignoreReplyHeaders,
   "537-nats-in-core-static-reply": ignoreReplyHeaders,
   "533-nats-in-jetstream-reply-to": (seen) => ignoreHeaders(seen["replies"]),
 };
 
-/** Recorded members that say how the original's client library speaks, or how long it took. */
-const LEFT_OUT = ["wire_nats", "notes", "seconds_until_second_message"];
+/** Recorded details of mq-bridge's client library and timing. */
+const IGNORED = ["wire_nats", "notes", "seconds_until_second_message"];
 
 const guarded = serverUrl("nats-auth", "nats://127.0.0.1:24242").replace("nats://", "");
 const names = readdirSync(new URL("./vectors/", import.meta.url)).sort();
 
 await withServer("nats", NATS_URL, () => {
-  describe("runs of the original against a real server", () => {
+  describe("recorded mq-bridge runs", () => {
     it.each(names)("%s", async (name) => {
       const vector = readVector(name);
       const { exitCode, seen, files } = await runVector(name, serversFor(vector.during));
       expect(exitCode, "the exit code").toBe(vector.observed.exit_code);
       const expected = JSON.parse(readText(name, "expected.json") ?? "{}") as Record<string, unknown>;
-      for (const member of LEFT_OUT) delete expected[member];
-      for (const member of LEFT_OUT) delete (seen as Record<string, unknown>)[member];
+      for (const member of IGNORED) delete expected[member];
+      for (const member of IGNORED) delete (seen as Record<string, unknown>)[member];
       for (const side of [seen as Record<string, unknown>, expected]) {
         DIFFERENCES[name]?.(side);
         for (const [member, value] of Object.entries(side)) side[member] = settled(member, value, name);
@@ -47,7 +47,7 @@ await withServer("nats", NATS_URL, () => {
   });
 });
 
-/** One that is restarted must not be anybody else's. */
+/** Only the spare server may be restarted. */
 function serversFor(operations: readonly { readonly op: string }[]): VectorServers {
   const isRestarted = operations.some(({ op }) => op === "service");
   return isRestarted
@@ -55,12 +55,12 @@ function serversFor(operations: readonly { readonly op: string }[]): VectorServe
     : { url: NATS_URL, monitor: MONITOR_URL, guarded };
 }
 
-/** What depends on the moment at which it is looked at, and what is different in every stream that is made. */
+/** Removes values that depend on timing. */
 function settled(member: string, value: unknown, name: string): unknown {
   if (member === "connections") return (value as { subs: unknown }[]).map(({ subs }) => ({ subs }));
   if (!member.startsWith("consumers")) return value;
   return (value as Record<string, never>[]).map(({ num_waiting: _, ...consumer }) => {
-    // How often the message was given out until it went through.
+    // The number of deliveries varies.
     if (name.startsWith("446"))
       for (const place of ["delivered", "ack_floor"]) delete (consumer[place] as never)["consumer_seq"];
     return consumer;

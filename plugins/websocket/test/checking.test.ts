@@ -6,21 +6,21 @@ import plugin from "../src/index.ts";
 
 const registry = createRegistry([plugin, standard]);
 
-/** Where a problem is, and what it says. */
+/** Returns each problem as `path: message`. */
 function problems(side: Side, websocket: unknown): string[] {
   const other = side === "input" ? { output: { null: {} } } : { input: { memory: { topic: "t" } } };
   const found = createBridge({ registry }).check("r", { ...other, [side]: { websocket } }).problems;
   return found.map(({ path, message }) => `${path.slice(2).join(".")}: ${message}`);
 }
 
-describe("a configuration of a websocket", () => {
+describe("a websocket configuration", () => {
   it.each([
     ["localhost", "it has no port"],
     ["localhost:99999", "the host or port is invalid"],
     ["http://0.0.0.0:8080", "it is an HTTP URL"],
     ["user:hunter2@0.0.0.0:8080", "it contains credentials"],
     ["0.0.0.0:8080?a=hunter2", "a query"],
-  ])("refuses to listen on %s", (url, reason) => {
+  ])("rejects the listen address %s", (url, reason) => {
     const [text, ...rest] = problems("input", { url });
     expect(rest).toEqual([]);
     expect(text).toMatch(/^url: /);
@@ -33,13 +33,13 @@ describe("a configuration of a websocket", () => {
     ["http://hub:9000", "does not begin with ws:// or wss://"],
     ["ws://hub:9000/#part", "a fragment"],
     ["ws://", "it is malformed"],
-  ])("refuses to connect to %s", (url, reason) => {
+  ])("rejects the server URL %s", (url, reason) => {
     expect(problems("output", { url })).toEqual([expect.stringMatching(/^url: /)]);
     expect(problems("output", { url })[0]).toContain(reason);
   });
 
   it.each(["0.0.0.0:9000", ":9000", "*:9000", "[::]:9000", "localhost:0", "ws://127.0.0.1:9000/feed"])(
-    "takes the address %s",
+    "accepts the address %s",
     (url) => {
       expect(problems("input", { url })).toEqual([]);
     },
@@ -53,7 +53,7 @@ describe("a configuration of a websocket", () => {
     ]);
   });
 
-  it("takes null for every field that has a default", () => {
+  it("accepts null for optional fields", () => {
     const fields = [
       "path",
       "message_id_header",
@@ -69,7 +69,7 @@ describe("a configuration of a websocket", () => {
     expect(problems("input", { url: ":9000", ...nulls })).toEqual([]);
   });
 
-  it("refuses two paths, and an identity that is not whole", () => {
+  it("rejects two paths, and a certificate without its key", () => {
     expect(problems("input", { url: "ws://:9000/a", path: "/b" })).toEqual([
       expect.stringMatching(/^path: .*already contains a path/),
     ]);
@@ -80,7 +80,7 @@ describe("a configuration of a websocket", () => {
   });
 
   it.each([{ basic_auth: ["a"] }, { max_connections: 0 }, { routed_queue_capacity: 0 }, { execution_mode: "fast" }])(
-    "refuses %j",
+    "rejects %j",
     (fields) => {
       expect(problems("input", { url: ":9000", ...fields })).toHaveLength(1);
     },

@@ -9,7 +9,7 @@ import { freePort, TestPeer } from "./support.ts";
 
 const { ca, server } = testCertificates();
 const identity = { cert_file: server.cert, key_file: server.key };
-/** A frame is a payload and nothing else. */
+/** A frame carries only a payload. */
 const holds = { metadata: false, ids: false };
 
 for (const scheme of ["ws", "wss"]) {
@@ -25,7 +25,7 @@ for (const scheme of ["ws", "wss"]) {
     inject: ({ output }: TestTarget) => relay.deny(new URL((output as { url: string }).url).pathname, status),
   }));
 
-  describe(`an input that listens and an output at a server that passes everything on to it, ${scheme}://`, () => {
+  describe(`a listening input and an output connected through a relay, ${scheme}://`, () => {
     testConnector(
       { describe, it },
       {
@@ -56,7 +56,7 @@ for (const scheme of ["ws", "wss"]) {
     );
   });
 
-  describe(`an output at a server of somebody else, ${scheme}://`, () => {
+  describe(`an output to an independent server, ${scheme}://`, () => {
     testConnector(
       { describe, it },
       {
@@ -83,7 +83,7 @@ for (const scheme of ["ws", "wss"]) {
   });
 }
 
-/** A client that sends one message and waits for the answer to it. */
+/** Sends one message and waits for the reply. */
 async function ask(url: string, message: Message): Promise<Message> {
   const peer = await TestPeer.connect(url, { ca: await readFile(ca) });
   try {

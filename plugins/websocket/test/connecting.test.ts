@@ -16,7 +16,7 @@ async function failure(config: WebSocketConfig): Promise<unknown> {
   );
 }
 
-/** A server of HTTP that answers every request in its way. */
+/** An HTTP server with a custom handler. */
 async function answering(answer: RequestListener): Promise<{ url: string; stop: () => Promise<void> }> {
   const server = createServer(answer);
   server.listen(0, "127.0.0.1");
@@ -38,7 +38,7 @@ describe("an output that cannot connect", () => {
     [503, "MQB_CONNECT_FAILED", "connection"],
   ];
 
-  it.each(answers)("says what a server meant with HTTP %i, and shows no password", async (status, code, kind) => {
+  it.each(answers)("classifies HTTP %i without revealing the password", async (status, code, kind) => {
     const { url, stop } = await answering((_, response) => {
       response.writeHead(status, { location: "ws://elsewhere/" }).end();
     });
@@ -48,7 +48,7 @@ describe("an output that cannot connect", () => {
     await stop();
   });
 
-  it("shows of the place that a server names neither its login nor its query", async () => {
+  it("redacts the credentials and query of a redirect location", async () => {
     const { url, stop } = await answering((_, response) => {
       response.writeHead(302, { location: "wss://me:hunter2@elsewhere/feed?token=hunter2#hunter2" }).end();
     });
@@ -64,13 +64,13 @@ describe("an output that cannot connect", () => {
     "ws://me:ge#hunter2@host:99999/x",
     "ws://me:ge@hunter2@host:99999/x",
     "me:hunter2@host",
-  ])("shows no password of a url that cannot be read: %s", async (url) => {
+  ])("redacts the password of the malformed url %s", async (url) => {
     const error = (await failure({ url })) as Error;
     expect(error.message).toContain("***@host");
     expect(String(error.stack)).not.toContain("hunter2");
   });
 
-  it("says that nobody listens", async () => {
+  it("reports a refused connection", async () => {
     const url = `ws://127.0.0.1:${await freePort()}`;
     expect(await failure({ url })).toMatchObject({
       code: "MQB_CONNECT_FAILED",
@@ -79,7 +79,7 @@ describe("an output that cannot connect", () => {
     });
   });
 
-  it("is unreachable when the server hangs up in the handshake", async () => {
+  it("reports a disconnect during the handshake", async () => {
     const server = createNetServer((socket) => socket.destroy());
     server.listen(0, "127.0.0.1");
     await once(server, "listening");
@@ -88,7 +88,7 @@ describe("an output that cannot connect", () => {
     server.close();
   });
 
-  it("stops connecting with the signal of its opening", async () => {
+  it("stops connecting when its signal aborts", async () => {
     const server = createNetServer();
     server.listen(0, "127.0.0.1");
     await once(server, "listening");
@@ -109,17 +109,17 @@ describe("TLS of an output", () => {
   const listener = { cert_file: server.cert, key_file: server.key };
 
   const cases: readonly [name: string, input: object, output: object, host: string, expected: object][] = [
-    ["is refused without the authority", listener, {}, "localhost", { code: "MQB_TLS_UNTRUSTED", kind: "config" }],
-    ["is refused with another authority", listener, { ca_file: otherCa }, "localhost", { code: "MQB_TLS_UNTRUSTED" }],
+    ["is rejected without the authority", listener, {}, "localhost", { code: "MQB_TLS_UNTRUSTED", kind: "config" }],
+    ["is rejected with another authority", listener, { ca_file: otherCa }, "localhost", { code: "MQB_TLS_UNTRUSTED" }],
     [
-      "is refused for another name",
+      "is rejected for another name",
       { cert_file: files.otherName.cert, key_file: files.otherName.key },
       { ca_file: ca },
       "localhost",
       { code: "MQB_TLS_WRONG_NAME", kind: "config" },
     ],
     [
-      "is refused for an expired certificate",
+      "is rejected for an expired certificate",
       { cert_file: files.expired.cert, key_file: files.expired.key },
       { ca_file: ca },
       "localhost",
@@ -134,7 +134,7 @@ describe("TLS of an output", () => {
     await consumer.close();
   });
 
-  it("connects with the authority, an address in its certificate, or when anybody is to be trusted", async () => {
+  it("connects with a trusted authority, an IP address in the certificate, or accept_invalid_certs", async () => {
     const { consumer, url } = await listening({ tls: { ...listener, required: true } });
     const port = url.split(":").at(-1)!;
     for (const [host, tls] of [
@@ -150,7 +150,7 @@ describe("TLS of an output", () => {
     await consumer.close();
   });
 
-  it("is mutual with a ca_file on the input: only clients with a certificate of it get in, also with an encrypted key", async () => {
+  it("requires a client certificate if the input has ca_file, and supports an encrypted key", async () => {
     const { consumer, url } = await listening({ tls: { ...listener, ca_file: ca, required: true } });
     const wss = `wss://localhost:${url.split(":").at(-1)}`;
     const tls = { ca_file: ca, cert_file: client.cert, key_file: files.encryptedKey, cert_password: files.keyPassword };
@@ -165,7 +165,7 @@ describe("TLS of an output", () => {
     await consumer.close();
   });
 
-  it("is refused where the address says that there is none, on both sides", async () => {
+  it("rejects tls.required with ws:// on both sides", async () => {
     const tls = { required: true, ca_file: ca };
     expect(await failure({ url: "ws://user:hunter2@localhost:1/feed", tls })).toMatchObject({
       code: "MQB_INVALID_URL",
@@ -181,7 +181,7 @@ describe("TLS of an output", () => {
     });
   });
 
-  it("is told from a server that speaks none", async () => {
+  it("reports a server without TLS", async () => {
     await using hub = await TestServer.start();
     expect(await failure({ url: hub.url.replace("ws:", "wss:"), tls: { ca_file: ca } })).toMatchObject({
       code: "MQB_TLS_NOT_TLS",
@@ -191,7 +191,7 @@ describe("TLS of an output", () => {
 });
 
 describe("an output that is connected", () => {
-  it("says once that it reads nothing of what the server sends", async () => {
+  it("warns once that it ignores incoming messages", async () => {
     await using hub = await TestServer.start();
     const context = fakeContext<Clock>({});
     const publisher = await openOutput({ url: hub.url }, context);
@@ -205,7 +205,7 @@ describe("an output that is connected", () => {
     await publisher.close();
   });
 
-  it("fails with the close code of the server, at once and later", async () => {
+  it("fails current and later sends with the server's close code", async () => {
     await using hub = await TestServer.start();
     const publisher = await openOutput({ url: hub.url }, fakeContext<Clock>({}));
     const server = await hub.first();
@@ -222,7 +222,7 @@ describe("an output that is connected", () => {
     await publisher.close();
   });
 
-  it("closes with 1000 behind what it has sent", async () => {
+  it("closes with 1000 after its last message", async () => {
     await using hub = await TestServer.start();
     const publisher = await openOutput({ url: hub.url }, fakeContext<Clock>({}));
     const server = await hub.first();

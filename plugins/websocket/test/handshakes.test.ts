@@ -10,8 +10,8 @@ function login(user: string, password: string): { headers: Record<string, string
   return { headers: { authorization: `Basic ${Buffer.from(`${user}:${password}`).toString("base64")}` } };
 }
 
-describe("who may connect to an input", () => {
-  it("is any client without basic_auth, also one that gives a password", async () => {
+describe("client admission", () => {
+  it("accepts any credentials without basic_auth", async () => {
     const { consumer, url } = await listening();
     const client = await TestPeer.connect(url, login("a", "b"));
     client.socket.send("hello");
@@ -19,7 +19,7 @@ describe("who may connect to an input", () => {
     await consumer.close();
   });
 
-  it("is whoever gives the user and password of basic_auth", async () => {
+  it("requires the credentials of basic_auth", async () => {
     const { consumer, url } = await listening({ basic_auth: ["app", "p:w é"] });
     await TestPeer.connect(url, login("app", "p:w é"));
     for (const options of [
@@ -37,20 +37,20 @@ describe("who may connect to an input", () => {
     await consumer.close();
   });
 
-  it("is nobody beyond max_connections until somebody leaves", async () => {
+  it("rejects clients beyond max_connections until one leaves", async () => {
     const { consumer, url } = await listening({ max_connections: 2 });
     const clients = [await TestPeer.connect(url), await TestPeer.connect(url)];
     expect(await rejection(url)).toMatchObject({ status: 503, headers: { "retry-after": "5" } });
     clients[0]!.socket.close();
     await clients[0]!.closed;
-    await eventually(() => consumer.status!().details!["connections"] === 1, "the place of the one that left");
+    await eventually(() => consumer.status!().details!["connections"] === 1, "the disconnect");
     await TestPeer.connect(url);
     await consumer.close();
   });
 });
 
-describe("where an input listens", () => {
-  it("takes clients of its path only, whatever their query is", async () => {
+describe("a listening input", () => {
+  it("serves only its path, with any query", async () => {
     const { consumer, url } = await listening({ path: "/feed" });
     await TestPeer.connect(`${url}/feed?a=1`);
     for (const path of ["/", "/feed/", "/feeds", "/FEED", "/%66eed"])
@@ -58,13 +58,13 @@ describe("where an input listens", () => {
     await consumer.close();
   });
 
-  it("takes a path without its slash as the same path", async () => {
+  it("adds a missing leading slash to the path", async () => {
     const { consumer, url } = await listening({ path: "feed" });
     await TestPeer.connect(`${url}/feed`);
     await consumer.close();
   });
 
-  it("answers what is no handshake with 426, or 404 where there is nothing", async () => {
+  it("responds to a plain request with 426, or 404 on another path", async () => {
     const { consumer, url } = await listening({ path: "/feed" });
     const at = url.replace("ws:", "http:");
     expect(await get(`${at}/feed`)).toMatchObject({ statusCode: 426, headers: { upgrade: "websocket" } });
@@ -72,7 +72,7 @@ describe("where an input listens", () => {
     await consumer.close();
   });
 
-  it("is shared by routes with different paths, and the most specific path wins", async () => {
+  it("shares its address with other paths, and the most specific path wins", async () => {
     const scope = new FakeScope();
     const url = `127.0.0.1:${await freePort()}`;
     const open = (route: string, path?: string) =>
@@ -91,13 +91,13 @@ describe("where an input listens", () => {
     });
 
     await orders.close();
-    (await TestPeer.connect(`ws://${url}/orders`)).socket.send("nobody else has it now");
-    expect((await receive(rest, 1))[0]!.text()).toBe("nobody else has it now");
+    (await TestPeer.connect(`ws://${url}/orders`)).socket.send("now unclaimed");
+    expect((await receive(rest, 1))[0]!.text()).toBe("now unclaimed");
     await rest.close();
     expect(scope.held).toEqual([]);
   });
 
-  it("is not shared with other settings of the listener", async () => {
+  it("rejects different listener settings on one address", async () => {
     const scope = new FakeScope();
     const url = `127.0.0.1:${await freePort()}`;
     const first = await openInput({ url, path: "/a" }, fakeContext<Clock>({ scope }) as FakeContext<Clock>);
@@ -107,7 +107,7 @@ describe("where an input listens", () => {
     expect(scope.held).toEqual([]);
   });
 
-  it("is waited for when somebody else has it", async () => {
+  it("reports an address in use as a connection error", async () => {
     const { consumer, url } = await listening();
     await expect(listening({ url: url.replace("ws://", "") })).rejects.toMatchObject({
       code: "MQB_LISTENER_ADDRESS_IN_USE",

@@ -19,8 +19,8 @@ class SlowPeer implements Monitored {
   }
 }
 
-describe("a peer that is pinged", () => {
-  it("is there as long as bytes go through its connection, and gone when only our pings do", async () => {
+describe("the heartbeat", () => {
+  it("times out a peer only when no bytes other than pings are transferred", async () => {
     const clock = new FakeClock();
     const heartbeat = new Heartbeat(clock, 1000);
     const peer = new SlowPeer();
@@ -36,8 +36,8 @@ describe("a peer that is pinged", () => {
   });
 });
 
-describe("what went through a socket", () => {
-  it("grows within one long write, as far as the other side reads", async () => {
+describe("transferredBytes", () => {
+  it("counts the progress of a single large write", async () => {
     const server = createServer((socket) => socket.pause());
     server.listen(0, "127.0.0.1");
     await once(server, "listening");

@@ -7,7 +7,7 @@ import { TestServer, listening, never, openInput, openOutput, receive, sendError
 const KIBIBYTE = Buffer.alloc(1024, "x");
 
 describe("a client that sends too much", () => {
-  it("is closed with 1009 for a message that is too large; others go on", async () => {
+  it("is closed with 1009 for an oversized message, without affecting others", async () => {
     const { consumer, url } = await listening({ max_message_bytes: 1000 });
     const [large, small] = [await TestPeer.connect(url), await TestPeer.connect(url)];
     large!.socket.send(Buffer.alloc(1001));
@@ -17,7 +17,7 @@ describe("a client that sends too much", () => {
     await consumer.close();
   });
 
-  it("is closed with 1007 for a text that is no UTF-8", async () => {
+  it("is closed with 1007 for invalid UTF-8", async () => {
     const { consumer, url } = await listening();
     const client = await TestPeer.connect(url);
     client.socket.send(Buffer.from([0xff, 0xfe]), { binary: false });
@@ -25,13 +25,13 @@ describe("a client that sends too much", () => {
     await consumer.close();
   });
 
-  it("is not read from while the queue is full, and loses nothing", async () => {
+  it("is paused while the buffer is full, and loses nothing", async () => {
     const { consumer, url } = await listening({ routed_queue_capacity: 10 });
     const client = await TestPeer.connect(url);
     const count = 10_000;
     for (let n = 0; n < count; n++) client.socket.send(Buffer.concat([Buffer.from(`${n} `), KIBIBYTE]));
     await eventually(() => (consumer.status!().pending ?? 0) >= 10, "a full queue");
-    // What the system and one read of the socket hold comes before it stops.
+    // The socket buffers fill before the client stalls.
     await eventually(() => client.socket.bufferedAmount > 0, "a client that has to wait");
     const before = consumer.status!().pending!;
     expect(before).toBeLessThan(200);
@@ -45,7 +45,7 @@ describe("a client that sends too much", () => {
     await consumer.close();
   });
 
-  it("is not read from while it does not read its answers", async () => {
+  it("is paused while it does not read its replies", async () => {
     const { consumer, url } = await listening();
     const client = await TestPeer.connect(url);
     client.socket.pause();
@@ -65,7 +65,7 @@ describe("a client that sends too much", () => {
 });
 
 describe("an input that is closed", () => {
-  it("takes only so much more of clients that go on sending, and cuts them off", async () => {
+  it("disconnects clients that keep sending", async () => {
     const { consumer, url, context } = await listening({ routed_queue_capacity: 2 });
     const client = await TestPeer.connect(url);
     for (let n = 0; n < 400; n++) client.socket.send(Buffer.alloc(64 * 1024));
@@ -82,7 +82,7 @@ describe("an input that is closed", () => {
 });
 
 describe("a server that does not read", () => {
-  it("holds the output up after a bounded number of bytes; on its close what is not sent has failed", async () => {
+  it("blocks the output after a bounded number of bytes, and fails unsent messages when it closes", async () => {
     await using hub = await TestServer.start();
     const publisher = await openOutput({ url: hub.url }, fakeContext<Clock>({}));
     const server = await hub.first();
@@ -100,8 +100,8 @@ describe("a server that does not read", () => {
   });
 });
 
-describe("a peer that is gone without a word", () => {
-  it("is found by an output within two intervals", async () => {
+describe("a dead peer", () => {
+  it("is detected by an output within two intervals", async () => {
     const clock = new FakeClock();
     await using hub = await TestServer.start();
     await using proxy = await FaultProxy.to({ host: "127.0.0.1", port: hub.port });
@@ -112,7 +112,7 @@ describe("a peer that is gone without a word", () => {
       const pinged = once(server.socket, "ping");
       await clock.advance(1000);
       await within(pinged, "a ping");
-      // The answer to it has arrived when one to a later ping has come back.
+      // A later pong proves that the earlier one has arrived.
       server.socket.ping();
       await within(once(server.socket, "pong"), "a pong");
     }
@@ -127,7 +127,7 @@ describe("a peer that is gone without a word", () => {
     await publisher.close();
   });
 
-  it("is not thought of while a server takes what it is sent, also when it answers no ping", async () => {
+  it("is not assumed while the server reads, even without pongs", async () => {
     const clock = new FakeClock();
     await using hub = await TestServer.start({ autoPong: false });
     const publisher = await openOutput(
@@ -144,7 +144,7 @@ describe("a peer that is gone without a word", () => {
     await publisher.close();
   });
 
-  it("is found by an input, and its place is free again", async () => {
+  it("is detected by an input, which frees its slot", async () => {
     const clock = new FakeClock();
     const { consumer, url } = await listening({ ping_interval_ms: 1000 }, fakeContext({ clock: clock as Clock }));
     const [, host = "", port] = /\/\/(.*):(\d+)/.exec(url)!;
@@ -166,7 +166,7 @@ describe("a peer that is gone without a word", () => {
     await consumer.close();
   });
 
-  it("is not thought of while the input does not read it", async () => {
+  it("is not assumed while the input is paused", async () => {
     const clock = new FakeClock();
     const { consumer, url } = await listening(
       { ping_interval_ms: 1000, routed_queue_capacity: 1 },

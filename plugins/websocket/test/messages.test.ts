@@ -4,8 +4,8 @@ import { eventually, fakeContext } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { TestServer, listening, never, openOutput, receive, TestPeer } from "./support.ts";
 
-describe("what a message carries", () => {
-  it("says what the frame and the handshake were, without credentials", async () => {
+describe("a received message", () => {
+  it("has frame and handshake metadata, without credentials", async () => {
     const { consumer, url } = await listening();
     const client = await TestPeer.connect(`${url}/feed?token=1`, {
       headers: {
@@ -31,7 +31,7 @@ describe("what a message carries", () => {
     await consumer.close();
   });
 
-  it("has the id of the handshake's header, and a stable one of its own behind the first message", async () => {
+  it("has the handshake's id if it is the first, and otherwise a derived one", async () => {
     const { consumer, url } = await listening({ message_id_header: "X-Id" });
     const client = await TestPeer.connect(url, { headers: { "x-id": "0x2a" } });
     for (const text of ["a", "b", "c"]) client.socket.send(text);
@@ -83,7 +83,7 @@ describe("the type of a frame", () => {
     await publisher.close();
   });
 
-  it("of an answer is that of its message, wherever the two were in the batch", async () => {
+  it("of a reply follows its message, at any position in the batch", async () => {
     const { consumer, url } = await listening();
     const client = await TestPeer.connect(url);
     client.socket.send("one");
@@ -102,8 +102,8 @@ describe("the type of a frame", () => {
   });
 });
 
-describe("messages that the route does not take", () => {
-  it("come again, before the others", async () => {
+describe("undelivered messages", () => {
+  it("are redelivered before newer ones", async () => {
     const { consumer, url } = await listening();
     const client = await TestPeer.connect(url);
     for (const text of ["a", "b", "c"]) client.socket.send(text);
@@ -115,7 +115,7 @@ describe("messages that the route does not take", () => {
     await consumer.close();
   });
 
-  it("are kept over a reconnect of the route, in their order", async () => {
+  it("survive a reconnect of the route, in order", async () => {
     const context = fakeContext<Clock>({ willReconnect: () => true });
     const first = await listening({}, context);
     const client = await TestPeer.connect(first.url);

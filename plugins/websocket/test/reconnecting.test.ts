@@ -7,7 +7,7 @@ import { freePort, TestServer, TestPeer } from "./support.ts";
 
 const SOON = { reconnect_interval_ms: 10 };
 
-/** A sink that keeps what it was sent over reconnects. */
+/** A sink that keeps its messages across reconnects. */
 function keeping() {
   const accepted: string[] = [];
   let current = new CollectingPublisher();
@@ -28,7 +28,7 @@ function keeping() {
 const cut = (): MqbError => new MqbError("TEST_CUT", "connection", "the sink is out of reach");
 
 describe("a route from WebSocket clients", () => {
-  it("loses nothing of what it has received when its sink is cut off again and again", async () => {
+  it("loses nothing when its sink disconnects repeatedly", async () => {
     const { bridge, accepted, failures } = keeping();
     const url = `127.0.0.1:${await freePort()}`;
     const input = { websocket: { url } };
@@ -52,7 +52,7 @@ describe("a route from WebSocket clients", () => {
 });
 
 describe("a route to a WebSocket server", () => {
-  it("connects again when the server closes, however often", async () => {
+  it("reconnects each time the server closes", async () => {
     await using hub = await TestServer.start();
     const url = `127.0.0.1:${await freePort()}`;
     const bridge = createBridge({ registry: createRegistry([plugin]) });
@@ -66,7 +66,7 @@ describe("a route to a WebSocket server", () => {
       await eventually(() => server.received.at(-1)?.data.toString() === `before ${round}`, "the message");
       server.socket.close(1012, "restart");
       await within(server.closed, "the close");
-      // The next send finds out; its message comes again over the next connection.
+      // The next send fails, and its message is redelivered on the new connection.
       client.socket.send(`after ${round}`);
       server = await eventually(() => hub.peers[round + 1], "the next connection");
       expect(await server.texts(1)).toEqual([`after ${round}`]);

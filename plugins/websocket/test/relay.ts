@@ -9,13 +9,13 @@ import { WebSocket, WebSocketServer } from "ws";
 const TRY_AGAIN_MS = 5;
 const AHEAD_BYTES = 256 * 1024;
 
-/** What somebody has sent, as a frame. */
+/** A received frame. */
 export interface Frame {
   readonly data: Buffer;
   readonly binary: boolean;
 }
 
-/** A client of somebody else: keeps what it is given, and sends it as soon as an input listens. */
+/** A client that buffers frames and sends them once an input listens. */
 export class Feeder {
   private readonly url: string;
   private readonly frames: Frame[] = [];
@@ -44,7 +44,7 @@ export class Feeder {
     this.socket ??= this.connect();
     const { socket, stream } = this;
     if (socket.readyState !== WebSocket.OPEN || !stream) return;
-    // What is sent at once arrives at once, also over TLS; and what the input does not read stays here.
+    // Sends bursts in one write, also over TLS, and keeps the frames that the input does not read.
     stream.cork();
     for (let frame = this.frames[0]; frame && socket.bufferedAmount < AHEAD_BYTES; frame = this.frames[0]) {
       this.frames.shift();
@@ -64,7 +64,7 @@ export class Feeder {
       this.socket = undefined;
       this.stream = undefined;
       if (this.stopped) return;
-      // The input is not there yet, or is just reconnecting. Nothing announces it.
+      // The input is not listening yet, or is reconnecting.
       this.timer = setTimeout(() => {
         this.timer = undefined;
         this.work();
@@ -75,7 +75,7 @@ export class Feeder {
   }
 }
 
-/** A server of somebody else. It keeps what it gets by path, and passes it on where somebody wants it. */
+/** A server that stores frames by path and can forward them to an input. */
 export class Relay {
   readonly address: Address;
   private readonly scheme: string;
@@ -111,7 +111,7 @@ export class Relay {
     return new Relay(server, tls ? "wss" : "ws");
   }
 
-  /** From now on what comes on the path goes to an input; what has come already goes first. */
+  /** Forwards the frames of a path to an input, starting with the stored ones. */
   forward(path: string, port: number): Feeder {
     const feeder = new Feeder(`${this.scheme}://127.0.0.1:${port}${path}`);
     this.feeders.set(path, feeder);

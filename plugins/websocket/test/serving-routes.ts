@@ -4,7 +4,7 @@ import http from "@mqb/http";
 import standard from "@mqb/standard";
 import plugin from "../src/index.ts";
 
-// Answers over HTTP and WebSockets, slowly, until it is told to stop. Then it ends by itself, when nothing is open any more.
+// Replies slowly over HTTP and WebSocket. After SIGTERM, the process exits once no handle is open.
 const bridge = createBridge({ registry: createRegistry([plugin, http, standard]) });
 const output = { response: {}, middlewares: [{ delay: { delay_ms: 100 } }] };
 const url = "127.0.0.1:0";

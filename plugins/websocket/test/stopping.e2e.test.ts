@@ -16,7 +16,7 @@ async function held(port: number, ...written: readonly string[]): Promise<Socket
   return socket.resume();
 }
 
-it("a process with clients that hold their connections open ends soon after a SIGTERM: requests are answered, WebSockets get 1001", {
+it("SIGTERM ends a process with open connections: requests complete and WebSockets get 1001", {
   timeout: 120_000,
 }, async () => {
   const args = ["--conditions=@mqb/source", "--import", "tsx", PROGRAM];
@@ -25,7 +25,7 @@ it("a process with clients that hold their connections open ends soon after a SI
   const url = `ws://127.0.0.1:${wsPort}`;
   const client = await TestPeer.connect(url);
   const idle = await TestPeer.connect(url);
-  // It has its upgrade, and reads and answers nothing any more.
+  // This client is upgraded and then stops reading.
   const deaf = await TestPeer.connect(url);
   deaf.socket.pause();
   const sockets = [

@@ -8,7 +8,6 @@ import { type WebSocketConfig, websocketSchema } from "../src/config.ts";
 
 const definition = plugin.endpoints!["websocket"]!;
 
-/** A port that nobody listens on. */
 export async function freePort(): Promise<number> {
   const server = createServer();
   server.listen(0, "127.0.0.1");
@@ -61,7 +60,7 @@ export interface End {
   readonly reason: string;
 }
 
-/** A client, or the server's end of one: keeps what it is sent. */
+/** Either end of a connection. Records the messages that it receives. */
 export class TestPeer {
   readonly socket: WebSocket;
   readonly received: { readonly data: Buffer; readonly binary: boolean }[] = [];
@@ -82,14 +81,14 @@ export class TestPeer {
     return peer;
   }
 
-  /** The texts of the first `count` messages that came. */
+  /** Waits for `count` messages and returns their text. */
   async texts(count: number): Promise<string[]> {
     await eventually(() => this.received.length >= count, `${count} messages`);
     return this.received.map(({ data }) => data.toString());
   }
 }
 
-/** The HTTP status with which a handshake is refused. */
+/** The HTTP response that rejects a handshake. */
 export async function rejection(
   url: string,
   options: ClientOptions = {},
@@ -101,7 +100,7 @@ export async function rejection(
   return { status: response.statusCode, headers: response.headers };
 }
 
-/** A server of somebody else, on a free port. */
+/** A plain `ws` server on a free port. */
 export class TestServer implements AsyncDisposable {
   readonly url: string;
   readonly port: number;

@@ -35,7 +35,7 @@ describe("a WebSocket URI", () => {
     ["wss", { url: "wss://0.0.0.0:9000" }, "//0.0.0.0:9000"],
     ["wss", { url: "0.0.0.0:9000" }, undefined],
     ["ws", { url: "wss://0.0.0.0:9000" }, undefined],
-  ])("%s: is the way back from %j", (scheme, written, body) => {
+  ])("%s: is formatted from %j", (scheme, written, body) => {
     expect(registry.scheme(scheme)!.definition.uri!(written, "input")?.body).toBe(body);
   });
 });

@@ -11,13 +11,13 @@ import { parse } from "yaml";
 import plugin from "../src/index.ts";
 import { freePort } from "./support.ts";
 
-/** Recorded runs of the original: a configuration, what a peer sent, and the bytes that it got. */
+/** Recorded mq-bridge runs: a configuration, and the bytes that a peer sent and received. */
 const vectors = new URL("./vectors/", import.meta.url);
 const registry = createRegistry([plugin, standard, file]);
 
 const CLOSE_FRAME = Buffer.from([0x88, 0x82, 1, 2, 3, 4, 0x03 ^ 1, 0xe8 ^ 2]);
 
-describe("recorded clients of the original", () => {
+describe("recorded mq-bridge runs", () => {
   it.each(["349-ws-in-response", "350-ws-in-response-routed", "351-ws-in-close-at-once"])("%s", async (name) => {
     const port = await freePort();
     const route = createBridge({ registry }).route("r", await configOf(name, port));
@@ -86,7 +86,7 @@ function collect(socket: Socket): { readonly bytes: () => Buffer; readonly ended
   return { bytes: () => Buffer.concat(chunks), ended: once(socket, "close") };
 }
 
-/** The head, whose order says nothing, and the frames behind it. */
+/** The sorted headers and the frames that follow them. */
 function parts(bytes: Buffer): unknown {
   const end = bytes.indexOf("\r\n\r\n");
   return { head: headLines(bytes.toString("latin1", 0, end)), frames: bytes.subarray(end + 4).toString("hex") };
@@ -102,7 +102,7 @@ function acceptance(key: string): string {
   return `HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Accept: ${accept}\r\n\r\n`;
 }
 
-/** Masked frames of less than 126 bytes, as the recording names them: first byte, then the data as Python shows it. */
+/** Formats masked frames under 126 bytes like the recording: the first byte, then the data as a Python literal. */
 function framesOf(bytes: Buffer): string[] {
   const frames: string[] = [];
   for (let at = 0; at + 6 <= bytes.length; ) {

@@ -142,7 +142,7 @@ export class HttpClient {
         received.add(chunk as Buffer);
         if (received.size > MAX_RESPONSE_BYTES) throw new Error(`the response exceeds ${MAX_RESPONSE_BYTES} bytes`);
       }
-      const body = received.whole();
+      const body = received.toBuffer();
       if (headers["content-encoding"] !== "gzip" || body.length === 0) return { status, headers, body };
       return { status, headers, body: await promisify(gunzip)(body, { maxOutputLength: MAX_RESPONSE_BYTES }) };
     } catch (error) {

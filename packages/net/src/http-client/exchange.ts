@@ -51,7 +51,7 @@ export class ClientExchange implements Dispatcher.DispatchHandler {
   }
 
   get body(): Buffer {
-    return this.received.whole();
+    return this.received.toBuffer();
   }
 
   /** Fails the request with `error`, unless it has settled. */

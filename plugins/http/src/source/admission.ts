@@ -1,10 +1,9 @@
 import type { OutgoingHttpHeaders } from "node:http";
 import { CODINGS, codingsOf } from "@mqb/codecs/content-encoding";
-import { isDisconnected, type Request, type Response, respondEarly } from "@mqb/net/http-listener";
-import { CHALLENGE } from "./basic-auth.ts";
-import type { HttpConsumer } from "./consumer.ts";
+import { BASIC_CHALLENGE, isDisconnected, type Request, type Response, respondEarly } from "@mqb/net/http-listener";
+import type { SourceContext } from "./context.ts";
+import type { Owner } from "./entry.ts";
 import { Exchange } from "./exchange.ts";
-import type { SourceParts } from "./parts.ts";
 import { StreamExchange } from "./stream-exchange.ts";
 
 type Started = Exchange | StreamExchange;
@@ -12,68 +11,69 @@ type Started = Exchange | StreamExchange;
 interface Waiting {
   readonly request: Request;
   readonly response: Response;
-  readonly expects: boolean;
+  readonly expectsContinue: boolean;
   readonly codings: readonly string[];
   readonly since: number;
 }
 
-interface Fault {
+interface Rejection {
   readonly status: number;
   readonly text: string;
   readonly headers?: OutgoingHttpHeaders;
 }
 
-/** Requests that may wait: each costs a few kilobytes, and one connection may bring them by the thousand. */
-const LEAST_ROOM = 1000;
-const ROOM_PER_ACTIVE = 100;
+/** Limits the wait queue: each request costs a few kilobytes, and one connection can send thousands. */
+const MIN_QUEUE_LENGTH = 1000;
+const QUEUED_PER_ACTIVE = 100;
 const NONE: readonly string[] = [];
-const AGAIN: OutgoingHttpHeaders = { "retry-after": "1" };
-/** Longest time between two looks at the clock. */
-const LOOK_MS = 500;
+const RETRY_AFTER: OutgoingHttpHeaders = { "retry-after": "1" };
+/** The maximum interval between timeout checks. */
+const MAX_CHECK_INTERVAL_MS = 500;
 
-/** Decides which requests are worked on, and looks after their times: with one timer for all of them. */
+/** Enforces the concurrency limit, and checks the timeouts of all requests on one timer. */
 export class Admission {
-  private readonly parts: SourceParts;
-  private readonly consumer: HttpConsumer;
+  private readonly context: SourceContext;
+  private readonly consumer: Owner;
   private readonly open = new Set<Started>();
   private waiting: Waiting[] = [];
-  private readonly lookMs: number;
-  private readonly room: number;
-  private cancelLook: (() => void) | undefined;
+  private readonly checkIntervalMs: number;
+  private readonly maxWaiting: number;
+  private cancelCheck: (() => void) | undefined;
   private closedWith: string | undefined;
   private admitting = false;
   active = 0;
 
-  constructor(parts: SourceParts, consumer: HttpConsumer) {
-    this.parts = parts;
+  constructor(context: SourceContext, consumer: Owner) {
+    this.context = context;
     this.consumer = consumer;
-    this.room = Math.max(LEAST_ROOM, ROOM_PER_ACTIVE * parts.settings.concurrency);
-    this.lookMs = Math.max(5, Math.min(LOOK_MS, parts.settings.timeoutMs / 10, parts.settings.patienceMs / 4));
+    this.maxWaiting = Math.max(MIN_QUEUE_LENGTH, QUEUED_PER_ACTIVE * context.settings.concurrency);
+    this.checkIntervalMs = Math.max(
+      5,
+      Math.min(MAX_CHECK_INTERVAL_MS, context.settings.timeoutMs / 10, context.settings.queueTimeoutMs / 4),
+    );
   }
 
-  take(request: Request, response: Response, expects: boolean): void {
+  take(request: Request, response: Response, expectsContinue: boolean): void {
     const encoding = request.headers["content-encoding"];
     const codings = encoding === undefined ? NONE : codingsOf(encoding);
-    const fault = this.faultOf(request, codings);
-    if (fault) {
-      const headers = { ...this.parts.answers.ownHeaders(request, undefined), ...fault.headers };
-      respondEarly(request, response, fault.status, fault.text, headers);
-    } else if (this.active < this.parts.settings.concurrency) {
-      this.start(request, response, expects, codings);
-    } else if (this.waiting.length >= this.room) {
-      this.tooMany(request, response);
+    const rejection = this.validate(request, codings);
+    if (rejection) {
+      const headers = { ...this.context.responder.extraHeaders(request, undefined), ...rejection.headers };
+      respondEarly(request, response, rejection.status, rejection.text, headers);
+    } else if (this.active < this.context.settings.concurrency) {
+      this.start(request, response, expectsContinue, codings);
+    } else if (this.waiting.length >= this.maxWaiting) {
+      this.rejectOverload(request, response);
     } else {
-      this.waiting.push({ request, response, expects, codings, since: this.parts.clock.monotonic() });
-      this.look();
+      this.waiting.push({ request, response, expectsContinue, codings, since: this.context.clock.monotonic() });
+      this.scheduleCheck();
     }
   }
 
-  /** A request is over. */
   finished(request: object): void {
     this.open.delete(request as Started);
     this.active -= 1;
-    // One that is refused as it starts is finished within this loop: to admit the next one from there would be a call
-    // within a call for each of them.
+    // A request that is rejected immediately finishes inside `admit`, which must not recurse.
     if (this.admitting) return;
     this.admitting = true;
     try {
@@ -85,26 +85,27 @@ export class Admission {
 
   close(text: string): void {
     this.closedWith = text;
-    this.cancelLook?.();
-    this.cancelLook = undefined;
+    this.cancelCheck?.();
+    this.cancelCheck = undefined;
     for (const { request, response } of this.waiting)
       respondEarly(request, response, 503, text, { "retry-after": "1" });
     this.waiting = [];
-    for (const one of [...this.open]) one.refuse(503, text);
+    for (const one of [...this.open]) one.reject(503, text);
     this.open.clear();
   }
 
-  /** Why a request is not taken, as far as its head says. */
-  private faultOf(request: Request, codings: readonly string[]): Fault | undefined {
-    const { auth, maxBodyBytes, streamable } = this.parts.settings;
+  /** Validates the request headers. */
+  private validate(request: Request, codings: readonly string[]): Rejection | undefined {
+    const { auth, maxBodyBytes, streamable } = this.context.settings;
     const { headers } = request;
-    if (this.closedWith !== undefined) return { status: 503, text: this.closedWith, headers: AGAIN };
+    if (this.closedWith !== undefined) return { status: 503, text: this.closedWith, headers: RETRY_AFTER };
     if (auth) {
-      const verdict = auth(headers.authorization);
-      if (verdict === "malformed") return { status: 400, text: "Malformed credentials" };
-      if (verdict === "wrong") return { status: 401, text: "Unauthorized", headers: { "www-authenticate": CHALLENGE } };
+      const credentials = auth(headers.authorization);
+      if (credentials === "malformed") return { status: 400, text: "Malformed credentials" };
+      if (credentials === "invalid")
+        return { status: 401, text: "Unauthorized", headers: { "www-authenticate": BASIC_CHALLENGE } };
     }
-    if (request.httpVersionMajor < 1) return { status: 400, text: "HTTP/0.9 is not spoken here" };
+    if (request.httpVersionMajor < 1) return { status: 400, text: "HTTP/0.9 is not supported" };
     if (hasSeveralHosts(request.rawHeaders)) return { status: 400, text: "More than one Host header" };
     if (!streamable && Number(headers["content-length"] ?? 0) > maxBodyBytes) {
       return { status: 413, text: `Request body exceeds maximum of ${maxBodyBytes} bytes` };
@@ -118,54 +119,54 @@ export class Admission {
   }
 
   private admit(): void {
-    while (this.waiting.length > 0 && this.active < this.parts.settings.concurrency) {
+    while (this.waiting.length > 0 && this.active < this.context.settings.concurrency) {
       const next = this.waiting.shift()!;
-      if (!isDisconnected(next.response)) this.start(next.request, next.response, next.expects, next.codings);
+      if (!isDisconnected(next.response)) this.start(next.request, next.response, next.expectsContinue, next.codings);
     }
   }
 
-  private start(request: Request, response: Response, expects: boolean, codings: readonly string[]): void {
+  private start(request: Request, response: Response, expectsContinue: boolean, codings: readonly string[]): void {
     this.active += 1;
-    const { parts, consumer } = this;
-    const started = parts.settings.streamable
-      ? new StreamExchange(request, response, parts, consumer)
-      : new Exchange(request, response, codings, parts, consumer);
-    started.since = parts.clock.monotonic();
+    const { context, consumer } = this;
+    const started = context.settings.streamable
+      ? new StreamExchange(request, response, context, consumer)
+      : new Exchange(request, response, codings, context, consumer);
+    started.since = context.clock.monotonic();
     this.open.add(started);
-    this.look();
-    started.read(expects);
+    this.scheduleCheck();
+    started.read(expectsContinue);
   }
 
-  private tooMany(request: Request, response: Response): void {
-    const headers = { ...this.parts.answers.ownHeaders(request, undefined), ...AGAIN };
+  private rejectOverload(request: Request, response: Response): void {
+    const headers = { ...this.context.responder.extraHeaders(request, undefined), ...RETRY_AFTER };
     respondEarly(request, response, 503, "The route has too many requests", headers);
   }
 
-  private look(): void {
-    this.cancelLook ??= this.parts.clock.timer(this.lookMs, this.looked);
+  private scheduleCheck(): void {
+    this.cancelCheck ??= this.context.clock.timer(this.checkIntervalMs, this.checkTimeouts);
   }
 
-  private readonly looked = (): void => {
-    this.cancelLook = undefined;
-    const { timeoutMs, patienceMs } = this.parts.settings;
-    const now = this.parts.clock.monotonic();
+  private readonly checkTimeouts = (): void => {
+    this.cancelCheck = undefined;
+    const { timeoutMs, queueTimeoutMs } = this.context.settings;
+    const now = this.context.clock.monotonic();
     this.consumer.expire(now);
     for (const one of this.open) {
-      // A connection that ends closes only the response that it was writing.
+      // A closed connection notifies only the response that it was writing, not the pipelined ones.
       if (one.isAbandoned) one.closed();
       else if (now - one.since > timeoutMs) one.expire();
     }
-    while (this.waiting.length > 0 && now - this.waiting[0]!.since > patienceMs) {
+    while (this.waiting.length > 0 && now - this.waiting[0]!.since > queueTimeoutMs) {
       const { request, response } = this.waiting.shift()!;
-      this.tooMany(request, response);
+      this.rejectOverload(request, response);
     }
-    if (this.open.size > 0 || this.waiting.length > 0) this.look();
+    if (this.open.size > 0 || this.waiting.length > 0) this.scheduleCheck();
   };
 }
 
 const ACCEPTED = [...CODINGS].join(", ");
 
-/** Two names for one request: somebody means to confuse whoever stands in between. */
+/** Duplicate Host headers can be used to confuse proxies. */
 function hasSeveralHosts(raw: readonly string[]): boolean {
   let hosts = 0;
   for (let i = 0; i < raw.length; i += 2) {

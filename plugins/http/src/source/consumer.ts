@@ -2,54 +2,54 @@ import type { Clock, Consumer, Delivery, EndpointStatus } from "@mqb/core/plugin
 import type { Request, Response } from "@mqb/net/http-listener";
 import { errors } from "../errors.ts";
 import { Admission } from "./admission.ts";
-import { HttpDelivery, NOTHING } from "./delivery.ts";
+import type { SourceContext } from "./context.ts";
+import { EMPTY_DELIVERY, HttpDelivery } from "./delivery.ts";
 import type { Entry, Owner } from "./entry.ts";
-import type { SourceParts } from "./parts.ts";
 
-/** Where the requests of a source come from. */
-export interface Place {
+/** The source's registration on a listener. */
+export interface Registration {
   readonly target: string;
   readonly address: string;
-  /** Takes no request any more. */
-  leave(): Promise<void>;
+  /** Stops accepting requests. */
+  release(): Promise<void>;
 }
 
-/** Hands out the requests of a listener as messages, as many as have come, and answers them when they are settled. */
+/** Delivers buffered requests as batches, and responds to them when they are committed. */
 export class HttpConsumer implements Consumer, Owner {
-  private readonly parts: SourceParts;
+  private readonly context: SourceContext;
   private readonly clock: Clock;
   private readonly admission: Admission;
-  private place: Place | undefined;
+  private registration: Registration | undefined;
   private target = "";
-  /** Complete requests; those beyond the size of the buffer wait for room. */
+  /** Complete requests. Those beyond `bufferSize` are waiting for capacity. */
   private queue: Entry[] = [];
   private accepted = 0;
   private readonly delivered = new Set<HttpDelivery>();
   private waiting: ((delivery: Delivery) => void) | undefined;
-  private reject: ((error: unknown) => void) | undefined;
+  private rejectWaiting: ((error: unknown) => void) | undefined;
   private max = 0;
   private signal: AbortSignal | undefined;
   private gathering: NodeJS.Immediate | undefined;
   private failure: unknown;
   private closing: Promise<void> | undefined;
 
-  constructor(parts: SourceParts) {
-    this.parts = parts;
-    this.clock = parts.clock;
-    this.admission = new Admission(parts, this);
+  constructor(context: SourceContext) {
+    this.context = context;
+    this.clock = context.clock;
+    this.admission = new Admission(context, this);
   }
 
-  /** Called once, before the first request. */
-  attach(place: Place): void {
-    this.place = place;
-    this.target = place.target;
+  /** Must be called once, before the first request. */
+  attach(registration: Registration): void {
+    this.registration = registration;
+    this.target = registration.target;
   }
 
-  readonly take = (request: Request, response: Response, expects: boolean): void => {
-    this.admission.take(request, response, expects);
+  readonly take = (request: Request, response: Response, expectsContinue: boolean): void => {
+    this.admission.take(request, response, expectsContinue);
   };
 
-  /** The listener cannot go on. */
+  /** Called when the listener fails. */
   readonly failed = (error: unknown): void => {
     this.failure = errors.LISTENER_FAILED({ address: this.target, reason: String(error) }, { cause: error });
     this.stopWaiting(this.failure);
@@ -61,23 +61,23 @@ export class HttpConsumer implements Consumer, Owner {
     this.max = max;
     const delivery = this.gather();
     if (delivery) return Promise.resolve(delivery);
-    if (signal.aborted) return Promise.resolve(NOTHING);
+    if (signal.aborted) return Promise.resolve(EMPTY_DELIVERY);
     this.watch(signal);
     return new Promise((resolve, reject) => {
       this.waiting = resolve;
-      this.reject = reject;
+      this.rejectWaiting = reject;
     });
   }
 
   enqueue(entry: Entry): void {
     if (this.closing) {
-      entry.refuse(503, "The route is stopping");
+      entry.reject(503, "The route is stopping");
       return;
     }
     entry.since = this.clock.monotonic();
     this.queue.push(entry);
-    this.makeRoom();
-    // Requests that came in the same turn go together.
+    this.acceptQueued();
+    // Requests that arrive in the same event loop iteration form one batch.
     if (this.waiting && !this.gathering) this.gathering = setImmediate(this.wake);
   }
 
@@ -85,22 +85,22 @@ export class HttpConsumer implements Consumer, Owner {
     this.admission.finished(request);
   }
 
-  /** Called every now and then while requests are waiting. */
+  /** Called periodically while requests are open. */
   expire(now: number): void {
-    const { timeoutMs, patienceMs, bufferSize } = this.parts.settings;
+    const { timeoutMs, queueTimeoutMs, bufferSize } = this.context.settings;
     const { length } = this.queue;
     for (let i = 0; i < length; i++) {
       const entry = this.queue[i]!;
-      if (entry.isPaced) continue;
-      if (i >= bufferSize && now - entry.since > patienceMs)
-        entry.refuse(503, "The route has too many requests waiting");
-      else if (now - entry.since > timeoutMs) entry.refuse(504, "No reply in time");
+      if (entry.isStreamed) continue;
+      if (i >= bufferSize && now - entry.since > queueTimeoutMs)
+        entry.reject(503, "The route has too many requests waiting");
+      else if (now - entry.since > timeoutMs) entry.reject(504, "No reply in time");
     }
-    this.drop();
+    this.removeCanceled();
   }
 
   close(): Promise<void> {
-    return (this.closing ??= this.shut());
+    return (this.closing ??= this.shutdown());
   }
 
   status(): EndpointStatus {
@@ -109,51 +109,51 @@ export class HttpConsumer implements Consumer, Owner {
       healthy,
       target: this.target,
       pending: this.queue.length,
-      capacity: this.parts.settings.bufferSize,
+      capacity: this.context.settings.bufferSize,
       ...(this.failure !== undefined && !this.closing ? { error: String(this.failure) } : {}),
       details: {
-        bound_addr: this.place?.address ?? "",
+        bound_addr: this.registration?.address ?? "",
         requests: this.admission.active,
-        ...this.parts.dropped.details,
+        ...this.context.dropped.details,
       },
     };
   }
 
-  private async shut(): Promise<void> {
+  private async shutdown(): Promise<void> {
     this.watch(undefined);
     this.stopWaiting(undefined);
     const text = "The route is stopping";
-    if (this.parts.settings.fireAndForget && this.accepted > 0) this.parts.lost(this.accepted);
-    for (const entry of this.queue) entry.refuse(503, text);
-    for (const { entries } of this.delivered) for (const entry of entries) entry.refuse(503, text);
+    if (this.context.settings.fireAndForget && this.accepted > 0) this.context.lost(this.accepted);
+    for (const entry of this.queue) entry.reject(503, text);
+    for (const { entries } of this.delivered) for (const entry of entries) entry.reject(503, text);
     this.queue = [];
     this.delivered.clear();
     this.admission.close(text);
-    await this.place?.leave();
+    await this.registration?.release();
   }
 
   private gather(): HttpDelivery | undefined {
     if (this.queue.length === 0) return undefined;
-    this.drop();
+    this.removeCanceled();
     const entries = this.queue.splice(0, this.max);
     if (entries.length === 0) return undefined;
     this.accepted = Math.max(0, this.accepted - entries.length);
-    this.makeRoom();
+    this.acceptQueued();
     const delivery = new HttpDelivery(entries, this.settled);
     this.delivered.add(delivery);
     return delivery;
   }
 
-  /** Requests whose clients have left, or were told to come again. */
-  private drop(): void {
-    if (!this.queue.some((entry) => entry.isVoid)) return;
-    this.queue = this.queue.filter((entry) => !entry.isVoid);
+  /** Removes requests that were rejected or whose clients have disconnected. */
+  private removeCanceled(): void {
+    if (!this.queue.some((entry) => entry.isCanceled)) return;
+    this.queue = this.queue.filter((entry) => !entry.isCanceled);
     this.accepted = Math.min(this.accepted, this.queue.length);
-    this.makeRoom();
+    this.acceptQueued();
   }
 
-  private makeRoom(): void {
-    const { bufferSize } = this.parts.settings;
+  private acceptQueued(): void {
+    const { bufferSize } = this.context.settings;
     while (this.accepted < bufferSize && this.accepted < this.queue.length) this.queue[this.accepted++]!.accepted();
   }
 
@@ -169,16 +169,16 @@ export class HttpConsumer implements Consumer, Owner {
   };
 
   private stopWaiting(error: unknown): void {
-    const { waiting, reject } = this;
+    const { waiting, rejectWaiting } = this;
     this.waiting = undefined;
-    this.reject = undefined;
+    this.rejectWaiting = undefined;
     if (this.gathering) clearImmediate(this.gathering);
     this.gathering = undefined;
-    if (error === undefined) waiting?.(NOTHING);
-    else reject?.(error);
+    if (error === undefined) waiting?.(EMPTY_DELIVERY);
+    else rejectWaiting?.(error);
   }
 
-  /** A route passes the same signal again and again, so it is listened to once, not once per call. */
+  /** A route passes the same signal to every call, so one listener is enough. */
   private watch(signal: AbortSignal | undefined): void {
     if (signal === this.signal) return;
     this.signal?.removeEventListener("abort", this.aborted);

@@ -2,13 +2,13 @@ import { batchOf, type Delivery, type Disposition, type MessageBatch } from "@mq
 import { errors } from "../errors.ts";
 import type { Entry } from "./entry.ts";
 
-/** Messages of several clients, whose answers are written by its commit. */
+/** A batch of requests. Committing it sends their responses. */
 export class HttpDelivery implements Delivery {
   readonly batch: MessageBatch;
   readonly entries: readonly Entry[];
   private readonly settled: (delivery: HttpDelivery) => boolean;
 
-  /** `settled` says whether the source still waits for it. */
+  /** `settled` returns `false` if the source has already closed. */
   constructor(entries: readonly Entry[], settled: (delivery: HttpDelivery) => boolean) {
     this.entries = entries;
     this.batch = batchOf(entries.map((entry) => entry.message));
@@ -30,16 +30,16 @@ export class HttpDelivery implements Delivery {
   }
 }
 
-/** One answer that cannot be written is no reason to leave the others out. */
+/** A response that cannot be written must not prevent the others. */
 function settle(entry: Entry, disposition: Disposition | undefined): Promise<void> | undefined {
   try {
-    return entry.settle(disposition)?.catch(() => entry.spoil());
+    return entry.settle(disposition)?.catch(() => entry.abort());
   } catch {
-    entry.spoil();
+    entry.abort();
     return undefined;
   }
 }
 
 const DONE = Promise.resolve();
 
-export const NOTHING: Delivery = { batch: batchOf([]), commit: () => DONE };
+export const EMPTY_DELIVERY: Delivery = { batch: batchOf([]), commit: () => DONE };

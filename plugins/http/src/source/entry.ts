@@ -1,28 +1,32 @@
 import type { Disposition, Message } from "@mqb/core/plugin";
 
-/** One message on its way from a client to the route, and its answer on the way back. */
+/** A received message and the means to respond to it. */
 export interface Entry {
   readonly message: Message;
-  /** Monotonic milliseconds: when it began to wait for what it waits for now. */
+  /** Monotonic time in milliseconds at which the current wait began. */
   since: number;
-  /** Nobody wants the message: its client is gone or was refused, and will ask again. */
-  readonly isVoid: boolean;
-  /** Part of a body that is not read on while it waits: it may wait as long as the route works. */
-  readonly isPaced: boolean;
-  /** The route will have it; called when there is room for it, once. */
+  /** The request was rejected or its client has disconnected, so the message must not be delivered. */
+  readonly isCanceled: boolean;
+  /** The entry is part of a streamed body. Backpressure limits these, so they have no queue timeout. */
+  readonly isStreamed: boolean;
+  /** Called once, when the entry enters the buffer. */
   accepted(): void;
-  /** The route has had it; undefined stands for an ack. Gives what to wait for before its answer is written. */
+  /**
+   * Responds according to the disposition; `undefined` is an ack. Returns a promise if the response is asynchronous.
+   */
   settle(disposition: Disposition | undefined): Promise<void> | undefined;
-  /** Its answer could not be written: it gets another one, or none. Never throws. */
-  spoil(): void;
-  /** Answers that it was not taken. */
-  refuse(status: number, text: string): void;
+  /** Called if `settle` fails: responds with 500 or closes the connection. Never throws. */
+  abort(): void;
+  /** Responds with an error without delivering the message. */
+  reject(status: number, text: string): void;
 }
 
-/** What an entry asks of the source that it belongs to. */
+/** The source that owns the entries. */
 export interface Owner {
-  /** The whole of it is here. */
+  /** Queues a completely received entry. */
   enqueue(entry: Entry): void;
-  /** A request is over, whatever became of it. */
+  /** Frees the concurrency slot of a request. */
   finished(request: object): void;
+  /** Rejects the entries that have waited too long. */
+  expire(now: number): void;
 }

@@ -9,11 +9,11 @@ import {
   respondEarly,
   setIdleTimeout,
 } from "@mqb/net/http-listener";
+import type { SourceContext } from "./context.ts";
 import type { Entry, Owner } from "./entry.ts";
 import { messageId } from "./message-id.ts";
-import type { SourceParts } from "./parts.ts";
 import { requestMetadata } from "./request-metadata.ts";
-import type { TlsFact } from "./tls-facts.ts";
+import type { TlsInfo } from "./tls-info.ts";
 
 const EXCHANGE = Symbol("mqb.http.exchange");
 const EMPTY = Buffer.alloc(0);
@@ -22,52 +22,52 @@ interface Tagged {
   [EXCHANGE]: Exchange;
 }
 
-/** One request, its message and its answer. */
+/** One request, its message and its response. */
 export class Exchange implements Entry, MessageSource {
   since = 0;
-  readonly isPaced = false;
+  readonly isStreamed = false;
   readonly message: Message = Message.in(this, 0);
   private readonly request: Request;
   private readonly response: Response;
-  private readonly parts: SourceParts;
+  private readonly context: SourceContext;
   private readonly owner: Owner;
-  private readonly tls: TlsFact | undefined;
+  private readonly tls: TlsInfo | undefined;
   private readonly codings: readonly string[];
   private body: Buffer = EMPTY;
-  private more: Body | undefined;
+  private chunks: Body | undefined;
   private size = 0;
-  private pairs: Metadata | undefined;
-  private key: MessageId | undefined;
-  /** Has an answer, which may still be on its way. */
-  private answered = false;
-  /** Its answer is with the client, or there is nobody to give one to. */
-  private over = false;
-  private gone = false;
-  private whole = false;
+  private cachedMetadata: Metadata | undefined;
+  private cachedId: MessageId | undefined;
+  /** A response has started, but may not have been sent completely. */
+  private responded = false;
+  /** The response was sent, or the client has disconnected. */
+  private done = false;
+  private canceled = false;
+  private isComplete = false;
 
-  constructor(request: Request, response: Response, codings: readonly string[], parts: SourceParts, owner: Owner) {
+  constructor(request: Request, response: Response, codings: readonly string[], context: SourceContext, owner: Owner) {
     this.request = request;
     this.response = response;
     this.codings = codings;
-    this.parts = parts;
+    this.context = context;
     this.owner = owner;
-    this.tls = parts.tls.of(request);
+    this.tls = context.tls.of(request);
     const closing = closeEmitter(response);
     (closing as unknown as Tagged)[EXCHANGE] = this;
     closing.on("close", onClose);
   }
 
-  get isVoid(): boolean {
-    return this.gone;
+  get isCanceled(): boolean {
+    return this.canceled;
   }
 
   get isAbandoned(): boolean {
     return isDisconnected(this.response);
   }
 
-  /** Reads the body; then the owner gets it. */
-  read(expects: boolean): void {
-    if (expects) this.response.writeContinue();
+  /** Reads the body and then queues the entry. */
+  read(expectsContinue: boolean): void {
+    if (expectsContinue) this.response.writeContinue();
     const { headers } = this.request;
     if (headers["content-length"] === undefined && headers["transfer-encoding"] === undefined && !this.streamsBody()) {
       this.end();
@@ -75,7 +75,7 @@ export class Exchange implements Entry, MessageSource {
     }
     (this.request as unknown as Tagged)[EXCHANGE] = this;
     this.request.on("data", onData);
-    // A request that breaks off closes its response too, which says all that matters.
+    // An aborted request also closes its response, so no error listener is needed.
     this.request.on("end", onEnd);
   }
 
@@ -84,130 +84,136 @@ export class Exchange implements Entry, MessageSource {
   }
 
   id(): MessageId {
-    return (this.key ??= messageId(this.request.headers, this.parts.settings));
+    return (this.cachedId ??= messageId(this.request.headers, this.context.settings));
   }
 
   metadata(): Metadata {
-    return (this.pairs ??= requestMetadata(this.request, this.tls, this.parts.dropped));
+    return (this.cachedMetadata ??= requestMetadata(this.request, this.tls, this.context.dropped));
   }
 
   accepted(): void {
-    if (!this.parts.settings.fireAndForget || !this.answer()) return;
-    this.parts.answers.accepted(this.request, this.response, this.message);
+    if (!this.context.settings.fireAndForget || !this.claimResponse()) return;
+    this.context.responder.accepted(this.request, this.response, this.message);
   }
 
   settle(disposition: Disposition | undefined): Promise<void> | undefined {
-    if (!this.answer()) return undefined;
+    if (!this.claimResponse()) return undefined;
     const { request, response, message } = this;
-    const { answers } = this.parts;
+    const { responder } = this.context;
     if (disposition?.type === "reply") {
-      return answers.reply(request, response, message, disposition.message, this.codings.length > 0);
+      return responder.reply(request, response, message, disposition.message, this.codings.length > 0);
     }
-    if (disposition?.type === "nack") answers.failed(request, response, message, disposition.error);
-    else answers.processed(request, response, message);
+    if (disposition?.type === "nack") responder.failed(request, response, message, disposition.error);
+    else responder.processed(request, response, message);
     return undefined;
   }
 
-  spoil(): void {
-    if (this.over) return;
+  abort(): void {
+    if (this.done) return;
     try {
-      this.parts.answers.failed(this.request, this.response, this.message, undefined);
+      this.context.responder.failed(this.request, this.response, this.message, undefined);
     } catch {
-      // Nothing can be said to this client.
+      // The connection is closed below.
     }
     if (!this.response.writableEnded) this.response.destroy();
   }
 
-  refuse(status: number, text: string): void {
-    if (!this.answer()) return;
-    this.parts.answers.refused(this.request, this.response, status, text, status === 503 ? { "retry-after": "1" } : {});
-    if (!this.whole) respondEarly(this.request, this.response, status, text);
-    this.gone = true;
+  reject(status: number, text: string): void {
+    if (!this.claimResponse()) return;
+    this.context.responder.reject(
+      this.request,
+      this.response,
+      status,
+      text,
+      status === 503 ? { "retry-after": "1" } : {},
+    );
+    if (!this.isComplete) respondEarly(this.request, this.response, status, text);
+    this.canceled = true;
     this.finish();
   }
 
-  /** The time for its body, for its answer or for the way of that is over. */
+  /** Handles a timeout while reading the body, waiting for the route or sending the response. */
   expire(): void {
-    if (this.answered) {
+    if (this.responded) {
       this.since = Number.POSITIVE_INFINITY;
-      setIdleTimeout(this.request, this.response, this.parts.settings.timeoutMs);
-    } else if (this.whole) this.refuse(504, "No reply in time");
-    else this.refuse(408, "The request body was not received in time");
+      setIdleTimeout(this.request, this.response, this.context.settings.timeoutMs);
+    } else if (this.isComplete) this.reject(504, "No reply in time");
+    else this.reject(408, "The request body was not received in time");
   }
 
   chunk(bytes: Buffer): void {
-    if (this.answered || this.over) return;
+    if (this.responded || this.done) return;
     this.size += bytes.length;
-    const { maxBodyBytes } = this.parts.settings;
+    const { maxBodyBytes } = this.context.settings;
     if (this.size > maxBodyBytes) {
-      this.refuse(413, `Request body exceeds maximum of ${maxBodyBytes} bytes`);
+      this.reject(413, `Request body exceeds maximum of ${maxBodyBytes} bytes`);
       return;
     }
     if (this.size === bytes.length) this.body = bytes;
     else {
-      if (!this.more) {
-        this.more = new Body();
-        this.more.add(this.body);
+      if (!this.chunks) {
+        this.chunks = new Body();
+        this.chunks.add(this.body);
       }
-      this.more.add(bytes);
+      this.chunks.add(bytes);
     }
   }
 
   end(): void {
-    if (this.answered || this.over) return;
-    this.whole = true;
-    if (this.more) this.body = this.more.whole();
-    this.more = undefined;
-    const { signature } = this.parts.settings;
-    const fault = signature?.(this.body, headersOf(this.request), this.parts.clock.now());
-    if (fault !== undefined) {
-      this.refuse(401, fault);
+    if (this.responded || this.done) return;
+    this.isComplete = true;
+    if (this.chunks) this.body = this.chunks.toBuffer();
+    this.chunks = undefined;
+    const { signature } = this.context.settings;
+    const problem = signature?.(this.body, headersOf(this.request), this.context.clock.now());
+    if (problem !== undefined) {
+      this.reject(401, problem);
       return;
     }
     if (this.codings.length === 0 || this.body.length === 0) this.owner.enqueue(this);
     else void this.decode();
   }
 
-  /** The client is gone, or has read its answer. */
+  /** Called when the response is complete or the client disconnects. */
   closed(): void {
-    if (!this.answered) this.gone = true;
+    if (!this.responded) this.canceled = true;
     this.finish();
   }
 
   private async decode(): Promise<void> {
-    const { codings, settings } = this.parts;
+    const { codings, settings } = this.context;
     try {
       this.body = await codings.decode(this.body, this.codings, settings.maxBodyBytes);
     } catch (error) {
       if (error instanceof TooLarge) {
-        return this.refuse(413, `Request body exceeds maximum of ${settings.maxBodyBytes} bytes: ${error.message}`);
+        return this.reject(413, `Request body exceeds maximum of ${settings.maxBodyBytes} bytes: ${error.message}`);
       }
-      return this.refuse(400, `Failed to decompress request body: ${(error as Error).message}`);
+      return this.reject(400, `Failed to decompress request body: ${(error as Error).message}`);
     }
-    if (!this.answered && !this.over) this.owner.enqueue(this);
+    if (!this.responded && !this.done) this.owner.enqueue(this);
   }
 
-  /** False when it has an answer, or nobody to give one to. */
-  private answer(): boolean {
-    if (this.answered || this.over) return false;
-    this.answered = true;
-    this.since = this.parts.clock.monotonic();
+  /** Claims the response. Returns `false` if there already is one or the client has disconnected. */
+  private claimResponse(): boolean {
+    if (this.responded || this.done) return false;
+    this.responded = true;
+    this.since = this.context.clock.monotonic();
     return true;
   }
 
   private finish(): void {
-    if (this.over) return;
-    this.over = true;
+    if (this.done) return;
+    this.done = true;
     this.owner.finished(this);
   }
 
-  /** A stream of HTTP/2 says by itself whether a body comes. */
+  /** An HTTP/2 request can have a body without declaring a length. */
   private streamsBody(): boolean {
     return this.request.httpVersionMajor === 2 && !("stream" in this.request && this.request.stream.endAfterHeaders);
   }
 }
 
-// Shared by all requests: a closure for each would cost as much as the rest of its way.
+// Shared listeners: a closure per request would double its cost.
 function onData(this: Request, chunk: Buffer): void {
   (this as unknown as Tagged)[EXCHANGE].chunk(chunk);
 }

@@ -5,7 +5,7 @@ import type { SourceSettings } from "./settings.ts";
 const UUID = /^[0-9a-f]{8}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{12}$/i;
 const NUMBER = /^(0x[0-9a-f]{1,32}|[0-9]{1,38})$/i;
 
-/** The id that a request carries: as such, or as a key that is always the same for the same work. Else a fresh one. */
+/** The id from the id header, or one derived from the idempotency key, or a new one. */
 export function messageId(
   headers: IncomingHttpHeaders,
   { messageIdHeader, idempotencyHeader }: Pick<SourceSettings, "messageIdHeader" | "idempotencyHeader">,

@@ -4,11 +4,11 @@ import { openListener, reserveMount } from "@mqb/net/http-listener";
 import type { HttpConfig } from "../schema.ts";
 import { DroppedHeaders } from "../wire/dropped-headers.ts";
 import { registerWaitingCallers } from "../wire/waiting-callers.ts";
-import { Answers } from "./answers.ts";
 import { HttpConsumer } from "./consumer.ts";
+import { Responder } from "./responder.ts";
 import { sourceSettings } from "./settings.ts";
 import { checkStreamable } from "./streamable.ts";
-import { TlsFacts } from "./tls-facts.ts";
+import { TlsInfoCache } from "./tls-info.ts";
 
 const MOUNT = "http mount";
 
@@ -20,19 +20,19 @@ export function reserveSource(config: HttpConfig, context: OpenContext): void {
   context.session.set(MOUNT, { [Symbol.asyncDispose]: async () => cancel() });
 }
 
-/** Listens, or joins the listener that is there, and takes the requests of one path and method. */
+/** Opens or joins a listener, and serves one path and method on it. */
 export async function openSource(config: HttpConfig, context: OpenContext): Promise<Consumer> {
   checkStreamable(config);
   const settings = sourceSettings(config);
   const codings = new Codings();
   const dropped = new DroppedHeaders("a response", context);
   const lost = (count: number): void => {
-    const text = `${count} request(s) that were answered with 202 are lost: fire_and_forget does not wait for the route`;
+    const text = `${count} request(s) that were acknowledged with 202 are lost: fire_and_forget does not wait for the route`;
     context.log.warn(text, { route: context.route });
   };
-  const answers = new Answers(settings, codings, dropped.add);
+  const responder = new Responder(settings, codings, dropped.add);
   const { clock } = context;
-  const consumer = new HttpConsumer({ settings, codings, answers, clock, tls: new TlsFacts(), lost, dropped });
+  const consumer = new HttpConsumer({ settings, codings, responder, clock, tls: new TlsInfoCache(), lost, dropped });
   const shared = await openListener(
     {
       url: config.url,
@@ -48,21 +48,21 @@ export async function openSource(config: HttpConfig, context: OpenContext): Prom
   const path = mountPath(config.path);
   const method = config.method?.toUpperCase();
   try {
-    const place = listener.mount({ route: context.route, path, method, request: consumer.take }, consumer.failed);
+    const mount = listener.mount({ route: context.route, path, method, request: consumer.take }, consumer.failed);
     const unregister =
       context.path === "input" && !config.fire_and_forget ? registerWaitingCallers(context) : undefined;
-    // While the route reconnects, its path is not unknown.
+    // While the route reconnects, its path responds with 503 instead of 404.
     context.session.set(MOUNT, {
       async [Symbol.asyncDispose]() {
         unregister?.();
-        place.remove();
+        mount.remove();
       },
     });
     consumer.attach({
       target: targetOf(listener.address, path, method),
       address: listener.address,
-      async leave() {
-        place.suspend();
+      async release() {
+        mount.suspend();
         await shared.release();
       },
     });
@@ -73,7 +73,7 @@ export async function openSource(config: HttpConfig, context: OpenContext): Prom
   return consumer;
 }
 
-/** The path as requests name it. */
+/** Adds a missing leading slash. */
 export function mountPath(path: string | null | undefined): string | undefined {
   if (path == null || path === "") return undefined;
   return path.startsWith("/") ? path : `/${path}`;

@@ -6,34 +6,34 @@ import { encodeValue, FRAMING, isHeaderName, SOURCE_PREFIX, STATUS, TRAILER_PREF
 export interface ReplyHead {
   readonly status: number;
   readonly headers: OutgoingHttpHeaders;
-  /** Written in chunks, without a length. */
+  /** The body is chunked and has no Content-Length. */
   readonly streams: boolean;
-  /** The status, or the method, lets no body follow. */
+  /** The status or method forbids a body. */
   readonly bodyless: boolean;
   readonly trailers: Readonly<Record<string, string>> | undefined;
 }
 
 export interface HeadOptions {
   readonly omitsRequestHeaders: boolean;
-  /** The request's body was decoded, so that its coding is none of a body that is sent back. */
+  /** The request body was decompressed, so its Content-Encoding must not be echoed. */
   readonly wasDecoded: boolean;
-  /** Told of metadata that cannot be a header. */
+  /** Called for metadata that cannot be a header. */
   readonly dropped: (name: string) => void;
 }
 
 const ANY_BYTES = "application/octet-stream";
 const CONTENT_TYPE = "content-type";
 
-/** The head of an answer, made of the metadata of the reply. */
-export function replyHead(request: Request, asked: Message, reply: Message, options: HeadOptions): ReplyHead {
+/** Builds the status and headers of a response from the reply's metadata. */
+export function replyHead(request: Request, received: Message, reply: Message, options: HeadOptions): ReplyHead {
   const headers: OutgoingHttpHeaders = Object.create(null);
-  // The message itself as its answer: none of its metadata is news, and none of it need be made.
-  if (options.omitsRequestHeaders && reply === asked) {
+  // Fast path for an echoed request, which avoids building its metadata.
+  if (options.omitsRequestHeaders && reply === received) {
     headers[CONTENT_TYPE] = request.headers[CONTENT_TYPE] ?? ANY_BYTES;
     return { status: 200, headers, streams: false, bodyless: request.method === "HEAD", trailers: undefined };
   }
   const { metadata } = reply;
-  const own = asked.metadata;
+  const own = received.metadata;
   let trailers: Record<string, string> | undefined;
   let chunked = false;
   for (const [key, text] of metadata) {
@@ -54,10 +54,10 @@ export function replyHead(request: Request, asked: Message, reply: Message, opti
     else if (typeof value === "string") (trailers ??= Object.create(null) as Record<string, string>)[bare] = value;
   }
   const status = statusOf(metadata.get(STATUS));
-  // A reply that says its status has a whole head of its own.
+  // A reply with an explicit status gets no default content type.
   if (!(CONTENT_TYPE in headers) && !metadata.has(STATUS)) headers[CONTENT_TYPE] = ANY_BYTES;
   const bodyless = status === 204 || status === 304 || request.method === "HEAD";
-  // They stand behind the chunks of a body, and there are none.
+  // Trailers require a chunked body.
   if (bodyless || (request.httpVersionMajor === 1 && request.httpVersionMinor < 1)) trailers = undefined;
   const streams = chunked || trailers !== undefined || /^text\/event-stream\b/i.test(String(headers[CONTENT_TYPE]));
   return { status, headers, streams, bodyless, trailers };
@@ -67,7 +67,7 @@ function statusOf(text: string | undefined): number {
   return text !== undefined && /^[2-5]\d\d$/.test(text) ? Number(text) : 200;
 }
 
-/** One cookie in each line. */
+/** Metadata has one cookie per line. */
 function cookies(text: string): string[] | undefined {
   const values = text.split("\n").map(encodeValue);
   return values.every((value) => value !== undefined) ? values : undefined;

@@ -10,15 +10,15 @@ import {
   TRAILER_PREFIX,
   VERSION,
 } from "../wire/headers.ts";
-import type { TlsFact } from "./tls-facts.ts";
+import type { TlsInfo } from "./tls-info.ts";
 
 const COOKIE_SEPARATORS: ReadonlyMap<string, string> = new Map([
   ["cookie", "; "],
   ["set-cookie", "\n"],
 ]);
 
-/** Said by the listener, so that a header of the name is not taken. */
-const OWN: ReadonlySet<string> = new Set([
+/** Metadata that the listener sets. Headers with these names are ignored. */
+const RESERVED: ReadonlySet<string> = new Set([
   METHOD,
   PATH,
   QUERY,
@@ -34,12 +34,12 @@ const OWN: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * The metadata of a request: its headers in lower case and what it asked for. A header that came several times counts by its
- * last value; one whose value is no text is left out. Credentials stand where no sink writes them.
+ * Builds the metadata of a request: lowercase headers, method, path and query. A repeated header keeps its last value,
+ * and a value that is not UTF-8 is omitted. Credentials go under `mqb.src.`, which sinks never write.
  */
 export function requestMetadata(
   request: Request,
-  tls: TlsFact | undefined,
+  tls: TlsInfo | undefined,
   dropped: DroppedHeaders,
 ): Map<string, string> {
   const metadata = new Map<string, string>();
@@ -64,7 +64,7 @@ function addRaw(metadata: Map<string, string>, raw: readonly string[], prefix: s
       if (name !== ":authority") continue;
       name = "host";
     }
-    if (name.startsWith(SOURCE_PREFIX) || name.startsWith(TRAILER_PREFIX) || OWN.has(name)) continue;
+    if (name.startsWith(SOURCE_PREFIX) || name.startsWith(TRAILER_PREFIX) || RESERVED.has(name)) continue;
     const value = decodeValue(raw[i + 1]!);
     if (value === undefined) {
       dropped.notText(name);
@@ -78,7 +78,7 @@ function addRaw(metadata: Map<string, string>, raw: readonly string[], prefix: s
   }
 }
 
-/** Path and query of a request target, which may be a whole URL. */
+/** Splits a request target in origin or absolute form. */
 export function targetOf(target: string): { readonly path: string; readonly query: string } {
   const rest = target.startsWith("/") ? target : target.replace(/^[a-z][a-z0-9+.-]*:\/\/[^/?#]*/i, "");
   const mark = rest.indexOf("?");

@@ -1,38 +1,38 @@
+import { type BasicAuth, basicAuth } from "@mqb/net/http-listener";
 import type { HttpConfig } from "../schema.ts";
 import { type SignatureCheck, signatureCheck } from "../webhook/check.ts";
 import { customHeaders, type HeaderPair } from "../wire/custom-headers.ts";
-import { type BasicAuth, basicAuth } from "./basic-auth.ts";
 
-/** What a source needs while it runs, made once of its configuration. */
+/** Values derived from the configuration when the source opens. */
 export interface SourceSettings {
   readonly timeoutMs: number;
-  /** How long a request may wait for room. */
-  readonly patienceMs: number;
+  /** How long a request may wait for capacity. */
+  readonly queueTimeoutMs: number;
   readonly maxBodyBytes: number;
   readonly concurrency: number;
   readonly bufferSize: number;
   readonly fireAndForget: boolean;
   readonly passThroughStatus: boolean;
   readonly streamable: boolean;
-  /** Headers of an answer that the request has too are left out. */
+  /** Omit response headers that merely echo the request. */
   readonly omitsRequestHeaders: boolean;
   readonly messageIdHeader: string;
   readonly idempotencyHeader: string | undefined;
   readonly requestIdHeader: string | undefined;
-  /** Smallest answer that is compressed; undefined = none is. */
+  /** The minimum size of a compressed response; `undefined` disables compression. */
   readonly compressFrom: number | undefined;
   readonly auth: BasicAuth | undefined;
   readonly signature: SignatureCheck | undefined;
   readonly customHeaders: readonly HeaderPair[];
 }
 
-const LONGEST_WAIT_MS = 2000;
+const MAX_QUEUE_TIMEOUT_MS = 2000;
 
 export function sourceSettings(config: HttpConfig): SourceSettings {
   const timeoutMs = config.request_timeout_ms;
   return {
     timeoutMs,
-    patienceMs: Math.min(LONGEST_WAIT_MS, timeoutMs / 2),
+    queueTimeoutMs: Math.min(MAX_QUEUE_TIMEOUT_MS, timeoutMs / 2),
     maxBodyBytes: config.max_body_bytes,
     concurrency: config.concurrency_limit,
     bufferSize: config.internal_buffer_size,

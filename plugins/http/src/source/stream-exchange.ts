@@ -15,54 +15,54 @@ import {
   type StreamFormat,
   type StreamItem,
 } from "../stream/splitter.ts";
-import { FAILED } from "./answers.ts";
+import type { SourceContext } from "./context.ts";
 import type { Entry, Owner } from "./entry.ts";
-import type { SourceParts } from "./parts.ts";
 import { requestMetadata } from "./request-metadata.ts";
-import { StreamAnswer } from "./stream-answer.ts";
+import { FAILED } from "./responder.ts";
+import { StreamResponse } from "./stream-response.ts";
 
-/** One request whose body becomes messages while it arrives, and whose answer is made of their replies. */
+/** A request whose body is split into messages as it arrives, and whose response consists of their replies. */
 export class StreamExchange {
   since = 0;
   readonly id: string = freshId();
   readonly format: StreamFormat;
   private readonly request: Request;
   private readonly response: Response;
-  private readonly parts: SourceParts;
+  private readonly context: SourceContext;
   private readonly owner: Owner;
   private readonly splitter: Splitter;
-  private readonly answer: StreamAnswer;
-  /** With the route, or on their way to it. */
+  private readonly output: StreamResponse;
+  /** Queued or delivered items that are not settled. */
   private readonly items = new Set<StreamEntry>();
-  /** Cut off the body, and kept until the route has taken earlier ones. */
+  /** Parsed items that wait for buffer capacity. */
   private backlog: StreamItem[] = [];
   private taken = 0;
   private shared: Metadata | undefined;
   private count = 0;
   private paused = false;
   private ended = false;
-  /** Has its whole answer, which may still be on its way. */
-  private answered = false;
-  private over = false;
+  /** The response is complete, but may not have been sent yet. */
+  private responded = false;
+  private done = false;
 
-  constructor(request: Request, response: Response, parts: SourceParts, owner: Owner) {
+  constructor(request: Request, response: Response, context: SourceContext, owner: Owner) {
     this.request = request;
     this.response = response;
-    this.parts = parts;
+    this.context = context;
     this.owner = owner;
     this.format = formatOfStream(request.headers["content-type"]);
-    this.splitter = createSplitter(this.format, parts.settings.maxBodyBytes);
-    this.answer = new StreamAnswer(request, response, this.format, parts.answers);
+    this.splitter = createSplitter(this.format, context.settings.maxBodyBytes);
+    this.output = new StreamResponse(request, response, this.format, context.responder);
     closeEmitter(response).on("close", () => this.closed());
-    response.on("drain", this.readOn);
+    response.on("drain", this.resume);
   }
 
   get isAbandoned(): boolean {
     return isDisconnected(this.response);
   }
 
-  read(expects: boolean): void {
-    if (expects) this.response.writeContinue();
+  read(expectsContinue: boolean): void {
+    if (expectsContinue) this.response.writeContinue();
     this.request.on("data", (chunk: Buffer) => this.add(() => this.splitter.push(chunk)));
     this.request.on("end", () => {
       this.ended = true;
@@ -72,66 +72,65 @@ export class StreamExchange {
     this.request.on("error", () => {});
   }
 
-  /** The metadata of all items. */
+  /** The metadata that all items share. */
   get metadata(): Metadata {
     return (this.shared ??= this.describe());
   }
 
-  /** An item has its disposition. */
   settled(entry: StreamEntry, disposition: Disposition | undefined): void {
-    if (!this.items.delete(entry) || this.answered) return;
-    this.since = this.parts.clock.monotonic();
-    this.answer.settle(entry.index, entry.message, disposition);
-    this.readOn();
+    if (!this.items.delete(entry) || this.responded) return;
+    this.since = this.context.clock.monotonic();
+    this.output.settle(entry.index, entry.message, disposition);
+    this.resume();
     this.complete();
   }
 
-  refuse(status: number, text: string): void {
-    if (this.answered) return;
-    this.answered = true;
+  reject(status: number, text: string): void {
+    if (this.responded) return;
+    this.responded = true;
     if (this.response.headersSent) this.response.destroy();
     else {
-      const headers = this.parts.answers.ownHeaders(this.request, undefined);
+      const headers = this.context.responder.extraHeaders(this.request, undefined);
       respondEarly(this.request, this.response, status, text, headers);
     }
     this.release();
   }
 
   expire(): void {
-    if (this.answered) {
+    if (this.responded) {
       this.since = Number.POSITIVE_INFINITY;
-      setIdleTimeout(this.request, this.response, this.parts.settings.timeoutMs);
-    } else if (this.items.size > 0) this.refuse(504, "No reply in time");
-    else this.refuse(408, "The request body was not received in time");
+      setIdleTimeout(this.request, this.response, this.context.settings.timeoutMs);
+    } else if (this.items.size > 0) this.reject(504, "No reply in time");
+    else this.reject(408, "The request body was not received in time");
   }
 
-  /** The client is gone, and will send again what it was not told about; or it has its answer. */
+  /** Called when the response is complete or the client disconnects. */
   closed(): void {
-    this.answered = true;
+    this.responded = true;
     this.release();
   }
 
   private add(split: () => StreamItem[]): void {
-    if (this.answered) return;
-    this.since = this.parts.clock.monotonic();
+    if (this.responded) return;
+    this.since = this.context.clock.monotonic();
     try {
       for (const item of split()) this.backlog.push(item);
     } catch (error) {
-      this.refuse(413, (error as Error).message);
+      this.reject(413, (error as Error).message);
       return;
     }
     this.feed();
-    const { bufferSize } = this.parts.settings;
+    const { bufferSize } = this.context.settings;
     const isFull = this.items.size >= bufferSize || this.backlog.length > 0 || needsDrain(this.response);
-    if (isFull && !this.ended && !this.answered) {
+    if (isFull && !this.ended && !this.responded) {
       this.paused = true;
       this.request.pause();
     }
   }
 
-  /** Hands items to the route, as many as it may have waiting. */
+  /** Queues items up to the buffer size. */
   private feed(): void {
-    const { bufferSize } = this.parts.settings;
+    const { bufferSize } = this.context.settings;
     while (this.taken < this.backlog.length && this.items.size < bufferSize && !needsDrain(this.response)) {
       const entry = new StreamEntry(this, this.count++, this.backlog[this.taken++]!);
       this.items.add(entry);
@@ -142,34 +141,34 @@ export class StreamExchange {
     this.taken = 0;
   }
 
-  /** Neither the route nor a client that does not read its answer is given more than it takes. */
-  private readonly readOn = (): void => {
-    if (this.answered) return;
+  /** Resumes reading once both the route and the client have caught up. */
+  private readonly resume = (): void => {
+    if (this.responded) return;
     this.feed();
-    if (!this.paused || this.backlog.length > 0 || this.items.size > this.parts.settings.bufferSize / 2) return;
+    if (!this.paused || this.backlog.length > 0 || this.items.size > this.context.settings.bufferSize / 2) return;
     if (needsDrain(this.response)) return;
     this.paused = false;
     this.request.resume();
   };
 
   private complete(): void {
-    if (!this.ended || this.items.size > 0 || this.backlog.length > 0 || this.answered) return;
-    this.answered = true;
-    this.since = this.parts.clock.monotonic();
-    this.answer.end();
+    if (!this.ended || this.items.size > 0 || this.backlog.length > 0 || this.responded) return;
+    this.responded = true;
+    this.since = this.context.clock.monotonic();
+    this.output.end();
   }
 
   private release(): void {
-    if (this.over) return;
-    this.over = true;
+    if (this.done) return;
+    this.done = true;
     this.backlog = [];
-    for (const entry of this.items) entry.isVoid = true;
+    for (const entry of this.items) entry.isCanceled = true;
     this.items.clear();
     this.owner.finished(this);
   }
 
   private describe(): Metadata {
-    const metadata = requestMetadata(this.request, this.parts.tls.of(this.request), this.parts.dropped);
+    const metadata = requestMetadata(this.request, this.context.tls.of(this.request), this.context.dropped);
     if (!metadata.has("correlation_id")) metadata.set("correlation_id", this.id);
     metadata.set("http_stream_id", this.id);
     metadata.set("http_stream_format", this.format);
@@ -180,8 +179,8 @@ export class StreamExchange {
 /** One item of a streamed body. */
 export class StreamEntry implements Entry {
   since = 0;
-  readonly isPaced = true;
-  isVoid = false;
+  readonly isStreamed = true;
+  isCanceled = false;
   readonly index: number;
   readonly message: Message;
   private readonly exchange: StreamExchange;
@@ -196,18 +195,18 @@ export class StreamEntry implements Entry {
     this.message = new Message(payload, metadata);
   }
 
-  /** The answer to a streamed request follows its items. */
+  /** A streamed request is never acknowledged early. */
   accepted(): void {}
 
   settle(disposition: Disposition | undefined): undefined {
     this.exchange.settled(this, disposition);
   }
 
-  spoil(): void {
-    this.exchange.refuse(500, FAILED);
+  abort(): void {
+    this.exchange.reject(500, FAILED);
   }
 
-  refuse(status: number, text: string): void {
-    this.exchange.refuse(status, text);
+  reject(status: number, text: string): void {
+    this.exchange.reject(status, text);
   }
 }

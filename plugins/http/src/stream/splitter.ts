@@ -1,11 +1,11 @@
 import { GrowingBuffer } from "@mqb/codecs";
 
-/** How a body is cut into items while it arrives. */
+/** How a streamed body is split into items. */
 export type StreamFormat = "ndjson" | "sse" | "raw_chunks";
 
 export interface StreamItem {
   readonly payload: Buffer;
-  /** Of an event: its type and id. */
+  /** The type and id of a server-sent event. */
   readonly event?: string;
   readonly id?: string;
 }
@@ -19,7 +19,7 @@ export function formatOfStream(contentType: string | undefined): StreamFormat {
 }
 
 export class ItemTooLarge extends Error {
-  /** The items of the same chunk that came before it. */
+  /** The valid items that precede it in the same chunk. */
   readonly before: readonly StreamItem[];
 
   constructor(what: string, limit: number, before: readonly StreamItem[]) {
@@ -28,10 +28,12 @@ export class ItemTooLarge extends Error {
   }
 }
 
-/** Cuts a body into items. Holds what has not ended yet, at most `limit` bytes: beyond it throws `ItemTooLarge`. */
+/**
+ * Splits a body into items. Buffers at most `limit` bytes of an incomplete item, and throws `ItemTooLarge` beyond that.
+ */
 export interface Splitter {
   push(chunk: Buffer): StreamItem[];
-  /** What is left when the body has ended. */
+  /** Returns the remaining items at the end of the body. */
   end(): StreamItem[];
 }
 
@@ -43,8 +45,8 @@ export function createSplitter(format: StreamFormat, limit: number): Splitter {
 const LF = 10;
 const CR = 13;
 
-/** What has come of an item that has not ended. Copied together, since a body may come byte by byte. */
-class Rest {
+/** An incomplete item. It is copied into one buffer, because a body may arrive byte by byte. */
+class PartialItem {
   private held: GrowingBuffer | undefined;
 
   get length(): number {
@@ -55,7 +57,7 @@ class Rest {
     (this.held ??= new GrowingBuffer(2 * part.length)).append(part);
   }
 
-  /** All of it with its end; there is none of it after. */
+  /** Appends `end`, returns the complete item and resets the buffer. */
   take(end: Buffer): Buffer {
     if (!this.held) return end;
     this.held.append(end);
@@ -67,10 +69,10 @@ class Rest {
 
 const NOTHING = Buffer.alloc(0);
 
-/** Lines without their ends; empty ones are none. */
+/** Splits lines, and skips empty ones. */
 class Lines implements Splitter {
   private readonly limit: number;
-  private readonly rest = new Rest();
+  private readonly rest = new PartialItem();
 
   constructor(limit: number) {
     this.limit = limit;
@@ -106,10 +108,10 @@ class Lines implements Splitter {
   }
 }
 
-/** Events of an event stream, by the rules of its standard; an event that the end cuts off is delivered too. */
+/** Parses server-sent events. Unlike the standard, it also delivers an unterminated final event. */
 class Events implements Splitter {
   private readonly limit: number;
-  private readonly rest = new Rest();
+  private readonly rest = new PartialItem();
   private data: string[] = [];
   private size = 0;
   private event = "";

@@ -2,7 +2,7 @@ import { timingSafeEqual } from "node:crypto";
 import type { SignatureConfig } from "./schema.ts";
 import { hmac, SCHEMES } from "./schemes.ts";
 
-/** Why a request is not taken as signed; undefined when it is. `now` = Unix milliseconds. */
+/** Returns why a signature is invalid, or `undefined`. `now` is in Unix milliseconds. */
 export type SignatureCheck = (
   body: Uint8Array,
   headerOf: (name: string) => string | undefined,
@@ -11,7 +11,7 @@ export type SignatureCheck = (
 
 const TOLERANCE_MS = 300_000;
 
-/** Checks in a time that says nothing about how much of a signature is right. */
+/** Creates a constant-time signature check. */
 export function signatureCheck(config: SignatureConfig): SignatureCheck {
   const scheme = SCHEMES[config.scheme];
   const header = config.header?.toLowerCase() ?? scheme.header;

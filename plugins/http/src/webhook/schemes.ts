@@ -1,18 +1,20 @@
 import { createHmac } from "node:crypto";
 
-/** One way to sign a request: https://docs.github.com/webhooks, https://docs.stripe.com/webhooks, standardwebhooks.com. */
+/**
+ * A signature format; see https://docs.github.com/webhooks, https://docs.stripe.com/webhooks and standardwebhooks.com.
+ */
 export interface Scheme {
   readonly header: string;
-  /** The headers of a signed request. `seconds` = Unix time. */
+  /** Returns the signature headers. `seconds` is Unix time. */
   sign(body: Uint8Array, secret: string, id: string, seconds: number, header: string): [string, string][];
-  /** What is signed, and the signatures that were given for it; undefined when a part of it is missing. */
-  read(header: string, headerOf: (name: string) => string | undefined): Given | undefined;
+  /** Parses the signature headers. Returns `undefined` if they are incomplete. */
+  read(header: string, headerOf: (name: string) => string | undefined): ParsedSignature | undefined;
 }
 
-export interface Given {
-  /** Stands before the body in what is signed. */
+export interface ParsedSignature {
+  /** The signed text that precedes the body. */
   readonly prefix: string;
-  /** When it was signed, in Unix seconds; undefined when that is not part of it. */
+  /** The signed timestamp in Unix seconds, if the scheme has one. */
   readonly seconds: number | undefined;
   readonly signatures: readonly Buffer[];
   key(secret: string): Buffer;
@@ -50,7 +52,7 @@ const stripe: Scheme = {
   },
 };
 
-/** The secrets of the standard are base64 behind `whsec_`; others are taken as they are. */
+/** Standard Webhooks secrets are base64 after `whsec_`. Other secrets are used as UTF-8. */
 export function standardKey(secret: string): Buffer {
   return secret.startsWith("whsec_") ? Buffer.from(secret.slice(6), "base64") : utf8(secret);
 }

@@ -1,13 +1,13 @@
 import { isUtf8 } from "node:buffer";
 
 const TOKEN = /^[!#$%&'*+\-.^_`|~0-9A-Za-z]+$/;
-/** Whatever could end a header, or a text that reads it: no control character but the tab. */
+/** Control characters other than tab, which could terminate a header. */
 const CONTROL = /[\u0000-\u0008\u000a-\u001f\u007f]/;
 const BEYOND_ASCII = /[^\u0000-\u007f]/;
 
-/** Reserved keys; no sink writes them, no source takes them from outside. */
+/** Reserved metadata: sinks never write it, and sources never accept it from a client. */
 export const SOURCE_PREFIX = "mqb.src.";
-/** Metadata under it becomes a trailer of an answer. */
+/** Metadata with this prefix becomes a response trailer. */
 export const TRAILER_PREFIX = "http_trailer.";
 
 export const METHOD = "http_method";
@@ -16,7 +16,7 @@ export const QUERY = "http_query";
 export const VERSION = "http_version";
 export const STATUS = "http_status_code";
 
-/** What belongs to one connection, or says where a message ends: never taken from metadata. */
+/** Hop-by-hop and framing headers, which are never taken from metadata. */
 export const FRAMING: ReadonlySet<string> = new Set([
   "connection",
   "content-length",
@@ -30,7 +30,7 @@ export const FRAMING: ReadonlySet<string> = new Set([
   "upgrade",
 ]);
 
-/** Headers that let whoever has them in: kept where no sink writes them. */
+/** Credential headers. They are stored under `SOURCE_PREFIX`, so that sinks do not forward them. */
 const SENSITIVE: ReadonlySet<string> = new Set([
   "authorization",
   "proxy-authorization",
@@ -56,16 +56,16 @@ export function isHeaderName(name: string): boolean {
   return TOKEN.test(name);
 }
 
-/** The value as it goes on the wire, in UTF-8; undefined when it cannot be one. */
+/** Encodes a value as UTF-8, one character per byte. Returns `undefined` if it cannot be a header value. */
 export function encodeValue(value: string): string | undefined {
   if (CONTROL.test(value)) return undefined;
   if (!BEYOND_ASCII.test(value)) return value;
   const bytes = Buffer.from(value, "utf8");
-  // Half a surrogate pair is no text.
+  // A lone surrogate does not survive encoding.
   return bytes.toString("utf8") === value ? bytes.toString("latin1") : undefined;
 }
 
-/** The text of a value that came over the wire; undefined when its bytes are no UTF-8. */
+/** Decodes a received value. Returns `undefined` if it is not UTF-8. */
 export function decodeValue(value: string): string | undefined {
   if (!BEYOND_ASCII.test(value)) return value;
   const bytes = Buffer.from(value, "latin1");

@@ -8,8 +8,8 @@ const ROUNDS = 3;
 const QUESTIONS = 40;
 
 /**
- * Answers when so many questions are there, the last one first, so that every answer overtakes all those before it. `total` is how
- * many will come in all: the last ones wait for nobody.
+ * Collects a group of requests and replies in reverse order. `total` is the number of requests, so that the last group
+ * need not be full.
  */
 function overtaking(total: number, atOnce: number): Handler {
   let left = total;
@@ -29,7 +29,7 @@ function overtaking(total: number, atOnce: number): Handler {
 
 interface Way {
   readonly name: string;
-  /** The endpoint that is asked, and the input of the route that answers. */
+  /** The requesting output and the responder's input. */
   readonly ends: () => { readonly to: object; readonly input: object };
 }
 
@@ -49,8 +49,8 @@ const nats: Way = {
 };
 
 function correlates({ name, ends }: Way): void {
-  describe(`${CLIENTS} clients at once, with answers that overtake each other, over ${name}`, () => {
-    it("get their own answers over HTTP", { timeout: 60_000 }, async () => {
+  describe(`${CLIENTS} concurrent clients with reordered replies over ${name}`, () => {
+    it("receive their own replies over HTTP", { timeout: 60_000 }, async () => {
       await using routes = new Routes();
       const { to, input } = ends();
       const many = { concurrency: CLIENTS, batch_size: 1 };
@@ -81,7 +81,7 @@ function correlates({ name, ends }: Way): void {
       });
     });
 
-    it("get their own answers over WebSockets", { timeout: 60_000 }, async () => {
+    it("receive their own replies over WebSocket", { timeout: 60_000 }, async () => {
       await using routes = new Routes();
       const { to, input } = ends();
       const many = { concurrency: CLIENTS, batch_size: 1 };
@@ -103,7 +103,7 @@ function correlates({ name, ends }: Way): void {
       }
     });
 
-    it("get them in the order of a batch, whoever answers first", async () => {
+    it("receive replies in batch order", async () => {
       await using routes = new Routes();
       const { to, input } = ends();
       const answering = { input, output: { response: {} }, concurrency: 50, batch_size: 1 };

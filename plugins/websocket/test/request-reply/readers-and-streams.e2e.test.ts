@@ -5,7 +5,7 @@ import { describe, expect, it } from "vitest";
 import { addressOf, ask, Routes } from "./setup.ts";
 
 describe("a reader behind HTTP", () => {
-  it("gives each of 50 clients another message of the queue", async () => {
+  it("gives each of 50 clients a different message", async () => {
     await using routes = new Routes();
     const queue = await routes.publisher({ memory: { topic: "queue", capacity: 100 } });
     const items = Array.from({ length: 50 }, (_, n) => new Message(`item ${n}`));
@@ -23,8 +23,8 @@ describe("a reader behind HTTP", () => {
   });
 });
 
-describe("streamed answers of HTTP in a stream_buffer", () => {
-  it("are read by their correlation ids, each stream whole and in its order", async () => {
+describe("streamed HTTP responses in a stream_buffer", () => {
+  it("are read by correlation id, complete and in order", async () => {
     const server = createServer((request, response) => {
       const id = request.headers["correlation_id"];
       response.writeHead(200, { "content-type": "application/x-ndjson" });

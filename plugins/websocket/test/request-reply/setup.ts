@@ -11,7 +11,7 @@ import plugin from "../../src/index.ts";
 
 export const NATS_URL = process.env["MQB_TEST_NATS_URL"] ?? "nats://127.0.0.1:24222";
 
-/** Tests over a real NATS: skipped where there is none, a failure where `MQB_TEST_REQUIRE` names it. */
+/** Skips the tests if NATS is not running, unless `MQB_TEST_REQUIRE` names it. */
 export async function withNats(name: string, tests: () => void): Promise<void> {
   const required = (process.env["MQB_TEST_REQUIRE"] ?? "").split(/[\s,]+/).includes("nats");
   const { hostname: host, port } = new URL(NATS_URL);
@@ -24,7 +24,7 @@ export async function withNats(name: string, tests: () => void): Promise<void> {
   else describe.skip(`${name} (needs the server nats: scripts/services up nats)`, tests);
 }
 
-/** A subject that nobody has used. */
+/** A unique subject. */
 export function freshSubject(): string {
   return `rr.${randomBytes(6).toString("hex")}`;
 }
@@ -51,17 +51,17 @@ export class Routes implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    // What asks goes before what answers.
+    // Stop requesters before responders.
     for (const route of this.routes.reverse()) await route.stop({ graceMs: 0 });
   }
 }
 
-/** Where the input of a route listens. */
+/** The bound address of a route's input. */
 export function addressOf(route: Route): string {
   return String(route.status().input!.details!["bound_addr"]);
 }
 
-/** Asks over HTTP; the status and the text of the answer. */
+/** Sends an HTTP request and returns the status and body. */
 export async function ask(address: string, body: string): Promise<{ readonly status: number; readonly text: string }> {
   const response = await fetch(`http://${address}/`, { method: "POST", body });
   return { status: response.status, text: await response.text() };

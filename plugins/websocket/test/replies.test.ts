@@ -7,8 +7,8 @@ import { freePort, TestPeer } from "./support.ts";
 
 const registry = createRegistry([plugin, standard]);
 
-describe("clients of a route that answers", () => {
-  it("get the answers to their own messages, and no others", async () => {
+describe("clients of a route that replies", () => {
+  it("receive only their own replies", async () => {
     const port = await freePort();
     const url = `127.0.0.1:${port}`;
     const route = createBridge({ registry }).route("echo", {
@@ -32,7 +32,7 @@ describe("clients of a route that answers", () => {
     );
   });
 
-  it("are answered before the route closes, and told that it goes away", async () => {
+  it("receive their replies and then code 1001 when the route stops", async () => {
     const port = await freePort();
     const route = createBridge({ registry }).route("echo", {
       input: { websocket: { url: `127.0.0.1:${port}` } },

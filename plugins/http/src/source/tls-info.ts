@@ -1,16 +1,16 @@
 import type { TLSSocket } from "node:tls";
 import type { Request } from "@mqb/net/http-listener";
 
-export interface TlsFact {
+export interface TlsInfo {
   readonly cipher: string;
   readonly protocol: string;
 }
 
-/** What protects the connection of a request, asked for once a connection: a closed one says nothing any more. */
-export class TlsFacts {
-  private readonly known = new WeakMap<object, TlsFact>();
+/** Caches the cipher and protocol per connection, because a closed socket no longer reports them. */
+export class TlsInfoCache {
+  private readonly known = new WeakMap<object, TlsInfo>();
 
-  of(request: Request): TlsFact | undefined {
+  of(request: Request): TlsInfo | undefined {
     const socket = request.socket as Partial<TLSSocket> | undefined;
     if (socket?.encrypted !== true || !socket.getCipher || !socket.getProtocol) return undefined;
     const owner = "stream" in request ? (request.stream.session ?? socket) : socket;

@@ -4,26 +4,26 @@ import { asBuffer, kindOf, type Message } from "@mqb/core/plugin";
 import type { Request, Response } from "@mqb/net/http-listener";
 import { isDisconnected, respond } from "@mqb/net/http-listener";
 import { isBadGateway } from "../wire/bad-gateway.ts";
+import { negotiateEncoding } from "./accept-encoding.ts";
 import { type HeadOptions, replyHead } from "./reply-head.ts";
 import type { SourceSettings } from "./settings.ts";
-import { wantedCoding } from "./wanted-coding.ts";
 
 const PROCESSED = "Message processed";
 export const FAILED = "Message processing failed";
 const ACCEPTED = "Message accepted for processing";
 const ANY_BYTES = "application/octet-stream";
-/** Bodies up to this size are written together with their head: two pieces cost a fifth of a request more. */
-const ONE_PIECE_BYTES = 4096;
+/** Bodies up to this size share one write with the headers, which saves about 20% per request. */
+const SINGLE_WRITE_BYTES = 4096;
 
-/** Writes the answers of one source. */
-export class Answers {
+/** Writes the responses of one source. */
+export class Responder {
   private readonly settings: SourceSettings;
   private readonly codings: Codings;
-  /** Answers have no headers but their own. */
+  /** Whether no extra headers are configured. */
   private readonly isPlain: boolean;
   readonly asIs: HeadOptions;
   private readonly decoded: HeadOptions;
-  /** Told of metadata that cannot be a header. */
+  /** Called for metadata that cannot be a header. */
   readonly dropped: (name: string) => void;
 
   constructor(settings: SourceSettings, codings: Codings, dropped: (name: string) => void) {
@@ -44,41 +44,41 @@ export class Answers {
     this.accept(request, response, message, ACCEPTED);
   }
 
-  /** The route failed: 502 for what may pass, where the source hands statuses on, else 500. */
+  /** Responds with 502 for a transient failure if statuses are passed through, and otherwise with 500. */
   failed(request: Request, response: Response, message: Message, error: unknown): void {
-    const passes = this.passes(error);
-    respond(response, passes ? 502 : 500, FAILED, this.ownHeaders(request, message));
+    const badGateway = this.reportsBadGateway(error);
+    respond(response, badGateway ? 502 : 500, FAILED, this.extraHeaders(request, message));
   }
 
-  /** The failure may pass, and the client is told. */
-  passes(error: unknown): boolean {
+  reportsBadGateway(error: unknown): boolean {
     if (error === undefined || !(this.settings.passThroughStatus || isBadGateway(error))) return false;
     return ["retryable", "connection"].includes(kindOf(error, "retryable"));
   }
 
-  refused(request: Request, response: Response, status: number, text: string, more: OutgoingHttpHeaders = {}): void {
-    respond(response, status, text, { ...this.ownHeaders(request, undefined), ...more });
+  reject(request: Request, response: Response, status: number, text: string, more: OutgoingHttpHeaders = {}): void {
+    respond(response, status, text, { ...this.extraHeaders(request, undefined), ...more });
   }
 
-  /** Gives what to wait for where the answer is compressed first. */
+  /** Returns a promise only if the body must be compressed first. */
   reply(
     request: Request,
     response: Response,
-    asked: Message,
+    received: Message,
     reply: Message,
     wasDecoded: boolean,
   ): Promise<void> | undefined {
     const { payload } = reply;
     const { compressFrom, omitsRequestHeaders } = this.settings;
-    // The message itself as its answer: none of its metadata is news, and none of it need be made.
-    if (reply === asked && omitsRequestHeaders && this.isPlain && compressFrom === undefined) {
+    // Fast path for an echoed request, which avoids building its metadata.
+    if (reply === received && omitsRequestHeaders && this.isPlain && compressFrom === undefined) {
       echo(request, response, payload);
       return undefined;
     }
-    const head = replyHead(request, asked, reply, wasDecoded ? this.decoded : this.asIs);
-    if (!this.isPlain) Object.assign(head.headers, this.ownHeaders(request, asked));
+    const head = replyHead(request, received, reply, wasDecoded ? this.decoded : this.asIs);
+    if (!this.isPlain) Object.assign(head.headers, this.extraHeaders(request, received));
     if (compressFrom !== undefined && !head.streams && !head.bodyless && payload.length >= compressFrom) {
-      const coding = "content-encoding" in head.headers ? undefined : wantedCoding(request.headers["accept-encoding"]);
+      const coding =
+        "content-encoding" in head.headers ? undefined : negotiateEncoding(request.headers["accept-encoding"]);
       head.headers["vary"] ??= "accept-encoding";
       if (coding) {
         return this.codings.encode(payload, coding).then(
@@ -91,8 +91,8 @@ export class Answers {
     return undefined;
   }
 
-  /** The configured headers, and the id that the client knows the request by. */
-  ownHeaders(request: Request, message: Message | undefined): Record<string, string> {
+  /** The configured headers and the request id. */
+  extraHeaders(request: Request, message: Message | undefined): Record<string, string> {
     const headers: Record<string, string> = Object.create(null);
     for (const [name, value] of this.settings.customHeaders) headers[name] = value;
     const { requestIdHeader } = this.settings;
@@ -106,8 +106,8 @@ export class Answers {
   private accept(request: Request, response: Response, message: Message, text: string): void {
     if (response.writableEnded || isDisconnected(response)) return;
     const length = { "content-length": text.length };
-    response.writeHead(202, this.isPlain ? length : { ...length, ...this.ownHeaders(request, message) });
-    // As a text of another encoding it would be joined with the head, and change the bytes of that.
+    response.writeHead(202, this.isPlain ? length : { ...length, ...this.extraHeaders(request, message) });
+    // With any other encoding, Node would re-encode the headers when it joins them with the body.
     (response as ServerResponse).end(text, "latin1");
   }
 }
@@ -139,7 +139,7 @@ function echo(request: Request, response: Response, body: Uint8Array): void {
 }
 
 function end(response: Response, body: Uint8Array): void {
-  if (body.length > ONE_PIECE_BYTES || "stream" in response) response.end(body);
-  // Each byte is one character, so that Node joins it with the head.
+  if (body.length > SINGLE_WRITE_BYTES || "stream" in response) response.end(body);
+  // Node joins a latin1 string with the headers in one write.
   else (response as ServerResponse).end(asBuffer(body).toString("latin1"), "latin1");
 }

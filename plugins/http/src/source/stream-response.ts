@@ -2,82 +2,82 @@ import type { ServerResponse } from "node:http";
 import type { Disposition, Message } from "@mqb/core/plugin";
 import { isDisconnected, type Request, type Response } from "@mqb/net/http-listener";
 import type { StreamFormat } from "../stream/splitter.ts";
-import { type Answers, FAILED } from "./answers.ts";
 import { replyHead } from "./reply-head.ts";
+import { FAILED, type Responder } from "./responder.ts";
 
-/** The answer to a streamed request: the replies to its items, in their order, in the format of the request. */
-export class StreamAnswer {
+/** The response to a streamed request: the replies to its items, in order and in the format of the request. */
+export class StreamResponse {
   private readonly request: Request;
   private readonly response: Response;
   private readonly format: StreamFormat;
-  private readonly answers: Answers;
-  /** Frames that wait for those of earlier items; null = there is nothing to write. */
+  private readonly responder: Responder;
+  /** Frames that wait for earlier items; `null` if an item has no frame. */
   private readonly held = new Map<number, Frame | null>();
-  /** Items that failed before there was a head. */
+  /** Items that failed before the headers were sent. */
   private early: number[] = [];
   private next = 0;
   private failures = 0;
-  /** Every failure may pass. */
-  private passes = true;
+  /** Whether all failures qualify for 502. */
+  private badGateway = true;
 
-  constructor(request: Request, response: Response, format: StreamFormat, answers: Answers) {
+  constructor(request: Request, response: Response, format: StreamFormat, responder: Responder) {
     this.request = request;
     this.response = response;
     this.format = format;
-    this.answers = answers;
+    this.responder = responder;
   }
 
-  settle(index: number, asked: Message, disposition: Disposition | undefined): void {
+  settle(index: number, received: Message, disposition: Disposition | undefined): void {
     let frame: Frame | null = null;
-    if (disposition?.type === "reply") frame = { asked, reply: disposition.message };
-    else if (disposition?.type === "nack") frame = { passes: this.answers.passes(disposition.error) };
+    if (disposition?.type === "reply") frame = { received, reply: disposition.message };
+    else if (disposition?.type === "nack") frame = { badGateway: this.responder.reportsBadGateway(disposition.error) };
     this.held.set(index, frame);
     for (let held = this.held.get(this.next); held !== undefined; held = this.held.get(this.next)) {
       this.held.delete(this.next);
       const at = this.next++;
       if (held === null || isDisconnected(this.response)) continue;
-      if ("reply" in held) this.reply(held.asked, held.reply);
-      else this.fail(at, held.passes);
+      if ("reply" in held) this.reply(held.received, held.reply);
+      else this.fail(at, held.badGateway);
     }
   }
 
-  /** Every item is settled. Where there was no reply to begin with, the status says whether all went well. */
+  /** Called when all items are settled. If the headers are still unsent, the status reports any failures. */
   end(): void {
     const { request, response } = this;
     if (isDisconnected(response) || response.writableEnded) return;
     if (!response.headersSent && this.failures > 0) {
       const text = `${FAILED}: ${this.failures} of ${this.next}`;
-      this.answers.refused(request, response, this.passes ? 502 : 500, text);
+      this.responder.reject(request, response, this.badGateway ? 502 : 500, text);
       return;
     }
     if (!response.headersSent) {
-      const own = this.answers.ownHeaders(request, undefined);
+      const own = this.responder.extraHeaders(request, undefined);
       response.writeHead(200, { "content-type": "application/octet-stream", ...own });
     }
     response.end();
   }
 
-  private reply(asked: Message, reply: Message): void {
-    // Chunks have no place for the failures before them: the end tells of those, by the status.
+  private reply(received: Message, reply: Message): void {
+    // Raw chunks have no error frame, so `end` reports earlier failures in the status.
     if (this.early.length > 0 && this.format === "raw_chunks") return;
-    if (!this.response.headersSent) this.begin(asked, reply);
+    if (!this.response.headersSent) this.begin(received, reply);
     this.write(this.frame(reply));
   }
 
-  private fail(index: number, passes: boolean): void {
+  private fail(index: number, badGateway: boolean): void {
     this.failures += 1;
-    this.passes &&= passes;
-    // Without a reply so far, the status can still tell.
+    this.badGateway &&= badGateway;
+    // Until the headers are sent, the status can report the failure.
     if (!this.response.headersSent) this.early.push(index);
     else if (this.format === "raw_chunks") this.response.destroy();
     else this.write(this.failure(index));
   }
 
-  private begin(asked: Message, reply: Message): void {
-    const { status, headers } = replyHead(this.request, asked, reply, this.answers.asIs);
-    // More may follow, whatever the first one says of itself.
+  private begin(received: Message, reply: Message): void {
+    const { status, headers } = replyHead(this.request, received, reply, this.responder.asIs);
+    // Later replies may have a body even if the first does not.
     const open = status === 204 || status === 304 ? 200 : status;
-    this.response.writeHead(open, { ...headers, ...this.answers.ownHeaders(this.request, undefined) });
+    this.response.writeHead(open, { ...headers, ...this.responder.extraHeaders(this.request, undefined) });
     for (const index of this.early) this.write(this.failure(index));
     this.early = [];
   }
@@ -102,5 +102,5 @@ export class StreamAnswer {
   }
 }
 
-/** What became of an item that is told of. */
-type Frame = { readonly asked: Message; readonly reply: Message } | { readonly passes: boolean };
+/** A reply or a failure. */
+type Frame = { readonly received: Message; readonly reply: Message } | { readonly badGateway: boolean };

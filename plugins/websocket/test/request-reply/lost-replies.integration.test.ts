@@ -20,7 +20,7 @@ await withNats("a request over NATS", () => {
     batch_size: 1,
   });
 
-  it("that nobody answers fails in its time, and holds up no other", async () => {
+  it("times out without blocking others", async () => {
     await using routes = new Routes();
     const { subject, to } = natsEnds();
     const server = await connect({ servers: new URL(NATS_URL).host });
@@ -38,7 +38,7 @@ await withNats("a request over NATS", () => {
     await server.close();
   });
 
-  it("where nobody listens fails at once, and is answered as soon as somebody does", async () => {
+  it("fails immediately without a responder, and succeeds once there is one", async () => {
     await using routes = new Routes();
     const { to, input } = natsEnds();
     const address = addressOf(await routes.start("front", front(to)));
@@ -49,7 +49,7 @@ await withNats("a request over NATS", () => {
     expect(await ask(address, "now")).toEqual({ status: 200, text: "here" });
   });
 
-  it("fails when its replier is lost in the middle; the next one answers, and no answer comes to another question", async () => {
+  it("fails if its responder disconnects, and later replies are not mismatched", async () => {
     await using routes = new Routes();
     const { to, input } = natsEnds();
     const address = addressOf(await routes.start("front", front(to)));
@@ -75,7 +75,7 @@ describe("a request over memory", () => {
   const input = { memory: { topic: "questions" } };
   const front = { output: { request: { to, forward_to: { response: {} } } }, concurrency: 20, batch_size: 1 };
 
-  it("that nobody answers fails in its time, and its late answer goes to nobody else", async () => {
+  it("times out, and its late reply is discarded", async () => {
     await using routes = new Routes();
     const waiting: (() => void)[] = [];
     await routes.start(
@@ -94,7 +94,7 @@ describe("a request over memory", () => {
     expect(await next).toEqual({ status: 200, text: "answer to quick" });
   });
 
-  it("of a client that is gone, or waits no longer, does not keep the others waiting", async () => {
+  it("of a disconnected client does not block others", async () => {
     await using routes = new Routes();
     const waiting: (() => void)[] = [];
     await routes.start(

@@ -1,10 +1,10 @@
 import type { CodecName } from "@mqb/codecs";
 
-/** Those that are made, the most widely read one first. */
-const MADE: readonly CodecName[] = ["gzip", "zstd", "lz4"];
+/** The supported response encodings, in order of preference. */
+const SUPPORTED: readonly CodecName[] = ["gzip", "zstd", "lz4"];
 
-/** The coding that a client likes best of those that can be made; undefined = it wants the body as it is. */
-export function wantedCoding(header: string | string[] | undefined): CodecName | undefined {
+/** Selects an encoding from `Accept-Encoding`; `undefined` means identity. */
+export function negotiateEncoding(header: string | string[] | undefined): CodecName | undefined {
   if (header === undefined) return undefined;
   const weights = new Map<string, number>();
   for (const part of String(header).split(",")) {
@@ -15,7 +15,7 @@ export function wantedCoding(header: string | string[] | undefined): CodecName |
   }
   let best: CodecName | undefined;
   let bestWeight = 0;
-  for (const codec of MADE) {
+  for (const codec of SUPPORTED) {
     const weight = weights.get(codec) ?? (codec === "gzip" ? (weights.get("*") ?? 0) : 0);
     if (weight > bestWeight) [best, bestWeight] = [codec, weight];
   }

@@ -15,8 +15,8 @@ const basic = (text: string): { headers: Record<string, string> } => ({
   headers: { authorization: `Basic ${Buffer.from(text).toString("base64")}` },
 });
 
-describe("a listener refuses", () => {
-  it("whoever has not the credentials", async () => {
+describe("a listener rejects", () => {
+  it("missing or wrong credentials", async () => {
     await using server = await into({ basic_auth: ["app", "pass:word"] });
     const without = await ask(server.url);
     expect([without.status, without.headers["www-authenticate"]]).toEqual([401, 'Basic realm="mqb", charset="UTF-8"']);
@@ -41,7 +41,7 @@ describe("a listener refuses", () => {
     expect([other.status, other.headers.allow, other.text]).toEqual([405, "POST", "Method PUT not allowed"]);
   });
 
-  it("a body that is too large, by its length before it is read, or while it comes", async () => {
+  it("an oversized body, by its declared length or while reading it", async () => {
     await using server = await into({ max_body_bytes: 10 });
     expect((await ask(server.url, { body: "0123456789" })).status).toBe(202);
     expect(await ask(server.url, { body: "0123456789a" })).toMatchObject({
@@ -57,7 +57,7 @@ describe("a listener refuses", () => {
     expect(expecting.toString()).toMatch(/^HTTP\/1.1 413 /);
   });
 
-  it("the rest of a body on a stream of HTTP/2, which ends after a moment", async () => {
+  it("the rest of an HTTP/2 body, and then closes the stream", async () => {
     vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
     try {
       await using server = await into({ max_body_bytes: 10 });
@@ -75,7 +75,7 @@ describe("a listener refuses", () => {
     }
   });
 
-  it("codings that it does not know, and all of them where a body is read while it comes", async () => {
+  it("unknown encodings, and any encoding of a streamed body", async () => {
     await using server = await into();
     const unknown = await ask(server.url, { body: "x", headers: { "content-encoding": "compress" } });
     expect(unknown.status).toBe(415);
@@ -84,7 +84,7 @@ describe("a listener refuses", () => {
     expect((await ask(stream.url, { body: "x", headers: { "content-encoding": "gzip" } })).status).toBe(415);
   });
 
-  it("a body that does not come, with 408", async () => {
+  it("a body that times out, with 408", async () => {
     await using server = await into({ request_timeout_ms: 30 });
     const answer = await raw(
       server.port,
@@ -93,14 +93,14 @@ describe("a listener refuses", () => {
     expect(answer.toString()).toMatch(/^HTTP\/1.1 408 /);
   });
 
-  it("a head that does not come", async () => {
+  it("headers that time out", async () => {
     await using server = await into({ header_read_timeout_ms: 40 });
     const answer = await raw(server.port, "POST / HTTP/1.1\r\nHost: h\r\nX-");
     expect(answer.toString()).toMatch(/^HTTP\/1.1 408 /);
     expect((await raw(server.port, "")).length).toBe(0);
   });
 
-  it("to wait for a route longer than it may", async () => {
+  it("a request that the route does not settle in time", async () => {
     const stuck = new CollectingPublisher();
     stuck.stall();
     await using server = await into({ request_timeout_ms: 30 }, stuck);
@@ -108,7 +108,7 @@ describe("a listener refuses", () => {
     stuck.release();
   });
 
-  it("requests beyond its limit and its buffer after a moment, with the advice to come again", async () => {
+  it("requests beyond the concurrency limit and buffer, with Retry-After", async () => {
     const stuck = new CollectingPublisher();
     stuck.stall();
     const input = { concurrency_limit: 1, request_timeout_ms: 60_000 };
@@ -121,7 +121,7 @@ describe("a listener refuses", () => {
     expect((await first).status).toBe(202);
   });
 
-  it("nobody who can wait until there is room", async () => {
+  it("no request that gets capacity in time", async () => {
     const stuck = new CollectingPublisher();
     stuck.stall();
     await using server = await into({ concurrency_limit: 2, internal_buffer_size: 1 }, stuck, { batch_size: 1 });
@@ -133,8 +133,8 @@ describe("a listener refuses", () => {
   });
 });
 
-describe("a client that leaves", () => {
-  it("frees its place, and what it had sent is not taken when the route has not seen it yet", async () => {
+describe("a client that disconnects", () => {
+  it("frees its slot, and its undelivered message is discarded", async () => {
     const stuck = new CollectingPublisher();
     stuck.stall();
     await using server = await into({ concurrency_limit: 2 }, stuck, { batch_size: 1 });

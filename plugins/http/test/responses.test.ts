@@ -11,8 +11,8 @@ function into(sink: CollectingPublisher, input = {}, route?: object): Promise<Li
   );
 }
 
-describe("a request is answered", () => {
-  it("with 202 when the route has it", async () => {
+describe("the source responds", () => {
+  it("with 202 after delivery", async () => {
     const sink = new CollectingPublisher();
     await using server = await into(sink);
     const answer = await ask(server.url, { body: "hello" });
@@ -20,7 +20,7 @@ describe("a request is answered", () => {
     expect(sink.messages.map((message) => message.text())).toEqual(["hello"]);
   });
 
-  it("only after the sink has taken the message", async () => {
+  it("only after the sink has accepted the message", async () => {
     const sink = new CollectingPublisher();
     sink.stall();
     await using server = await into(sink);
@@ -35,7 +35,7 @@ describe("a request is answered", () => {
     expect((await asking).status).toBe(202);
   });
 
-  it("with 500 when the sink fails, and 502 for what may pass where statuses are handed on", async () => {
+  it("with 500 if the sink fails, or 502 for a transient failure with pass_through_status", async () => {
     const sink = new CollectingPublisher();
     sink.failAt([0], new MqbError("X", "retryable", "later"));
     await using plain = await into(sink);
@@ -44,7 +44,7 @@ describe("a request is answered", () => {
     expect(await ask(passing.url)).toMatchObject({ status: 502, text: "Message processing failed" });
   });
 
-  it("with 202 when its message was dropped permanently, as with every source", async () => {
+  it("with 202 if the message was dropped permanently", async () => {
     const sink = new CollectingPublisher();
     sink.failAt([0], new MqbError("X", "permanent", "never"));
     await using server = await into(sink);
@@ -76,7 +76,7 @@ describe("a request is answered", () => {
     expect(server.log.text().match(/cannot be a header/g)).toHaveLength(1);
   });
 
-  it("with its own message, and without its own headers unless they are asked for", async () => {
+  it("with an echo that omits the request headers by default", async () => {
     await using quiet = await listening({}, { response: {} });
     const headers = { "x-mine": "1", "content-type": "text/plain" };
     const own = await ask(quiet.url, { body: "echo", headers });
@@ -90,7 +90,7 @@ describe("a request is answered", () => {
     });
   });
 
-  it("with trailers, and in chunks where the reply is a stream of events", async () => {
+  it("with trailers, and with chunks for an event stream", async () => {
     const sink = new CollectingPublisher();
     sink.replyWith(() => new Message("data: 1\n\n", new Map([["content-type", "text/event-stream"]])));
     await using server = await into(sink);
@@ -106,7 +106,7 @@ describe("a request is answered", () => {
   it.each([
     ["HEAD / HTTP/1.1\r\nHost: h\r\nConnection: close\r\n\r\n", /^HTTP\/1.1 200 /],
     ["POST / HTTP/1.0\r\nHost: h\r\nContent-Length: 1\r\n\r\nx", /^HTTP\/1.1 200 [\s\S]*\r\n\r\nx$/],
-  ])("without trailers where none can follow: %j", async (request, wanted) => {
+  ])("without trailers if they are not possible: %j", async (request, wanted) => {
     const sink = new CollectingPublisher();
     sink.replyWith(() => new Message("x", new Map([["http_trailer.checksum", "abc"]])));
     await using server = await into(sink);
@@ -115,13 +115,13 @@ describe("a request is answered", () => {
     expect(answer).not.toContain("checksum");
   });
 
-  it("without trailers that the client has named itself", async () => {
+  it("without trailers that the client supplied", async () => {
     await using server = await listening({ inline_response_fast_path: false }, { response: {} });
     const answer = await ask(server.url, { body: "x", headers: { "http_trailer.x": "1" } });
     expect([answer.status, answer.trailers, answer.headers["content-length"]]).toEqual([200, {}, "1"]);
   });
 
-  it("with the configured headers and the id that the client knows it by", async () => {
+  it("with the configured headers and the request id", async () => {
     const custom = { "x-served-by": "mqb", "x-city": "日本" };
     await using server = await into(new CollectingPublisher(), {
       custom_headers: custom,
@@ -133,7 +133,7 @@ describe("a request is answered", () => {
     expect((await ask(server.url, { method: "GET" })).headers["x-request-id"]).toMatch(/^[0-9a-f-]{36}$/);
   });
 
-  it("at once where nobody waits for the route, and not when there is no room", async () => {
+  it("immediately with fire_and_forget, unless the buffer is full", async () => {
     const sink = new CollectingPublisher();
     sink.stall();
     const input = { fire_and_forget: true, internal_buffer_size: 1, request_timeout_ms: 40 };

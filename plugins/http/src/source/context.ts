@@ -1,18 +1,18 @@
 import type { Codings } from "@mqb/codecs/content-encoding";
 import type { Clock } from "@mqb/core/plugin";
 import type { DroppedHeaders } from "../wire/dropped-headers.ts";
-import type { Answers } from "./answers.ts";
+import type { Responder } from "./responder.ts";
 import type { SourceSettings } from "./settings.ts";
-import type { TlsFacts } from "./tls-facts.ts";
+import type { TlsInfoCache } from "./tls-info.ts";
 
-/** What all requests of one source share. */
-export interface SourceParts {
+/** State shared by all requests of one source. */
+export interface SourceContext {
   readonly settings: SourceSettings;
   readonly codings: Codings;
-  readonly answers: Answers;
+  readonly responder: Responder;
   readonly clock: Clock;
-  readonly tls: TlsFacts;
+  readonly tls: TlsInfoCache;
   readonly dropped: DroppedHeaders;
-  /** Told of requests that were answered with 202 and that the route will not see. */
+  /** Reports requests that were acknowledged with 202 but will not be delivered. */
   readonly lost: (count: number) => void;
 }
