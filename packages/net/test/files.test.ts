@@ -29,7 +29,7 @@ describe("TLS files", () => {
       "a wrong password",
       { ...identity, key_file: pem.encryptedKey, cert_password: "hunter2-wrong" },
       "MQB_TLS_KEY_PASSWORD",
-      "does not open",
+      "does not decrypt",
     ],
     ["a key alone", { key_file: pem.client.key }, "MQB_TLS_IDENTITY", "needs cert_file"],
   ])("are rejected: %s", async (_what, tls, code, text) => {

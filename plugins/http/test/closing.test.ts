@@ -57,7 +57,7 @@ describe("a source that is closed", () => {
     await expect.poll(() => opened.end.status!().pending).toBe(1);
     await opened.end.close();
     expect(await one.closed).toMatch(/^HTTP\/1.1 202 /);
-    expect(opened.log.text()).toContain("1 request(s) that were answered with 202 are lost");
+    expect(opened.log.text()).toContain("1 request(s) that were acknowledged with 202 are lost");
   });
 
   it("finishes a committed compressed response", async () => {

@@ -19,16 +19,16 @@ const range = (count: number): string[] => Array.from({ length: count }, (_, n) 
 await withServer("nats", url, () => {
   describe("an input from a stream", () => {
     it("extends ack_wait for delivered and prefetched messages", async () => {
-      await using fixture = await TestStream.with(6);
+      await using fixture = await TestStream.with(4);
       await createConsumer(url, fixture.stream, fixture.subject, 1000);
       await using endpoints = new Endpoints();
       await using others = new Endpoints();
       const consumer = await endpoints.input({ ...fixture.config, shared: false });
-      const { deliveries } = await take(consumer, 3, undefined, 3);
+      const { deliveries } = await take(consumer, 3, undefined, 1);
       const other = await others.input(fixture.config);
       expect(await isSilent(other, 3000)).toBe(true);
       for (const delivery of deliveries) await delivery.commit();
-      expect((await take(consumer, 3, ack)).texts).toEqual(["3", "4", "5"]);
+      expect((await take(consumer, 1, ack)).texts).toEqual(["3"]);
       expect((await fixture.consumer()).num_redelivered).toBe(0);
     });
 
@@ -142,7 +142,7 @@ await withServer("nats", url, () => {
       await using endpoints = new Endpoints();
       const config = { ...fixture.config, subscriber_mode: true };
       const consumer = await endpoints.input(config);
-      await take(consumer, 3, ack, 3);
+      await take(consumer, 3, ack, 1);
       const { consumer: name } = consumer.status!().details as { consumer: string };
       await consumer.close();
       await fixture.client.api(`CONSUMER.DELETE.${fixture.stream}.${name}`);

@@ -245,8 +245,8 @@ await withServer("nats", url, () => {
       await using client = await RawClient.to(url);
       const subject = freshName();
       const publisher = await endpoints.output({ url, subject, request_reply: true, request_timeout_ms: 50 });
-      const nobody = await publisher.send(batchOf([new Message("1")]), forever);
-      expect(failure(nobody![0])).toMatchObject({ code: "MQB_NATS_NO_RESPONDER", kind: "retryable" });
+      const unanswered = await publisher.send(batchOf([new Message("1")]), forever);
+      expect(failure(unanswered![0])).toMatchObject({ code: "MQB_NATS_NO_RESPONDER", kind: "retryable" });
       await client.collect(subject);
       const late = await publisher.send(batchOf([new Message("1")]), forever);
       expect(failure(late![0])).toMatchObject({ code: "MQB_NATS_REQUEST_TIMEOUT", kind: "retryable" });

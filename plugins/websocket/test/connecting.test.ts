@@ -97,8 +97,8 @@ describe("an output that cannot connect", () => {
     const connected = once(server, "connection");
     const opening = openOutput({ url: `ws://127.0.0.1:${port}` }, fakeContext<Clock>({ signal: stop.signal }));
     const [socket] = await connected;
-    stop.abort(new Error("the start is given up"));
-    await expect(within(opening, "the end of the opening")).rejects.toThrow("the start is given up");
+    stop.abort(new Error("canceled"));
+    await expect(within(opening, "the end of the opening")).rejects.toThrow("canceled");
     socket.destroy();
     server.close();
   });

@@ -67,7 +67,7 @@ describe("the type of a frame", () => {
     ["bytes that are none", Buffer.from([0xff]), undefined, true],
     ["text as binary, when the metadata says so", "x", "binary", true],
     ["text, when the metadata says so", "x", "text", false],
-    ["binary in spite of the metadata, for what is no UTF-8", Buffer.from([0xff]), "text", true],
+    ["binary for invalid UTF-8, despite the metadata", Buffer.from([0xff]), "text", true],
     ["text, when the metadata says something else", "x", "ping", false],
     ["an empty text", "", undefined, false],
   ];

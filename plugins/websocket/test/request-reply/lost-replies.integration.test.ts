@@ -2,14 +2,14 @@ import { connect } from "nats";
 import { describe, expect, it } from "vitest";
 import { addressOf, ask, freshSubject, NATS_URL, Routes, withNats } from "./setup.ts";
 
-const PATIENCE = { request_timeout_ms: 1_500 };
+const TIMEOUT = { request_timeout_ms: 1_500 };
 
 await withNats("a request over NATS", () => {
   const natsEnds = (subject = freshSubject()) => {
     const core = { url: NATS_URL, subject, no_jetstream: true };
     return {
       subject,
-      to: { nats: { ...core, ...PATIENCE, request_reply: true } },
+      to: { nats: { ...core, ...TIMEOUT, request_reply: true } },
       input: { nats: { ...core, stream: "repliers" } },
     };
   };
@@ -71,7 +71,7 @@ await withNats("a request over NATS", () => {
 });
 
 describe("a request over memory", () => {
-  const to = { memory: { topic: "questions", request_reply: true, ...PATIENCE } };
+  const to = { memory: { topic: "questions", request_reply: true, ...TIMEOUT } };
   const input = { memory: { topic: "questions" } };
   const front = { output: { request: { to, forward_to: { response: {} } } }, concurrency: 20, batch_size: 1 };
 
