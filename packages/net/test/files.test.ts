@@ -31,7 +31,7 @@ describe("TLS files", () => {
       "MQB_TLS_KEY_PASSWORD",
       "does not decrypt",
     ],
-    ["a key alone", { key_file: pem.client.key }, "MQB_TLS_IDENTITY", "needs cert_file"],
+    ["a key alone", { key_file: pem.client.key }, "MQB_TLS_IDENTITY", "requires cert_file"],
   ])("are rejected: %s", async (_what, tls, code, text) => {
     const error = await read({ required: true, ...tls }).catch((thrown: unknown) => thrown);
     expect(error).toMatchObject({ code, kind: "config", message: expect.stringContaining(text) });
