@@ -6,15 +6,15 @@ import { securityOf } from "./client/open.ts";
 import { consumerOptions } from "./options/consumer.ts";
 import type { OptionProblem } from "./options/option.ts";
 import { producerOptions } from "./options/producer.ts";
-import { isPattern, type KafkaConfig, topicsOf } from "./schema.ts";
+import { isPattern, type KafkaConfig, topicsOf } from "./config.ts";
 
 const OPTION = "MQB_KAFKA_OPTION";
 const ONE_TOPIC = "MQB_KAFKA_ONE_TOPIC";
 const LOGIN = "MQB_KAFKA_LOGIN";
 const TRANSACTION = "MQB_KAFKA_TRANSACTION_UNFIT";
 
-/** Middlewares after which a batch holds fewer messages than it came with. A transaction commits no position past one that is missing. */
-const TAKES_OUT: ReadonlySet<string> = new Set([
+/** Middlewares that remove messages from a batch. A transaction cannot commit an offset past a removed message. */
+const REMOVING_MIDDLEWARES: ReadonlySet<string> = new Set([
   "aggregate",
   "deduplication",
   "filter",
@@ -23,7 +23,7 @@ const TAKES_OUT: ReadonlySet<string> = new Set([
   "weak_join",
 ]);
 
-/** What is wrong with a configuration of the right shape, and what in it does nothing. */
+/** Reports invalid combinations of options, and options without effect. */
 export function checkKafka(config: KafkaConfig, context: CheckContext): Diagnostic[] {
   const { side, route } = context;
   const found: Diagnostic[] = [];
@@ -48,22 +48,23 @@ export function checkKafka(config: KafkaConfig, context: CheckContext): Diagnost
   if (mechanism !== undefined && (mechanism === "OAUTHBEARER" ? !usesOAuth(config) : config.username == null)) {
     const needed = mechanism === "OAUTHBEARER" ? "`oauth2` or `token_provider`" : "`username` and `password`";
     error([side === "input" ? "consumer_options" : "producer_options"], LOGIN, `SASL ${mechanism} requires ${needed}`);
-  } else if (sasl && !login) error(["username"], LOGIN, "the login by SASL needs a `username`");
+  } else if (sasl && !login) error(["username"], LOGIN, "SASL authentication requires a `username`");
   if (config.username != null && config.password == null) error(["password"], LOGIN, "`username` needs a `password`");
   if (config.username == null && config.password != null) error(["username"], LOGIN, "`password` needs a `username`");
   if (login && !sasl) {
-    const message = `\`security.protocol\` has no login, so that \`${login}\` would not be used`;
+    const message = `\`security.protocol\` does not use SASL, so \`${login}\` would not be used`;
     error([login], LOGIN, message, 'say "sasl_ssl" or "sasl_plaintext"');
   }
   if (side === "output" && config.transactional_id != null) {
-    const refuse = (message: string, hint?: string): void => error(["transactional_id"], TRANSACTION, message, hint);
-    if (isTemplate(topic!)) refuse("a transactional output requires a constant `topic`");
-    if (config.delayed_ack) refuse("a transaction waits for the brokers: `delayed_ack` cannot be set with it");
-    if (!producer.options.idempotent) refuse("a transaction needs `acks` all and idempotence");
+    const rejectOption = (message: string, hint?: string): void =>
+      error(["transactional_id"], TRANSACTION, message, hint);
+    if (isTemplate(topic!)) rejectOption("a transactional output requires a constant `topic`");
+    if (config.delayed_ack) rejectOption("a transaction waits for the brokers: `delayed_ack` cannot be set with it");
+    if (!producer.options.idempotent) rejectOption("a transaction needs `acks` all and idempotence");
     for (const name of context.middlewares) {
-      if (!TAKES_OUT.has(name)) continue;
-      const message = `"${name}" takes messages out of their batch, and what stands behind one could be written twice`;
-      refuse(message, "let a route of its own do that, before or behind this one");
+      if (!REMOVING_MIDDLEWARES.has(name)) continue;
+      const message = `"${name}" removes messages from a batch, so later messages could be written twice`;
+      rejectOption(message, "move it to a separate route before or after this one");
     }
   }
   return found;

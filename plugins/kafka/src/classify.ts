@@ -2,7 +2,7 @@ import { codeOf, describeError, isMqbError, MqbError } from "@mqb/core/plugin";
 import { type TlsConfig, tlsFailure } from "@mqb/net";
 import { kafkaErrors } from "./errors.ts";
 
-/** Numbers of the errors that this package looks at; the protocol's own. */
+/** The Kafka protocol error codes that this package handles. */
 export const CODE = {
   OFFSET_OUT_OF_RANGE: 1,
   CORRUPT_MESSAGE: 2,
@@ -65,7 +65,7 @@ export function nameOf(code: number): string {
   return NAMES.get(code) ?? `error ${code}`;
 }
 
-/** The partition has moved to another broker, or moves now: ask who leads it and try there. Nothing was written. */
+/** The partition leader has changed. Nothing was written; refresh the metadata and retry. */
 const MOVED: ReadonlySet<number> = new Set([
   CODE.UNKNOWN_TOPIC_OR_PARTITION,
   CODE.LEADER_NOT_AVAILABLE,
@@ -81,29 +81,31 @@ export function hasMoved(code: number): boolean {
   return MOVED.has(code);
 }
 
-/** The broker has lost track of this producer, or we of what it has: nothing was written, a new identity mends it. */
-const OUT_OF_STEP: ReadonlySet<number> = new Set([
+/**
+ * The producer's id, epoch or sequence no longer matches the broker's. Nothing was written; a new producer id fixes it.
+ */
+const SEQUENCE_ERRORS: ReadonlySet<number> = new Set([
   CODE.OUT_OF_ORDER_SEQUENCE,
   CODE.UNKNOWN_PRODUCER_ID,
   CODE.INVALID_PRODUCER_EPOCH,
 ]);
 
-export function isOutOfStep(code: number): boolean {
-  return OUT_OF_STEP.has(code);
+export function isSequenceError(code: number): boolean {
+  return SEQUENCE_ERRORS.has(code);
 }
 
-/** The broker cannot say yet that the records are safe; it may have them. */
-const UNSURE: ReadonlySet<number> = new Set([
+/** The broker may or may not have stored the records. */
+const AMBIGUOUS: ReadonlySet<number> = new Set([
   CODE.REQUEST_TIMED_OUT,
   CODE.NOT_ENOUGH_REPLICAS,
   CODE.NOT_ENOUGH_REPLICAS_AFTER_APPEND,
 ]);
 
-export function isUnsure(code: number): boolean {
-  return UNSURE.has(code);
+export function isAmbiguous(code: number): boolean {
+  return AMBIGUOUS.has(code);
 }
 
-/** Codes that say that asking the same again changes nothing. */
+/** Errors that a retry cannot fix. */
 const FINAL: ReadonlySet<number> = new Set([
   CODE.INVALID_TOPIC,
   CODE.INVALID_REQUIRED_ACKS,
@@ -119,13 +121,13 @@ export function isFinal(code: number): boolean {
   return FINAL.has(code);
 }
 
-/** Somebody else has taken over the transactional id, or the broker has ended the transaction. */
+/** Another producer has taken over the transactional id, or the broker has aborted the transaction. */
 export function isFenced(code: number): boolean {
   return code === CODE.INVALID_PRODUCER_EPOCH || code === CODE.PRODUCER_FENCED;
 }
 
-/** The `config` error of a refused right; undefined for any other code. */
-export function refusal(code: number, what: string): MqbError | undefined {
+/** Returns a `config` error for an authorization failure, or undefined for any other code. */
+export function authorizationError(code: number, what: string): MqbError | undefined {
   const known: readonly number[] = [
     CODE.TOPIC_AUTHORIZATION_FAILED,
     CODE.GROUP_AUTHORIZATION_FAILED,
@@ -158,7 +160,7 @@ export interface Peer {
   readonly mechanism?: string | undefined;
 }
 
-/** What a failure to connect or to log in is to a route. */
+/** Classifies a failure to connect or authenticate. */
 export function connectFailure(error: unknown, peer: Peer): MqbError {
   if (isMqbError(error)) return error;
   const { target, mechanism } = peer;

@@ -6,13 +6,12 @@ import { openConsumer } from "./consumer/open.ts";
 import { producerOptions } from "./options/producer.ts";
 import { probeKafka } from "./probe.ts";
 import { openPublisher } from "./publisher/open.ts";
-import { type KafkaConfig, kafkaSchema } from "./schema.ts";
+import { type KafkaConfig, kafkaSchema } from "./config.ts";
 
 const OPENED = "kafka opened";
 
 export const kafka = defineEndpoint<KafkaConfig>({
-  description:
-    "Topics of Apache Kafka: reads them as a member of a consumer group or as a subscriber, or writes to one.",
+  description: "Reads Apache Kafka topics as a consumer group member or a subscriber, or writes to a topic.",
   schema: kafkaSchema,
   nameField: "topic",
   check: checkKafka,
@@ -23,7 +22,7 @@ export const kafka = defineEndpoint<KafkaConfig>({
   },
   input: {
     capabilities: (config): InputCapabilities => ({
-      // What a subscriber has not settled comes again after a nack or a reconnect, not after a crash.
+      // A subscriber redelivers after a nack or reconnect, but not after a crash.
       redelivery: config.group_id != null ? "durable" : "in-process",
       orderedCommit: true,
       replies: config.group_id != null,
@@ -31,14 +30,14 @@ export const kafka = defineEndpoint<KafkaConfig>({
       positions: "replayable",
       bounded: true,
     }),
-    hints: (config) => (config.group_id == null ? { durableSetting: "group_id" } : {}),
+    hints: (config) => (config.group_id == null ? { durableSetting: "group_id" } : { scaling: "shared" }),
     open: reopening(openConsumer),
   },
   output: {
     capabilities: (config): OutputCapabilities => ({
       confirms: config.delayed_ack !== true && producerOptions(config.producer_options).options.acks !== 0,
       replies: false,
-      // One transaction at a time, with positions that only go forward.
+      // Transactions are sequential, so that offsets only advance.
       ordered: config.transactional_id != null,
       idempotent: config.transactional_id != null,
       ...(config.transactional_id == null ? {} : { requiresPositions: "transactional_id" }),

@@ -9,12 +9,12 @@ interface OfPartition extends OfTopic {
   readonly reason: string;
 }
 
-/** Every error of the kafka endpoint. `target` is host and port. */
+/** Errors of the kafka endpoint. `target` is a host and port. */
 export const kafkaErrors = defineErrors("MQB_KAFKA", {
   UNREACHABLE: errorRow<{ target: string; reason: string }>({
     kind: "connection",
     message: (p) => `no connection to Kafka at ${p.target}: ${p.reason}`,
-    hint: "is it up, is the port the right one, and does it speak what is configured (TLS, SASL)?",
+    hint: "check that the broker is running, and that the port, TLS and SASL settings match its listener",
   }),
   LOST: errorRow<{ target: string; reason: string }>({
     kind: "connection",
@@ -22,7 +22,7 @@ export const kafkaErrors = defineErrors("MQB_KAFKA", {
   }),
   REQUEST_FAILED: errorRow<{ target: string; request: string; reason: string }>({
     kind: "connection",
-    message: (p) => `Kafka at ${p.target} did not answer ${p.request}: ${p.reason}`,
+    message: (p) => `Kafka at ${p.target} did not respond to ${p.request}: ${p.reason}`,
   }),
   CLOSED: errorRow<{ what: string }>({
     kind: "connection",
@@ -30,40 +30,40 @@ export const kafkaErrors = defineErrors("MQB_KAFKA", {
   }),
   NOT_LOGGED_IN: errorRow<{ target: string; mechanism: string; reason: string }>({
     kind: "config",
-    message: (p) => `Kafka at ${p.target} refused the login by ${p.mechanism}: ${p.reason}`,
+    message: (p) => `Kafka at ${p.target} rejected ${p.mechanism} authentication: ${p.reason}`,
     hint: "check the credentials, and the mechanism (`sasl.mechanism` in the options)",
   }),
   TOO_OLD: errorRow<{ target: string; request: string; needed: number }>({
     kind: "config",
-    message: (p) => `Kafka at ${p.target} does not know ${p.request} in version ${p.needed}`,
-    hint: "brokers from 0.11 on work; transactions from 2.5 on",
+    message: (p) => `Kafka at ${p.target} does not support ${p.request} version ${p.needed}`,
+    hint: "use Kafka 0.11 or newer; transactions require 2.5",
   }),
   NO_TOPIC: errorRow<OfTopic & { side: "input" | "output" | "reply" }>({
     kind: "config",
     message: (p) => `Kafka has no topic "${p.topic}"`,
     hint: (p) =>
       p.side === "output"
-        ? "make it, or leave `create_topic` at true so that it is made"
-        : "make it before the route starts, or check the name",
+        ? "create it, or set `create_topic: true`"
+        : "check the name, or create it before the route starts",
   }),
   INVALID_TOPIC: errorRow<OfTopic>({
     kind: "config",
-    message: (p) => `"${p.topic}" is no name for a Kafka topic`,
+    message: (p) => `"${p.topic}" is not a valid Kafka topic name`,
     hint: "at most 249 letters, digits, dots, underscores and hyphens",
   }),
   NOT_CREATED: errorRow<OfTopic & { reason: string }>({
     kind: "config",
-    message: (p) => `the topic "${p.topic}" could not be made: ${p.reason}`,
-    hint: "make it by hand, or set `create_topic: false` when it is made elsewhere",
+    message: (p) => `the topic "${p.topic}" could not be created: ${p.reason}`,
+    hint: "create it manually, and set `create_topic: false`",
   }),
   NOT_ALLOWED: errorRow<{ what: string; reason: string }>({
     kind: "config",
     message: (p) => `Kafka does not allow ${p.what}: ${p.reason}`,
-    hint: "give the user the right for it (ACLs of the cluster)",
+    hint: "grant the permission in the cluster's ACLs",
   }),
   NO_COORDINATOR: errorRow<{ of: string; reason: string }>({
     kind: "connection",
-    message: (p) => `Kafka names no coordinator of ${p.of}: ${p.reason}`,
+    message: (p) => `Kafka has no coordinator for ${p.of}: ${p.reason}`,
   }),
   GROUP_FAILED: errorRow<{ group: string; reason: string; what: string }>({
     kind: "connection",
@@ -71,12 +71,12 @@ export const kafkaErrors = defineErrors("MQB_KAFKA", {
   }),
   GROUP_REFUSED: errorRow<{ group: string; reason: string }>({
     kind: "config",
-    message: (p) => `the consumer group "${p.group}" does not take this member: ${p.reason}`,
-    hint: "members of a group agree on the assignment strategy (range, roundrobin) and on timeouts that the broker takes",
+    message: (p) => `the consumer group "${p.group}" rejected this member: ${p.reason}`,
+    hint: "use the same assignment strategy as the other members (range, roundrobin), and timeouts within the broker's limits",
   }),
   NO_LEADER: errorRow<OfPartition>({
     kind: "connection",
-    message: (p) => `partition ${p.partition} of "${p.topic}" has no leader that answers: ${p.reason}`,
+    message: (p) => `partition ${p.partition} of "${p.topic}" has no reachable leader: ${p.reason}`,
   }),
   FETCH_FAILED: errorRow<OfPartition>({
     kind: "connection",
@@ -84,28 +84,28 @@ export const kafkaErrors = defineErrors("MQB_KAFKA", {
   }),
   OFFSET_GONE: errorRow<OfTopic & { partition: number; offset: number }>({
     kind: "permanent",
-    message: (p) => `offset ${p.offset} of partition ${p.partition} of "${p.topic}" does not exist (any more)`,
-    hint: 'with ["auto.offset.reset", "earliest"] in consumer_options the route goes on with the oldest message',
+    message: (p) => `offset ${p.offset} of partition ${p.partition} of "${p.topic}" is out of range`,
+    hint: 'add ["auto.offset.reset", "earliest"] to consumer_options to continue at the oldest message',
   }),
   NO_OFFSET: errorRow<OfTopic & { partition: number; group: string }>({
     kind: "config",
     message: (p) => `the group "${p.group}" has no offset for partition ${p.partition} of "${p.topic}"`,
-    hint: '"auto.offset.reset" in consumer_options is "error": commit one first, or say earliest or latest',
+    hint: '"auto.offset.reset" in consumer_options is "error": commit an offset first, or set it to earliest or latest',
   }),
   CORRUPT: errorRow<OfPartition & { offset: number }>({
     kind: "permanent",
     message: (p) =>
       `the record batch at offset ${p.offset} of partition ${p.partition} of "${p.topic}" cannot be read: ${p.reason}`,
-    hint: "move the group behind it by hand, if the batch is damaged permanently",
+    hint: "if the batch is permanently corrupt, move the group's offset past it",
   }),
   TOO_LARGE: errorRow<OfTopic & { bytes: number }>({
     kind: "permanent",
-    message: (p) => `the message of ${p.bytes} bytes is larger than the topic "${p.topic}" takes`,
+    message: (p) => `the message of ${p.bytes} bytes exceeds the limit of the topic "${p.topic}"`,
     hint: "raise max.message.bytes of the topic",
   }),
-  REFUSED: errorRow<OfPartition>({
+  REJECTED: errorRow<OfPartition>({
     kind: "permanent",
-    message: (p) => `partition ${p.partition} of "${p.topic}" refused the record: ${p.reason}`,
+    message: (p) => `partition ${p.partition} of "${p.topic}" rejected the record: ${p.reason}`,
     hint: "a compacted topic requires a key: set `partition_key` if the source has records without one",
   }),
   TIMESTAMP_REJECTED: errorRow<OfTopic & { timestamp: number }>({
@@ -129,8 +129,8 @@ export const kafkaErrors = defineErrors("MQB_KAFKA", {
   }),
   CLOCK: errorRow<OfTopic>({
     kind: "connection",
-    message: (p) => `the topic "${p.topic}" takes no records of the time that this machine's clock shows`,
-    hint: "set the clock of this machine or of the broker right: they may differ by what message.timestamp.after.max.ms and message.timestamp.before.max.ms of the topic allow, an hour into the future by default",
+    message: (p) => `the topic "${p.topic}" rejects records with this machine's current time`,
+    hint: "synchronize the clocks of this machine and the broker; the topic's message.timestamp.after.max.ms and message.timestamp.before.max.ms limit the difference",
   }),
   NOT_STORED: errorRow<OfPartition>({
     kind: "connection",
@@ -138,7 +138,7 @@ export const kafkaErrors = defineErrors("MQB_KAFKA", {
   }),
   GIVEN_UP: errorRow<OfTopic>({
     kind: "retryable",
-    message: (p) => `nobody waits any more for "${p.topic}" to take the message; it may be there`,
+    message: (p) => `the send to "${p.topic}" was aborted; the message may have been written`,
   }),
   FENCED: errorRow<{ id: string }>({
     kind: "connection",
@@ -153,7 +153,7 @@ export const kafkaErrors = defineErrors("MQB_KAFKA", {
   TRANSACTION_REFUSED: errorRow<{ id: string; what: string; reason: string }>({
     kind: "config",
     message: (p) => `the transaction of "${p.id}" could not ${p.what}: ${p.reason}`,
-    hint: '"transaction.timeout.ms" in producer_options can be at most what the broker allows (transaction.max.timeout.ms)',
+    hint: '"transaction.timeout.ms" in producer_options must not exceed transaction.max.timeout.ms of the broker',
   }),
   TRANSACTION_LOST: errorRow<{ id: string; what: string; reason: string }>({
     kind: "connection",

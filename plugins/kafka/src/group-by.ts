@@ -1,4 +1,4 @@
-/** Values by what `keyOf` says of them, in their order. */
+/** Groups values by key, preserving their order. */
 export function groupBy<K, V>(values: Iterable<V>, keyOf: (value: V) => K): Map<K, V[]> {
   const groups = new Map<K, V[]>();
   for (const value of values) {

@@ -1,10 +1,10 @@
 import { API_VERSION, definePlugin } from "@mqb/core/plugin";
 import { kafka } from "./endpoint.ts";
-import type { KafkaOptions } from "./schema.ts";
+import type { KafkaOptions } from "./config.ts";
 import { kafkaScheme } from "./uri.ts";
 
 export { kafkaErrors } from "./errors.ts";
-export type { KafkaConfig, KafkaOptions, KafkaToken, KafkaTokenProvider } from "./schema.ts";
+export type { KafkaConfig, KafkaOptions, KafkaToken, KafkaTokenProvider } from "./config.ts";
 
 declare module "@mqb/core/plugin" {
   interface EndpointConfigs {

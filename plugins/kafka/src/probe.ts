@@ -2,15 +2,15 @@ import { describeError, isMqbError, type ProbeContext, type ProbeResult } from "
 import { isTemplate, templateProbe } from "@mqb/sdk";
 import type { KafkaClient } from "./client/client.ts";
 import { usesOAuth } from "./client/oauth.ts";
-import { makeClient } from "./client/open.ts";
+import { createClient } from "./client/open.ts";
 import { findTopic } from "./client/topic.ts";
 import { matchTopics } from "./consumer/subscription.ts";
 import { kafkaErrors } from "./errors.ts";
 import { consumerOptions } from "./options/consumer.ts";
 import { producerOptions } from "./options/producer.ts";
-import { DEFAULT_PARTITIONS, isPattern, type KafkaConfig, topicsOf } from "./schema.ts";
+import { DEFAULT_PARTITIONS, isPattern, type KafkaConfig, topicsOf } from "./config.ts";
 
-/** Connects, logs in and looks at the topics. Joins no group and makes nothing. */
+/** Connects, authenticates and inspects the topics, without joining a group or creating anything. */
 export async function probeKafka(config: KafkaConfig, context: ProbeContext): Promise<ProbeResult[]> {
   const { side, signal } = context;
   const { options } =
@@ -20,9 +20,9 @@ export async function probeKafka(config: KafkaConfig, context: ProbeContext): Pr
   const aborted = (): void => client?.close();
   signal.addEventListener("abort", aborted, { once: true });
   try {
-    client = await makeClient(config, limited, context);
+    client = await createClient(config, limited, context);
     const broker = await client.anyBroker();
-    const found: ProbeResult[] = [{ check: "reachable", ok: true, detail: `Kafka answers at ${broker.target}` }];
+    const found: ProbeResult[] = [{ check: "reachable", ok: true, detail: `Kafka responds at ${broker.target}` }];
     if (config.username != null || usesOAuth(config))
       found.push({ check: "credentials", ok: true, detail: `${config.username ?? "the OAuth client"} is logged in` });
     for (const topic of topicsOf(config, context.route)) found.push(await probeTopic(client, topic, config, side));
@@ -61,7 +61,7 @@ async function probeTopic(
     const isMissing = isMqbError(error) && error.code === kafkaErrors.NO_TOPIC.code;
     if (!isMissing || side === "input" || config.create_topic === false)
       return { ...failing("exists", error), identity };
-    const detail = `topic ${topic} is made when the route starts, with ${config.partitions ?? DEFAULT_PARTITIONS} partitions`;
+    const detail = `topic ${topic} is created when the route starts, with ${config.partitions ?? DEFAULT_PARTITIONS} partitions`;
     return { check: "exists", ok: true, detail, identity };
   }
 }

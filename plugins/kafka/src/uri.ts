@@ -2,16 +2,16 @@ import type { EndpointUri, SchemeDefinition } from "@mqb/core/plugin";
 import { parseBrokers } from "./client/settings.ts";
 import { kafkaErrors } from "./errors.ts";
 
-/** `kafka://host:port,host:port/topic?group_id=…`; the topic may be a parameter as well. */
+/** `kafka://host:port,host:port/topic?group_id=…`. The topic can also be a parameter. */
 export const kafkaScheme: SchemeDefinition = {
   endpoint: "kafka",
   config({ body, params }: EndpointUri) {
     const found = /^\/\/(?:([^@/]*)@)?([^/]*)(?:\/(.*))?$/s.exec(body);
-    if (!found) throw kafkaErrors.BAD_URI({ reason: "it begins with kafka://" });
+    if (!found) throw kafkaErrors.BAD_URI({ reason: "it must start with kafka://" });
     const [, login, brokers = "", path = ""] = found;
     const hasUrl = params.some(([name]) => name === "url" || name === "brokers");
     if (!hasUrl && parseBrokers(brokers) === undefined)
-      throw kafkaErrors.BAD_URI({ reason: "brokers are named as host:port,host:port" });
+      throw kafkaErrors.BAD_URI({ reason: "list the brokers as host:port,host:port" });
     const colon = login?.indexOf(":") ?? -1;
     const username = login === undefined ? undefined : decode(colon < 0 ? login : login.slice(0, colon));
     const password = colon < 0 ? undefined : decode(login!.slice(colon + 1));

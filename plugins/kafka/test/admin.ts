@@ -12,23 +12,23 @@ import {
   type Message,
   ResourcePatternTypes,
 } from "kafkajs";
-import { Codecs, MOST_UNPACKED } from "../src/wire/codecs.ts";
+import { Codecs, MAX_DECOMPRESSED_BYTES } from "../src/wire/codecs.ts";
 import { KAFKA_URL } from "./server.ts";
 
-// It has gzip only.
+// kafkajs supports only gzip by itself.
 const codecs = new Codecs();
 for (const number of [2, 3, 4]) {
   CompressionCodecs[number as keyof typeof CompressionCodecs] = () => ({
     compress: async ({ buffer }: { readonly buffer: Buffer }) => (await codecs.load(number)).compress(buffer),
     decompress: async (bytes: Buffer) => {
       const out = new GrowingBuffer(bytes.length);
-      (await codecs.load(number)).decompress(bytes, 0, bytes.length, out, MOST_UNPACKED);
+      (await codecs.load(number)).decompress(bytes, 0, bytes.length, out, MAX_DECOMPRESSED_BYTES);
       return out.written();
     },
   });
 }
 
-/** The client as others use it: what it writes and reads did not go through this package. */
+/** An independent client that does not use this package's code. */
 export const foreign: Kafka = foreignOn(KAFKA_URL);
 
 export function foreignOn(url: string): Kafka {
@@ -53,7 +53,7 @@ export async function createTopic(
   const topics = [{ topic, numPartitions: 1, ...more }];
   await withAdmin(async (admin) => {
     await admin.createTopics({ topics, waitForLeaders: false });
-    // A broker that has just started does not know at once what it has made.
+    // A new topic takes time to get leaders.
     const hasLeaders = async (): Promise<boolean> => {
       const found = await admin.fetchTopicMetadata({ topics: [topic] }).catch(() => undefined);
       const partitions = found?.topics[0]?.partitions ?? [];
@@ -65,7 +65,7 @@ export async function createTopic(
 
 /** Writes records with the other client. */
 export async function produce(topic: string, messages: readonly Message[]): Promise<void> {
-  // Idempotent: a partition that is not there yet makes the client send again what the others have taken.
+  // Idempotent, because the client resends the whole request if one partition is not ready.
   const producer = foreign.producer({ allowAutoTopicCreation: false, idempotent: true, maxInFlightRequests: 1 });
   await producer.connect();
   try {

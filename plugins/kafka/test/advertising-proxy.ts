@@ -5,7 +5,7 @@ import type { Address } from "./server.ts";
 const METADATA = 3;
 const FIND_COORDINATOR = 10;
 
-/** Numbers of requests. */
+/** API keys. */
 export const API = {
   PRODUCE: 0,
   FETCH: 1,
@@ -22,16 +22,16 @@ export const API = {
   TXN_OFFSET_COMMIT: 28,
 } as const;
 
-/** What becomes of an answer that is not to come: the connection stays silent, or is cut. */
+/** How a response is lost: the connection stalls or is closed. */
 export type Swallowing = "silent" | "cut";
 
 /**
- * Stands between a client and a broker, and changes the addresses under which the broker says that it is reached. Behind
- * another proxy, which cuts and stalls, the client comes through that one each time. Counts requests, and swallows answers.
+ * A proxy that rewrites the broker's advertised address, so that all of a client's connections pass through it. It
+ * counts requests and can drop responses.
  */
 export class AdvertisingProxy {
   readonly address: Address;
-  /** How often the broker was asked, by the number of the request. */
+  /** Request counts by API key. */
   readonly asked = new Map<number, number>();
   private readonly swallowed = new Map<number, { left: number; readonly how: Swallowing }>();
   /** Called before a request is forwarded. */
@@ -53,17 +53,17 @@ export class AdvertisingProxy {
     return made;
   }
 
-  /** The port that brokers are said to have. */
+  /** Sets the advertised port. */
   advertise(port: number): void {
     this.port = port;
   }
 
-  /** The broker gets the next `count` requests of a kind; their answers do not come back. */
+  /** Forwards the next `count` requests of an API but drops their responses. */
   swallow(api: number, count: number, how: Swallowing): void {
     this.swallowed.set(api, { left: count, how });
   }
 
-  /** How many answers of a kind are still to be swallowed. */
+  /** How many responses of an API remain to be dropped. */
   leftToSwallow(api: number): number {
     return this.swallowed.get(api)?.left ?? 0;
   }
@@ -81,7 +81,7 @@ export class AdvertisingProxy {
       this.onRequest?.(api);
       broker.write(frame);
     });
-    const answers = frames((frame) => {
+    const responses = frames((frame) => {
       const id = frame.readInt32BE(4);
       const { api, version } = asked.get(id) ?? { api: undefined, version: 0 };
       asked.delete(id);
@@ -93,7 +93,7 @@ export class AdvertisingProxy {
       else if (how === undefined) client.write(frame);
     });
     client.on("data", requests);
-    broker.on("data", answers);
+    broker.on("data", responses);
     for (const [one, other] of [
       [client, broker],
       [broker, client],
@@ -112,7 +112,7 @@ export class AdvertisingProxy {
   }
 }
 
-/** Cuts what comes into frames: a length of four bytes, then so many. */
+/** Splits a stream into length-prefixed frames. */
 function frames(each: (frame: Buffer) => void): (bytes: Buffer) => void {
   let rest: Buffer = Buffer.alloc(0);
   return (bytes) => {
@@ -150,7 +150,7 @@ function patchNewMetadata(frame: Buffer, port: number): void {
   }
 }
 
-/** Version 3: one broker behind the error. From version 4 on: a list of them, each with its key before it. */
+/** Version 3 has one broker after the error code. Later versions have a list of keys and brokers. */
 function patchNewCoordinator(frame: Buffer, port: number, version: number): void {
   const reader = new CompactReader(frame, 13);
   let left = 1;
@@ -172,7 +172,7 @@ function patchNewCoordinator(frame: Buffer, port: number, version: number): void
   }
 }
 
-/** Version 2: correlation, throttle, error, its text, then the one broker. */
+/** Version 2: correlation id, throttle time, error code, error message, broker. */
 function patchCoordinator(frame: Buffer, port: number): void {
   let at = 14;
   at += 2 + Math.max(0, frame.readInt16BE(at));

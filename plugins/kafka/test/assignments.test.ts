@@ -18,8 +18,8 @@ function shares(strategy: "range" | "roundrobin", counts: Record<string, number>
   return Object.fromEntries([...made].map(([id, share]) => [id, Object.fromEntries(share)]));
 }
 
-describe("sharing out partitions", () => {
-  it("by range gives neighbours to one member, the first ones get more", () => {
+describe("partition assignment", () => {
+  it("range assigns adjacent partitions, and the remainder to the first members", () => {
     expect(shares("range", { t: 7, u: 3 })).toEqual({
       a: { t: [0, 1, 2] },
       b: { t: [3, 4], u: [0, 1] },
@@ -27,7 +27,7 @@ describe("sharing out partitions", () => {
     });
   });
 
-  it("by turns gives everybody about as many", () => {
+  it("roundrobin balances the counts", () => {
     expect(shares("roundrobin", { t: 4, u: 3 })).toEqual({
       a: { t: [0, 3] },
       b: { t: [1], u: [0, 2] },
@@ -35,11 +35,11 @@ describe("sharing out partitions", () => {
     });
   });
 
-  it("gives nothing of a topic that nobody reads, and may give a member nothing", () => {
+  it("skips topics without subscribers and allows idle members", () => {
     expect(shares("range", { t: 1, other: 5 })).toEqual({ a: { t: [0] }, b: {}, c: {} });
   });
 
-  it("goes over the wire and back", () => {
+  it("survives encoding", () => {
     expect(decodeSubscription(encodeSubscription(["t", "grüße"]))).toEqual(["t", "grüße"]);
     const assignment = new Map([
       ["t", [0, 5]],
@@ -50,7 +50,7 @@ describe("sharing out partitions", () => {
   });
 });
 
-describe("what another member says of itself", () => {
+describe("another member's subscription", () => {
   const whole = encodeSubscription(["t"]);
   const negative = Buffer.from(whole);
   negative.writeInt16BE(-2, 6);
@@ -62,7 +62,7 @@ describe("what another member says of itself", () => {
     ["is cut off before a length", whole.subarray(0, 7)],
     ["has a negative length", negative],
     ["promises more than there is", many],
-  ])("gets it nothing when it %s", (_, bytes) => {
+  ])("is empty if it %s", (_, bytes) => {
     expect(decodeSubscription(bytes)).toEqual([]);
   });
 });

@@ -24,7 +24,7 @@ function problems(side: "input" | "output", kafka: KafkaOptions, route = "r"): s
 const URL = "k1:9092,k2:9092";
 
 describe("a kafka configuration", () => {
-  it("is right with brokers and a topic, or the route's name as the topic", () => {
+  it("is valid with brokers and a topic, which defaults to the route name", () => {
     expect(problems("input", { url: URL, topic: "a", group_id: "g" })).toEqual([]);
     expect(problems("output", { url: URL })).toEqual([]);
     expect(problems("output", { brokers: "[::1]:9092" })).toEqual([]);
@@ -33,9 +33,9 @@ describe("a kafka configuration", () => {
 
   it.each<[string, "input" | "output", KafkaOptions, RegExp]>([
     ["no brokers", "input", { topic: "a" }, /needs the field "url"/],
-    ["brokers twice", "input", { url: URL, brokers: URL }, /`brokers` is another spelling/],
-    ["something else than brokers", "input", { url: "http://x/y" }, /is no list of brokers/],
-    ["a login in the url", "input", { url: "u:secret@h:1" }, /is no list of brokers/],
+    ["brokers twice", "input", { url: URL, brokers: URL }, /`brokers` is an alias/],
+    ["something else than brokers", "input", { url: "http://x/y" }, /is not a list of brokers/],
+    ["a login in the url", "input", { url: "u:secret@h:1" }, /is not a list of brokers/],
     ["a name that no topic has", "input", { url: URL, topic: "a b" }, /topic/],
     ["two topics to write to", "output", { url: URL, topic: ["a", "b"] }, /topic: an output writes to one topic/],
     [
@@ -81,10 +81,10 @@ describe("a kafka configuration", () => {
       /would not be used/,
     ],
     [
-      "an option nobody knows",
+      "an unknown option",
       "output",
       { url: URL, producer_options: [["x", "1"]] },
-      /producer_options.0: "x" is not an option/,
+      /producer_options.0: "x" is not a supported option/,
     ],
     [
       "a transaction that does not wait",
@@ -99,7 +99,7 @@ describe("a kafka configuration", () => {
       /transactional_id: a transaction needs/,
     ],
     ["a certificate without its key", "output", { url: URL, tls: { required: true, cert_file: "a" } }, /tls/],
-  ])("is wrong with %s", (_, side, options, says) => {
+  ])("is invalid with %s", (_, side, options, says) => {
     const found = problems(side, options);
     expect(
       found.some((one) => says.test(one)),
@@ -108,8 +108,8 @@ describe("a kafka configuration", () => {
     expect(found.join()).not.toContain("secret");
   });
 
-  it("needs a topic where the name of the route cannot be one", () => {
-    expect(problems("output", { url: URL }, "my route")[0]).toMatch(/topic.*is no name for a Kafka topic/);
+  it("requires a topic if the route name is not a valid one", () => {
+    expect(problems("output", { url: URL }, "my route")[0]).toMatch(/topic.*is not a valid Kafka topic name/);
   });
 });
 
@@ -121,12 +121,12 @@ describe("an output with a transactional_id", () => {
     return checkRoute(all, "r", { input, output }).problems.map(({ code, message }) => `${code} ${message}`);
   };
 
-  it("is refused beside a middleware that takes messages out of their batch", () => {
+  it("is rejected with a middleware that removes messages", () => {
     const [problem] = check([{ filter: "true" }]);
-    expect(problem).toMatch(/^MQB_KAFKA_TRANSACTION_UNFIT "filter" takes messages out/);
+    expect(problem).toMatch(/^MQB_KAFKA_TRANSACTION_UNFIT "filter" removes messages/);
   });
 
-  it("is right beside one that does not", () => {
+  it("is valid with other middlewares", () => {
     expect(check([{ retry: { max_attempts: 2 } }])).toEqual([]);
     expect(check([])).toEqual([]);
   });

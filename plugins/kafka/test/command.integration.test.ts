@@ -38,7 +38,7 @@ await withKafka(() => {
       expect([FETCH, OFFSET_COMMIT].filter((api) => apis.has(api))).toEqual([FETCH]);
     });
 
-    it("moves no position in a dry run, and goes on behind a limit", { timeout: 120_000 }, async () => {
+    it("commits nothing in a dry run, and resumes after a limit", { timeout: 120_000 }, async () => {
       await using dir = await TempDir.make();
       const topic = freshName();
       await createTopic(topic, { numPartitions: 2 });

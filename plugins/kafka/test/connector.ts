@@ -1,7 +1,7 @@
 import { batchOf, type Message, type OpenContext } from "@mqb/core/plugin";
 import type { ConnectorFixture, ConnectorUnderTest } from "@mqb/testkit";
 import plugin, { type KafkaOptions } from "../src/index.ts";
-import { kafkaSchema } from "../src/schema.ts";
+import { kafkaSchema } from "../src/config.ts";
 import { createTopic, deny } from "./admin.ts";
 import { freshName } from "./server.ts";
 
@@ -12,7 +12,7 @@ const QUICK: KafkaOptions["consumer_options"] = [
   ["queued.max.messages.kbytes", "1024"],
 ];
 
-/** The kafka endpoint on a broker, and how the suite gets at it. */
+/** The conformance fixture. */
 export function connectorOn(
   url: string,
   more: Partial<ConnectorFixture> = {},
@@ -53,7 +53,7 @@ export function connectorOn(
         },
         { name: "a name that no topic can have", side: "output", config: { url, topic: "a/b" } },
         {
-          name: "an option that nobody knows",
+          name: "an unknown option",
           side: "input",
           config: { url, topic: "a", consumer_options: [["no.such", "1"]] },
         },
@@ -79,7 +79,7 @@ export function connectorOn(
   };
 }
 
-/** Sends a message that wants its answer in a topic of its own, and waits for it there. */
+/** Sends a request and waits for its reply on a dedicated topic. */
 async function ask(
   message: Message,
   output: KafkaOptions & { readonly url: string },

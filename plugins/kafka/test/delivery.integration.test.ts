@@ -53,7 +53,7 @@ async function drain(topic: string): Promise<string[]> {
 
 await withKafka(() => {
   describe("the sink", () => {
-    it("keeps what the broker does not take for the time of a wrong clock", LONG, async () => {
+    it("does not drop messages that the broker rejects because of a wrong clock", LONG, async () => {
       const topic = await topicOf([]);
       let ahead = 3 * 3_600_000;
       const clock = { ...systemClock, now: () => Date.now() + ahead };
@@ -69,7 +69,7 @@ await withKafka(() => {
       expect((await readAll(topic)).map(({ message }) => message.value!.toString())).toEqual(["a", "b"]);
     });
 
-    it("tells a message that is too large from the others of its batch", LONG, async () => {
+    it("fails only the oversized message of a batch", LONG, async () => {
       const topic = await topicOf([], { "max.message.bytes": "2000" });
       const publisher = await openOutput({ url: KAFKA_URL, topic, producer_options: [["compression.type", "none"]] });
       const messages = Array.from({ length: 9 }, (_, n) => new Message(n === 4 ? "x".repeat(5000) : `${n}`));
@@ -83,7 +83,7 @@ await withKafka(() => {
       expect(stored).toEqual(["0", "1", "2", "3", "5", "6", "7", "8"]);
     });
 
-    it("counts and logs what is lost when it does not wait", LONG, async () => {
+    it("counts and logs losses with delayed_ack", LONG, async () => {
       const topic = await topicOf([], { "max.message.bytes": "500" });
       const log = recordingLogger();
       const options = {
@@ -113,7 +113,7 @@ await withKafka(() => {
       expect(await readAll(topic)).toHaveLength(1);
     });
 
-    it("writes much more than one request holds, each partition in order", LONG, async () => {
+    it("keeps partition order across many requests", LONG, async () => {
       const topic = freshName();
       await createTopic(topic, { numPartitions: 3 });
       const large = "y".repeat(2000);
@@ -133,7 +133,7 @@ await withKafka(() => {
   });
 
   describe("the source", () => {
-    it("answers where a request says, and acks what has nowhere to go", LONG, async () => {
+    it("replies to reply_to, and acks messages without one", LONG, async () => {
       const [topic, replies] = [freshName(), freshName()];
       await createTopic(topic);
       await createTopic(replies);
@@ -152,9 +152,9 @@ await withKafka(() => {
         await delivery.commit(Array.from(delivery.batch, (message) => reply(new Message(`re ${message.text()}`))));
       }
       await consumer.close();
-      const [answer] = await readAll(replies);
-      expect(answer!.message.value!.toString()).toBe("re a");
-      expect(headerPairs(answer!.message.headers)).toEqual([["correlation_id", `c-${replies}`]]);
+      const [response] = await readAll(replies);
+      expect(response!.message.value!.toString()).toBe("re a");
+      expect(headerPairs(response!.message.headers)).toEqual([["correlation_id", `c-${replies}`]]);
       expect(log.entries.some(({ level, message }) => level === "warn" && /nowhere/.test(message))).toBe(true);
       const [offsets] = await withAdmin((admin) => admin.fetchOffsets({ groupId: topic }));
       expect(offsets!.partitions[0]!.offset).toBe("3");
@@ -170,7 +170,7 @@ await withKafka(() => {
         "delete.retention.ms": "0",
       };
       const topic = await topicOf([], compacting);
-      // A segment is closed by a record that is so much younger: nobody has to wait for that.
+      // A much newer record rolls the segment without a wait.
       const began = Date.now() - 60_000;
       for (let round = 0; round < 5; round++) {
         const timestamp = `${began + 1000 * round}`;
@@ -179,7 +179,7 @@ await withKafka(() => {
           Array.from({ length: 10 }, (_, n) => ({ key: `${n}`, value: `${round}.${n}`, timestamp })),
         );
       }
-      // Nobody waits until the broker has compacted: before and after, a drain gives each key's last value, and ends.
+      // Before and after compaction, a drain returns each key's last value and ends.
       for (let round = 0; round < 2; round++) {
         const seen = await drain(topic);
         if (round === 0) for (let n = 0; n < 10; n++) expect(seen).toContain(`4.${n}`);
@@ -187,14 +187,14 @@ await withKafka(() => {
       }
     });
 
-    it("drains a group that is at its end at once, and a topic that is empty", LONG, async () => {
+    it("drains an empty topic, or a group without lag, immediately", LONG, async () => {
       const topic = await topicOf(["a", "b"]);
       expect(await drain(topic)).toEqual(["a", "b"]);
       expect(await drain(topic)).toEqual([]);
       expect(await drain(await topicOf([]))).toEqual([]);
     });
 
-    it("goes on with what is left when its offset is gone", LONG, async () => {
+    it("continues at the oldest record when its offset is out of range", LONG, async () => {
       const topic = await topicOf(["a", "b", "c", "d"]);
       await takeAll({ url: KAFKA_URL, topic, group_id: topic, consumer_options: QUICK }, 1);
       await withAdmin(async (admin) => {

@@ -7,7 +7,7 @@ import { partitionerOf } from "../src/wire/partitioner.ts";
 import { batchHead, NO_PRODUCER } from "../src/wire/record-batch.ts";
 import { FetchedRecords } from "../src/wire/record-reader.ts";
 
-/** Records at offsets 0 to 2 of a batch that goes to offset 9: what stood behind them is compacted away. */
+/** Offsets 0 to 2 of a batch whose offsets 3 to 9 were compacted away. */
 async function fetched(from: number): Promise<FetchedRecords> {
   const options = {
     partitions: 1,
@@ -29,7 +29,7 @@ async function fetched(from: number): Promise<FetchedRecords> {
 }
 
 describe("records that are compacted away up to the end of their batch", () => {
-  it("are settled at once, and handed to nobody", async () => {
+  it("are settled without a delivery", async () => {
     const partition = new Partition("t", 0, 5, undefined);
     partition.end = 10;
     partition.add(await fetched(5));
@@ -38,7 +38,7 @@ describe("records that are compacted away up to the end of their batch", () => {
     expect(partition).toMatchObject({ hasRecords: false, settled: 10, isDrained: true });
   });
 
-  it("are left out behind the others", async () => {
+  it("are skipped after the other records", async () => {
     const partition = new Partition("t", 0, 1, undefined);
     partition.add(await fetched(1));
     expect(partition.take(100)).toMatchObject({ next: 10 });

@@ -45,7 +45,7 @@ describe("the headers of a record", () => {
     expect(headersOf(metadataOf(headers))).toEqual(headers);
   });
 
-  it("take no entry of their own where metadata hold all of them", () => {
+  it("need no extra entry if metadata can represent them", () => {
     const headers: Header[] = [
       ["a", Buffer.from("1")],
       ["e", Buffer.of()],
@@ -58,7 +58,7 @@ describe("the headers of a record", () => {
     ]);
   });
 
-  it("show as text what they are, the last one of a name, and nothing for null", () => {
+  it("appear in metadata as strings, with the last value of a repeated name and an empty one for null", () => {
     const metadata = metadataOf([
       ["sig", Buffer.of(0x61, 255)],
       ["t", Buffer.from("1")],
@@ -68,7 +68,7 @@ describe("the headers of a record", () => {
     expect([metadata.get("sig"), metadata.get("t"), metadata.get("n")]).toEqual(["a\ufffd", "2", ""]);
   });
 
-  it("are what a middleware made of them, each in its place and new ones at the end", () => {
+  it("reflect a middleware's changes, in order, with new ones last", () => {
     const metadata = new Map(
       metadataOf([
         ["a", Buffer.of(255)],
@@ -96,7 +96,7 @@ describe("the headers of a record", () => {
     ["a name alone in a list", '[["a"]]'],
     ["bytes that are a number", '[["a",{"b64":1}]]'],
     ["a deep nest", "[".repeat(100_000)],
-  ])("are those of the metadata, and what was kept is one of them, where it is %s", (_, text) => {
+  ])("fall back to the metadata if the serialized entry is %s", (_, text) => {
     const metadata: Metadata = new Map([
       ["a", "1"],
       [EXACT_HEADERS, text],
@@ -107,7 +107,7 @@ describe("the headers of a record", () => {
     ]);
   });
 
-  it("name no reserved entry, whoever wrote what was kept", () => {
+  it("never include a reserved name from the serialized entry", () => {
     const kept = JSON.stringify([
       ["mqb.src.kafka_topic", "forged"],
       ["mqb.kafka.tombstone", "true"],
@@ -121,7 +121,7 @@ describe("the headers of a record", () => {
     expect(headersOf(metadata)).toEqual([["a", Buffer.of(255)]]);
   });
 
-  it("do not grow from hop to hop: the id is written by a rule of its own", () => {
+  it("do not accumulate id headers from hop to hop", () => {
     const id: Header = ["mq_bridge.message_id", Buffer.from("0".repeat(32))];
     let headers: Header[] = [id, ["sig", Buffer.of(255)]];
     for (let hop = 0; hop < 4; hop++) headers = [id, ...headersOf(metadataOf(headers))];
@@ -130,7 +130,7 @@ describe("the headers of a record", () => {
     expect(metadataOf(headers).has(EXACT_HEADERS)).toBe(false);
   });
 
-  it("of a name that only mqb gives are not read", () => {
+  it("are ignored if their name is reserved", () => {
     const headers: Header[] = [
       [EXACT_HEADERS, Buffer.from('[["a",{"b64":"/w=="}]]')],
       ["a", Buffer.from("\ufffd")],
@@ -141,13 +141,13 @@ describe("the headers of a record", () => {
   it.each([
     ["many", Array.from({ length: 10_001 }, (): Header => ["a", null])],
     ["long", [["a", Buffer.alloc(2 * 1024 * 1024, 255)] as Header]],
-  ])("are what metadata show of them where they are too %s", (_, headers) => {
+  ])("fall back to the metadata if they are too %s", (_, headers) => {
     const report = vi.fn();
     expect([...metadataOf(headers, report).keys()]).toEqual(["a"]);
     expect(report).toHaveBeenCalledOnce();
   });
 
-  it("are those of the metadata where what was kept is longer than what mqb keeps", () => {
+  it("fall back to the metadata if the serialized entry is too long", () => {
     const text = JSON.stringify(Array.from({ length: 300_000 }, (_, n) => `${n}`));
     expect(headersOf(new Map([[EXACT_HEADERS, text]])).join()).toBe(`${EXACT_HEADERS},${text}`);
   });

@@ -4,19 +4,19 @@ import type { KafkaClient } from "../src/client/client.ts";
 import { Assigned } from "../src/consumer/assigned.ts";
 import { encodeAssignment } from "../src/consumer/assignment.ts";
 import { Generations } from "../src/consumer/generations.ts";
-import { GroupMember, type Joined, type Turn } from "../src/consumer/group.ts";
+import { GroupMember, type Joined, type GenerationEnd } from "../src/consumer/group.ts";
 import { consumerOptions } from "../src/options/consumer.ts";
 
 const NOTHING_TO_COMMIT = { add() {}, hold() {}, resume() {}, flush: async () => {} };
 
-/** A member whose group is in these generations one after the other, each time with partition 0 for it. */
+/** A member that passes through these generations and is assigned partition 0 in each. */
 function memberIn(numbers: readonly number[], joined: (member: GroupMember) => void) {
   const left = [...numbers];
-  const answers: Record<string, () => object> = {
+  const responses: Record<string, () => object> = {
     JoinGroup: () => ({ errorCode: 0, generationId: left.shift(), leaderId: "other", memberId: "m", members: [] }),
     SyncGroup: () => ({ errorCode: 0, memberAssignment: encodeAssignment(new Map([["t", [0]]])) }),
   };
-  const broker = { isLost: false, request: async (name: string) => answers[name]!() };
+  const broker = { isLost: false, request: async (name: string) => responses[name]!() };
   const client = { clock: systemClock, coordinator: async () => broker } as unknown as KafkaClient;
   const assigned = new Assigned();
   const { options } = consumerOptions(null);
@@ -30,7 +30,7 @@ function memberIn(numbers: readonly number[], joined: (member: GroupMember) => v
   };
   const member = new GroupMember(client, settings);
   let over = false;
-  const turned = async (): Promise<Turn> => {
+  const onGenerationEnd = async (): Promise<GenerationEnd> => {
     over = left.length === 0;
     return "rebalance";
   };
@@ -41,16 +41,16 @@ function memberIn(numbers: readonly number[], joined: (member: GroupMember) => v
     membership: {
       member,
       join: async (): Promise<Joined> => {
-        const answer = await member.join();
+        const response = await member.join();
         joined(member);
-        return answer;
+        return response;
       },
-      untilTurn: turned,
+      untilGenerationEnds: onGenerationEnd,
       stopBeating() {},
     },
     assigned,
     commits: NOTHING_TO_COMMIT,
-    remembered: { positions: new Map([["0 t", 5]]), keep() {} },
+    subscriberPositions: { positions: new Map([["0 t", 5]]), keep() {} },
     signal: new AbortController().signal,
     isOver: () => over,
     began() {},
@@ -62,7 +62,7 @@ function memberIn(numbers: readonly number[], joined: (member: GroupMember) => v
 it.each([
   [2, "kept"],
   [3, "lost"],
-])("generation %i after 1: a partition is %s before anything is committed in its name", async (next, fate) => {
+])("generation %i after 1: a partition is %s before anything is committed under it", async (next, result) => {
   const seen: number[] = [];
   const began: (readonly [number, string])[] = [];
   const { generations, assigned, member } = memberIn([1, next], ({ generation }) => seen.push(generation));
@@ -73,11 +73,11 @@ it.each([
     begin.call(member, joined);
   };
   await generations.run();
-  // What has been joined counts only from `begin` on.
+  // A generation applies only after `begin`.
   expect(seen).toEqual([-1, 1]);
   expect(began).toEqual([
     [1, "lost"],
-    [next, fate],
+    [next, result],
   ]);
   expect(member.generation).toBe(next);
 });

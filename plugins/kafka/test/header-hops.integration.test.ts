@@ -10,7 +10,7 @@ import { produceRaw } from "./raw-batches.ts";
 import { readAll } from "./records.ts";
 import { freshName, KAFKA_URL, withKafka } from "./server.ts";
 
-/** Field case: only headers that were valid UTF-8 survived, and of several with one name only the last. */
+/** Binary, null and repeated headers. */
 const HEADERS: readonly (readonly [string, Buffer | null])[] = [
   ["trace", Buffer.from("abc")],
   ["sig", Buffer.of(0, 255, 128)],
@@ -67,11 +67,11 @@ await withKafka(() => {
     const [record] = await readAll(topics[3]!);
     const { "mq_bridge.message_id": ids, ...headers } = record!.message.headers!;
     expect(headers).toEqual(AS_READ);
-    // That of the message, and that which came as metadata, as the original writes them.
+    // The message id and the one from the metadata, as mq-bridge writes them.
     expect(ids).toHaveLength(2);
   });
 
-  it("headers of every kind come back from a file of messages", { timeout: 60_000 }, async () => {
+  it("headers of every kind survive a file of messages", { timeout: 60_000 }, async () => {
     await using dir = await TempDir.make();
     const [from, to] = [await topicWithHeaders(), freshName()];
     const path = dir.file("messages.jsonl");

@@ -22,7 +22,7 @@ export function withoutRecordFields(metadata: Iterable<readonly [string, string]
   return new Map([...metadata].filter(([name]) => !/^mqb\.kafka\.(?!tombstone|headers)/.test(name)));
 }
 
-/** The headers of the record that a message with this metadata becomes, without that of the id. */
+/** The record headers for this metadata, without the id header. */
 export function headersOf(metadata: Metadata): Header[] {
   const writer = new RecordWriter();
   writer.message(new Uint8Array(16), 0, null, Buffer.of(), metadata);
@@ -48,7 +48,7 @@ export function headersOf(metadata: Metadata): Header[] {
   part();
   part();
   const headers = Array.from({ length: number() }, (): Header => [part()!.toString(), part()]);
-  if (at !== bytes.length) throw new Error(`${bytes.length - at} bytes stand behind the record`);
+  if (at !== bytes.length) throw new Error(`${bytes.length - at} bytes follow the record`);
   return headers.slice(1);
 }
 

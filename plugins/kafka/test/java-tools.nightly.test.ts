@@ -13,7 +13,7 @@ const OPTIONS = { timeout: 60_000 };
 // They take seconds to start: one process for each direction and codec.
 await withKafka(() => {
   describe.skipIf(javaLibrary() === undefined)("the console tools of the broker", () => {
-    it.each(CODECS)("read what is written with %s: keys, headers, null values", OPTIONS, async (codec) => {
+    it.each(CODECS)("read records compressed with %s: keys, headers, null values", OPTIONS, async (codec) => {
       const topic = freshName();
       await createTopic(topic);
       const text = "text ".repeat(200);
@@ -51,39 +51,43 @@ await withKafka(() => {
       expect(printed[301]!.endsWith(`\tk299\t${text}299`)).toBe(true);
     });
 
-    it.each(CODECS)("write with %s what is read: keys, headers, null values", OPTIONS, async (codec) => {
-      const topic = freshName();
-      await createTopic(topic);
-      const text = "text ".repeat(200);
-      const lines = [
-        `kind:order,mq_bridge.message_id:${ID}\tk1\tfirst`,
-        "a:1\tk2\tNOTHING",
-        ...Array.from({ length: 300 }, (_, i) => `n:${i}\tk\t${text}${i}`),
-      ];
-      const reads = ["parse.key=true", "parse.headers=true", "null.marker=NOTHING"].flatMap((one) => [
-        "--reader-property",
-        one,
-      ]);
-      const args = ["--topic", topic, "--compression-codec", codec, ...reads];
-      await runTool("org.apache.kafka.tools.ConsoleProducer", args, `${lines.join("\n")}\n`);
-      const messages = await takeAll(
-        { url: KAFKA_URL, topic, group_id: topic, consumer_options: [["check.crcs", "true"]] },
-        302,
-      );
-      expect(messages[0]!.text()).toBe("first");
-      expect(messages[0]!.id).toBe(ID);
-      expect([...withoutRecordFields(messages[0]!.metadata)]).toEqual([
-        ["kind", "order"],
-        ["mq_bridge.message_id", ID],
-      ]);
-      expect(messages[1]!.payload).toHaveLength(0);
-      expect([...withoutRecordFields(messages[1]!.metadata)]).toEqual([
-        ["a", "1"],
-        ["mqb.kafka.tombstone", "true"],
-      ]);
-      expect(messages.slice(2).map((message) => message.text())).toEqual(
-        lines.slice(2).map((line) => line.split("\t")[2]),
-      );
-    });
+    it.each(CODECS)(
+      "write records compressed with %s that mqb reads: keys, headers, null values",
+      OPTIONS,
+      async (codec) => {
+        const topic = freshName();
+        await createTopic(topic);
+        const text = "text ".repeat(200);
+        const lines = [
+          `kind:order,mq_bridge.message_id:${ID}\tk1\tfirst`,
+          "a:1\tk2\tNOTHING",
+          ...Array.from({ length: 300 }, (_, i) => `n:${i}\tk\t${text}${i}`),
+        ];
+        const reads = ["parse.key=true", "parse.headers=true", "null.marker=NOTHING"].flatMap((one) => [
+          "--reader-property",
+          one,
+        ]);
+        const args = ["--topic", topic, "--compression-codec", codec, ...reads];
+        await runTool("org.apache.kafka.tools.ConsoleProducer", args, `${lines.join("\n")}\n`);
+        const messages = await takeAll(
+          { url: KAFKA_URL, topic, group_id: topic, consumer_options: [["check.crcs", "true"]] },
+          302,
+        );
+        expect(messages[0]!.text()).toBe("first");
+        expect(messages[0]!.id).toBe(ID);
+        expect([...withoutRecordFields(messages[0]!.metadata)]).toEqual([
+          ["kind", "order"],
+          ["mq_bridge.message_id", ID],
+        ]);
+        expect(messages[1]!.payload).toHaveLength(0);
+        expect([...withoutRecordFields(messages[1]!.metadata)]).toEqual([
+          ["a", "1"],
+          ["mqb.kafka.tombstone", "true"],
+        ]);
+        expect(messages.slice(2).map((message) => message.text())).toEqual(
+          lines.slice(2).map((line) => line.split("\t")[2]),
+        );
+      },
+    );
   });
 });

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { KAFKA_URL } from "./server.ts";
 
-/** The jars that `scripts/services install kafka` has fetched; undefined where they are not. */
+/** The jars from `scripts/services install kafka`, if installed. */
 export function javaLibrary(): string | undefined {
   const given = process.env["MQB_TEST_KAFKA_LIB"];
   if (given) return given;
@@ -18,7 +18,7 @@ export function javaLibrary(): string | undefined {
   }
 }
 
-/** Runs a class of the tools that come with the broker. Resolves with what it has printed. */
+/** Runs one of Kafka's command-line tools and resolves with its output. */
 export async function runTool(name: string, args: readonly string[], input = ""): Promise<string> {
   const options = ["-Xmx128m", "-XX:TieredStopAtLevel=1", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error"];
   const command = [...options, "-cp", join(javaLibrary()!, "*"), name, "--bootstrap-server", KAFKA_URL, ...args];

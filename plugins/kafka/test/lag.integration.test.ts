@@ -6,7 +6,7 @@ import { freshName, KAFKA_URL, withKafka } from "./server.ts";
 
 await withKafka(() => {
   describe("the lag in the status", () => {
-    it("grows with what comes while the sink holds everything up", { timeout: 60_000 }, async () => {
+    it("grows while the sink is blocked", { timeout: 60_000 }, async () => {
       const topic = freshName();
       await createTopic(topic);
       const large = "x".repeat(40_000);
@@ -20,7 +20,7 @@ await withKafka(() => {
         url: KAFKA_URL,
         topic,
         group_id: topic,
-        // Little is read ahead, so that nothing more is fetched.
+        // A small prefetch limit stops further fetches.
         consumer_options: [
           ["queued.max.messages.kbytes", "1"],
           ["max.partition.fetch.bytes", "1000"],

@@ -8,7 +8,7 @@ import { Codecs } from "../src/wire/codecs.ts";
 
 const NOTHING_NEW = Buffer.alloc(14);
 
-it("reads a partition that had no leader at first as soon as it has one, and the others all the while", async () => {
+it("reads other partitions while one has no leader, and that one once it has", async () => {
   const partitions = [0, 1].map((number) => new Partition("t", number, 0, undefined));
   let asked = 0;
   let readMeanwhile = 0;
@@ -20,7 +20,7 @@ it("reads a partition that had no leader at first as soon as it has one, and the
     clock: systemClock,
     topics: async () => new Map([["t", { error: 0, leaders: [7, ++asked < 3 ? -1 : 8] }]]),
     broker: async (leader: number) => ({
-      knows: () => true,
+      supports: () => true,
       ready: () => undefined,
       raw: async () => {
         if (leader === 8) readAtLast();

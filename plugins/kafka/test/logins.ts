@@ -4,14 +4,14 @@ import { CA_FILE, MTLS_URL, PASSWORD, SASL_TLS_URL, SASL_URL, TLS_URL, USER } fr
 
 export const login = { username: USER, password: PASSWORD };
 export const trusting = { required: true, ca_file: CA_FILE };
-/** The certificate of the server is good for clients, too. */
+/** The server's certificate is also valid for clients. */
 export const identity = {
   cert_file: join(dirname(CA_FILE), "server.pem"),
   key_file: join(dirname(CA_FILE), "server.key"),
 };
 export const plainLogin = [["security.protocol", "sasl_plaintext"]] as [string, string][];
 
-/** What a server accepts, by what it is. */
+/** The authentication settings that the server accepts. */
 export const LOGINS: Readonly<Record<string, Partial<KafkaOptions>>> = {
   "PLAIN without TLS": { url: SASL_URL, ...login, producer_options: plainLogin },
   "SCRAM-SHA-256": {
@@ -26,7 +26,7 @@ export const LOGINS: Readonly<Record<string, Partial<KafkaOptions>>> = {
   },
   "PLAIN over TLS, as a user name alone asks for": { url: SASL_TLS_URL, ...login, tls: { ca_file: CA_FILE } },
   "TLS with an authority": { url: TLS_URL, tls: trusting },
-  "TLS to whoever answers": { url: TLS_URL, tls: { required: true, accept_invalid_certs: true } },
+  "TLS without verification": { url: TLS_URL, tls: { required: true, accept_invalid_certs: true } },
   "TLS with a list of ciphers": {
     url: TLS_URL,
     tls: trusting,

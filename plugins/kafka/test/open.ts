@@ -1,11 +1,11 @@
 import { batchOf, type Consumer, Message, type OpenContext, type Publisher, systemClock } from "@mqb/core/plugin";
 import { fakeContext } from "@mqb/testkit";
 import plugin, { type KafkaOptions } from "../src/index.ts";
-import { kafkaSchema } from "../src/schema.ts";
+import { kafkaSchema } from "../src/config.ts";
 
 const { input, output } = plugin.endpoints!["kafka"]!;
 
-/** A context as a route gives it, with a real clock. */
+/** An open context with a real clock. */
 export function contextFor(side: "input" | "output", more: Partial<OpenContext> = {}): OpenContext {
   return fakeContext({ clock: systemClock, side, path: side, ...more } as never) as OpenContext;
 }
@@ -18,7 +18,7 @@ export async function openOutput(options: KafkaOptions, more: Partial<OpenContex
   return output!.open(kafkaSchema.parse(options), contextFor("output", more));
 }
 
-/** Sends messages and closes the output. Throws what the first failed one says. */
+/** Sends messages and closes the output. Throws the first failure. */
 export async function sendAll(options: KafkaOptions, messages: readonly (string | Message)[]): Promise<void> {
   const publisher = await openOutput(options);
   try {
@@ -31,7 +31,7 @@ export async function sendAll(options: KafkaOptions, messages: readonly (string 
   }
 }
 
-/** Reads so many messages, commits them and closes the input. */
+/** Reads and commits a number of messages, and closes the input. */
 export async function takeAll(options: KafkaOptions, count: number): Promise<Message[]> {
   const consumer = await openInput(options);
   const taken: Message[] = [];

@@ -5,8 +5,8 @@ import { producerOptions } from "../src/options/producer.ts";
 const said = (problems: readonly { readonly level: string; readonly message: string }[]): string[] =>
   problems.map(({ level, message }) => `${level}: ${message}`);
 
-describe("options in the names of librdkafka", () => {
-  it("have its defaults where nothing is said", () => {
+describe("librdkafka options", () => {
+  it("have librdkafka's defaults", () => {
     const { options, problems } = producerOptions(undefined);
     expect(problems).toEqual([]);
     expect(options).toMatchObject({ acks: -1, idempotent: true, compression: "lz4", partitioner: "consistent_random" });
@@ -17,11 +17,11 @@ describe("options in the names of librdkafka", () => {
     });
   });
 
-  it("wait without limit where the limit is 0, as librdkafka does", () => {
+  it("treat a limit of 0 as unlimited", () => {
     expect(producerOptions([["delivery.timeout.ms", "0"]]).options.deliveryTimeoutMs).toBe(Number.POSITIVE_INFINITY);
   });
 
-  it("set what they name, the last one of a name counts", () => {
+  it("use the last value of a repeated name", () => {
     const { options, problems } = producerOptions([
       ["compression.type", "zstd"],
       ["compression.codec", "gzip"],
@@ -59,7 +59,7 @@ describe("options in the names of librdkafka", () => {
     ["socket.keepalive.enable", "false", { keepAlive: false }],
     ["socket.nagle.disable", "false", { noDelay: false }],
     ["topic.metadata.refresh.interval.ms", "5000", { metadataMaxAgeMs: 5000 }],
-  ])("say of connections on both sides: %s = %s", (name, value, wanted) => {
+  ])("configure connections on both sides: %s = %s", (name, value, wanted) => {
     for (const read of [consumerOptions, producerOptions]) {
       const { options, problems } = read([[name, value]]);
       expect(problems).toEqual([]);
@@ -82,7 +82,7 @@ describe("options in the names of librdkafka", () => {
     ["fetch.message.max.bytes", "700", { maxPartitionBytes: 700 }],
     ["queued.max.messages.kbytes", "8", { queuedBytes: 8192 }],
     ["check.crcs", "true", { checksums: true }],
-  ])("say how records are read: %s = %s", (name, value, wanted) => {
+  ])("configure the consumer: %s = %s", (name, value, wanted) => {
     const { options, problems } = consumerOptions([[name, value]]);
     expect(problems).toEqual([]);
     expect(options).toMatchObject(wanted);
@@ -94,7 +94,7 @@ describe("options in the names of librdkafka", () => {
     ["enable.idempotence", "false", { idempotent: false }],
     ["batch.size", "5000", { maxBatchBytes: 5000 }],
     ["message.max.bytes", "7000", { maxBatchBytes: 7000 }],
-    // The broker may take so long: the request must not be given up before.
+    // The request timeout must exceed the broker's.
     ["request.timeout.ms", "80000", { ackTimeoutMs: 80_000, requestTimeoutMs: 80_000 }],
     ["request.timeout.ms", "1000", { ackTimeoutMs: 1000, requestTimeoutMs: 30_000 }],
     ["message.timeout.ms", "9000", { deliveryTimeoutMs: 9000, repeatTimeoutMs: 9000 }],
@@ -103,13 +103,13 @@ describe("options in the names of librdkafka", () => {
     ["max.in.flight.requests.per.connection", "1", { maxInFlight: 1 }],
     ["queue.buffering.max.kbytes", "16", { queuedBytes: 16_384 }],
     ["transaction.timeout.ms", "20000", { transactionTimeoutMs: 20_000 }],
-  ])("say how records are written: %s = %s", (name, value, wanted) => {
+  ])("configure the producer: %s = %s", (name, value, wanted) => {
     const { options, problems } = producerOptions([[name, value]]);
     expect(problems).toEqual([]);
     expect(options).toMatchObject(wanted);
   });
 
-  it("allow no more requests at once than a broker remembers of an idempotent producer", () => {
+  it("limit the requests in flight of an idempotent producer", () => {
     expect(said(producerOptions([["max.in.flight", "6"]]).problems)).toEqual([
       'error: "max.in.flight" can be at most 5 while "enable.idempotence" is on',
     ]);
@@ -122,21 +122,21 @@ describe("options in the names of librdkafka", () => {
 
   it.each([
     ["retries", "3", /`retry`/],
-    ["compression.level", "3", /one level/],
+    ["compression.level", "3", /level is fixed/],
     ["queue.buffering.max.messages", "10", /queue.buffering.max.kbytes/],
     ["transactional.id", "x", /use the field `transactional_id`/],
     ["bootstrap.servers", "h:1", /use the field `url`/],
     ["ssl.ca.location", "/ca", /use the field `tls.ca_file`/],
     ["ssl.key.password", "x", /use the field `tls.cert_password`/],
-    ["allow.auto.create.topics", "true", /false can be said/],
-  ])("of a producer refuse %s = %s by name", (name, value, reason) => {
+    ["allow.auto.create.topics", "true", /expected one of false/],
+  ])("reject %s = %s for a producer", (name, value, reason) => {
     const [problem, ...more] = producerOptions([[name, value]]).problems;
     expect(more).toEqual([]);
     expect(problem).toMatchObject({ level: "error", message: expect.stringMatching(reason) });
     expect(problem!.message).toContain(`"${name}"`);
   });
 
-  it("switch idempotence off with weaker acks, unless both are said", () => {
+  it("disable idempotence with weaker acks, unless it is set explicitly", () => {
     expect(producerOptions([["acks", "1"]]).options.idempotent).toBe(false);
     const { problems } = producerOptions([
       ["enable.idempotence", "true"],
@@ -149,14 +149,14 @@ describe("options in the names of librdkafka", () => {
     ["group.id", "g", /use the field `group_id`/],
     ["sasl.password", "x", /use the field `password`/],
     ["enable.auto.commit", "true", /always false/],
-    ["group.instance.id", "1", /not static/],
-    ["partition.assignment.strategy", "cooperative-sticky", /range, roundrobin are known/],
+    ["group.instance.id", "1", /static membership/],
+    ["partition.assignment.strategy", "cooperative-sticky", /range, roundrobin are supported/],
     ["sasl.mechanism", "GSSAPI", /plain, scram-sha-256, scram-sha-512/],
-    ["fetch.min.bytes", "many", /a number from 1/],
-    ["no.such.option", "1", /not an option/],
-    ["__proto__", "1", /not an option/],
+    ["fetch.min.bytes", "many", /an integer from 1/],
+    ["no.such.option", "1", /not a supported option/],
+    ["__proto__", "1", /not a supported option/],
     ["reconnect.backoff.ms", "1", /reconnect_interval_ms/],
-  ])("refuse %s = %s by name", (name, value, reason) => {
+  ])("reject %s = %s", (name, value, reason) => {
     const { problems } = consumerOptions([[name, value]]);
     expect(problems).toHaveLength(1);
     expect(problems[0]).toMatchObject({ index: 0, level: "error" });
@@ -164,13 +164,13 @@ describe("options in the names of librdkafka", () => {
     expect(problems[0]!.message).toMatch(reason);
   });
 
-  it("note what changes nothing", () => {
+  it("note options without effect", () => {
     expect(said(producerOptions([["linger.ms", "50"]]).problems)).toEqual([
-      'note: "linger.ms" changes nothing: a batch of the route is sent at once; `batch_size` says how large it may be',
+      'note: "linger.ms" changes nothing: batches are sent immediately; the route\'s `batch_size` limits their size',
     ]);
   });
 
-  it("want heartbeats within the session", () => {
+  it("require a heartbeat interval below the session timeout", () => {
     const { problems } = consumerOptions([["session.timeout.ms", "2000"]]);
     expect(said(problems)).toEqual([
       'error: "heartbeat.interval.ms" (3000) must be less than "session.timeout.ms" (2000)',

@@ -5,13 +5,13 @@ import { TransactionPositions } from "../src/consumer/positions.ts";
 import { partitionKey } from "../src/wire/produce.ts";
 
 function message(offset: number): Message {
-  const place = { "mqb.src.kafka_topic": "t", "mqb.src.kafka_partition": "0", "mqb.src.kafka_offset": `${offset}` };
-  return new Message("", new Map(Object.entries(place)));
+  const location = { "mqb.src.kafka_topic": "t", "mqb.src.kafka_partition": "0", "mqb.src.kafka_offset": `${offset}` };
+  return new Message("", new Map(Object.entries(location)));
 }
 
 const messages = (...offsets: readonly number[]) => batchOf(offsets.map(message));
 
-/** A partition that is settled up to 0, with these deliveries on their way. */
+/** A partition at offset 0 with these deliveries in flight. */
 function partitionWith(...deliveries: readonly (readonly number[])[]) {
   const partition = new Partition("t", 0, 0, undefined);
   const settled: Partition[] = [];
@@ -33,42 +33,42 @@ function partitionWith(...deliveries: readonly (readonly number[])[]) {
 }
 
 describe("the position that a transaction commits", () => {
-  it("goes on with each delivery, as it came or made anew", () => {
+  it("advances with each delivery, whether original or copied", () => {
     const { open, commit } = partitionWith([0, 1], [2, 5], [6]);
     expect(commit(open[0]!.batch)).toEqual([2]);
     expect(commit(messages(2, 5))).toEqual([6]);
     expect(commit(open[2]!.batch)).toEqual([7]);
   });
 
-  it("stays in front of a message that was taken out of its delivery", () => {
+  it("stops before a message that was removed from its delivery", () => {
     const { commit } = partitionWith([0, 1, 2]);
     expect(commit(messages(0, 2))).toEqual([1]);
   });
 
-  it.each(["as they came", "made anew"])("never passes messages that were given back: later ones fail %s", (how) => {
+  it.each(["unchanged", "copied"])("never passes nacked messages: later ones fail %s", (how) => {
     const { partition, open, commit } = partitionWith([0, 1], [2, 3]);
     partition.open.shift();
     partition.settled = 0;
     partition.rewind(0);
-    const later = how === "made anew" ? messages(2, 3) : open[1]!.batch;
+    const later = how === "copied" ? messages(2, 3) : open[1]!.batch;
     expect(() => commit(later)).toThrow(expect.objectContaining({ code: "MQB_KAFKA_TRANSACTION" }));
   });
 
-  it("is not asked for what lies behind a delivery of which nobody knows what it becomes", () => {
+  it("does not pass an unsettled delivery", () => {
     const { open, commit } = partitionWith([0, 1], [2, 3]);
     expect(() => commit(open[1]!.batch)).toThrow("neither written nor settled");
     expect(commit(open[0]!.batch)).toEqual([2]);
     expect(commit(open[1]!.batch)).toEqual([4]);
   });
 
-  it("is not asked for messages that are settled", () => {
+  it("is unavailable for settled messages", () => {
     const { open, partition, commit } = partitionWith([0, 1]);
     const [delivery] = open;
     partition.open.shift();
-    expect(() => commit(delivery!.batch)).toThrow("settled already");
+    expect(() => commit(delivery!.batch)).toThrow("already acked");
   });
 
-  it("is forgotten when the partition is read again, so that the group comes back too", () => {
+  it("is reset by a rewind, so that the group moves back too", () => {
     const { open, partition, commit } = partitionWith([0, 1]);
     commit(open[0]!.batch);
     expect(partition.committed).toBe(2);
@@ -76,7 +76,7 @@ describe("the position that a transaction commits", () => {
     expect(partition.settled).toBeGreaterThan(partition.committed);
   });
 
-  it("takes along what other partitions have settled without a transaction, and tells of it by itself too", () => {
+  it("includes offsets of other partitions that were settled outside a transaction", () => {
     const { open, commit, positions, settled } = partitionWith([0, 1]);
     const other = new Partition("t", 1, 0, undefined);
     other.settled = 7;

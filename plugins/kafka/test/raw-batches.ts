@@ -18,10 +18,10 @@ export interface RawBatch {
   readonly base_sequence_ok: boolean;
 }
 
-/** The heads of the record batches of a topic, as they lie there. */
+/** The headers of a topic's stored record batches. */
 export function rawBatches(topic: string): Promise<RawBatch[]> {
   return withLeader(topic, async (broker, partitions) => {
-    const places = Array.from({ length: partitions }, (_, partition) => ({ partition, offset: 0 }));
+    const locations = Array.from({ length: partitions }, (_, partition) => ({ partition, offset: 0 }));
     const limits = {
       maxWaitMs: 500,
       minBytes: 1,
@@ -29,7 +29,7 @@ export function rawBatches(topic: string): Promise<RawBatch[]> {
       maxPartitionBytes: 1 << 24,
       readsCommitted: false,
     };
-    const body = [fetchRequest(new Map([[topic, places]]), limits, 11)];
+    const body = [fetchRequest(new Map([[topic, locations]]), limits, 11)];
     const bytes = await broker.raw({ apiKey: FETCH, name: "Fetch", version: 11, body });
     const batches: RawBatch[] = [];
     for (const { partition, start, end } of parseFetched(bytes, 11).partitions) {
@@ -46,7 +46,7 @@ export interface RawRecord {
   readonly headers: readonly (readonly [name: string, value: Buffer | null])[];
 }
 
-/** Writes records as they are given, which no client lets one do. */
+/** Writes raw records, including ones that clients would reject. */
 export function produceRaw(topic: string, partition: number, records: readonly RawRecord[]): Promise<void> {
   return withLeader(topic, async (broker) => {
     const body = Buffer.concat(
@@ -62,8 +62,8 @@ export function produceRaw(topic: string, partition: number, records: readonly R
       timeoutMs: 5000,
       transactionalId: undefined,
     });
-    const answer = await broker.raw({ apiKey: PRODUCE, name: "Produce", version: 7, body: request });
-    const [code] = parseProduced(answer, 7).values();
+    const response = await broker.raw({ apiKey: PRODUCE, name: "Produce", version: 7, body: request });
+    const [code] = parseProduced(response, 7).values();
     if (code !== 0) throw new Error(`the broker answers ${code}`);
   });
 }

@@ -31,7 +31,7 @@ async function committed(group: string): Promise<number[]> {
   return partitions.map(({ offset }) => Number(offset));
 }
 
-/** Takes so many messages, and commits none. */
+/** Receives a number of messages without committing. */
 async function take(consumer: Consumer, count: number): Promise<Delivery[]> {
   const deliveries: Delivery[] = [];
   for (let taken = 0; taken < count; ) {
@@ -74,7 +74,7 @@ await withKafka(() => {
       await route.start();
       await eventually(() => sink.inFlight > 0, "a batch at the sink", 20_000);
       const heartbeats = (): number => proxy.asked.get(API.HEARTBEAT) ?? 0;
-      // Twice as many as fit into a session: without them the group would throw the member out.
+      // Twice a session's worth; without heartbeats the member would be evicted.
       const enough = heartbeats() + 20;
       await eventually(() => heartbeats() >= enough, "heartbeats", 40_000);
       sink.release();
@@ -86,7 +86,7 @@ await withKafka(() => {
     });
 
     it(
-      "shares partitions with a second member: nothing is lost, nothing is on its way twice, no commit goes back",
+      "shares partitions with a second member without loss, concurrent duplicates or decreasing commits",
       LONG,
       async () => {
         const input = await filled(4, 400);
@@ -103,13 +103,13 @@ await withKafka(() => {
         );
         const seen = sinks.flatMap((sink) => numbers(sink.messages));
         expect(new Set(seen).size).toBe(400);
-        // Messages that were on their way when the second one came, at most.
+        // At most the messages that were in flight when the second member joined.
         expect(seen.length - 400).toBeLessThanOrEqual(20);
         await Promise.all([first.stop(), second.stop()]);
       },
     );
 
-    it("leaves out the commit of a partition that has gone to another member", LONG, async () => {
+    it("skips the commit of a reassigned partition", LONG, async () => {
       const input = await filled(2, 20);
       const options = { ...input, consumer_options: [...QUICK!, ["max.poll.interval.ms", "2000"] as [string, string]] };
       const slow = await openInput(options);
@@ -135,7 +135,7 @@ await withKafka(() => {
       await Promise.all([slow.close(), other.close()]);
     });
 
-    it("delivers nothing again that it kept over a rebalance", LONG, async () => {
+    it("does not redeliver from partitions that it keeps in a rebalance", LONG, async () => {
       const input = await filled(4, 40);
       const first = await openInput(input);
       const before = await take(first, 40);
@@ -155,7 +155,7 @@ await withKafka(() => {
       expect((await committed(input.topic)).every((offset) => offset >= 10)).toBe(true);
     });
 
-    it("goes on where the first nacked message stands, and commits nothing behind it", LONG, async () => {
+    it("resumes at the first nacked message and commits nothing after it", LONG, async () => {
       const input = await filled(1, 10);
       const consumer = await openInput(input);
       const first = await consumer.receive(4, AbortSignal.timeout(20_000));
@@ -186,7 +186,7 @@ await withKafka(() => {
   });
 
   describe("a subscriber", () => {
-    it("gets what comes after it was opened, and over a reconnect what was not settled", LONG, async () => {
+    it("receives new records, and unsettled ones after a reconnect", LONG, async () => {
       const { group_id: _, ...input } = await filled(1, 3);
       const session = new Map<string, unknown>();
       const first = await openInput(input, { session });

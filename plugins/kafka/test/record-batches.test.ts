@@ -6,7 +6,7 @@ import { crc32c } from "../src/wire/crc32c.ts";
 import { parseId, RecordFields } from "../src/wire/fields.ts";
 import { partitionerOf } from "../src/wire/partitioner.ts";
 import { batchHead, NO_PRODUCER, TRANSACTIONAL } from "../src/wire/record-batch.ts";
-import { DamagedBatch, FetchedRecords } from "../src/wire/record-reader.ts";
+import { CorruptBatchError, FetchedRecords } from "../src/wire/record-reader.ts";
 import { FIELDS, withoutRecordFields } from "./headers.ts";
 
 const codecs = new Codecs();
@@ -19,7 +19,7 @@ const OPTIONS = {
 };
 const read = { codecs, checks: true, aborted: [] };
 
-/** The batch as a broker stores it: with an offset in front. */
+/** The batch as a broker stores it, with a base offset. */
 async function stored(messages: readonly Message[], offset = 0, codec = 0, options = OPTIONS): Promise<Buffer> {
   const chunks = encodeBatch(batchOf(messages), options);
   const parts: Buffer[] = [];
@@ -68,7 +68,7 @@ const sample = [
 ];
 
 describe("record batches", () => {
-  it.each(Object.entries(CODECS))("come back as they were written, %s", async (_, codec) => {
+  it.each(Object.entries(CODECS))("round-trip with %s", async (_, codec) => {
     const messages = await readBack(await stored(sample, 5, codec));
     expect(messages.map((message) => message.id)).toEqual(sample.map((message) => message.id));
     expect(messages.map(({ payload }) => payload.length)).toEqual([3, 0, 9000, 70_000, 0, 6]);
@@ -78,7 +78,7 @@ describe("record batches", () => {
     expect(wire(5)).toEqual([]);
   });
 
-  it("are read from the offset on that was asked for", async () => {
+  it("are read from the requested offset", async () => {
     const bytes = await stored(sample, 10);
     expect(await readBack(bytes, 14)).toHaveLength(2);
     expect(await readBack(bytes, 15)).toHaveLength(1);
@@ -86,7 +86,7 @@ describe("record batches", () => {
     expect([behind.isEmpty, behind.next]).toEqual([true, 16]);
   });
 
-  it("are cut where they would become too large, in their order", async () => {
+  it("are split by size, in order", async () => {
     const options = { ...OPTIONS, maxRecords: 2 };
     const chunks = encodeBatch(batchOf(sample), options);
     expect(chunks.map(({ positions }) => positions)).toEqual([
@@ -99,7 +99,7 @@ describe("record batches", () => {
     expect(bySize.map(({ positions }) => positions)).toEqual([[0, 1], [2], [3], [4, 5]]);
   });
 
-  it("that are cut off at the end of an answer are left for the next one", async () => {
+  it("that are truncated at the end of a response are left for the next", async () => {
     const [first, second] = [await stored([sample[0]!], 0), await stored([sample[1]!], 1)];
     const bytes = Buffer.concat([first, second.subarray(0, second.length - 1)]);
     const records = (await FetchedRecords.scan(bytes, 0, bytes.length, 0, read))!;
@@ -108,23 +108,23 @@ describe("record batches", () => {
     expect(await FetchedRecords.scan(nothing, 0, nothing.length, 0, read)).toBeUndefined();
   });
 
-  it("are refused when damaged, with their offset", async () => {
+  it("are rejected with their offset if corrupt", async () => {
     const flipped = await stored(sample, 5);
     flipped[100] = flipped[100]! ^ 1;
     await expect(FetchedRecords.scan(flipped, 0, flipped.length, 0, read)).rejects.toThrow(/checksum/);
     const short = await stored([new Message("abc")], 7);
     short[61] = 40;
     const records = (await FetchedRecords.scan(short, 0, short.length, 0, { ...read, checks: false }))!;
-    expect(() => records.read()).toThrow(DamagedBatch);
+    expect(() => records.read()).toThrow(CorruptBatchError);
     for (const codec of [1, 2, 3, 4]) {
       const packed = await stored(sample, 5, codec);
       packed.fill(0, 61);
       const broken = (await FetchedRecords.scan(packed, 0, packed.length, 0, { ...read, checks: false }))!;
-      expect(() => broken.read(), `codec ${codec}`).toThrow(DamagedBatch);
+      expect(() => broken.read(), `codec ${codec}`).toThrow(CorruptBatchError);
     }
   });
 
-  it("with more headers than there are bytes do not keep anybody busy", async () => {
+  it("with a forged header count are read in bounded time", async () => {
     const bytes = await stored([new Message("x", undefined, idFromBigInt(1n))]);
     const at = bytes.indexOf("mq_bridge.message_id") - 2;
     bytes.write("feffffff0f", at - 4, "hex");
@@ -135,7 +135,7 @@ describe("record batches", () => {
     expect(fields.id(chunk, 0)).toMatch(/^[0-9a-f-]{36}$/);
   });
 
-  it("of an aborted transaction are left out, up to its marker", async () => {
+  it("of an aborted transaction are skipped up to its marker", async () => {
     const batch = async (offset: number, producer: bigint, control = false): Promise<Buffer> => {
       const bytes = await stored([new Message(`${offset}`)], offset);
       bytes.writeInt16BE(TRANSACTIONAL | (control ? 0x20 : 0), 21);
@@ -153,7 +153,7 @@ describe("record batches", () => {
 });
 
 describe("ids", () => {
-  it("are read in four forms, anything else is none", () => {
+  it("are parsed in four formats and no others", () => {
     const id = "0190aaaa-0000-7000-8000-000000000021";
     for (const text of [
       id,
@@ -181,7 +181,7 @@ describe("partitioners", () => {
     );
   });
 
-  it("take any partition without a key", () => {
+  it("choose any partition without a key", () => {
     const chosen = new Set(Array.from({ length: 200 }, () => partitionerOf("consistent_random")(null, 0, 0, 4)));
     expect(chosen.size).toBe(4);
   });

@@ -33,7 +33,7 @@ export async function readAll(topic: string, url: string = KAFKA_URL): Promise<S
   return seen.sort((a, b) => a.partition - b.partition || Number(BigInt(a.message.offset) - BigInt(b.message.offset)));
 }
 
-/** Headers as pairs, sorted: the order of those that come from metadata is nobody's promise. */
+/** Headers as sorted pairs, because the order of metadata is unspecified. */
 export function headerPairs(headers: IHeaders | undefined): [string, string][] {
   const pairs = Object.entries(headers ?? {}).flatMap(([name, value]): [string, string][] =>
     (Array.isArray(value) ? value : [value]).map((one) => [name, one?.toString() ?? ""]),

@@ -7,8 +7,8 @@ import { encodeBatch } from "../src/publisher/encode.ts";
 import { Producer, type Written } from "../src/publisher/producer.ts";
 import { partitionerOf } from "../src/wire/partitioner.ts";
 
-/** What a broker says of one partition of the topic "t". */
-function answer(code: number, partition = 0): Buffer {
+/** A produce response for one partition of the topic "t". */
+function response(code: number, partition = 0): Buffer {
   const bytes = Buffer.alloc(4 + 3 + 4 + 30 + 4);
   bytes.writeInt32BE(1, 0);
   bytes.writeInt16BE(1, 4);
@@ -23,20 +23,17 @@ function textsIn(body: Buffer): string[] {
   return Array.from(body.toString("latin1").matchAll(/<(\w+)>/g), ([, text]) => text!);
 }
 
-type Fate = "stored" | "stored, answer lost" | "lost" | number;
+type Behavior = "stored" | "stored, answer lost" | "lost" | number;
 
-/**
- * A broker with one partition that knows what it has, as real ones do; `fates` = what becomes of requests, in their order. So
- * many connections are refused when the first one is lost.
- */
-function brokerWith(fates: Fate[], more: readonly [string, string][] = [], refusals = 0) {
+/** A broker with one partition that checks sequence numbers. `behaviors` lists what happens to each request. */
+function brokerWith(behaviors: Behavior[], more: readonly [string, string][] = [], refusals = 0) {
   const stored: string[] = [];
   const seen: string[] = [];
   const producers = new Map<bigint, number>();
   let identities = 0;
   let connections = 0;
   let left = refusals;
-  let most = 0;
+  let max = 0;
   let tell: () => void = () => {};
   const lostOnce = new Promise<void>((resolve) => {
     tell = resolve;
@@ -48,7 +45,7 @@ function brokerWith(fates: Fate[], more: readonly [string, string][] = [], refus
     if (next !== undefined && sequence < next) return 0;
     if (next !== undefined && sequence > next) return 45;
     producers.set(id, sequence + count);
-    // One letter each, behind the lengths and the timestamp.
+    // One letter per record.
     stored.push(...textsIn(body));
     return 0;
   };
@@ -62,21 +59,21 @@ function brokerWith(fates: Fate[], more: readonly [string, string][] = [], refus
       get isLost() {
         return isLost;
       },
-      knows: () => true,
+      supports: () => true,
       ready: () => undefined,
       request: async () => ({ errorCode: 0, producerId: `${++identities}`, producerEpoch: 0 }),
       raw: ({ body }: { readonly body: readonly Buffer[] }) =>
         new Promise<Buffer>((resolve, reject) => {
           if (isLost) return reject(lost());
-          const fate = fates.shift() ?? "stored";
-          if (typeof fate === "number") return void setImmediate(() => resolve(answer(fate)));
-          if (fate !== "lost") {
+          const behavior = behaviors.shift() ?? "stored";
+          if (typeof behavior === "number") return void setImmediate(() => resolve(response(behavior)));
+          if (behavior !== "lost") {
             const code = store(body[3]!, body[4]!);
-            if (fate === "stored") return resolve(answer(code));
+            if (behavior === "stored") return resolve(response(code));
           }
-          // All that waits on the connection is lost with it, when everybody has written.
-          most = Math.max(
-            most,
+          // Lose the connection once all requests are written.
+          max = Math.max(
+            max,
             waiting.push(() => reject(lost())),
           );
           if (waiting.length === 1)
@@ -114,10 +111,10 @@ function brokerWith(fates: Fate[], more: readonly [string, string][] = [], refus
     await producer.write("t", chunks, (_, one) => all.push(one));
     return all;
   };
-  return { producer, write, stored, seen, lostOnce, connections: () => connections, inFlight: () => most };
+  return { producer, write, stored, seen, lostOnce, connections: () => connections, inFlight: () => max };
 }
 
-/** Leader 1 loses its first request when it is cut; leader 2 stores and does not answer until it is told to. */
+/** Leader 1 loses its first request. Leader 2 stores it but responds only on demand. */
 function twoLeaders() {
   const stored: string[] = [];
   let answerSlow: () => void = () => {};
@@ -131,14 +128,14 @@ function twoLeaders() {
   let requests = 0;
   const brokerOf = (leader: number) => ({
     target: `t:${leader}`,
-    knows: () => true,
+    supports: () => true,
     ready: () => undefined,
     request: async () => ({ errorCode: 0, producerId: "1", producerEpoch: 0 }),
     raw: async ({ body }: { readonly body: readonly Buffer[] }) => {
       if (leader === 1 && ++requests === 1) return first;
       stored.push(...textsIn(body[4]!));
       if (leader === 2) await slow;
-      return answer(0, leader - 1);
+      return response(0, leader - 1);
     },
   });
   const info = { error: 0, leaders: [1, 2] };
@@ -166,8 +163,8 @@ function twoLeaders() {
 
 const STORED = { type: "stored" };
 
-describe("an idempotent producer that gets no answer", () => {
-  it("writes the same again under the same numbers, over another connection: it is stored once", async () => {
+describe("an idempotent producer without a response", () => {
+  it("retries with the same sequence numbers on a new connection, so the batch is stored once", async () => {
     const { write, stored, seen, connections } = brokerWith(["stored", "stored, answer lost"]);
     expect(await write("a")).toEqual([STORED]);
     expect(await write("b")).toEqual([STORED]);
@@ -177,13 +174,13 @@ describe("an idempotent producer that gets no answer", () => {
     expect(connections()).toBe(2);
   });
 
-  it("repeats all that was on its way in its order, and lets nothing new go before it", async () => {
-    const fates: Fate[] = ["stored", "stored, answer lost", "stored, answer lost", "lost", "lost"];
-    const { write, stored, seen, lostOnce } = brokerWith(fates, [["retry.backoff.ms", "50"]]);
+  it("retries all requests in flight in order, before any new one", async () => {
+    const behaviors: Behavior[] = ["stored", "stored, answer lost", "stored, answer lost", "lost", "lost"];
+    const { write, stored, seen, lostOnce } = brokerWith(behaviors, [["retry.backoff.ms", "50"]]);
     expect(await write("0")).toEqual([STORED]);
     const first = [write("a", "b"), write("c"), write("d")];
     await lostOnce;
-    // Everybody has heard of it then.
+    // Let the failure propagate.
     await new Promise((resolve) => setImmediate(resolve));
     const late = write("e");
     expect((await Promise.all([...first, late])).flat()).toEqual([STORED, STORED, STORED, STORED, STORED]);
@@ -191,7 +188,7 @@ describe("an idempotent producer that gets no answer", () => {
     expect(seen.slice(3)).toEqual(["1/1", "1/2", "1/3", "1/4", "1/5"]);
   });
 
-  it("lets nothing new fail before it while its broker is away", async () => {
+  it("does not fail new writes first while its broker is down", async () => {
     const { write, stored, seen, lostOnce } = brokerWith(["lost"], [["retry.backoff.ms", "50"]], 3);
     const first = write("a");
     await lostOnce;
@@ -201,13 +198,13 @@ describe("an idempotent producer that gets no answer", () => {
     expect(seen).toEqual(["1/0", "1/1"]);
   });
 
-  it("keeps the place of what it has held back behind a first batch while its broker is away", async () => {
+  it("keeps the order of held-back batches while its broker is down", async () => {
     const { write, stored } = brokerWith(["lost"], [], 3);
     expect((await Promise.all([write("a", "b"), write("c")])).flat()).toEqual([STORED, STORED, STORED]);
     expect(stored).toEqual(["a", "b", "c"]);
   });
 
-  it("holds back what is new as soon as one leader is lost, although another one has not answered yet", async () => {
+  it("holds back new writes when one leader is lost and another has not responded", async () => {
     const { write, stored, cut, answerSlow } = twoLeaders();
     const first = write([0, "a"], [1, "x"]);
     await new Promise((resolve) => setImmediate(resolve));
@@ -221,7 +218,7 @@ describe("an idempotent producer that gets no answer", () => {
     expect(stored).toEqual(["x", "a", "c"]);
   });
 
-  // A broker takes any number of a producer that it does not know in a partition, as it may come from one that it has forgotten.
+  // A broker accepts any sequence number from a producer that it does not know.
   it.each([
     ["of one write", [["a", "b", "c"]]],
     ["of several writes", [["a"], ["b"], ["c"]]],
@@ -235,42 +232,42 @@ describe("an idempotent producer that gets no answer", () => {
     },
   );
 
-  it("waits for no answer but that of the first batch", async () => {
+  it("waits only for the first batch's response", async () => {
     const { write, seen, inFlight } = brokerWith(["stored", "lost", "lost", "lost"]);
     await Promise.all([write("a"), write("b", "c"), write("d")]);
     expect(inFlight()).toBe(3);
     expect(seen).toEqual(["1/0", "1/1", "1/2", "1/3"]);
   });
 
-  it("keeps the numbers where the broker cannot say that its replicas have it", async () => {
+  it("keeps the sequence numbers after an ambiguous error", async () => {
     const { write, seen } = brokerWith([20, 7, 19]);
     expect(await write("a")).toEqual([STORED]);
     expect(seen).toEqual(["1/0"]);
   });
 
-  it("takes other numbers for what comes behind a refused one", async () => {
+  it("renumbers the batches after a rejected one", async () => {
     const { write, stored, seen } = brokerWith(["stored", 10]);
     expect(await write("a")).toEqual([STORED]);
-    expect(await write("b")).toEqual([{ type: "refused", code: 10 }]);
+    expect(await write("b")).toEqual([{ type: "rejected", code: 10 }]);
     expect(await write("c")).toEqual([STORED]);
     expect(stored).toEqual(["a", "c"]);
     expect(seen).toEqual(["1/0", "2/0"]);
   });
 
-  it("gives up when nobody answers for as long as it may take, says so meanwhile, and begins under a new identity", async () => {
-    const { producer, write, seen, lostOnce } = brokerWith(new Array<Fate>(1000).fill("lost"), [
+  it("reports its retries, times out and continues with a new producer id", async () => {
+    const { producer, write, seen, lostOnce } = brokerWith(new Array<Behavior>(1000).fill("lost"), [
       ["delivery.timeout.ms", "30"],
     ]);
     const sent = write("a");
     await lostOnce;
     await new Promise((resolve) => setImmediate(resolve));
-    expect(producer.trouble).toMatch(/was lost/);
+    expect(producer.retryCause).toMatch(/was lost/);
     expect(await sent).toEqual([{ type: "failed", error: expect.objectContaining({ code: "MQB_KAFKA_LOST" }) }]);
-    expect(producer.trouble).toBeUndefined();
+    expect(producer.retryCause).toBeUndefined();
     expect(seen).toEqual([]);
   });
 
-  it("repeats nothing when it is closed", async () => {
+  it("does not retry after close", async () => {
     const { producer, write } = brokerWith(["lost"]);
     const sent = write("a");
     producer.client.close = () => {};
@@ -279,7 +276,7 @@ describe("an idempotent producer that gets no answer", () => {
   });
 });
 
-it("a producer without idempotence leaves it to its route what becomes of a lost answer", async () => {
+it("a producer without idempotence leaves retries to the route", async () => {
   const { write } = brokerWith(["stored, answer lost"], [["enable.idempotence", "false"]]);
   expect(await write("a")).toEqual([{ type: "failed", error: expect.objectContaining({ code: "MQB_KAFKA_LOST" }) }]);
 });

@@ -57,7 +57,7 @@ await withKafka(() => {
   });
 
   const { ca, otherCa, expired } = testCertificates();
-  const refused: Readonly<Record<string, readonly [Partial<KafkaOptions>, string, RegExp?]>> = {
+  const rejected: Readonly<Record<string, readonly [Partial<KafkaOptions>, string, RegExp?]>> = {
     "a wrong password": [
       { url: SASL_URL, ...login, password: "wrong", producer_options: plainLogin },
       "MQB_KAFKA_NOT_LOGGED_IN",
@@ -71,11 +71,11 @@ await withKafka(() => {
       },
       "MQB_KAFKA_NOT_LOGGED_IN",
     ],
-    "a user that nobody knows": [
+    "an unknown user": [
       { url: SASL_TLS_URL, ...login, username: "x", tls: { ca_file: CA_FILE } },
       "MQB_KAFKA_NOT_LOGGED_IN",
     ],
-    "an authority that nobody named": [{ url: TLS_URL, tls: { required: true } }, "MQB_TLS_UNTRUSTED"],
+    "an untrusted authority": [{ url: TLS_URL, tls: { required: true } }, "MQB_TLS_UNTRUSTED"],
     "another authority": [
       { url: TLS_URL, tls: { required: true, ca_file: otherCa } },
       "MQB_TLS_UNTRUSTED",
@@ -89,15 +89,15 @@ await withKafka(() => {
     ],
     "no client certificate": [{ url: MTLS_URL, tls: trusting }, "MQB_TLS_REFUSED"],
   };
-  describe("is a mistake of the configuration at once:", () => {
-    it.each(Object.entries(refused))("%s", async (_, [options, code, says]) => {
+  describe("is a configuration error:", () => {
+    it.each(Object.entries(rejected))("%s", async (_, [options, code, says]) => {
       const error = await sendAll({ ...options, topic: "t" }, ["x"]).catch((thrown: unknown) => thrown);
       expect(isMqbError(error) && `${error.code} ${error.kind}`, describeError(error)).toBe(`${code} config`);
       if (says) expect(describeError(error)).toMatch(says);
       expect(describeError(error)).not.toContain(PASSWORD);
     });
 
-    it("a certificate out of its time", async () => {
+    it("an expired certificate", async () => {
       const server = createTlsServer({ cert: readFileSync(expired.cert), key: readFileSync(expired.key) });
       server.on("tlsClientError", () => {});
       await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
@@ -126,7 +126,7 @@ await withKafka(() => {
         expect(isMqbError(error) && `${error.code} ${error.kind}`, describeError(error)).toBe(
           "MQB_TLS_WRONG_NAME config",
         );
-        // The name does not count where it is said not to.
+        // Host name verification can be disabled.
         const lax = {
           ...options,
           producer_options: [["ssl.endpoint.identification.algorithm", "none"]] as [string, string][],
@@ -138,7 +138,7 @@ await withKafka(() => {
     });
   });
 
-  it("a port that speaks something else is out of reach, not waited for", async () => {
+  it("a port with another protocol is reported as unreachable", async () => {
     for (const options of [{ url: KAFKA_URL, tls: trusting }, { url: TLS_URL }, { url: SASL_URL }]) {
       const error = await sendAll({ ...options, topic: "t" }, ["x"]).catch((thrown: unknown) => thrown);
       expect(isMqbError(error) && ["connection", "config"].includes(error.kind), describeError(error)).toBe(true);

@@ -22,12 +22,12 @@ export function addressOf(url: string): Address {
   return { host: url.slice(0, colon), port: Number(url.slice(colon + 1)) };
 }
 
-/** A name that nobody has used. */
+/** A unique name. */
 export function freshName(stem = "t"): string {
   return `${stem}-${randomBytes(6).toString("hex")}`;
 }
 
-/** Tests that need Kafka: skipped where it does not run, a failure where `MQB_TEST_REQUIRE` names it. */
+/** Skips the tests if Kafka is not running, or fails if `MQB_TEST_REQUIRE` names it. */
 export async function withKafka(body: () => void, url: string = KAFKA_URL): Promise<void> {
   const isUp = await isReachable(addressOf(url));
   const required = (process.env["MQB_TEST_REQUIRE"] ?? "").split(/[\s,]+/).includes("kafka");
@@ -39,12 +39,12 @@ export async function withKafka(body: () => void, url: string = KAFKA_URL): Prom
 function isReachable({ host, port }: Address): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect({ host, port });
-    const answer = (isUp: boolean) => (): void => {
+    const response = (isUp: boolean) => (): void => {
       socket.destroy();
       resolve(isUp);
     };
-    socket.setTimeout(2000, answer(false));
-    socket.on("error", answer(false));
-    socket.on("connect", answer(true));
+    socket.setTimeout(2000, response(false));
+    socket.on("error", response(false));
+    socket.on("connect", response(true));
   });
 }

@@ -11,7 +11,7 @@ export async function services(verb: string, names: readonly string[] = ["kafka-
   await promisify(execFile)(SERVICES, [verb, ...names], { env: { MQB_SERVICES_WAIT: "120", ...process.env } });
 }
 
-/** Starts it, if it does not run; it runs on afterwards. */
+/** Starts the spare broker if necessary, and leaves it running. */
 export function startSpare(): Promise<void> {
   return services("up");
 }

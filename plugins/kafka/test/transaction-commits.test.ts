@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { Partition } from "../src/consumer/partition.ts";
 import { TransactionCommits } from "../src/consumer/transaction-commits.ts";
 
-/** Commits what has settled when it is called; `meanwhile` is called once before it ends. */
+/** Commits the settled offsets, and calls `meanwhile` once before finishing. */
 function commitsWith(meanwhile: () => void, fails = false) {
   const partitions: Partition[] = [];
   let calls = 0;
@@ -26,7 +26,7 @@ function commitsWith(meanwhile: () => void, fails = false) {
   return { commits, settle, calls: () => calls };
 }
 
-it("positions that settle while others are committed at the end are committed, too", async () => {
+it("a flush also commits offsets that are settled during it", async () => {
   const { commits, settle } = commitsWith(() => settle(1));
   const first = settle(0);
   await commits.flush(2000);
@@ -34,7 +34,7 @@ it("positions that settle while others are committed at the end are committed, t
   expect(first.committed).toBe(1);
 });
 
-it("the end does not wait for positions longer than it may, nor tries without a pause", async () => {
+it("a flush has a timeout and backs off between attempts", async () => {
   const { commits, settle, calls } = commitsWith(() => {}, true);
   settle(0);
   await commits.flush(300);

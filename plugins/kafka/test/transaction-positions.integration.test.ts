@@ -64,8 +64,8 @@ const isEven: Handler = (message) => (Number(message.text()) % 2 === 0 ? message
 const none: Handler = () => undefined;
 
 await withKafka(() => {
-  describe("a route with a transactional_id commits positions in transactions alone", () => {
-    it("when it drains, with messages taken out on their way, to the last of them", LONG, async () => {
+  describe("a route with a transactional_id commits only in transactions", () => {
+    it("in a drain, including trailing filtered messages", LONG, async () => {
       const names = await topics();
       await fill(names.from, 0, 60);
       const { route, proxy } = await routeOf(names, (message) => (Number(message.text()) < 41 ? message : undefined), {
@@ -80,7 +80,7 @@ await withKafka(() => {
       proxy.close();
     });
 
-    it("when nothing of what it reads is written, without waiting for its end", LONG, async () => {
+    it("when all messages are filtered", LONG, async () => {
       const names = await topics();
       await fill(names.from, 0, 40);
       const { route, proxy } = await routeOf(names, none);
@@ -93,15 +93,15 @@ await withKafka(() => {
       proxy.close();
     });
 
-    it("when it is stopped, and when the group shares out anew", LONG, async () => {
+    it("on a stop and on a rebalance", LONG, async () => {
       const names = await topics();
       await fill(names.from, 0, 40);
       const { route, proxy } = await routeOf(names, isEven);
       await route.start();
       await eventually(async () => (await committed(names.from)).join() === "20,20", "the first positions", 20_000);
       const options = QUICK.map(([name, value]): [string, string] => [name!, value!]);
-      const place = { url: KAFKA_URL, topic: names.from, group_id: names.from, consumer_options: options };
-      const other = await openInput(place);
+      const location = { url: KAFKA_URL, topic: names.from, group_id: names.from, consumer_options: options };
+      const other = await openInput(location);
       const shares = (): number => (route.status().input!.details as { assigned: string[] }).assigned.length;
       await eventually(() => shares() === 1, "half of the partitions", 30_000);
       await other.close();
@@ -114,7 +114,7 @@ await withKafka(() => {
       proxy.close();
     });
 
-    it("when it begins with what comes from now on, so that the next start misses nothing", LONG, async () => {
+    it("when it starts at the latest offset, so that a restart misses nothing", LONG, async () => {
       const names = await topics();
       await fill(names.from, 0, 10);
       const { route, proxy } = await routeOf(names, undefined, {}, [["auto.offset.reset", "latest"]]);
@@ -126,7 +126,7 @@ await withKafka(() => {
     });
   });
 
-  it("a route without one commits by itself, which the proxy of these tests counts", LONG, async () => {
+  it("a route without one commits directly, which the proxy detects", LONG, async () => {
     const names = await topics();
     await fill(names.from, 0, 10);
     const proxy = await AdvertisingProxy.to(addressOf(KAFKA_URL));

@@ -19,7 +19,7 @@ await withKafka(() => {
       expect(batches.every((batch) => batch.transactional && batch.has_producer_id)).toBe(true);
     });
 
-    it("takes the place of a producer that has left a transaction open, and shows nothing of that", LONG, async () => {
+    it("fences a producer with an open transaction and hides its records", LONG, async () => {
       const names = await topics();
       const abandoned = foreign.producer({ transactionalId: names.from, idempotent: true, maxInFlightRequests: 1 });
       await abandoned.connect();
@@ -32,7 +32,7 @@ await withKafka(() => {
       await abandoned.disconnect();
     });
 
-    it("reads nothing of transactions that were given up, and drains to what open ones hold up", LONG, async () => {
+    it("skips aborted transactions, and drains up to the first open one", LONG, async () => {
       const names = await topics();
       const other = foreign.producer({ transactionalId: freshName(), idempotent: true, maxInFlightRequests: 1 });
       await other.connect();

@@ -6,7 +6,7 @@ import { ALL, bridge, COUNT, committed, LONG, routeOf, seenIn, topics } from "./
 
 const IMPATIENT = [["socket.timeout.ms", "1000"]];
 
-/** Requests of which the answers are lost, one after the other: of a transaction, and of the way back from a commit without one. */
+/** The requests whose responses are lost in turn, during a transaction and during recovery. */
 const LOST: readonly (readonly number[])[] = [
   ...[API.ADD_PARTITIONS_TO_TXN, API.PRODUCE, API.ADD_OFFSETS_TO_TXN, API.TXN_OFFSET_COMMIT].map((api) => [api]),
   ...[API.LEAVE_GROUP, API.INIT_PRODUCER_ID, API.JOIN_GROUP, API.SYNC_GROUP, API.OFFSET_FETCH].map((api) => [
@@ -63,7 +63,7 @@ await withKafka(() => {
       },
     );
 
-    it("repeats nothing when answers of every kind are lost", { timeout: 180_000 }, async () => {
+    it("duplicates nothing when responses of every kind are lost", { timeout: 180_000 }, async () => {
       const names = await topics();
       const proxy = await AdvertisingProxy.to(addressOf(KAFKA_URL));
       const url = `${proxy.address.host}:${proxy.address.port}`;

@@ -45,7 +45,7 @@ export async function run(config: object): Promise<RouteResult> {
   return route.done;
 }
 
-/** What somebody sees who reads committed records only. */
+/** The records visible to a read_committed consumer. */
 export async function seenIn(topic: string): Promise<number[]> {
   return (await readAll(topic)).map(({ message }) => Number(message.value!.toString())).sort((a, b) => a - b);
 }

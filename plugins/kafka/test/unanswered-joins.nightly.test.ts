@@ -29,8 +29,8 @@ async function behindProxy(): Promise<{ readonly proxy: AdvertisingProxy; readon
 }
 
 await withKafka(() => {
-  describe("a join that gets no answer", () => {
-    it("is tried on another connection when a session is over", LONG, async () => {
+  describe("a join without a response", () => {
+    it("is retried on a new connection after the session timeout", LONG, async () => {
       const { proxy, input } = await behindProxy();
       proxy.swallow(API.JOIN_GROUP, 1, "silent");
       const consumer = await openInput(input);
@@ -41,7 +41,7 @@ await withKafka(() => {
       proxy.close();
     });
 
-    it("is a lost connection when a rebalance could not take longer", LONG, async () => {
+    it("fails after the rebalance timeout", LONG, async () => {
       const { proxy, input } = await behindProxy();
       proxy.swallow(API.JOIN_GROUP, ALWAYS, "silent");
       const consumer = await openInput(input);
@@ -53,7 +53,7 @@ await withKafka(() => {
       proxy.close();
     });
 
-    it("does not hold a drain up for longer than MQ_BRIDGE_DRAIN_JOIN_TIMEOUT_MS", LONG, async () => {
+    it("delays a drain by at most MQ_BRIDGE_DRAIN_JOIN_TIMEOUT_MS", LONG, async () => {
       const { proxy, input } = await behindProxy();
       proxy.swallow(API.JOIN_GROUP, ALWAYS, "silent");
       process.env["MQ_BRIDGE_DRAIN_JOIN_TIMEOUT_MS"] = "300";
@@ -71,7 +71,7 @@ await withKafka(() => {
       }
     });
 
-    it("does not hold up the end of the input", LONG, async () => {
+    it("does not block closing the input", LONG, async () => {
       const { proxy, input } = await behindProxy();
       proxy.swallow(API.JOIN_GROUP, ALWAYS, "silent");
       const consumer = await openInput(input);

@@ -5,12 +5,12 @@ import { describe, expect, it } from "vitest";
 import { BrokerConnection } from "../src/client/broker.ts";
 import { loadDriver } from "../src/driver/driver.ts";
 
-const PRODUCE = { apiKey: 0, name: "Produce", version: 7, answers: false };
+const PRODUCE = { apiKey: 0, name: "Produce", version: 7, responses: false };
 const MANY = 32 * 1024 * 1024;
-/** More than the system takes at once, and little enough to leave within a second on a busy machine. */
+/** Larger than the socket buffers, and small enough to flush within a second on a busy machine. */
 const SOME = 8 * 1024 * 1024;
 
-/** Says that it knows nothing but Produce, and then either counts what comes or reads no more. */
+/** A broker that supports only Produce, and either counts the bytes or stops reading. */
 async function broker(reads: boolean, requestTimeoutMs: number) {
   let received = 0;
   let ended: (bytes: number) => void;
@@ -23,9 +23,9 @@ async function broker(reads: boolean, requestTimeoutMs: number) {
     socket.on("error", () => {});
     socket.on("close", () => ended(received));
     socket.once("data", (request) => {
-      const answer = Buffer.from("00000010".concat("00000000", "0000", "00000001", "000000000007"), "hex");
-      request.copy(answer, 4, 8, 12);
-      socket.write(answer);
+      const response = Buffer.from("00000010".concat("00000000", "0000", "00000001", "000000000007"), "hex");
+      request.copy(response, 4, 8, 12);
+      socket.write(response);
       if (!reads) socket.pause();
       else socket.on("data", (bytes) => (received += bytes.length));
     });
@@ -55,15 +55,15 @@ async function broker(reads: boolean, requestTimeoutMs: number) {
   };
 }
 
-describe("a request that has no answer", () => {
-  it("is done when the system has its bytes, so that none are lost when the connection is closed", async () => {
+describe("a request that expects no response", () => {
+  it("resolves when the operating system has its bytes", async () => {
     await using it = await broker(true, 10_000);
     await it.connection.raw({ ...PRODUCE, body: [Buffer.alloc(MANY)] });
     it.connection.close();
     expect(await it.total).toBeGreaterThan(MANY);
   });
 
-  it("still leaves when the connection is closed before it has", async () => {
+  it("is still flushed if the connection is closed first", async () => {
     await using it = await broker(true, 10_000);
     const sent = it.connection.raw({ ...PRODUCE, body: [Buffer.alloc(SOME)] });
     it.connection.close();
@@ -71,7 +71,7 @@ describe("a request that has no answer", () => {
     expect(await it.total).toBeGreaterThan(SOME);
   });
 
-  it("fails, and the connection with it, when nobody reads for as long as an answer may take", async () => {
+  it("fails with its connection if the peer stops reading", async () => {
     await using it = await broker(false, 100);
     const sent = it.connection.raw({ ...PRODUCE, body: [Buffer.alloc(MANY)] });
     await expect(sent).rejects.toMatchObject({ code: "MQB_KAFKA_REQUEST_FAILED", kind: "connection" });

@@ -14,7 +14,7 @@ import { produceRaw, rawBatches } from "./raw-batches.ts";
 import { headerPairs, readAll, shown } from "./records.ts";
 import { freshName, KAFKA_URL, withKafka } from "./server.ts";
 
-/** Recorded runs of the original against the same kind of broker: what it read, wrote and committed. */
+/** Recorded runs of mq-bridge: what it read, wrote and committed. */
 const vectors = new URL("./vectors/", import.meta.url);
 const names = (await readdir(vectors)).sort();
 
@@ -45,7 +45,7 @@ interface Vector {
   readonly observed: { readonly exit_code: number };
 }
 
-/** `ours.json`, of a run that is meant to go differently: `why` stands in docs/compatibility.md, too. */
+/** `ours.json` marks a deliberate difference, which docs/compatibility.md also lists. */
 interface Ours extends Partial<Vector> {
   readonly why?: string;
   readonly expected?: unknown;
@@ -57,7 +57,7 @@ await withKafka(() => {
     await using dir = await TempDir.make();
     const source = new URL(`${name}/`, vectors);
     await cp(source, dir.path, { recursive: true });
-    // Topics and groups of this run alone; a topic named after the route is the route's name.
+    // Use unique topics and groups.
     const rename = (text: string): string =>
       text
         .replace(/\b((?:[vg]|nowhere)[45]\d\d[a-z]?)\b/g, `${unique}-$1`)
@@ -90,10 +90,7 @@ await withKafka(() => {
   });
 });
 
-/**
- * Where mqb differs on purpose: it calls itself by its own name, joins no group of a topic that is not there, and keeps all
- * headers of one name.
- */
+/** Deliberate differences: the client id, no group join for a missing topic, and repeated headers. */
 function expectation(text: string): unknown {
   const masked = text.replaceAll('"client_id": "rdkafka"', '"client_id": "mqb"');
   return JSON.parse(masked, (key, value: unknown) => {

@@ -20,31 +20,31 @@ export interface BrokerOptions {
   readonly driver: Driver;
   readonly settings: ConnectionSettings;
   readonly tlsConfig?: TlsConfig | undefined;
-  /** Requests that may wait for their answers; the others queue up in order [no limit]. */
+  /** Maximum requests awaiting a response; further ones are queued in order. Default: unlimited. */
   readonly inFlight?: number;
 }
 
-/** A request that is encoded already. */
+/** A pre-encoded request. */
 export interface RawRequest {
   readonly apiKey: number;
   readonly name: string;
   readonly version: number;
   readonly body: readonly Uint8Array[];
-  /** Of the newer encoding: header and answer carry tagged fields. */
+  /** Uses the flexible encoding (KIP-482), in which the request and response headers have tagged fields. */
   readonly flexible?: boolean;
-  readonly answers?: boolean;
-  /** How long the broker may take [the connection's own limit, which is also the least]. */
+  readonly responses?: boolean;
+  /** Response timeout. The connection's request timeout is the default and the minimum. */
   readonly timeoutMs?: number;
 }
 
 const EMPTY = Buffer.alloc(0);
 const KEEP_ALIVE_MS = 60_000;
-/** How long what was written may take to leave when the connection is closed. */
-const LEAVE_MS = 1000;
+/** How long `close` waits for buffered writes to reach the network. */
+const CLOSE_FLUSH_MS = 1000;
 
 /**
- * One connection to one broker, logged in. Requests are answered in order, so that whoever waits long (a fetch) has a connection
- * of its own. Once it is lost it stays lost; every pending request fails at once.
+ * An authenticated connection to one broker. Responses arrive in order, so long polls such as fetches need their own
+ * connection. When it is lost, all pending requests fail; it does not reconnect.
  */
 export class BrokerConnection {
   readonly address: BrokerAddress;
@@ -87,7 +87,7 @@ export class BrokerConnection {
     repairQueue(this.connection.requestQueue);
   }
 
-  /** Connects and logs in. Rejects with a coded error; `signal` ends the attempt. */
+  /** Connects and authenticates. Rejects with a classified error; `signal` aborts the attempt. */
   static async open(address: BrokerAddress, options: BrokerOptions, signal: AbortSignal): Promise<BrokerConnection> {
     const made = new BrokerConnection(address, options);
     const aborted = (): void => made.close();
@@ -108,16 +108,13 @@ export class BrokerConnection {
     return this.failure !== undefined;
   }
 
-  /** Whether the broker knows a version of an API. */
-  knows(apiKey: number, version: number): boolean {
+  /** Whether the broker supports a version of an API. */
+  supports(apiKey: number, version: number): boolean {
     const range = this.versions[apiKey];
     return range !== undefined && range.minVersion <= version && version <= range.maxVersion;
   }
 
-  /**
-   * One of the driver's requests. The answer is decoded; error codes in it are the caller's to look at. `T` is what the driver
-   * makes of it.
-   */
+  /** Sends a kafkajs request and returns the decoded response. The caller checks its error codes. */
   async request<T>(name: ApiName, parameters: object, timeoutMs?: number): Promise<T> {
     const { driver } = this;
     const { request, response, requestTimeout } = driver.lookup(this.versions)(
@@ -128,7 +125,7 @@ export class BrokerConnection {
     return (await this.send(name, { request, response }, timeoutMs ?? requestTimeout)) as T;
   }
 
-  /** Logs in again where the session of the login runs out. Before `raw`, which does not wait for anything. */
+  /** Re-authenticates if the SASL session is expiring. Call it before `raw`, which writes synchronously. */
   ready(): Promise<void> | undefined {
     return this.peer.mechanism === undefined || this.connection.isAuthenticated()
       ? undefined
@@ -140,20 +137,20 @@ export class BrokerConnection {
   }
 
   /**
-   * Sends bytes as they are, before it returns. The answer begins behind its header. Where none is expected it is empty, and there
-   * when the system has taken the bytes: until then they count as pending.
+   * Writes an encoded request synchronously and resolves with the response body. If no response is expected, resolves
+   * with an empty buffer once the operating system has accepted the bytes.
    */
   async raw(request: RawRequest): Promise<Buffer> {
     if (this.failure) throw this.failure;
-    const { apiKey, name, version, body, flexible = false, answers = true } = request;
+    const { apiKey, name, version, body, flexible = false, responses = true } = request;
     const correlationId = this.connection.nextCorrelationId();
     const head = this.head(request, correlationId, flexible);
     const { socket } = this;
-    const leaving = answers ? undefined : new Departure(this.writeLimitMs);
-    const answered = new Promise<{ readonly payload: Buffer | null }>((resolve, reject) => {
+    const leaving = responses ? undefined : new WriteFlush(this.writeLimitMs);
+    const responded = new Promise<{ readonly payload: Buffer | null }>((resolve, reject) => {
       this.connection.requestQueue.push({
         entry: { apiKey, apiName: name, apiVersion: version, correlationId, resolve, reject },
-        expectResponse: answers,
+        expectResponse: responses,
         requestTimeout: request.timeoutMs ?? null,
         sendRequest: () => {
           socket!.cork();
@@ -165,7 +162,7 @@ export class BrokerConnection {
       });
     });
     try {
-      const { payload } = await answered;
+      const { payload } = await responded;
       await leaving?.done;
       return payload === null ? EMPTY : flexible ? payload.subarray(1) : payload;
     } catch (error) {
@@ -175,7 +172,7 @@ export class BrokerConnection {
     }
   }
 
-  /** What waits for an answer fails at once; what is written already still leaves, within a second. Idempotent. */
+  /** Fails pending requests at once, and allows one second for buffered writes. Idempotent. */
   close(): void {
     this.fail(kafkaErrors.CLOSED({ what: `connection to ${this.target}` }));
     const { socket } = this;
@@ -185,7 +182,7 @@ export class BrokerConnection {
       return;
     }
     socket.end();
-    const limit = setTimeout(() => socket.destroy(), LEAVE_MS);
+    const limit = setTimeout(() => socket.destroy(), CLOSE_FLUSH_MS);
     socket.once("close", () => clearTimeout(limit));
   }
 
@@ -194,17 +191,17 @@ export class BrokerConnection {
     this.versions = await this.askVersions();
     this.connection.setVersions(this.versions);
     const { apiKeys } = this.driver;
-    this.connection.setSupportAuthenticationProtocol(this.knows(apiKeys.SaslAuthenticate, 0));
+    this.connection.setSupportAuthenticationProtocol(this.supports(apiKeys.SaslAuthenticate, 0));
     if (withLogin) await this.connection.authenticate();
   }
 
   private async askVersions(): Promise<ApiVersions> {
     const { requests } = this.driver;
     const { request, response } = requests.ApiVersions.protocol({ version: 0 })();
-    const answer = (await this.send("ApiVersions", { request, response }, undefined)) as {
+    const result = (await this.send("ApiVersions", { request, response }, undefined)) as {
       readonly apiVersions: readonly { apiKey: number; minVersion: number; maxVersion: number }[];
     };
-    return Object.fromEntries(answer.apiVersions.map((one) => [one.apiKey, one]));
+    return Object.fromEntries(result.apiVersions.map((one) => [one.apiKey, one]));
   }
 
   private async send(
@@ -237,7 +234,7 @@ export class BrokerConnection {
         logResponseError: false,
       });
     } catch (error) {
-      // Nothing has left: the connection is as good as before.
+      // Nothing was sent, so the connection is still usable.
       if (unencodable !== undefined) throw unencodable;
       throw this.failed(error, name);
     }
@@ -247,14 +244,14 @@ export class BrokerConnection {
     if (isMqbError(error)) return error;
     if (this.failure) return this.failure;
     const { name } = error as Error;
-    // Whoever waits for this connection must be able to tell a refused login from a lost connection.
+    // Callers must be able to distinguish failed authentication from a lost connection.
     if (name === "KafkaJSSASLAuthenticationError") return error as Error;
-    // An answer that did not come in time: what comes later on this connection belongs to nobody.
+    // After a timeout, later responses cannot be matched to their requests.
     const failure = kafkaErrors.REQUEST_FAILED(
       { target: this.target, request, reason: describeError(this.socketError ?? error) },
       { cause: error },
     );
-    if (name === "KafkaJSRequestTimeoutError" || error instanceof NotTaken) {
+    if (name === "KafkaJSRequestTimeoutError" || error instanceof WriteTimeoutError) {
       this.fail(failure);
       this.socket?.destroy();
     }
@@ -298,10 +295,10 @@ export class BrokerConnection {
   }
 }
 
-class NotTaken extends Error {}
+class WriteTimeoutError extends Error {}
 
-/** Waits until the system has taken what was written, for so long. */
-class Departure {
+/** Waits, with a timeout, until the operating system has accepted a write. */
+class WriteFlush {
   readonly done: Promise<void>;
   readonly left: (error?: Error | null) => void;
   private readonly limit: NodeJS.Timeout;
@@ -313,7 +310,10 @@ class Departure {
     });
     this.done.catch(() => {});
     this.left = (error) => (error ? settle.reject(error) : settle.resolve());
-    this.limit = setTimeout(() => settle.reject(new NotTaken(`it took nothing for ${limitMs} ms`)), limitMs);
+    this.limit = setTimeout(
+      () => settle.reject(new WriteTimeoutError(`it accepted no data for ${limitMs} ms`)),
+      limitMs,
+    );
   }
 
   end(): void {

@@ -1,28 +1,28 @@
 import { type Clock, kindOf, sleep } from "@mqb/core/plugin";
 import type { TlsConfig } from "@mqb/net";
-import { CODE, isNetworkFailure, nameOf, refusal } from "../classify.ts";
+import { CODE, isNetworkFailure, nameOf, authorizationError } from "../classify.ts";
 import type { Driver } from "../driver/driver.ts";
 import { kafkaErrors } from "../errors.ts";
 import { BrokerConnection } from "./broker.ts";
 import { type BrokerAddress, type ConnectionSettings, describeBroker } from "./settings.ts";
 
 export interface TopicInfo {
-  /** An error code of the protocol; 0 = fine. */
+  /** A protocol error code; 0 means success. */
   readonly error: number;
-  /** The leader of each partition by number; -1 = none at the moment. */
+  /** The leader's node id by partition number, or -1 if there is none. */
   readonly leaders: readonly number[];
   readonly isInternal?: boolean;
 }
 
-/** Of what is asked for the first time in a cluster, or after a restart of one, the coordinator is not there at once. */
+/** A coordinator is not available immediately after its first use or a cluster restart. */
 const COORDINATOR_PAUSE_MS = 200;
-const COORDINATOR_TRIES = 50;
+const COORDINATOR_ATTEMPTS = 50;
 /** Delay before the next bootstrap address is tried in parallel. */
 const BOOTSTRAP_STAGGER_MS = 250;
 /** A cluster takes about 10 seconds to notice a dead broker (`broker.session.timeout.ms`). */
 const FAILOVER_TIMEOUT_MS = 30_000;
 
-interface MetadataAnswer {
+interface MetadataResponse {
   readonly brokers: readonly { readonly nodeId: number; readonly host: string; readonly port: number }[];
   readonly controllerId: number;
   readonly clusterId?: string;
@@ -41,10 +41,7 @@ export interface ClientOptions {
   readonly clock: Clock;
 }
 
-/**
- * The brokers of a cluster: who they are, who leads which partition, and connections to them. Connections are kept by broker
- * and purpose, and made anew when they were lost.
- */
+/** Cluster metadata and broker connections. Connections are cached by broker and purpose, and replaced when lost. */
 export class KafkaClient {
   readonly settings: ConnectionSettings;
   readonly clock: Clock;
@@ -53,7 +50,7 @@ export class KafkaClient {
   private readonly connections = new Map<string, Promise<BrokerConnection>>();
   private brokers = new Map<number, BrokerAddress>();
   private controllerId = -1;
-  /** Known after the first look at topics. */
+  /** Known after the first metadata request. */
   clusterId: string | undefined;
   /** More than one broker was seen, so another one can take over from a failed one. */
   isCluster = false;
@@ -71,16 +68,16 @@ export class KafkaClient {
 
   /** The current partition leaders of these topics, or of all topics if `names` is empty. */
   async topics(names: readonly string[]): Promise<ReadonlyMap<string, TopicInfo>> {
-    const answer = await this.withFailover(async () => {
+    const response = await this.withFailover(async () => {
       const broker = await this.anyBroker();
-      return broker.request<MetadataAnswer>("Metadata", { topics: names, allowAutoTopicCreation: false });
+      return broker.request<MetadataResponse>("Metadata", { topics: names, allowAutoTopicCreation: false });
     }, this.closing.signal);
-    this.brokers = new Map(answer.brokers.map(({ nodeId, host, port }) => [nodeId, { host, port }]));
+    this.brokers = new Map(response.brokers.map(({ nodeId, host, port }) => [nodeId, { host, port }]));
     this.isCluster ||= this.brokers.size > 1;
-    this.controllerId = answer.controllerId;
-    this.clusterId = answer.clusterId;
+    this.controllerId = response.controllerId;
+    this.clusterId = response.clusterId;
     return new Map(
-      answer.topicMetadata.map(({ topic, topicErrorCode, isInternal, partitionMetadata }) => {
+      response.topicMetadata.map(({ topic, topicErrorCode, isInternal, partitionMetadata }) => {
         const leaders: number[] = new Array(partitionMetadata.length).fill(-1);
         for (const { partitionId, leader } of partitionMetadata) leaders[partitionId] = leader;
         return [topic, { error: topicErrorCode, leaders, isInternal }];
@@ -88,20 +85,23 @@ export class KafkaClient {
     );
   }
 
-  /** A connection to a broker for one purpose: `produce`, `fetch`, `group`, … `inFlight` counts when it is made. */
+  /**
+   * Returns the connection to a broker for one purpose, such as `produce` or `fetch`. `inFlight` applies to a new
+   * connection.
+   */
   broker(nodeId: number, purpose: string, inFlight?: number): Promise<BrokerConnection> {
     const address = this.brokers.get(nodeId);
     if (!address) return Promise.reject(kafkaErrors.UNREACHABLE({ target: `broker ${nodeId}`, reason: "unknown" }));
     return this.connectionTo(address, `${purpose} ${describeBroker(address)}`, inFlight);
   }
 
-  /** The broker that makes topics. */
+  /** The controller, which creates topics. */
   async controller(): Promise<BrokerConnection> {
     if (!this.brokers.has(this.controllerId)) await this.topics([]);
     return this.broker(this.controllerId, "control");
   }
 
-  /** The broker that looks after a group or a transactional id. */
+  /** The coordinator of a group or transactional id. */
   coordinator(of: "group" | "transaction", key: string, signal: AbortSignal): Promise<BrokerConnection> {
     return this.withFailover(() => this.findCoordinator(of, key, signal), signal);
   }
@@ -128,20 +128,20 @@ export class KafkaClient {
     const coordinatorType = of === "group" ? 0 : 1;
     for (let attempt = 1; ; attempt++) {
       const broker = await this.anyBroker();
-      const answer = await broker.request<{
+      const response = await broker.request<{
         readonly errorCode: number;
         readonly coordinator: { readonly nodeId: number; readonly host: string; readonly port: number };
       }>("GroupCoordinator", { groupId: key, coordinatorType });
-      if (answer.errorCode === 0) {
-        const { host, port } = answer.coordinator;
+      if (response.errorCode === 0) {
+        const { host, port } = response.coordinator;
         return this.connectionTo({ host, port }, `${of} ${describeBroker({ host, port })}`);
       }
       const what = `the ${of === "group" ? "consumer group" : "transactional id"} "${key}"`;
-      const refused = refusal(answer.errorCode, what);
-      if (refused) throw refused;
+      const rejected = authorizationError(response.errorCode, what);
+      if (rejected) throw rejected;
       const waits = [CODE.COORDINATOR_NOT_AVAILABLE, CODE.COORDINATOR_LOAD_IN_PROGRESS] as number[];
-      const error = kafkaErrors.NO_COORDINATOR({ of: what, reason: nameOf(answer.errorCode) });
-      if (attempt >= COORDINATOR_TRIES || !waits.includes(answer.errorCode)) throw error;
+      const error = kafkaErrors.NO_COORDINATOR({ of: what, reason: nameOf(response.errorCode) });
+      if (attempt >= COORDINATOR_ATTEMPTS || !waits.includes(response.errorCode)) throw error;
       if (!(await sleep(this.clock, COORDINATOR_PAUSE_MS, signal))) throw error;
     }
   }
@@ -170,7 +170,7 @@ export class KafkaClient {
     }
   }
 
-  /** Ends every connection at once. Idempotent. */
+  /** Closes all connections. Idempotent. */
   close(): void {
     this.closing.abort();
     for (const connection of this.connections.values())

@@ -2,12 +2,12 @@ import type { OpenContext } from "@mqb/core/plugin";
 import { readTls, type TlsConfig } from "@mqb/net";
 import { loadDriver } from "../driver/driver.ts";
 import type { ConnectionOptions } from "../options/connection.ts";
-import type { KafkaConfig } from "../schema.ts";
+import type { KafkaConfig } from "../config.ts";
 import { KafkaClient } from "./client.ts";
 import { oauthBearer, usesOAuth } from "./oauth.ts";
 import { type ConnectionSettings, parseBrokers } from "./settings.ts";
 
-/** With a user name the login is always encrypted, unless somebody says otherwise in so many words. */
+/** Credentials imply TLS unless `security.protocol` is set explicitly. */
 export function securityOf(
   config: KafkaConfig,
   options: ConnectionOptions,
@@ -19,22 +19,22 @@ export function securityOf(
   return { tls, sasl };
 }
 
-/** The `tls` block as connections use it. */
+/** The effective `tls` block. */
 export function tlsOf(config: KafkaConfig, options: ConnectionOptions): TlsConfig | undefined {
   if (!securityOf(config, options).tls) return undefined;
   const { verifies } = options;
   return { ...config.tls, required: true, ...(verifies === undefined ? {} : { accept_invalid_certs: !verifies }) };
 }
 
-/** Makes a client; connects to nothing yet. Throws `config` errors for certificate files that cannot be used. */
-export async function makeClient(
+/** Creates a client without connecting. Throws a `config` error for unusable certificate files. */
+export async function createClient(
   config: KafkaConfig,
   options: ConnectionOptions,
   context: Pick<OpenContext, "baseDir" | "path" | "clock">,
 ): Promise<KafkaClient> {
   const tlsConfig = tlsOf(config, options);
-  const place = { baseDir: context.baseDir, path: `${context.path}.kafka.tls`, role: "client" } as const;
-  const [driver, material] = await Promise.all([loadDriver(), readTls(tlsConfig, place)]);
+  const location = { baseDir: context.baseDir, path: `${context.path}.kafka.tls`, role: "client" } as const;
+  const [driver, material] = await Promise.all([loadDriver(), readTls(tlsConfig, location)]);
   const { sasl } = securityOf(config, options);
   const { ciphers, checksName, family } = options;
   const tls = material && {
@@ -58,7 +58,7 @@ export async function makeClient(
   return new KafkaClient({ driver, settings, tlsConfig, clock: context.clock });
 }
 
-/** A ready secure context has its ciphers already. */
+/** A prebuilt secure context would override the cipher list. */
 function withoutContext<T extends { readonly secureContext?: unknown }>(
   material: T,
   ciphers: string | undefined,

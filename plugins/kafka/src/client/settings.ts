@@ -1,10 +1,10 @@
 import type { Mechanism } from "kafkajs";
 
-/** How brokers are reached. Made from a configuration by `connectionSettings`. */
+/** How to connect to brokers. */
 export interface ConnectionSettings {
   readonly brokers: readonly BrokerAddress[];
   readonly clientId: string;
-  /** What `tls.connect` takes. */
+  /** Options for `tls.connect`. */
   readonly tls?: object;
   readonly sasl?:
     | Mechanism
@@ -25,7 +25,7 @@ export type SaslMechanism = (typeof SASL_MECHANISMS)[number];
 
 const DEFAULT_PORT = 9092;
 
-/** `a:9092, b` → addresses. Undefined for a text that is no such list. */
+/** Parses a list such as `a:9092, b`. Returns undefined if it is invalid. */
 export function parseBrokers(text: string): BrokerAddress[] | undefined {
   const parts = text.split(",").map((part) => part.trim().replace(/^kafka:\/\//i, ""));
   const addresses: BrokerAddress[] = [];

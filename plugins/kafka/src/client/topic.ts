@@ -1,31 +1,31 @@
 import { codeOf, sleep } from "@mqb/core/plugin";
-import { CODE, nameOf, refusal } from "../classify.ts";
+import { CODE, nameOf, authorizationError } from "../classify.ts";
 import { kafkaErrors } from "../errors.ts";
 import type { KafkaClient, TopicInfo } from "./client.ts";
 
 const CREATE_TOPICS = 19;
 const PAUSE_MS = 100;
-/** A topic that was made a moment ago is not known to every broker. */
-const TRIES = 100;
-const MISSING_TRIES = 50;
+/** A new topic takes time to reach every broker's metadata. */
+const ATTEMPTS = 100;
+const MISSING_ATTEMPTS = 50;
 
 type TopicSide = "input" | "output" | "reply";
 
-/** What is known of a topic. Throws a `config` error when there is none or it may not be seen. */
+/** Returns a topic's metadata. Throws a `config` error if it is missing or not authorized. */
 export async function findTopic(client: KafkaClient, topic: string, side: TopicSide): Promise<TopicInfo> {
   const info = (await client.topics([topic])).get(topic);
   const code = info?.error ?? CODE.UNKNOWN_TOPIC_OR_PARTITION;
   if (info && info.leaders.length > 0 && (code === 0 || code === CODE.LEADER_NOT_AVAILABLE)) return info;
-  const refused = refusal(code, `the topic "${topic}"`);
-  if (refused) throw refused;
+  const rejected = authorizationError(code, `the topic "${topic}"`);
+  if (rejected) throw rejected;
   if (code === CODE.INVALID_TOPIC) throw kafkaErrors.INVALID_TOPIC({ topic });
   if (code === CODE.UNKNOWN_TOPIC_OR_PARTITION) throw kafkaErrors.NO_TOPIC({ topic, side });
   throw kafkaErrors.NO_LEADER({ topic, partition: 0, reason: nameOf(code) });
 }
 
 /**
- * As `findTopic`, for a topic that was there before: a broker that has just started may not know of it yet. It is gone when
- * nobody knows it for five seconds.
+ * Like `findTopic`, but retries for five seconds, because a broker that has just started may not know an existing topic
+ * yet.
  */
 export async function findTopicAgain(
   client: KafkaClient,
@@ -37,7 +37,7 @@ export async function findTopicAgain(
     try {
       return await findTopic(client, topic, side);
     } catch (error) {
-      if (codeOf(error) !== kafkaErrors.NO_TOPIC.code || attempt >= MISSING_TRIES) throw error;
+      if (codeOf(error) !== kafkaErrors.NO_TOPIC.code || attempt >= MISSING_ATTEMPTS) throw error;
       if (!(await sleep(client.clock, PAUSE_MS, signal))) throw error;
     }
   }
@@ -50,7 +50,7 @@ interface TopicLayout {
 }
 
 /** Finds or creates a topic. Resolves when its partitions have leaders. */
-export async function makeTopic(
+export async function ensureTopic(
   client: KafkaClient,
   topic: string,
   layout: TopicLayout,
@@ -62,8 +62,9 @@ export async function makeTopic(
     const isMissing = code === CODE.UNKNOWN_TOPIC_OR_PARTITION;
     if (!isMissing && code !== CODE.LEADER_NOT_AVAILABLE && code !== 0) return findTopic(client, topic, "output");
     if (found && code === 0 && found.leaders.every((leader) => leader >= 0)) return found;
-    if (attempt >= TRIES) {
-      if (isMissing) throw kafkaErrors.NOT_CREATED({ topic, reason: "it was made, and no broker knows it" });
+    if (attempt >= ATTEMPTS) {
+      if (isMissing)
+        throw kafkaErrors.NOT_CREATED({ topic, reason: "it was created but does not appear in the metadata" });
       throw kafkaErrors.NO_LEADER({ topic, partition: found?.leaders.indexOf(-1) ?? 0, reason: "it has none yet" });
     }
     if (isMissing) await create(client, topic, layout);
@@ -74,16 +75,16 @@ export async function makeTopic(
 async function create(client: KafkaClient, topic: string, { partitions, replicas }: TopicLayout): Promise<void> {
   const broker = await client.controller();
   // Brokers since 2.4 read -1 as their default (KIP-464).
-  const replicationFactor = replicas ?? (broker.knows(CREATE_TOPICS, 4) ? -1 : 1);
+  const replicationFactor = replicas ?? (broker.supports(CREATE_TOPICS, 4) ? -1 : 1);
   const wanted = { topic, numPartitions: partitions, replicationFactor, replicaAssignment: [], configEntries: [] };
-  const answer = await broker.request<{
+  const response = await broker.request<{
     readonly topicErrors: readonly { readonly errorCode: number; readonly errorMessage?: string | null }[];
   }>("CreateTopics", { topics: [wanted], validateOnly: false, timeout: 10_000 });
-  const { errorCode = 0, errorMessage } = answer.topicErrors[0] ?? {};
-  // Somebody else was faster, or the controller has moved: the next look tells.
+  const { errorCode = 0, errorMessage } = response.topicErrors[0] ?? {};
+  // Another client created it first, or the controller changed. The next metadata request resolves both.
   const fine: readonly number[] = [0, CODE.TOPIC_ALREADY_EXISTS, CODE.NOT_CONTROLLER, CODE.REQUEST_TIMED_OUT];
   if (fine.includes(errorCode)) return;
   if (errorCode === CODE.INVALID_TOPIC) throw kafkaErrors.INVALID_TOPIC({ topic });
-  const refused = refusal(errorCode, `to make the topic "${topic}"`);
-  throw refused ?? kafkaErrors.NOT_CREATED({ topic, reason: errorMessage || nameOf(errorCode) });
+  const rejected = authorizationError(errorCode, `to create the topic "${topic}"`);
+  throw rejected ?? kafkaErrors.NOT_CREATED({ topic, reason: errorMessage || nameOf(errorCode) });
 }

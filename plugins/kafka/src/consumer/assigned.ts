@@ -5,10 +5,10 @@ import type { Partition } from "./partition.ts";
 /** A batch is not filled further once its records exceed this uncompressed size. */
 const MAX_BATCH_BYTES = 4 * 1024 * 1024;
 
-/** The partitions that this member has, and whose turn it is: they are read in a circle. */
+/** The partitions assigned to this member, read round-robin. */
 export class Assigned {
   readonly partitions = new Map<string, Partition>();
-  /** Lost ones with deliveries on their way. */
+  /** Revoked partitions that still have deliveries in flight. */
   private readonly lost = new Map<string, Partition>();
   private order: Partition[] = [];
   private cursor = 0;
@@ -19,27 +19,27 @@ export class Assigned {
     this.partitions.set(partition.key, partition);
   }
 
-  /** An earlier membership of the same partition that has deliveries on their way. */
-  lostOne(key: string): Partition | undefined {
+  /** The previous assignment of this partition, if it still has deliveries in flight. */
+  revoked(key: string): Partition | undefined {
     return this.lost.get(key);
   }
 
   lose(partition: Partition): void {
     partition.lose();
     this.partitions.delete(partition.key);
-    if (partition.handed > 0) this.lost.set(partition.key, partition);
+    if (partition.inFlightCount > 0) this.lost.set(partition.key, partition);
   }
 
   loseAll(): void {
     for (const partition of [...this.partitions.values()]) this.lose(partition);
   }
 
-  /** Of a lost one nothing is on its way any more. */
+  /** Removes a revoked partition once its deliveries are settled. */
   forget({ key }: Partition): void {
     this.lost.delete(key);
   }
 
-  /** Those that are read from now on. */
+  /** Returns the partitions to fetch. */
   arrange(): readonly Partition[] {
     return (this.order = [...this.partitions.values()]);
   }
@@ -65,9 +65,9 @@ export class Assigned {
     return this.failure === undefined && this.order.every((one) => one.isDrained);
   }
 
-  /** Something is on its way. */
+  /** Whether any delivery is in flight. */
   get isBusy(): boolean {
-    for (const { handed } of this.partitions.values()) if (handed > 0) return true;
+    for (const { inFlightCount } of this.partitions.values()) if (inFlightCount > 0) return true;
     return false;
   }
 

@@ -8,13 +8,13 @@ export interface Member {
   readonly topics: readonly string[];
 }
 
-/** What a member says of itself when it joins. */
+/** Encodes the member metadata of a join request. */
 export function encodeSubscription(topics: readonly string[]): Buffer {
   const parts = [int16(0), int32(topics.length), ...topics.map(text), int32(0)];
   return Buffer.concat(parts);
 }
 
-/** The topics that a member wants. One whose words cannot be read gets nothing, and does not keep the others from theirs. */
+/** Decodes a member's topics. A member with invalid metadata gets no partitions and does not block the others. */
 export function decodeSubscription(bytes: Buffer): string[] {
   const topics: string[] = [];
   let at = 6;
@@ -36,7 +36,7 @@ export function encodeAssignment(assignment: Assignment): Buffer {
 
 export function decodeAssignment(bytes: Buffer): Assignment {
   const assignment = new Map<string, number[]>();
-  // A member that gets nothing may get no bytes at all.
+  // An empty assignment may have no bytes at all.
   if (bytes.length < 6) return assignment;
   let at = 6;
   for (let left = bytes.readInt32BE(2); left > 0; left--) {
@@ -51,7 +51,7 @@ export function decodeAssignment(bytes: Buffer): Assignment {
   return assignment;
 }
 
-/** Shares out the partitions of each topic (`counts`) among the members that subscribe to it. */
+/** Distributes each topic's partitions (`counts`) among its subscribers. */
 export function assign(
   strategy: Strategy,
   members: readonly Member[],
@@ -76,10 +76,10 @@ export function assign(
       }
       continue;
     }
-    const [least, more] = [Math.floor(count / takers.length), count % takers.length];
+    const [min, more] = [Math.floor(count / takers.length), count % takers.length];
     let number = 0;
     for (const [i, taker] of takers.entries()) {
-      for (let left = least + (i < more ? 1 : 0); left > 0; left--) give(taker, topic, number++);
+      for (let left = min + (i < more ? 1 : 0); left > 0; left--) give(taker, topic, number++);
     }
   }
   return shares;

@@ -1,27 +1,27 @@
 import { type Clock, sleep } from "@mqb/core/plugin";
-import type { CommittedOffset, GroupMember, Turn } from "./group.ts";
+import type { CommittedOffset, GroupMember, GenerationEnd } from "./group.ts";
 import type { Partition } from "./partition.ts";
 
 export interface CommitHost {
   readonly member: Pick<GroupMember, "commit">;
   readonly clock: Clock;
   failed(error: unknown): void;
-  /** The group shares out anew, or has gone on without us. */
-  turned(turn: Turn): void;
+  /** The group is rebalancing or has evicted this member. */
+  onGenerationEnd(turn: GenerationEnd): void;
 }
 
-/** Commits the settled positions of partitions behind the route's back. Positions of partitions that are lost are never sent. */
+/** Commits settled offsets in the background. Offsets of revoked partitions are never sent. */
 export interface Commits {
   add(partition: Partition): void;
-  /** A rebalance is under way: positions wait for the next generation. */
+  /** Defers commits until the rebalance is complete. */
   hold(): void;
-  /** Positions of partitions that have stayed go on. */
+  /** Resumes commits for the partitions that are still assigned. */
   resume(): void;
-  /** Resolves when everything is sent that can be, or after `limitMs`. */
+  /** Resolves when all pending offsets are committed, or after `limitMs`. */
   flush(limitMs: number): Promise<void>;
 }
 
-/** Commits by the member of the group, one request at a time: what settles while one is on its way goes into the next. */
+/** Commits as a group member, one request at a time. Offsets settled in the meantime go into the next request. */
 export class MemberCommits implements Commits {
   private readonly host: CommitHost;
   private readonly dirty = new Set<Partition>();
@@ -75,7 +75,7 @@ export class MemberCommits implements Commits {
         if (turn === undefined) {
           for (const [i, one] of sent.entries()) {
             const { offset } = offsets[i]!;
-            // Where the partition has begun again before it, the group is to hear of that.
+            // If the partition was rewound below this offset, the lower one must still be committed.
             if (offset <= one.settled) one.committed = Math.max(one.committed, offset);
           }
           continue;
@@ -84,7 +84,7 @@ export class MemberCommits implements Commits {
           for (const one of sent) this.dirty.add(one);
           this.held = true;
         }
-        return this.host.turned(turn);
+        return this.host.onGenerationEnd(turn);
       } catch (error) {
         return this.host.failed(error);
       }
@@ -92,7 +92,7 @@ export class MemberCommits implements Commits {
   }
 }
 
-/** Waits for something that does not reject, but not for long. */
+/** Waits at most `limitMs` for a promise that never rejects. */
 export async function within(clock: Clock, limitMs: number, work: Promise<void>): Promise<void> {
   const done = new AbortController();
   await Promise.race([work, sleep(clock, limitMs, done.signal)]);

@@ -16,7 +16,7 @@ import { Codecs } from "../wire/codecs.ts";
 import type { FieldOptions } from "../wire/fields.ts";
 import { TOMBSTONE } from "../wire/names.ts";
 import { Assigned } from "./assigned.ts";
-import { beginAgain } from "./beginnings.ts";
+import { resetOffset } from "./start-offsets.ts";
 import { type Commits, MemberCommits } from "./commits.ts";
 import { type Segment, toBatch } from "./delivery.ts";
 import { Fetcher, type FetchHost } from "./fetcher.ts";
@@ -24,7 +24,7 @@ import { Generations } from "./generations.ts";
 import { Membership } from "./membership.ts";
 import type { Partition } from "./partition.ts";
 import { TransactionPositions } from "./positions.ts";
-import { Remembered } from "./remembered.ts";
+import { SubscriberPositions } from "./subscriber-positions.ts";
 import type { ConsumerSettings } from "./settings.ts";
 import { Settler } from "./settler.ts";
 import { Subscription } from "./subscription.ts";
@@ -37,8 +37,8 @@ const LEAVE_LIMIT_MS = 1000;
 const FLUSH_LIMIT_MS = 800;
 
 /**
- * Reads topics as a member of a consumer group. A delivery holds the queued records of any partitions; settled positions are committed
- * behind the route's back, so that a crash repeats a little more than what was on its way, and loses nothing.
+ * Reads topics as a member of a consumer group. A delivery holds the queued records of any partitions. Offsets are
+ * committed in the background, so a crash can repeat slightly more than was in flight, but loses nothing.
  */
 export class KafkaConsumer implements Consumer, FetchHost {
   readonly client: KafkaClient;
@@ -60,7 +60,7 @@ export class KafkaConsumer implements Consumer, FetchHost {
   private fetcher: Fetcher | undefined;
   private readonly stopping = new AbortController();
   private failure: { readonly error: unknown } | undefined;
-  /** No assignment at the moment: nothing is handed out. */
+  /** Nothing is delivered while there is no assignment. */
   private paused = true;
   private joined: () => void = () => {};
   private readonly joining: Promise<void>;
@@ -91,7 +91,7 @@ export class KafkaConsumer implements Consumer, FetchHost {
       session: context.session,
       signal: stopping.signal,
       failed,
-      turned: (turn) => this.generations.turned(turn),
+      onGenerationEnd: (turn) => this.generations.onGenerationEnd(turn),
     });
     const { member } = this.membership;
     const link = isSubscriber ? undefined : transactionLink(context);
@@ -104,7 +104,7 @@ export class KafkaConsumer implements Consumer, FetchHost {
         member,
         clock: client.clock,
         failed,
-        turned: (turn) => this.membership.end(turn),
+        onGenerationEnd: (turn) => this.membership.end(turn),
       });
       this.positions = new TransactionPositions(assigned.partitions, () => []);
     }
@@ -113,8 +113,8 @@ export class KafkaConsumer implements Consumer, FetchHost {
       this.link = link;
       link.source = this.source;
     }
-    const remembered = isSubscriber ? new Remembered(context.session) : undefined;
-    const parts = { client, settings, assigned, remembered, commits: this.commits };
+    const subscriberPositions = isSubscriber ? new SubscriberPositions(context.session) : undefined;
+    const parts = { client, settings, assigned, subscriberPositions, commits: this.commits };
     this.settler = new Settler({
       ...parts,
       context,
@@ -140,7 +140,7 @@ export class KafkaConsumer implements Consumer, FetchHost {
     });
   }
 
-  /** Looks for the topics, and begins to join. A subscriber has joined when this resolves: it misses nothing from here on. */
+  /** Checks the topics and starts to join. A subscriber waits for its assignment, so that it misses no later record. */
   async open(signal: AbortSignal): Promise<void> {
     await this.subscription.open();
     this.generations.run().catch((error: unknown) => this.failed(error));
@@ -213,9 +213,9 @@ export class KafkaConsumer implements Consumer, FetchHost {
     const { position, topic, number } = partition;
     // Wherever the input started, the oldest remaining record skips the least.
     const reset = this.options.reset ?? "earliest";
-    const offset = await beginAgain(this.client, partition, reset, this.options.readsCommitted, this.stopping.signal);
+    const offset = await resetOffset(this.client, partition, reset, this.options.readsCommitted, this.stopping.signal);
     this.context.log.warn(
-      `offset ${position} of partition ${number} of "${topic}" does not exist (any more); going on at ${offset}`,
+      `offset ${position} of partition ${number} of "${topic}" is out of range; continuing at ${offset}`,
       { route: this.context.route, topic, partition: number },
     );
   }

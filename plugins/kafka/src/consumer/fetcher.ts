@@ -1,5 +1,5 @@
 import { sleep } from "@mqb/core/plugin";
-import { CODE, hasMoved, isNetworkFailure, nameOf, refusal } from "../classify.ts";
+import { CODE, hasMoved, isNetworkFailure, nameOf, authorizationError } from "../classify.ts";
 import type { BrokerConnection } from "../client/broker.ts";
 import type { KafkaClient } from "../client/client.ts";
 import { findTopicAgain } from "../client/topic.ts";
@@ -7,48 +7,48 @@ import { kafkaErrors } from "../errors.ts";
 import { groupBy } from "../group-by.ts";
 import type { ConsumerOptions } from "../options/consumer.ts";
 import { tooOld } from "../publisher/producer.ts";
-import { type Codecs, MOST_UNPACKED } from "../wire/codecs.ts";
+import { type Codecs, MAX_DECOMPRESSED_BYTES } from "../wire/codecs.ts";
 import { FETCH, FETCH_VERSIONS, type FetchedPartition, fetchRequest, parseFetched } from "../wire/fetch.ts";
-import { DamagedBatch, FetchedRecords } from "../wire/record-reader.ts";
+import { CorruptBatchError, FetchedRecords } from "../wire/record-reader.ts";
 import type { Partition } from "./partition.ts";
 
 export interface FetchHost {
   readonly client: KafkaClient;
   readonly options: ConsumerOptions;
   readonly codecs: Codecs;
-  /** There are records, or an end has come nearer. */
+  /** Records have arrived, or a position has advanced. */
   arrived(): void;
   failed(error: unknown): void;
-  /** The offset that is wanted does not exist: resolves when the partition has another position. */
+  /** The offset is out of range. Resolves when the partition has been reset. */
   outOfRange(partition: Partition): Promise<void>;
 }
 
-/** How long a broker may hold the answer while partitions are left out that may be wanted any moment. */
+/** The maximum fetch wait while other partitions are omitted and may soon have capacity. */
 const SHORT_WAIT_MS = 20;
-const LEAST_BYTES = 64 * 1024;
-/** How much more than `max.partition.fetch.bytes` a batch may unfold to; a small one always. */
+const MIN_BYTES = 64 * 1024;
+/** A batch may decompress to this multiple of `max.partition.fetch.bytes`. Small batches are exempt. */
 const UNPACKED_RATIO = 256;
 const SMALL = 64 * 1024 * 1024;
 const MOVED_PAUSE_MS = 200;
-const MOVED_TRIES = 150;
+const MOVED_ATTEMPTS = 150;
 
-/** Reads assigned partitions ahead, one request at a time from each broker, within a bound of bytes. */
+/** Prefetches the assigned partitions within a byte limit, with one request in flight per broker. */
 export class Fetcher {
   private readonly host: FetchHost;
   private readonly partitions: readonly Partition[];
-  /** Bytes that one partition may have read ahead. */
+  /** The prefetch limit per partition, in bytes. */
   private readonly share: number;
   private readonly stopping = new AbortController();
   private wakers: (() => void)[] = [];
   /** The partitions that are currently unreadable, with the cause. */
   readonly errors = new Map<Partition, Error>();
-  /** Answers that were fine. */
-  private answers = 0;
+  /** The number of successful responses. */
+  private responses = 0;
 
   constructor(partitions: readonly Partition[], host: FetchHost) {
     this.partitions = partitions;
     this.host = host;
-    this.share = Math.max(LEAST_BYTES, host.options.queuedBytes / Math.max(1, partitions.length));
+    this.share = Math.max(MIN_BYTES, host.options.queuedBytes / Math.max(1, partitions.length));
   }
 
   start(): void {
@@ -58,13 +58,13 @@ export class Fetcher {
     });
   }
 
-  /** What is on its way is ignored when it comes. */
+  /** Responses still in flight are ignored. */
   stop(): void {
     this.stopping.abort();
     this.wake();
   }
 
-  /** There may be room again. */
+  /** Signals that buffer capacity may be available. */
   wake(): void {
     for (const wake of this.wakers.splice(0)) wake();
   }
@@ -75,25 +75,25 @@ export class Fetcher {
 
   private async run(): Promise<void> {
     for (let attemptsWithoutProgress = 0; !this.isStopped; attemptsWithoutProgress++) {
-      const before = this.answers;
+      const before = this.responses;
       const leaders = await this.leaders();
       if (this.isStopped) return;
       const leaderless = leaders.get(-1)?.[0];
       for (const partition of leaders.get(-1) ?? []) this.errors.set(partition, noLeader(partition));
       leaders.delete(-1);
       const round = new AbortController();
-      const asksAgain = leaderless && this.endLater(round);
+      const shouldRefresh = leaderless && this.endLater(round);
       const moved = await this.readFrom(leaders, round);
       if (this.isStopped) return;
-      if (this.answers !== before) attemptsWithoutProgress = 0;
-      if (attemptsWithoutProgress >= MOVED_TRIES) throw moved ?? noLeader(leaderless);
-      // The others were read while nobody led one of them: they need not wait.
-      if (await asksAgain) continue;
+      if (this.responses !== before) attemptsWithoutProgress = 0;
+      if (attemptsWithoutProgress >= MOVED_ATTEMPTS) throw moved ?? noLeader(leaderless);
+      // The other partitions were read while one had no leader, so no backoff is needed.
+      if (await shouldRefresh) continue;
       if (!(await sleep(this.host.client.clock, MOVED_PAUSE_MS, this.stopping.signal))) return;
     }
   }
 
-  /** Reads until the round ends, or a partition turns out to be led by another broker. */
+  /** Fetches until the round ends or a partition's leader changes. */
   private async readFrom(
     leaders: ReadonlyMap<number, Partition[]>,
     round: AbortController,
@@ -114,7 +114,7 @@ export class Fetcher {
     return (await Promise.all(loops)).find((one) => one !== undefined);
   }
 
-  /** Ends a round when it is time to ask again for a partition without a leader. False when it has ended before. */
+  /** Ends a round when it is time to look up missing leaders again. Returns false if it had already ended. */
   private async endLater(round: AbortController): Promise<boolean> {
     const signal = AbortSignal.any([round.signal, this.stopping.signal]);
     const isTime = await sleep(this.host.client.clock, MOVED_PAUSE_MS, signal);
@@ -136,27 +136,27 @@ export class Fetcher {
     return groupBy(this.partitions, ({ topic, number }) => infos.get(topic)?.[number] ?? -1);
   }
 
-  /** Returns why it has to be asked anew who leads; undefined when it was stopped. */
+  /** Returns the reason to refresh the leaders, or undefined if stopped. */
   private async loop(leader: number, partitions: readonly Partition[], round: AbortSignal): Promise<Error | undefined> {
     const broker = await this.host.client.broker(leader, "fetch");
-    const version = FETCH_VERSIONS.find((one) => broker.knows(FETCH, one));
+    const version = FETCH_VERSIONS.find((one) => broker.supports(FETCH, one));
     if (version === undefined) throw tooOld(broker, "Fetch", FETCH_VERSIONS[1]);
     for (let rotation = 0; !this.isStopped && !round.aborted; ) {
       const wanted = partitions.filter((one) => one.mayFetch && one.queuedBytes < this.share);
-      const room = this.room();
-      if (wanted.length === 0 || room <= 0) {
+      const capacity = this.capacity();
+      if (wanted.length === 0 || capacity <= 0) {
         await new Promise<void>((resolve) => this.wakers.push(resolve));
         continue;
       }
       // The broker fills a response in request order, so a fixed order would starve the last partitions.
       wanted.push(...wanted.splice(0, rotation++ % wanted.length));
-      const moved = await this.fetch(broker, version, wanted, room, wanted.length < partitions.length);
+      const moved = await this.fetch(broker, version, wanted, capacity, wanted.length < partitions.length);
       if (moved) return moved;
     }
     return undefined;
   }
 
-  private room(): number {
+  private capacity(): number {
     let queued = 0;
     for (const { queuedBytes } of this.partitions) queued += queuedBytes;
     return this.host.options.queuedBytes - queued;
@@ -166,7 +166,7 @@ export class Fetcher {
     broker: BrokerConnection,
     version: number,
     wanted: readonly Partition[],
-    room: number,
+    capacity: number,
     leavesOut: boolean,
   ): Promise<Error | undefined> {
     const { options } = this.host;
@@ -178,7 +178,7 @@ export class Fetcher {
     const limits = {
       maxWaitMs: leavesOut ? Math.min(SHORT_WAIT_MS, options.maxWaitMs) : options.maxWaitMs,
       minBytes: options.minBytes,
-      maxBytes: Math.min(options.maxBytes, room),
+      maxBytes: Math.min(options.maxBytes, capacity),
       maxPartitionBytes: options.maxPartitionBytes,
       readsCommitted: options.readsCommitted,
     };
@@ -214,26 +214,30 @@ export class Fetcher {
     bytes: Buffer,
   ): Promise<Error | undefined> {
     const { topic, error: code } = fetched;
-    const place = { topic, partition: partition.number };
+    const location = { topic, partition: partition.number };
     const isStale = (): boolean => partition.isLost || partition.position !== offset;
     if (isStale()) return undefined;
     if (code === CODE.OFFSET_OUT_OF_RANGE) {
       await this.host.outOfRange(partition);
       return undefined;
     }
-    if (hasMoved(code)) return kafkaErrors.NO_LEADER({ ...place, reason: nameOf(code) });
+    if (hasMoved(code)) return kafkaErrors.NO_LEADER({ ...location, reason: nameOf(code) });
     if (code !== 0) {
       throw (
-        refusal(code, `to read the topic "${topic}"`) ?? kafkaErrors.FETCH_FAILED({ ...place, reason: nameOf(code) })
+        authorizationError(code, `to read the topic "${topic}"`) ??
+        kafkaErrors.FETCH_FAILED({ ...location, reason: nameOf(code) })
       );
     }
-    this.answers += 1;
+    this.responses += 1;
     this.errors.delete(partition);
-    partition.sees(fetched.highWatermark, this.host.client.clock.monotonic());
+    partition.updateHighWatermark(fetched.highWatermark, this.host.client.clock.monotonic());
     if (fetched.end === fetched.start) return undefined;
     const { codecs, options } = this.host;
     try {
-      const maxUnpackedBytes = Math.min(MOST_UNPACKED, Math.max(SMALL, options.maxPartitionBytes * UNPACKED_RATIO));
+      const maxUnpackedBytes = Math.min(
+        MAX_DECOMPRESSED_BYTES,
+        Math.max(SMALL, options.maxPartitionBytes * UNPACKED_RATIO),
+      );
       const read = { codecs, checks: options.checksums, aborted: fetched.aborted, maxUnpackedBytes };
       const records = await FetchedRecords.scan(bytes, fetched.start, fetched.end, offset, read);
       if (records && records.next > offset && !isStale()) partition.add(records);
@@ -250,9 +254,9 @@ function noLeader(partition: Partition | undefined): Error {
   return kafkaErrors.NO_LEADER({ topic, partition: number, reason: "none" });
 }
 
-/** The error of a batch that cannot be read; anything else as it is. */
+/** Converts a `CorruptBatchError` to a coded error, and returns other errors unchanged. */
 export function corrupt(cause: unknown, { topic, number: partition }: Partition): unknown {
-  if (!(cause instanceof DamagedBatch)) return cause;
+  if (!(cause instanceof CorruptBatchError)) return cause;
   const { offset, message: reason } = cause;
   return kafkaErrors.CORRUPT({ topic, partition, offset, reason }, { cause });
 }

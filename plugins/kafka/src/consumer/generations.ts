@@ -2,13 +2,13 @@ import { sleep } from "@mqb/core/plugin";
 import type { KafkaClient } from "../client/client.ts";
 import { partitionKey } from "../wire/produce.ts";
 import type { Assigned } from "./assigned.ts";
-import { findBeginnings } from "./beginnings.ts";
+import { findStartOffsets } from "./start-offsets.ts";
 import type { Commits } from "./commits.ts";
-import type { Joined, Turn } from "./group.ts";
+import type { Joined, GenerationEnd } from "./group.ts";
 import type { Membership } from "./membership.ts";
-import type { Place } from "./offsets.ts";
+import type { TopicPartition } from "./offsets.ts";
 import { Partition } from "./partition.ts";
-import type { Remembered } from "./remembered.ts";
+import type { SubscriberPositions } from "./subscriber-positions.ts";
 import type { ConsumerSettings } from "./settings.ts";
 import type { Subscription } from "./subscription.ts";
 
@@ -20,23 +20,23 @@ export interface GenerationsHost {
   readonly subscription: Subscription;
   readonly assigned: Assigned;
   readonly commits: Commits;
-  /** Where a subscriber keeps its positions; undefined for a member of a group. */
-  readonly remembered: Remembered | undefined;
-  /** Ends everything that waits. */
+  /** A subscriber's positions; undefined for a group member. */
+  readonly subscriberPositions: SubscriberPositions | undefined;
+  /** Aborts all waits. */
   readonly signal: AbortSignal;
-  /** Whether the input has failed, or is closed. */
+  /** Whether the input has failed or is closed. */
   readonly isOver: () => boolean;
-  /** There is an assignment: what it holds may be read. */
+  /** Called when partitions are assigned. */
   readonly began: () => void;
-  /** The group shares out anew: nothing is handed out until `began`. */
+  /** Called when a rebalance starts. Nothing is delivered until `began`. */
   readonly ended: () => void;
 }
 
 const LEAVE_LIMIT_MS = 1000;
-/** How long a rebalance waits for deliveries that are on their way. */
+/** How long a rebalance waits for deliveries in flight. */
 const SETTLE_LIMIT_MS = 20_000;
 
-/** One generation of the group after the other: which partitions are read, and what is settled before they are shared out anew. */
+/** Follows the group's generations: tracks the assignment, and settles deliveries before each rebalance. */
 export class Generations {
   hasJoined = false;
   rebalances = 0;
@@ -47,7 +47,7 @@ export class Generations {
     this.host = host;
   }
 
-  /** Resolves when the input is over. Rejects with what keeps it from its group. */
+  /** Resolves when the input has ended. Rejects if it cannot stay in the group. */
   async run(): Promise<void> {
     const { membership, settings, draining, isOver } = this.host;
     while (!isOver()) {
@@ -56,7 +56,7 @@ export class Generations {
       if (isOver()) return;
       await this.assign(joined);
       if (isOver()) return;
-      const turn = await membership.untilTurn();
+      const turn = await membership.untilGenerationEnds();
       if (isOver()) return;
       this.rebalances += 1;
       this.host.ended();
@@ -64,66 +64,66 @@ export class Generations {
     }
   }
 
-  /** Of a generation that is over for this member nothing is committed any more. */
-  turned(turn: Turn): void {
+  /** Stops commits for a generation that has ended. */
+  onGenerationEnd(turn: GenerationEnd): void {
     if (turn === "lost") this.host.assigned.loseAll();
     this.wake();
   }
 
-  /** Something that was on its way is settled, or nobody waits for it any more. */
+  /** Signals that a delivery was settled or abandoned. */
   wake(): void {
     this.wakeSettle?.();
   }
 
   private async assign(joined: Joined): Promise<void> {
-    const { assignment, goesOn } = joined;
+    const { assignment, isContinuous } = joined;
     const { assigned, membership, isOver, began, commits } = this.host;
-    const places: Place[] = [];
+    const locations: TopicPartition[] = [];
     const kept = new Set<string>();
     for (const [topic, numbers] of assignment) {
       for (const number of numbers) {
         const key = partitionKey(topic, number);
-        if (goesOn && assigned.partitions.has(key)) kept.add(key);
-        else places.push({ topic, partition: number });
+        if (isContinuous && assigned.partitions.has(key)) kept.add(key);
+        else locations.push({ topic, partition: number });
       }
     }
     for (const partition of [...assigned.partitions.values()]) if (!kept.has(partition.key)) assigned.lose(partition);
     membership.member.begin(joined);
-    await this.add(places);
+    await this.add(locations);
     if (isOver()) return;
     this.hasJoined = true;
     began();
     commits.resume();
   }
 
-  /** New partitions, each with the position at which reading begins. */
-  private async add(places: readonly Place[]): Promise<void> {
-    if (places.length === 0) return;
-    const { client, settings, draining, signal, assigned, remembered, commits } = this.host;
-    const beginnings = await findBeginnings(client, places, {
+  /** Adds newly assigned partitions at their start offsets. */
+  private async add(locations: readonly TopicPartition[]): Promise<void> {
+    if (locations.length === 0) return;
+    const { client, settings, draining, signal, assigned, subscriberPositions, commits } = this.host;
+    const startOffsets = await findStartOffsets(client, locations, {
       groupId: settings.groupId,
       start: settings.start,
-      isAdded: (place) => this.host.subscription.isAdded(place),
-      known: remembered?.positions,
+      isAdded: (location) => this.host.subscription.isAdded(location),
+      known: subscriberPositions?.positions,
       readsCommitted: settings.options.readsCommitted,
       withEnds: draining,
       signal,
     });
     if (this.host.isOver()) return;
-    for (const { topic, partition: number, position, end, isNew } of beginnings) {
-      const partition = new Partition(topic, number, position, assigned.lostOne(partitionKey(topic, number)));
+    for (const { topic, partition: number, position, end, isNew } of startOffsets) {
+      const partition = new Partition(topic, number, position, assigned.revoked(partitionKey(topic, number)));
       partition.end = end;
       assigned.add(partition);
-      if (remembered) remembered.keep(partition);
+      if (subscriberPositions) subscriberPositions.keep(partition);
       else if (isNew && settings.start === "latest") {
-        // What comes before the first commit would be skipped by the next start.
+        // Commit the start offset, or a restart would skip the records that arrive before the first commit.
         partition.committed = -1;
         commits.add(partition);
       }
     }
   }
 
-  private async end(turn: Turn): Promise<void> {
+  private async end(turn: GenerationEnd): Promise<void> {
     const { commits, membership } = this.host;
     try {
       if (turn === "lost") return;

@@ -1,5 +1,5 @@
 import { codeOf, sleep } from "@mqb/core/plugin";
-import { CODE, nameOf, refusal } from "../classify.ts";
+import { CODE, nameOf, authorizationError } from "../classify.ts";
 import type { BrokerConnection } from "../client/broker.ts";
 import type { KafkaClient } from "../client/client.ts";
 import { kafkaErrors } from "../errors.ts";
@@ -17,8 +17,8 @@ import {
 export interface Joined {
   readonly assignment: Assignment;
   readonly generation: number;
-  /** The membership went on without a gap: nobody else can have had what is still assigned. */
-  readonly goesOn: boolean;
+  /** The membership was continuous, so no other member has read the partitions that are still assigned. */
+  readonly isContinuous: boolean;
 }
 
 export interface CommittedOffset {
@@ -27,22 +27,22 @@ export interface CommittedOffset {
   readonly offset: number;
 }
 
-/** Why a generation ended: the group shares out anew, or it has gone on without us. */
-export type Turn = "rebalance" | "lost";
+/** Why a generation ended: a rebalance, or the eviction of this member. */
+export type GenerationEnd = "rebalance" | "lost";
 
 export interface GroupSettings {
   readonly groupId: string;
   readonly subscription: { readonly topics: readonly string[] };
   readonly options: ConsumerOptions;
-  /** How many partitions each of the topics has now. */
+  /** Returns the current partition count of each topic. */
   readonly counts: (topics: readonly string[]) => Promise<ReadonlyMap<string, number>>;
-  /** The member id of before a reconnect: with it the group does not wait for the old member. */
+  /** The member id before a reconnect. Reusing it avoids waiting for the old session to expire. */
   readonly memberId: string;
   readonly remember: (memberId: string) => void;
 }
 
 const PAUSE_MS = 200;
-const TRIES = 150;
+const ATTEMPTS = 150;
 const GONE: ReadonlySet<number> = new Set([CODE.ILLEGAL_GENERATION, CODE.UNKNOWN_MEMBER_ID, CODE.FENCED_INSTANCE_ID]);
 const ELSEWHERE: ReadonlySet<number> = new Set([
   CODE.NOT_COORDINATOR,
@@ -56,7 +56,7 @@ const UNFIT: ReadonlySet<number> = new Set([
   CODE.GROUP_MAX_SIZE_REACHED,
 ]);
 
-interface JoinAnswer {
+interface JoinResponse {
   readonly errorCode: number;
   readonly generationId: number;
   readonly groupProtocol: string;
@@ -65,12 +65,12 @@ interface JoinAnswer {
   readonly members: readonly { readonly memberId: string; readonly memberMetadata: Buffer }[];
 }
 
-/** A member of a consumer group: joins, stays alive, commits, leaves. One call at a time, except for commits. */
+/** A consumer group member: joins, heartbeats, commits and leaves. Only commits may overlap other calls. */
 export class GroupMember {
-  /** In whose name it commits: the generation that `begin` was told last. */
+  /** The generation used for commits, set by `begin`. */
   generation = -1;
   memberId: string;
-  /** The leader shares out: it looks for new partitions. */
+  /** The leader assigns partitions and watches for new ones. */
   isLeader = false;
   /** The topics sent in the last join request. */
   joinedWith: readonly string[] = [];
@@ -86,36 +86,36 @@ export class GroupMember {
   }
 
   /**
-   * Joins, or joins again, until there is an assignment; `begin` has to follow. May take as long as the other members take. A
-   * broker that does not answer for as long as a session lasts is asked anew: a connection may be dead without a word. Rejects
-   * with a `connection` error where it cannot be reached, and where all of it takes longer than a rebalance may.
+   * Joins until there is an assignment; call `begin` next. The request is repeated after a session timeout without a
+   * response, because the connection may be dead. Rejects with a `connection` error if the coordinator is unreachable
+   * or the rebalance times out.
    */
   async join(): Promise<Joined> {
     const [memberBefore, generationBefore] = [this.memberId, this.generation];
     const { clock } = this.client;
     const latest = clock.monotonic() + this.s.options.rebalanceTimeoutMs;
-    for (let attempt = 0; attempt < TRIES; attempt++) {
+    for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
       const broker = await this.findCoordinator();
       try {
         const joined = await this.joinThrough(broker);
         if (!joined) continue;
-        const goesOn = this.memberId === memberBefore && joined.generation === generationBefore + 1;
-        return { ...joined, goesOn };
+        const isContinuous = this.memberId === memberBefore && joined.generation === generationBefore + 1;
+        return { ...joined, isContinuous };
       } catch (error) {
         if (!isUnanswered(error) || this.leaving.signal.aborted || clock.monotonic() > latest) throw error;
         this.coordinator = undefined;
       }
     }
-    throw this.failed("be joined", "it did not come to rest");
+    throw this.failed("be joined", "the group kept rebalancing");
   }
 
-  /** What was assigned before and has gone is given up: nothing of it may be committed in the name of this generation. */
+  /** Adopts a generation. Drop revoked partitions first, so that their offsets are not committed under it. */
   begin({ generation }: Joined): void {
     this.generation = generation;
   }
 
-  /** Says that the member is alive. Undefined = the generation goes on. */
-  async heartbeat(): Promise<Turn | undefined> {
+  /** Sends a heartbeat. Returns undefined while the generation continues. */
+  async heartbeat(): Promise<GenerationEnd | undefined> {
     const broker = await this.findCoordinator();
     const { errorCode: code } = await broker.request<{ readonly errorCode: number }>("Heartbeat", {
       groupId: this.s.groupId,
@@ -129,22 +129,28 @@ export class GroupMember {
       this.coordinator = undefined;
       return undefined;
     }
-    throw refusal(code, `the consumer group "${this.s.groupId}"`) ?? this.failed("stay alive", nameOf(code));
+    throw (
+      authorizationError(code, `the consumer group "${this.s.groupId}"`) ??
+      this.failed("receive a heartbeat", nameOf(code))
+    );
   }
 
-  /** Commits positions of this generation. Undefined = they are taken. */
-  commit(offsets: readonly CommittedOffset[]): Promise<Turn | undefined> {
+  /** Commits offsets under the current generation. Returns undefined on success. */
+  commit(offsets: readonly CommittedOffset[]): Promise<GenerationEnd | undefined> {
     // A retry must not commit under a later generation, in which the partition may belong to another member.
     const { generation } = this;
     return this.client.withFailover(() => this.sendCommit(offsets, generation), this.leaving.signal);
   }
 
-  private async sendCommit(offsets: readonly CommittedOffset[], generation: number): Promise<Turn | undefined> {
+  private async sendCommit(
+    offsets: readonly CommittedOffset[],
+    generation: number,
+  ): Promise<GenerationEnd | undefined> {
     const topics = [...groupBy(offsets, ({ topic }) => topic)].map(([topic, those]) => ({
       topic,
       partitions: those.map(({ partition, offset }) => ({ partition, offset: `${offset}`, metadata: null })),
     }));
-    for (let attempt = 0; attempt < TRIES; attempt++) {
+    for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
       const broker = await this.findCoordinator();
       const { responses } = await broker.request<{
         readonly responses: readonly { readonly partitions: readonly { readonly errorCode: number }[] }[];
@@ -159,16 +165,16 @@ export class GroupMember {
       if (code === 0) return undefined;
       if (code === CODE.REBALANCE_IN_PROGRESS) return "rebalance";
       if (GONE.has(code)) return "lost";
-      const refused = refusal(code, `the consumer group "${this.s.groupId}" to commit`);
-      if (refused) throw refused;
+      const rejected = authorizationError(code, `the consumer group "${this.s.groupId}" to commit`);
+      if (rejected) throw rejected;
       if (!ELSEWHERE.has(code) && code !== CODE.REQUEST_TIMED_OUT) throw this.failed("commit", nameOf(code));
       this.coordinator = undefined;
       await this.pause();
     }
-    throw this.failed("commit", "its coordinator does not settle");
+    throw this.failed("commit", "its coordinator keeps changing");
   }
 
-  /** Leaves, so that the others need not wait for this member. Gives up when it takes too long. */
+  /** Leaves the group, so that the others need not wait for a session timeout. Best effort, within `limitMs`. */
   async leave(limitMs: number): Promise<void> {
     this.leaving.abort();
     if (this.memberId === "") return;
@@ -183,7 +189,7 @@ export class GroupMember {
 
   private async sayGoodbye(): Promise<void> {
     const { groupId } = this.s;
-    // A connection on which a join waits does not answer.
+    // A pending join blocks its connection.
     if (this.isJoining) this.coordinator?.close();
     const broker = await this.client.coordinator("group", groupId, new AbortController().signal);
     await broker.request("LeaveGroup", { groupId, memberId: this.memberId });
@@ -191,17 +197,17 @@ export class GroupMember {
 
   private isJoining = false;
 
-  private async joinThrough(broker: BrokerConnection): Promise<Omit<Joined, "goesOn"> | undefined> {
+  private async joinThrough(broker: BrokerConnection): Promise<Omit<Joined, "isContinuous"> | undefined> {
     this.isJoining = true;
     try {
-      const answer = await this.askToJoin(broker);
-      return answer && (await this.sync(broker, answer));
+      const response = await this.askToJoin(broker);
+      return response && (await this.sync(broker, response));
     } finally {
       this.isJoining = false;
     }
   }
 
-  private async askToJoin(broker: BrokerConnection): Promise<JoinAnswer | undefined> {
+  private async askToJoin(broker: BrokerConnection): Promise<JoinResponse | undefined> {
     const { groupId, subscription, options } = this.s;
     const { sessionTimeoutMs, rebalanceTimeoutMs, strategies } = options;
     this.joinedWith = subscription.topics;
@@ -214,28 +220,31 @@ export class GroupMember {
       protocolType: "consumer",
       groupProtocols: strategies.map((name) => ({ name, metadata })),
     };
-    const answer = await broker.request<JoinAnswer>("JoinGroup", call, sessionTimeoutMs);
-    const { errorCode: code } = answer;
+    const response = await broker.request<JoinResponse>("JoinGroup", call, sessionTimeoutMs);
+    const { errorCode: code } = response;
     if (code === 0) {
-      this.setMember(answer.memberId);
-      return answer;
+      this.setMember(response.memberId);
+      return response;
     }
-    if (code === CODE.MEMBER_ID_REQUIRED) this.setMember(answer.memberId);
+    if (code === CODE.MEMBER_ID_REQUIRED) this.setMember(response.memberId);
     else if (GONE.has(code)) this.setMember("");
     else if (ELSEWHERE.has(code)) {
       this.coordinator = undefined;
       await this.pause();
     } else if (UNFIT.has(code)) throw kafkaErrors.GROUP_REFUSED({ group: groupId, reason: nameOf(code) });
     else if (code !== CODE.REBALANCE_IN_PROGRESS)
-      throw refusal(code, `the consumer group "${groupId}"`) ?? this.failed("be joined", nameOf(code));
+      throw authorizationError(code, `the consumer group "${groupId}"`) ?? this.failed("be joined", nameOf(code));
     return undefined;
   }
 
-  private async sync(broker: BrokerConnection, joined: JoinAnswer): Promise<Omit<Joined, "goesOn"> | undefined> {
+  private async sync(
+    broker: BrokerConnection,
+    joined: JoinResponse,
+  ): Promise<Omit<Joined, "isContinuous"> | undefined> {
     const { groupId } = this.s;
     this.isLeader = joined.leaderId === joined.memberId;
     const shares = this.isLeader ? await this.shareOut(joined) : [];
-    const answer = await broker.request<{ readonly errorCode: number; readonly memberAssignment: Buffer | null }>(
+    const response = await broker.request<{ readonly errorCode: number; readonly memberAssignment: Buffer | null }>(
       "SyncGroup",
       {
         groupId,
@@ -245,9 +254,9 @@ export class GroupMember {
       },
       this.s.options.sessionTimeoutMs,
     );
-    const { errorCode: code } = answer;
+    const { errorCode: code } = response;
     if (code === 0) {
-      const assignment = decodeAssignment(answer.memberAssignment ?? Buffer.alloc(0));
+      const assignment = decodeAssignment(response.memberAssignment ?? Buffer.alloc(0));
       return { assignment, generation: joined.generationId };
     }
     if (GONE.has(code)) this.setMember("");
@@ -255,11 +264,14 @@ export class GroupMember {
       this.coordinator = undefined;
       await this.pause();
     } else if (code !== CODE.REBALANCE_IN_PROGRESS)
-      throw refusal(code, `the consumer group "${groupId}"`) ?? this.failed("share out its partitions", nameOf(code));
+      throw (
+        authorizationError(code, `the consumer group "${groupId}"`) ??
+        this.failed("assign its partitions", nameOf(code))
+      );
     return undefined;
   }
 
-  private async shareOut(joined: JoinAnswer): Promise<{ memberId: string; memberAssignment: Buffer }[]> {
+  private async shareOut(joined: JoinResponse): Promise<{ memberId: string; memberAssignment: Buffer }[]> {
     const members = joined.members.map(({ memberId, memberMetadata }) => ({
       id: memberId,
       topics: decodeSubscription(memberMetadata),

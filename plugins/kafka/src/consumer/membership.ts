@@ -2,7 +2,7 @@ import { sleep } from "@mqb/core/plugin";
 import type { KafkaClient } from "../client/client.ts";
 import { findTopicAgain } from "../client/topic.ts";
 import type { ConsumerOptions } from "../options/consumer.ts";
-import { GroupMember, type Joined, type Turn } from "./group.ts";
+import { GroupMember, type Joined, type GenerationEnd } from "./group.ts";
 import { notJoined } from "./settings.ts";
 import type { Subscription } from "./subscription.ts";
 
@@ -11,26 +11,26 @@ export interface MembershipSettings {
   readonly groupId: string;
   readonly options: ConsumerOptions;
   readonly session: Map<string, unknown>;
-  /** Ends everything that waits. */
+  /** Aborts all waits. */
   readonly signal: AbortSignal;
   readonly failed: (error: unknown) => void;
-  /** A generation ends: the group shares out anew, or it has gone on without us. Said once, before `untilTurn` resolves. */
-  readonly turned: (turn: Turn) => void;
+  /** Called once when a generation ends, before `untilGenerationEnds` resolves. */
+  readonly onGenerationEnd: (turn: GenerationEnd) => void;
 }
 
 const MEMBER = "kafka member";
 
-/** One generation of a consumer group after the other: joins, keeps the member alive, notices when it is over. */
+/** Joins the group, sends heartbeats and detects the end of each generation. */
 export class Membership {
   readonly member: GroupMember;
   private readonly client: KafkaClient;
   private readonly s: MembershipSettings;
-  private turn: ((turn: Turn) => void) | undefined;
-  /** Ends the heartbeats of the generation. */
+  private turn: ((turn: GenerationEnd) => void) | undefined;
+  /** Stops the current generation's heartbeats. */
   private beating = new AbortController();
-  /** Partitions of each topic, as far as the leader of the group has shared out. */
+  /** Partition counts by topic at the time of the last assignment. */
   private counts: ReadonlyMap<string, number> = new Map();
-  /** The topics that it shares out: those of all members. */
+  /** The topics of all members. */
   private shared: readonly string[];
 
   constructor(client: KafkaClient, settings: MembershipSettings) {
@@ -51,7 +51,7 @@ export class Membership {
     });
   }
 
-  /** Joins the group, or joins it again. Rejects when that takes longer than `limitMs`. */
+  /** Joins or rejoins the group. Rejects after `limitMs`. */
   async join(limitMs?: number): Promise<Joined> {
     if (limitMs === undefined) return this.member.join();
     const { groupId } = this.s;
@@ -67,23 +67,23 @@ export class Membership {
     }
   }
 
-  /** Heartbeats go on until the group shares out anew, or has lost this member, and after that until `stopBeating`. */
-  untilTurn(): Promise<Turn> {
-    const turned = new Promise<Turn>((resolve) => {
+  /** Resolves at a rebalance or eviction. Heartbeats continue until `stopBeating`. */
+  untilGenerationEnds(): Promise<GenerationEnd> {
+    const onGenerationEnd = new Promise<GenerationEnd>((resolve) => {
       this.turn = resolve;
     });
     this.beating = new AbortController();
     const signal = AbortSignal.any([this.beating.signal, this.s.signal]);
     this.beat(signal).catch(this.s.failed);
-    this.lookForPartitions(signal).catch(this.s.failed);
-    return turned;
+    this.watchPartitions(signal).catch(this.s.failed);
+    return onGenerationEnd;
   }
 
-  /** Ends the generation, whoever has noticed it. */
-  end(turn: Turn): void {
+  /** Ends the current generation. */
+  end(turn: GenerationEnd): void {
     const end = this.turn;
     this.turn = undefined;
-    this.s.turned(turn);
+    this.s.onGenerationEnd(turn);
     end?.(turn);
   }
 
@@ -100,7 +100,7 @@ export class Membership {
   }
 
   /** Starts a rebalance when a pattern matches other topics or, in the group leader, when partitions were added. */
-  private async lookForPartitions(signal: AbortSignal): Promise<void> {
+  private async watchPartitions(signal: AbortSignal): Promise<void> {
     while (await sleep(this.client.clock, this.s.options.metadataMaxAgeMs, signal)) {
       await this.s.subscription.refresh();
       if (!signal.aborted && this.member.joinedWith !== this.s.subscription.topics) this.end("rebalance");
@@ -110,7 +110,7 @@ export class Membership {
     }
   }
 
-  /** A broker that has just started may not know a topic: what was counted before stands. */
+  /** Keeps the previous count of a topic that a freshly started broker does not know yet. */
   private async countPartitions(): Promise<ReadonlyMap<string, number>> {
     const { subscription, signal } = this.s;
     const infos = await this.client.topics(this.shared);
@@ -118,7 +118,7 @@ export class Membership {
     for (const topic of this.shared) {
       const seen = infos.get(topic)?.leaders.length ?? 0;
       let count = seen > 0 ? seen : (this.counts.get(topic) ?? 0);
-      // Of a topic that only others want and nobody knows there is nothing to share out yet.
+      // A missing topic is an error only if this member subscribes to it.
       if (count === 0 && subscription.topics.includes(topic))
         count = (await findTopicAgain(this.client, topic, "input", signal)).leaders.length;
       if (count > 0) counts.set(topic, count);

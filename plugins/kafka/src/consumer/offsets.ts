@@ -1,12 +1,12 @@
 import { sleep } from "@mqb/core/plugin";
-import { CODE, hasMoved, nameOf, refusal } from "../classify.ts";
+import { CODE, hasMoved, nameOf, authorizationError } from "../classify.ts";
 import type { KafkaClient } from "../client/client.ts";
 import { kafkaErrors } from "../errors.ts";
 import { groupBy } from "../group-by.ts";
 import { CompactReader, compactText, NO_TAGS, uvarint } from "../wire/compact.ts";
 import { partitionKey } from "../wire/produce.ts";
 
-export interface Place {
+export interface TopicPartition {
   readonly topic: string;
   readonly partition: number;
 }
@@ -15,9 +15,9 @@ export const EARLIEST = -2;
 export const LATEST = -1;
 
 const PAUSE_MS = 200;
-const TRIES = 100;
+const ATTEMPTS = 100;
 const OFFSET_FETCH = 9;
-/** The first version that waits for offsets of transactions that are about to end. */
+/** The first version that waits for pending transactional offset commits (KIP-447). */
 const STABLE_OFFSETS = 7;
 
 /**
@@ -26,28 +26,28 @@ const STABLE_OFFSETS = 7;
  */
 export function listOffsets(
   client: KafkaClient,
-  places: readonly Place[],
+  locations: readonly TopicPartition[],
   which: number,
   readsCommitted: boolean,
   signal: AbortSignal,
 ): Promise<Map<string, number>> {
-  if (places.length === 0) return Promise.resolve(new Map());
-  return client.withFailover(() => requestOffsets(client, places, which, readsCommitted, signal), signal);
+  if (locations.length === 0) return Promise.resolve(new Map());
+  return client.withFailover(() => requestOffsets(client, locations, which, readsCommitted, signal), signal);
 }
 
 async function requestOffsets(
   client: KafkaClient,
-  places: readonly Place[],
+  locations: readonly TopicPartition[],
   which: number,
   readsCommitted: boolean,
   signal: AbortSignal,
 ): Promise<Map<string, number>> {
   const found = new Map<string, number>();
-  let left = places;
+  let left = locations;
   for (let attempt = 0; left.length > 0; attempt++) {
     const topics = await client.topics([...new Set(left.map(({ topic }) => topic))]);
     const byLeader = groupBy(left, ({ topic, partition }) => topics.get(topic)?.leaders[partition] ?? -1);
-    const again: Place[] = byLeader.get(-1) ?? [];
+    const again: TopicPartition[] = byLeader.get(-1) ?? [];
     let reason = "it has no leader";
     for (const [leader, those] of byLeader) {
       if (leader < 0) continue;
@@ -73,53 +73,53 @@ async function requestOffsets(
             again.push({ topic, partition });
             reason = nameOf(errorCode);
           } else {
-            const refused = refusal(errorCode, `to read the topic "${topic}"`);
-            throw refused ?? kafkaErrors.FETCH_FAILED({ topic, partition, reason: nameOf(errorCode) });
+            const rejected = authorizationError(errorCode, `to read the topic "${topic}"`);
+            throw rejected ?? kafkaErrors.FETCH_FAILED({ topic, partition, reason: nameOf(errorCode) });
           }
         }
       }
     }
     left = again;
     const [first] = left;
-    if (first && (attempt >= TRIES || !(await sleep(client.clock, PAUSE_MS, signal))))
+    if (first && (attempt >= ATTEMPTS || !(await sleep(client.clock, PAUSE_MS, signal))))
       throw kafkaErrors.NO_LEADER({ topic: first.topic, partition: first.partition, reason });
   }
   return found;
 }
 
-/** What a group has committed, by key; partitions without an offset are left out. */
+/** Returns a group's committed offsets by key. Partitions without one are omitted. */
 export async function committedOffsets(
   client: KafkaClient,
   groupId: string,
-  places: readonly Place[],
+  locations: readonly TopicPartition[],
   signal: AbortSignal,
 ): Promise<Map<string, number>> {
   for (let attempt = 0; ; attempt++) {
     const broker = await client.coordinator("group", groupId, signal);
     await broker.ready();
-    const answer = broker.knows(OFFSET_FETCH, STABLE_OFFSETS)
+    const response = broker.supports(OFFSET_FETCH, STABLE_OFFSETS)
       ? parseStable(
           await broker.raw({
             apiKey: OFFSET_FETCH,
             name: "OffsetFetch",
             version: STABLE_OFFSETS,
-            body: [stableRequest(groupId, places)],
+            body: [stableRequest(groupId, locations)],
             flexible: true,
           }),
         )
-      : await oldOffsets(broker, groupId, places);
-    const code = answer.error;
-    if (code === 0) return answer.offsets;
-    const refused = refusal(code, `the consumer group "${groupId}"`);
-    if (refused) throw refused;
+      : await oldOffsets(broker, groupId, locations);
+    const code = response.error;
+    if (code === 0) return response.offsets;
+    const rejected = authorizationError(code, `the consumer group "${groupId}"`);
+    if (rejected) throw rejected;
     const waits: readonly number[] = [
       CODE.UNSTABLE_OFFSET_COMMIT,
       CODE.NOT_COORDINATOR,
       CODE.COORDINATOR_LOAD_IN_PROGRESS,
       CODE.COORDINATOR_NOT_AVAILABLE,
     ];
-    const error = kafkaErrors.GROUP_FAILED({ group: groupId, what: "tell its offsets", reason: nameOf(code) });
-    if (!waits.includes(code) || attempt >= TRIES || !(await sleep(client.clock, PAUSE_MS, signal))) throw error;
+    const error = kafkaErrors.GROUP_FAILED({ group: groupId, what: "return its offsets", reason: nameOf(code) });
+    if (!waits.includes(code) || attempt >= ATTEMPTS || !(await sleep(client.clock, PAUSE_MS, signal))) throw error;
   }
 }
 
@@ -131,9 +131,9 @@ interface Offsets {
 async function oldOffsets(
   broker: { request<T>(name: "OffsetFetch", parameters: object): Promise<T> },
   groupId: string,
-  places: readonly Place[],
+  locations: readonly TopicPartition[],
 ): Promise<Offsets> {
-  const topics = [...groupBy(places, ({ topic }) => topic)].map(([topic, those]) => ({
+  const topics = [...groupBy(locations, ({ topic }) => topic)].map(([topic, those]) => ({
     topic,
     partitions: those.map(({ partition }) => ({ partition })),
   }));
@@ -159,8 +159,8 @@ async function oldOffsets(
   return { error, offsets };
 }
 
-function stableRequest(groupId: string, places: readonly Place[]): Buffer {
-  const topics = groupBy(places, ({ topic }) => topic);
+function stableRequest(groupId: string, locations: readonly TopicPartition[]): Buffer {
+  const topics = groupBy(locations, ({ topic }) => topic);
   const parts = [compactText(groupId), uvarint(topics.size + 1)];
   for (const [topic, those] of topics) {
     const numbers = Buffer.allocUnsafe(4 * those.length);

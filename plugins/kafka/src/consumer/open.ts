@@ -1,14 +1,14 @@
 import { type Consumer, freshId, type OpenContext } from "@mqb/core/plugin";
-import { makeClient } from "../client/open.ts";
+import { createClient } from "../client/open.ts";
 import { consumerOptions } from "../options/consumer.ts";
-import { type KafkaConfig, topicsOf } from "../schema.ts";
+import { type KafkaConfig, topicsOf } from "../config.ts";
 import { KafkaConsumer } from "./consumer.ts";
 import type { ConsumerSettings } from "./settings.ts";
 
 const DRAIN_JOIN_MS = 30_000;
 const SUBSCRIBER = "kafka subscriber";
 
-/** Connects and begins to join the group. */
+/** Connects and starts to join the group. */
 export async function openConsumer(config: KafkaConfig, context: OpenContext): Promise<Consumer> {
   const { options } = consumerOptions(config.consumer_options);
   const isSubscriber = config.group_id == null;
@@ -22,7 +22,7 @@ export async function openConsumer(config: KafkaConfig, context: OpenContext): P
     options,
     drainJoinMs: drainJoinMs(options.sessionTimeoutMs),
   };
-  const client = await makeClient(config, options, context);
+  const client = await createClient(config, options, context);
   const consumer = new KafkaConsumer(client, settings, context);
   const aborted = (): void => client.close();
   context.signal.addEventListener("abort", aborted, { once: true });
@@ -37,7 +37,7 @@ export async function openConsumer(config: KafkaConfig, context: OpenContext): P
   }
 }
 
-/** A group of its own, the same across reconnects. */
+/** A unique group id that is stable across reconnects. */
 function subscriberGroup({ session }: OpenContext): string {
   const known = session.get(SUBSCRIBER) as string | undefined;
   const name = known ?? `event-sub-${freshId()}`;

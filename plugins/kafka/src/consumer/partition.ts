@@ -6,7 +6,7 @@ import type { Segment } from "./delivery.ts";
 /** Approximate memory that a queued response needs besides its records; it dominates under live traffic. */
 const RESPONSE_OVERHEAD = 1024;
 
-/** Records that lie together. */
+/** Consecutive records of one chunk. */
 export interface Taken {
   readonly chunk: RecordChunk;
   readonly from: number;
@@ -15,35 +15,35 @@ export interface Taken {
 }
 
 /**
- * One assigned partition: how far it is read, what is read ahead, how far it is settled. Belongs to one membership: when the
- * partition goes to somebody else it is lost, and nothing of it is committed any more.
+ * One assignment of a partition: its fetch position, prefetched records and settled offset. Once it is revoked, its
+ * offsets are no longer committed.
  */
 export class Partition {
   readonly topic: string;
   readonly number: number;
   readonly key: string;
-  /** The offset that is fetched next. */
+  /** The next offset to fetch. */
   position: number;
-  /** Everything before it is settled; what a commit says. */
+  /** The offset to commit. All earlier records are settled. */
   settled: number;
-  /** What the group has from us, or from a transaction; -1 = not known any more. */
+  /** The last committed offset, or -1 if unknown. */
   committed: number;
-  /** Deliveries that are not settled, in their order. */
+  /** Unsettled deliveries, in order. */
   readonly open: Segment[] = [];
-  /** Where a drain ends. */
+  /** The offset at which a drain ends. */
   end: number | undefined;
   highWatermark: number;
-  /** When the broker has said so, on the monotonic clock. */
+  /** When the high watermark was reported, on the monotonic clock. */
   seenAt = Number.NEGATIVE_INFINITY;
   isLost = false;
-  /** Raised when the partition is read again from an earlier offset: what was handed out before counts no more. */
+  /** Incremented by a rewind, which invalidates earlier deliveries. */
   epoch = 0;
-  /** Nothing is fetched until everything that was handed out is settled: no message is on its way twice. */
+  /** After a rewind, fetching waits until all deliveries are settled, so that no message is in flight twice. */
   private waits = false;
-  /** An earlier membership of this process that has deliveries of the same partition on their way still. */
+  /** The previous assignment of this partition, if it still has deliveries in flight. */
   private readonly before: Partition | undefined;
   private readonly queue: FetchedRecords[] = [];
-  /** The one that is being handed out, and how many of its records are. */
+  /** The chunk being delivered. */
   private current: RecordChunk | undefined;
   private taken = 0;
   queuedBytes = 0;
@@ -59,8 +59,8 @@ export class Partition {
     this.before = before;
   }
 
-  /** How many deliveries are not settled. */
-  get handed(): number {
+  /** The number of unsettled deliveries. */
+  get inFlightCount(): number {
     return this.open.length;
   }
 
@@ -69,39 +69,39 @@ export class Partition {
   }
 
   get mayFetch(): boolean {
-    if (this.waits && this.handed === 0) this.waits = false;
+    if (this.waits && this.inFlightCount === 0) this.waits = false;
     // Otherwise a live producer could keep a drain running forever.
     if (this.end !== undefined && this.position >= this.end) return false;
-    return !this.isLost && !this.waits && (this.before === undefined || this.before.handed === 0);
+    return !this.isLost && !this.waits && (this.before === undefined || this.before.inFlightCount === 0);
   }
 
   get isDrained(): boolean {
     return !this.hasRecords && !this.waits && this.end !== undefined && this.position >= this.end;
   }
 
-  /** Messages that are not settled yet, as far as is known. */
+  /** The approximate number of unsettled messages. */
   get lag(): number {
     return Math.max(0, this.highWatermark - this.settled);
   }
 
-  /** The broker says where the partition ends, at the time `at`. */
-  sees(highWatermark: number, at: number): void {
+  /** Records the high watermark reported at time `at`. */
+  updateHighWatermark(highWatermark: number, at: number): void {
     this.highWatermark = highWatermark;
     this.seenAt = at;
   }
 
   add(fetched: FetchedRecords): void {
     this.position = fetched.next;
-    // Only markers and aborted records: nothing will be settled for them.
+    // A response with only markers and aborted records produces no delivery.
     if (!fetched.isEmpty) {
       this.queue.push(fetched);
       this.queuedBytes += fetched.size + RESPONSE_OVERHEAD;
-    } else if (!this.hasRecords && this.handed === 0) this.settled = fetched.next;
+    } else if (!this.hasRecords && this.inFlightCount === 0) this.settled = fetched.next;
   }
 
   /**
-   * Up to `max` records that lie together. There are some, as far as is known: undefined when none of what was read is wanted.
-   * Throws a `DamagedBatch`.
+   * Takes up to `max` consecutive records. Returns undefined if all prefetched records were skipped.
+   * @throws {CorruptBatchError}
    */
   take(max: number): Taken | undefined {
     const chunk = (this.current ??= this.read());
@@ -114,8 +114,8 @@ export class Partition {
     this.current = undefined;
     this.taken = 0;
     if (from < to) return { chunk, from, to, next: chunk.next };
-    // Compacted away up to the end of its batch. What is on its way settles it, as it does markers.
-    if (this.handed === 0) this.settled = chunk.next;
+    // Compaction removed the rest of the batch. A delivery in flight advances past the gap when it is settled.
+    if (this.inFlightCount === 0) this.settled = chunk.next;
     return undefined;
   }
 
@@ -129,17 +129,17 @@ export class Partition {
     return chunk;
   }
 
-  /** Reads again from an offset on. */
+  /** Rereads from an offset. */
   rewind(offset: number): void {
     this.epoch += 1;
     this.position = offset;
-    // It may be further than what is read again: then it has to come back.
+    // The committed offset may be ahead of the new position and must be overwritten.
     this.committed = -1;
     this.queue.length = 0;
     this.current = undefined;
     this.taken = 0;
     this.queuedBytes = 0;
-    this.waits = this.handed > 0;
+    this.waits = this.inFlightCount > 0;
   }
 
   /** Continues at `offset` after an out-of-range fetch. Prefetched records that the broker has since deleted are kept. */
@@ -147,7 +147,7 @@ export class Partition {
     const isBackwards = offset < this.position;
     if (isBackwards) this.rewind(offset);
     this.position = offset;
-    if (isBackwards || (!this.hasRecords && this.handed === 0)) this.settled = offset;
+    if (isBackwards || (!this.hasRecords && this.inFlightCount === 0)) this.settled = offset;
   }
 
   lose(): void {

@@ -8,14 +8,14 @@ import type { CommittedOffset } from "./group.ts";
 import type { Partition } from "./partition.ts";
 
 /**
- * How far each partition has come with a batch that is written in a transaction: to the first record that was handed out and is
- * neither in it nor in an earlier one. Whoever has taken that one out of the batch settles it later.
+ * Computes the offsets to commit with a transactional batch: for each partition, the first delivered record that is in
+ * neither this transaction nor an earlier one.
  */
 export class TransactionPositions {
   private readonly partitions: ReadonlyMap<string, Partition>;
-  /** What is settled without a transaction. */
+  /** Partitions with offsets settled outside a transaction. */
   private readonly pending: () => readonly Partition[];
-  /** By the batch that the route was given: most come as they went. */
+  /** A fast path for batches that reach the output unchanged. */
   private readonly byBatch = new WeakMap<MessageBatch, readonly Segment[]>();
 
   constructor(partitions: ReadonlyMap<string, Partition>, pending: () => readonly Partition[]) {
@@ -35,7 +35,7 @@ export class TransactionPositions {
     const made = new Offsets();
     for (const [key, those] of sent) {
       const partition = this.partitions.get(key);
-      if (!partition || partition.isLost) throw unfit(id, "a partition has gone to another member");
+      if (!partition || partition.isLost) throw unfit(id, "a partition was reassigned to another member");
       const { position, mark } = walk(partition, those, id);
       made.add(partition, position);
       made.marks.push(mark);
@@ -44,7 +44,7 @@ export class TransactionPositions {
     return made;
   }
 
-  /** What is settled, where a transaction has not committed it. */
+  /** Settled offsets that no transaction has committed. */
   settled(): TransactionOffsets {
     const made = new Offsets();
     for (const partition of this.pending()) made.add(partition, partition.settled);
@@ -61,7 +61,7 @@ class Offsets implements TransactionOffsets {
     this.offsets.push({ topic: partition.topic, partition: partition.number, offset });
     const { epoch } = partition;
     this.marks.push(() => {
-      // Of one that is read again meanwhile the group may be told an earlier position once more.
+      // After a rewind, a lower offset may have to be committed again.
       if (partition.epoch === epoch) partition.committed = Math.max(partition.committed, offset);
     });
   }
@@ -71,7 +71,7 @@ class Offsets implements TransactionOffsets {
   }
 }
 
-/** Throws where records would become visible that are read again: those behind others of which nobody knows yet what they become. */
+/** Throws if the transaction would expose records that may be redelivered, because they follow an unsettled one. */
 function walk(
   partition: Partition,
   sent: ReadonlySet<number>,
@@ -87,7 +87,7 @@ function walk(
     for (const offset of offsets) if (sent.has(offset)) mine += 1;
     left -= mine;
     const isCurrent = delivery.epoch === partition.epoch;
-    if (mine > 0 && !isCurrent) throw unfit(id, "an earlier message is given back, and these are read again behind it");
+    if (mine > 0 && !isCurrent) throw unfit(id, "an earlier message was nacked, so these will be redelivered");
     if (mine > 0 && hasGap) throw unfit(id, "earlier messages are neither written nor settled yet");
     if (hasGap || !isCurrent) {
       hasGap = true;
@@ -101,7 +101,7 @@ function walk(
     hasGap = count < offsets.length;
     position = hasGap ? offsets[count]! : next;
   }
-  if (left > 0) throw unfit(id, "its messages are settled already, or given back");
+  if (left > 0) throw unfit(id, "its messages are already acked or nacked");
   const mark = (): void => {
     for (const one of marks) one();
   };
@@ -115,19 +115,19 @@ function unfit(id: string, reason: string): Error {
 function offsetsIn(batch: MessageBatch, id: string): Map<string, Set<number>> {
   const sent = new Map<string, Set<number>>();
   for (let i = 0; i < batch.length; i++) {
-    const place = placeOf(batch.metadata(i));
-    if (!place) {
-      const reason = "a message has no position of its source: something in the route makes messages of its own";
+    const location = locationOf(batch.metadata(i));
+    if (!location) {
+      const reason = "a message has no source position, because a middleware or handler created it";
       throw kafkaErrors.NOT_OUR_INPUT({ id, reason });
     }
-    const known = sent.get(place.key);
-    if (known) known.add(place.offset);
-    else sent.set(place.key, new Set([place.offset]));
+    const known = sent.get(location.key);
+    if (known) known.add(location.offset);
+    else sent.set(location.key, new Set([location.offset]));
   }
   return sent;
 }
 
-function placeOf(metadata: Metadata): { readonly key: string; readonly offset: number } | undefined {
+function locationOf(metadata: Metadata): { readonly key: string; readonly offset: number } | undefined {
   const [topic, partition, offset] = [SOURCE.topic, SOURCE.partition, SOURCE.offset].map((name) => metadata.get(name));
   if (topic === undefined || partition === undefined || offset === undefined) return undefined;
   return { key: partitionKey(topic, Number(partition)), offset: Number(offset) };

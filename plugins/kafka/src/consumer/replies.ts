@@ -6,7 +6,7 @@ import { groupBy } from "../group-by.ts";
 import { producerOptions } from "../options/producer.ts";
 import { type Chunk, halves, OVERHEAD } from "../publisher/encode.ts";
 import { Producer } from "../publisher/producer.ts";
-import { TOPIC } from "../schema.ts";
+import { TOPIC } from "../config.ts";
 import { CORRELATION_ID, REPLY_TO } from "../wire/names.ts";
 import { partitionerOf } from "../wire/partitioner.ts";
 import { RecordWriter } from "../wire/record-writer.ts";
@@ -16,9 +16,9 @@ export interface Reply {
   readonly message: Message;
 }
 
-const MOST_SHOWN = 100;
+const MAX_SHOWN = 100;
 
-/** Sends answers to the topics that requests name in `reply_to`. */
+/** Sends replies to the topics named by `reply_to`. */
 export class Replier {
   private readonly producer: Producer;
   private readonly log: Logger;
@@ -31,14 +31,14 @@ export class Replier {
     this.route = route;
   }
 
-  /** Resolves when the brokers have all answers that have somewhere to go. */
+  /** Resolves when the brokers have confirmed every deliverable reply. */
   async send(replies: readonly Reply[]): Promise<void> {
     const byTopic = groupBy(replies, ({ request }) => request.get(REPLY_TO));
     for (const [topic, those] of byTopic) {
       if (topic === undefined || topic === "") {
-        this.log.debug(`${those.length} answer(s) have no ${REPLY_TO} to go to`, { route: this.route });
+        this.log.debug(`${those.length} replies have no ${REPLY_TO}`, { route: this.route });
       } else if (TOPIC.test(topic)) await this.sendTo(topic, those);
-      else this.drop(shortened(topic), those.length, "no topic can have this name");
+      else this.drop(shortened(topic), those.length, "the topic name is invalid");
     }
   }
 
@@ -49,21 +49,21 @@ export class Replier {
       const partition = this.choose(null, 0, 0, leaders.length);
       let parts: (readonly number[])[] = [[...replies.keys()]];
       while (parts.length > 0 && !failure) {
-        const refused: (readonly number[])[] = [];
+        const rejected: (readonly number[])[] = [];
         const chunks = parts.flatMap((part) => this.encode(replies, part, partition));
         for (const chunk of chunks) await this.producer.compress(chunk);
         await this.producer.write(topic, chunks, ({ positions }, written) => {
           if (written.type === "failed") failure ??= written.error;
-          else if (written.type === "refused" && positions.length > 1) refused.push(positions);
-          else if (written.type === "refused") this.drop(topic, 1, nameOf(written.code));
+          else if (written.type === "rejected" && positions.length > 1) rejected.push(positions);
+          else if (written.type === "rejected") this.drop(topic, 1, nameOf(written.code));
         });
-        parts = refused.flatMap(halves);
+        parts = rejected.flatMap(halves);
       }
     } catch (error) {
       failure = error as Error;
     }
     if (!failure) return;
-    // The name comes from a message: nobody mends it by waiting, and the route must not stand still for it.
+    // The topic comes from a message, so retrying cannot help and must not block the route.
     const { NO_TOPIC, INVALID_TOPIC, NOT_ALLOWED, WRITE_REJECTED } = kafkaErrors;
     if ([NO_TOPIC, INVALID_TOPIC, NOT_ALLOWED, WRITE_REJECTED].some(({ code }) => code === codeOf(failure)))
       this.drop(topic, replies.length, failure.message);
@@ -93,10 +93,10 @@ export class Replier {
   }
 
   private drop(topic: string, count: number, reason: string): void {
-    this.log.warn(`${count} answer(s) to "${topic}" cannot be delivered: ${reason}`, { route: this.route });
+    this.log.warn(`${count} replies to "${topic}" cannot be delivered: ${reason}`, { route: this.route });
   }
 }
 
 function shortened(name: string): string {
-  return name.length > MOST_SHOWN ? `${name.slice(0, MOST_SHOWN)}…` : name;
+  return name.length > MAX_SHOWN ? `${name.slice(0, MAX_SHOWN)}…` : name;
 }

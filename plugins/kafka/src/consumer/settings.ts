@@ -4,20 +4,20 @@ import type { ConsumerOptions } from "../options/consumer.ts";
 export interface ConsumerSettings {
   readonly topics: readonly string[];
   readonly groupId: string;
-  /** The group is made up for this input: its position is kept in the session, not by the group. */
+  /** The group id is generated, and positions are kept in the session. */
   readonly isSubscriber: boolean;
   readonly stamps: boolean;
   readonly showsPositions: boolean;
   readonly start: Start;
   readonly options: ConsumerOptions;
-  /** How long a drain waits for its first partitions. */
+  /** How long a drain waits for its first assignment. */
   readonly drainJoinMs: number;
 }
 
 /** Where reading starts in a partition without an offset. A number is a time in milliseconds since the epoch. */
 export type Start = "earliest" | "latest" | "error" | number;
 
-/** The error of a drain that has waited for its first partitions long enough. */
+/** The error for a drain that received no assignment in time. */
 export function notJoined(group: string, ms: number): Error {
   return kafkaErrors.GROUP_FAILED({ group, what: "be joined", reason: `not within ${ms} ms` });
 }

@@ -3,7 +3,7 @@ import type { KafkaClient } from "../client/client.ts";
 import type { Assigned } from "./assigned.ts";
 import type { Commits } from "./commits.ts";
 import type { Segment } from "./delivery.ts";
-import type { Remembered } from "./remembered.ts";
+import type { SubscriberPositions } from "./subscriber-positions.ts";
 import { Replier, type Reply } from "./replies.ts";
 
 export interface SettlerHost {
@@ -11,20 +11,20 @@ export interface SettlerHost {
   readonly context: Pick<OpenContext, "log" | "route">;
   readonly assigned: Assigned;
   readonly commits: Commits;
-  /** Where a subscriber keeps its positions; undefined for a member of a group. */
-  readonly remembered: Remembered | undefined;
-  /** Why nothing can be settled any more. */
+  /** A subscriber's positions; undefined for a group member. */
+  readonly subscriberPositions: SubscriberPositions | undefined;
+  /** The failure that prevents further commits, if any. */
   readonly failure: () => { readonly error: unknown } | undefined;
   readonly failed: (error: unknown) => void;
-  /** Nothing of a partition is on its way any more. */
+  /** Called when a partition has no more deliveries in flight. */
   readonly emptied: () => void;
 }
 
 const DONE: Promise<void> = Promise.resolve();
 
-/** What becomes of deliveries: positions go forward to the first message that is given back, answers go where they are wanted. */
+/** Applies dispositions: advances offsets up to the first nack, and sends replies. */
 export class Settler {
-  /** Commits that came after their partition had gone to somebody else. */
+  /** Commits that arrived after their partition was revoked. */
   lateCommits = 0;
   private readonly host: SettlerHost;
   private replier: Replier | undefined;
@@ -66,30 +66,32 @@ export class Settler {
   }
 
   private advance(segment: Segment, dispositions: readonly Disposition[] | undefined): void {
-    const { assigned, commits, remembered, context } = this.host;
+    const { assigned, commits, subscriberPositions, context } = this.host;
     const { partition, epoch, offsets, next } = segment;
     partition.open.splice(partition.open.indexOf(segment), 1);
     const nacked = dispositions ? dispositions.findIndex(({ type }) => type === "nack") : -1;
     if (partition.isLost) {
-      // Whoever has the partition now reads these messages again: nothing is lost, and nothing may be said about it.
+      // The new owner rereads these messages, so nothing is lost and nothing may be committed.
       this.lateCommits += 1;
       const { log, route } = context;
-      log.debug(`a commit for partition ${partition.number} of "${partition.topic}" came after it was lost`, { route });
-      if (partition.handed === 0) assigned.forget(partition);
+      log.debug(`a commit for partition ${partition.number} of "${partition.topic}" arrived after it was revoked`, {
+        route,
+      });
+      if (partition.inFlightCount === 0) assigned.forget(partition);
     } else if (epoch === partition.epoch) {
-      // What is behind a nack is read again, whatever became of it.
+      // Everything after a nack is redelivered, even if it was acked.
       partition.settled = nacked < 0 ? next : offsets[nacked]!;
-      // Markers at the end of what was read have nobody else to settle them.
-      if (nacked < 0 && partition.handed === 0 && !partition.hasRecords) partition.settled = partition.position;
+      // Advance past trailing transaction markers, which produce no delivery.
+      if (nacked < 0 && partition.inFlightCount === 0 && !partition.hasRecords) partition.settled = partition.position;
       if (nacked >= 0) partition.rewind(partition.settled);
-      if (remembered) remembered.keep(partition);
+      if (subscriberPositions) subscriberPositions.keep(partition);
       else if (partition.settled > partition.committed) commits.add(partition);
     }
-    if (partition.handed === 0) this.host.emptied();
+    if (partition.inFlightCount === 0) this.host.emptied();
   }
 
   private repliesIn(batch: MessageBatch, dispositions: readonly Disposition[]): Reply[] {
-    if (this.host.remembered) return [];
+    if (this.host.subscriberPositions) return [];
     const replies: Reply[] = [];
     for (const [i, disposition] of dispositions.entries()) {
       if (disposition.type === "reply") replies.push({ request: batch.metadata(i), message: disposition.message });

@@ -3,8 +3,8 @@ import type { KafkaClient } from "../client/client.ts";
 import { findTopic } from "../client/topic.ts";
 import { kafkaErrors } from "../errors.ts";
 import { mayWrite, outputTopics } from "../output-topics.ts";
-import { isPattern } from "../schema.ts";
-import type { Place } from "./offsets.ts";
+import { isPattern } from "../config.ts";
+import type { TopicPartition } from "./offsets.ts";
 
 const INITIAL_PARTITIONS = "kafka initial partitions";
 
@@ -45,7 +45,7 @@ export class Subscription {
   }
 
   /** Whether a partition was created after the route started, so that all of its records are new. */
-  isAdded({ topic, partition }: Place): boolean {
+  isAdded({ topic, partition }: TopicPartition): boolean {
     const counts = this.context.session.get(INITIAL_PARTITIONS) as ReadonlyMap<string, number>;
     return partition >= (counts.get(topic) ?? 0);
   }

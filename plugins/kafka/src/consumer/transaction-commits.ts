@@ -9,12 +9,12 @@ export interface TransactionCommitHost {
   failed(error: unknown): void;
 }
 
-/** How long positions wait for a transaction that takes them along. */
+/** How long settled offsets wait for a transaction to join. */
 const WAIT_MS = 200;
 
 /**
- * Positions of an input whose output writes transactions: only those commit. What settles without one, because it was taken out
- * on its way, goes along with the next transaction; where none comes, with one of its own.
+ * Commits offsets only through the output's transactions. Offsets of filtered messages join the next transaction, or
+ * get their own if none follows.
  */
 export class TransactionCommits implements Commits {
   private readonly host: TransactionCommitHost;
@@ -27,7 +27,7 @@ export class TransactionCommits implements Commits {
     this.host = host;
   }
 
-  /** What is settled and in no transaction yet. */
+  /** Partitions with settled offsets that are not in a transaction yet. */
   pending(): readonly Partition[] {
     for (const one of this.dirty) if (one.isLost || one.settled <= one.committed) this.dirty.delete(one);
     return [...this.dirty];
@@ -54,7 +54,7 @@ export class TransactionCommits implements Commits {
     enough.abort();
   }
 
-  /** What settles while one run ends is for the next. */
+  /** Offsets settled during one pass are left for the next. */
   private async flushAll(enough: AbortSignal): Promise<void> {
     for (let before = ""; !this.held && !enough.aborted; ) {
       const left = this.pending()
@@ -62,7 +62,7 @@ export class TransactionCommits implements Commits {
         .join();
       if (left === "") return;
       this.start();
-      // What came to nothing is not tried again at once.
+      // Do not retry immediately after a pass without progress.
       if (left !== before) this.waiting?.abort();
       before = left;
       await this.running;
@@ -72,7 +72,7 @@ export class TransactionCommits implements Commits {
   private start(): void {
     this.running ??= this.run().finally(() => {
       this.running = undefined;
-      // What settled while it ended.
+      // Offsets may have been settled while the pass was ending.
       if (!this.held && this.pending().length > 0) this.start();
     });
   }

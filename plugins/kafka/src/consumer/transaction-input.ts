@@ -4,7 +4,7 @@ import type { TransactionOffsets, TransactionSource } from "../transaction-sourc
 import type { GroupMember } from "./group.ts";
 import type { TransactionPositions } from "./positions.ts";
 
-/** The input of a route as its transactional output sees it. */
+/** The view of the input that a transactional output uses. */
 export class TransactionInput implements TransactionSource {
   readonly groupId: string;
   private readonly client: KafkaClient;

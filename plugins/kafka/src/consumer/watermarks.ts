@@ -6,8 +6,7 @@ import type { Partition } from "./partition.ts";
 const EVERY_MS = 1000;
 
 /**
- * Asks where partitions end that are not read at the moment, because what was read ahead waits for the sink: a fetch would have
- * told. Ends with `signal`.
+ * Polls the high watermarks of partitions that are not being fetched because of backpressure, until `signal` aborts.
  */
 export async function watchEnds(
   client: KafkaClient,
@@ -21,15 +20,15 @@ export async function watchEnds(
     const stale = [...partitions.values()].filter(({ seenAt }) => now - seenAt > Math.max(EVERY_MS, quietMs));
     if (stale.length === 0) continue;
     try {
-      const places = stale.map(({ topic, number: partition }) => ({ topic, partition }));
-      const ends = await listOffsets(client, places, LATEST, false, signal);
+      const locations = stale.map(({ topic, number: partition }) => ({ topic, partition }));
+      const ends = await listOffsets(client, locations, LATEST, false, signal);
       for (const partition of stale) {
         const end = ends.get(partition.key);
-        // What a fetch has said meanwhile is newer.
-        if (end !== undefined && partition.seenAt <= now) partition.sees(end, clock.monotonic());
+        // A fetch response received in the meantime is newer.
+        if (end !== undefined && partition.seenAt <= now) partition.updateHighWatermark(end, clock.monotonic());
       }
     } catch {
-      // A lost connection is for those to tell who need it; the next round asks again.
+      // The fetcher reports lost connections; the next round retries.
     }
   }
 }

@@ -1,11 +1,11 @@
 import type { Socket } from "node:net";
 
-/** What this package uses of kafkajs: its connection with SASL, and its requests with their versions. */
+/** The kafkajs internals that this package uses: connections with SASL, and versioned requests. */
 export interface Driver {
   readonly Connection: new (options: DriverConnectionOptions) => DriverConnection;
   readonly requests: Readonly<Record<ApiName, RequestDefinition>>;
   readonly apiKeys: Readonly<Record<ApiName, number>>;
-  /** The newest version that both the driver and the broker know. Throws where there is none. */
+  /** Selects the newest version that kafkajs and the broker support. Throws if there is none. */
   readonly lookup: (versions: ApiVersions) => (apiKey: number, definition: RequestDefinition) => RequestMaker;
 }
 
@@ -90,7 +90,7 @@ export interface DriverConnection {
   }): Promise<unknown>;
 }
 
-/** A request that was sent and has no answer yet. */
+/** A request awaiting its response. */
 interface SentRequest {
   sentAt: number | null;
   readonly requestTimeout: number;
@@ -120,7 +120,7 @@ export interface RequestQueue {
       readonly apiName: string;
       readonly apiVersion: number;
       readonly correlationId: number;
-      readonly resolve: (answer: { readonly payload: Buffer }) => void;
+      readonly resolve: (response: { readonly payload: Buffer }) => void;
       readonly reject: (error: Error) => void;
     };
     readonly expectResponse: boolean;
@@ -129,10 +129,10 @@ export interface RequestQueue {
   }): void;
 }
 
-const LEAST_DELAY_MS = 10;
-const LONGEST_LOOK_MS = 100;
+const MIN_DELAY_MS = 10;
+const MAX_POLL_INTERVAL_MS = 100;
 
-/** Loads kafkajs. Called when an endpoint opens, not before. */
+/** Loads kafkajs when an endpoint opens. */
 export async function loadDriver(): Promise<Driver> {
   const [connection, requests, keys] = await Promise.all([
     import("kafkajs/src/network/connection.js"),
@@ -149,10 +149,9 @@ export async function loadDriver(): Promise<Driver> {
 }
 
 /**
- * Mends two things in the queue of kafkajs 2.2.4. Once a request was held back, it arms a timer with a negative delay again and
- * again: a tenth of a core for an idle connection. This one is armed only while something waits. And it measures with the wall
- * clock: one that is set forward lets every request time out, one that is set back lets none, and what is throttled waits for as
- * long as the clock was set back.
+ * Fixes two bugs in the request queue of kafkajs 2.2.4. After a request was throttled, it rearms a timer with a
+ * negative delay forever, which costs a tenth of a core per idle connection. It also measures timeouts and throttling
+ * with the wall clock, so adjusting the clock breaks both.
  */
 export function repairQueue(queue: RequestQueue): void {
   const { sendSocketRequest } = queue;
@@ -162,12 +161,12 @@ export function repairQueue(queue: RequestQueue): void {
     if (ms !== null && ms > 0) queue.throttledUntil = Math.max(queue.throttledUntil, now() + ms);
   };
   queue.canSendSocketRequestImmediately = () => {
-    const { maxInFlightRequests: most } = queue;
-    return (most === null || queue.inflight.size < most) && queue.throttledUntil <= now();
+    const { maxInFlightRequests: max } = queue;
+    return (max === null || queue.inflight.size < max) && queue.throttledUntil <= now();
   };
   queue.scheduleCheckPendingRequests = () => {
     if (queue.throttleCheckTimeoutId || queue.pending.length === 0) return;
-    const delay = Math.max(queue.throttledUntil - now(), LEAST_DELAY_MS);
+    const delay = Math.max(queue.throttledUntil - now(), MIN_DELAY_MS);
     queue.throttleCheckTimeoutId = setTimeout(() => {
       queue.throttleCheckTimeoutId = null;
       queue.checkPendingRequests();
@@ -184,13 +183,13 @@ export function repairQueue(queue: RequestQueue): void {
         if (now() - request.sentAt! > request.requestTimeout) request.timeoutRequest();
       if (!queue.isConnected()) queue.destroy();
     };
-    queue.requestTimeoutIntervalId = setInterval(look, Math.min(queue.requestTimeout, LONGEST_LOOK_MS));
+    queue.requestTimeoutIntervalId = setInterval(look, Math.min(queue.requestTimeout, MAX_POLL_INTERVAL_MS));
   };
 }
 
 const silent = (): void => {};
 
-/** kafkajs prints what it meets; here every failure becomes an error of the endpoint instead. */
+/** Failures are reported as endpoint errors instead of through kafkajs's logger. */
 export const SILENT_LOGGER = {
   namespace: (): unknown => SILENT_LOGGER,
   info: silent,

@@ -1,4 +1,4 @@
-// The parts of kafkajs that have no types of their own. What is used of them stands in driver.ts.
+// Untyped kafkajs modules. driver.ts describes the parts that are used.
 declare module "kafkajs/src/network/connection.js" {
   const Connection: unknown;
   export default Connection;

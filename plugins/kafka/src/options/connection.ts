@@ -1,7 +1,7 @@
 import { SASL_MECHANISMS, type SaslMechanism } from "../client/settings.ts";
 import { choice, flag, number, type OptionTable } from "./option.ts";
 
-/** What options say about connections. */
+/** Connection settings from librdkafka options. */
 export interface ConnectionOptions {
   clientId: string;
   protocol?: "plaintext" | "ssl" | "sasl_plaintext" | "sasl_ssl";
@@ -36,8 +36,8 @@ const mechanism = choice<ConnectionOptions, SaslMechanism>(
     into.mechanism = value;
   },
 );
-const field = (name: string) => ({ refused: `use the field \`${name}\`` });
-const reconnects = { refused: "the route reconnects: `reconnect_interval_ms` says how" };
+const field = (name: string) => ({ rejected: `use the field \`${name}\`` });
+const reconnects = { rejected: "set the route's `reconnect_interval_ms` instead" };
 const RECONNECTS = Object.fromEntries(
   ["reconnect.backoff.ms", "reconnect.backoff.max.ms", "reconnect.backoff.jitter.ms"].map((name) => [name, reconnects]),
 );
@@ -106,6 +106,6 @@ export const CONNECTION_OPTIONS: OptionTable<ConnectionOptions> = {
     into.metadataMaxAgeMs = value;
   }),
   "allow.auto.create.topics": choice({ false: false }, () => {}),
-  "statistics.interval.ms": { idle: "status and metrics have the figures" },
-  "log.connection.close": { idle: "every lost connection is an error of the route" },
+  "statistics.interval.ms": { idle: "see the route's status and metrics" },
+  "log.connection.close": { idle: "lost connections are always logged" },
 };

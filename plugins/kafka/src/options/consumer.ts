@@ -13,7 +13,7 @@ import {
 export const STRATEGIES = ["range", "roundrobin"] as const;
 export type Strategy = (typeof STRATEGIES)[number];
 
-/** How records are read. */
+/** Consumer settings from librdkafka options. */
 export interface ConsumerOptions extends ConnectionOptions {
   reset?: "earliest" | "latest" | "error";
   readsCommitted: boolean;
@@ -26,7 +26,7 @@ export interface ConsumerOptions extends ConnectionOptions {
   maxWaitMs: number;
   maxBytes: number;
   maxPartitionBytes: number;
-  /** Bytes that are read ahead. */
+  /** The prefetch limit in bytes. */
   queuedBytes: number;
   checksums: boolean;
 }
@@ -65,7 +65,7 @@ const CONSUMER_OPTIONS: OptionTable<ConsumerOptions> = {
       const words = value.split(",").map((word) => word.trim());
       const known = words.filter((word): word is Strategy => STRATEGIES.some((one) => one === word));
       if (known.length < words.length)
-        return `${STRATEGIES.join(", ")} are known; partitions that stay are kept by each of them`;
+        return `${STRATEGIES.join(", ")} are supported; both keep reading partitions that stay assigned`;
       into.strategies = known;
       return undefined;
     },
@@ -84,18 +84,18 @@ const CONSUMER_OPTIONS: OptionTable<ConsumerOptions> = {
   "queued.max.messages.kbytes": number(1, 2_097_151, (into, value) => {
     into.queuedBytes = value * 1024;
   }),
-  "queued.min.messages": { idle: "as much is read ahead as `queued.max.messages.kbytes` allows" },
+  "queued.min.messages": { idle: "`queued.max.messages.kbytes` limits prefetching" },
   "check.crcs": flag((into, value) => {
     into.checksums = value;
   }),
-  "enable.auto.commit": fixed("false", "offsets are committed when the output has taken the messages"),
-  "enable.auto.offset.store": fixed("false", "offsets are stored when the output has taken the messages"),
+  "enable.auto.commit": fixed("false", "offsets are committed when the output has accepted the messages"),
+  "enable.auto.offset.store": fixed("false", "offsets are stored when the output has accepted the messages"),
   "enable.partition.eof": fixed("true", "a drain needs it"),
-  "auto.commit.interval.ms": { idle: "offsets are committed as soon as the output has taken the messages" },
-  "group.protocol": fixed("classic", "the newer protocol is not spoken"),
-  "group.id": { refused: "use the field `group_id`" },
-  "group.instance.id": { refused: "members are not static: a route leaves its group when it stops" },
-  "client.rack": { refused: "messages are always read from the leader of a partition" },
+  "auto.commit.interval.ms": { idle: "offsets are committed as soon as the output has accepted the messages" },
+  "group.protocol": fixed("classic", "the newer protocol is not supported"),
+  "group.id": { rejected: "use the field `group_id`" },
+  "group.instance.id": { rejected: "static membership is not supported" },
+  "client.rack": { rejected: "messages are always read from the leader of a partition" },
 };
 
 export function consumerOptions(list: OptionList | null | undefined): {

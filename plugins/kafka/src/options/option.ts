@@ -1,15 +1,15 @@
-/** How an option of librdkafka is understood here. `T` collects what the options say. */
+/** How a librdkafka option is handled. `T` is the settings object that it updates. */
 export type Option<T> =
   | { readonly take: (value: string, into: T) => string | undefined }
-  /** Cannot be honoured: why, and what to do instead. */
-  | { readonly refused: string }
-  /** Changes nothing here and loses nothing: why. */
+  /** Not supported: the reason and an alternative. */
+  | { readonly rejected: string }
+  /** Harmless and without effect: the reason. */
   | { readonly idle: string };
 
 export type OptionTable<T> = Readonly<Record<string, Option<T>>>;
 
 export interface OptionProblem {
-  /** Position in the list. */
+  /** The index in the list. */
   readonly index: number;
   readonly level: "error" | "note";
   readonly message: string;
@@ -17,7 +17,7 @@ export interface OptionProblem {
 
 export type OptionList = readonly (readonly [name: string, value: string])[];
 
-/** Reads a list of options; later ones win. A name that no table has is refused. */
+/** Applies a list of options; later ones win. Unknown names are rejected. */
 export function readOptions<T>(
   list: OptionList | null | undefined,
   tables: readonly OptionTable<T>[],
@@ -27,8 +27,8 @@ export function readOptions<T>(
   for (const [index, [name, value]] of (list ?? []).entries()) {
     const option = tables.map((table) => own(table, name)).find((found) => found !== undefined);
     const error = (message: string): unknown => problems.push({ index, level: "error", message });
-    if (!option) error(`"${name}" is not an option that this endpoint knows`);
-    else if ("refused" in option) error(`"${name}" cannot be set: ${option.refused}`);
+    if (!option) error(`"${name}" is not a supported option`);
+    else if ("rejected" in option) error(`"${name}" cannot be set: ${option.rejected}`);
     else if ("idle" in option)
       problems.push({ index, level: "note", message: `"${name}" changes nothing: ${option.idle}` });
     else {
@@ -43,12 +43,12 @@ function own<T>(table: OptionTable<T>, name: string): Option<T> | undefined {
   return Object.hasOwn(table, name) ? table[name] : undefined;
 }
 
-/** A whole number in a range. */
-export function number<T>(least: number, most: number, set: (into: T, value: number) => void): Option<T> {
+/** An integer in a range. */
+export function number<T>(min: number, max: number, set: (into: T, value: number) => void): Option<T> {
   return {
     take(text, into) {
       const value = Number(text);
-      if (!/^-?\d+$/.test(text) || value < least || value > most) return `a number from ${least} to ${most} is needed`;
+      if (!/^-?\d+$/.test(text) || value < min || value > max) return `expected an integer from ${min} to ${max}`;
       set(into, value);
       return undefined;
     },
@@ -59,26 +59,26 @@ export function flag<T>(set: (into: T, value: boolean) => void): Option<T> {
   return {
     take(text, into) {
       const value = FLAGS.get(text.toLowerCase());
-      if (value === undefined) return "true or false is needed";
+      if (value === undefined) return "expected true or false";
       set(into, value);
       return undefined;
     },
   };
 }
 
-/** One of several words; `set` gets what the word stands for. */
+/** One of several keywords; `set` receives the mapped value. */
 export function choice<T, V>(words: Readonly<Record<string, V>>, set: (into: T, value: V) => void): Option<T> {
   return {
     take(text, into) {
       const word = text.toLowerCase();
-      if (!Object.hasOwn(words, word)) return `${Object.keys(words).join(", ")} can be said`;
+      if (!Object.hasOwn(words, word)) return `expected one of ${Object.keys(words).join(", ")}`;
       set(into, words[word] as V);
       return undefined;
     },
   };
 }
 
-/** A setting that has one value only. */
+/** An option with only one supported value. */
 export function fixed<T>(value: string, why: string): Option<T> {
   return { take: (text) => (text.toLowerCase() === value ? undefined : `it is always ${value}: ${why}`) };
 }

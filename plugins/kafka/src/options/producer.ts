@@ -3,25 +3,25 @@ import { PARTITIONERS, type PartitionerName } from "../wire/partitioner.ts";
 import { CONNECTION_OPTIONS, type ConnectionOptions, connectionDefaults } from "./connection.ts";
 import { choice, flag, number, type OptionList, type OptionProblem, type OptionTable, readOptions } from "./option.ts";
 
-/** How records are written. */
+/** Producer settings from librdkafka options. */
 export interface ProducerOptions extends ConnectionOptions {
   acks: -1 | 0 | 1;
   idempotent: boolean;
   compression: CompressionName;
   partitioner: PartitionerName;
-  /** Records of one record batch. */
+  /** Maximum records per record batch. */
   maxBatchRecords: number;
-  /** Bytes of one record batch, before compression. A single larger record is tried all the same. */
+  /** Maximum uncompressed bytes per record batch. A single larger record is still sent. */
   maxBatchBytes: number;
   /** How long a broker may wait for its replicas. */
   ackTimeoutMs: number;
-  /** How long a partition without a leader is waited for; written as 0, without limit. */
+  /** How long to wait for a partition without a leader. The option value 0 means no limit. */
   deliveryTimeoutMs: number;
-  /** How long a request without an answer is repeated: a few seconds, or as `deliveryTimeoutMs` where that is written. */
+  /** How long to retry a request without a response: a few seconds, or `deliveryTimeoutMs` if that was set. */
   repeatTimeoutMs: number;
   retryPauseMs: number;
   maxInFlight: number;
-  /** Bytes that `delayed_ack` may keep unconfirmed. */
+  /** Maximum unconfirmed bytes with `delayed_ack`. */
   queuedBytes: number;
   transactionTimeoutMs: number;
 }
@@ -46,8 +46,10 @@ const deliveryTimeout = number<Draft>(0, 2_147_483_647, (into, value) => {
 const inFlight = number<Draft>(1, 1_000_000, (into, value) => {
   into.maxInFlight = value;
 });
-const lingers = { idle: "a batch of the route is sent at once; `batch_size` says how large it may be" };
-const retries = { refused: "a moved partition is tried until `delivery.timeout.ms`, all else is up to `retry`" };
+const lingers = { idle: "batches are sent immediately; the route's `batch_size` limits their size" };
+const retries = {
+  rejected: "leader changes are retried until `delivery.timeout.ms`; use the `retry` middleware for other errors",
+};
 
 const PRODUCER_OPTIONS: OptionTable<Draft> = {
   acks,
@@ -58,7 +60,7 @@ const PRODUCER_OPTIONS: OptionTable<Draft> = {
   }),
   "compression.type": compression,
   "compression.codec": compression,
-  "compression.level": { refused: "each codec has one level here" },
+  "compression.level": { rejected: "the compression level is fixed" },
   partitioner: choice(
     Object.fromEntries(PARTITIONERS.map((name) => [name, name])) as Record<string, PartitionerName>,
     (into, value) => {
@@ -88,20 +90,20 @@ const PRODUCER_OPTIONS: OptionTable<Draft> = {
   "queue.buffering.max.kbytes": number(1, 2_147_483_647, (into, value) => {
     into.queuedBytes = value * 1024;
   }),
-  "queue.buffering.max.messages": { refused: "use queue.buffering.max.kbytes, which bounds memory" },
+  "queue.buffering.max.messages": { rejected: "use queue.buffering.max.kbytes, which bounds memory" },
   "transaction.timeout.ms": number(1000, 2_147_483_647, (into, value) => {
     into.transactionTimeoutMs = value;
   }),
-  "transactional.id": { refused: "use the field `transactional_id`" },
+  "transactional.id": { rejected: "use the field `transactional_id`" },
   "linger.ms": lingers,
   "queue.buffering.max.ms": lingers,
   "sticky.partitioning.linger.ms": { idle: "each record without a key goes to a random partition" },
   retries,
   "message.send.max.retries": retries,
-  "delivery.report.only.error": { refused: "reports are not events here; see `delayed_ack`" },
+  "delivery.report.only.error": { rejected: "delivery reports are not exposed; see `delayed_ack`" },
 };
 
-/** Of idempotent producers a broker remembers that many requests. */
+/** The number of requests that a broker remembers per idempotent producer. */
 const IDEMPOTENT_IN_FLIGHT = 5;
 
 export function producerOptions(list: OptionList | null | undefined): {
@@ -127,7 +129,7 @@ export function producerOptions(list: OptionList | null | undefined): {
   const problems = [...readOptions<Draft>(list, [PRODUCER_OPTIONS, CONNECTION_OPTIONS], draft)];
   const conflict = (message: string): unknown =>
     problems.push({ index: (list ?? []).length - 1, level: "error", message });
-  // As in librdkafka: weaker acks switch it off, unless both were said.
+  // As in librdkafka, weaker acks disable idempotence unless it was enabled explicitly.
   if (draft.acks !== -1) {
     if (draft.idempotent && draft.idempotenceSaid) conflict('"enable.idempotence" needs "acks" to be all');
     draft.idempotent = false;

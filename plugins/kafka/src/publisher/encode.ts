@@ -5,33 +5,33 @@ import type { Partitioner } from "../wire/partitioner.ts";
 import { RecordWriter } from "../wire/record-writer.ts";
 import type { Identity } from "./identity.ts";
 
-/** Records of one partition that go into one record batch. */
+/** The records of one record batch for one partition. */
 export interface Chunk {
   readonly partition: number;
-  /** As they are sent, compressed or not. */
+  /** The encoded records, possibly compressed. */
   body: Buffer;
-  /** Number of the codec of `body`; 0 = as written. */
+  /** The codec id of `body`; 0 means uncompressed. */
   codec: number;
-  /** Where their messages stand in the batch of the route. */
+  /** The indexes of the messages in the route's batch. */
   readonly positions: readonly number[];
   /** Absent if the records get the time of sending. */
   readonly timestamps?: { readonly first: number; readonly max: number } | undefined;
   /** A record has a key other than its id, so consumers may depend on the order. */
   readonly isKeyed?: boolean;
-  /** How an idempotent producer has numbered it. It keeps its numbers as long as a broker may have it. */
-  numbers?: Numbers | undefined;
+  /** The producer id and sequence of an idempotent write. They are kept while the broker may have stored the batch. */
+  numbers?: ProducerSequence | undefined;
 }
 
-export interface Numbers {
+export interface ProducerSequence {
   readonly identity: Identity;
-  /** The number of its first record. */
+  /** The sequence number of the first record. */
   readonly sequence: number;
 }
 
 export interface EncodeOptions {
   readonly partitions: number;
   readonly partitioner: Partitioner;
-  /** Metadata entry that holds the key. */
+  /** The metadata entry that holds the key. */
   readonly keyField: string | undefined;
   /** Whether `mqb.kafka.timestamp` becomes the record's timestamp. */
   readonly preservesTimestamps?: boolean;
@@ -39,10 +39,10 @@ export interface EncodeOptions {
   readonly maxBytes: number;
 }
 
-/** What a record has around its payload, about. */
+/** Approximate bytes per record in addition to the payload. */
 export const OVERHEAD = 100;
 
-/** Encodes messages of a batch, in their order within each partition. `positions` undefined = all of them. */
+/** Encodes the messages at `positions` (default: all), preserving their order within each partition. */
 export function encodeBatch(batch: MessageBatch, options: EncodeOptions, positions?: readonly number[]): Chunk[] {
   const open = new Map<number, Draft>();
   const drafts: Draft[] = [];
@@ -106,7 +106,7 @@ function timestampOf(metadata: Metadata): number | undefined {
   return value !== undefined && /^\d+$/.test(value) && Number(value) < 2 ** 52 ? Number(value) : undefined;
 }
 
-/** Parts in which one that the broker refuses is told from the others. */
+/** Bisects a rejected batch, to isolate the invalid record. */
 export function halves(positions: readonly number[]): (readonly number[])[] {
   const middle = positions.length >> 1;
   return [positions.slice(0, middle), positions.slice(middle)];

@@ -3,10 +3,10 @@ import type { ProducerIdentity } from "../wire/record-batch.ts";
 
 const WRAP = 0x8000_0000;
 
-/** Who a producer is to the brokers, and how many records it has numbered in each partition. */
+/** A producer id and epoch, with the next sequence number of each partition. */
 export class Identity {
   readonly producer: ProducerIdentity;
-  /** No longer used for anything new. */
+  /** Must not be used for new batches. */
   isSpent = false;
   private readonly next = new Map<string, number>();
   private readonly confirmed = new Set<string>();
@@ -15,7 +15,9 @@ export class Identity {
     this.producer = { id: BigInt(id), epoch };
   }
 
-  /** The number of the first of `count` records. They are sent in the order in which they took their numbers. */
+  /**
+   * Reserves `count` sequence numbers and returns the first. Batches must be sent in the order of their reservations.
+   */
   take(topic: string, partition: number, count: number): number {
     const key = partitionKey(topic, partition);
     const first = this.next.get(key) ?? 0;
@@ -29,8 +31,8 @@ export class Identity {
   }
 
   /**
-   * The broker has stored a batch in the partition and knows which number has to come next. Before that it takes any, also that
-   * of a later batch while an earlier one has to be written again (KIP-360).
+   * Whether the broker has stored a batch and therefore enforces the sequence. Until then it accepts any number, even
+   * that of a later batch while an earlier one awaits a retry (KIP-360).
    */
   isConfirmed(topic: string, partition: number): boolean {
     return this.confirmed.has(partitionKey(topic, partition));

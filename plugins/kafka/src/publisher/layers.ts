@@ -1,6 +1,6 @@
 import type { Chunk } from "./encode.ts";
 
-/** A request holds one batch for each partition: the first ones, then the second ones, … */
+/** Groups chunks into requests, each of which holds at most one batch per partition. */
 export function layers(chunks: readonly Chunk[]): Chunk[][] {
   const made: Chunk[][] = [];
   const seen = new Map<number, number>();

@@ -1,12 +1,12 @@
 import { createHash } from "node:crypto";
 import type { OpenContext, Publisher, Shared } from "@mqb/core/plugin";
 import { isTemplate, once, TemplatedPublisher, wrapPublisher } from "@mqb/sdk";
-import { makeClient } from "../client/open.ts";
-import { findTopic, makeTopic } from "../client/topic.ts";
+import { createClient } from "../client/open.ts";
+import { findTopic, ensureTopic } from "../client/topic.ts";
 import { kafkaErrors } from "../errors.ts";
 import { producerOptions } from "../options/producer.ts";
 import { outputTopics } from "../output-topics.ts";
-import { DEFAULT_PARTITIONS, type KafkaConfig, TOPIC, topicsOf } from "../schema.ts";
+import { DEFAULT_PARTITIONS, type KafkaConfig, TOPIC, topicsOf } from "../config.ts";
 import { transactionLink } from "../transaction-source.ts";
 import { Producer } from "./producer.ts";
 import { KafkaPublisher } from "./publisher.ts";
@@ -20,7 +20,7 @@ export async function openPublisher(
   isReopened: boolean,
 ): Promise<Publisher> {
   if (config.transactional_id != null && context.path !== "output") {
-    const reason = "the output is only a part of another one";
+    const reason = "the output is nested in another endpoint";
     throw kafkaErrors.NOT_OUR_INPUT({ id: config.transactional_id, reason });
   }
   const topic = topicsOf(config, context.route)[0]!;
@@ -98,7 +98,7 @@ async function prepareTopic(
   const info =
     config.create_topic === false
       ? await findTopic(producer.client, topic, "output")
-      : await makeTopic(producer.client, topic, layout, signal);
+      : await ensureTopic(producer.client, topic, layout, signal);
   producer.learn(topic, info);
 }
 
@@ -107,10 +107,10 @@ function topicProblem(name: string): string | undefined {
   return TOPIC.test(name) ? undefined : "a topic has 1 to 249 letters, digits, dots, underscores and hyphens";
 }
 
-/** The producer of these connection settings: shared, unless the configuration wants its own. */
+/** Returns the producer for these connection settings, which is shared unless `shared` is false. */
 async function producerFor(config: KafkaConfig, context: OpenContext): Promise<Shared<Producer>> {
   const { options } = producerOptions(config.producer_options);
-  const make = async (): Promise<Producer> => new Producer(await makeClient(config, options, context), options);
+  const make = async (): Promise<Producer> => new Producer(await createClient(config, options, context), options);
   // A function cannot be part of the sharing key.
   if (config.shared === false || config.token_provider) {
     const value = await make();
@@ -118,7 +118,7 @@ async function producerFor(config: KafkaConfig, context: OpenContext): Promise<S
   }
   const { url, username, password, oauth2, tls } = config;
   const settings = JSON.stringify([url, username, password, oauth2, tls, options, context.baseDir]);
-  // The password is part of what connections have in common, and of no key that anybody sees.
+  // Hashed, because the settings include the password.
   const key = `kafka producer ${createHash("sha256").update(settings).digest("hex")}`;
   return context.share(key, make, async (producer) => producer.close());
 }

@@ -1,7 +1,7 @@
 import { ACCEPTED, failed, type Outcome } from "@mqb/core/plugin";
 import { asEnvironmentFault } from "../classify.ts";
 
-/** Collects what became of the messages of a batch; the first word about each counts. */
+/** Collects the outcomes of a batch. The first outcome of each message wins. */
 export class Outcomes {
   private readonly size: number;
   private known = 0;
@@ -28,7 +28,7 @@ export class Outcomes {
     }
   }
 
-  /** Of every message that nothing is known of. */
+  /** Fails every message that has no outcome yet. */
   fail(error: Error): void {
     if (this.isComplete) return;
     this.set(

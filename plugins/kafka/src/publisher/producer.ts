@@ -5,10 +5,10 @@ import {
   isFenced,
   isFinal,
   isNetworkFailure,
-  isOutOfStep,
-  isUnsure,
+  isSequenceError,
+  isAmbiguous,
   nameOf,
-  refusal,
+  authorizationError,
 } from "../classify.ts";
 import type { BrokerConnection } from "../client/broker.ts";
 import type { KafkaClient, TopicInfo } from "../client/client.ts";
@@ -28,19 +28,23 @@ import { batchHead, NO_PRODUCER } from "../wire/record-batch.ts";
 import type { Chunk } from "./encode.ts";
 import { Identity } from "./identity.ts";
 import { layers } from "./layers.ts";
-import { Line, type Place } from "./line.ts";
+import { WriteQueue, type QueuedWrite } from "./write-queue.ts";
 import { type Cause, RetryBudget } from "./retry-budget.ts";
 
-/** What became of one chunk. */
+/** The result of writing one chunk. */
 export type Written =
   | { readonly type: "stored" }
-  /** The broker does not take this batch; smaller ones it may. */
-  | { readonly type: "refused"; readonly code: number }
+  /** The broker rejected the batch; parts of it may be accepted. */
+  | { readonly type: "rejected"; readonly code: number }
   | { readonly type: "failed"; readonly error: MqbError };
 
 const STORED: Written = { type: "stored" };
-/** Something in the batch is not to the broker's liking: it says so before it writes anything. */
-const REFUSED: ReadonlySet<number> = new Set([CODE.MESSAGE_TOO_LARGE, CODE.RECORD_LIST_TOO_LARGE, CODE.INVALID_RECORD]);
+/** Errors caused by the batch's content. The broker has written nothing. */
+const REJECTED: ReadonlySet<number> = new Set([
+  CODE.MESSAGE_TOO_LARGE,
+  CODE.RECORD_LIST_TOO_LARGE,
+  CODE.INVALID_RECORD,
+]);
 
 /** One call of `write`. */
 interface Write {
@@ -48,26 +52,26 @@ interface Write {
   readonly chunks: readonly Chunk[];
   readonly settled: (chunk: Chunk, written: Written) => void;
   readonly transaction?: Transaction | undefined;
-  /** Of an idempotent producer: what it repeats keeps its order. */
-  readonly line?: Line;
-  readonly place?: Place;
+  /** Orders the retries of an idempotent producer. */
+  readonly line?: WriteQueue;
+  readonly entry?: QueuedWrite;
 }
 
-/** One time that chunks of a write are sent, and what has been heard of them. */
+/** One attempt to send the chunks of a write, and its results. */
 interface Round {
   readonly isAgain: boolean;
-  /** What is to be written again, and why. */
+  /** The chunks to retry, with the cause. */
   readonly again: ReadonlyMap<Chunk, Cause>;
   readonly repeat: (chunk: Chunk, cause: Cause) => void;
-  readonly judge: (chunk: Chunk, code: number) => void;
+  readonly classifyResponse: (chunk: Chunk, code: number) => void;
   readonly fail: (chunk: Chunk, error: MqbError) => void;
 }
 
-/** Who writes in a transaction: fixed until it has ended. */
+/** The producer identity of a transaction. */
 export interface Transaction {
   readonly id: string;
   readonly identity: Identity;
-  /** Makes partitions part of the transaction, before anything is written to them. */
+  /** Adds partitions to the transaction before anything is written to them. */
   readonly announce: (topic: string, partitions: readonly number[]) => Promise<unknown>;
 }
 
@@ -78,11 +82,11 @@ export class Producer {
   private readonly clock: Clock;
   private readonly codecs = new Codecs();
   private readonly known = new Map<string, { readonly info: TopicInfo; readonly at: number }>();
-  private readonly lines = new Map<string, Line>();
+  private readonly lines = new Map<string, WriteQueue>();
   private readonly closing = new AbortController();
   private identity: Promise<Identity> | undefined;
-  /** Why something is written again and again at the moment. */
-  trouble: string | undefined;
+  /** The cause of the current retries, if any. */
+  retryCause: string | undefined;
 
   constructor(client: KafkaClient, options: ProducerOptions) {
     this.client = client;
@@ -90,16 +94,16 @@ export class Producer {
     this.clock = client.clock;
   }
 
-  /** Takes what is known of a topic already. */
+  /** Seeds the metadata cache. */
   learn(topic: string, info: TopicInfo): void {
     this.known.set(topic, { info, at: this.clock.monotonic() });
   }
 
-  /** Who leads the partitions of a topic, as far as is known. Asks when that is old, or with `anew`. */
-  async topic(topic: string, anew = false): Promise<TopicInfo> {
+  /** Returns a topic's cached metadata, and refreshes it if it is stale or `refresh` is set. */
+  async topic(topic: string, refresh = false): Promise<TopicInfo> {
     const known = this.known.get(topic);
     const isOld = !known || this.clock.monotonic() - known.at > this.options.metadataMaxAgeMs;
-    if (!isOld && !anew) return known.info;
+    if (!isOld && !refresh) return known.info;
     const { signal } = this.closing;
     const info = await (known
       ? findTopicAgain(this.client, topic, "output", signal)
@@ -108,7 +112,7 @@ export class Producer {
     return info;
   }
 
-  /** Compresses the records of a chunk where the options say so and it helps. */
+  /** Compresses a chunk if that is configured and makes it smaller. */
   async compress(chunk: Chunk): Promise<void> {
     const codec = CODECS[this.options.compression];
     if (codec === 0) return;
@@ -119,9 +123,9 @@ export class Producer {
   }
 
   /**
-   * Writes chunks of one topic; `settled` is called once for each, in any order. Chunks of one partition are written in their
-   * order. What an idempotent producer has no answer for is written again under the same numbers, so that the brokers store it
-   * once. Resolves when all are settled; never rejects.
+   * Writes chunks of one topic, in order within each partition, and calls `settled` once for each. An idempotent
+   * producer retries unacknowledged chunks with the same sequence numbers, so the brokers store them once. Resolves
+   * when all are settled; never rejects.
    */
   async write(
     topic: string,
@@ -130,18 +134,18 @@ export class Producer {
     transaction?: Transaction,
   ): Promise<void> {
     if (transaction || !this.options.idempotent) return this.attempts({ topic, chunks, settled, transaction });
-    const line = this.lines.get(topic) ?? new Line();
+    const line = this.lines.get(topic) ?? new WriteQueue();
     this.lines.set(topic, line);
-    const place = line.join();
+    const entry = line.join();
     try {
-      await this.attempts({ topic, chunks, settled, line, place });
+      await this.attempts({ topic, chunks, settled, line, entry });
     } finally {
-      line.leave(place);
+      line.leave(entry);
       if (line.isEmpty) this.lines.delete(topic);
     }
   }
 
-  /** A new identity for what is written from now on. */
+  /** Makes later writes use a new producer id. */
   forgetIdentity(identity: Identity): void {
     if (identity.isSpent) return;
     identity.isSpent = true;
@@ -158,7 +162,7 @@ export class Producer {
   }
 
   private async attempts(write: Write): Promise<void> {
-    const { topic, line, place } = write;
+    const { topic, line, entry } = write;
     const { options } = this;
     const { isCluster } = this.client;
     // In a cluster another broker takes over, which is worth waiting for.
@@ -166,28 +170,29 @@ export class Producer {
     const budget = new RetryBudget({ ...options, repeatTimeoutMs }, this.clock);
     let left = write.chunks;
     for (let isAgain = false; left.length > 0; isAgain = true) {
-      // Also before it asks for anything: what is new would fail at once where a broker is away, and then what is repeated, too.
-      const turn = isAgain ? line?.turnAgain(place!) : line?.turn(place!);
+      // Wait before fetching metadata too: during an outage a new write would fail at once and take the retries with
+      // it.
+      const turn = isAgain ? line?.awaitRetryTurn(entry!) : line?.turn(entry!);
       if (turn) await turn;
       const again = new Map<Chunk, Cause>();
       const repeat = (chunk: Chunk, cause: Cause): void => {
         again.set(chunk, cause);
-        // At once: other leaders may still be silent for long.
-        if (place) place.isUnsure = true;
+        // Mark it now, because other leaders may take long to respond.
+        if (entry) entry.isAmbiguous = true;
       };
       const fail = (chunk: Chunk, error: MqbError): void => {
-        // What was held back behind a first batch has no numbers yet, and keeps its place all the same.
+        // A chunk held back behind a first batch has no sequence number yet, but keeps its position.
         const canRetry = isCluster ? options.idempotent : line && (chunk.numbers || isAgain);
         if (canRetry && isNetworkFailure(error) && !this.isClosed) repeat(chunk, error);
         else this.settle(write, chunk, { type: "failed", error });
       };
-      const judge = (chunk: Chunk, code: number): void => {
-        const written = this.judge(write, chunk, code);
+      const classifyResponse = (chunk: Chunk, code: number): void => {
+        const written = this.classifyResponse(write, chunk, code);
         if (written) this.settle(write, chunk, written);
         else repeat(chunk, code);
       };
       try {
-        await this.round(write, left, { isAgain, again, repeat, judge, fail });
+        await this.round(write, left, { isAgain, again, repeat, classifyResponse, fail });
       } catch (error) {
         for (const chunk of left) fail(chunk, error as MqbError);
       }
@@ -195,9 +200,9 @@ export class Producer {
       left = left.filter((chunk) => again.has(chunk));
       const pauseMs = budget.pauseBefore([...again.values()]);
       const reason = again.get(left[0]!)!;
-      this.trouble = (typeof reason === "number" ? notStored(topic, left[0]!, reason) : reason).message;
+      this.retryCause = (typeof reason === "number" ? notStored(topic, left[0]!, reason) : reason).message;
       if (pauseMs !== undefined && (await sleep(this.clock, pauseMs, this.closing.signal))) continue;
-      this.trouble = undefined;
+      this.retryCause = undefined;
       for (const [chunk, cause] of again) {
         const error = typeof cause === "number" ? notStored(topic, chunk, cause) : cause;
         this.settle(write, chunk, { type: "failed", error });
@@ -207,17 +212,17 @@ export class Producer {
   }
 
   private settle({ topic, settled, transaction }: Write, chunk: Chunk, written: Written): void {
-    if (written.type === "stored") this.trouble = undefined;
-    // The numbers that it has taken are missing in the line: what comes behind it begins a new one.
+    if (written.type === "stored") this.retryCause = undefined;
+    // Its sequence numbers leave a gap, so later batches need a new producer id.
     else if (chunk.numbers && !transaction) this.forgetIdentity(chunk.numbers.identity);
-    else if (written.type === "refused")
+    else if (written.type === "rejected")
       chunk.numbers?.identity.release(topic, chunk.partition, chunk.numbers.sequence);
     settled(chunk, written);
   }
 
-  /** Sends every chunk once. What is written to a connection is written before anything is waited for. */
+  /** Sends every chunk once, without waiting for responses in between. */
   private async round(write: Write, chunks: readonly Chunk[], round: Round): Promise<void> {
-    const { topic, transaction, line, place } = write;
+    const { topic, transaction, line, entry } = write;
     const info = await this.topic(topic, round.isAgain);
     const identity = transaction?.identity ?? (this.options.idempotent ? await this.currentIdentity() : undefined);
     if (transaction) await transaction.announce(topic, [...new Set(chunks.map(({ partition }) => partition))]);
@@ -231,21 +236,21 @@ export class Producer {
     let unbegun = byLeader.size;
     const begun = (): void => {
       unbegun -= 1;
-      if (unbegun === 0) line?.begin(place!);
+      if (unbegun === 0) line?.begin(entry!);
     };
     await Promise.all(
       Array.from(byLeader, async ([leader, those]) => {
         if (leader < 0) {
           begun();
-          for (const chunk of those) round.judge(chunk, CODE.LEADER_NOT_AVAILABLE);
+          for (const chunk of those) round.classifyResponse(chunk, CODE.LEADER_NOT_AVAILABLE);
           return;
         }
         let broker: BrokerConnection;
         try {
           broker = await this.client.broker(leader, "produce", this.options.maxInFlight);
           await broker.ready();
-          // Last of all: meanwhile something may have gone wrong with an earlier one.
-          const turn = round.isAgain ? undefined : line?.turn(place!);
+          // Check last, because an earlier write may have failed in the meantime.
+          const turn = round.isAgain ? undefined : line?.turn(entry!);
           if (turn) await turn;
         } catch (error) {
           begun();
@@ -258,8 +263,8 @@ export class Producer {
   }
 
   /**
-   * Sends the chunks of one leader without waiting for answers, but for the first one of an identity in a partition: were it to be
-   * written again, the broker would store the next ones in front of it. `begun` is called when all are sent.
+   * Pipelines the chunks of one leader, except a producer id's first batch in a partition: if that one needed a retry,
+   * the broker would store later ones before it. Calls `begun` when all are sent.
    */
   private async sendLayers(
     write: Write,
@@ -270,7 +275,7 @@ export class Producer {
     begun: () => void,
   ): Promise<void> {
     const { topic, transaction } = write;
-    const answers: Promise<void>[] = [];
+    const responses: Promise<void>[] = [];
     const stuck = new Map<number, Cause>();
     const isFirst = ({ partition, numbers }: Chunk): boolean =>
       (numbers?.identity ?? identity)?.isConfirmed(topic, partition) === false;
@@ -279,14 +284,14 @@ export class Producer {
       const due = stuck.size === 0 ? layer : layer.filter(({ partition }) => !stuck.has(partition));
       if (due.length === 0) continue;
       const isWaitedFor = !transaction && due.some(isFirst);
-      const answered = this.sendLayer(write, broker, due, identity, round);
-      answers.push(answered);
+      const responded = this.sendLayer(write, broker, due, identity, round);
+      responses.push(responded);
       if (!isWaitedFor) continue;
-      await answered;
+      await responded;
       for (const chunk of due) if (round.again.has(chunk)) stuck.set(chunk.partition, round.again.get(chunk)!);
     }
     begun();
-    await Promise.all(answers);
+    await Promise.all(responses);
   }
 
   private async sendLayer(
@@ -294,12 +299,12 @@ export class Producer {
     broker: BrokerConnection,
     layer: readonly Chunk[],
     identity: Identity | undefined,
-    { judge, fail }: Round,
+    { classifyResponse, fail }: Round,
   ): Promise<void> {
     try {
       const codes = await this.send(broker, topic, layer, identity, transaction);
       for (const chunk of layer)
-        judge(chunk, codes === undefined ? 0 : (codes.get(partitionKey(topic, chunk.partition)) ?? -1));
+        classifyResponse(chunk, codes === undefined ? 0 : (codes.get(partitionKey(topic, chunk.partition)) ?? -1));
     } catch (error) {
       for (const chunk of layer) fail(chunk, error as MqbError);
     }
@@ -332,34 +337,34 @@ export class Producer {
       );
       return { topic, partition, head, body };
     });
-    const version = PRODUCE_VERSIONS.find((one) => broker.knows(PRODUCE, one));
+    const version = PRODUCE_VERSIONS.find((one) => broker.supports(PRODUCE, one));
     if (version === undefined) throw tooOld(broker, "Produce", PRODUCE_VERSIONS[1]);
     const body = produceRequest(records, { acks, timeoutMs: ackTimeoutMs, transactionalId: transaction?.id });
-    const answers = acks !== 0;
-    const answered = broker.raw({ apiKey: PRODUCE, name: "Produce", version, body, answers });
-    return answered.then((bytes) => (answers ? parseProduced(bytes, version) : undefined));
+    const responses = acks !== 0;
+    const responded = broker.raw({ apiKey: PRODUCE, name: "Produce", version, body, responses });
+    return responded.then((bytes) => (responses ? parseProduced(bytes, version) : undefined));
   }
 
-  /** Undefined = try it again. */
-  private judge({ topic, transaction }: Write, chunk: Chunk, code: number): Written | undefined {
+  /** Returns undefined if the chunk should be retried. */
+  private classifyResponse({ topic, transaction }: Write, chunk: Chunk, code: number): Written | undefined {
     if (code === 0 || code === CODE.DUPLICATE_SEQUENCE) {
       chunk.numbers?.identity.confirm(topic, chunk.partition);
       return STORED;
     }
-    if (transaction === undefined && isOutOfStep(code)) {
+    if (transaction === undefined && isSequenceError(code)) {
       if (chunk.numbers) this.forgetIdentity(chunk.numbers.identity);
       chunk.numbers = undefined;
       return undefined;
     }
     if (hasMoved(code)) return undefined;
-    if (chunk.numbers && isUnsure(code)) return undefined;
-    if (REFUSED.has(code) || (code === CODE.INVALID_TIMESTAMP && chunk.timestamps)) return { type: "refused", code };
-    // The time is ours, and no fault of the messages.
+    if (chunk.numbers && isAmbiguous(code)) return undefined;
+    if (REJECTED.has(code) || (code === CODE.INVALID_TIMESTAMP && chunk.timestamps)) return { type: "rejected", code };
+    // The timestamp came from this machine's clock, so the messages are not at fault.
     if (code === CODE.INVALID_TIMESTAMP) return { type: "failed", error: kafkaErrors.CLOCK({ topic }) };
     if (transaction && isFenced(code)) return { type: "failed", error: kafkaErrors.FENCED({ id: transaction.id }) };
     const { partition } = chunk;
     const error =
-      refusal(code, `to write to the topic "${topic}"`) ??
+      authorizationError(code, `to write to the topic "${topic}"`) ??
       (isFinal(code)
         ? kafkaErrors.WRITE_REJECTED({ topic, partition, reason: nameOf(code) })
         : notStored(topic, chunk, code));
@@ -378,18 +383,18 @@ export class Producer {
     const broker = await this.client.anyBroker();
     const pause = this.options.retryPauseMs;
     for (let attempt = 0; ; attempt++) {
-      const answer = await broker.request<{
+      const response = await broker.request<{
         readonly errorCode: number;
         readonly producerId: string;
         readonly producerEpoch: number;
       }>("InitProducerId", { transactionalId: null, transactionTimeout: this.options.transactionTimeoutMs });
-      if (answer.errorCode === 0) return new Identity(answer.producerId, answer.producerEpoch);
-      const refused = refusal(answer.errorCode, "idempotent producers");
-      if (refused) throw refused;
+      if (response.errorCode === 0) return new Identity(response.producerId, response.producerEpoch);
+      const rejected = authorizationError(response.errorCode, "idempotent producers");
+      if (rejected) throw rejected;
       const error = kafkaErrors.REQUEST_FAILED({
         target: broker.target,
         request: "InitProducerId",
-        reason: nameOf(answer.errorCode),
+        reason: nameOf(response.errorCode),
       });
       if (attempt >= 50 || !(await sleep(this.clock, pause, this.closing.signal))) throw error;
     }

@@ -12,16 +12,16 @@ import {
 import { kafkaErrors } from "../errors.ts";
 import { Outcomes } from "./outcomes.ts";
 
-/** What brings batches to the brokers. */
+/** Writes batches to the brokers. */
 export interface BatchWriter {
   readonly clock: Clock;
-  /** The brokers, without a login. */
+  /** The broker addresses, without credentials. */
   readonly target: string;
-  /** Bytes that may be unconfirmed where nobody waits for the brokers. */
+  /** Maximum unconfirmed bytes with `delayed_ack`. */
   readonly queuedBytes: number;
-  /** Why something is written again and again at the moment. */
-  readonly trouble: string | undefined;
-  /** Writes a batch and tells of every message what became of it. Never rejects. */
+  /** The cause of the current retries, if any. */
+  readonly retryCause: string | undefined;
+  /** Writes a batch and records every message's outcome. Never rejects. */
   write(batch: MessageBatch, outcomes: Outcomes): Promise<void>;
 }
 
@@ -32,17 +32,17 @@ export interface PublisherSettings {
   readonly isReopened: boolean;
   readonly route: string;
   readonly log: Logger;
-  /** Gives the producer back. */
+  /** Releases the producer. */
   readonly release: () => Promise<void>;
 }
 
 const CLOSE_LIMIT_MS = 1500;
 
-/** Writes batches to a topic and waits until the brokers have them, unless it is told not to. */
+/** Writes batches to a topic. Waits for the brokers' confirmation unless `delayed_ack` is set. */
 export class KafkaPublisher implements Publisher {
   private readonly writer: BatchWriter;
   private readonly settings: PublisherSettings;
-  /** Sends that are under way, each with its messages. */
+  /** Sends in flight, with their message counts. */
   private readonly pending = new Map<Promise<unknown>, number>();
   private queuedBytes = 0;
   private lost = 0;
@@ -63,7 +63,7 @@ export class KafkaPublisher implements Publisher {
     if (this.closing) throw kafkaErrors.CLOSED({ what: "output" });
     if (this.settings.delayedAck) {
       await this.waitForCapacity(batch.byteLength, signal);
-      if (!this.isFailing && this.writer.trouble === undefined) return this.sendDelayed(batch);
+      if (!this.isFailing && this.writer.retryCause === undefined) return this.sendDelayed(batch);
     }
     const outcomes = new Outcomes(batch.length);
     const work = this.writer.write(batch, outcomes);
@@ -74,7 +74,7 @@ export class KafkaPublisher implements Publisher {
       outcomes.fail(this.closing ? kafkaErrors.CLOSED({ what: "output" }) : kafkaErrors.GIVEN_UP({ topic }));
     }
     const result = outcomes.result();
-    // Trouble with single messages is the route's; a lost connection is the output's own state.
+    // Only a connection failure makes the endpoint unhealthy; the route reports failed messages.
     const failure = result && outcomes.failures().error;
     if (!failure || kindOf(failure, "retryable") === "connection")
       this.lastError = failure ? describeError(failure) : undefined;
@@ -93,7 +93,7 @@ export class KafkaPublisher implements Publisher {
   status(): EndpointStatus {
     let pending = 0;
     for (const count of this.pending.values()) pending += count;
-    const error = this.lastError ?? this.writer.trouble;
+    const error = this.lastError ?? this.writer.retryCause;
     return {
       healthy: !this.closing && error === undefined,
       target: this.settings.topic,
@@ -161,7 +161,7 @@ export class KafkaPublisher implements Publisher {
   }
 
   private async shut(): Promise<void> {
-    // With `delayed_ack` what was taken is still to be written.
+    // With `delayed_ack`, accepted messages may still be unwritten.
     if (this.settings.delayedAck && this.pending.size > 0) {
       const enough = new AbortController();
       await Promise.race([this.flush(), sleep(this.writer.clock, CLOSE_LIMIT_MS, enough.signal)]);

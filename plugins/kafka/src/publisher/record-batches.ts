@@ -16,7 +16,7 @@ interface Job {
   readonly transaction: Transaction | undefined;
 }
 
-/** Writes messages to a topic as record batches of its own making, through the connections of kafkajs. */
+/** Encodes messages as record batches and writes them through kafkajs connections. */
 export class RecordBatches implements BatchWriter {
   readonly producer: Producer;
   private readonly topic: string;
@@ -44,8 +44,8 @@ export class RecordBatches implements BatchWriter {
     return this.producer.options.queuedBytes;
   }
 
-  get trouble(): string | undefined {
-    return this.producer.trouble;
+  get retryCause(): string | undefined {
+    return this.producer.retryCause;
   }
 
   /** Batches reach the producer in call order, however long each takes to compress. */
@@ -82,7 +82,7 @@ export class RecordBatches implements BatchWriter {
     let failure: MqbError | undefined;
     const settled = (chunk: Chunk, written: Written): void => {
       if (written.type === "failed") failure ??= written.error;
-      if (written.type === "refused" && chunk.positions.length > 1) rejected.push(chunk.positions);
+      if (written.type === "rejected" && chunk.positions.length > 1) rejected.push(chunk.positions);
       else outcomes.set(chunk.positions, this.errorOf(batch, chunk, written));
     };
     await this.producer.write(this.topic, chunks, settled, transaction);
@@ -114,6 +114,6 @@ export class RecordBatches implements BatchWriter {
     }
     if (written.code === CODE.INVALID_TIMESTAMP)
       return kafkaErrors.TIMESTAMP_REJECTED({ topic, timestamp: chunk.timestamps!.first });
-    return kafkaErrors.REFUSED({ topic, partition: chunk.partition, reason: nameOf(written.code) });
+    return kafkaErrors.REJECTED({ topic, partition: chunk.partition, reason: nameOf(written.code) });
   }
 }

@@ -1,20 +1,20 @@
 import type { Clock, MqbError } from "@mqb/core/plugin";
-import { isOutOfStep } from "../classify.ts";
+import { isSequenceError } from "../classify.ts";
 import type { ProducerOptions } from "../options/producer.ts";
 
-/** Why something is to be written again: what the broker has answered, or why it has not. */
+/** The cause of a retry: the broker's error code, or the connection error. */
 export type Cause = number | MqbError;
 
-const MAX_OUT_OF_STEP = 5;
+const MAX_SEQUENCE_ERRORS = 5;
 
-/** How long one write goes on trying. */
+/** Limits the retries of one write. */
 export class RetryBudget {
   private readonly options: ProducerOptions;
   private readonly clock: Clock;
   private readonly began: number;
-  /** Since when nobody answers. */
+  /** When the brokers stopped responding. */
   private unansweredSince: number | undefined;
-  private outOfStep = 0;
+  private sequenceErrors = 0;
 
   constructor(options: ProducerOptions, clock: Clock) {
     this.options = options;
@@ -22,7 +22,7 @@ export class RetryBudget {
     this.began = clock.monotonic();
   }
 
-  /** How long to wait before the next attempt; undefined = it is enough. */
+  /** Returns the backoff in milliseconds, or undefined if the budget is exhausted. */
   pauseBefore(causes: readonly Cause[]): number | undefined {
     const { deliveryTimeoutMs, repeatTimeoutMs, retryPauseMs } = this.options;
     const now = this.clock.monotonic();
@@ -32,9 +32,9 @@ export class RetryBudget {
     }
     this.unansweredSince = undefined;
     if (now - this.began > deliveryTimeoutMs) return undefined;
-    const isOut = causes.some((cause) => typeof cause === "number" && isOutOfStep(cause));
+    const isOut = causes.some((cause) => typeof cause === "number" && isSequenceError(cause));
     if (!isOut) return retryPauseMs;
-    this.outOfStep += 1;
-    return this.outOfStep > MAX_OUT_OF_STEP ? undefined : 0;
+    this.sequenceErrors += 1;
+    return this.sequenceErrors > MAX_SEQUENCE_ERRORS ? undefined : 0;
   }
 }

@@ -10,7 +10,15 @@ import {
   type Publisher,
   sleep,
 } from "@mqb/core/plugin";
-import { asEnvironmentFault, CODE, isFenced, isFinal, isNetworkFailure, nameOf, refusal } from "../classify.ts";
+import {
+  asEnvironmentFault,
+  CODE,
+  isFenced,
+  isFinal,
+  isNetworkFailure,
+  nameOf,
+  authorizationError,
+} from "../classify.ts";
 import type { BrokerConnection } from "../client/broker.ts";
 import type { CommittedOffset } from "../consumer/group.ts";
 import { kafkaErrors } from "../errors.ts";
@@ -24,8 +32,8 @@ import type { KafkaPublisher } from "./publisher.ts";
 import type { RecordBatches } from "./record-batches.ts";
 
 const PAUSE_MS = 20;
-const TRIES = 500;
-/** How long giving a transaction up may take; the broker does it by itself when `transaction.timeout.ms` is over. */
+const ATTEMPTS = 500;
+/** The timeout for aborting a transaction. Otherwise the broker aborts it after `transaction.timeout.ms`. */
 const ABORT_LIMIT_MS = 1000;
 const WAITS: ReadonlySet<number> = new Set([
   CODE.CONCURRENT_TRANSACTIONS,
@@ -35,8 +43,8 @@ const WAITS: ReadonlySet<number> = new Set([
 ]);
 
 /**
- * Writes each batch in one transaction, together with the positions that it brings the input to. All of it becomes visible, or
- * nothing. When it cannot be said which, the route opens both ends again: beginning anew settles the transaction first.
+ * Writes each batch and its input offsets in one transaction. If the result is unknown, the route reopens both
+ * endpoints, and initializing the producer resolves the transaction.
  */
 export class TransactionalPublisher implements Publisher, TransactionSink {
   private readonly inner: KafkaPublisher;
@@ -51,10 +59,10 @@ export class TransactionalPublisher implements Publisher, TransactionSink {
   private isOpen = false;
   private sending: Promise<unknown> | undefined;
   /**
-   * Why nobody knows how a transaction has ended. From then on nothing is written here: positions that this connection knows may
-   * lie behind what the group has, and to commit them would have the messages between read, and written, once more.
+   * Set when a transaction's result is unknown. No further writes are allowed: this connection's offsets may be behind
+   * the group's, and committing them would duplicate messages.
    */
-  private doubt: MqbError | undefined;
+  private unknownResult: MqbError | undefined;
 
   constructor(inner: KafkaPublisher, records: RecordBatches, id: string, link: TransactionLink, draining: boolean) {
     this.inner = inner;
@@ -64,12 +72,12 @@ export class TransactionalPublisher implements Publisher, TransactionSink {
     this.draining = draining;
   }
 
-  /** Ends what an earlier producer of this id has left open, and takes its place. */
+  /** Fences earlier producers with this id and aborts their open transaction. */
   async begin(): Promise<void> {
     const { transactionTimeoutMs } = this.records.producer.options;
     const call = { transactionalId: this.id, transactionTimeout: transactionTimeoutMs };
-    const answer = await this.ask<{ producerId: string; producerEpoch: number }>("InitProducerId", call, "begin");
-    this.identity = new Identity(answer.producerId, answer.producerEpoch);
+    const response = await this.ask<{ producerId: string; producerEpoch: number }>("InitProducerId", call, "begin");
+    this.identity = new Identity(response.producerId, response.producerEpoch);
     this.link.sink = this;
   }
 
@@ -97,7 +105,7 @@ export class TransactionalPublisher implements Publisher, TransactionSink {
     await this.inTurn(repeatCommit).catch(() => {});
   }
 
-  /** A transaction that is under way is given up, so that it holds up nobody who reads its topics. */
+  /** Aborts an open transaction, so that it does not block readers of its topics. */
   async close(): Promise<void> {
     if (this.link.sink === this) this.link.sink = undefined;
     this.closing.abort();
@@ -110,10 +118,10 @@ export class TransactionalPublisher implements Publisher, TransactionSink {
     return { ...status, details: { ...status.details, transactional_id: this.id, transactions: this.transactions } };
   }
 
-  /** One transaction after the other, up to the first one of which nobody knows how it has ended. */
+  /** Runs transactions one at a time, until one has an unknown result. */
   private async inTurn<T>(work: () => Promise<T>): Promise<T> {
     while (this.sending) await this.sending.catch(() => {});
-    if (this.doubt) throw this.doubt;
+    if (this.unknownResult) throw this.unknownResult;
     if (this.closing.signal.aborted) throw kafkaErrors.CLOSED({ what: "output" });
     const sending = work();
     this.sending = sending;
@@ -127,7 +135,7 @@ export class TransactionalPublisher implements Publisher, TransactionSink {
   private sourceOf(): TransactionSource {
     const { source } = this.link;
     if (!source) {
-      const reason = "the input of the route is no kafka group";
+      const reason = "the route's input is not a Kafka consumer group";
       throw kafkaErrors.NOT_OUR_INPUT({ id: this.id, reason });
     }
     const { clusterId } = this.records.producer.client;
@@ -157,10 +165,10 @@ export class TransactionalPublisher implements Publisher, TransactionSink {
   ): Promise<readonly Outcome[] | undefined> {
     try {
       if (signal.aborted)
-        throw kafkaErrors.TRANSACTION({ id: this.id, what: "be written", reason: "nobody waits any more" });
+        throw kafkaErrors.TRANSACTION({ id: this.id, what: "be written", reason: "the send was aborted" });
       return await this.write(batch, source, signal);
     } catch (error) {
-      // What was written is not to be seen.
+      // Hide the records that were already written.
       await this.abandon([error]);
       return new Array<Outcome>(batch.length).fill(failed(asEnvironmentFault(error)));
     }
@@ -186,18 +194,18 @@ export class TransactionalPublisher implements Publisher, TransactionSink {
     const positions = source.positionsOf(batch);
     if (positions.offsets.length > 0) await this.addOffsets(identity, source, positions.offsets);
     if (signal.aborted)
-      throw kafkaErrors.TRANSACTION({ id: this.id, what: "be committed", reason: "nobody waits any more" });
+      throw kafkaErrors.TRANSACTION({ id: this.id, what: "be committed", reason: "the send was aborted" });
     await this.end(identity, positions);
     if (signal.aborted) {
       // A timeout or a stop may already have nacked the batch. The input would then move the group back before it.
       const reason = "the send was aborted during the commit; resuming from the group's offsets";
-      this.doubt = kafkaErrors.TRANSACTION_LOST({ id: this.id, what: "be confirmed", reason });
+      this.unknownResult = kafkaErrors.TRANSACTION_LOST({ id: this.id, what: "be confirmed", reason });
     }
     return undefined;
   }
 
   private async end(identity: Identity, positions: TransactionOffsets): Promise<void> {
-    // From here on only the broker knows how it ends.
+    // From here on, only the broker knows the result.
     this.isOpen = false;
     await this.commit(identity);
     positions.taken();
@@ -205,8 +213,8 @@ export class TransactionalPublisher implements Publisher, TransactionSink {
   }
 
   /**
-   * All of it is written again, or none: messages that the broker refuses permanently keep their own outcome, and the others go into
-   * a transaction without them. They would meet the same one again and again.
+   * Fails the whole batch, unless the broker rejected messages permanently. Those keep their outcome, and the others
+   * are written in a new transaction, because a redelivery would fail in the same way.
    */
   private async writeRest(
     batch: MessageBatch,
@@ -222,7 +230,7 @@ export class TransactionalPublisher implements Publisher, TransactionSink {
       kinds.includes("connection") ||
       kinds.includes("config")
     ) {
-      const reason = "another message of the batch was not taken";
+      const reason = "another message of the batch failed";
       const undone = kafkaErrors.TRANSACTION({ id: this.id, what: "be committed", reason });
       return result.map((outcome) => (outcome.type === "failed" ? outcome : failed(undone)));
     }
@@ -253,12 +261,12 @@ export class TransactionalPublisher implements Publisher, TransactionSink {
     const { id, epoch } = identity.producer;
     const call = { transactionalId: this.id, producerId: `${id}`, producerEpoch: epoch, groupId };
     this.isOpen = true;
-    await this.ask("AddOffsetsToTxn", call, "take the offsets");
+    await this.ask("AddOffsetsToTxn", call, "add the offsets");
     const { client } = this.records.producer;
     const member = { groupId, memberId, generation };
     for (let attempt = 0; ; attempt++) {
       const broker = await client.coordinator("group", groupId, this.closing.signal);
-      if (!broker.knows(TXN_OFFSET_COMMIT, TXN_OFFSETS_VERSION))
+      if (!broker.supports(TXN_OFFSET_COMMIT, TXN_OFFSETS_VERSION))
         throw tooOld(broker, "TxnOffsetCommit", TXN_OFFSETS_VERSION);
       const body = [
         txnOffsetsRequest(
@@ -272,15 +280,14 @@ export class TransactionalPublisher implements Publisher, TransactionSink {
       await broker.ready();
       const code = parseTxnOffsets(await broker.raw({ ...request, flexible: true }));
       if (code === 0) return;
-      if (!WAITS.has(code) || attempt >= TRIES) throw this.failure(code, "take the offsets");
+      if (!WAITS.has(code) || attempt >= ATTEMPTS) throw this.failure(code, "add the offsets");
       await this.pause();
     }
   }
 
   /**
-   * Gives the transaction up. The next one begins with a new epoch, which ends this one in any case; but there may be no next
-   * one for long, and until then nobody reads past it. After a lost connection only a new epoch does: something of it may still
-   * be on its way to a broker.
+   * Aborts the transaction. The next epoch would abort it too, but until then it blocks readers. After a lost
+   * connection only a new epoch is safe, because requests may still be in flight.
    */
   private async abandon(errors: readonly unknown[]): Promise<void> {
     const { identity, isOpen } = this;
@@ -298,14 +305,14 @@ export class TransactionalPublisher implements Publisher, TransactionSink {
     await broker.request("EndTxn", call);
   }
 
-  /** Waits for something, whatever becomes of it, but not for long. */
+  /** Waits for `work` to settle, with a timeout. */
   private async within(work: Promise<unknown>, enough: AbortController): Promise<void> {
     const limit = sleep(this.records.producer.client.clock, ABORT_LIMIT_MS, enough.signal);
     await Promise.race([work.catch(() => {}), limit]);
     enough.abort();
   }
 
-  /** Nobody knows how it has ended when this fails: only a new beginning tells, of both ends of the route. */
+  /** If this fails, the result is unknown until both endpoints are reopened. */
   private async commit(identity: Identity): Promise<void> {
     const { id, epoch } = identity.producer;
     const call = { transactionalId: this.id, producerId: `${id}`, producerEpoch: epoch, transactionResult: true };
@@ -313,8 +320,8 @@ export class TransactionalPublisher implements Publisher, TransactionSink {
       await this.ask("EndTxn", call, "be committed");
     } catch (cause) {
       const reason = (cause as Error).message;
-      this.doubt = kafkaErrors.TRANSACTION_LOST({ id: this.id, what: "be committed", reason }, { cause });
-      throw this.doubt;
+      this.unknownResult = kafkaErrors.TRANSACTION_LOST({ id: this.id, what: "be committed", reason }, { cause });
+      throw this.unknownResult;
     }
   }
 
@@ -325,17 +332,17 @@ export class TransactionalPublisher implements Publisher, TransactionSink {
         this.id,
         this.closing.signal,
       );
-      const answer = await broker.request<Answer>(name, call);
-      const code = codeOf(answer);
-      if (code === 0) return answer as T;
-      if (!WAITS.has(code) || attempt >= TRIES) throw this.failure(code, what);
+      const response = await broker.request<PartitionResponse>(name, call);
+      const code = codeOf(response);
+      if (code === 0) return response as T;
+      if (!WAITS.has(code) || attempt >= ATTEMPTS) throw this.failure(code, what);
       await this.pause();
     }
   }
 
   private failure(code: number, what: string): MqbError {
-    const refused = refusal(code, `the transaction of "${this.id}" to ${what}`);
-    if (refused) return refused;
+    const rejected = authorizationError(code, `the transaction of "${this.id}" to ${what}`);
+    if (rejected) return rejected;
     if (isFenced(code)) return kafkaErrors.FENCED({ id: this.id });
     if (isFinal(code)) return kafkaErrors.TRANSACTION_REFUSED({ id: this.id, what, reason: nameOf(code) });
     return kafkaErrors.TRANSACTION({ id: this.id, what, reason: nameOf(code) });
@@ -349,12 +356,12 @@ export class TransactionalPublisher implements Publisher, TransactionSink {
 
 type TransactionRequest = "InitProducerId" | "AddPartitionsToTxn" | "AddOffsetsToTxn" | "EndTxn";
 
-interface Answer {
+interface PartitionResponse {
   readonly errorCode?: number;
   readonly errors?: readonly { readonly partitionErrors: readonly { readonly errorCode: number }[] }[];
 }
 
-function codeOf({ errorCode = 0, errors = [] }: Answer): number {
+function codeOf({ errorCode = 0, errors = [] }: PartitionResponse): number {
   const codes = errors.flatMap(({ partitionErrors }) => partitionErrors.map((one) => one.errorCode));
   return codes.find((code) => code !== 0) ?? errorCode;
 }

@@ -1,22 +1,22 @@
-/** Records of one partition, in the order of their offsets, as ranges of one buffer. Nothing of them is parsed further yet. */
+/** Records of one partition in offset order, as byte ranges of one buffer. */
 export interface RecordChunk {
   readonly bytes: Buffer;
   readonly count: number;
   readonly starts: Uint32Array;
   readonly ends: Uint32Array;
-  /** Where the key begins; its end is `keyEnds`. -1 = no key. */
+  /** Start of each key, or -1 if it is null. `keyEnds` has the ends. */
   readonly keys: Int32Array;
   readonly keyEnds: Int32Array;
-  /** Where the number of headers stands. */
+  /** The byte offset of each record's header count. */
   readonly headers: Uint32Array;
   readonly offsets: Float64Array;
   /** Milliseconds since the epoch; negative if the record has none. */
   readonly timestamps: Float64Array;
   /** Uncompressed size of the records in bytes. */
   readonly size: number;
-  /** 1 = the value is null. Absent = none is. */
+  /** 1 for each null value. Undefined if there are none. */
   readonly nulls: Uint8Array | undefined;
-  /** The offset behind all of it, records that are left out (markers, aborted ones) included. */
+  /** The offset after the last record, including skipped markers and aborted records. */
   readonly next: number;
 }
 
@@ -44,7 +44,7 @@ export class ChunkBuilder {
     this.timestamps = new Float64Array(this.capacity);
   }
 
-  /** A value of -1 bytes is null. */
+  /** A length of -1 is null. */
   add(
     offset: number,
     key: number,

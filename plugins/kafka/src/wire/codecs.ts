@@ -1,22 +1,22 @@
 import { type GrowingBuffer, openPayloadCodec, type PayloadCodec } from "@mqb/codecs";
 import { loadSnappy } from "@mqb/codecs/snappy";
 
-/** The numbers that record batches have for them. */
+/** Codec ids in record batch attributes. */
 export const CODECS = { none: 0, gzip: 1, snappy: 2, lz4: 3, zstd: 4 } as const;
 export type CompressionName = keyof typeof CODECS;
 
-/** What one record batch may unfold to at most: far more than a broker takes at its defaults. */
-export const MOST_UNPACKED: number = 1024 * 1024 * 1024;
+/** The maximum decompressed size of a record batch, far above the broker's default limits. */
+export const MAX_DECOMPRESSED_BYTES: number = 1024 * 1024 * 1024;
 const MAX_RATIO = 10_000;
 
 /** Compresses and decompresses the records of a batch. */
 export interface RecordCodec {
   compress(records: Buffer): Promise<Buffer>;
-  /** Appends what `bytes[start..end)` unfolds to, so many bytes at most. Throws for damaged data. */
+  /** Appends the decompressed `bytes[start..end)` to `out`, within a size limit. Throws for corrupt data. */
   decompress(bytes: Buffer, start: number, end: number, out: GrowingBuffer, maxBytes: number): void;
 }
 
-/** Codecs by their numbers, loaded when they are first needed. */
+/** Codecs by id, loaded on first use. */
 export class Codecs {
   private readonly loaded = new Map<number, RecordCodec>();
 

@@ -1,4 +1,7 @@
-/** The newer encoding of requests: lengths as unsigned varints, one more than they are, and tagged fields at the end of things. */
+/**
+ * The flexible request encoding (KIP-482): lengths are unsigned varints plus one, and structures end with tagged
+ * fields.
+ */
 
 export const NO_TAGS = Buffer.from([0]);
 

@@ -1,11 +1,11 @@
 const POLYNOMIAL = 0x82f63b78;
-const TABLES = makeTables();
+const TABLES = createTables();
 
-/** The CRC-32C of `bytes[start..end)`, going on from an earlier result; 0 to begin with. */
+/** Returns the CRC-32C of `bytes[start..end)`, continuing from a previous result or 0. */
 export function crc32c(bytes: Uint8Array, start: number, end: number, before = 0): number {
   let crc = ~before;
   let at = start;
-  // Eight bytes at a time, a table for each of them.
+  // Slicing-by-8.
   for (const last = end - 7; at < last; at += 8) {
     const low = crc ^ (bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24));
     crc =
@@ -22,7 +22,7 @@ export function crc32c(bytes: Uint8Array, start: number, end: number, before = 0
   return ~crc >>> 0;
 }
 
-function makeTables(): Int32Array {
+function createTables(): Int32Array {
   const tables = new Int32Array(8 * 256);
   for (let byte = 0; byte < 256; byte++) {
     let crc = byte;

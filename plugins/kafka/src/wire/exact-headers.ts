@@ -1,24 +1,24 @@
 import type { Metadata } from "@mqb/core/plugin";
 import { EXACT_HEADERS, isReserved, isUnlisted, TOMBSTONE } from "./names.ts";
 
-/** A header as the protocol has it: its value is bytes, or null. */
+/** A record header, whose value is bytes or null. */
 export type Header = readonly [name: string, value: Buffer | string | null];
 
-/** A name alone stands for an entry of the metadata; the other form keeps what an entry cannot hold. */
+/** A bare name refers to a metadata entry; the pair form holds a value that metadata cannot represent. */
 type Entry = string | readonly [name: string, value: string | null | { readonly b64: string }];
 
 /** Limits of the exact form, which can be several times larger than the headers themselves. */
 export const MAX_HEADERS = 10_000;
 export const MAX_EXACT_LENGTH: number = 2 * 1024 * 1024;
 
-/** What one entry of the metadata shows of a header: text, with a sign of its own in place of bytes that are none. */
+/** The metadata value of a header: UTF-8, with replacement characters for invalid bytes. */
 export function shownText(value: Buffer | null): string {
   return value === null ? "" : value.toString();
 }
 
 /**
- * Headers of a record of which metadata keep too little: bytes that are no UTF-8, no value at all, one name more than once. JSON
- * that `exactHeaders` reads, in the order of the record; undefined where metadata hold all of it.
+ * Serializes headers that metadata cannot represent (binary, null or repeated ones) as JSON for `exactHeaders`, in
+ * order. Returns undefined if metadata is sufficient.
  */
 export function keptHeaders(headers: readonly (readonly [name: string, value: Buffer | null])[]): string | undefined {
   const times = new Map<string, number>();
@@ -36,9 +36,8 @@ export function keptHeaders(headers: readonly (readonly [name: string, value: Bu
 }
 
 /**
- * The headers that `metadata` stand for where some of them were kept by `keptHeaders`. An entry that was changed or removed
- * since then counts as it is now; one that is new comes behind the others. Undefined where nothing was kept, or
- * nothing that can be read: anybody may have written it.
+ * Restores the headers serialized by `keptHeaders`. Metadata that was changed or removed since then takes precedence,
+ * and new entries are appended. Returns undefined if the untrusted entry is absent or invalid.
  */
 export function exactHeaders(metadata: Metadata): readonly Header[] | undefined {
   const kept = metadata.get(EXACT_HEADERS);

@@ -1,7 +1,7 @@
 import { type AbortedTransaction, readOffset } from "./record-reader.ts";
 
 export const FETCH = 1;
-/** The newest version that this package writes; older brokers get the other one. */
+/** The preferred version, and the fallback for older brokers. */
 export const FETCH_VERSIONS = [11, 4] as const;
 
 export interface FetchLimits {
@@ -18,12 +18,12 @@ export interface FetchedPartition {
   readonly error: number;
   readonly highWatermark: number;
   readonly aborted: readonly AbortedTransaction[];
-  /** Where the record batches lie in the answer. */
+  /** The byte range of the record batches in the response. */
   readonly start: number;
   readonly end: number;
 }
 
-/** A request for records: for each topic its partitions with the offset from which on they are wanted. */
+/** Encodes a fetch request. */
 export function fetchRequest(
   wanted: ReadonlyMap<string, readonly { readonly partition: number; readonly offset: number }[]>,
   limits: FetchLimits,
@@ -62,7 +62,7 @@ export function fetchRequest(
   return bytes.subarray(0, at);
 }
 
-/** What came, or the error code of the request as a whole. */
+/** Parses a fetch response, or returns its top-level error code. */
 export function parseFetched(
   bytes: Buffer,
   version: number,

@@ -91,13 +91,13 @@ function setKey(metadata: Map<string, string>, key: Buffer): void {
   else metadata.set(RECORD.keyBase64, key.toString("base64"));
 }
 
-/** A header has two bytes at least: more than fit are a lie, which must not keep anybody busy. */
+/** A header takes at least two bytes, which bounds a forged count. */
 function headerCount(cursor: Cursor): number {
   const count = cursor.varint();
   return Math.min(count, (cursor.bytes.length - cursor.at) >> 1);
 }
 
-/** Undefined = null. */
+/** Returns undefined for null. */
 function text(cursor: Cursor): string | undefined {
   const size = cursor.varint();
   if (size <= 0) return size < 0 ? undefined : "";

@@ -1,10 +1,10 @@
-/** The header and metadata entry that carries a message's id, 32 hex digits. */
+/** The header and metadata entry with the message id, as 32 hex digits. */
 export const ID_HEADER = "mq_bridge.message_id";
-/** What others call it. */
+/** The id header that other producers use. */
 export const FOREIGN_ID_HEADER = "message_id";
-/** Metadata of a message that stands for a null value. */
+/** Marks a message whose record value is null. */
 export const TOMBSTONE = "mqb.kafka.tombstone";
-/** Metadata that keep headers which text and unique names cannot hold: see `keptHeaders`. */
+/** Holds headers that metadata cannot represent. See `keptHeaders`. */
 export const EXACT_HEADERS = "mqb.kafka.headers";
 /** Metadata that describes a record. It is never read from headers or written to them. */
 export const RECORD = {
@@ -38,12 +38,12 @@ export const SOURCE = {
   offset: `${RESERVED}kafka_offset`,
 } as const;
 
-/** Headers that the list of `keptHeaders` never holds: they are written by rules of their own, or not at all. */
+/** Whether `keptHeaders` omits a header, because it is written separately or not at all. */
 export function isUnlisted(name: string): boolean {
   return name === ID_HEADER || name === TOMBSTONE || name === EXACT_HEADERS || isReserved(name);
 }
 
-/** The two digits of a byte as ASCII, the first one in the high byte. */
+/** The two hex digits of each byte as ASCII, big-endian. */
 export const HEX_OF_BYTE = Uint16Array.from({ length: 256 }, (_, byte) => {
   const text = byte.toString(16).padStart(2, "0");
   return (text.charCodeAt(0) << 8) | text.charCodeAt(1);

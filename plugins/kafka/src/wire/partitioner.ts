@@ -1,10 +1,12 @@
 import { randomInt } from "node:crypto";
 
-/** How a key chooses its partition; the names are those of librdkafka. */
+/** Partitioner names, as in librdkafka. */
 export const PARTITIONERS = ["consistent_random", "consistent", "murmur2_random", "murmur2", "random"] as const;
 export type PartitionerName = (typeof PARTITIONERS)[number];
 
-/** The partition of `key[start..end)` among `count`; null = there is no key. Called once per message. */
+/**
+ * Returns the partition of `key[start..end)` among `count`. Called once per message; `key` is null if there is none.
+ */
 export type Partitioner = (key: Uint8Array | null, start: number, end: number, count: number) => number;
 
 export function partitionerOf(name: PartitionerName): Partitioner {
@@ -24,7 +26,7 @@ export function partitionerOf(name: PartitionerName): Partitioner {
 }
 
 const EMPTY = new Uint8Array(0);
-const CRC_TABLE = makeCrcTable();
+const CRC_TABLE = createCrcTable();
 
 function crc32(bytes: Uint8Array, start: number, end: number): number {
   let crc = ~0;
@@ -32,7 +34,7 @@ function crc32(bytes: Uint8Array, start: number, end: number): number {
   return ~crc >>> 0;
 }
 
-function makeCrcTable(): Int32Array {
+function createCrcTable(): Int32Array {
   const table = new Int32Array(256);
   for (let byte = 0; byte < 256; byte++) {
     let crc = byte;
@@ -42,7 +44,7 @@ function makeCrcTable(): Int32Array {
   return table;
 }
 
-/** Murmur2 as the Java client has it, without the sign. */
+/** The Java client's Murmur2, with the sign bit cleared. */
 function murmur2(bytes: Uint8Array, start: number, end: number): number {
   const M = 0x5bd1e995;
   const length = end - start;

@@ -1,5 +1,5 @@
 export const PRODUCE = 0;
-/** Version 7 takes zstd; brokers before 2.1 get the other one. */
+/** Version 7 supports zstd. Version 3 is for brokers before 2.1. */
 export const PRODUCE_VERSIONS = [7, 3] as const;
 
 /** One record batch for one partition. */
@@ -16,7 +16,7 @@ export interface ProduceOptions {
   readonly transactionalId: string | undefined;
 }
 
-/** The parts of a request that writes these batches, grouped by topic. Records are not copied. */
+/** Encodes a produce request as a list of buffers, without copying the records. */
 export function produceRequest(batches: readonly PartitionRecords[], options: ProduceOptions): Uint8Array[] {
   const topics = new Map<string, PartitionRecords[]>();
   for (const batch of batches) {
@@ -40,16 +40,16 @@ export function produceRequest(batches: readonly PartitionRecords[], options: Pr
     head.writeInt32BE(partitions.length, 2 + name.length);
     parts.push(head);
     for (const { partition, head: batchHead, body } of partitions) {
-      const place = Buffer.allocUnsafe(8);
-      place.writeInt32BE(partition, 0);
-      place.writeInt32BE(batchHead.length + body.length, 4);
-      parts.push(place, batchHead, body);
+      const location = Buffer.allocUnsafe(8);
+      location.writeInt32BE(partition, 0);
+      location.writeInt32BE(batchHead.length + body.length, 4);
+      parts.push(location, batchHead, body);
     }
   }
   return parts;
 }
 
-/** The error code of each partition, by `topic` and number. */
+/** Returns the error code of each partition, keyed by topic and partition number. */
 export function parseProduced(bytes: Buffer, version: number): Map<string, number> {
   const codes = new Map<string, number>();
   let at = 4;

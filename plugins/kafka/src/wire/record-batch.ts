@@ -1,8 +1,8 @@
 import { crc32c } from "./crc32c.ts";
 
-/** A record batch (format 2) begins with so many bytes. */
+/** The header size of a record batch (format 2). */
 export const BATCH_HEADER = 61;
-/** Where in it the checksum begins to count. */
+/** The first byte covered by the checksum. */
 const CHECKED_FROM = 21;
 const MAGIC = 2;
 
@@ -11,7 +11,7 @@ export const CONTROL = 0x20;
 
 export const NO_PRODUCER: ProducerIdentity = { id: -1n, epoch: -1 };
 
-/** Who writes, for brokers that recognise what was written before. */
+/** The id and epoch of an idempotent producer. */
 export interface ProducerIdentity {
   readonly id: bigint;
   readonly epoch: number;
@@ -25,12 +25,12 @@ export interface BatchHead {
   /** Default: `timestamp`. */
   readonly maxTimestamp?: number | undefined;
   readonly producer: ProducerIdentity;
-  /** The number of the first record among those of this producer and partition; -1 = not counted. */
+  /** The sequence number of the first record, or -1 without idempotence. */
   readonly sequence: number;
   readonly transactional: boolean;
 }
 
-/** The head of a record batch for `body`, its records as they are sent. */
+/** Encodes the header of a record batch whose encoded records are `body`. */
 export function batchHead(head: BatchHead, body: Uint8Array): Buffer {
   const { count, producer } = head;
   const bytes = Buffer.allocUnsafe(BATCH_HEADER);
@@ -52,7 +52,7 @@ export function batchHead(head: BatchHead, body: Uint8Array): Buffer {
   return bytes;
 }
 
-/** Whether the checksum of the batch at `at`, which is complete, is right. */
+/** Verifies the checksum of the complete batch at `at`. */
 export function isIntact(bytes: Buffer, at: number): boolean {
   const end = at + 12 + bytes.readInt32BE(at + 8);
   return crc32c(bytes, at + CHECKED_FROM, end) === bytes.readUInt32BE(at + 17);

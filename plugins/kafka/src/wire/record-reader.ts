@@ -1,6 +1,6 @@
 import { GrowingBuffer } from "@mqb/codecs";
 import { ChunkBuilder, type RecordChunk } from "./chunk.ts";
-import { type Codecs, MOST_UNPACKED } from "./codecs.ts";
+import { type Codecs, MAX_DECOMPRESSED_BYTES } from "./codecs.ts";
 import { BATCH_HEADER, CONTROL, isIntact, TRANSACTIONAL } from "./record-batch.ts";
 
 export interface AbortedTransaction {
@@ -10,26 +10,26 @@ export interface AbortedTransaction {
 
 export interface ReadOptions {
   readonly codecs: Codecs;
-  /** Looks at the checksum of each batch. */
+  /** Verify each batch's checksum. */
   readonly checks: boolean;
-  /** Transactions whose records are not to be read; empty where all are. */
+  /** Aborted transactions, whose records are skipped. */
   readonly aborted: readonly AbortedTransaction[];
-  /** What one batch may unfold to [1 GiB]. */
+  /** The maximum decompressed size of one batch. Default: 1 GiB. */
   readonly maxUnpackedBytes?: number;
 }
 
 /** A batch that cannot be read. */
-export class DamagedBatch extends Error {
+export class CorruptBatchError extends Error {
   readonly offset: number;
 
   constructor(offset: number, reason: string, cause?: unknown) {
     super(reason, cause === undefined ? undefined : { cause });
-    this.name = "DamagedBatch";
+    this.name = "CorruptBatchError";
     this.offset = offset;
   }
 }
 
-/** A batch whose records are wanted, and where they lie. */
+/** The location of a batch to deliver. */
 interface Section {
   readonly codec: number;
   readonly baseOffset: number;
@@ -39,25 +39,25 @@ interface Section {
   readonly count: number;
   readonly start: number;
   readonly end: number;
-  /** The offset behind it. */
+  /** The offset after its last record. */
   readonly next: number;
 }
 
 const CODEC_BITS = 7;
 const LOG_APPEND_TIME = 8;
-/** A record of nothing: its length and six fields, a byte each. */
-const LEAST_RECORD = 7;
-/** Bytes that are unpacked at once, if one batch has not more. */
+/** The size of an empty record: a length and six one-byte fields. */
+const MIN_RECORD_BYTES = 7;
+/** Bytes to decompress at a time, unless one batch is larger. */
 const UNPACKED_AT_ONCE = 512 * 1024;
 
 /**
- * The batches of one partition in an answer to a fetch, as they came: what is packed is unpacked when it is asked for, so that
- * what waits takes no more memory than it took to send.
+ * One partition's batches in a fetch response. They are decompressed on demand, so that prefetched data stays
+ * compressed.
  */
 export class FetchedRecords {
-  /** Bytes that it keeps in memory. */
+  /** Retained bytes. */
   readonly size: number;
-  /** The offset behind all of it, records that are left out (markers, aborted ones) included. */
+  /** The offset after the last record, including skipped markers and aborted records. */
   readonly next: number;
   private readonly bytes: Buffer;
   private readonly sections: readonly Section[];
@@ -72,7 +72,7 @@ export class FetchedRecords {
     from: number,
     next: number,
     sections: readonly Section[],
-    { codecs, maxUnpackedBytes = MOST_UNPACKED }: ReadOptions,
+    { codecs, maxUnpackedBytes = MAX_DECOMPRESSED_BYTES }: ReadOptions,
   ) {
     this.bytes = bytes;
     this.size = size;
@@ -84,8 +84,9 @@ export class FetchedRecords {
   }
 
   /**
-   * The batches from the offset that was asked for on; one at the end that is cut off is left out. Undefined where there is not
-   * a whole batch. Loads the codecs. Throws a `DamagedBatch`.
+   * Indexes the batches from the requested offset, ignoring a truncated last one, and loads their codecs. Returns
+   * undefined if there is no complete batch.
+   * @throws {CorruptBatchError}
    */
   static async scan(
     bytes: Buffer,
@@ -102,14 +103,14 @@ export class FetchedRecords {
       const batchEnd = at + 12 + bytes.readInt32BE(at + 8);
       const baseOffset = readOffset(bytes, at);
       if (bytes[at + 16] !== 2)
-        throw new DamagedBatch(baseOffset, `it has the format ${bytes[at + 16]}, of before Kafka 0.11`);
+        throw new CorruptBatchError(baseOffset, `it has the format ${bytes[at + 16]}, which predates Kafka 0.11`);
       if (batchEnd > end || batchEnd < at + BATCH_HEADER) break;
-      if (options.checks && !isIntact(bytes, at)) throw new DamagedBatch(baseOffset, "its checksum is wrong");
+      if (options.checks && !isIntact(bytes, at)) throw new CorruptBatchError(baseOffset, "its checksum is wrong");
       const attributes = bytes.readInt16BE(at + 21);
       next = baseOffset + bytes.readInt32BE(at + 23) + 1;
       const count = bytes.readInt32BE(at + 57);
       if (count > next - baseOffset)
-        throw new DamagedBatch(baseOffset, `it has ${count} records for ${next - baseOffset} offsets`);
+        throw new CorruptBatchError(baseOffset, `it has ${count} records for ${next - baseOffset} offsets`);
       if (next > from && filter.takes(bytes, at, baseOffset, attributes) && count > 0) {
         const codec = attributes & CODEC_BITS;
         if (codec !== 0 && !codecs.get(codec)) await load(codecs, codec, baseOffset);
@@ -135,29 +136,32 @@ export class FetchedRecords {
     return this.at >= this.sections.length;
   }
 
-  /** The next records, as many as are worth a batch. There are some. Throws a `DamagedBatch`. */
+  /**
+   * Decodes the next records.
+   * @throws {CorruptBatchError}
+   */
   read(): RecordChunk {
     const { sections } = this;
     const isPacked = sections[this.at]!.codec !== 0;
     const unpacked = isPacked ? new GrowingBuffer(Math.min(UNPACKED_AT_ONCE, 4 * this.size)) : undefined;
-    const places: Section[] = [];
+    const locations: Section[] = [];
     let count = 0;
     let size = 0;
     for (; this.at < sections.length; this.at++) {
       const section = sections[this.at]!;
       const isFull = unpacked !== undefined && unpacked.length >= UNPACKED_AT_ONCE;
       if ((section.codec !== 0) !== isPacked || isFull) break;
-      const place = unpacked ? this.unpack(section, unpacked) : section;
-      if (section.count * LEAST_RECORD > place.end - place.start)
-        throw new DamagedBatch(section.baseOffset, `its bytes are too few for ${section.count} records`);
-      places.push(place);
+      const location = unpacked ? this.unpack(section, unpacked) : section;
+      if (section.count * MIN_RECORD_BYTES > location.end - location.start)
+        throw new CorruptBatchError(section.baseOffset, `it is too short for ${section.count} records`);
+      locations.push(location);
       count += section.count;
-      size += place.end - place.start;
+      size += location.end - location.start;
     }
     const bytes = unpacked?.written() ?? this.bytes;
     const builder = new ChunkBuilder(count);
-    for (const place of places) readSection(bytes, place, this.from, builder);
-    return builder.build(bytes, this.isEmpty ? this.next : places.at(-1)!.next, size);
+    for (const location of locations) readSection(bytes, location, this.from, builder);
+    return builder.build(bytes, this.isEmpty ? this.next : locations.at(-1)!.next, size);
   }
 
   private unpack(section: Section, into: GrowingBuffer): Section {
@@ -165,7 +169,7 @@ export class FetchedRecords {
     try {
       this.codecs.get(section.codec)!.decompress(this.bytes, section.start, section.end, into, this.maxUnpackedBytes);
     } catch (cause) {
-      throw new DamagedBatch(section.baseOffset, (cause as Error).message, cause);
+      throw new CorruptBatchError(section.baseOffset, (cause as Error).message, cause);
     }
     return { ...section, start, end: into.length };
   }
@@ -175,7 +179,7 @@ async function load(codecs: Codecs, codec: number, offset: number): Promise<void
   try {
     await codecs.load(codec);
   } catch (cause) {
-    if (cause instanceof RangeError) throw new DamagedBatch(offset, cause.message, cause);
+    if (cause instanceof RangeError) throw new CorruptBatchError(offset, cause.message, cause);
     throw cause;
   }
 }
@@ -191,13 +195,14 @@ function readSection(
   for (let i = 0; i < count; i++) {
     const size = cursor.varint();
     const recordEnd = cursor.at + size;
-    if (size < 0 || recordEnd > end) throw new DamagedBatch(baseOffset, `record ${i} is cut off`);
+    if (size < 0 || recordEnd > end) throw new CorruptBatchError(baseOffset, `record ${i} is cut off`);
     cursor.at += 1;
     const delta = cursor.varlong();
     const timestamp = isAppendTime ? baseTimestamp : baseTimestamp + delta;
     const offset = baseOffset + cursor.varint();
-    // Positions are made of them: one that jumps ahead would lose what is there.
-    if (offset <= before || offset >= next) throw new DamagedBatch(baseOffset, `record ${i} has the offset ${offset}`);
+    // Commits are derived from offsets, so one that jumps ahead would skip records.
+    if (offset <= before || offset >= next)
+      throw new CorruptBatchError(baseOffset, `record ${i} has the offset ${offset}`);
     before = offset;
     const keySize = cursor.varint();
     const key = keySize < 0 ? -1 : cursor.at;
@@ -206,13 +211,14 @@ function readSection(
     const valueSize = cursor.varint();
     const value = cursor.at;
     if (valueSize > 0) cursor.at += valueSize;
-    if (cursor.at > recordEnd) throw new DamagedBatch(baseOffset, `record ${i} has parts that are longer than it is`);
+    if (cursor.at > recordEnd)
+      throw new CorruptBatchError(baseOffset, `record ${i} has a field that exceeds its length`);
     if (offset >= from) into.add(offset, key, keyEnd, value, valueSize, cursor.at, timestamp);
     cursor.at = recordEnd;
   }
 }
 
-/** Reads numbers as records hold them. */
+/** Reads the varints of records. */
 export class Cursor {
   readonly bytes: Buffer;
   at: number;
@@ -222,7 +228,7 @@ export class Cursor {
     this.at = at;
   }
 
-  /** A number of 32 bits in zigzag. */
+  /** A 32-bit zigzag integer. */
   varint(): number {
     const { bytes } = this;
     let value = 0;
@@ -246,7 +252,7 @@ export class Cursor {
   }
 }
 
-/** Leaves out markers, and the records of transactions that were aborted. */
+/** Skips transaction markers and aborted records. */
 class AbortedFilter {
   private readonly waiting: AbortedTransaction[];
   private readonly open = new Set<bigint>();
@@ -263,7 +269,7 @@ class AbortedFilter {
     if (this.open.size === 0) return !isControl;
     const producer = bytes.readBigInt64BE(at + 43);
     if (!isControl) return !this.open.has(producer);
-    // A marker ends the transaction of its producer, whichever kind it is.
+    // Both commit and abort markers end the producer's transaction.
     this.open.delete(producer);
     return false;
   }

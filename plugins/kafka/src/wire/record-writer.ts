@@ -6,24 +6,21 @@ const ID_NAME = Buffer.from(ID_HEADER);
 const NO_HEADERS: readonly Header[] = [];
 const LEAST = 16 * 1024;
 /** Length prefix, attributes, deltas, lengths and the id header. */
-const AROUND = 128;
+const RECORD_OVERHEAD = 128;
 
-/**
- * Records of one partition, one after another as a record batch holds them. The buffer moves when it has to
- * grow.
- */
+/** Encodes the records of one batch into a growing buffer. */
 export class RecordWriter {
   private bytes = Buffer.allocUnsafe(LEAST);
   length = 0;
   count = 0;
-  /** Bytes that the length of the record being written takes, most likely. */
+  /** The predicted size of the current record's length prefix. */
   private guess = 0;
 
   written(): Buffer {
     return this.bytes.subarray(0, this.length);
   }
 
-  /** Begins a new batch. What was written stays where it is. */
+  /** Starts a new batch without overwriting the previous one. */
   restart(): void {
     this.bytes = Buffer.allocUnsafe(this.bytes.length);
     this.length = 0;
@@ -42,7 +39,7 @@ export class RecordWriter {
     metadata: Metadata,
     timestampDelta = 0,
   ): void {
-    const start = this.begin(AROUND + (key?.length ?? 0) + payload.length, timestampDelta);
+    const start = this.begin(RECORD_OVERHEAD + (key?.length ?? 0) + payload.length, timestampDelta);
     if (key) this.lengthAndBytes(key);
     else this.bytes[this.length++] = 1;
     if (metadata.get(TOMBSTONE) === "true") this.bytes[this.length++] = 1;
@@ -54,9 +51,9 @@ export class RecordWriter {
     this.finish(start);
   }
 
-  /** A record of any kind: an answer, for instance. */
+  /** Appends an arbitrary record, such as a reply. */
   plain(key: Uint8Array | null, value: Uint8Array | null, headers: readonly (readonly [string, string])[]): void {
-    const start = this.begin(AROUND + (key?.length ?? 0) + (value?.length ?? 0));
+    const start = this.begin(RECORD_OVERHEAD + (key?.length ?? 0) + (value?.length ?? 0));
     for (const part of [key, value]) {
       if (part) this.lengthAndBytes(part);
       else this.bytes[this.length++] = 1;
@@ -66,11 +63,11 @@ export class RecordWriter {
     this.finish(start);
   }
 
-  private begin(room: number, timestampDelta = 0): number {
-    this.reserve(room);
+  private begin(capacity: number, timestampDelta = 0): number {
+    this.reserve(capacity);
     const start = this.length;
-    // Room for the length, of the size that it most likely has.
-    this.guess = varintSize(room - 40);
+    // Reserve the predicted size of the length prefix.
+    this.guess = varintSize(capacity - 40);
     this.length += this.guess;
     this.bytes[this.length++] = 0; // attributes
     this.varint(timestampDelta);
@@ -114,11 +111,11 @@ export class RecordWriter {
     else this.bytes[this.length++] = 1;
   }
 
-  /** Room for it is there. */
+  /** The caller has reserved the capacity. */
   private text(text: string): void {
     const { bytes } = this;
     const at = this.length;
-    // Most texts are short: one byte says their length.
+    // Most strings are short enough for a one-byte length.
     const size = bytes.write(text, at + 1);
     if (size < 64) {
       bytes[at] = size * 2;

@@ -11,7 +11,7 @@ export interface TxnMember {
   readonly generation: number;
 }
 
-/** A request that makes offsets part of a transaction. */
+/** Encodes a TxnOffsetCommit request. */
 export function txnOffsetsRequest(
   transactionalId: string,
   producer: ProducerIdentity,
@@ -28,12 +28,12 @@ export function txnOffsetsRequest(
   for (const [topic, offsets] of topics) {
     parts.push(compactText(topic), uvarint(offsets.length + 1));
     for (const { partition, offset } of offsets) {
-      const place = Buffer.allocUnsafe(16);
-      place.writeInt32BE(partition, 0);
-      place.writeBigInt64BE(BigInt(offset), 4);
-      place.writeInt32BE(-1, 12);
+      const location = Buffer.allocUnsafe(16);
+      location.writeInt32BE(partition, 0);
+      location.writeBigInt64BE(BigInt(offset), 4);
+      location.writeInt32BE(-1, 12);
       // No metadata.
-      parts.push(place, uvarint(1), NO_TAGS);
+      parts.push(location, uvarint(1), NO_TAGS);
     }
     parts.push(NO_TAGS);
   }
@@ -41,7 +41,7 @@ export function txnOffsetsRequest(
   return Buffer.concat(parts);
 }
 
-/** The first error code in the answer; 0 = all is taken. */
+/** Returns the first error code in the response, or 0. */
 export function parseTxnOffsets(bytes: Buffer): number {
   const reader = new CompactReader(bytes, 4);
   let first = 0;

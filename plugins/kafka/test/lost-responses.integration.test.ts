@@ -18,7 +18,7 @@ const QUICK: KafkaOptions["producer_options"] = [
 const messages = (from: number, count: number): Message[] =>
   Array.from({ length: count }, (_, n) => new Message(`${from + n}`, new Map([["key", `${(from + n) % 5}`]])));
 
-/** What is stored, for each key in its order. */
+/** The stored values of each key, in order. */
 async function storedIn(topic: string): Promise<number[][]> {
   const byKey = new Map<string, number[]>();
   for (const { message } of await readAll(topic)) {
@@ -33,7 +33,7 @@ const inOrder = (count: number): number[][] =>
 
 await withKafka(() => {
   describe("an idempotent output", () => {
-    it.each(["cut", "silent"] as const)("stores nothing twice when answers are lost: %s", LONG, async (how) => {
+    it.each(["cut", "silent"] as const)("stores no duplicates when responses are lost: %s", LONG, async (how) => {
       const topic = freshName();
       await createTopic(topic, { numPartitions: 3 });
       const proxy = await AdvertisingProxy.to(addressOf(KAFKA_URL));
@@ -41,7 +41,7 @@ await withKafka(() => {
       const publisher = await openOutput({ url, topic, partition_key: "key", producer_options: QUICK });
       for (let n = 0; n < 10; n++) {
         if (n % 3 === 0) proxy.swallow(API.PRODUCE, 1, how);
-        // Three at a time: what was written behind the lost one is repeated too.
+        // Three at a time, so that writes after the lost one are retried too.
         const sent = [0, 1, 2].map((i) => publisher.send(batchOf(messages(30 * n + 10 * i, 10)), signal()));
         expect(await Promise.all(sent)).toEqual([undefined, undefined, undefined]);
         expect(proxy.leftToSwallow(API.PRODUCE)).toBe(0);
@@ -52,7 +52,7 @@ await withKafka(() => {
       expect(await storedIn(topic)).toEqual(inOrder(300));
     });
 
-    it("stores nothing twice when connections are cut and left for dead under it", LONG, async () => {
+    it("stores no duplicates when connections are closed or stall", LONG, async () => {
       const topic = freshName();
       await createTopic(topic, { numPartitions: 3 });
       const advertising = await AdvertisingProxy.to(addressOf(KAFKA_URL));
@@ -65,7 +65,7 @@ await withKafka(() => {
         const before = produced();
         const sent = publisher.send(batchOf(messages(50 * n, 50)), signal());
         await eventually(() => produced() > before, "a request at the broker");
-        // Most answers are still to come: the broker waits for its disk.
+        // Most responses are still pending.
         if (n % 2 === 0) proxy.cut();
         else proxy.abandon();
         expect(await sent).toBeUndefined();

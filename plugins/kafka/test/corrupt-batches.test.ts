@@ -16,7 +16,7 @@ function batchOf(body: Buffer, count: number, codec = 0, last = count - 1): Buff
   return Buffer.concat([head, body]);
 }
 
-/** Records of nothing with these offset deltas, each below 64. */
+/** Empty records with these offset deltas, each below 64. */
 function recordsAt(...deltas: readonly number[]): Buffer {
   return Buffer.concat(deltas.map((delta) => Buffer.from([12, 0, 0, delta * 2, 1, 1, 0])));
 }
@@ -26,12 +26,12 @@ async function read(bytes: Buffer, more: { readonly maxUnpackedBytes?: number } 
   return (await FetchedRecords.scan(bytes, 0, bytes.length, 0, options))!.read();
 }
 
-describe("a batch that says what is not true", () => {
+describe("a record batch", () => {
   it.each([
     ["jump ahead of the batch", recordsAt(0, 50, 2)],
     ["fall", recordsAt(0, 2, 1)],
     ["repeat", recordsAt(0, 1, 1)],
-  ])("is damaged when its offsets %s", async (_, body) => {
+  ])("is corrupt if its offsets %s", async (_, body) => {
     await expect(read(batchOf(body, 3))).rejects.toThrow(/has the offset/);
   });
 
@@ -39,45 +39,42 @@ describe("a batch that says what is not true", () => {
     expect([...(await read(batchOf(recordsAt(0, 3, 9), 3, 0, 20))).offsets.subarray(0, 3)]).toEqual([0, 3, 9]);
   });
 
-  it("is damaged when it counts more records than offsets, before there is room made for them", async () => {
+  it("is corrupt if it declares more records than offsets, which is checked before allocating", async () => {
     await expect(read(batchOf(recordsAt(0), 0x7fffffff, 0, 0))).rejects.toThrow(/2147483647 records for 1 offsets/);
   });
 
-  it("is damaged when it counts more records than fit its bytes, packed or not", async () => {
+  it("is corrupt if it declares more records than fit its size, compressed or not", async () => {
     const body = recordsAt(0);
-    await expect(read(batchOf(body, 0x7ffffff0))).rejects.toThrow(/too few/);
+    await expect(read(batchOf(body, 0x7ffffff0))).rejects.toThrow(/too short/);
     const packed = await (await codecs.load(CODECS.gzip)).compress(body);
-    await expect(read(batchOf(packed, 0x7ffffff0, CODECS.gzip))).rejects.toThrow(/too few/);
+    await expect(read(batchOf(packed, 0x7ffffff0, CODECS.gzip))).rejects.toThrow(/too short/);
   });
 
-  it.each(Object.entries(CODECS).slice(1))(
-    "is damaged when it unfolds to more than is allowed: %s",
-    async (_, codec) => {
-      const writer = new RecordWriter();
-      writer.plain(null, Buffer.alloc(100_000), []);
-      const packed = await (await codecs.load(codec)).compress(writer.written());
-      await expect(read(batchOf(packed, 1, codec), { maxUnpackedBytes: 50_000 })).rejects.toThrow();
-      expect((await read(batchOf(packed, 1, codec), { maxUnpackedBytes: 200_000 })).count).toBe(1);
-    },
-  );
+  it.each(Object.entries(CODECS).slice(1))("is corrupt if it exceeds the decompression limit: %s", async (_, codec) => {
+    const writer = new RecordWriter();
+    writer.plain(null, Buffer.alloc(100_000), []);
+    const packed = await (await codecs.load(codec)).compress(writer.written());
+    await expect(read(batchOf(packed, 1, codec), { maxUnpackedBytes: 50_000 })).rejects.toThrow();
+    expect((await read(batchOf(packed, 1, codec), { maxUnpackedBytes: 200_000 })).count).toBe(1);
+  });
 
-  it("is damaged when its blocks of snappy together unfold to more than is allowed", async () => {
+  it("is corrupt if its snappy blocks together exceed the limit", async () => {
     const codec = await codecs.load(CODECS.snappy);
     const block = await codec.compress(Buffer.alloc(40_000));
     const size = Buffer.alloc(4);
     size.writeInt32BE(block.length);
     const xerial = Buffer.from("82534e4150505900" + "0000000100000001", "hex");
     const framed = Buffer.concat([xerial, size, block, size, block]);
-    const unfold = (most: number): number => {
+    const decompress = (max: number): number => {
       const out = new GrowingBuffer(16);
-      codec.decompress(framed, 0, framed.length, out, most);
+      codec.decompress(framed, 0, framed.length, out, max);
       return out.length;
     };
-    expect(unfold(80_000)).toBe(80_000);
-    expect(() => unfold(79_999)).toThrow(/exceeds the size limit/);
+    expect(decompress(80_000)).toBe(80_000);
+    expect(() => decompress(79_999)).toThrow(/exceeds the size limit/);
   });
 
-  it("is damaged when a block of snappy claims a size that it cannot hold", async () => {
+  it("is corrupt if a snappy block declares an impossible size", async () => {
     const claim = Buffer.from("808080800200", "hex");
     await expect(read(batchOf(claim, 1, CODECS.snappy))).rejects.toThrow(/claims more/);
   });

@@ -11,7 +11,9 @@ import { TransactionalPublisher } from "../src/publisher/transactional.ts";
 const forever = () => new AbortController().signal;
 const BATCH = batchOf([new Message("a"), new Message("b")]);
 
-/** A transactional output whose records meet with `failure`, or that nobody answers; `calls` are the requests to its coordinator. */
+/**
+ * A transactional output whose writes fail with `failure` or get no response. `calls` lists its coordinator requests.
+ */
 function outputOn(failure: MqbError | "never", codes: Record<string, number> = {}) {
   const calls: string[] = [];
   let announced: () => void = () => {};
@@ -55,8 +57,8 @@ function outputOn(failure: MqbError | "never", codes: Record<string, number> = {
   return { calls, begun, output: new TransactionalPublisher(inner, inner, "id", { source, sink: undefined }, false) };
 }
 
-describe("a transaction that comes to nothing", () => {
-  it("is given up at once, so that it holds up nobody", async () => {
+describe("a failed transaction", () => {
+  it("is aborted at once, so that it blocks no readers", async () => {
     const { output, calls } = outputOn(kafkaErrors.NOT_STORED({ topic: "t", partition: 0, reason: "r" }));
     const outcomes = await output.send(BATCH, forever());
     expect(outcomes!.map((one) => one.type === "failed" && (one.error as MqbError).code)).toEqual([
@@ -68,7 +70,7 @@ describe("a transaction that comes to nothing", () => {
     expect(calls.slice(3)).toEqual(["InitProducerId", "AddPartitionsToTxn", "EndTxn false"]);
   });
 
-  it("is followed by one without the message that the broker refuses permanently", async () => {
+  it("is retried without the message that the broker rejects permanently", async () => {
     const { output, calls } = outputOn(kafkaErrors.TOO_LARGE({ topic: "t", bytes: 1 }));
     const outcomes = await output.send(BATCH, forever());
     expect(outcomes!.map((one) => (one.type === "failed" ? (one.error as MqbError).code : one.type))).toEqual([
@@ -78,13 +80,13 @@ describe("a transaction that comes to nothing", () => {
     expect(calls.slice(2)).toEqual(["EndTxn false", "InitProducerId", "AddPartitionsToTxn", "EndTxn true"]);
   });
 
-  it("is left to the next epoch where something of it may be on its way still", async () => {
+  it("is left to the next epoch if requests may still be in flight", async () => {
     const { output, calls } = outputOn(kafkaErrors.LOST({ target: "t:1", reason: "r" }));
     await output.send(BATCH, forever());
     expect(calls).toEqual(["InitProducerId", "AddPartitionsToTxn"]);
   });
 
-  it("ends with the output, which does not wait for long", async () => {
+  it("is aborted with a timeout when the output closes", async () => {
     const { output, begun } = outputOn("never");
     const sent = output.send(BATCH, forever());
     await begun;
@@ -92,7 +94,7 @@ describe("a transaction that comes to nothing", () => {
     await sent.catch(() => {});
   });
 
-  it("is followed by nothing where nobody knows how it has ended, positions included: they may lie behind those of the group", async () => {
+  it("prevents further writes and commits if its result is unknown", async () => {
     const { output, calls } = outputOn(kafkaErrors.LOST({ target: "t:1", reason: "r" }), { EndTxn: 47 });
     const lost = { code: "MQB_KAFKA_TRANSACTION_LOST", kind: "connection" };
     const sent = output.send(batchOf([new Message("b")]), forever());
@@ -103,7 +105,7 @@ describe("a transaction that comes to nothing", () => {
     expect(calls).toEqual(["InitProducerId", "AddPartitionsToTxn", "EndTxn true"]);
   });
 
-  it("is followed by nothing once the output is closed", async () => {
+  it("is not retried after close", async () => {
     const { output, calls } = outputOn("never");
     await output.close();
     await expect(output.send(BATCH, forever())).rejects.toMatchObject({ code: "MQB_KAFKA_CLOSED" });
@@ -111,20 +113,20 @@ describe("a transaction that comes to nothing", () => {
     expect(calls).toEqual([]);
   });
 
-  it("is a matter of the configuration where the broker never takes it", async () => {
+  it("is a configuration error if the broker can never accept it", async () => {
     const { output } = outputOn("never", { InitProducerId: 50 });
     await expect(output.begin()).rejects.toMatchObject({ code: "MQB_KAFKA_TRANSACTION_REFUSED", kind: "config" });
   });
 });
 
-it("tells that another producer has taken over when a broker refuses the epoch of a transaction", async () => {
-  const answer = Buffer.alloc(46);
-  answer.writeInt32BE(1, 0);
-  answer.writeInt16BE(1, 4);
-  answer.write("t", 6);
-  answer.writeInt32BE(1, 7);
-  answer.writeInt16BE(47, 15);
-  const broker = { knows: () => true, ready: () => undefined, raw: async () => answer };
+it("reports fencing when a broker rejects its epoch", async () => {
+  const response = Buffer.alloc(46);
+  response.writeInt32BE(1, 0);
+  response.writeInt16BE(1, 4);
+  response.write("t", 6);
+  response.writeInt32BE(1, 7);
+  response.writeInt16BE(47, 15);
+  const broker = { supports: () => true, ready: () => undefined, raw: async () => response };
   const client = { clock: systemClock, broker: async () => broker };
   const producer = new Producer(client as never, producerOptions(null).options);
   producer.learn("t", { error: 0, leaders: [1] });

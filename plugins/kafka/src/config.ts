@@ -12,14 +12,14 @@ const optionList = z
     ]),
   )
   .nullish();
-/** Names that topics can have. */
+/** Valid topic names. */
 export const TOPIC = /^(?!\.{1,2}$)[a-zA-Z0-9._-]{1,249}$/;
 const topicName = z.string().superRefine((value, context) => {
   try {
     if (isPattern(value)) new RegExp(value);
     else if (!TOPIC.test(literalsOf(value).join("x")))
       context.addIssue(
-        "is no name for a Kafka topic: at most 249 letters, digits, dots, underscores and hyphens, or a pattern that begins with ^",
+        "is not a valid Kafka topic name: at most 249 letters, digits, dots, underscores and hyphens, or a pattern that begins with ^",
       );
   } catch (error) {
     context.addIssue(`is not a valid topic pattern: ${(error as Error).message}`);
@@ -81,7 +81,7 @@ const startPosition = z.union([z.string(), z.int()]).transform((value, context) 
 
 const brokerList = z
   .string()
-  .refine((value) => parseBrokers(value) !== undefined, "is no list of brokers: `host:port,host:port`")
+  .refine((value) => parseBrokers(value) !== undefined, "is not a list of brokers: `host:port,host:port`")
   .nullish();
 
 export const DEFAULT_PARTITIONS = 6;
@@ -89,24 +89,23 @@ export const DEFAULT_PARTITIONS = 6;
 export const kafkaSchema = z
   .strictObject({
     url: brokerList.meta({
-      description:
-        "Brokers to begin with, separated by commas; they name the others. Needed, unless `brokers` is given.",
+      description: "Bootstrap brokers, separated by commas. Required unless `brokers` is set.",
       examples: ["k1:9092,k2:9092"],
     }),
-    brokers: brokerList.meta({ description: "Another spelling of `url`." }),
+    brokers: brokerList.meta({ description: "Alias of `url`." }),
     topic: z
       .union([topicName, z.array(topicName).min(1)])
       .nullish()
       .meta({
         description:
-          "The topic [name of the route]. An input may list several, and regular expressions that begin with `^`. An output accepts a template.",
+          "The topic. Default: the route name. An input may list several, and regular expressions that begin with `^`. An output accepts a template.",
         "x-mqb-template": true,
         examples: ["orders"],
       }),
     username: text.meta({
-      description: "SASL login. With it connections use TLS, unless `security.protocol` says otherwise.",
+      description: "SASL user name. Implies TLS unless `security.protocol` is set.",
     }),
-    password: z.string().nullish().meta({ secret: true, description: "Password of the login." }),
+    password: z.string().nullish().meta({ secret: true, description: "SASL password." }),
     oauth2: oauth2.nullish().meta({
       description:
         "Authenticate with SASL OAUTHBEARER and the OAuth 2.0 client credentials grant. Implies TLS, like `username`.",
@@ -115,7 +114,7 @@ export const kafkaSchema = z
       advanced: true,
       description: "TypeScript only: a function that returns the token for SASL OAUTHBEARER.",
     }),
-    tls: tlsSchema.nullish().meta({ description: "TLS, and the client's certificate." }),
+    tls: tlsSchema.nullish().meta({ description: "TLS settings and client certificate." }),
     group_id: text.meta({
       "x-mqb-side": "input",
       description:
@@ -132,21 +131,21 @@ export const kafkaSchema = z
       "x-mqb-side": "input",
       default: false,
       description:
-        "Give each message its position as `mqb.src.kafka_topic`, `_partition`, `_offset`, and as `mqb.kafka.topic`, `.partition`, `.offset`, which outputs also write.",
+        "Add the source position as `mqb.src.kafka_topic`, `_partition`, `_offset`, and as `mqb.kafka.topic`, `.partition`, `.offset`, which outputs also write.",
     }),
     delayed_ack: z.boolean().nullish().meta({
       "x-mqb-side": "output",
       default: false,
-      description: "Do not wait for the brokers. Faster, and what they refuse is lost.",
+      description: "Acknowledge without waiting for the brokers. Faster, but rejected messages are lost.",
     }),
     producer_options: optionList.meta({
       "x-mqb-side": "output",
-      description: "Settings in the names of librdkafka, as pairs.",
+      description: "librdkafka options as `[name, value]` pairs.",
       examples: [[["compression.type", "zstd"]]],
     }),
     consumer_options: optionList.meta({
       "x-mqb-side": "input",
-      description: "Settings in the names of librdkafka, as pairs.",
+      description: "librdkafka options as `[name, value]` pairs.",
       examples: [[["auto.offset.reset", "latest"]]],
     }),
     shared: z.boolean().nullish().meta({
@@ -157,7 +156,7 @@ export const kafkaSchema = z
     partitions: z.int().min(1).max(100_000).nullish().meta({
       "x-mqb-side": "output",
       default: DEFAULT_PARTITIONS,
-      description: "Partitions of the topic when the output makes it.",
+      description: "Partitions of a topic that the output creates.",
     }),
     replication_factor: z.int().min(1).max(32_767).nullish().meta({
       "x-mqb-side": "output",
@@ -166,7 +165,7 @@ export const kafkaSchema = z
     create_topic: z.boolean().nullish().meta({
       "x-mqb-side": "output",
       default: true,
-      description: "Make the topic when it does not exist.",
+      description: "Create the topic if it does not exist.",
     }),
     partition_key: text.meta({
       "x-mqb-side": "output",
@@ -182,25 +181,25 @@ export const kafkaSchema = z
     transactional_id: text.meta({
       "x-mqb-side": "output",
       description:
-        "Write records and the offsets of the kafka input in one transaction, so that each message takes effect once. Different for each running instance.",
+        "Write records and the offsets of the kafka input in one transaction, so that each message takes effect once. Must be unique to each running instance.",
       examples: ["orders-to-billing-1"],
     }),
   })
   .meta({ "x-mqb-source": { named: ["url", "topic"], apart: ["group_id"] } })
   .transform(({ url, brokers, ...rest }, context) => {
-    const refuse = (at: string, message: string): never => {
+    const rejectOption = (at: string, message: string): never => {
       context.addIssue({ code: "custom", path: [at], message });
       return z.NEVER;
     };
     if (url != null && brokers != null)
-      return refuse("brokers", "`brokers` is another spelling of `url`: give one of them");
+      return rejectOption("brokers", "`brokers` is an alias of `url`: set only one of them");
     const written = url ?? brokers;
-    if (written == null) return refuse("url", "a kafka endpoint needs a `url`");
+    if (written == null) return rejectOption("url", "a kafka endpoint needs a `url`");
     return { ...rest, url: written };
   });
 
 export type KafkaConfig = z.output<typeof kafkaSchema>;
-/** A kafka endpoint as written. */
+/** The options of a kafka endpoint before validation. */
 export type KafkaOptions = z.input<typeof kafkaSchema>;
 
 export function topicsOf(config: KafkaConfig, route: string): readonly string[] {

@@ -2,8 +2,8 @@ import type { Partition } from "./partition.ts";
 
 const POSITIONS = "kafka positions";
 
-/** How far a subscriber has come, over reconnects of its route: its group keeps no positions. */
-export class Remembered {
+/** A subscriber's positions across reconnects. Its group stores no offsets. */
+export class SubscriberPositions {
   readonly positions: Map<string, number>;
 
   constructor(session: Map<string, unknown>) {

@@ -6,28 +6,28 @@ import { Replier } from "../src/consumer/replies.ts";
 
 const LIMIT = 300_000;
 
-/** A broker that takes record batches up to `LIMIT` bytes. */
+/** A broker that accepts record batches of up to `LIMIT` bytes. */
 function brokerOf(code = 0) {
   const stored: number[] = [];
-  const refused: number[] = [];
+  const rejected: number[] = [];
   const broker = {
     target: "t:1",
-    knows: () => true,
+    supports: () => true,
     ready: () => undefined,
     request: async () => ({ errorCode: 0, producerId: "1", producerEpoch: 0 }),
     raw: async ({ body }: { readonly body: readonly Buffer[] }) => {
-      // The parts of a request: its head, that of the topic, the place, the head of the batch, its records.
+      // The request's parts: header, topic, partition, batch header, records.
       const size = body[4]!.length;
       const isFine = size <= LIMIT;
       if (isFine) stored.push(body[3]!.readInt32BE(57));
-      else refused.push(size);
-      const answer = Buffer.alloc(4 + 2 + 6 + 4 + 30 + 4);
-      answer.writeInt32BE(1, 0);
-      answer.writeInt16BE(6, 4);
-      answer.write("an-swr", 6);
-      answer.writeInt32BE(1, 12);
-      answer.writeInt16BE(isFine ? code : 10, 20);
-      return answer;
+      else rejected.push(size);
+      const response = Buffer.alloc(4 + 2 + 6 + 4 + 30 + 4);
+      response.writeInt32BE(1, 0);
+      response.writeInt16BE(6, 4);
+      response.write("an-swr", 6);
+      response.writeInt32BE(1, 12);
+      response.writeInt16BE(isFine ? code : 10, 20);
+      return response;
     },
   };
   const client = {
@@ -38,10 +38,10 @@ function brokerOf(code = 0) {
   } as unknown as KafkaClient;
   const warnings: string[] = [];
   const log = { debug() {}, info() {}, warn: (text: string) => warnings.push(text), error() {} };
-  return { stored, refused, warnings, replier: new Replier(client, log as never, "r") };
+  return { stored, rejected, warnings, replier: new Replier(client, log as never, "r") };
 }
 
-const answers = (count: number, to: string, size: number) =>
+const responses = (count: number, to: string, size: number) =>
   Array.from({ length: count }, (_, n) => ({
     request: new Map([
       ["reply_to", to],
@@ -51,33 +51,33 @@ const answers = (count: number, to: string, size: number) =>
     message: new Message(createHash("shake256", { outputLength: size }).update(`${n}`).digest()),
   }));
 
-describe("answers to the requests of a delivery", () => {
-  it("go in record batches that the broker takes, however many there are", async () => {
-    const { replier, stored, refused, warnings } = brokerOf();
-    await replier.send(answers(100, "an-swr", 30_000));
+describe("replies", () => {
+  it("are split into record batches within the broker's limit", async () => {
+    const { replier, stored, rejected, warnings } = brokerOf();
+    await replier.send(responses(100, "an-swr", 30_000));
     expect(stored.reduce((sum, count) => sum + count, 0)).toBe(100);
-    expect(Math.max(...refused)).toBeLessThanOrEqual(1_000_000);
+    expect(Math.max(...rejected)).toBeLessThanOrEqual(1_000_000);
     expect(warnings).toEqual([]);
   });
 
-  it("are left out, each by itself and with a warning, where one is larger than the topic takes", async () => {
+  it("are skipped with a warning if they are too large", async () => {
     const { replier, stored, warnings } = brokerOf();
-    await replier.send([...answers(1, "an-swr", 400_000), ...answers(3, "an-swr", 10)]);
+    await replier.send([...responses(1, "an-swr", 400_000), ...responses(3, "an-swr", 10)]);
     expect(stored.reduce((sum, count) => sum + count, 0)).toBe(3);
-    expect(warnings).toEqual([expect.stringMatching(/^1 answer\(s\) to "an-swr" .*MESSAGE_TOO_LARGE/)]);
+    expect(warnings).toEqual([expect.stringMatching(/^1 replies to "an-swr" .*MESSAGE_TOO_LARGE/)]);
   });
 
-  it.each(["r".repeat(40_000), "a/b", ".."])("are left out where no topic can have the name", async (name) => {
+  it.each(["r".repeat(40_000), "a/b", ".."])("are skipped if the topic name is invalid", async (name) => {
     const { replier, stored, warnings } = brokerOf();
-    await replier.send(answers(2, name, 10));
+    await replier.send(responses(2, name, 10));
     expect(stored).toEqual([]);
-    expect(warnings).toEqual([expect.stringContaining("2 answer(s)")]);
+    expect(warnings).toEqual([expect.stringContaining("2 replies")]);
     expect(warnings[0]!.length).toBeLessThan(250);
   });
 
-  it("are left out where the broker never takes them", async () => {
+  it("are skipped if the broker rejects them permanently", async () => {
     const { replier, warnings } = brokerOf(17);
-    await replier.send(answers(2, "an-swr", 10));
+    await replier.send(responses(2, "an-swr", 10));
     expect(warnings).toEqual([expect.stringContaining("INVALID_TOPIC")]);
   });
 });

@@ -11,7 +11,7 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-/** The queue of a connection whose requests go nowhere. */
+/** A request queue that never gets responses. */
 async function openQueue(): Promise<RequestQueue> {
   const { Connection } = await loadDriver();
   const { requestQueue: queue } = new Connection({
@@ -42,7 +42,7 @@ function push(queue: RequestQueue): { sent: boolean; ended: string | undefined }
 it.each([
   ["forward", HOUR_MS],
   ["back", -HOUR_MS],
-])("a request times out when its time is over, though the clock is set %s", async (_, ms) => {
+])("a request times out on time although the clock is set %s", async (_, ms) => {
   const queue = await openQueue();
   const request = push(queue);
   vi.setSystemTime(Date.now() + ms);
@@ -56,20 +56,17 @@ it.each([
 it.each([
   ["forward", HOUR_MS],
   ["back", -HOUR_MS],
-])(
-  "requests that the broker has slowed down go on after as long as it said, though the clock is set %s",
-  async (_, ms) => {
-    const queue = await openQueue();
-    queue.maybeThrottle(500);
-    const request = push(queue);
-    vi.setSystemTime(Date.now() + ms);
-    vi.advanceTimersByTime(400);
-    expect(request.sent).toBe(false);
-    vi.advanceTimersByTime(200);
-    expect(request.sent).toBe(true);
-    queue.destroy();
-  },
-);
+])("throttled requests resume on time although the clock is set %s", async (_, ms) => {
+  const queue = await openQueue();
+  queue.maybeThrottle(500);
+  const request = push(queue);
+  vi.setSystemTime(Date.now() + ms);
+  vi.advanceTimersByTime(400);
+  expect(request.sent).toBe(false);
+  vi.advanceTimersByTime(200);
+  expect(request.sent).toBe(true);
+  queue.destroy();
+});
 
 it("arms no timer while nothing waits behind a throttle", async () => {
   const queue = await openQueue();

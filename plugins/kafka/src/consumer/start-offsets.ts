@@ -1,45 +1,49 @@
 import type { KafkaClient } from "../client/client.ts";
 import { kafkaErrors } from "../errors.ts";
 import { partitionKey } from "../wire/produce.ts";
-import { committedOffsets, EARLIEST, LATEST, listOffsets, type Place } from "./offsets.ts";
+import { committedOffsets, EARLIEST, LATEST, listOffsets, type TopicPartition } from "./offsets.ts";
 import type { Partition } from "./partition.ts";
 import type { Start } from "./settings.ts";
 
-export interface Beginning extends Place {
-  /** Where reading begins. */
+export interface StartOffset extends TopicPartition {
+  /** The first offset to read. */
   readonly position: number;
-  /** Where a drain ends. */
+  /** The offset at which a drain ends. */
   readonly end: number | undefined;
-  /** Nobody has read it before: the position follows from the settings. */
+  /** There is no committed offset, so the position comes from the settings. */
   readonly isNew: boolean;
 }
 
-export interface BeginningSettings {
+export interface StartOffsetSettings {
   readonly groupId: string;
   readonly start: Start;
   /** Whether a partition was created after the route started. */
-  readonly isAdded: (place: Place) => boolean;
-  /** Positions by partition, where they are not the group's. */
+  readonly isAdded: (location: TopicPartition) => boolean;
+  /** Positions by partition that override the group's offsets. */
   readonly known: ReadonlyMap<string, number> | undefined;
   readonly readsCommitted: boolean;
-  /** Whether the ends are wanted. */
+  /** Whether to look up the end offsets. */
   readonly withEnds: boolean;
   readonly signal: AbortSignal;
 }
 
-/** Where newly assigned partitions begin: what is known or committed, else what the settings say. */
-export async function findBeginnings(
+/**
+ * Returns the start offsets of newly assigned partitions: the known or committed offset, otherwise the configured
+ * start.
+ */
+export async function findStartOffsets(
   client: KafkaClient,
-  places: readonly Place[],
-  settings: BeginningSettings,
-): Promise<Beginning[]> {
+  locations: readonly TopicPartition[],
+  settings: StartOffsetSettings,
+): Promise<StartOffset[]> {
   const { groupId, start, readsCommitted, signal } = settings;
-  const positions = settings.known ?? (await committedOffsets(client, groupId, places, signal));
-  const unknown = places.filter(({ topic, partition }) => !positions.has(partitionKey(topic, partition)));
+  const positions = settings.known ?? (await committedOffsets(client, groupId, locations, signal));
+  const unknown = locations.filter(({ topic, partition }) => !positions.has(partitionKey(topic, partition)));
   const [first] = unknown;
   if (first && start === "error")
     throw kafkaErrors.NO_OFFSET({ topic: first.topic, partition: first.partition, group: groupId });
-  const list = (some: readonly Place[], which: number) => listOffsets(client, some, which, readsCommitted, signal);
+  const list = (some: readonly TopicPartition[], which: number) =>
+    listOffsets(client, some, which, readsCommitted, signal);
   const fresh = await list(unknown, start === "earliest" ? EARLIEST : LATEST);
   if (typeof start === "number") {
     // The ends were listed first, so a record that arrives between the two requests is not skipped.
@@ -47,16 +51,16 @@ export async function findBeginnings(
   } else if (start === "latest") {
     for (const [key, offset] of await list(unknown.filter(settings.isAdded), EARLIEST)) fresh.set(key, offset);
   }
-  const ends = settings.withEnds ? await listOffsets(client, places, LATEST, readsCommitted, signal) : undefined;
-  return places.map(({ topic, partition }) => {
+  const ends = settings.withEnds ? await listOffsets(client, locations, LATEST, readsCommitted, signal) : undefined;
+  return locations.map(({ topic, partition }) => {
     const key = partitionKey(topic, partition);
     const known = positions.get(key);
     return { topic, partition, position: known ?? fresh.get(key)!, end: ends?.get(key), isNew: known === undefined };
   });
 }
 
-/** The offset that is wanted does not exist (any more): goes on where the settings say, and returns that offset. */
-export async function beginAgain(
+/** Resets a partition whose offset is out of range, as configured, and returns the new offset. */
+export async function resetOffset(
   client: KafkaClient,
   partition: Partition,
   reset: Exclude<Start, number>,

@@ -5,7 +5,7 @@ import { decodeAssignment, encodeSubscription } from "../src/consumer/assignment
 import { Membership } from "../src/consumer/membership.ts";
 import { consumerOptions } from "../src/options/consumer.ts";
 
-it("shares out the topics of all members, and what it has counted before when a broker does not know a topic", async () => {
+it("assigns the topics of all members, and keeps the previous count of a topic that a broker does not know", async () => {
   const known = new Map([
     ["mine", { error: 0, leaders: [1, 1] }],
     ["theirs", { error: 0, leaders: [1] }],
@@ -13,7 +13,7 @@ it("shares out the topics of all members, and what it has counted before when a 
   let shares: { readonly memberId: string; readonly memberAssignment: Buffer }[] = [];
   const members = [
     { memberId: "a", memberMetadata: encodeSubscription(["mine"]) },
-    { memberId: "b", memberMetadata: encodeSubscription(["theirs", "nobody knows it"]) },
+    { memberId: "b", memberMetadata: encodeSubscription(["theirs", "unknown"]) },
     { memberId: "c", memberMetadata: Buffer.from([0, 0, 0, 0, 0, 1, 0]) },
   ];
   const coordinator = {
@@ -38,7 +38,7 @@ it("shares out the topics of all members, and what it has counted before when a 
     session: new Map(),
     signal: new AbortController().signal,
     failed: () => {},
-    turned: () => {},
+    onGenerationEnd: () => {},
   });
   const shared = async () => {
     await membership.join();
