@@ -102,6 +102,9 @@ catalogs:
     esbuild:
       specifier: 0.28.2
       version: 0.28.2
+    eventsource-parser:
+      specifier: 3.0.6
+      version: 3.0.6
     fs-native-extensions:
       specifier: 1.5.0
       version: 1.5.0
@@ -407,9 +410,16 @@ importers:
       '@mqb/websocket':
         specifier: workspace:*
         version: link:../plugins/websocket
+      pg:
+        specifier: 'catalog:'
+        version: 8.23.1
       zod:
         specifier: 'catalog:'
         version: 4.6.7
+    devDependencies:
+      '@types/pg':
+        specifier: 'catalog:'
+        version: 8.23.1
 
   packages/codecs:
     dependencies:
@@ -1018,6 +1028,43 @@ importers:
         specifier: 'catalog:'
         version: 2.9.1
 
+  plugins/http-bulk:
+    dependencies:
+      '@mqb/codecs':
+        specifier: workspace:*
+        version: link:../../packages/codecs
+      '@mqb/json':
+        specifier: workspace:*
+        version: link:../../packages/json
+      '@mqb/net':
+        specifier: workspace:*
+        version: link:../../packages/net
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../../packages/sdk
+      eventsource-parser:
+        specifier: 'catalog:'
+        version: 3.0.6
+      undici:
+        specifier: 'catalog:'
+        version: 7.30.2
+      yaml:
+        specifier: 'catalog:'
+        version: 2.9.1
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
+    devDependencies:
+      '@mqb/core':
+        specifier: workspace:*
+        version: link:../../packages/core
+      '@mqb/standard':
+        specifier: workspace:*
+        version: link:../standard
+      '@mqb/testkit':
+        specifier: workspace:*
+        version: link:../../packages/testkit
+
   plugins/kafka:
     dependencies:
       '@foxglove/wasm-zstd':
@@ -1288,6 +1335,31 @@ importers:
       '@mqb/standard':
         specifier: workspace:*
         version: link:../standard
+      '@mqb/testkit':
+        specifier: workspace:*
+        version: link:../../packages/testkit
+
+  plugins/openai:
+    dependencies:
+      '@mqb/json':
+        specifier: workspace:*
+        version: link:../../packages/json
+      '@mqb/net':
+        specifier: workspace:*
+        version: link:../../packages/net
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../../packages/sdk
+      undici:
+        specifier: 'catalog:'
+        version: 7.30.2
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
+    devDependencies:
+      '@mqb/core':
+        specifier: workspace:*
+        version: link:../../packages/core
       '@mqb/testkit':
         specifier: workspace:*
         version: link:../../packages/testkit
@@ -4568,6 +4640,10 @@ packages:
   events@3.3.0:
     resolution: {integrity: sha512-mQw+2fkQbALzQ7V0MY0IqdnXNOeTtP4r0lN9z7AAawCXgqea7bDii20AYrIBrFd/Hx0M2Ocz6S111CaFkUcb0Q==}
     engines: {node: '>=0.8.x'}
+
+  eventsource-parser@3.0.6:
+    resolution: {integrity: sha512-Vo1ab+QXPzZ4tCa8SwIHJFaSzy4R6SHf7BY79rFBDf0idraZWAkYrDjDj8uWaSm3S2TK+hJ7/t1CEmZ7jXw+pg==}
+    engines: {node: '>=18.0.0'}
 
   expect-type@1.4.0:
     resolution: {integrity: sha512-KfYbmpRm0VbLjEvVa9yGwCi9GI34xvi7A/HXYWQO65CSD2u3MczUJSuwXKFIxlGsgBQizV9q5J9NHj4VG0n+pA==}
@@ -8800,6 +8876,8 @@ snapshots:
       - bare-abort-controller
 
   events@3.3.0: {}
+
+  eventsource-parser@3.0.6: {}
 
   expect-type@1.4.0: {}
 

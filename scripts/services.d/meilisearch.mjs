@@ -1,7 +1,7 @@
 const KEY = "test-password-0123456";
 
 /** @type {import("../services-frame/server.mjs").Server} */
-const main = {
+export default {
   name: "meilisearch",
   about: "Meilisearch 1.5, with an API key",
   conda: ["meilisearch=1.5.1"],
@@ -18,17 +18,6 @@ const main = {
   },
   env: (means) => ({ MQB_TEST_MEILISEARCH_URL: url(means), MQB_TEST_MEILISEARCH_KEY: KEY }),
 };
-
-/** @type {import("../services-frame/server.mjs").Server} */
-const spare = {
-  ...main,
-  name: "meilisearch-spare",
-  about: "A second Meilisearch, for tests that stop, kill and restart it",
-  ports: { main: 27701 },
-  env: (means) => ({ MQB_TEST_MEILISEARCH_SPARE_URL: url(means), MQB_TEST_MEILISEARCH_KEY: KEY }),
-};
-
-export default [main, spare];
 
 /** @param {import("../services-frame/server.mjs").Means} means */
 function url(means) {

@@ -8,6 +8,7 @@ const LIBRARY = join(process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache"),
 const DEPENDENCIES = [
   ["org.opensearch", "opensearch", VERSION],
   ["org.opensearch.plugin", "transport-netty4-client", VERSION],
+  ["org.opensearch.plugin", "reindex-client", VERSION],
   ["org.apache.logging.log4j", "log4j-core", "2.25.4"],
 ].map(
   ([group, artifact, version]) =>
@@ -25,6 +26,7 @@ const LAUNCHER = `import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.opensearch.common.settings.Settings;
+import org.opensearch.index.reindex.ReindexPlugin;
 import org.opensearch.node.InternalSettingsPreparer;
 import org.opensearch.node.Node;
 import org.opensearch.transport.Netty4Plugin;
@@ -33,7 +35,7 @@ public class Launcher extends Node {
   Launcher(Settings settings) {
     super(
         InternalSettingsPreparer.prepareEnvironment(settings, Map.of(), Path.of("config"), () -> "test"),
-        List.of(Netty4Plugin.class),
+        List.of(Netty4Plugin.class, ReindexPlugin.class),
         false);
   }
 

@@ -14,6 +14,16 @@ type Need = readonly [server: string, testVariable: string, exampleVariable: str
 
 /** The servers that examples need, and the variables that hold their URLs. */
 const NEEDS: Readonly<Record<string, readonly Need[]>> = {
+  embeddings: [
+    ["postgres18", "MQB_TEST_POSTGRES18_URL", "POSTGRES_URL"],
+    ["llama-embeddings", "MQB_TEST_LLAMA_EMBEDDINGS_URL", "OPENAI_URL"],
+    ["llama-embeddings", "MQB_TEST_LLAMA_KEY", "OPENAI_API_KEY"],
+  ],
+  "search-index": [
+    ["postgres", "MQB_TEST_POSTGRES_URL", "POSTGRES_URL"],
+    ["meilisearch", "MQB_TEST_MEILISEARCH_URL", "MEILISEARCH_URL"],
+    ["meilisearch", "MQB_TEST_MEILISEARCH_KEY", "MEILISEARCH_KEY"],
+  ],
   "mysql-changes": [["mariadb", "MQB_TEST_MARIADB_URL", "MYSQL_URL"]],
   "nats-orders": [["nats", "MQB_TEST_NATS_URL", "NATS_URL"]],
   "orders-through-brokers": [

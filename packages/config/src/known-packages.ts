@@ -6,6 +6,9 @@ interface Brings {
   readonly schemes?: readonly string[];
 }
 
+const SEARCH_ENGINES = ["meilisearch", "elasticsearch", "typesense", "qdrant"];
+const withTls = (scheme: string) => [scheme, `${scheme}s`, `${scheme}+https`];
+
 /**
  * The packages that belong to mqb, and the names that each brings. Only for messages: what is installed says for itself
  * what it brings. A name in several packages lists them all.
@@ -81,9 +84,14 @@ const PACKAGES: Readonly<Record<string, Brings>> = {
     stores: ["s3", "s3a", "gs", "gcs", "az", "azure", "abfs", "abfss"],
     schemes: ["local-store", "s3", "s3a", "gs", "gcs", "az", "azure", "abfs", "abfss"],
   },
-  "@mqb/http": {
-    endpoints: ["http", "http_bulk", "http-bulk", "meilisearch", "typesense", "elasticsearch"],
-    schemes: ["http", "https", "http-bulk", "meilisearch", "typesense", "typesense+https", "elasticsearch"],
+  "@mqb/http": { endpoints: ["http"], schemes: ["http", "https"] },
+  "@mqb/http-bulk": {
+    endpoints: ["http_bulk", "http-bulk", ...SEARCH_ENGINES],
+    schemes: ["http-bulk", ...SEARCH_ENGINES.flatMap(withTls)],
+  },
+  "@mqb/openai": {
+    endpoints: ["openai_embeddings", "openai_chat"],
+    schemes: ["openai-embeddings", "openai-chat", "openai"].flatMap(withTls),
   },
   "@mqb/websocket": { endpoints: ["websocket"], schemes: ["ws", "wss"] },
   "@mqb/grpc": { endpoints: ["grpc"], schemes: ["grpc", "grpcs"] },

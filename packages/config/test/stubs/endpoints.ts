@@ -1,4 +1,4 @@
-import { COMPRESSION, LOGIN } from "./blocks.ts";
+import { LOGIN } from "./blocks.ts";
 import type { Shape } from "./shape.ts";
 
 /** An endpoint that has no package yet: what may be written, and what is known of its sides. */
@@ -20,9 +20,6 @@ export interface EndpointStub {
   readonly facts?: Readonly<Record<string, unknown>>;
 }
 
-const HTTP_AI = "url api_key:secret model! max_request_bytes:int request_timeout_ms:int tls:tls auth:any";
-const SEARCH = `url! api_key:secret operation@template ${COMPRESSION} request_timeout_ms:int tls:tls`;
-
 export const ENDPOINTS: Readonly<Record<string, EndpointStub>> = {
   aws: {
     from: "@mqb/aws",
@@ -42,40 +39,6 @@ export const ENDPOINTS: Readonly<Record<string, EndpointStub>> = {
     sides: "both",
     fields: `url! queue topic queue_manager! channel! ${LOGIN} tls:mq_tls max_message_size:int wait_timeout_ms:int
       internal_buffer_size:int disable_status_inq:flag`,
-  },
-  http_bulk: {
-    from: "@mqb/http",
-    sides: "both",
-    aliases: ["http-bulk"],
-    replies: true,
-    fields: `url! headers:{secret} auth:bulk_auth upsert:bulk_upsert@template query:bulk_query@template read:bulk_read@template delete:bulk_delete@template
-      operation@template delete_values:[text] max_request_bytes:int ${COMPRESSION} request_timeout_ms:int connect_timeout_ms:int
-      tls:tls`,
-  },
-  meilisearch: {
-    from: "@mqb/http",
-    sides: "both",
-    fields: `${SEARCH} index primary_key delete_values:[text] max_request_bytes:int connect_timeout_ms:int fields cursor_id
-      checkpoint_store polling_interval_ms:int max_polling_interval_ms:int`,
-  },
-  typesense: { from: "@mqb/http", sides: "out", fields: `${SEARCH} collection!` },
-  elasticsearch: { from: "@mqb/http", sides: "out", fields: `${SEARCH} index! id_field mode:index|update auth:any` },
-  qdrant: {
-    from: "@mqb/http",
-    sides: "both",
-    fields: `${SEARCH} collection! wait:flag cursor_id checkpoint_store`,
-  },
-  openai_embeddings: {
-    from: "@mqb/http",
-    sides: "out",
-    replies: true,
-    fields: `${HTTP_AI} input!@template dimensions:int`,
-  },
-  openai_chat: {
-    from: "@mqb/http",
-    sides: "out",
-    replies: true,
-    fields: `${HTTP_AI} system@template prompt!@template json:flag options:any concurrency:int messages_per_request:int`,
   },
   grpc: {
     from: "@mqb/grpc",

@@ -1,4 +1,5 @@
 export type { TokenSource } from "./auth.ts";
+export { apiSchemes, checkBaseUrl, toHttpUrl } from "./base-url.ts";
 export { HttpClient, type HttpClientOptions, type HttpRequest, type HttpStream, openTokenSource } from "./client.ts";
 export { type AuthConfig, authSchema, oauth2Schema, orJsonText, pointerSchema, proxySchema } from "./config.ts";
 export { type BodySink, ClientExchange, type ExchangeEvents, ResponseTooLarge } from "./exchange.ts";

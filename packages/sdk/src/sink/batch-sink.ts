@@ -39,6 +39,8 @@ export interface Writer<Item> extends StatusHandlers {
    */
   write(records: readonly Item[], signal: AbortSignal): Promise<readonly Outcome[] | undefined> | Promise<void>;
   readonly limits?: WriteLimits | undefined;
+  /** The number of concurrent writes per batch. Above 1, their order is not preserved. Default: 1. */
+  readonly concurrency?: number | undefined;
   /** The size of a record for `limits`. Default: the length of the message's payload. */
   sizeOf?(record: Item): number;
   /** Records with different keys, such as table names, go to separate writes. The order within a key is preserved. */
@@ -129,7 +131,13 @@ class BatchPublisher<Item> implements Publisher {
 
   async send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
     const result = new SendResult(batch.length);
-    for (const chunk of this.split(batch, result)) await this.writeChunk(chunk, result, signal);
+    const chunks = this.split(batch, result);
+    const queue = chunks.values();
+    const work = async (): Promise<void> => {
+      for (const chunk of queue) await this.writeChunk(chunk, result, signal);
+    };
+    const workers = Math.min(this.writer.concurrency ?? 1, chunks.length);
+    await (workers > 1 ? Promise.all(Array.from({ length: workers }, work)) : work());
     this.lastSendError = result.transient?.kind === "connection" ? result.transient : undefined;
     return result.outcomes;
   }

@@ -39,6 +39,8 @@ export interface CursorReader extends StatusHandlers, PollInterval, Pick<Consume
    * @returns `undefined` if there are no messages now.
    */
   read(after: string | undefined, max: number, signal: AbortSignal): Promise<Page | undefined>;
+  /** Called when a nack rewinds the position, so that a blocked `read` can end. Its result or error is ignored. */
+  onRewind?(): void;
   /** Called after an empty read in a drain. Return `false` to keep polling. Default: `true`. */
   isDrained?(): boolean;
   /** Called after an empty read once everything is acked. Return `true` to complete the route, as a snapshot does. */
@@ -182,7 +184,9 @@ class CursorConsumer implements Consumer {
         (page) => {
           if (epoch === this.epoch) this.result = { page };
         },
-        (error: unknown) => this.fail(error),
+        (error: unknown) => {
+          if (epoch === this.epoch || !this.reader.onRewind) this.fail(error);
+        },
       )
       .finally(() => {
         this.reading = undefined;
@@ -217,6 +221,7 @@ class CursorConsumer implements Consumer {
     this.epoch += 1;
     this.position = this.checkpointer.acked;
     this.result = undefined;
+    this.reader.onRewind?.();
     this.changed.notify();
   }
 

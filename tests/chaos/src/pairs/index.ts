@@ -4,6 +4,7 @@ import { clickhouseToClickhouse } from "./clickhouse.ts";
 import { sledToSled, spoolToSpool } from "./embedded.ts";
 import { fileToFile, fileToFileOnce } from "./file-to-file.ts";
 import { httpToKafka, kafkaToHttp } from "./http.ts";
+import { meilisearchToMeilisearch } from "./http-bulk.ts";
 import { fileToKafka, kafkaToKafka, kafkaToKafkaOnce } from "./kafka.ts";
 import { mongodbPairs } from "./mongodb.ts";
 import { mqttPairs } from "./mqtt.ts";
@@ -23,6 +24,7 @@ export const pairs: readonly Pair[] = [
   ...[spoolToSpool, sledToSled],
   amqpToAmqp,
   clickhouseToClickhouse,
+  meilisearchToMeilisearch,
   ...mqttPairs,
   ...mongodbPairs,
   ...[httpToKafka, kafkaToHttp],

@@ -1,38 +1,30 @@
 - what: "http_bulk output with neither upsert nor query"
   yaml: '{output: {http_bulk: {url: "https://h"}}}'
   error: ["http_bulk.upsert", "http_bulk.query"]
-  needs: "@mqb/http http_bulk"
 - what: "http_bulk output mixing query with upsert"
   yaml: '{output: {http_bulk: {url: "https://h", upsert: {path: /d}, query: {path: /q, request: "{}"}}}}'
   error: ["query", "upsert"]
-  needs: "@mqb/http http_bulk"
 - what: "http_bulk output mixing query with delete or operation"
   yaml: '{output: {http_bulk: {url: "https://h", operation: "${metadata:op}", query: {path: /q, request: "{}"}}}}'
   error: ["query", "operation"]
-  needs: "@mqb/http http_bulk"
 - what: "http_bulk input without read"
   yaml: '{input: {http_bulk: {url: "https://h"}}}'
   error: ["http_bulk.read"]
-  needs: "@mqb/http http_bulk"
 - what: "http_bulk read whose {cursor} is used nowhere and that does not stream"
   yaml: '{input: {http_bulk: {url: "https://h", read: {path: /d, cursor: {response: /next}}}}}'
   error: ["read", "{cursor}"]
-  needs: "@mqb/http http_bulk"
 - what: "http_bulk URL with a query"
   yaml: '{output: {http_bulk: {url: "https://h/x?y=1", upsert: {path: /d}}}}'
   error: ["http_bulk.url"]
-  needs: "@mqb/http http_bulk"
-- what: "http_bulk with tls.cert_password"
-  yaml: '{output: {http_bulk: {url: "https://h", upsert: {path: /d}, tls: {cert_file: c.pem, key_file: k.pem, cert_password: x}}}}'
-  error: ["tls.cert_password"]
-  needs: "@mqb/http http_bulk"
+- what: "http_bulk with a certificate but no key"
+  yaml: '{output: {http_bulk: {url: "https://h", upsert: {path: /d}, tls: {cert_file: c.pem}}}}'
+  error: ["tls.key_file"]
 - what: "http_bulk with tls.required and an http:// URL"
   yaml: '{output: {http_bulk: {url: "http://localhost", upsert: {path: /d}, tls: {required: true}}}}'
   error: ["url", "tls.required"]
 - what: "http_bulk with an invalid header"
   yaml: '{output: {http_bulk: {url: "https://h", headers: {"bad name": x}, upsert: {path: /d}}}}'
   error: ["headers", "bad name"]
-  needs: "@mqb/http http_bulk"
 - what: "two http inputs with one path and method"
   whole: document
   yaml: '{routes: {first: {input: {http: {url: "127.0.0.1:8080", path: /x, method: POST}}}, r: {input: {http: {url: "127.0.0.1:8080", path: /x, method: POST}}}}}'

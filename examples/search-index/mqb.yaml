@@ -1,0 +1,12 @@
+# Copies a table into a Meilisearch index, and then applies its inserts, updates and deletes.
+routes:
+  books:
+    input:
+      postgres_cdc:
+        url: "${POSTGRES_URL}"
+        publication: example_books
+        slot_name: example_books
+        consume: capture_all
+        checkpoint_store: out/position.json
+    output:
+      meilisearch: { url: "${MEILISEARCH_URL}", api_key: "${MEILISEARCH_KEY}", index: example_books, primary_key: id }

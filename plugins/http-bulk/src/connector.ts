@@ -1,0 +1,121 @@
+import { HttpClient } from "@mqb/net/http-client";
+import {
+  type ConnectContext,
+  type Connector,
+  type ConnectorOptions,
+  defineConnector,
+  type EndpointDefinition,
+  errors,
+  type ProbeResult,
+  probeClient,
+  type Role,
+} from "@mqb/sdk";
+import type { Api } from "./api.ts";
+import { check, toDiagnostics } from "./check.ts";
+import { query } from "./query.ts";
+import { sink } from "./sink.ts";
+import { source } from "./source.ts";
+
+interface Options<Config>
+  extends Pick<
+    ConnectorOptions<Config, HttpClient>,
+    "name" | "description" | "schema" | "aliases" | "nameField" | "uri"
+  > {
+  /** Converts the endpoint's configuration to that of `http_bulk`. */
+  expand(config: Config, route: string): Api;
+  /** Set if the endpoint is also an input. */
+  readonly resume?: EndpointDefinition["resume"];
+}
+
+/** Defines `http_bulk` or one of its presets. */
+export function bulkConnector<Config>({ expand, resume, ...options }: Options<Config>): Connector {
+  const adapt = <Capabilities, End>(
+    select: (api: Api) => Role<Api, HttpClient, Capabilities, End>,
+  ): Role<Config, HttpClient, Capabilities, End> => ({
+    capabilities(config, context) {
+      const api = expand(config, context.route);
+      return select(api).capabilities(api, context);
+    },
+    hints(config, context) {
+      const api = expand(config, context.route);
+      return select(api).hints?.(api, context) ?? {};
+    },
+    open(config, context, connect) {
+      const api = expand(config, context.route);
+      return select(api).open(api, context, async () => ({ ...(await connect()), config: api }));
+    },
+  });
+  const { endpoints, schemes } = defineConnector<Config, HttpClient>({
+    ...options,
+    target: (config, { route }) => targetOf(expand(config, route)),
+    client: {
+      connect: (config, context) => openClient(expand(config, context.route), context),
+      close: (client) => client.close(),
+    },
+    check(config, { route, side }) {
+      const api = expand(config, route);
+      const isTemplate = side === "input" && api.product?.probePath.includes("${");
+      return [...check(api, side), ...toDiagnostics(["", isTemplate && "an input cannot read from a template"])];
+    },
+    sink: adapt((api) => (api.query ? query : sink)),
+    ...(resume && {
+      source: {
+        ...adapt(() => source),
+        checkpoint: (config, context, connect) => source.checkpoint!(expand(config, context.route), context, connect),
+        resume,
+      },
+    }),
+  });
+  const endpoint: EndpointDefinition = {
+    ...endpoints[options.name]!,
+    probe: (config, context) => probeClient(PROBE, expand(config as Config, context.route), context),
+  };
+  return { endpoints: { [options.name]: endpoint }, schemes };
+}
+
+function targetOf({ url, product }: Api): string {
+  const { host = "", origin = "", pathname = "" } = URL.parse(url) ?? {};
+  return product ? `${product.target} at ${host}` : origin + pathname.replace(/\/$/, "");
+}
+
+function openClient(api: Api, context: ConnectContext): Promise<HttpClient> {
+  const { url, headers, auth, tls, proxy, connect_timeout_ms: connectTimeoutMs, request_timeout_ms: timeoutMs } = api;
+  const { path, target } = context;
+  return HttpClient.open({ url, headers, auth, tls, proxy, connectTimeoutMs, timeoutMs, path, target }, context);
+}
+
+/** An HTTP client connects lazily, so the probe's `connect` sends a request that changes nothing. */
+const PROBE: Parameters<typeof probeClient<Api, ProbeResult[]>>[0] = {
+  name: "http_bulk",
+  target: targetOf,
+  client: {
+    async connect(api, context) {
+      const { side, signal, target } = context;
+      const path = api.product?.probePath.includes("${") ? undefined : api.product?.probePath;
+      const client = await openClient(api, context);
+      try {
+        const response = await client.request(path ? { path: encodeURI(path), signal } : { method: "OPTIONS", signal });
+        const { status } = response;
+        if (path && status === 404 && side === "output" && api.product?.createsIndex)
+          return [{ check: "exists", ok: true, detail: `the first write creates ${target}` }];
+        if (path ? status >= 300 : status === 401 || status === 407) throw client.errorFor(response);
+        return path ? [{ check: "exists", ok: true, detail: `${target} exists` }] : [];
+      } finally {
+        await client.close();
+      }
+    },
+    close() {},
+  },
+  probe: async ({ client: results }) => results,
+};
+
+type Written = Readonly<Record<string, unknown>>;
+
+/** Implements `--resume` for a block with `cursor_id` and `checkpoint_store`. */
+export function resumeCursor(written: Written, id: string | undefined): Written {
+  const { cursor_id: _id, checkpoint_store: store, ...rest } = written;
+  if (id === undefined) return rest;
+  if (store != null) return { cursor_id: id, ...written };
+  const hint = "add checkpoint_store=file:///path/to/cursors.json to the source";
+  throw errors.INVALID_CONFIG({ target: "the HTTP source", reason: "--resume needs a checkpoint_store" }, { hint });
+}

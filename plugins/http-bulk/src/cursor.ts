@@ -1,0 +1,57 @@
+import { JsonNumber, type JsonValue, writeJson } from "@mqb/json";
+import type { HttpRequest } from "@mqb/net/http-client";
+import { defineErrors, errorRow, type Failure } from "@mqb/sdk";
+import type { Read } from "./config.ts";
+import { at, textOf, tryParse } from "./json.ts";
+
+export const readErrors = defineErrors("MQB_HTTP_BULK", {
+  INVALID_RESPONSE: errorRow<Failure>({
+    kind: "permanent",
+    message: (p) => `cannot read from ${p.target}: ${p.reason}`,
+    hint: "compare the read block with the server's response",
+  }),
+});
+
+/** The position of a finished scan. */
+export const END = '"end"';
+
+/** @param offset Distinguishes deliveries that share a cursor. It is not stored in checkpoints. */
+export function formatPosition(cursor: JsonValue, offset = 0): string {
+  return `{"at":${writeJson(cursor).toString()}${offset > 0 ? `,"offset":${offset}` : ""}}`;
+}
+
+/** Returns the cursor of a position, or the first cursor. */
+export function cursorOf(position: string | undefined, read: Read): JsonValue {
+  if (position !== undefined) return at(tryParse(position), "/at") ?? null;
+  const start = read.cursor?.start;
+  return start == null ? (isCounting(read) ? JsonNumber.of(0) : null) : tryParse(JSON.stringify(start))!;
+}
+
+function isCounting({ cursor, stream }: Read): boolean {
+  return stream !== "sse" && !cursor?.link && (cursor?.response ?? cursor?.item ?? cursor?.next_url) == null;
+}
+
+/** Returns the cursor after `count` items, of which `last` is the last, for a cursor that counts or is in the items. */
+export function advance(cursor: JsonValue, count: number, last: JsonValue | undefined, read: Read, target: string) {
+  const { item, add } = read.cursor ?? {};
+  const value = item == null ? cursor : at(last, item);
+  const increment = item == null ? count : add;
+  if (value == null) throw readErrors.INVALID_RESPONSE({ target, reason: `an item has no cursor at "${item}"` });
+  if (increment == null) return value;
+  if (!/^-?\d+$/.test(textOf(value)))
+    throw readErrors.INVALID_RESPONSE({ target, reason: "the cursor is not an integer" });
+  const sum = BigInt(textOf(value)) + BigInt(increment);
+  return typeof value === "string" ? String(sum) : JsonNumber.of(sum);
+}
+
+export function readRequest(read: Read, cursor: JsonValue, limit: number): HttpRequest {
+  const fill = (text: string, value: string) =>
+    text.replace(/\{cursor\}|\{limit\}/g, (name) => (name === "{limit}" ? String(limit) : value));
+  const path = fill(
+    read.path.replace(/[^!-~]+/g, encodeURI),
+    cursor === null ? "" : encodeURIComponent(textOf(cursor)),
+  );
+  if (read.body == null) return { method: read.method ?? "GET", path };
+  const body = fill(read.body, writeJson(cursor).toString());
+  return { method: read.method ?? "POST", path, body, headers: { "content-type": "application/json" } };
+}

@@ -1,0 +1,126 @@
+import { type JsonValue, jsonEquals } from "@mqb/json";
+import { errorForStatus, type HttpClient, type HttpResponse } from "@mqb/net/http-client";
+import { ACCEPTED, Backoff, type ConnectorContext, errors, failed, type MqbError, type Outcome, sleep } from "@mqb/sdk";
+import type { Api, WriteKind } from "./api.ts";
+import type { Result } from "./config.ts";
+import { arrayAt, at, errorAt, numberOf, textOf, tryParse } from "./json.ts";
+
+type Rules = NonNullable<Result>;
+
+/** Interprets the responses to one kind of write. A response that does not match `result` is an environment fault. */
+export class ResultReader {
+  private readonly kind: WriteKind;
+  private readonly context: ConnectorContext<Api, HttpClient>;
+
+  constructor(kind: WriteKind, context: ConnectorContext<Api, HttpClient>) {
+    this.kind = kind;
+    this.context = context;
+  }
+
+  /**
+   * @returns One outcome per entry, or `undefined` if all were accepted.
+   * @throws If the whole request failed.
+   */
+  async read(response: HttpResponse, count: number, signal: AbortSignal): Promise<Outcome[] | undefined> {
+    const { client, config } = this.context;
+    if (response.status >= 300) {
+      const isUrlTooLong = response.status === 414 && this.kind === "delete";
+      const code = isUrlTooLong ? "MESSAGE_TOO_LARGE" : this.classify(tryParse(response.body) ?? null);
+      if (code === "IGNORE") return undefined;
+      throw client.errorFor(response, code);
+    }
+    const { lines, items, job } = config[this.kind]?.result ?? {};
+    if (lines) return toOutcomes(this.readLines(response.body, lines, count));
+    if (items) return toOutcomes(this.readItems(tryParse(response.body), items, count));
+    if (job) await this.awaitJob(tryParse(response.body), job, signal);
+    return undefined;
+  }
+
+  private readLines(body: Buffer, rules: NonNullable<Rules["lines"]>, count: number): (MqbError | undefined)[] {
+    const entries = body.toString().trim().split("\n").map(tryParse);
+    if (entries.length !== count) throw this.unexpected(`${entries.length} lines for ${count} entries`);
+    return entries.map((entry) => {
+      const success = at(entry, rules.success);
+      if (success === true) return undefined;
+      if (success === undefined && !errorAt(entry, rules.error)) throw this.unexpected(`no value at ${rules.success}`);
+      return this.entryError(entry!, rules);
+    });
+  }
+
+  private readItems(json: JsonValue | undefined, rules: NonNullable<Rules["items"]>, count: number) {
+    const isIndexed = rules.index != null;
+    const isAbsent = json !== undefined && at(json, rules.path) == null;
+    const entries = arrayAt(json, rules.path) ?? (isIndexed && isAbsent ? [] : undefined);
+    if (!entries) throw this.unexpected(`no array at "${rules.path}"`);
+    if (!isIndexed && entries.length !== count) throw this.unexpected(`${entries.length} items for ${count} entries`);
+    const expected = rules.success && tryParse(JSON.stringify(rules.success.equals));
+    const failures = new Array<MqbError | undefined>(count).fill(undefined);
+    for (const [i, entry] of entries.entries()) {
+      const position = isIndexed ? numberOf(at(entry, rules.index)) : i;
+      if (!(position in failures)) throw this.unexpected(`no valid position at ${rules.index}`);
+      const differs = rules.success && !jsonEquals(at(entry, rules.success.path) ?? null, expected ?? null);
+      if (differs || errorAt(entry, rules.error)) failures[position] = this.entryError(entry, rules);
+    }
+    return failures;
+  }
+
+  private async awaitJob(json: JsonValue | undefined, job: NonNullable<Rules["job"]>, signal: AbortSignal) {
+    const { client, clock, log, target } = this.context;
+    const id = at(json, job.id);
+    if (id == null) throw this.unexpected(`no job id at ${job.id}`);
+    const name = `job ${textOf(id)}`;
+    const path = job.poll.replaceAll("{id}", encodeURIComponent(textOf(id)));
+    const backoff = new Backoff(10, 250);
+    const start = clock.monotonic();
+    for (let minutes = 1; clock.monotonic() - start < job.timeout_ms; ) {
+      await sleep(clock, backoff.next(), signal);
+      const response = await client.request({ path, signal });
+      if (response.status >= 300) {
+        const error = client.errorFor(response);
+        if (error.kind === "retryable") continue;
+        throw error.kind === "permanent" ? client.errorFor(response, "UNAVAILABLE") : error;
+      }
+      const state = tryParse(response.body);
+      const status = at(state, job.status);
+      if (status == null) throw this.unexpected(`no job state at ${job.status}`);
+      if (job.succeeded.includes(textOf(status))) return;
+      if (job.failed.includes(textOf(status))) {
+        const code = this.classify(state!) ?? "REJECTED";
+        if (code === "IGNORE") return;
+        throw errors[code]({ target, reason: `${name}: ${errorAt(state, job.error) ?? textOf(status)}` });
+      }
+      if (clock.monotonic() - start > minutes * 60_000)
+        log.info(`waiting for ${name} of ${target} for ${minutes++} min`);
+    }
+    throw errors.THROTTLED({ target, reason: `${name} did not end within ${job.timeout_ms} ms` });
+  }
+
+  private entryError(entry: JsonValue, rules: Pick<NonNullable<Rules["lines"]>, "error" | "status">) {
+    const failure = { target: this.context.target, reason: errorAt(entry, rules.error) ?? errorAt(entry, "") };
+    const code = this.classify(entry);
+    if (code) return code === "IGNORE" ? undefined : errors[code](failure);
+    const status = numberOf(at(entry, rules.status));
+    return status >= 400 ? errorForStatus(status, failure) : errors.REJECTED(failure);
+  }
+
+  private classify(failure: JsonValue) {
+    const code = this.context.config.product?.classify?.(failure);
+    if (code !== "NO_INDEX") return code;
+    return this.kind === "delete" || this.kind === "truncate" ? "IGNORE" : "NOT_FOUND";
+  }
+
+  private unexpected(found: string): MqbError {
+    const reason = `the response has ${found}`;
+    return errors.UNAVAILABLE({ target: this.context.target, reason }, { hint: `check url and ${this.kind}.result` });
+  }
+}
+
+/** Entries after a transient failure fail too, so that its retry cannot overwrite a later version of a document. */
+function toOutcomes(failures: readonly (MqbError | undefined)[]): Outcome[] {
+  let transient: MqbError | undefined;
+  return failures.map((failure) => {
+    const error = transient ?? failure;
+    if (error?.kind !== "permanent") transient = error;
+    return error ? failed(error) : ACCEPTED;
+  });
+}

@@ -1,0 +1,153 @@
+import { type JsonValue, jsonEquals, writeJson } from "@mqb/json";
+import type { HttpClient, HttpResponse } from "@mqb/net/http-client";
+import {
+  batchOf,
+  type ConnectorContext,
+  type CursorReader,
+  checkpointErrors,
+  checkpointKey,
+  cursorSource,
+  errors,
+  Message,
+  type Page,
+  type Source,
+  stateStorage,
+  storedCheckpoint,
+} from "@mqb/sdk";
+import type { Api } from "./api.ts";
+import type { Read } from "./config.ts";
+import { advance, cursorOf, END, formatPosition, readErrors, readRequest } from "./cursor.ts";
+import { arrayAt, at, numberOf, textOf, tryParse } from "./json.ts";
+import { StreamReader } from "./stream.ts";
+
+/** A filtered scan can return empty pages before its end, but a feed can return them forever. */
+const MAX_EMPTY_PAGES = 100;
+
+/** Reads pages or a stream from a cursor. */
+export const source: Source<Api, HttpClient> = cursorSource<Api, HttpClient>({
+  capabilities({ read }) {
+    if (!read?.stream) return {};
+    const resumes = read.stream === "sse" || `${read.path}${read.body}`.includes("{cursor}");
+    return { bounded: false, redelivery: resumes ? "durable" : "none" };
+  },
+  checkpoint({ url, read }, context) {
+    if (read?.cursor_id == null || read.checkpoint_store == null) return undefined;
+    const store = read.checkpoint_store;
+    const name = new URL(url).hostname + read.path.replace(/\?.*/s, "");
+    const key = checkpointKey(name, read.cursor_id);
+    const parse = (text: string): string => {
+      const cursor = at(tryParse(text), "/at");
+      if (cursor !== undefined || text === END) return cursor === undefined ? END : formatPosition(cursor);
+      throw checkpointErrors.INVALID({ id: key, reason: 'expected {"at": CURSOR} or "end"' });
+    };
+    const open = async () =>
+      stateStorage(await context.openStore(store, { purpose: "checkpoint", namespace: "http_bulk" }));
+    return storedCheckpoint({ key, source: `http_bulk:${name}`, parse, open }, () => context.clock.now());
+  },
+  async open(context) {
+    const read = context.config.read!;
+    const reader = read.stream ? new StreamReader(read, context) : new PageReader(read, context);
+    return Object.assign(reader, {
+      intervalMs: read.polling_interval_ms,
+      maxIntervalMs: read.max_polling_interval_ms ?? undefined,
+    });
+  },
+});
+
+interface FetchedPage {
+  readonly cursor: JsonValue;
+  readonly items: readonly JsonValue[];
+  readonly next: string;
+}
+
+class PageReader implements CursorReader {
+  private readonly rules: Read;
+  private readonly context: ConnectorContext<Api, HttpClient>;
+  /** Kept in case the server returns more items than a batch holds. */
+  private page: FetchedPage | undefined;
+  private emptyPages = 0;
+  private finished = false;
+
+  constructor(rules: Read, context: ConnectorContext<Api, HttpClient>) {
+    this.rules = rules;
+    this.context = context;
+  }
+
+  async read(after: string | undefined, max: number, signal: AbortSignal): Promise<Page | undefined> {
+    this.finished = after === END;
+    if (this.finished) return undefined;
+    if (this.emptyPages >= (this.context.draining ? MAX_EMPTY_PAGES : 1)) {
+      this.emptyPages = 0;
+      return undefined;
+    }
+    const cursor = cursorOf(after, this.rules);
+    const cached = this.page && jsonEquals(this.page.cursor, cursor) ? this.page : undefined;
+    const start = (cached && numberOf(at(tryParse(after ?? ""), "/offset"))) || 0;
+    const { items, next } = (this.page = cached && start > 0 ? cached : await this.fetch(cursor, max, signal));
+    if (next === formatPosition(cursor)) {
+      if (items.length === 0) return undefined;
+      throw this.invalid("the cursor did not advance");
+    }
+    this.emptyPages = items.length === 0 ? this.emptyPages + 1 : 0;
+    const batch = batchOf(items.slice(start, start + max).map((item) => new Message(this.payloadOf(item))));
+    return { batch, position: start + max < items.length ? formatPosition(cursor, start + max) : next };
+  }
+
+  isFinished(): boolean {
+    return this.finished;
+  }
+
+  private async fetch(cursor: JsonValue, limit: number, signal: AbortSignal): Promise<FetchedPage> {
+    const { rules } = this;
+    const { client, target } = this.context;
+    const request = readRequest(rules, cursor, limit);
+    const followsUrls = rules.cursor?.link || rules.cursor?.next_url != null;
+    const link = followsUrls && cursor !== null && { path: textOf(cursor), isAbsolute: true };
+    const response = await client.request({ ...request, ...link, signal });
+    if (response.status >= 300) throw client.errorFor(response);
+    const json = tryParse(response.body);
+    if (json === undefined) throw errors.UNAVAILABLE({ target, reason: "the response is not JSON" });
+    const items = arrayAt(json, rules.items);
+    if (!items) throw this.invalid(`the response has no array at "${rules.items}"`);
+    let next: JsonValue | undefined = cursor;
+    if (followsUrls) {
+      const current = link ? link.path : client.url.pathname.replace(/\/+$/, "") + request.path;
+      next = this.nextPath(response, json, client.url.origin + current);
+    } else if (rules.cursor?.response != null) next = this.nextCursor(json, rules.cursor);
+    else if (items.length > 0) next = advance(cursor, items.length, items.at(-1), rules, target);
+    return { cursor, items, next: next === undefined ? END : formatPosition(next) };
+  }
+
+  private nextCursor(json: JsonValue, rules: NonNullable<Read["cursor"]>): JsonValue | undefined {
+    const next = at(json, rules.response);
+    if (next === undefined && !rules.end_when_missing)
+      throw this.invalid(`the response has no cursor at "${rules.response}"; set end_when_missing if that is its end`);
+    return next === null || next === "" ? undefined : next;
+  }
+
+  /** Credentials are sent with every request, so the next page must have the same origin. */
+  private nextPath({ headers }: HttpResponse, json: JsonValue, base: string): string | undefined {
+    const { cursor } = this.rules;
+    const links = [...String(headers["link"] ?? "").matchAll(/<([^<>]*)>([^<]*)/g)];
+    const link = links.find(([, , params]) => /\brel\s*=\s*(?:next\b|"(?:[^"]* )?next[ "])/i.test(params!))?.[1];
+    const next = cursor?.link ? link : at(json, cursor?.next_url);
+    if (next == null || next === "") return undefined;
+    const url = URL.parse(textOf(next), base);
+    if (url?.origin !== this.context.client.url.origin) throw this.invalid("the next page is on another origin");
+    return url.pathname + url.search;
+  }
+
+  private payloadOf(item: JsonValue): Uint8Array {
+    const { payload, payload_encoding: encoding } = this.rules;
+    if (payload == null) return writeJson(item);
+    const value = at(item, payload);
+    if (value === undefined) throw this.invalid(`an item has no payload at "${payload}"`);
+    if (encoding !== "base64") return Buffer.from(textOf(value));
+    if (typeof value === "string" && /^[\w+/-]*={0,2}$/.test(value)) return Buffer.from(value, "base64");
+    throw this.invalid(`the payload of an item at "${payload}" is not base64`);
+  }
+
+  private invalid(reason: string): Error {
+    return readErrors.INVALID_RESPONSE({ target: this.context.target, reason });
+  }
+}

@@ -1,0 +1,52 @@
+import { randomUUID } from "node:crypto";
+import { testConnector } from "@mqb/testkit";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { call, connectorOn, KEY, task, URL_MAIN } from "./meilisearch.ts";
+import { CHANGES, output, probe } from "./support.ts";
+
+testConnector({ describe, it }, connectorOn(URL_MAIN));
+
+function freshIndex() {
+  const index = randomUUID();
+  const url = `${URL_MAIN}/indexes/${index}`;
+  onTestFinished(() => call<void>("DELETE", url));
+  const documents = async () =>
+    (await call<{ results: { id: number }[] }>("GET", `${url}/documents`)).results.sort((a, b) => a.id - b.id);
+  return { documents, config: { url: URL_MAIN, api_key: KEY, index, primary_key: "id" } };
+}
+
+describe("Meilisearch", () => {
+  it("applies change events in order, also when they are redelivered", async () => {
+    const { config, documents } = freshIndex();
+    const send = await output("meilisearch", { ...config, compression: "gzip" });
+    expect(new Set(await send(...CHANGES.events))).toEqual(new Set(["accepted"]));
+    expect(await documents()).toEqual(CHANGES.documents);
+    await send(...CHANGES.events.slice(7));
+    expect(await documents()).toEqual(CHANGES.documents);
+  });
+
+  it("isolates the document that fails a task", async () => {
+    const { config, documents } = freshIndex();
+    await task("POST", `${URL_MAIN}/indexes`, { uid: config.index, primaryKey: "id" });
+    const send = await output("meilisearch", { ...config, primary_key: undefined });
+    expect(await send({ id: 1 }, { id: "a b" }, '{\n"id": 2\n}', { title: "no id" })).toEqual([
+      "accepted",
+      "permanent",
+      "accepted",
+      "permanent",
+    ]);
+    expect(await documents()).toEqual([{ id: 1 }, { id: 2 }]);
+  });
+
+  it("does not blame the documents for an invalid index name", async () => {
+    const send = await output("meilisearch", { url: URL_MAIN, api_key: KEY, index: "a.b" });
+    expect(await send({ id: 1 }, { id: 2 })).toEqual(["connection", "connection"]);
+  });
+
+  it("is probed by doctor", async () => {
+    const { config } = freshIndex();
+    expect(await probe("meilisearch", config)).toEqual(["reachable true", "exists true"]);
+    expect(await probe("meilisearch", { ...config, api_key: "wrong" })).toEqual(["permissions false"]);
+    expect(await probe("meilisearch", { ...config, url: "http://127.0.0.1:1" })).toEqual(["reachable false"]);
+  });
+});

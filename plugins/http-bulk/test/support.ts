@@ -1,0 +1,74 @@
+import { batchOf, Message, type Outcome, type Side, systemClock, writeChangeEvent, type ChangeEvent } from "@mqb/sdk";
+import standard from "@mqb/standard";
+import { fakeContext } from "@mqb/testkit";
+import { onTestFinished } from "vitest";
+import plugin from "../src/index.ts";
+
+export const never = new AbortController().signal;
+
+async function prepare(name: string, written: object, overrides: { side: Side; draining?: boolean }) {
+  const definition = plugin.endpoints![name]!;
+  const result = await definition.schema["~standard"].validate(written);
+  if (result.issues) throw new Error(JSON.stringify(result.issues));
+  const context = fakeContext({ ...overrides, clock: systemClock, plugins: [plugin, standard] });
+  return { definition, config: result.value as never, context };
+}
+
+/** Opens an output and returns a function that sends one batch. */
+export async function output(name: string, written: object) {
+  const { definition, config, context } = await prepare(name, written, { side: "output" });
+  const publisher = await definition.output!.open(config, context);
+  onTestFinished(() => publisher.close());
+  return async (...items: (Message | string | object)[]): Promise<string[]> => {
+    const messages = items.map((item) =>
+      item instanceof Message ? item : new Message(typeof item === "string" ? item : JSON.stringify(item)),
+    );
+    const outcomes = await publisher.send(batchOf(messages), never);
+    return outcomes?.map(summarize) ?? items.map(() => "accepted");
+  };
+}
+
+/** The payload of a reply, the kind of a failure, or the type of any other outcome. */
+function summarize(outcome: Outcome): string {
+  if (outcome.type === "replied") return outcome.message.text();
+  return outcome.type === "failed" ? (outcome.error as { kind: string }).kind : outcome.type;
+}
+
+export async function input(name: string, written: object) {
+  const { definition, config, context } = await prepare(name, written, { side: "input", draining: true });
+  const consumer = await definition.input!.open(config, context);
+  onTestFinished(() => consumer.close());
+  return consumer;
+}
+
+export async function probe(name: string, written: object) {
+  const { definition, config, context } = await prepare(name, written, { side: "output" });
+  return (await definition.probe!(config, context)).map(({ check, ok }) => `${check} ${ok}`);
+}
+
+export function change(operation: ChangeEvent["operation"], row: object, event: Partial<ChangeEvent> = {}): Message {
+  const metadata = new Map<string, string>();
+  writeChangeEvent(metadata, { ...event, operation });
+  return new Message(JSON.stringify(row), metadata);
+}
+
+/** Every kind of change event, and the documents that must remain. */
+export const CHANGES = {
+  events: [
+    change("delete", { id: 9 }),
+    change("insert", { id: 8, title: "truncated" }),
+    change("truncate", {}),
+    change("insert", { id: 1, title: "a", body: "long 1" }),
+    change("insert", { id: 2, title: "b", body: "long 2" }),
+    change("insert", { id: 3, title: "c", body: "long 3" }),
+    change("update", { id: 1, title: "a2" }, { unchanged: ["body"] }),
+    change("update", { id: 4, title: "b" }, { key: '{"id":4}', previousKey: '{"id":2}', unchanged: ["body"] }),
+    change("delete", { id: 3, title: null }),
+    change("insert", { id: 2, title: "reused" }),
+  ],
+  documents: [
+    { id: 1, title: "a2", body: "long 1" },
+    { id: 2, title: "reused" },
+    { id: 4, title: "b", body: "long 2" },
+  ],
+};
