@@ -18,7 +18,7 @@ import {
   type RecordFormat,
 } from "@mqb/formats";
 import { encodeParquet, ParquetReader, ParquetWriter } from "@mqb/parquet";
-import type { ConnectorContext, MessageBatch } from "@mqb/sdk";
+import type { ColumnDescription, ConnectorContext, MessageBatch } from "@mqb/sdk";
 import type { ObjectInfo } from "./buckets/bucket.ts";
 import { type Client, download } from "./client.ts";
 import type { Config } from "./config.ts";
@@ -53,11 +53,11 @@ export class ObjectCodec {
   };
 
   /** Returns a function that encodes a batch as the content of one object, before compression and encryption. */
-  async encoder(): Promise<(batch: MessageBatch) => EncodedBatch> {
+  async encoder(): Promise<(batch: MessageBatch, columns?: readonly ColumnDescription[]) => EncodedBatch> {
     const { config } = this.context;
     if (config.format === "parquet") {
       const writer = await ParquetWriter.load(config.compression === "none" ? undefined : config.compression);
-      return (batch) => encodeParquet(writer, batch);
+      return (batch, columns) => encodeParquet(writer, batch, columns);
     }
     const format = formatOf(config.format);
     const delimiter = parseDelimiter(config.delimiter)!;

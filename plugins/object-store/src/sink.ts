@@ -19,7 +19,9 @@ import {
   errors,
   failed,
   freshId,
+  type ColumnDescription,
   type MessageBatch,
+  type TableDescription,
   type Outcome,
   type Writer,
 } from "@mqb/sdk";
@@ -68,7 +70,7 @@ class ObjectWriter implements Writer<Item> {
   readonly limits = { bytes: 256 * 1024 * 1024 };
   private readonly context: ConnectorContext<Config, Client>;
   private readonly codec: ObjectCodec;
-  private readonly encode: (batch: MessageBatch) => EncodedBatch;
+  private readonly encode: (batch: MessageBatch, columns?: readonly ColumnDescription[]) => EncodedBatch;
   private readonly pack: (chunks: readonly Buffer[]) => Promise<Buffer>;
   private readonly destination: Destination;
   private readonly extension: string;
@@ -77,6 +79,8 @@ class ObjectWriter implements Writer<Item> {
   private readonly uploading = new Map<Promise<unknown>, readonly PartRange[]>();
   /** Cleared by a failed upload, which may have been stored nevertheless. */
   private listing: Promise<void> | undefined;
+  private input: Promise<readonly TableDescription[]> | undefined;
+  private columns: readonly ColumnDescription[] | undefined;
   private isListingDenied = false;
   private alreadyStored = 0;
 
@@ -111,6 +115,11 @@ class ObjectWriter implements Writer<Item> {
   }
 
   async write(items: readonly Item[], signal: AbortSignal): Promise<readonly Outcome[]> {
+    if (this.context.config.format === "parquet") {
+      // Concurrent writes share the promise, so they continue in order. A failure reconnects the route.
+      const tables = await (this.input ??= this.context.describeInput());
+      this.columns = tables.length === 1 ? tables[0]!.columns : undefined;
+    }
     const { batch: whole, prefix } = items[0]!;
     const batch = items.length === whole.length ? whole : whole.select(Uint32Array.from(items, (item) => item.index));
     const outcomes = new Array<Outcome>(batch.length).fill(ACCEPTED);
@@ -124,7 +133,7 @@ class ObjectWriter implements Writer<Item> {
   private async writeByTime({ batch, directory, outcomes, signal }: Upload, indices: Uint32Array | undefined) {
     // Named before the first await, so that names sort in the order of the sends.
     const key = `${directory}${this.byPosition ? "" : this.datePartition()}${freshId()}.${this.extension}`;
-    const { chunks, refused } = this.encode(indices ? batch.select(indices) : batch);
+    const { chunks, refused } = this.encode(indices ? batch.select(indices) : batch, this.columns);
     for (const { index, error } of refused) outcomes[indices?.[index] ?? index] = failed(error);
     if (chunks.length > 0) await this.context.client.bucket.write(key, await this.pack(chunks), null, signal);
   }
@@ -166,7 +175,7 @@ class ObjectWriter implements Writer<Item> {
   private async writePart(upload: Upload, part: PlannedPart): Promise<void> {
     const { batch, directory, outcomes, signal } = upload;
     try {
-      const { chunks, refused } = this.encode(batch.select(part.indices));
+      const { chunks, refused } = this.encode(batch.select(part.indices), this.columns);
       if (refused.length === 0) {
         const key = directory + partName(part, this.extension);
         await this.context.client.bucket.write(key, await this.pack(chunks), null, signal);

@@ -6,6 +6,7 @@ import {
   checkpointErrors,
   checkpointKey,
   cursorSource,
+  type TableDescription,
   errors,
   isMqbError,
   type MessageBatch,
@@ -111,6 +112,10 @@ class ObjectReader implements CursorReader {
     const page = first && (await this.fill(first, max));
     this.position = page?.position;
     return page;
+  }
+
+  async describe(): Promise<TableDescription[]> {
+    return this.context.config.format === "csv" ? [{ columns: [], primaryKey: [], untyped: true }] : [];
   }
 
   details(): Record<string, unknown> {
