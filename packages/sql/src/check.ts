@@ -1,7 +1,5 @@
-import type { CheckContext, Diagnostic, Side } from "@mqb/core/plugin";
-import { isMqbError } from "@mqb/core/plugin";
 import { checkTls } from "@mqb/net";
-import { parseTemplate } from "@mqb/sdk";
+import { type CheckContext, type Diagnostic, isMqbError, type MqbError, parseTemplate } from "@mqb/sdk";
 import { captureOf, settingsOf } from "./changes.ts";
 import { checkpointLocation } from "./checkpoint/checkpoint.ts";
 import type { SqlxConfig } from "./config.ts";
@@ -17,226 +15,11 @@ import { parseStatement, type Statement } from "./statement/parse.ts";
 import { checkedQuery, checkSelect, isQueue } from "./statement/select.ts";
 import { parseTableName } from "./table-name.ts";
 
-/** What is wrong with a configuration of the right shape, as far as it can be told without the database. */
-export function check(config: SqlxConfig, context: CheckContext): readonly Diagnostic[] {
-  const findings: Diagnostic[] = [...checkTls(config.tls, ["tls"], "client")];
-  const refuse = (field: string, act: () => void): void => {
-    try {
-      act();
-    } catch (error) {
-      if (!isMqbError(error)) throw error;
-      const { code, message, hint } = error;
-      findings.push({ level: "error", path: [field], code, message, ...(hint === undefined ? {} : { hint }) });
-    }
-  };
-  let driver: SqlDriver | undefined;
-  refuse("url", () => {
-    driver = driverFor(config.url, context.service);
-    const reason = driver.urlFault(config.url);
-    if (reason !== undefined) throw errors.URL({ field: "url", reason });
-  });
-  for (const field of driver?.unused ?? []) {
-    if ((config as Readonly<Record<string, unknown>>)[field] == null) continue;
-    const message = `${field} has no effect with ${driver!.dialect}`;
-    findings.push({ level: "note", path: [field], code: "MQB_SQL_UNUSED", message });
-  }
-  // Without a pool it is the wait for a lock, which may be none.
-  if (config.acquire_timeout_ms === 0 && driver && !driver.unused?.includes("max_connections"))
-    refuse("acquire_timeout_ms", () => {
-      throw errors.NEEDS({ field: "acquire_timeout_ms", needs: "more than 0: connecting has to fit into it" });
-    });
-  refuse("table", () => checkTable(config, context.side));
-  if (context.side === "output") checkOutput(config, driver, refuse, findings);
-  else checkInput(config, driver, refuse, findings, context.draining);
-  return findings;
-}
+type Option = keyof SqlxConfig;
 
-function checkTable(config: SqlxConfig, side: Side): void {
-  const { table, query } = config;
-  const hasStatement = config.insert_query != null || config.lookup_query != null;
-  if (side === "input" && (table == null) === (query == null))
-    throw errors.NEEDS({ field: "an input", needs: "either table or query" });
-  if (table == null) {
-    if (side === "output" && hasStatement && config.auto_create_table)
-      throw errors.NEEDS({ field: "auto_create_table", needs: "table" });
-    return;
-  }
-  if (side === "input" || !isTemplated(config)) parseTableName(table, "table");
-  else if (hasStatement)
-    throw errors.TOGETHER({ first: "a templated table", second: "a query", reason: "the query names its own table" });
-  else parseTemplate(table, process.env);
-}
-
-type Refuse = (field: string, act: () => void) => void;
-
-function checkOutput(config: SqlxConfig, driver: SqlDriver | undefined, refuse: Refuse, findings: Diagnostic[]): void {
-  const { columns, key, extra_column: extra, insert_query: insert, lookup_query: lookup } = config;
-  const together = (first: string, second: string, reason: string) => (): never => {
-    throw errors.TOGETHER({ first, second, reason });
-  };
-  if (writesColumns(config)) {
-    if (insert != null)
-      refuse("columns", together(`columns: ${columns}`, "insert_query", "both define what is written"));
-    if (config.bulk_copy && keyNames(key).length > 0)
-      refuse("bulk_copy", together("bulk_copy", "key", "COPY cannot update rows"));
-  } else {
-    for (const [field, value] of [
-      ["key", key],
-      ["extra_column", extra],
-      ["json_strings", config.json_strings],
-    ] as const) {
-      if (value != null)
-        refuse(field, () => {
-          throw errors.NEEDS({ field, needs: "columns: auto" });
-        });
-    }
-  }
-  if (config.apply_changes && !writesColumns(config))
-    refuse("apply_changes", () => {
-      throw errors.NEEDS({ field: "apply_changes", needs: "columns: auto" });
-    });
-  if (key != null && keyNames(key).length === 0)
-    refuse("key", () => {
-      throw errors.NEEDS({ field: "key", needs: "the name of a column" });
-    });
-  const statement = insert == null ? undefined : parsed(insert, "insert_query", refuse);
-  if (statement && config.auto_create_table && statement.tokens.length > 0) {
-    const reason = `the table that is created has no column for ${statement.tokens[0]}`;
-    refuse("auto_create_table", together("auto_create_table", "insert_query", reason));
-  }
-  if (statement && statement.tokens.length === 0) {
-    refuse("insert_query", () => {
-      throw errors.STATEMENT({
-        field: "insert_query",
-        reason: "it has no token, so that every message would write the same",
-      });
-    });
-  }
-  if (config.bulk_copy) checkBulkCopy(config, driver, statement, refuse);
-  if (lookup == null) return;
-  for (const [field, value] of [
-    ["insert_query", insert],
-    ["columns", columns],
-    ["auto_create_table", config.auto_create_table || undefined],
-    ["bulk_copy", config.bulk_copy || undefined],
-  ] as const) {
-    if (value != null) refuse(field, together(field, "lookup_query", "an output either writes or answers"));
-  }
-  const query = parsed(lookup, "lookup_query", refuse);
-  if (query) findings.push(...checkLookup(query));
-}
-
-function checkBulkCopy(
-  config: SqlxConfig,
-  driver: SqlDriver | undefined,
-  statement: Statement | undefined,
-  refuse: Refuse,
-): void {
-  if (driver && !driver.bulkCopy)
-    refuse("bulk_copy", () => {
-      throw errors.NOT_HERE({ field: "bulk_copy", reason: `${driver.dialect} has no COPY` });
-    });
-  if (writesColumns(config)) return;
-  refuse("bulk_copy", () => {
-    if (!statement) throw errors.NEEDS({ field: "bulk_copy", needs: "columns: auto, or an insert_query with tokens" });
-    const clause = /\bon\s+conflict\b|\breturning\b/i.exec(tailOf(statement))?.[0];
-    if (clause !== undefined) {
-      const second = `insert_query with ${clause.toUpperCase().replace(/\s+/g, " ")}`;
-      throw errors.TOGETHER({ first: "bulk_copy", second, reason: "COPY only appends rows" });
-    }
-    if (plainColumns(statement)) return;
-    const needs = "an insert_query of the form INSERT INTO table (column, …) VALUES (${…}, …)";
-    throw errors.NEEDS({ field: "bulk_copy", needs });
-  });
-}
-
-function checkInput(
-  config: SqlxConfig,
-  driver: SqlDriver | undefined,
-  refuse: Refuse,
-  findings: Diagnostic[],
-  draining: boolean,
-): void {
-  const column = config.cursor_column;
-  if (config.publication != null) {
-    checkChanges(config, config.publication, driver, refuse, findings);
-    return;
-  }
-  for (const field of ["slot_name", "create_publication"] as const) {
-    if (config[field] == null || config[field] === false) continue;
-    refuse(field, () => {
-      throw errors.NEEDS({ field, needs: "publication" });
-    });
-  }
-  refuse("select_query", () => checkSelect(config, driver));
-  refuse("query", () => void checkedQuery(config));
-  if (column == null) {
-    for (const field of ["cursor_id", "checkpoint_store"] as const) {
-      if (config[field] != null)
-        refuse(field, () => {
-          throw errors.NEEDS({ field, needs: "cursor_column" });
-        });
-    }
-    for (const field of ["cursor_safety", "cursor_lag_ms"] as const) {
-      if (config[field] != null)
-        refuse(field, () => {
-          throw errors.NEEDS({ field, needs: "cursor_column" });
-        });
-    }
-    for (const field of ["source_metadata", "timestamps"] as const) {
-      if (config[field] == null || config[field] === false || config[field] === "text") continue;
-      if (field === "timestamps" && !isQueue(config) && driver?.dialect === "postgres") continue;
-      refuse(field, () => {
-        throw errors.NEEDS({ field, needs: "cursor_column: rows of a queue are their payloads" });
-      });
-    }
-    return;
-  }
-  if (config.delete_after_read) {
-    refuse("delete_after_read", () => {
-      throw errors.TOGETHER({
-        first: "delete_after_read",
-        second: "cursor_column",
-        reason: "reading by a cursor never writes to the table",
-      });
-    });
-  }
-  if (config.timestamps === "rfc3339" && driver && driver.dialect !== "postgres") {
-    refuse("timestamps", () => {
-      throw errors.NOT_HERE({ field: "timestamps", reason: `${driver.dialect} has no type for times with a zone` });
-    });
-  }
-  if (config.checkpoint_store != null && config.cursor_id == null) {
-    refuse("checkpoint_store", () => {
-      throw errors.NEEDS({ field: "checkpoint_store", needs: "cursor_id, the name of the position" });
-    });
-  }
-  refuse("checkpoint_store", () => void checkpointLocation(config));
-  checkSafety(config, driver, refuse, findings, draining && config.cursor_id == null);
-  if (config.cursor_id == null) {
-    findings.push({
-      level: "note",
-      path: ["cursor_column"],
-      code: "MQB_SQL_NO_CURSOR_ID",
-      message: "no position is kept: every start reads the table from its beginning",
-      hint: "set cursor_id to a name for the position",
-    });
-  }
-}
-
-/** Ways to read the table itself. */
-const OF_TABLE = [
-  "select_query",
-  "delete_after_read",
-  "cursor_column",
-  "cursor_safety",
-  "cursor_lag_ms",
-  "cursor_id",
-  "checkpoint_store",
-  "timestamps",
-] as const;
-/** Of the pool, and of looking again and again. */
-const UNUSED = [
+const CURSOR_OPTIONS = ["cursor_id", "checkpoint_store", "cursor_safety", "cursor_lag_ms"] as const;
+const TABLE_OPTIONS = ["query", "select_query", "delete_after_read", "cursor_column", ...CURSOR_OPTIONS, "timestamps"] as const;
+const POOL_AND_POLL_OPTIONS = [
   "polling_interval_ms",
   "max_polling_interval_ms",
   "max_connections",
@@ -247,76 +30,165 @@ const UNUSED = [
   "test_before_acquire",
 ] as const;
 
-function checkChanges(
-  config: SqlxConfig,
-  publication: string,
-  driver: SqlDriver | undefined,
-  refuse: Refuse,
-  findings: Diagnostic[],
-): void {
-  for (const field of OF_TABLE) {
-    if (config[field] == null || config[field] === false) continue;
-    const reason = "its changes come from a replication slot, which keeps the position; postgres_cdc has more settings";
-    refuse(field, () => {
-      throw errors.TOGETHER({ first: field, second: "publication", reason });
-    });
-  }
-  for (const field of UNUSED) {
-    if (config[field] == null || config[field] === false) continue;
-    const message = `${field} has no effect with publication: a slot is read on one connection`;
-    findings.push({ level: "note", path: [field], code: "MQB_SQL_UNUSED", message });
-  }
-  if (!driver) return;
-  refuse("publication", () => {
-    // It looks at the URL and TLS, too, as it does where it is an endpoint of its own.
-    const known = new Set(findings.map(placeOf));
-    findings.push(
-      ...captureOf(driver)
-        .check(settingsOf(config, publication))
-        .filter((one) => !known.has(placeOf(one))),
-    );
-  });
+/** Validates the rules that the schema cannot express, without connecting. */
+export function check(config: SqlxConfig, context: CheckContext): readonly Diagnostic[] {
+  const report = new Report(config);
+  report.diagnostics.push(...checkTls(config.tls, ["tls"], "client"));
+  const driver = report.attempt("url", () => driverFor(config.url, context.service));
+  const reason = driver?.urlFault(config.url);
+  if (reason !== undefined) report.error("url", errors.URL({ field: "url", reason }));
+  for (const option of (driver?.unused ?? []) as readonly Option[])
+    if (config[option] != null) report.unused(option, driver!.dialect);
+  // Without a pool, it is the lock timeout, which may be 0.
+  if (config.acquire_timeout_ms === 0 && driver && !driver.unused.includes("max_connections"))
+    report.needs("acquire_timeout_ms", "more than 0, because it includes the time to connect");
+  if (context.side === "output") checkOutput(config, driver, report);
+  else checkInput(config, driver, report, context.draining);
+  return report.diagnostics;
 }
 
-/** What is wrong there is said once. */
-function placeOf({ level, path }: Diagnostic): string {
-  return JSON.stringify([level, path]);
+class Report {
+  readonly diagnostics: Diagnostic[] = [];
+  private readonly config: SqlxConfig;
+
+  constructor(config: SqlxConfig) {
+    this.config = config;
+  }
+
+  /** Returns the options that are set to something other than `false`. */
+  given(options: readonly Option[]): Option[] {
+    return options.filter((option) => this.config[option] != null && this.config[option] !== false);
+  }
+
+  /** Reports what `parse` throws. */
+  attempt<T>(option: Option, parse: () => T): T | undefined {
+    try {
+      return parse();
+    } catch (error) {
+      if (!isMqbError(error)) throw error;
+      this.error(option, error);
+      return undefined;
+    }
+  }
+
+  error(option: Option, { code, message, hint }: MqbError): void {
+    this.diagnostics.push({ level: "error", path: [option], code, message, ...(hint !== undefined && { hint }) });
+  }
+
+  needs(option: Option, needs: string, field: string = option): void {
+    this.error(option, errors.NEEDS({ field, needs }));
+  }
+
+  conflict(option: Option, second: string, reason: string, first: string = option): void {
+    this.error(option, errors.TOGETHER({ first, second, reason }));
+  }
+
+  unsupported(option: Option, reason: string, field: string = option): void {
+    this.error(option, errors.NOT_HERE({ field, reason }));
+  }
+
+  unused(option: Option, cause: string): void {
+    const message = `${option} has no effect with ${cause}`;
+    this.diagnostics.push({ level: "note", path: [option], code: "MQB_SQL_UNUSED", message });
+  }
 }
 
-/** `readsOnce`: no position is left that something could come behind. */
-function checkSafety(
-  config: SqlxConfig,
-  driver: SqlDriver | undefined,
-  refuse: Refuse,
-  findings: Diagnostic[],
-  readsOnce: boolean,
-): void {
-  const { cursor_safety: safety, cursor_lag_ms: lag } = config;
+function checkOutput(config: SqlxConfig, driver: SqlDriver | undefined, report: Report): void {
+  const { table, columns, key, insert_query: insert, lookup_query: lookup } = config;
+  const hasStatement = insert != null || lookup != null;
+  if (table == null) {
+    if (insert != null && config.auto_create_table) report.needs("auto_create_table", "table");
+  } else if (!isTemplated(config)) report.attempt("table", () => parseTableName(table, "table"));
+  else if (hasStatement) report.conflict("table", "a query", "the query names its own table", "a templated table");
+  else report.attempt("table", () => parseTemplate(table, process.env));
+
+  if (writesColumns(config)) {
+    if (insert != null) report.conflict("columns", "insert_query", "both define what is written", `columns: ${columns}`);
+    if (config.bulk_copy && keyNames(key).length > 0) report.conflict("bulk_copy", "key", "COPY cannot update rows");
+  } else
+    for (const option of report.given(["key", "extra_column", "json_strings", "apply_changes"]))
+      report.needs(option, "columns: auto");
+  if (key != null && keyNames(key).length === 0) report.needs("key", "the name of a column");
+
+  const statement = insert == null ? undefined : report.attempt("insert_query", () => parseStatement(insert, "insert_query"));
+  if (statement?.tokens.length === 0) {
+    const reason = "it has no token, so every message would write the same values";
+    report.error("insert_query", errors.STATEMENT({ field: "insert_query", reason }));
+  } else if (statement && config.auto_create_table)
+    report.conflict("auto_create_table", "insert_query", `the table that is created has no column for ${statement.tokens[0]}`);
+  if (config.bulk_copy && driver && !driver.bulkCopy) report.unsupported("bulk_copy", `${driver.dialect} has no COPY`);
+  if (config.bulk_copy && !writesColumns(config)) checkCopyStatement(statement, report);
+
+  if (lookup == null) return;
+  for (const option of report.given(["insert_query", "columns", "auto_create_table", "bulk_copy"]))
+    report.conflict(option, "lookup_query", "an output either writes or replies");
+  const query = report.attempt("lookup_query", () => parseStatement(lookup, "lookup_query"));
+  if (query) report.diagnostics.push(...checkLookup(query));
+}
+
+function checkCopyStatement(statement: Statement | undefined, report: Report): void {
+  if (!statement) return report.needs("bulk_copy", "columns: auto, or an insert_query with tokens");
+  const clause = /\bon\s+conflict\b|\breturning\b/i.exec(tailOf(statement))?.[0];
+  if (clause !== undefined)
+    return report.conflict("bulk_copy", `insert_query with ${clause.toUpperCase().replace(/\s+/g, " ")}`, "COPY only appends rows");
+  if (report.attempt("bulk_copy", () => plainColumns(statement) === undefined))
+    report.needs("bulk_copy", "an insert_query of the form INSERT INTO table (column, …) VALUES (${…}, …)");
+}
+
+function checkInput(config: SqlxConfig, driver: SqlDriver | undefined, report: Report, draining: boolean): void {
+  const { table, query, publication } = config;
+  if ((table == null) === (query == null)) report.needs("table", "either table or query", "an input");
+  else if (table != null) report.attempt("table", () => parseTableName(table, "table"));
+  if (publication != null) return checkChanges(config, publication, driver, report);
+
+  for (const option of report.given(["slot_name", "create_publication"])) report.needs(option, "publication");
+  report.attempt("select_query", () => checkSelect(config, driver));
+  report.attempt("query", () => checkedQuery(config));
+  const isCursor = config.cursor_column != null;
+  if (config.timestamps === "rfc3339") {
+    if (!isCursor && isQueue(config)) report.needs("timestamps", "cursor_column: a queue emits its payloads unchanged");
+    else if (driver && driver.dialect !== "postgres")
+      report.unsupported("timestamps", `${driver.dialect} has no type for times with a zone`);
+  }
+  if (isCursor) return checkCursor(config, driver, report, draining);
+  for (const option of report.given([...CURSOR_OPTIONS, "source_metadata"])) report.needs(option, "cursor_column");
+}
+
+function checkCursor(config: SqlxConfig, driver: SqlDriver | undefined, report: Report, draining: boolean): void {
+  const { cursor_id: id, cursor_safety: safety, cursor_lag_ms: lag } = config;
+  if (config.delete_after_read) report.conflict("delete_after_read", "cursor_column", "a cursor never writes to the table");
+  if (config.checkpoint_store != null && id == null) report.needs("checkpoint_store", "cursor_id, the name of the position");
+  report.attempt("checkpoint_store", () => checkpointLocation(config));
   if (safety != null && safety !== "none" && config.cursor_column?.includes(","))
-    refuse("cursor_safety", () => {
-      throw errors.NEEDS({ field: "cursor_safety", needs: "a cursor_column of one column" });
-    });
+    report.needs("cursor_safety", "a cursor_column of one column");
   if (safety === "lag" && !lag)
-    refuse("cursor_safety", () => {
-      throw errors.NEEDS({ field: "cursor_safety: lag", needs: "cursor_lag_ms, longer than any transaction takes" });
+    report.needs("cursor_safety", "cursor_lag_ms, longer than any transaction takes", "cursor_safety: lag");
+  if (lag != null && safety !== "lag") report.needs("cursor_lag_ms", "cursor_safety: lag");
+  if (safety === "snapshot" && driver && !driver.tellsWriters) {
+    const reason = `${driver.dialect} does not report which transactions are open; use cursor_safety: lag`;
+    report.unsupported("cursor_safety", reason, "cursor_safety: snapshot");
+  }
+  const path = ["cursor_column"];
+  // A drain without a stored position has no later read that could miss a row.
+  const late = driver && (!draining || id != null) ? lateRows(config, driver) : undefined;
+  if (late) report.diagnostics.push({ level: "warning", path, code: "MQB_SQL_CURSOR_LOSES", message: late });
+  if (id == null)
+    report.diagnostics.push({
+      level: "note",
+      path,
+      code: "MQB_SQL_NO_CURSOR_ID",
+      message: "the position is not stored, so every start reads the table from its beginning",
+      hint: "set cursor_id to a name for the position",
     });
-  if (lag != null && safety !== "lag")
-    refuse("cursor_lag_ms", () => {
-      throw errors.NEEDS({ field: "cursor_lag_ms", needs: "cursor_safety: lag" });
-    });
-  if (safety === "snapshot" && driver && !driver.tellsWriters)
-    refuse("cursor_safety", () => {
-      const reason = `${driver.dialect} does not tell which transactions are open; use cursor_safety: lag`;
-      throw errors.NOT_HERE({ field: "cursor_safety: snapshot", reason });
-    });
-  const late = driver && !readsOnce ? lateRows(config, driver) : undefined;
-  if (late) findings.push({ level: "warning", path: ["cursor_column"], code: "MQB_SQL_CURSOR_LOSES", message: late });
 }
 
-function parsed(query: string, field: string, refuse: Refuse): Statement | undefined {
-  let statement: Statement | undefined;
-  refuse(field, () => {
-    statement = parseStatement(query, field);
-  });
-  return statement;
+function checkChanges(config: SqlxConfig, publication: string, driver: SqlDriver | undefined, report: Report): void {
+  const reason = "changes come from a replication slot, which stores the position; postgres_cdc has more settings";
+  for (const option of report.given(TABLE_OPTIONS)) report.conflict(option, "publication", reason);
+  for (const option of report.given(POOL_AND_POLL_OPTIONS)) report.unused(option, "publication: a slot is read on one connection");
+  const found = driver && report.attempt("publication", () => captureOf(driver).check(settingsOf(config, publication)));
+  // The CDC source validates the URL and TLS again.
+  const keyOf = ({ level, path }: Diagnostic): string => JSON.stringify([level, path]);
+  const known = new Set(report.diagnostics.map(keyOf));
+  report.diagnostics.push(...(found ?? []).filter((diagnostic) => !known.has(keyOf(diagnostic))));
 }

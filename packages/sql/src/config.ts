@@ -16,8 +16,8 @@ export const sqlxSchema = z
         description: "The database. The scheme picks the driver: postgres, mysql, mariadb or sqlite.",
         examples: ["postgres://app@db.example/shop", "sqlite:///var/lib/mqb/orders.db"],
       }),
-    username: text.meta({ description: "Login; wins over the URL." }),
-    password: z.string().nullish().meta({ secret: true, description: "Password; wins over the URL." }),
+    username: text.meta({ description: "The user name. Overrides the one in the URL." }),
+    password: z.string().nullish().meta({ secret: true, description: "Overrides the password in the URL." }),
     table: text.meta({
       "x-mqb-template": true,
       description:
@@ -28,7 +28,7 @@ export const sqlxSchema = z
       ...output,
       "x-mqb-template": true,
       description:
-        "The statement for each message [`INSERT INTO <table> (payload) VALUES (?)`]. `${payload:field}` and `${metadata:key}` are bound as values, never spliced into the text.",
+        "The statement for each message. Default: `INSERT INTO <table> (payload) VALUES (?)`. `${payload:field}` and `${metadata:key}` are bound as values, never spliced into the text.",
       examples: ["INSERT INTO orders (id, total) VALUES (${payload:id}, ${payload:total}) ON CONFLICT (id) DO NOTHING"],
     }),
     columns: z
@@ -70,7 +70,7 @@ export const sqlxSchema = z
     lookup_query: text.meta({
       ...output,
       "x-mqb-template": true,
-      description: "Answer each message with the first row of this query, as a JSON object. Tokens as in insert_query.",
+      description: "Reply to each message with the first row of this query, as a JSON object. Tokens as in insert_query.",
       examples: ["SELECT name FROM customers WHERE id = ${payload:customer_id}"],
     }),
     query: text.meta({
@@ -82,7 +82,7 @@ export const sqlxSchema = z
       ...input,
       default: false,
       description:
-        "Queue mode: delete a row when its message was acked. Else it comes again when its lease of 60 s is over.",
+        "Queue mode: delete a row when its message is acked. Otherwise it is redelivered when its 60 s lease expires.",
     }),
     cursor_column: text.meta({
       ...input,
@@ -97,7 +97,7 @@ export const sqlxSchema = z
         ...input,
         default: "none",
         description:
-          "Cursor mode: what becomes of a row that is committed later with a smaller value than was read already. `none`: it is passed over. `snapshot` (PostgreSQL): rows are handed out once no open transaction can bring a smaller value. `lag`: once they have been there for `cursor_lag_ms`.",
+          "Cursor mode: how to handle a row that is committed after a greater value was read. `none`: skip it. `snapshot` (PostgreSQL): deliver rows once no open transaction can add a smaller value. `lag`: deliver them after `cursor_lag_ms`.",
       }),
     cursor_lag_ms: millis.meta({
       ...input,
@@ -106,28 +106,28 @@ export const sqlxSchema = z
     }),
     cursor_id: text.meta({
       ...input,
-      description: "The name under which the position is kept. Without it every start reads from the beginning.",
+      description: "The name of the stored position. Without it every start reads from the beginning.",
     }),
     checkpoint_store: text.meta({
       ...input,
       "x-mqb-store": true,
       description:
-        "Where the position is kept: a state store's URL, or the name of a table [a table of the same database].",
+        "The URL of a state store, or the name of a table, that stores the position. Default: a table in the same database.",
     }),
     polling_interval_ms: millis.meta({
       ...input,
       default: 100,
-      description: "Pause after a read that found nothing, in milliseconds.",
+      description: "The delay after a poll without rows, in milliseconds.",
     }),
     max_polling_interval_ms: millis.meta({
       ...input,
-      description: "The pause doubles up to this while nothing is found [it stays as it is].",
+      description: "Double the delay after each poll without rows, up to this value.",
     }),
     source_metadata: flag.meta({
       ...input,
       default: false,
       description:
-        "Cursor mode: stamp `mqb.src.sqlx_table` and `mqb.src.sqlx_cursor`. With `publication`: `mqb.src.postgres_slot`, `_lsn`, `_ordinal`.",
+        "Cursor mode: add the metadata `mqb.src.sqlx_table` and `mqb.src.sqlx_cursor`. With `publication`: `mqb.src.postgres_slot`, `_lsn`, `_ordinal`.",
     }),
     timestamps: z
       .enum(["text", "rfc3339"])
@@ -135,51 +135,51 @@ export const sqlxSchema = z
       .meta({
         ...input,
         default: "text",
-        description: "Cursor mode on PostgreSQL: how times are written.",
+        description: "PostgreSQL: the format of timestamps.",
       }),
-    tls: tlsSchema.nullish().meta({ description: "TLS to the server." }),
+    tls: tlsSchema.nullish().meta({ description: "TLS settings." }),
     max_connections: z
       .number()
       .int()
       .positive()
       .max(10_000)
       .nullish()
-      .meta({ default: 10, description: "Most connections of the pool." }),
+      .meta({ default: 10, description: "The maximum size of the connection pool." }),
     min_connections: z
       .number()
       .int()
       .nonnegative()
       .nullish()
-      .meta({ default: 0, description: "Connections that are kept open." }),
+      .meta({ default: 0, description: "The number of idle connections to keep open." }),
     acquire_timeout_ms: millis.meta({
       default: 30_000,
-      description: "How long to wait for a connection of the pool, a new one included, or for a lock of SQLite.",
+      description: "The timeout for acquiring or opening a pooled connection, or for a SQLite lock.",
     }),
-    idle_timeout_ms: millis.meta({ default: 600_000, description: "Close a connection that was idle for so long." }),
+    idle_timeout_ms: millis.meta({ default: 600_000, description: "Close a connection after it has been idle for this long." }),
     max_lifetime_ms: millis.meta({
       default: 1_800_000,
-      description: "Close a connection that is older when it is given back.",
+      description: "Close a connection of this age when it returns to the pool.",
     }),
-    test_before_acquire: flag.meta({ default: false, description: "Try a connection before it is used." }),
-    shared: flag.meta({ default: true, description: "Share one pool with all endpoints of the same settings." }),
+    test_before_acquire: flag.meta({ default: false, description: "Test a connection before using it." }),
+    shared: flag.meta({ default: true, description: "Share one pool with all endpoints that have the same settings." }),
     select_query: text.meta({
       ...input,
       description:
-        "PostgreSQL, queue mode: the statement that fetches rows, in the place of the built-in claim. It takes the batch size as `$1` and gives the columns `id` and `payload`.",
+        "PostgreSQL, queue mode: the statement that fetches rows, instead of the built-in claim. It takes the batch size as `$1` and returns the columns `id` and `payload`.",
     }),
     publication: text.meta({
       ...input,
       description:
-        "PostgreSQL: read the changes of this publication, of every table that it has, as the endpoint `postgres_cdc` does.",
+        "PostgreSQL: read the changes of all tables in this publication, as `postgres_cdc` does.",
     }),
     slot_name: text.meta({
       ...input,
-      description: "With `publication`: the replication slot, one for each route [`mq_bridge_slot`].",
+      description: "With `publication`: the replication slot, one per route. Default: `mq_bridge_slot`.",
     }),
     create_publication: flag.meta({
       ...input,
       default: false,
-      description: "With `publication`: make it for `table` when it is not there, and add the table when it lacks it.",
+      description: "With `publication`: create it if it is missing, and add `table` to it.",
     }),
   })
   .overwrite((config) => ({

@@ -17,7 +17,7 @@ import type { OwnTables } from "./own-tables.ts";
 import type { TableName } from "./table-name.ts";
 
 declare module "@mqb/core/plugin" {
-  /** What the packages of the databases bring; `sql:` and the dialect. */
+  /** The drivers that the database plugins provide. */
   interface PluginServices {
     readonly "sql:postgres": SqlDriver;
     readonly "sql:mysql": SqlDriver;
@@ -27,26 +27,26 @@ declare module "@mqb/core/plugin" {
 
 export type Dialect = "postgres" | "mysql" | "sqlite";
 
-/** What a database's package does for the `sqlx` endpoint. Its vendor client is imported by `connect`, not before. */
+/** A database plugin's implementation of the `sqlx` endpoint. `connect` imports the vendor client. */
 export interface SqlDriver {
   readonly dialect: Dialect;
-  /** Has COPY. */
+  /** Supports COPY. */
   readonly bulkCopy: boolean;
-  /** Tells which transactions are open (`PreparedPages.writers`). */
+  /** Reports open transactions through `PreparedPages.writers`. */
   readonly tellsWriters: boolean;
-  /** One transaction writes at a time, so that values are committed in the order in which the database gives them. */
+  /** Only one transaction writes at a time, so generated values are committed in order. */
   readonly oneWriter: boolean;
-  /** Fields of the endpoint that mean nothing to it. */
+  /** Options of the endpoint that have no effect with this driver. */
   readonly unused: readonly string[];
-  /** What is wrong with a URL, in words; undefined when nothing is. Offline. */
+  /** Explains why a URL is invalid. Does no I/O. */
   urlFault(url: string): string | undefined;
-  /** The same text for the same database, without credentials: `postgres://host:5432/db`. For status pages and messages. */
+  /** A canonical name without credentials, such as `postgres://host:5432/db`, for status and messages. */
   target(url: string): string;
-  /** Of a database that is a file: whether it is not there and `connect` would make it. Makes nothing. */
+  /** Whether `connect` would create a missing database file. Has no side effects. */
   wouldMake?(settings: Pick<ConnectSettings, "url" | "create">, baseDir: string): boolean;
-  /** Connects. Rejects with `connection` or `config` errors. */
+  /** @throws A `connection` or `config` error. */
   connect(settings: ConnectSettings, context: ConnectContext): Promise<SqlDatabase>;
-  /** Reads what changes, for inputs with `publication`; absent where the database has no such thing. */
+  /** Implements inputs with `publication`, if the database supports them. */
   readonly changes?: ChangeCapture;
 }
 
@@ -55,7 +55,7 @@ export interface ChangeSettings {
   readonly username?: string;
   readonly password?: string;
   readonly tls?: TlsConfig;
-  /** As written. The publication that is made has this one only. */
+  /** The table for `create_publication`, as configured. */
   readonly table: string;
   readonly publication: string;
   readonly slotName?: string;
@@ -63,9 +63,9 @@ export interface ChangeSettings {
   readonly sourceMetadata: boolean;
 }
 
-/** The parts of an endpoint that reads changes; each as `EndpointDefinition` has it. */
+/** A CDC source. The methods correspond to those of `EndpointDefinition`. */
 export interface ChangeCapture {
-  /** What is wrong with the settings, by the fields of `sqlx`. Offline. */
+  /** Reports problems under the option names of `sqlx`. Does no I/O. */
   check(settings: ChangeSettings): readonly Diagnostic[];
   open(settings: ChangeSettings, context: OpenContext): Promise<Consumer>;
   pin(settings: ChangeSettings, context: OpenContext): Promise<void>;
@@ -84,12 +84,12 @@ export interface ConnectSettings {
   readonly idleTimeoutMs: number;
   readonly maxLifetimeMs: number;
   readonly testBeforeAcquire: boolean;
-  /** Make a database that is a file when it is not there, unless the URL says otherwise. */
+  /** Create a missing database file, unless the URL sets a mode. */
   readonly create: boolean;
 }
 
 export interface ConnectContext {
-  /** Where the endpoint stands, for messages. */
+  /** The endpoint's config path, for messages. */
   readonly path: string;
   readonly baseDir: string;
   readonly log: Logger;
@@ -97,15 +97,14 @@ export interface ConnectContext {
 }
 
 /**
- * One database, with its pool. May be shared; every method may be called concurrently. Errors are mqb errors: `connection`
- * for a lost server or an environment fault, `retryable` for locks, deadlocks and full pools, `permanent` for an invalid row,
- * `config` for wrong credentials and databases that are not there. Where a call takes a signal, one that the server does not
- * answer is given up soon after it aborts.
+ * A connection pool. Methods may be called concurrently, and settle soon after their signal aborts. They throw
+ * `connection` errors for a lost server or an environment fault, `retryable` for locks, deadlocks and a full pool,
+ * `permanent` for an invalid row, and `config` for wrong credentials or a missing database.
  */
 export interface SqlDatabase {
-  /** Undefined when there is no such table or view. */
+  /** Returns `undefined` if there is no such table or view. */
   describe(table: TableName, signal?: AbortSignal): Promise<TableInfo | undefined>;
-  /** The queue table that `auto_create_table` makes, unless it is there. */
+  /** Creates the queue table of `auto_create_table` unless it exists. */
   createQueueTable(table: TableName): Promise<void>;
   /** Creates a schema unless it exists, and returns whether it did. Absent if the database has no schemas. */
   createSchema?(name: string): Promise<boolean>;
@@ -114,19 +113,19 @@ export interface SqlDatabase {
   prepareLookup(query: StatementPieces, signal?: AbortSignal): Promise<PreparedLookup>;
   /** `key` names the columns of a unique index. */
   keyedTable(table: TableInfo, key: readonly string[]): KeyedTable;
-  /** Rows behind a position, in the order of the cursor column, NULLs left out. */
+  /** Prepares to read rows in the order of the cursor columns. Rows with a NULL in one of them are skipped. */
   preparePages(source: PageSource): Promise<PreparedPages>;
   /** Prepares to read every row of a table or query once. */
   prepareScan(source: ScanSource): Promise<PreparedScan>;
-  /** `select`, for PostgreSQL only: a statement of the user's own that claims, whose one parameter is the limit. */
+  /** @param select PostgreSQL only: a custom claim statement, whose only parameter is the limit. */
   queue(table: TableName, select?: string): Promise<SqlQueue>;
-  /** Small statements of our own tables: checkpoints and state. `?` stands for a value, whatever the database writes. */
+  /** Runs a small statement, such as one for checkpoints or state. The placeholder is `?` in every dialect. */
   execute(sql: string, values: readonly OwnValue[]): Promise<readonly (readonly OwnValue[])[]>;
-  /** As PostgreSQL: a text can be an array, `unnest(CAST(? AS text[]))`, and a statement that writes can stand in a WITH. */
+  /** Supports `unnest(CAST(? AS text[]))` and data-modifying WITH clauses, as PostgreSQL does. */
   readonly lists?: true;
-  /** The same several times in one transaction, which waits for its turn; all or nothing. */
+  /** Runs several statements atomically. */
   transaction<T>(work: (execute: SqlDatabase["execute"]) => Promise<T>): Promise<T>;
-  /** Where the statements of this package do not work. */
+  /** Replaces this package's checkpoint and state tables in a dialect that needs other statements. */
   readonly own?: OwnTables;
   close(): Promise<void>;
 }
@@ -148,14 +147,14 @@ export interface SchemaDialect {
   changeType(table: string, column: string, type: string): Promise<void>;
 }
 
-/** Text comes back as text, bytes as bytes, integers as texts of digits. */
+/** Results contain strings for text and integers, and bytes for binary values. */
 export type OwnValue = string | Uint8Array | bigint | null;
 
 export interface TableInfo {
-  /** How statements name it: quoted, with its schema where it was given. */
+  /** The quoted name, with its schema if one was given. */
   readonly sql: string;
   readonly columns: readonly ColumnInfo[];
-  /** The columns of each unique index without a condition, the primary key first. */
+  /** The columns of each unique index that is not partial, the primary key first. */
   readonly uniqueKeys: readonly (readonly string[])[];
   readonly primaryKey?: readonly string[];
   readonly hasForeignKeys?: boolean;
@@ -163,9 +162,9 @@ export interface TableInfo {
 
 export interface ColumnInfo {
   readonly name: string;
-  /** As the database spells it. */
+  /** The type's name in the database. */
   readonly type: string;
-  /** What a type stands on that has another name: of a domain what it is made of. */
+  /** The underlying type, such as the base type of a domain. */
   readonly base?: string;
   /** Absent if the column may hold values of any type. */
   readonly neutral?: ColumnType | undefined;
@@ -232,29 +231,32 @@ export interface TableTransaction {
   upsert(columns: readonly ColumnInfo[], rows: readonly (readonly Bound[])[]): Promise<void>;
 }
 
-/** A statement in pieces: texts, and the numbers of the values between them. */
+/** A statement as SQL fragments and parameter indices. */
 export type StatementPieces = readonly (string | number)[];
 
 export type InsertPlan =
   | {
       readonly kind: "template";
-      /** How many values each row has. */
+      /** The number of parameters per row. */
       readonly values: number;
       /** The whole statement for one row. */
       readonly whole: StatementPieces;
-      /** Where one group of VALUES can be repeated: what stands before it, the group with its parentheses, and behind it. */
+      /**
+       * For a multi-row insert: the text before the VALUES tuple, the tuple with its parentheses, and the text after
+       * it.
+       */
       readonly repeated?: { readonly head: string; readonly row: StatementPieces; readonly tail: string };
-      /** Where the statement only puts bytes into the column `payload`: the table, as statements name it. */
+      /** The quoted table name, if the statement only inserts bytes into the column `payload`. */
       readonly payloadsInto?: string;
-      /** By COPY, where the row is nothing but values: the columns that the statement names. */
+      /** The target of a COPY that replaces the statement. */
       readonly copy?: { readonly table: TableName; readonly columns: readonly string[] };
     }
   | {
       readonly kind: "columns";
-      /** As statements name it. */
+      /** The quoted name. */
       readonly table: string;
       readonly columns: readonly ColumnInfo[];
-      /** Makes an upsert of it: columns that a unique index has. */
+      /** The columns of a unique index, for an upsert. */
       readonly key: readonly string[];
       readonly copy: boolean;
     };
@@ -262,47 +264,47 @@ export type InsertPlan =
 /** A value as the driver binds it. */
 export type Bound = unknown;
 
-/**
- * Turns a field of a JSON payload into what is bound: `bytes[start .. end)` as a finder gave it. Throws a `permanent`
- * error for a value that the place cannot take. `null` for null.
- */
+/** Converts the JSON value in `bytes[start .. end)` to a parameter. Throws a `permanent` error if it does not fit. */
 export type Encoder = (kind: Kind, bytes: Buffer, start: number, end: number) => Bound;
 export type Kind = (typeof FieldKind)[keyof typeof FieldKind];
 
 export interface PreparedInsert {
   /** Changes when a migration changes the types that the statement was prepared with. */
   readonly signature?: string;
-  /** By the number of the value. */
+  /** By parameter index. */
   readonly encoders: readonly Encoder[];
-  /** For a text that is no JSON, such as metadata. Throws as an encoder does. */
+  /** Encodes a plain string, such as metadata. Throws like an encoder. */
   text(value: number, text: string): Bound;
-  /** For a whole payload. Throws as an encoder does. */
+  /** Encodes a whole payload. Throws like an encoder. */
   bytes(value: number, bytes: Uint8Array): Bound;
   /**
-   * The same from a JSON array of records that all have exactly the plan's columns as fields, where the database can take
-   * that: sooner than from values. What it refuses is tried again as rows.
+   * A faster path for a JSON array of records that have exactly the plan's columns. After a rejection, the caller
+   * retries with `execute`.
    */
   executeJson?(records: Buffer, signal: AbortSignal): Promise<void>;
-  /** Begins the rows of one statement, where the driver can write them without making values. What it refuses is tried again as rows. */
+  /** A faster path that avoids a value per field. After a rejection, the caller retries with `execute`. */
   writer?(): RowWriter;
   /**
-   * One statement whose first rows the server takes while the others are made: all or none. `next` writes one row, or gives false
-   * when there is none; nothing else runs between its calls. What is refused is tried again as rows.
+   * Streams rows into one atomic statement. `next` writes one row, or returns `false` at the end. After a rejection,
+   * the caller retries with `execute`.
    */
   executeWhile?(next: (writer: Pick<RowWriter, "field" | "bound">) => boolean, signal: AbortSignal): Promise<void>;
-  /** Of a plan with `payloadsInto`: a row for each payload, all or none. What it refuses is tried again as rows. */
+  /**
+   * For a plan with `payloadsInto`: inserts each payload, atomically. After a rejection, the caller retries with
+   * `execute`.
+   */
   executePayloads?(batch: MessageBatch, signal: AbortSignal): Promise<void>;
-  /** Writes the rows in their order, all or none of them. The arrays are the caller's again when it has settled. */
+  /** Writes the rows in order and atomically. Does not retain the arrays. */
   execute(rows: readonly (readonly Bound[])[], signal: AbortSignal): Promise<void>;
 }
 
-/** Takes each value of each row once, in their order. Nothing that it is given is kept. */
+/** Receives the values of each row in order. Does not retain its arguments. */
 export interface RowWriter {
-  /** A field that is not null, as an encoder takes it. What the encoder would throw, `execute` throws. */
+  /** Adds a value that is not null. `execute` throws any encoding error. */
   field(value: number, kind: Kind, bytes: Buffer, start: number, end: number): void;
-  /** What an encoder or `text` has made, or null. */
+  /** Adds an encoded value or null. */
   bound(value: number, bound: Bound): void;
-  /** Called once, at the end: writes all rows or none. */
+  /** Writes the rows atomically. Called once. */
   execute(signal: AbortSignal): Promise<void>;
 }
 
@@ -313,7 +315,7 @@ export interface PreparedLookup {
   text(value: number, text: string): Bound;
   /** The driver replaces invalid UTF-8 in results with U+FFFD. */
   readonly replacesInvalidUtf8?: boolean;
-  /** The first row for each of these, as a JSON object; undefined where there is none. In order, each on its own. */
+  /** Runs the query for each parameter row, in order. Returns its first result as a JSON object, or `undefined`. */
   ask(rows: readonly (readonly Bound[])[], signal: AbortSignal): Promise<readonly (Buffer | undefined)[]>;
 }
 
@@ -343,43 +345,40 @@ export interface RowPage extends Slab {
 }
 
 export interface PreparedPages {
-  /** Whether positions are integers, or texts as the database casts them. */
+  /** Whether positions are integers or strings. */
   readonly kind: "int" | "str";
   /** The cursor's columns as the database names them. With several, a position is a JSON array of strings. */
   readonly columns?: readonly string[];
-  /** At most `limit` rows as JSON objects in one slab, none behind `upTo`. `after` undefined = from the first one. */
+  /** Returns at most `limit` rows as JSON objects, after the position `after` and up to and including `upTo`. */
   read(after: string | undefined, limit: number, signal: AbortSignal, upTo?: string): Promise<RowPage>;
-  /** Nobody looks at this slab of `read` any more: its memory may hold a later one. Absent where that is of no use. */
+  /** Recycles the memory of a page that is no longer referenced. */
   giveBack?(slab: Slab): void;
-  /** The greatest value that is there now; undefined = none. */
+  /** Returns the greatest value of a single cursor column, or `undefined` for an empty table. */
   last(signal: AbortSignal): Promise<string | undefined>;
-  /**
-   * The transactions that run now and may still bring rows whose values they have drawn already, by names that no later
-   * one has. Absent where the database does not tell.
-   */
+  /** Returns unique ids of the open transactions that may commit rows with cursor values that were already assigned. */
   writers?(signal: AbortSignal): Promise<ReadonlySet<string>>;
 }
 
 export interface SqlQueue {
-  /** A claim may have rows of an earlier one that is not settled yet. */
+  /** A claim may include rows of an earlier claim that is not settled. */
   readonly repeats?: true;
-  /** Claims the oldest free rows until `leaseMs` from now. */
+  /** Leases the oldest free rows for `leaseMs`. */
   claim(max: number, leaseMs: number, signal: AbortSignal): Promise<Claim>;
-  /** After a `claim` that threw: what it may have claimed all the same. Each is given once. */
+  /** Returns, once, the claims that may have succeeded although `claim` threw. */
   takeUnsure(): readonly Claim[];
-  /** Of those that are still ours. */
+  /** Deletes the rows that this claim still holds. */
   remove(claim: Claim, ids: readonly string[]): Promise<void>;
-  /** Frees them at once. */
+  /** Ends the leases immediately. */
   release(claim: Claim, ids: readonly string[]): Promise<void>;
-  /** Longer leases for those that are still ours; the claim with its new token. */
+  /** Extends the leases that this claim still holds, and returns it with a new token. */
   renew(claim: Claim, ids: readonly string[], leaseMs: number): Promise<Claim>;
-  /** Rows that are free now, also those that somebody has locked: a drain is over when there are none. */
+  /** Counts the rows without a lease, including locked ones. A drain ends when there are none. */
   pending(): Promise<number>;
 }
 
 export interface Claim {
   readonly ids: readonly string[];
   readonly payloads: readonly Uint8Array[];
-  /** Tells our lease of these rows from a later one. */
+  /** Distinguishes this lease from a later one on the same rows. */
   readonly token: string;
 }

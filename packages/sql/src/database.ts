@@ -1,6 +1,8 @@
 import type { OpenContext, Shared, Side } from "@mqb/core/plugin";
 import type { SqlxConfig } from "./config.ts";
 import type { ConnectSettings, SqlDatabase, SqlDriver } from "./contract.ts";
+import { errors } from "./errors.ts";
+import type { TableName } from "./table-name.ts";
 
 export function settingsOf(config: SqlxConfig, side: Side): ConnectSettings {
   return {
@@ -20,7 +22,7 @@ export function settingsOf(config: SqlxConfig, side: Side): ConnectSettings {
 
 type Context = Pick<OpenContext, "path" | "side" | "baseDir" | "log" | "signal" | "share">;
 
-/** The database of an endpoint: one pool for all of the same settings, unless `shared: false`. */
+/** Endpoints with equal settings share one pool, unless `shared` is `false`. */
 export function openDatabase(driver: SqlDriver, config: SqlxConfig, context: Context): Promise<Shared<SqlDatabase>> {
   const settings = settingsOf(config, context.side);
   const connect = (): Promise<SqlDatabase> => driver.connect(settings, context);
@@ -33,4 +35,21 @@ async function unshared(connect: () => Promise<SqlDatabase>): Promise<Shared<Sql
   const value = await connect();
   let released: Promise<void> | undefined;
   return { value, release: () => (released ??= value.close()) };
+}
+
+/** The connection settings of a state store. */
+export function storeSettings(url: string): ConnectSettings {
+  return { ...settingsOf({ url }, "output"), maxConnections: 4 };
+}
+
+/** Returns a `describe` that throws a `config` error for a missing table. */
+export function requiringTable<T>(
+  describe: (table: TableName, signal?: AbortSignal) => Promise<T | undefined>,
+  target: string,
+): (table: TableName, signal?: AbortSignal) => Promise<T> {
+  return async (table, signal) => {
+    const info = await describe(table, signal);
+    if (!info) throw errors.NO_TABLE({ target: `${target} ${table.written}` });
+    return info;
+  };
 }

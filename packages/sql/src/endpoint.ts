@@ -12,10 +12,10 @@ import { appliesChanges, isMirror } from "./sink/mode.ts";
 import { tailOf } from "./statement/insert.ts";
 import { parseStatement } from "./statement/parse.ts";
 
-/** Tables of SQL databases. One definition for all of them: the URL's scheme picks the driver. */
+/** The endpoint for all SQL databases. The URL's scheme selects the driver. */
 export const sqlx = defineEndpoint<SqlxConfig>({
   description:
-    "Tables of PostgreSQL, MySQL, MariaDB and SQLite: as queues, read in the order of a column, written row by row or looked up",
+    "PostgreSQL, MySQL, MariaDB and SQLite tables: exports, cursors, queues, inserts, upserts, mirrors and lookups",
   schema: sqlxSchema,
   shared: true,
   input: {
@@ -52,7 +52,7 @@ export const sqlx = defineEndpoint<SqlxConfig>({
       const { cursor_id: _, checkpoint_store: __, ...rest } = written;
       return rest;
     }
-    // A slot keeps its position, each under its own name.
+    // A replication slot stores its own position.
     if (written["publication"] != null) return { slot_name: slotFor(id), ...written };
     if (written["cursor_column"] == null)
       throw errors.RESUME({ reason: "only a cursor has a position; set table and cursor_column" });
@@ -73,17 +73,17 @@ function inputCapabilities(config: SqlxConfig): InputCapabilities {
   };
 }
 
-/** A statement that may change rows that are there. One that only mentions such a word loses speed, nothing else. */
+/** Matches statements that may change existing rows. A false positive only costs concurrency. */
 const OVERWRITES = /\b(?:update|delete|merge|replace(?!\s*\())\b/i;
 
 function outputCapabilities(config: SqlxConfig): OutputCapabilities {
-  const answers = config.lookup_query != null;
+  const replies = config.lookup_query != null;
   return {
     confirms: true,
-    replies: answers,
-    // Of two batches that are written at once the older one could have the last word.
-    ordered: !answers && (isUpsert(config) || appliesChanges(config) || OVERWRITES.test(config.insert_query ?? "")),
-    idempotent: !answers && (isUpsert(config) || doesNothingTwice(config.insert_query)),
+    replies,
+    // With concurrent batches, an older value could overwrite a newer one.
+    ordered: !replies && (isUpsert(config) || appliesChanges(config) || OVERWRITES.test(config.insert_query ?? "")),
+    idempotent: !replies && (isUpsert(config) || ignoresConflicts(config.insert_query)),
     unsafeBufferReuse: true,
   };
 }
@@ -92,12 +92,12 @@ function isUpsert({ columns, key }: SqlxConfig): boolean {
   return columns != null && keyNames(key).length > 0;
 }
 
-function doesNothingTwice(insert: string | null | undefined): boolean {
+function ignoresConflicts(insert: string | null | undefined): boolean {
   if (insert == null) return false;
   try {
     const tail = tailOf(parseStatement(insert, "insert_query"));
     return /\bon\s+conflict\b[\s\S]*\bdo\s+nothing\b/i.test(tail);
   } catch {
-    return false; // the check says what is wrong with it
+    return false; // `check` reports the error.
   }
 }

@@ -3,11 +3,11 @@ import { defineErrors, errorRow } from "@mqb/core/plugin";
 interface OfDatabase {
   /** Database and table, without credentials. */
   readonly target: string;
-  /** What the database says. */
+  /** The database's message. */
   readonly reason: string;
 }
 
-/** Every error of the `sqlx` endpoint, whatever the database. None shows a URL's credentials or a value of a row. */
+/** The errors of the `sqlx` endpoint for all databases. None includes credentials or a value of a row. */
 export const errors = defineErrors("MQB_SQL", {
   URL: errorRow<{ field: string; reason: string }>({
     kind: "config",
@@ -15,13 +15,13 @@ export const errors = defineErrors("MQB_SQL", {
   }),
   DRIVER: errorRow<{ scheme: string; package: string }>({
     kind: "config",
-    message: (p) => `nothing that is installed talks to ${p.scheme}: databases`,
+    message: (p) => `no installed plugin supports ${p.scheme}: databases`,
     hint: (p) => `install ${p.package}`,
   }),
   SCHEME: errorRow<{ scheme: string }>({
     kind: "config",
-    message: (p) => `there is no SQL database for "${p.scheme}:"`,
-    hint: "there are postgres, postgresql, mysql, mariadb and sqlite",
+    message: (p) => `unknown SQL database scheme "${p.scheme}:"`,
+    hint: "use postgres, postgresql, mysql, mariadb or sqlite",
   }),
   NAME: errorRow<{ field: string; name: string; rule: string }>({
     kind: "config",
@@ -29,7 +29,7 @@ export const errors = defineErrors("MQB_SQL", {
   }),
   TOGETHER: errorRow<{ first: string; second: string; reason: string }>({
     kind: "config",
-    message: (p) => `${p.first} does not go together with ${p.second}: ${p.reason}`,
+    message: (p) => `${p.first} cannot be combined with ${p.second}: ${p.reason}`,
   }),
   NEEDS: errorRow<{ field: string; needs: string }>({
     kind: "config",
@@ -37,11 +37,11 @@ export const errors = defineErrors("MQB_SQL", {
   }),
   NOT_HERE: errorRow<{ field: string; reason: string }>({
     kind: "config",
-    message: (p) => `${p.field} does not work here: ${p.reason}`,
+    message: (p) => `${p.field} is not supported: ${p.reason}`,
   }),
   TOKEN: errorRow<{ field: string; token: string; reason: string }>({
     kind: "config",
-    message: (p) => `${p.field} holds ${p.token}: ${p.reason}`,
+    message: (p) => `${p.field} contains ${p.token}: ${p.reason}`,
     hint: "tokens are ${payload:field} and ${metadata:key}; $${ writes ${ itself",
   }),
   STATEMENT: errorRow<{ field: string; reason: string }>({
@@ -76,29 +76,29 @@ export const errors = defineErrors("MQB_SQL", {
   }),
   NO_COLUMN: errorRow<{ field: string; column: string; target: string; columns: readonly string[] }>({
     kind: "config",
-    message: (p) => `${p.field} names "${p.column}", which is no column of ${p.target}`,
+    message: (p) => `${p.field} names "${p.column}", which is not a column of ${p.target}`,
     hint: (p) => `it has ${p.columns.join(", ")}`,
   }),
   NO_UNIQUE_KEY: errorRow<{ key: readonly string[]; target: string }>({
     kind: "config",
-    message: (p) => `key names ${p.key.join(", ")}, and ${p.target} has no unique index on exactly that`,
-    hint: "create one: an upsert without it duplicates rows, or replaces others than those meant",
+    message: (p) => `key names ${p.key.join(", ")}, and ${p.target} has no unique index on exactly these columns`,
+    hint: "create one: without it, an upsert duplicates rows or replaces the wrong ones",
   }),
   CURSOR_TYPE: errorRow<{ column: string; target: string; type: string }>({
     kind: "permanent",
-    message: (p) => `cursor_column ${p.column} of ${p.target} has the type ${p.type}, which is no cursor`,
-    hint: "take a column of whole numbers or of texts that only grow",
+    message: (p) => `cursor_column ${p.column} of ${p.target} has the type ${p.type}, which cannot be a cursor`,
+    hint: "use a monotonically increasing integer or string column",
   }),
   CURSOR_RUN: errorRow<{ column: string; target: string; max: number }>({
     kind: "permanent",
     message: (p) =>
       `${p.target} has more than ${p.max} rows with the same ${p.column}: a batch must hold all rows of one value`,
-    hint: "raise batch_size above the longest run, or take a column whose values differ",
+    hint: "raise batch_size, or add a unique column to cursor_column, as in tenant,id",
   }),
   CURSOR_POSITION: errorRow<{ column: string; target: string }>({
     kind: "permanent",
     message: (p) =>
-      `${p.column} of ${p.target} is no position: source_metadata needs whole numbers from 0 up, each once`,
+      `${p.column} of ${p.target} is not a valid position: source_metadata needs unique, non-negative integers`,
     hint: "remove source_metadata; for a file or object_store output, set name_by: write_time",
   }),
   INTERRUPTED: errorRow<{ target: string; rows: number }>({
@@ -124,7 +124,7 @@ export const errors = defineErrors("MQB_SQL", {
   }),
   NUL: errorRow<{ what: string }>({
     kind: "permanent",
-    message: (p) => `${p.what} holds a NUL character, which the database cannot store in a text`,
+    message: (p) => `${p.what} contains a NUL character, which the database cannot store in a string`,
   }),
   OUT_OF_RANGE: errorRow<{ column: string }>({
     kind: "permanent",
@@ -166,19 +166,19 @@ export const errors = defineErrors("MQB_SQL", {
   }),
   REFUSED: errorRow<OfDatabase>({
     kind: "permanent",
-    message: (p) => `${p.target} refused it: ${p.reason}`,
+    message: (p) => `${p.target} rejected the statement: ${p.reason}`,
   }),
   BUSY: errorRow<OfDatabase>({
     kind: "retryable",
-    message: (p) => `${p.target} could not do it now: ${p.reason}`,
+    message: (p) => `${p.target} is temporarily unable to run the statement: ${p.reason}`,
   }),
   LOST: errorRow<OfDatabase>({
     kind: "connection",
-    message: (p) => `${p.target} is out of reach: ${p.reason}`,
+    message: (p) => `${p.target} is unreachable: ${p.reason}`,
   }),
   ACCESS: errorRow<OfDatabase>({
     kind: "config",
-    message: (p) => `${p.target} lets nobody in with these settings: ${p.reason}`,
+    message: (p) => `${p.target} rejected the connection settings: ${p.reason}`,
     hint: "check the user, the password and the name of the database",
   }),
   ROW: errorRow<OfDatabase>({
@@ -195,6 +195,6 @@ export const errors = defineErrors("MQB_SQL", {
   }),
   STORE_VALUE: errorRow<{ key: string; reason: string }>({
     kind: "permanent",
-    message: (p) => `the state store cannot keep "${p.key}": ${p.reason}`,
+    message: (p) => `the state store cannot store "${p.key}": ${p.reason}`,
   }),
 });

@@ -26,3 +26,4 @@ export { SparePages } from "./source/spare-pages.ts";
 export { readText, wellFormed } from "./sink/values.ts";
 export { toDescription } from "./description.ts";
 export { cursorColumns, isUnique, positionValues } from "./source/keyset.ts";
+export { requiringTable, storeSettings } from "./database.ts";

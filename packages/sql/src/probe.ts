@@ -8,74 +8,74 @@ import { parseTableName } from "./table-name.ts";
 import { keyNames } from "./key.ts";
 import { isUnique } from "./source/keyset.ts";
 
-/** Connects and looks at the table. */
+/** Connects and checks that the table exists. */
 export async function probe(config: SqlxConfig, context: ProbeContext): Promise<readonly ProbeResult[]> {
-  const findings: ProbeResult[] = [];
+  const results: ProbeResult[] = [];
   try {
     const driver = driverFor(config.url, context.service);
     const target = driver.target(config.url);
     if (driver.wouldMake?.(settingsOf(config, context.side), context.baseDir))
-      return [unmade(`${target} is not there`, config, context.side)];
+      return [missingFile(`${target} is not there`, config, context.side)];
     const database = await driver.connect(
       { ...settingsOf(config, "input"), maxConnections: 1, minConnections: 0 },
       context,
     );
     try {
-      findings.push({ check: "reachable", ok: true, detail: `${target} answers` });
-      if (config.table == null || isTemplated(config)) return findings;
+      results.push({ check: "reachable", ok: true, detail: `${target} answers` });
+      if (config.table == null || isTemplated(config)) return results;
       const table = parseTableName(config.table, "table");
       const info = await database.describe(table);
-      const willMake = context.side === "output" && config.auto_create_table === true;
+      const willCreate = context.side === "output" && config.auto_create_table === true;
       const identity = `${target} ${table.written.toLowerCase()}`;
       if (info)
-        findings.push({
+        results.push({
           check: "exists",
           ok: true,
           detail: `table ${config.table} has ${info.columns.length} columns`,
           identity,
         });
-      else if (willMake)
-        findings.push({
+      else if (willCreate)
+        results.push({
           check: "exists",
           ok: true,
           detail: `table ${config.table} is not there and will be created`,
           identity,
         });
       else
-        findings.push({
+        results.push({
           check: "exists",
           ok: false,
           detail: `there is no table ${config.table}`,
           hint: "create it first",
         });
       const late = context.side === "input" ? lateRows(config, driver) : undefined;
-      if (late) findings.push({ check: "cursor", ok: true, detail: late });
+      if (late) results.push({ check: "cursor", ok: true, detail: late });
       if (
         info &&
         context.side === "input" &&
         config.cursor_column != null &&
         !isUnique(info, keyNames(config.cursor_column))
       ) {
-        const detail = `${config.cursor_column} has no unique index: rows that come later with a value that was read already are passed over`;
-        findings.push({ check: "cursor", ok: true, detail });
+        const detail = `${config.cursor_column} has no unique index: a new row with a value that was already read is skipped`;
+        results.push({ check: "cursor", ok: true, detail });
       }
     } finally {
       await database.close();
     }
   } catch (error) {
     const hint = isMqbError(error) ? error.hint : undefined;
-    findings.push({
+    results.push({
       check: "reachable",
       ok: false,
       detail: describeError(error),
       ...(hint === undefined ? {} : { hint }),
     });
   }
-  return findings;
+  return results;
 }
 
-/** A file that the route would make: nothing to be asked, and nothing to be made by a look at it. */
-function unmade(what: string, config: SqlxConfig, side: Side): ProbeResult {
+/** Reports a missing database file without creating it. */
+function missingFile(what: string, config: SqlxConfig, side: Side): ProbeResult {
   if (side === "output" && config.auto_create_table === true)
     return {
       check: "exists",

@@ -1,4 +1,4 @@
-import type { Coercion, ColumnInfo, TableInfo, TableName } from "@mqb/sql";
+import { type Coercion, type ColumnInfo, qualifiedName, type TableInfo, type TableName } from "@mqb/sql";
 import type { Session } from "./client/session.ts";
 import { neutralType } from "./column-types.ts";
 import { quoteName, textLiteral } from "./literal.ts";
@@ -13,7 +13,7 @@ export interface MysqlTable extends TableInfo {
   readonly columns: readonly MysqlColumn[];
 }
 
-/** Looks a table or view up, by the rules of the server for the case of names. */
+/** Describes a table or view. The server's settings decide whether names are case-sensitive. */
 export async function describe(session: Session, name: TableName): Promise<MysqlTable | undefined> {
   const sql = nameOf(name);
   let described: Awaited<ReturnType<Session["query"]>>;
@@ -61,9 +61,9 @@ function coercionOf(base: string, declared: string): Coercion | undefined {
   return base === "date" ? { type: "date" } : undefined;
 }
 
-/** How statements name a table. */
-export function nameOf({ schema, table }: TableName): string {
-  return schema === undefined ? quoteName(table) : `${quoteName(schema)}.${quoteName(table)}`;
+/** Returns the quoted name. */
+export function nameOf(name: TableName): string {
+  return qualifiedName(name, quoteName);
 }
 
 async function hasForeignKeys(session: Session, { schema, table }: TableName): Promise<boolean> {
@@ -74,7 +74,7 @@ async function hasForeignKeys(session: Session, { schema, table }: TableName): P
   return rows.length > 0;
 }
 
-/** MariaDB keeps JSON in texts that it checks. */
+/** MariaDB stores JSON as text with a CHECK constraint. */
 async function jsonColumns(session: Session, { schema, table }: TableName): Promise<Set<unknown>> {
   const where = schema === undefined ? "DATABASE()" : textLiteral(schema);
   const { rows } = await session.query(

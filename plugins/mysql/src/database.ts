@@ -4,7 +4,7 @@ import {
   type OwnValue,
   type SchemaDialect,
   type SqlDatabase,
-  sqlErrors,
+  requiringTable,
   type TableName,
 } from "@mqb/sql";
 import { describe as describeTable, type MysqlTable, nameOf, uniqueKeys } from "./catalog.ts";
@@ -23,15 +23,10 @@ import { AGGREGATE, DEDUP, ENTRIES, type Layout, POSITIONS } from "./state/layou
 import { PositionTable } from "./state/positions.ts";
 import { RowStore } from "./state/row-store.ts";
 
-/** A database over a pool of connections. */
 export function mysqlDatabase(pool: MysqlPool): SqlDatabase {
   const describe = (table: TableName, signal?: AbortSignal): Promise<MysqlTable | undefined> =>
     pool.use((session) => describeTable(session, table), signal);
-  const existing = async (table: TableName): Promise<MysqlTable> => {
-    const info = await describe(table);
-    if (!info) throw sqlErrors.NO_TABLE({ target: `${pool.target} ${table.written}` });
-    return info;
-  };
+  const existing = requiringTable(describe, pool.target);
   const database: SqlDatabase = {
     describe,
     async createQueueTable(table) {
@@ -98,7 +93,7 @@ const LAYOUTS: Readonly<Record<Kept, Layout>> = {
   aggregate: AGGREGATE,
 };
 
-/** `?` stands for a value; there is none inside a text of our own statements. */
+/** Replaces each `?` with a literal. Statements with values contain no other question mark. */
 async function run(
   session: Session,
   sql: string,

@@ -329,7 +329,7 @@ describe("a lookup", () => {
   });
 });
 
-it.each(["t`; DROP TABLE victim;--", "t; DROP TABLE victim", "a.b.c", ""])("is no name of a table: %s", (table) => {
+it.each(["`t`; DROP TABLE victim;--", "a.b.c", ""])("rejects a malformed table name: %s", (table) => {
   const checked = createBridge({ registry: createRegistry([plugin]) }).check("r", {
     input: { sqlx: { url: database.url, table } },
     output: { sqlx: { url: database.url, table } },

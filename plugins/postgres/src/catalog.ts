@@ -6,12 +6,12 @@ import { neutralType } from "./column-types.ts";
 import { rawRows } from "./raw.ts";
 import type { PgType } from "./types.ts";
 
-/** As a statement names a type, which it does in quotes where the name is a word of SQL; and without them. */
+/** A type's qualified name, with and without quoting. */
 const TYPE = (alias: string, space: string): string =>
   `quote_ident(${space}.nspname) || '.' || quote_ident(${alias}.typname)`;
 const PLAIN = (alias: string, space: string): string => `${space}.nspname || '.' || ${alias}.typname`;
 
-/** What a type is made of in the end: a domain may be one of a domain. */
+/** Resolves nested domains to their base type. */
 const BASE = `(
   WITH RECURSIVE made AS (
     SELECT t.oid, t.typtype, t.typbasetype
@@ -49,8 +49,8 @@ ORDER BY i.indisprimary DESC, i.indexrelid, k.n`;
 const FOREIGN_KEYS = "SELECT 1 FROM pg_constraint WHERE conrelid = $1::text::regclass AND contype = 'f' LIMIT 1";
 
 /**
- * Looks a table or view up: a name of exactly this case first, then the folded one that PostgreSQL takes for a name without
- * quotes. Without a schema the first one of the search path is meant.
+ * Describes a table or view. Tries the exact name first, and then its lowercase form. A name without a schema is
+ * resolved through the search path.
  */
 export async function describe(client: pg.ClientBase, name: TableName): Promise<TableInfo | undefined> {
   const sql = await resolve(client, name);
@@ -153,7 +153,7 @@ async function resolve(client: pg.ClientBase, { schema, table, exact }: TableNam
   return undefined;
 }
 
-/** The types of the parameters of a statement, as the server finds them. */
+/** Returns the parameter types that the server infers for a statement. */
 export async function parameterTypes(client: pg.ClientBase, sql: string): Promise<PgType[]> {
   // Behind a pooler, a statement left by a failed call stays on the server connection.
   const name = `mqb_types_${randomBytes(8).toString("hex")}`;

@@ -3,7 +3,7 @@ import {
   type OwnValue,
   quoteIdentifier,
   type SqlDatabase,
-  sqlErrors,
+  requiringTable,
   type TableInfo,
   type TableName,
 } from "@mqb/sql";
@@ -21,15 +21,10 @@ import { openSelectedQueue } from "./source/selected-queue.ts";
 
 const BYTEA = 17;
 
-/** A database over a pool of connections. */
 export function postgresDatabase(pool: PostgresPool): SqlDatabase {
   const describe = (table: TableName, signal?: AbortSignal): Promise<TableInfo | undefined> =>
     pool.use((client) => describeTable(client, table), signal);
-  const existing = async (table: TableName, signal?: AbortSignal): Promise<TableInfo> => {
-    const info = await describe(table, signal);
-    if (!info) throw sqlErrors.NO_TABLE({ target: `${pool.target} ${table.written}` });
-    return info;
-  };
+  const existing = requiringTable(describe, pool.target);
   return {
     describe,
     async createQueueTable(table) {
@@ -94,7 +89,7 @@ export function postgresDatabase(pool: PostgresPool): SqlDatabase {
   };
 }
 
-/** One after another: two that create a table at once meet in the catalog, also with IF NOT EXISTS. */
+/** Serializes DDL, because concurrent CREATE statements conflict in the catalog even with IF NOT EXISTS. */
 async function creating(client: pg.PoolClient): Promise<void> {
   await client.query("SELECT pg_advisory_xact_lock(hashtext('mqb creates a table'))");
 }

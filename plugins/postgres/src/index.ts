@@ -1,5 +1,5 @@
 import { API_VERSION, definePlugin, silentLogger } from "@mqb/core/plugin";
-import { sqlScheme, sqlStateStore, sqlx } from "@mqb/sql";
+import { sqlScheme, sqlStateStore, sqlx, storeSettings } from "@mqb/sql";
 import type { CdcOptions } from "./cdc/config.ts";
 import { postgresCdc } from "./cdc/endpoint.ts";
 import { cdcScheme } from "./cdc/uri.ts";
@@ -24,16 +24,7 @@ const store = sqlStateStore({
   target,
   connect: (url, { baseDir }) =>
     postgresDriver.connect(
-      {
-        url,
-        maxConnections: 4,
-        minConnections: 0,
-        acquireTimeoutMs: 30_000,
-        idleTimeoutMs: 600_000,
-        maxLifetimeMs: 1_800_000,
-        testBeforeAcquire: false,
-        create: true,
-      },
+      storeSettings(url),
       { path: "store", baseDir, log: silentLogger, signal: new AbortController().signal },
     ),
 });

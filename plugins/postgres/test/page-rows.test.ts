@@ -4,8 +4,8 @@ import { PageRows } from "../src/source/page-rows.ts";
 it("finds the rows of a COPY wherever its chunks end", () => {
   const copy = Buffer.from("1\x02\x01a\nb\x01\x01\n\x01\n2\x02\n3\x02\x01\x01\n4\x02é\n");
   const columns = [
-    { name: "id", sql: "", how: "json" },
-    { name: "s", sql: "", how: "text" },
+    { name: "id", sql: "", form: "json" },
+    { name: "s", sql: "", form: "text" },
   ] as const;
   for (let size = 1; size <= copy.length; size++) {
     const rows = new PageRows(columns, "test", Buffer.alloc(0));

@@ -8,7 +8,7 @@ import {
   qualifiedName,
   quoteIdentifier,
   type SqlDatabase,
-  sqlErrors,
+  requiringTable, sqlErrors,
   type TableInfo,
   type TableName,
 } from "@mqb/sql";
@@ -22,15 +22,10 @@ import { preparePages, prepareScan } from "./pages.ts";
 import { openQueue } from "./queue.ts";
 import { affinityOf } from "./values.ts";
 
-/** A database over one connection. */
 export function sqliteDatabase(session: Session): SqlDatabase {
   const describe = (table: TableName): Promise<TableInfo | undefined> =>
     session.use(() => describeTable(session, table));
-  const existing = async (table: TableName): Promise<TableInfo> => {
-    const info = await describe(table);
-    if (!info) throw sqlErrors.NO_TABLE({ target: `${session.target} ${table.written}` });
-    return info;
-  };
+  const existing = requiringTable(describe, session.target);
   const run = (sql: string, values: readonly OwnValue[]): OwnValue[][] =>
     (session.prepare(sql).all(...values) as unknown[][]).map((row) => row.map(ownValue));
   return {
@@ -78,7 +73,7 @@ export function sqliteDatabase(session: Session): SqlDatabase {
   };
 }
 
-/** A statement that SQLite does not understand is found at the start. */
+/** Reports an invalid statement at startup. */
 async function prepared(session: Session, whole: readonly (string | number)[], field: string): Promise<void> {
   const sql = whole.map((piece) => (typeof piece === "number" ? "?" : piece)).join("");
   try {

@@ -180,7 +180,7 @@ function ambiguousColumns(rows: readonly unknown[][], columns: readonly ColumnIn
   return found;
 }
 
-/** By the declared type, or, where it leaves that open, by what is in the column. */
+/** Uses the declared type or, if that is inconclusive, the smallest stored value. */
 async function kindOf(session: Session, tableSql: string, { name, type }: ColumnInfo): Promise<"int" | "str"> {
   const affinity = affinityOf(type);
   if (affinity === "integer") return "int";
@@ -193,7 +193,7 @@ async function kindOf(session: Session, tableSql: string, { name, type }: Column
   throw sqlErrors.CURSOR_TYPE({ column: name, target: session.target, type: type === "" ? found : type });
 }
 
-/** Undefined when there is a row that has to be read value by value. */
+/** Returns `undefined` if a row must be read value by value. */
 function textsOf(rows: readonly unknown[][], pieces: RowPieces): string[] | undefined {
   const texts = new Array<string>(rows.length);
   for (const [i, row] of rows.entries()) {
@@ -204,7 +204,7 @@ function textsOf(rows: readonly unknown[][], pieces: RowPieces): string[] | unde
   return texts;
 }
 
-/** JSON has no line feeds in it: they tell the rows apart. */
+/** Rows are separated by line feeds, which their JSON does not contain. */
 function slabOf(lines: string, spare: SparePages): Slab {
   const size = lines === "" ? 0 : Buffer.byteLength(lines) + 1;
   const bytes = spare.take(size).subarray(0, size);

@@ -145,6 +145,7 @@ export function createBridge(options: BridgeOptions): Bridge {
       const { end, close } = await openDirect(scope, opening);
       return {
         receive: (max, signal) => end.receive(max, signal),
+        ...(end.describe && { describe: (table?: string) => end.describe!(table) }),
         close,
         ...(end.status && { status: () => end.status!() }),
       };

@@ -132,7 +132,7 @@ export class RecordReader {
 
   private parse(batch: MessageBatch, index: number, isText: boolean, json?: Buffer): Mapping {
     const { bytes, start, end } = json ? { bytes: json, start: 0, end: json.length } : payloadAt(batch, index);
-    if (!this.members.read(bytes, start, end)) throw errors.NOT_AN_OBJECT({ what: "no JSON object" });
+    if (!this.members.read(bytes, start, end)) throw errors.NOT_AN_OBJECT({ what: "not a JSON object" });
     if (!isText && !isUtf8(bytes.subarray(start, end))) throw errors.NOT_AN_OBJECT({ what: "not UTF-8" });
     this.bytes = bytes;
     return this.map.of(this.members.shape);

@@ -15,10 +15,9 @@ import { RowBytes, type ValueForm } from "./row-bytes.ts";
 
 const FIRST_BYTES = 64 * 1024;
 
-/** Where pages are read. */
 export type PagePool = Pick<MysqlPool, "target" | "use">;
 
-/** Pages as lines of JSON, written from the bytes that the server sends. */
+/** Reads pages as JSON lines, converted directly from the protocol's bytes. */
 export function preparePages(pool: PagePool, source: PageSource, table: MysqlTable): PreparedPages {
   const key = cursorColumns(source.cursor, table, pool.target);
   const keyNames = key.map(({ name }) => name);
@@ -55,7 +54,7 @@ export function preparePages(pool: PagePool, source: PageSource, table: MysqlTab
 
 interface Cursor {
   readonly kind: "int" | "str";
-  /** What is compared and ordered by. */
+  /** The expression to compare and sort by. */
   readonly sql: string;
   literal(position: string): string;
 }
@@ -63,7 +62,7 @@ interface Cursor {
 const NUMBERS = /^(?:tinyint|mediumint|decimal|year)$/;
 const PLAIN = /^(?:date|datetime|timestamp|time|uuid|inet4|inet6)$/;
 const DATES = /^(?:date|datetime|timestamp)$/;
-/** By default MySQL refuses to compare with a zero date, also with one that the table has. */
+/** By default, MySQL rejects a comparison with a zero date, even one that the table contains. */
 const ANY_DATE = "/*+ SET_VAR(sql_mode = 'ALLOW_INVALID_DATES') */ ";
 const TEXTS = /^(?:char|varchar|tinytext|text|mediumtext|longtext|enum|set)$/;
 
@@ -73,7 +72,7 @@ function cursorOf(column: MysqlColumn, isUniqueKey: boolean, target: string): Cu
   const unfit = (): Error =>
     sqlErrors.STATEMENT({
       field: "cursor_id",
-      reason: `its position is no value of ${name}, which has the type ${type}`,
+      reason: `its position is not a valid value of ${name}, which has the type ${type}`,
     });
   const checked = (pattern: RegExp, written: (text: string) => string) => (position: string) => {
     if (!pattern.test(position)) throw unfit();
@@ -84,8 +83,8 @@ function cursorOf(column: MysqlColumn, isUniqueKey: boolean, target: string): Cu
   if (NUMBERS.test(base)) return { kind: "str", sql, literal: checked(/^-?\d+(?:\.\d+)?$/, asIs) };
   if (PLAIN.test(base)) return { kind: "str", sql, literal: checked(/^[\w:.\- ]+$/, (text) => `'${text}'`) };
   if (!TEXTS.test(base)) throw sqlErrors.CURSOR_TYPE({ column: name, target, type });
-  // Values that are each there once differ also by the rules of the column, whose index serves. Others that are the same
-  // by those rules and not by their bytes would be passed over.
+  // Unique values differ under the column's collation, so its index can be used. Otherwise compare bytes, because
+  // values that the collation treats as equal could be skipped.
   if (isUniqueKey && !/^(?:enum|set)$/.test(base)) return { kind: "str", sql, literal: textLiteral };
   const bytes = (text: string): string => `X'${Buffer.from(text).toString("hex")}'`;
   return { kind: "str", sql: `CAST(CONVERT(${sql} USING utf8mb4) AS BINARY)`, literal: bytes };
@@ -104,7 +103,7 @@ export function selectList(columns: readonly MysqlColumn[]): string {
   return columns.map((column, i) => selected(column) + (column.name.startsWith("__") ? ` AS mqb_${i}` : "")).join(", ");
 }
 
-/** As the value is asked for: reals with all of their digits, numbers without leading zeros. */
+/** Selects floats with all of their digits, and integers without leading zeros. */
 function selected({ name, type, base }: MysqlColumn): string {
   const sql = quoteName(name);
   if (base === "float" || base === "double") return `${sql} * 1e0`;

@@ -1,16 +1,16 @@
 import { type RowPage, sqlErrors } from "@mqb/sql";
 
 /** How the text of a value becomes JSON. */
-type How = "json" | "float" | "bool" | "hex" | "text";
+type Form = "json" | "float" | "bool" | "hex" | "text";
 
 export interface PageColumn {
   readonly name: string;
-  /** What is selected. */
+  /** The expression to select. */
   readonly sql: string;
-  readonly how: How;
+  readonly form: Form;
 }
 
-/** Signs that hardly any text has: fields are rarely quoted. */
+/** Control characters are rare in data, so few fields need quoting. */
 export const COPY_FORMAT = `(FORMAT csv, DELIMITER E'\\x02', QUOTE E'\\x01')`;
 const QUOTE = 0x01;
 const DELIMITER = 0x02;
@@ -20,12 +20,12 @@ const TRUE = Buffer.from("true");
 const FALSE = Buffer.from("false");
 const HEX = Buffer.from("0123456789abcdef");
 const LINE_FEED = 0x0a;
-/** Bytes that one byte of a text becomes at most. */
+/** The maximum size of one byte after JSON escaping. */
 const GROWTH = 6;
-/** Of a value beside its text: quotes, `.0`, null. */
+/** The maximum overhead of a value: quotes, `.0` or `null`. */
 const AROUND = 8;
 
-/** For a byte of a text: 0 = as it is, 1 = as \u00XX, else the letter behind the backslash. */
+/** By byte: 0 for no escape, 1 for a Unicode escape, otherwise the letter after the backslash. */
 const ESCAPES = new Uint8Array(256).fill(1, 0, 0x20);
 for (const [byte, letter] of [
   [0x22, '"'],
@@ -40,8 +40,8 @@ for (const [byte, letter] of [
 
 /** Converts the output of a COPY to JSON lines in one buffer. */
 export class PageRows {
-  private readonly hows: readonly How[];
-  /** What stands before each value: `{"id":`, `,"name":`. */
+  private readonly forms: readonly Form[];
+  /** The text before each value: `{"id":`, `,"name":`. */
   private readonly keys: readonly Buffer[];
   private readonly names: readonly string[];
   private jsonNulls = new Map<number, string[]>();
@@ -59,7 +59,7 @@ export class PageRows {
   /** @param memory Holds the first page, as far as it fits. */
   constructor(columns: readonly PageColumn[], target: string, memory: Buffer) {
     this.out = memory;
-    this.hows = columns.map(({ how }) => how);
+    this.forms = columns.map(({ form }) => form);
     this.names = columns.map(({ name }) => name);
     this.keys = columns.map(({ name }, i) => Buffer.from(`${i === 0 ? "{" : ","}${JSON.stringify(name)}:`));
     this.fixed = this.keys.reduce((sum, key) => sum + key.length + AROUND, 2);
@@ -108,29 +108,29 @@ export class PageRows {
   }
 
   private row(bytes: Buffer, from: number, to: number): void {
-    this.room((to - from) * GROWTH + this.fixed);
+    this.reserve((to - from) * GROWTH + this.fixed);
     const row = this.starts.push(this.length) - 1;
-    // The line break is no part of the last field.
+    // Excludes the line break.
     const end = to - 1;
     let at = from;
     for (let i = 0; i < this.keys.length; i++) {
-      if (i > 0 && bytes[at++] !== DELIMITER) throw this.torn();
+      if (i > 0 && bytes[at++] !== DELIMITER) throw this.malformed();
       this.put(this.keys[i]!);
-      if (bytes[at] === QUOTE) at = this.quoted(bytes, at, end, this.hows[i]!);
+      if (bytes[at] === QUOTE) at = this.quoted(bytes, at, end, this.forms[i]!);
       else if (at === end || bytes[at] === DELIMITER) this.put(NULL);
       else {
-        if (this.hows[i] === "json" && bytes[at] === NULL[0])
+        if (this.forms[i] === "json" && bytes[at] === NULL[0])
           this.jsonNulls.set(row, [...(this.jsonNulls.get(row) ?? []), this.names[i]!]);
-        at = this.value(bytes, at, end, this.hows[i]!);
+        at = this.value(bytes, at, end, this.forms[i]!);
       }
     }
-    if (at !== end) throw this.torn();
+    if (at !== end) throw this.malformed();
     this.out[this.length++] = 0x7d;
     this.ends.push(this.length);
     this.out[this.length++] = 0x0a;
   }
 
-  private room(size: number): void {
+  private reserve(size: number): void {
     if (this.length + size <= this.out.length) return;
     const grown = Buffer.allocUnsafeSlow(Math.max(2 * this.out.length, this.length + size));
     this.out.copy(grown, 0, 0, this.length);
@@ -144,9 +144,9 @@ export class PageRows {
     this.length = length;
   }
 
-  /** Writes a value up to the next delimiter or the end, and gives where that is. */
-  private value(bytes: Buffer, from: number, end: number, how: How): number {
-    switch (how) {
+  /** Writes the value up to the next delimiter, and returns the offset of that delimiter. */
+  private value(bytes: Buffer, from: number, end: number, form: Form): number {
+    switch (form) {
       case "text":
         return this.text(bytes, from, end);
       case "bool": {
@@ -217,18 +217,18 @@ export class PageRows {
     return stop;
   }
 
-  /** A field in quotes holds one of our signs, a line break or nothing. It is taken out of them and read as any other. */
-  private quoted(bytes: Buffer, from: number, end: number, how: How): number {
+  /** Unquotes a field that is empty or contains a delimiter, a quote or a line break. */
+  private quoted(bytes: Buffer, from: number, end: number, form: Form): number {
     const content: number[] = [];
     let at = from + 1;
     for (; ; at++) {
-      if (at >= end) throw this.torn();
+      if (at >= end) throw this.malformed();
       if (bytes[at] === QUOTE && bytes[++at] !== QUOTE) break;
       content.push(bytes[at]!);
     }
-    if (how !== "text") {
+    if (form !== "text") {
       const plain = Buffer.from(content);
-      this.value(plain, 0, plain.length, how);
+      this.value(plain, 0, plain.length, form);
       return at;
     }
     const { out } = this;
@@ -244,8 +244,8 @@ export class PageRows {
     return at;
   }
 
-  private torn(): Error {
-    return sqlErrors.ROW({ target: this.target, reason: "the server has sent another number of columns" });
+  private malformed(): Error {
+    return sqlErrors.ROW({ target: this.target, reason: "the server sent an unexpected number of columns" });
   }
 }
 

@@ -15,7 +15,7 @@ export function pageColumns(
 ): PageColumn[] {
   return columns.map(({ name, type }) => {
     const c = quoteIdentifier(name);
-    const column = (how: PageColumn["how"], sql: string): PageColumn => ({ name, sql, how });
+    const column = (form: PageColumn["form"], sql: string): PageColumn => ({ name, sql, form });
     const plain = withoutQuotes(type);
     const user = userTypes.get(name);
     // `to_jsonb` alone would make objects of composite elements, which no array takes back.
