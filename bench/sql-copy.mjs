@@ -18,9 +18,11 @@ const COLUMNS = "id bigint, customer text, amount numeric, paid boolean, placed 
 
 const env = { ...process.env, SLING_DISABLE_TELEMETRY: "true", SLING_HOME_DIR: directory };
 const run = (command, ...args) => execFileSync(command, args, { env, encoding: "utf8", stdio: "pipe" });
-const psql = (target, ...statements) => run("psql", "-XqAt", "-vON_ERROR_STOP=1", target, ...statements.flatMap((sql) => ["-c", sql]));
+const psql = (target, ...statements) =>
+  run("psql", "-XqAt", "-vON_ERROR_STOP=1", target, ...statements.flatMap((sql) => ["-c", sql]));
 const path = (relative) => fileURLToPath(new URL(relative, import.meta.url));
-const mqb = (from, to) => run(process.execPath, path("../apps/cli/dist/mqb.cjs"), "copy", from, to, "--plugin", path("../plugins/postgres"));
+const mqb = (from, to) =>
+  run(process.execPath, path("../apps/cli/dist/mqb.cjs"), "copy", from, to, "--plugin", path("../plugins/postgres"));
 const sling = (...args) => run(process.env.SLING, "run", ...args);
 const plainUrl = `${url}?sslmode=disable`;
 
@@ -32,7 +34,17 @@ const tools = {
   },
   ...(process.env.SLING && {
     sling: {
-      load: () => sling("--src-stream", `file://${input}`, "--tgt-conn", plainUrl, "--tgt-object", "public.t", "--mode", "full-refresh"),
+      load: () =>
+        sling(
+          "--src-stream",
+          `file://${input}`,
+          "--tgt-conn",
+          plainUrl,
+          "--tgt-object",
+          "public.t",
+          "--mode",
+          "full-refresh",
+        ),
       export: () => sling("--src-conn", plainUrl, "--src-stream", "public.t", "--tgt-object", `file://${output}`),
     },
   }),
@@ -66,7 +78,9 @@ function measure(reset, job, countRows) {
 function report(job, reset, countRows) {
   const results = Object.entries(tools).map(([name, tool]) => [name, measure(reset, tool[job], countRows)]);
   for (const [name, seconds] of results)
-    console.log(`| ${job} | ${name} | ${seconds.toFixed(2)} | ${Math.round(ROWS / seconds)} | ${(seconds / results[0][1]).toFixed(2)} |`);
+    console.log(
+      `| ${job} | ${name} | ${seconds.toFixed(2)} | ${Math.round(ROWS / seconds)} | ${(seconds / results[0][1]).toFixed(2)} |`,
+    );
 }
 
 psql(server, `CREATE DATABASE ${database}`);
@@ -79,7 +93,11 @@ try {
   dropTable();
   tools.psql.load();
   psql(url, "VACUUM t");
-  report("export", () => rmSync(output, { force: true }), () => readFileSync(output, "latin1").split("\n").length - 2);
+  report(
+    "export",
+    () => rmSync(output, { force: true }),
+    () => readFileSync(output, "latin1").split("\n").length - 2,
+  );
 } finally {
   psql(server, `DROP DATABASE ${database} WITH (FORCE)`);
   rmSync(directory, { recursive: true });

@@ -4,8 +4,14 @@ import { encodeParquet, ParquetReader, ParquetWriter } from "../src/index.ts";
 
 async function roundTrip(type: ColumnType, json: string): Promise<[ColumnType, string]> {
   const batch = batchOf([`{"v":${json}}`, '{"v":null}'].map((row) => new Message(row)));
-  const file = Buffer.concat(encodeParquet(await ParquetWriter.load(undefined), batch, [{ name: "v", type, nullable: true }]).chunks);
-  const reader = await ParquetReader.open({ name: "test", size: file.length, read: async (start, end) => file.subarray(start, end) });
+  const file = Buffer.concat(
+    encodeParquet(await ParquetWriter.load(undefined), batch, [{ name: "v", type, nullable: true }]).chunks,
+  );
+  const reader = await ParquetReader.open({
+    name: "test",
+    size: file.length,
+    read: async (start, end) => file.subarray(start, end),
+  });
   return [reader.description.columns[0]!.type, (await reader.read(0, 1))!.at(0).text().slice('{"v":'.length, -1)];
 }
 

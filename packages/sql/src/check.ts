@@ -18,7 +18,14 @@ import { parseTableName } from "./table-name.ts";
 type Option = keyof SqlxConfig;
 
 const CURSOR_OPTIONS = ["cursor_id", "checkpoint_store", "cursor_safety", "cursor_lag_ms"] as const;
-const TABLE_OPTIONS = ["query", "select_query", "delete_after_read", "cursor_column", ...CURSOR_OPTIONS, "timestamps"] as const;
+const TABLE_OPTIONS = [
+  "query",
+  "select_query",
+  "delete_after_read",
+  "cursor_column",
+  ...CURSOR_OPTIONS,
+  "timestamps",
+] as const;
 const POOL_AND_POLL_OPTIONS = [
   "polling_interval_ms",
   "max_polling_interval_ms",
@@ -103,19 +110,25 @@ function checkOutput(config: SqlxConfig, driver: SqlDriver | undefined, report: 
   else report.attempt("table", () => parseTemplate(table, process.env));
 
   if (writesColumns(config)) {
-    if (insert != null) report.conflict("columns", "insert_query", "both define what is written", `columns: ${columns}`);
+    if (insert != null)
+      report.conflict("columns", "insert_query", "both define what is written", `columns: ${columns}`);
     if (config.bulk_copy && keyNames(key).length > 0) report.conflict("bulk_copy", "key", "COPY cannot update rows");
   } else
     for (const option of report.given(["key", "extra_column", "json_strings", "apply_changes"]))
       report.needs(option, "columns: auto");
   if (key != null && keyNames(key).length === 0) report.needs("key", "the name of a column");
 
-  const statement = insert == null ? undefined : report.attempt("insert_query", () => parseStatement(insert, "insert_query"));
+  const statement =
+    insert == null ? undefined : report.attempt("insert_query", () => parseStatement(insert, "insert_query"));
   if (statement?.tokens.length === 0) {
     const reason = "it has no token, so every message would write the same values";
     report.error("insert_query", errors.STATEMENT({ field: "insert_query", reason }));
   } else if (statement && config.auto_create_table)
-    report.conflict("auto_create_table", "insert_query", `the table that is created has no column for ${statement.tokens[0]}`);
+    report.conflict(
+      "auto_create_table",
+      "insert_query",
+      `the table that is created has no column for ${statement.tokens[0]}`,
+    );
   if (config.bulk_copy && driver && !driver.bulkCopy) report.unsupported("bulk_copy", `${driver.dialect} has no COPY`);
   if (config.bulk_copy && !writesColumns(config)) checkCopyStatement(statement, report);
 
@@ -130,7 +143,11 @@ function checkCopyStatement(statement: Statement | undefined, report: Report): v
   if (!statement) return report.needs("bulk_copy", "columns: auto, or an insert_query with tokens");
   const clause = /\bon\s+conflict\b|\breturning\b/i.exec(tailOf(statement))?.[0];
   if (clause !== undefined)
-    return report.conflict("bulk_copy", `insert_query with ${clause.toUpperCase().replace(/\s+/g, " ")}`, "COPY only appends rows");
+    return report.conflict(
+      "bulk_copy",
+      `insert_query with ${clause.toUpperCase().replace(/\s+/g, " ")}`,
+      "COPY only appends rows",
+    );
   if (report.attempt("bulk_copy", () => plainColumns(statement) === undefined))
     report.needs("bulk_copy", "an insert_query of the form INSERT INTO table (column, …) VALUES (${…}, …)");
 }
@@ -156,8 +173,10 @@ function checkInput(config: SqlxConfig, driver: SqlDriver | undefined, report: R
 
 function checkCursor(config: SqlxConfig, driver: SqlDriver | undefined, report: Report, draining: boolean): void {
   const { cursor_id: id, cursor_safety: safety, cursor_lag_ms: lag } = config;
-  if (config.delete_after_read) report.conflict("delete_after_read", "cursor_column", "a cursor never writes to the table");
-  if (config.checkpoint_store != null && id == null) report.needs("checkpoint_store", "cursor_id, the name of the position");
+  if (config.delete_after_read)
+    report.conflict("delete_after_read", "cursor_column", "a cursor never writes to the table");
+  if (config.checkpoint_store != null && id == null)
+    report.needs("checkpoint_store", "cursor_id, the name of the position");
   report.attempt("checkpoint_store", () => checkpointLocation(config));
   if (safety != null && safety !== "none" && config.cursor_column?.includes(","))
     report.needs("cursor_safety", "a cursor_column of one column");
@@ -185,7 +204,8 @@ function checkCursor(config: SqlxConfig, driver: SqlDriver | undefined, report: 
 function checkChanges(config: SqlxConfig, publication: string, driver: SqlDriver | undefined, report: Report): void {
   const reason = "changes come from a replication slot, which stores the position; postgres_cdc has more settings";
   for (const option of report.given(TABLE_OPTIONS)) report.conflict(option, "publication", reason);
-  for (const option of report.given(POOL_AND_POLL_OPTIONS)) report.unused(option, "publication: a slot is read on one connection");
+  for (const option of report.given(POOL_AND_POLL_OPTIONS))
+    report.unused(option, "publication: a slot is read on one connection");
   const found = driver && report.attempt("publication", () => captureOf(driver).check(settingsOf(config, publication)));
   // The CDC source validates the URL and TLS again.
   const keyOf = ({ level, path }: Diagnostic): string => JSON.stringify([level, path]);

@@ -70,7 +70,8 @@ export const sqlxSchema = z
     lookup_query: text.meta({
       ...output,
       "x-mqb-template": true,
-      description: "Reply to each message with the first row of this query, as a JSON object. Tokens as in insert_query.",
+      description:
+        "Reply to each message with the first row of this query, as a JSON object. Tokens as in insert_query.",
       examples: ["SELECT name FROM customers WHERE id = ${payload:customer_id}"],
     }),
     query: text.meta({
@@ -155,7 +156,10 @@ export const sqlxSchema = z
       default: 30_000,
       description: "The timeout for acquiring or opening a pooled connection, or for a SQLite lock.",
     }),
-    idle_timeout_ms: millis.meta({ default: 600_000, description: "Close a connection after it has been idle for this long." }),
+    idle_timeout_ms: millis.meta({
+      default: 600_000,
+      description: "Close a connection after it has been idle for this long.",
+    }),
     max_lifetime_ms: millis.meta({
       default: 1_800_000,
       description: "Close a connection of this age when it returns to the pool.",
@@ -169,8 +173,7 @@ export const sqlxSchema = z
     }),
     publication: text.meta({
       ...input,
-      description:
-        "PostgreSQL: read the changes of all tables in this publication, as `postgres_cdc` does.",
+      description: "PostgreSQL: read the changes of all tables in this publication, as `postgres_cdc` does.",
     }),
     slot_name: text.meta({
       ...input,

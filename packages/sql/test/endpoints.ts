@@ -18,7 +18,8 @@ export function sqlEndpoints(plugin: Plugin) {
       const outcomes = (await publisher.send(batchOf(messages), new AbortController().signal)) ?? [];
       const failed = new Map<number, string>();
       for (const [index, outcome] of outcomes.entries())
-        if (outcome.type === "failed") failed.set(index, `${codeOf(outcome.error)}: ${(outcome.error as Error).message}`);
+        if (outcome.type === "failed")
+          failed.set(index, `${codeOf(outcome.error)}: ${(outcome.error as Error).message}`);
       return failed;
     } finally {
       await publisher.close();
@@ -27,7 +28,10 @@ export function sqlEndpoints(plugin: Plugin) {
 
   /** Drains an input and returns its payloads. */
   async function read(options: Options, max = 1000): Promise<string[]> {
-    const consumer = await openInput(options as SqlxConfig, { ...fakeContext({ service: registry.service, draining: true }), clock: systemClock });
+    const consumer = await openInput(options as SqlxConfig, {
+      ...fakeContext({ service: registry.service, draining: true }),
+      clock: systemClock,
+    });
     const texts: string[] = [];
     try {
       for (;;) {

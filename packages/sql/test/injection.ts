@@ -71,9 +71,17 @@ export function testInjection({ plugin, url, sql, quote, hasCopy }: InjectedData
     afterAll(() => Promise.all(held.map((end) => end.close())));
 
     it("is only ever the name of a table", async () => {
-      for (const table of ["", "a.b.c", ...CORPUS.filter((text) => !text.includes("${")).flatMap((text) => [text, `${text}.t`])]) {
-        await expect(output({ table }), table).rejects.toMatchObject({ kind: expect.stringMatching(/config|connection/) });
-        await expect(input({ table }), table).rejects.toMatchObject({ kind: expect.stringMatching(/config|connection/) });
+      for (const table of [
+        "",
+        "a.b.c",
+        ...CORPUS.filter((text) => !text.includes("${")).flatMap((text) => [text, `${text}.t`]),
+      ]) {
+        await expect(output({ table }), table).rejects.toMatchObject({
+          kind: expect.stringMatching(/config|connection/),
+        });
+        await expect(input({ table }), table).rejects.toMatchObject({
+          kind: expect.stringMatching(/config|connection/),
+        });
       }
     });
 

@@ -10,11 +10,21 @@ const COLUMNS: [ColumnType, string, string, string][] = [
   [{ kind: "integer", bits: 64, unsigned: true }, "18446744073709551615", "UInt64", "18446744073709551615"],
   [{ kind: "boolean" }, '"\\u0001"', "Nullable(Bool)", "true"],
   [{ kind: "float", bits: 64 }, "0.1", "Nullable(Float64)", "0.1"],
-  [{ kind: "decimal", precision: 30, scale: 2 }, '"12345678901234567890.25"', "Nullable(Decimal(30, 2))", "12345678901234567890.25"],
+  [
+    { kind: "decimal", precision: 30, scale: 2 },
+    '"12345678901234567890.25"',
+    "Nullable(Decimal(30, 2))",
+    "12345678901234567890.25",
+  ],
   [{ kind: "decimal" }, '"1.50"', "Nullable(String)", "1.50"],
   [{ kind: "binary" }, '"00ff"', "Nullable(String)", "00ff"],
   [{ kind: "date" }, '"1931-04-05"', "Nullable(Date32)", "1931-04-05"],
-  [{ kind: "timestamp", precision: 6, utc: true }, '"2031-04-05 08:07:08.123456+02"', "Nullable(DateTime64(6, \\'UTC\\'))", "2031-04-05 06:07:08.123456"],
+  [
+    { kind: "timestamp", precision: 6, utc: true },
+    '"2031-04-05 08:07:08.123456+02"',
+    "Nullable(DateTime64(6, \\'UTC\\'))",
+    "2031-04-05 06:07:08.123456",
+  ],
   [{ kind: "json" }, '"1"', "Nullable(String)", '"1"'],
   [{ kind: "array", element: { kind: "integer", bits: 32 } }, "[1,null]", "Nullable(String)", "[1,null]"],
 ];
@@ -22,7 +32,10 @@ const COLUMNS: [ColumnType, string, string, string][] = [
 it("creates a table from the input's description, and describes it again", async () => {
   const table = uniqueName();
   onTestFinished(async () => void (await sql(`DROP TABLE IF EXISTS ${table} SYNC`)));
-  const description: TableDescription = { columns: COLUMNS.map(([type], i) => ({ name: `c${i}`, type, nullable: true })), primaryKey: ["c0"] };
+  const description: TableDescription = {
+    columns: COLUMNS.map(([type], i) => ({ name: `c${i}`, type, nullable: true })),
+    primaryKey: ["c0"],
+  };
   const rows = [new Message(`{${COLUMNS.map(([, json], i) => `"c${i}":${json}`).join(",")}}`)];
   const consumer = {
     async receive() {
@@ -41,11 +54,15 @@ it("creates a table from the input's description, and describes it again", async
   });
   await route.start();
   expect(await route.done).toMatchObject({ outcome: "completed", accounting: { delivered: 1 } });
-  expect((await sql(`DESCRIBE ${table}`)).map((line) => line.split("\t")[1])).toEqual(COLUMNS.map(([, , type]) => type));
+  expect((await sql(`DESCRIBE ${table}`)).map((line) => line.split("\t")[1])).toEqual(
+    COLUMNS.map(([, , type]) => type),
+  );
   expect((await sql(`SELECT * FROM ${table}`))[0]!.split("\t")).toEqual(COLUMNS.map(([, , , value]) => value));
 
   const source = await testBridge().bridge.openConsumer({ clickhouse: { url, table, cursor_column: "c0" } });
   onTestFinished(() => source.close());
   const [described] = await source.describe!();
-  expect(described!.columns.map(({ type }) => type.kind).join(" ")).toBe("integer boolean float decimal string binary date timestamp json json");
+  expect(described!.columns.map(({ type }) => type.kind).join(" ")).toBe(
+    "integer boolean float decimal string binary date timestamp json json",
+  );
 });

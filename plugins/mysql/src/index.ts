@@ -23,10 +23,12 @@ const store = sqlStateStore({
   bytesType: "LONGBLOB",
   target,
   connect: (url, { baseDir }) =>
-    mysqlDriver.connect(
-      storeSettings(url),
-      { path: "store", baseDir, log: silentLogger, signal: new AbortController().signal },
-    ),
+    mysqlDriver.connect(storeSettings(url), {
+      path: "store",
+      baseDir,
+      log: silentLogger,
+      signal: new AbortController().signal,
+    }),
 });
 
 /** MySQL and MariaDB databases: tables as sources, sinks and lookups, their changes, and state stores. */

@@ -23,10 +23,12 @@ const store = sqlStateStore({
   bytesType: "BYTEA",
   target,
   connect: (url, { baseDir }) =>
-    postgresDriver.connect(
-      storeSettings(url),
-      { path: "store", baseDir, log: silentLogger, signal: new AbortController().signal },
-    ),
+    postgresDriver.connect(storeSettings(url), {
+      path: "store",
+      baseDir,
+      log: silentLogger,
+      signal: new AbortController().signal,
+    }),
 });
 
 /** PostgreSQL databases: tables as sources, sinks and lookups, their changes, and state stores. */

@@ -8,7 +8,8 @@ import {
   qualifiedName,
   quoteIdentifier,
   type SqlDatabase,
-  requiringTable, sqlErrors,
+  requiringTable,
+  sqlErrors,
   type TableInfo,
   type TableName,
 } from "@mqb/sql";

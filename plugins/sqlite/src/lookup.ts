@@ -11,7 +11,10 @@ export async function prepareLookup(session: Session, query: StatementPieces): P
   const { sql, order } = sqlOf(query);
   const columns = await session.use(() => session.prepare(sql).columns());
   if (columns.length === 0) {
-    throw sqlErrors.STATEMENT({ field: "lookup_query", reason: "it returns no rows; a statement that writes needs RETURNING" });
+    throw sqlErrors.STATEMENT({
+      field: "lookup_query",
+      reason: "it returns no rows; a statement that writes needs RETURNING",
+    });
   }
   const reads = /^\s*(?:select|with)\b/i.test(sql) && !/\b(?:insert|update|delete|replace)\b/i.test(sql);
   const json = new RowJson(columns, { textsAreJson: reads });

@@ -21,7 +21,9 @@ it("loads a CSV file into a new table, exports it to Parquet and queries it", as
   const { url, query } = await createDatabase("postgres");
   await writeFile(dir.file("orders.csv"), "id,zip,amount,placed\n1,01234,1.50,2031-04-05T06:07:08Z\n2,99999,,\n");
   const types = (table: string) =>
-    query(`SELECT format_type(atttypid, atttypmod) FROM pg_attribute WHERE attrelid = '${table}'::regclass AND attnum > 0 ORDER BY attnum`);
+    query(
+      `SELECT format_type(atttypid, atttypmod) FROM pg_attribute WHERE attrelid = '${table}'::regclass AND attnum > 0 ORDER BY attnum`,
+    );
 
   await copy(dir, "orders.csv", `${url}?table=orders`);
   expect(await types("orders")).toEqual(["bigint", "text", "numeric", "timestamp with time zone"]);
@@ -29,7 +31,10 @@ it("loads a CSV file into a new table, exports it to Parquet and queries it", as
   await copy(dir, `${url}?table=orders`, "orders.parquet");
   await copy(dir, "orders.parquet", `${url}?table=restored`);
   expect(await types("restored")).toEqual(["bigint", "text", "numeric(38,2)", "timestamp with time zone"]);
-  expect(await query("SELECT * FROM restored ORDER BY id")).toEqual(["1|01234|1.50|2031-04-05 06:07:08+00", "2|99999|NULL|NULL"]);
+  expect(await query("SELECT * FROM restored ORDER BY id")).toEqual([
+    "1|01234|1.50|2031-04-05 06:07:08+00",
+    "2|99999|NULL|NULL",
+  ]);
 
   expect(await copy(dir, `${url}?query=select count(*) from orders`, "-")).toBe('{"count":2}\n');
 
@@ -46,9 +51,13 @@ it("copies a MySQL table with its types and primary key", async () => {
   );
   const target = await createDatabase("postgres");
   await copy(dir, `${source.url}?table=film`, `${target.url}?table=film`);
-  expect(await target.query("SELECT * FROM film")).toEqual(["65535|Alien|1979|4.99|PG|a,b|18446744073709551615|\\x0100"]);
+  expect(await target.query("SELECT * FROM film")).toEqual([
+    "65535|Alien|1979|4.99|PG|a,b|18446744073709551615|\\x0100",
+  ]);
   expect(await target.query("SELECT pg_typeof(film_id), pg_typeof(rate) FROM film")).toEqual(["integer|numeric"]);
-  expect(await target.query("SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conname = 'film_pkey'")).toEqual(["PRIMARY KEY (film_id)"]);
+  expect(await target.query("SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conname = 'film_pkey'")).toEqual(
+    ["PRIMARY KEY (film_id)"],
+  );
 });
 
 it("loads compressed CSV files into a new SQLite database", async () => {

@@ -11,16 +11,25 @@ const QUERIES = {
 };
 
 async function killOthers({ server, name, query }: Database): Promise<void> {
-  if (server === "postgres") await query("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = current_database() AND pid <> pg_backend_pid()");
+  if (server === "postgres")
+    await query(
+      "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = current_database() AND pid <> pg_backend_pid()",
+    );
   else
-    for (const id of await query(`SELECT id FROM information_schema.processlist WHERE db = '${name}' AND id <> connection_id()`))
+    for (const id of await query(
+      `SELECT id FROM information_schema.processlist WHERE db = '${name}' AND id <> connection_id()`,
+    ))
       await query(`KILL ${id}`);
 }
 
 describe.each(["postgres", "mariadb"] as const)("a query on %s", (server) => {
   it("continues after a fault of the sink without repeating a row", async () => {
     const source = await createDatabase(server);
-    const target = await createDatabase("postgres", "CREATE TABLE t (id int) PARTITION BY RANGE (id)", "CREATE TABLE low PARTITION OF t FOR VALUES FROM (0) TO (5000)");
+    const target = await createDatabase(
+      "postgres",
+      "CREATE TABLE t (id int) PARTITION BY RANGE (id)",
+      "CREATE TABLE low PARTITION OF t FOR VALUES FROM (0) TO (5000)",
+    );
     const log = recordingLogger();
     const bridge = createBridge({ registry, log });
     onTestFinished(async () => void (await bridge.stop()));
@@ -40,7 +49,9 @@ describe.each(["postgres", "mariadb"] as const)("a query on %s", (server) => {
   it("fails instead of ending early or starting over when its connection is lost", async () => {
     const source = await createDatabase(server);
     const query = QUERIES[server].replace(`${ROWS}`, `${10 * ROWS}`);
-    const consumer = await createBridge({ registry, log: recordingLogger() }).openConsumer({ sqlx: { url: source.url, query } });
+    const consumer = await createBridge({ registry, log: recordingLogger() }).openConsumer({
+      sqlx: { url: source.url, query },
+    });
     onTestFinished(() => consumer.close());
     const { signal } = new AbortController();
     const next = async () => (await consumer.receive(1000, signal)).commit();
@@ -53,7 +64,9 @@ describe.each(["postgres", "mariadb"] as const)("a query on %s", (server) => {
 
   it("closes while the statement is running", async () => {
     const source = await createDatabase(server);
-    const consumer = await createBridge({ registry, log: recordingLogger() }).openConsumer({ sqlx: { url: source.url, query: QUERIES[server] } });
+    const consumer = await createBridge({ registry, log: recordingLogger() }).openConsumer({
+      sqlx: { url: source.url, query: QUERIES[server] },
+    });
     expect((await consumer.receive(10, new AbortController().signal)).batch.length).toBe(10);
     await consumer.close();
     const sessions =

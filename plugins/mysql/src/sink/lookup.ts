@@ -24,7 +24,10 @@ export async function prepareLookup(
   const sql = withMarks(query);
   const { fields } = await understood(pool, sql, values, "lookup_query", signal);
   if (fields.length === 0)
-    throw sqlErrors.STATEMENT({ field: "lookup_query", reason: "it returns no rows; a statement that writes needs RETURNING" });
+    throw sqlErrors.STATEMENT({
+      field: "lookup_query",
+      reason: "it returns no rows; a statement that writes needs RETURNING",
+    });
   const encoders = new Array<typeof tokenEncoder>(values).fill(tokenEncoder);
   const pattern = await together(pool, query, fields);
   return {
