@@ -128,5 +128,6 @@ function renderExplanation({ name, problems, explanation }: ExplainedRoute): str
     ...section("Drain", explanation.drain),
     ...section("Stop", explanation.stop),
     ...section("Reconnect", explanation.reconnect),
+    ...section("Scaling", [explanation.scaling.text]),
   ];
 }

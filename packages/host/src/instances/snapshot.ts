@@ -53,7 +53,7 @@ export class Snapshots {
     this.samples.set(status.name, { at: now, total, rate });
     const uptime = startedAt === undefined ? 0 : (now - startedAt) / 1000;
     return {
-      running: state === "running" || state === "stopping",
+      running: state === "running" || state === "standby" || state === "stopping",
       healthy: status.healthy,
       pending: status.input?.pending ?? null,
       capacity: status.input?.capacity ?? null,

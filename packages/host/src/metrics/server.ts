@@ -1,11 +1,11 @@
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
-import type { RouteStatus } from "@mqb/core";
 import type { Logger } from "@mqb/core/plugin";
 import { formatAddress, isLoopback, parseAddress } from "@mqb/net";
 import { hostErrors } from "../errors.ts";
 import type { Measurements } from "./exposition.ts";
+import { probe } from "./probes.ts";
 
 const DEFAULT_ADDRESS = "127.0.0.1:9090";
 const BIND_ERRORS: Readonly<Record<string, string>> = {
@@ -15,7 +15,7 @@ const BIND_ERRORS: Readonly<Record<string, string>> = {
 };
 
 /**
- * Serves `/metrics` and `/health`. If the default address is unavailable, it only logs a warning.
+ * Serves `/metrics` and the probes. If the default address is unavailable, it only logs a warning.
  * @returns A function that closes the server.
  * @throws A `config` error if the `configured` address is invalid or cannot be bound.
  */
@@ -70,15 +70,8 @@ async function respond(
     const { exposition } = await import("./exposition.ts");
     const registry = exposition(measure());
     send(200, await registry.metrics(), registry.contentType);
-  } else if (path === "/health") {
-    const unhealthy = measure().routes.filter((route) => !route.healthy);
-    if (unhealthy.length === 0) send(200, "OK\n");
-    else send(503, unhealthy.map((route) => `${route.name}: ${reasonOf(route)}\n`).join(""));
-  } else send(404, "not found; use /metrics or /health\n");
-}
-
-function reasonOf({ state, error }: RouteStatus): string {
-  if (error === undefined) return state;
-  const cause = error.replace(/\s+/g, " ");
-  return state === "running" ? cause : `${state}: ${cause}`;
+  } else if (path === "/health" || path === "/live" || path === "/ready") {
+    const { status, body } = probe(path, measure().routes);
+    send(status, body);
+  } else send(404, "not found; use /metrics, /health, /live or /ready\n");
 }

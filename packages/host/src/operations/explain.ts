@@ -24,7 +24,14 @@ const explanationSchema = z.object({
   drain: sentences,
   stop: sentences,
   reconnect: sentences,
+  scaling: z.object({ kind: z.enum(["shared", "standby", "independent"]), text: z.string() }),
 });
+
+const SCALING = {
+  shared: "Active/active: processes that run this route divide the messages among them.",
+  standby: "Active/standby: one process reads, and another takes over when it stops.",
+  independent: "Run one process only: this source does not coordinate several readers.",
+};
 
 export const explain = defineOperation({
   name: "explain",
@@ -57,10 +64,12 @@ export const explain = defineOperation({
 function explainPlan(plan: RoutePlan): z.input<typeof explanationSchema> {
   const { options, input, guarantee } = plan;
   const durable = input.input!.redelivery === "durable";
+  const { scaling = "independent" } = input.hints;
   return {
     description: options.description,
     steps: stepsOf(plan),
     guarantee: { level: guarantee.level, reason: guarantee.reason, required: options.requiredDelivery ?? null },
+    scaling: { kind: scaling, text: SCALING[scaling] },
     order: ordering(plan),
     duplicated: duplicates(plan),
     lost: losses(plan),

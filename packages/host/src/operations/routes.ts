@@ -15,7 +15,17 @@ const endpointSchema = z.object({
 
 const routeSchema = z.object({
   name: z.string(),
-  state: z.enum(["idle", "connecting", "running", "reconnecting", "stopping", "completed", "stopped", "failed"]),
+  state: z.enum([
+    "idle",
+    "connecting",
+    "standby",
+    "running",
+    "reconnecting",
+    "stopping",
+    "completed",
+    "stopped",
+    "failed",
+  ]),
   paused: z.boolean(),
   healthy: z.boolean(),
   error: z.string().optional(),

@@ -83,7 +83,7 @@ export class RouteSet {
       const entries = routes.map((route) => this.create(route, registry, startsReported));
       const starts = await this.bridge.start();
       if (this.stopping) return;
-      const running = starts.filter(({ state }) => state === "running").length;
+      const running = starts.filter(({ state }) => state === "running" || state === "standby").length;
       if (running === 0) {
         for (const { route, error } of starts) {
           const reason = error === undefined ? this.bridge.get(route).status().error : describeError(error);
@@ -140,7 +140,7 @@ export class RouteSet {
     try {
       const { route, failure } = this.create(configured, registry, new Promise((resolve) => void (reported = resolve)));
       if (!route) throw new Error(failure);
-      if ((await route.start()) === "running") this.log.info(`route ${name} started`);
+      if ((await route.start()) !== "connecting") this.log.info(`route ${name} started`);
       else this.log.warn(`route ${name} is not connected yet and keeps trying`);
       return undefined;
     } catch (error) {

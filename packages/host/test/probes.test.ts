@@ -1,0 +1,15 @@
+import type { RouteStatus } from "@mqb/core";
+import { expect, it } from "vitest";
+import { probe } from "../src/metrics/probes.ts";
+
+it.each([
+  ["running", true, [200, 200, 200]],
+  ["standby", true, [200, 200, 200]],
+  ["connecting", false, [200, 503, 503]],
+  ["reconnecting", false, [200, 200, 503]],
+  ["stopping", true, [200, 503, 200]],
+  ["failed", false, [200, 503, 503]],
+])("liveness, readiness and health of a route that is %s", (state, healthy, expected) => {
+  const routes = [{ name: "a", state, healthy } as RouteStatus];
+  expect((["/live", "/ready", "/health"] as const).map((path) => probe(path, routes).status)).toEqual(expected);
+});
