@@ -1403,6 +1403,9 @@ importers:
       '@mqb/net':
         specifier: workspace:*
         version: link:../../packages/net
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../../packages/sdk
       '@mqb/sql':
         specifier: workspace:*
         version: link:../../packages/sql

@@ -1,10 +1,12 @@
-import type { FindService, InputCapabilities } from "@mqb/core/plugin";
+import type { FindService, InputCapabilities, TableDescription } from "@mqb/core/plugin";
+import { qualifiedName, type SourceTable } from "./changes/table-pattern.ts";
 import type { SqlxConfig } from "./config.ts";
-import type { ChangeCapture, ChangeSettings, SqlDriver } from "./contract.ts";
+import type { ChangeCapture, ChangeSettings, Dialect, SqlDriver, TableInfo } from "./contract.ts";
+import { toDescription } from "./description.ts";
 import { driverFor } from "./driver.ts";
 import { errors } from "./errors.ts";
 
-/** Of an input with `publication`, whatever reads it. */
+/** The capabilities of every change source. */
 export const CHANGES: InputCapabilities = {
   redelivery: "durable",
   orderedCommit: true,
@@ -19,7 +21,7 @@ export interface Changes {
   readonly settings: ChangeSettings;
 }
 
-/** What an input with `publication` is handed over to; undefined for any other. Throws where the database has no such thing. */
+/** The change capture behind an `sqlx` input with `publication`, or `undefined`. Throws if the database has none. */
 export function changesOf(config: SqlxConfig, service: FindService): Changes | undefined {
   if (config.publication == null) return undefined;
   return { capture: captureOf(driverFor(config.url, service)), settings: settingsOf(config, config.publication) };
@@ -44,7 +46,18 @@ export function settingsOf(config: SqlxConfig, publication: string): ChangeSetti
   };
 }
 
-/** A slot of its own for what is resumed under an id. Their names are in lower case. */
+/** Whether the raw options of a CDC endpoint stream the changes of `tables`, which requires a stored position. */
+export function selectsChangedTables(written: Readonly<Record<string, unknown>>): boolean {
+  return written["tables"] != null && written["consume"] !== "snapshot";
+}
+
+/** Only the key is described as NOT NULL, because the source can drop a column or its constraint at any time. */
+export function describeChangedTable(name: SourceTable, info: TableInfo, dialect: Dialect): TableDescription {
+  const columns = info.columns.map((column) => ({ ...column, notNull: info.primaryKey?.includes(column.name) === true }));
+  return toDescription({ ...info, columns }, dialect, qualifiedName(name));
+}
+
+/** Derives a valid replication slot name from a resume id. */
 export function slotFor(id: string): string {
   return `mqb_${id.toLowerCase().replace(/[^a-z0-9_]/g, "_")}`.slice(0, 63);
 }

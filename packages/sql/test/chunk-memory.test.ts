@@ -1,13 +1,12 @@
-import { batchOf, type Delivery, type MessageBatch } from "@mqb/core/plugin";
+import { type Delivery, type MessageBatch } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
-import { expect, it, vi } from "vitest";
+import { expect, it } from "vitest";
 import { ChangeIds } from "../src/changes/change-id.ts";
 import { INSERT } from "../src/changes/chunk.ts";
 import { changeNames } from "../src/changes/fields.ts";
-import { Handout } from "../src/changes/handout.ts";
+import { DeliveryQueue } from "../src/changes/delivery-queue.ts";
 import { ChangeLog } from "../src/changes/log.ts";
-import { PhasedConsumer, type TablesConsumer } from "../src/changes/phased-consumer.ts";
-import { RowEnds } from "../src/changes/row-ends.ts";
+import { RowIndexer } from "../src/changes/row-indexer.ts";
 
 const TABLE = { schema: "s", table: "t", keyColumns: [], idPrefix: [0, 0, 0, 0] as never };
 const WIDTH = 10_000;
@@ -19,14 +18,14 @@ const NACK = { type: "nack", error: new Error("no") } as const;
 /** Transactions of rows that tell their number, handed out to somebody. */
 class Lab {
   readonly log: ChangeLog = new ChangeLog(0n);
-  private readonly ends = new RowEnds(this.log);
-  private readonly handout: Handout;
+  private readonly ends = new RowIndexer(this.log);
+  private readonly handout: DeliveryQueue;
   private count = 0;
 
   constructor() {
     const names = changeNames("db", "place", "log", String);
-    const options = { ids: new ChangeIds("fnv1a"), names, source: "x", stamps: false, isSnapshot: false };
-    this.handout = new Handout(this.log, options, () => Promise.resolve());
+    const options = { ids: new ChangeIds("fnv1a"), names, source: "x", sourceMetadata: false, isSnapshot: false };
+    this.handout = new DeliveryQueue(this.log, options, () => Promise.resolve());
   }
 
   write(rows: number): void {
@@ -119,16 +118,4 @@ it("rows that are not acked yet are left alone, whoever has released them", asyn
   const next = lab.next(MANY);
   expect(next.batch.unsafeSlab!.bytes === first.batch.unsafeSlab!.bytes).toBe(true);
   expect(numbers(next.batch)).toEqual(range(from, from + next.batch.length));
-});
-
-it("rows of tables are given back by what reads them before changes", async () => {
-  const release = vi.fn();
-  const delivery = { batch: batchOf([new Uint8Array(1) as never]), commit: async () => {}, unsafeRecycle: release };
-  const tables = { isDone: false, receive: async () => delivery, close: async () => {} } as TablesConsumer;
-  const consumer = new PhasedConsumer(tables, { finished: async () => {}, release: async () => {} });
-  const received = await consumer.receive(1, new AbortController().signal);
-  await received.commit();
-  expect(release).not.toHaveBeenCalled();
-  received.unsafeRecycle!();
-  expect(release).toHaveBeenCalledOnce();
 });

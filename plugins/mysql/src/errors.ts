@@ -1,6 +1,6 @@
 import { defineErrors, errorRow } from "@mqb/core/plugin";
 
-/** What change capture meets beyond the errors that every SQL database has. None shows credentials or a value of a row. */
+/** Errors of change capture, in addition to the common SQL errors. None includes credentials or row values. */
 export const errors = defineErrors("MQB_MYSQL", {
   CONFIG: errorRow<{ field: string; reason: string }>({
     kind: "config",
@@ -8,66 +8,58 @@ export const errors = defineErrors("MQB_MYSQL", {
   }),
   NEEDS_STORE: errorRow<{ field: string }>({
     kind: "config",
-    message: (p) => `changes are captured with a position, and ${p.field} is missing: the server keeps none`,
-    hint: "set cursor_id, and checkpoint_store to a file or state store; memory:// forgets it with the process, and misses what changes meanwhile",
+    message: (p) => `change capture requires ${p.field}, because the server does not store the position`,
+    hint: "set cursor_id, and checkpoint_store to a file or state store; with memory://, changes made while the process is stopped are missed",
   }),
   SETTING: errorRow<{ target: string; setting: string; value: string; wanted: string }>({
     kind: "config",
-    message: (p) => `${p.target} has ${p.setting} ${p.value}, and changes are captured with ${p.wanted} only`,
-    hint: "set it in the server's configuration (SET GLOBAL where it can be changed at once; sessions that are open keep their own)",
+    message: (p) => `${p.target} has ${p.setting} ${p.value}, but change capture requires ${p.wanted}`,
+    hint: "set it in the server's configuration (SET GLOBAL does not affect open sessions)",
   }),
   NO_RIGHT: errorRow<{ target: string; reason: string }>({
     kind: "config",
-    message: (p) => `the user may not do this on ${p.target}: ${p.reason}`,
-    hint: "GRANT REPLICATION SLAVE, REPLICATION CLIENT ON *.* TO the user, and SELECT on the tables",
+    message: (p) => `permission denied on ${p.target}: ${p.reason}`,
+    hint: "GRANT REPLICATION SLAVE, REPLICATION CLIENT ON *.* TO the user, and SELECT on the tables; on MySQL, mirroring a table without a key also needs LOCK TABLES",
   }),
   NO_TABLE: errorRow<{ table: string; target: string }>({
     kind: "config",
-    message: (p) => `tables names "${p.table}", and ${p.target} has no such table, or the user may not see it`,
+    message: (p) => `${p.target} has no table that matches "${p.table}" and is visible to the user`,
   }),
   NO_TABLES: errorRow<{ target: string; consume: string }>({
     kind: "config",
-    message: (p) => `${p.target} has no table that the user may see, and consume: ${p.consume} would read them first`,
+    message: (p) => `${p.target} has no table that is visible to the user, but consume: ${p.consume} requires at least one`,
     hint: "name them in tables, grant SELECT, or use consume: capture_new",
-  }),
-  TABLE_KEY: errorRow<{ table: string; columns: readonly string[]; consume: string }>({
-    kind: "config",
-    message: (p) =>
-      p.columns.length === 0
-        ? `table ${p.table} has no primary key, and consume: ${p.consume} pages by one of one column`
-        : `the primary key of table ${p.table} has the columns ${p.columns.join(", ")}, and consume: ${p.consume} pages by one of one column`,
-    hint: "write a sequence: an sqlx input with a cursor_column of its own, and then this one with consume: capture_new",
   }),
   COLUMN: errorRow<{ table: string; column: string; reason: string }>({
     kind: "config",
     message: (p) => `column ${p.column} of table ${p.table} cannot be read from the binary log: it is ${p.reason}`,
-    hint: "leave the table out of tables, or change the column",
+    hint: "exclude the table in tables, or change the column",
   }),
   NO_NAMES: errorRow<{ table: string; position: string }>({
     kind: "config",
     message: (p) =>
-      `the change of table ${p.table} at ${p.position} was written without the names of its columns: binlog_row_metadata was not FULL then`,
-    hint: "move the position behind it with mqb checkpoint set, or begin anew with mqb checkpoint reset and consume: capture_all",
+      `the change of table ${p.table} at ${p.position} was logged without column names: binlog_row_metadata was not FULL at the time`,
+    hint: "skip it with mqb checkpoint set, or start over with mqb checkpoint reset and consume: capture_all",
   }),
   UNSEEN: errorRow<{ position: string; reason: string }>({
     kind: "config",
-    message: (p) => `the binary log says at ${p.position} that rows have changed, and not how: ${p.reason}`,
-    hint: "move the position behind it with mqb checkpoint set, or begin anew with mqb checkpoint reset and consume: capture_all",
+    message: (p) => `the binary log has a change without row data at ${p.position}: ${p.reason}`,
+    hint: "skip it with mqb checkpoint set, or start over with mqb checkpoint reset and consume: capture_all",
   }),
   PURGED: errorRow<{ target: string; position: string; reason: string }>({
     kind: "config",
-    message: (p) => `${p.target} cannot go on at ${p.position}: ${p.reason}`,
-    hint: "what has changed since then cannot be read any more: begin anew with mqb checkpoint reset and consume: capture_all, and keep the logs longer (binlog_expire_logs_seconds)",
+    message: (p) => `${p.target} cannot resume at ${p.position}: ${p.reason}`,
+    hint: "the changes since then are no longer available: start over with mqb checkpoint reset and consume: capture_all, and keep the logs longer (binlog_expire_logs_seconds)",
   }),
   FOREIGN: errorRow<{ target: string; position: string; reason: string }>({
     kind: "config",
-    message: (p) => `the position ${p.position} is not one of ${p.target}: ${p.reason}`,
-    hint: "find its place in the log of this server and use mqb checkpoint set, or begin anew with mqb checkpoint reset and consume: capture_all",
+    message: (p) => `the position ${p.position} does not belong to ${p.target}: ${p.reason}`,
+    hint: "find the matching position in this server's log and use mqb checkpoint set, or start over with mqb checkpoint reset and consume: capture_all",
   }),
   SERVER_ID: errorRow<{ target: string; reason: string }>({
     kind: "connection",
-    message: (p) => `${p.target} has ended the stream, since another reader has come with the same number: ${p.reason}`,
-    hint: "give each reader a server_id of its own, or none",
+    message: (p) => `${p.target} ended the stream because another reader connected with the same server id: ${p.reason}`,
+    hint: "give each reader a unique server_id, or remove the option",
   }),
   STREAM: errorRow<{ target: string; reason: string }>({
     kind: "connection",
@@ -75,16 +67,16 @@ export const errors = defineErrors("MQB_MYSQL", {
   }),
   SILENT: errorRow<{ target: string; ms: number }>({
     kind: "connection",
-    message: (p) => `${p.target} has said nothing for ${p.ms} ms`,
+    message: (p) => `${p.target} has not responded for ${p.ms} ms`,
   }),
   CHECKPOINT: errorRow<{ id: string; reason: string }>({
     kind: "config",
     message: (p) => `the checkpoint "${p.id}" cannot be used: ${p.reason}`,
-    hint: "take another cursor_id, or forget the position with mqb checkpoint reset",
+    hint: "use another cursor_id, or remove the position with mqb checkpoint reset",
   }),
   SNAPSHOT_END: errorRow<{ target: string }>({
     kind: "end",
-    message: (p) => `the tables of ${p.target} are read, and consume: snapshot ends there`,
+    message: (p) => `the snapshot of ${p.target} is complete`,
   }),
   CLOSED: errorRow<{ target: string }>({
     kind: "connection",

@@ -1,5 +1,5 @@
 import type { SqlDriver } from "@mqb/sql";
-import { changeCapture } from "./cdc/handed-over.ts";
+import { changeCapture } from "./cdc/sqlx-capture.ts";
 import { PostgresPool } from "./client/pool.ts";
 import { readAddress, target } from "./client/url.ts";
 import { postgresDatabase } from "./database.ts";

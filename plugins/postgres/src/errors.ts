@@ -6,7 +6,7 @@ interface OfSlot {
   readonly target: string;
 }
 
-/** What PostgreSQL and its change capture meet beyond the errors that every SQL database has. None shows credentials or a value of a row. */
+/** Errors in addition to the common SQL errors. None includes credentials or row values. */
 export const errors = defineErrors("MQB_POSTGRES", {
   CONFIG: errorRow<{ field: string; reason: string }>({
     kind: "config",
@@ -27,21 +27,21 @@ export const errors = defineErrors("MQB_POSTGRES", {
     message: (p) => `the payload is not UTF-8, and its column has the type ${p.type}`,
     hint: "a bytea column takes any bytes",
   }),
-  TEMPORARY: errorRow<{ place: string }>({
+  TEMPORARY: errorRow<{ setting: string }>({
     kind: "config",
     message: (p) =>
-      `temporary_slot: true cannot be used ${p.place}: a restart would find no slot, and miss what changed meanwhile`,
+      `temporary_slot: true cannot be used with ${p.setting}: a restart would find no slot and miss changes`,
     hint: "set temporary_slot: false",
   }),
   WAL_LEVEL: errorRow<{ target: string; level: string }>({
     kind: "config",
-    message: (p) => `${p.target} has wal_level ${p.level}, and changes are captured from wal_level logical only`,
+    message: (p) => `${p.target} has wal_level ${p.level}, but change capture requires wal_level logical`,
     hint: "ALTER SYSTEM SET wal_level = logical, and restart the server",
   }),
   NO_RIGHT: errorRow<{ target: string; reason: string }>({
     kind: "config",
-    message: (p) => `the user may not do this on ${p.target}: ${p.reason}`,
-    hint: "capturing changes needs ALTER ROLE … REPLICATION; create_publication needs the tables' owner, or a superuser for all tables; rows of tables with row-level security need BYPASSRLS",
+    message: (p) => `permission denied on ${p.target}: ${p.reason}`,
+    hint: "capturing changes needs ALTER ROLE … REPLICATION; tables and create_publication need CREATE on the database and ownership of the tables (a superuser for all tables); rows of tables with row-level security need BYPASSRLS",
   }),
   NO_PUBLICATION: errorRow<{ publication: string; target: string }>({
     kind: "config",
@@ -50,20 +50,12 @@ export const errors = defineErrors("MQB_POSTGRES", {
   }),
   NO_TABLE: errorRow<{ table: string; target: string }>({
     kind: "config",
-    message: (p) => `${p.target} has no table "${p.table}" that could be published`,
+    message: (p) => `${p.target} has no table that matches "${p.table}"`,
   }),
-  NO_TABLES: errorRow<{ publication: string; consume: string }>({
+  NO_TABLES: errorRow<{ consume: string }>({
     kind: "config",
-    message: (p) => `the publication "${p.publication}" has no table, and consume: ${p.consume} would read them first`,
-    hint: "add tables to it, or use consume: capture_new",
-  }),
-  TABLE_KEY: errorRow<{ table: string; columns: readonly string[]; consume: string }>({
-    kind: "config",
-    message: (p) =>
-      p.columns.length === 0
-        ? `table ${p.table} has no primary key, and consume: ${p.consume} pages by one of one column`
-        : `the primary key of table ${p.table} has the columns ${p.columns.join(", ")}, and consume: ${p.consume} pages by one of one column`,
-    hint: "write a sequence: an sqlx input with a cursor_column of its own, and then this one with consume: capture_new",
+    message: (p) => `no table is published, but consume: ${p.consume} requires at least one`,
+    hint: "add tables to the publication, or use consume: capture_new",
   }),
   NO_SLOT: errorRow<OfSlot>({
     kind: "config",
@@ -80,18 +72,18 @@ export const errors = defineErrors("MQB_POSTGRES", {
     kind: "permanent",
     message: (p) =>
       `the replication slot "${p.slot}" of ${p.target} was invalidated: the server has removed changes that were not read`,
-    hint: "raise max_slot_wal_keep_size, drop the slot, run mqb checkpoint reset, and start again with consume: capture_all",
+    hint: "raise max_slot_wal_keep_size and drop the slot; a mirror then copies its tables again, and other routes need mqb checkpoint reset and consume: capture_all",
   }),
   PUBLICATION_LATE: errorRow<OfSlot & { readonly reason: string }>({
     kind: "config",
     message: (p) =>
-      `the changes behind the replication slot "${p.slot}" of ${p.target} are older than what reads them: ${p.reason}`,
-    hint: "make the publication before the slot: take another slot_name, or move the slot forward with mqb checkpoint set",
+      `the replication slot "${p.slot}" of ${p.target} has changes that are older than its publication: ${p.reason}`,
+    hint: "create the publication before the slot: use another slot_name, or advance the slot with mqb checkpoint set",
   }),
   SLOT_OTHER: errorRow<OfSlot & { readonly reason: string }>({
     kind: "config",
     message: (p) => `the replication slot "${p.slot}" of ${p.target} cannot be used: ${p.reason}`,
-    hint: "take another slot_name",
+    hint: "use another slot_name",
   }),
   SLOT_IN_USE: errorRow<OfSlot & { readonly reason: string }>({
     kind: "connection",
@@ -100,13 +92,13 @@ export const errors = defineErrors("MQB_POSTGRES", {
   }),
   NO_SLOT_FREE: errorRow<OfSlot & { readonly reason: string }>({
     kind: "config",
-    message: (p) => `${p.target} cannot make the replication slot "${p.slot}": ${p.reason}`,
-    hint: "raise max_replication_slots and max_wal_senders, or drop slots that nobody reads",
+    message: (p) => `${p.target} cannot create the replication slot "${p.slot}": ${p.reason}`,
+    hint: "raise max_replication_slots and max_wal_senders, or drop unused slots",
   }),
   NO_SENDER: errorRow<{ target: string; reason: string }>({
     kind: "connection",
-    message: (p) => `${p.target} takes no further stream of changes: ${p.reason}`,
-    hint: "raise max_wal_senders or max_connections, or end connections that nobody needs",
+    message: (p) => `${p.target} accepts no more replication connections: ${p.reason}`,
+    hint: "raise max_wal_senders or max_connections, or close unused connections",
   }),
   STREAM: errorRow<{ target: string; reason: string }>({
     kind: "connection",
@@ -114,25 +106,25 @@ export const errors = defineErrors("MQB_POSTGRES", {
   }),
   SILENT: errorRow<{ target: string; ms: number }>({
     kind: "connection",
-    message: (p) => `${p.target} has said nothing for ${p.ms} ms, also when it was asked`,
+    message: (p) => `${p.target} has not responded for ${p.ms} ms`,
   }),
   STOPPING: errorRow<{ target: string }>({
     kind: "connection",
-    message: (p) => `${p.target} waits for changes to be confirmed that are still on their way: it wants to stop`,
+    message: (p) => `${p.target} is shutting down and waits for the confirmation of changes that are still in flight`,
   }),
   SPOOL: errorRow<{ folder: string; reason: string }>({
     kind: "connection",
-    message: (p) => `a large transaction cannot be kept in ${p.folder}: ${p.reason}`,
-    hint: "make room there, or point TMPDIR to a larger disk",
+    message: (p) => `a large transaction cannot be spooled to ${p.folder}: ${p.reason}`,
+    hint: "free up space, or point TMPDIR to a larger disk",
   }),
   CHECKPOINT: errorRow<{ id: string; reason: string }>({
     kind: "config",
     message: (p) => `the checkpoint "${p.id}" cannot be used: ${p.reason}`,
-    hint: "take another cursor_id, or forget the position with mqb checkpoint reset",
+    hint: "use another cursor_id, or remove the position with mqb checkpoint reset",
   }),
-  SNAPSHOT_END: errorRow<{ publication: string }>({
+  SNAPSHOT_END: errorRow<{ target: string }>({
     kind: "end",
-    message: (p) => `the tables of "${p.publication}" are read, and consume: snapshot ends there`,
+    message: (p) => `the snapshot of ${p.target} is complete`,
   }),
   RESUME: errorRow<{ reason: string }>({
     kind: "config",

@@ -123,9 +123,14 @@ export interface EndpointDefinition<C = unknown> {
    * Implements `mqb copy --resume`: returns the raw configuration plus the fields that store the position under `id`,
    * such as a consumer group. User values take precedence. Return the same object if the source always stores its
    * position. If `id` is `undefined` (`--no-resume`), remove the optional fields that store one.
+   * @param store The `stateStore` of the copy's target, if it has one.
    * @throws A `config` error if this configuration cannot resume.
    */
-  resume?(written: Readonly<Record<string, unknown>>, id: string | undefined): Readonly<Record<string, unknown>>;
+  resume?(written: Readonly<Record<string, unknown>>, id: string | undefined, store?: string): Readonly<Record<string, unknown>>;
+  /** Whether `mqb copy` calls `resume` for this raw configuration even without `--resume`. */
+  resumesByDefault?(written: Readonly<Record<string, unknown>>): boolean;
+  /** For an output: the URL of a state store in the same system, so that a source's position stays with the data. */
+  stateStore?(written: Readonly<Record<string, unknown>>): string | undefined;
   /** Returns the externally stored position, or `undefined` if this configuration has none. Does no I/O. */
   checkpoint?(config: C, context: CheckpointContext): Checkpoint | undefined;
   /**

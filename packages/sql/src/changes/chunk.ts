@@ -1,4 +1,5 @@
-import type { Fnv128 } from "./change-id.ts";
+import { Fnv128 } from "./change-id.ts";
+import { qualifiedName, type SourceTable } from "./table-pattern.ts";
 
 export const OPERATIONS = ["insert", "update", "delete", "truncate"] as const;
 export const INSERT = 0;
@@ -7,17 +8,19 @@ export const DELETE = 2;
 export const TRUNCATE = 3;
 
 /** What messages say of the table of a change. */
-export interface ChangedTable {
-  readonly schema: string;
-  readonly table: string;
+export interface ChangedTable extends SourceTable {
   /** Names of the columns that identify a row, in table order. */
   readonly keyColumns: readonly string[];
   /** The hash of ids as far as all of its rows have it in common. */
   readonly idPrefix: Fnv128;
 }
 
-/** What few changes have. */
-export interface Rare {
+export function changedTable({ schema, table }: SourceTable, keyColumns: readonly string[]): ChangedTable {
+  return { schema, table, keyColumns, idPrefix: Fnv128.of(Buffer.from(`${qualifiedName({ schema, table })}\0`)) };
+}
+
+/** Details that few changes have. */
+export interface RowExtras {
   /** The key before it was changed. */
   oldKey?: string;
   /** JSON values of `keyColumns`, if they differ from the system-specific key stored in the chunk. */
@@ -32,7 +35,7 @@ export interface Rare {
 
 /** A row has about so many bytes; of large ones there are few. */
 const BYTES_OF_ROW = 128;
-const MOST_ROWS = 8192;
+const MAX_ROWS = 8192;
 
 /**
  * Changes one behind the other: their payloads as lines from the front of one buffer, their keys from its back. Only ever
@@ -50,7 +53,7 @@ export class ChangeChunk {
   /** The place of the commit; known when a row is ready. */
   readonly lsns: BigUint64Array;
   readonly relations: ChangedTable[] = [];
-  rare: Map<number, Rare> | undefined;
+  extras: Map<number, RowExtras> | undefined;
   /** What a log calls a transaction beside its place, by that. */
   names: Map<bigint, string> | undefined;
   /** The number of its first row among all. */
@@ -62,11 +65,11 @@ export class ChangeChunk {
   front = 0;
   back: number;
   /** Deliveries of its rows that have not said that nobody looks at them any more. */
-  lent = 0;
+  retained = 0;
 
   /** `used`: one of this size that nobody looks at any more; its memory is this one's from here on. */
   constructor(base: number, size: number, used?: ChangeChunk) {
-    const rows = Math.min(MOST_ROWS, Math.ceil(size / BYTES_OF_ROW));
+    const rows = Math.min(MAX_ROWS, Math.ceil(size / BYTES_OF_ROW));
     this.base = base;
     this.back = size;
     this.bytes = used?.bytes ?? Buffer.allocUnsafeSlow(size);
@@ -89,7 +92,7 @@ export class ChangeChunk {
     const size = this.front;
     this.front = from > 0 ? this.ends[from - 1]! + 1 : 0;
     this.back = from > 0 ? this.keyStarts[from - 1]! : this.bytes.length;
-    for (let row = from; row < this.rows; row++) this.rare?.delete(row);
+    for (let row = from; row < this.rows; row++) this.extras?.delete(row);
     this.rows = from;
     return size - this.front;
   }

@@ -55,7 +55,7 @@ export interface FieldOptions {
   /** Whose place it is. */
   readonly source: string;
   /** Whether messages carry their positions. */
-  readonly stamps: boolean;
+  readonly sourceMetadata: boolean;
   /** They are rows of the tables as they were, and not changes. */
   readonly isSnapshot: boolean;
 }
@@ -108,19 +108,19 @@ export class ChangeFields implements SlabFields {
     const transaction = chunk.names?.get(lsn);
     if (transaction !== undefined) metadata.set(names.transaction, transaction);
     if (options.isSnapshot) metadata.set(names.snapshot, "true");
-    const rare = chunk.rare?.get(row);
-    if (rare?.oldKey !== undefined) metadata.set(names.oldKey, rare.oldKey);
-    if (rare?.unchanged !== undefined) metadata.set(names.unchanged, rare.unchanged.join(","));
-    if (rare?.jsonNulls !== undefined) metadata.set(JSON_NULLS, JSON.stringify(rare.jsonNulls));
+    const extras = chunk.extras?.get(row);
+    if (extras?.oldKey !== undefined) metadata.set(names.oldKey, extras.oldKey);
+    if (extras?.unchanged !== undefined) metadata.set(names.unchanged, extras.unchanged.join(","));
+    if (extras?.jsonNulls !== undefined) metadata.set(JSON_NULLS, JSON.stringify(extras.jsonNulls));
     writeChangeEvent(metadata, {
       operation: OPERATIONS[chunk.operations[row]!]!,
       table: `${relation.schema}.${relation.table}`,
-      key: to > from ? formatKey(relation.keyColumns, rare?.key ?? arrayItems(chunk.bytes, from, to)) : undefined,
-      previousKey: rare?.previousKey && formatKey(relation.keyColumns, rare.previousKey),
-      unchanged: rare?.unchanged,
+      key: to > from ? formatKey(relation.keyColumns, extras?.key ?? arrayItems(chunk.bytes, from, to)) : undefined,
+      previousKey: extras?.previousKey && formatKey(relation.keyColumns, extras.previousKey),
+      unchanged: extras?.unchanged,
       position: options.isSnapshot ? undefined : `${names.formatPosition(lsn)}#${chunk.ordinals[row]}`,
     });
-    if (options.stamps) {
+    if (options.sourceMetadata) {
       metadata.set(names.sourceStamp, options.source);
       metadata.set(names.positionStamp, `${lsn}`);
       metadata.set(names.ordinalStamp, `${chunk.ordinals[row]}`);

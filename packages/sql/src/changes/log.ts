@@ -10,9 +10,9 @@ export interface Part {
 const FIRST = 64 * 1024;
 const MORE = 1 << 20;
 /** Chunks that wait to be used again: as many as are filled while a sink writes. */
-const MOST_FREE = 4;
+const MAX_FREE = 4;
 /** Ready rows up to which more is read, in bytes. */
-const MOST_UNREAD = 4 * 1024 * 1024;
+const MAX_UNREAD = 4 * 1024 * 1024;
 
 /** Rows of one chunk that were taken together. */
 export interface Taken {
@@ -63,7 +63,7 @@ export class ChangeLog {
 
   /** Nothing more should be read until some of it is taken. */
   get isFull(): boolean {
-    return this.unread > MOST_UNREAD && this.hasReady;
+    return this.unread > MAX_UNREAD && this.hasReady;
   }
 
   /** Nothing is on its way or waits. */
@@ -128,7 +128,7 @@ export class ChangeLog {
     }
     this.open = this.next;
     this.readyRows = this.next;
-    if (this.known) this.leaveOut(lsn, this.known);
+    if (this.known) this.exclude(lsn, this.known);
   }
 
   /** After an ack that ends inside of a transaction: which of its rows are acked. */
@@ -137,7 +137,7 @@ export class ChangeLog {
     return lsn > this.confirmed ? { lsn, rows: chunk.ordinals[to - 1]! + 1 } : undefined;
   }
 
-  private leaveOut(lsn: bigint, known: Part): void {
+  private exclude(lsn: bigint, known: Part): void {
     if (!this.hasReady) return;
     this.known = undefined;
     if (lsn !== known.lsn) return;
@@ -182,20 +182,20 @@ export class ChangeLog {
     return { chunk, from, to };
   }
 
-  /** Somebody looks at these rows until `giveBack`; whoever never says it keeps their memory. */
-  lend({ chunk }: Taken): void {
-    chunk.lent++;
+  /** Somebody looks at these rows until `recycle`; whoever never says it keeps their memory. */
+  retain({ chunk }: Taken): void {
+    chunk.retained++;
   }
 
   /** Called once for what was lent, behind its `ack`. */
-  giveBack({ chunk }: Taken): void {
-    chunk.lent--;
+  recycle({ chunk }: Taken): void {
+    chunk.retained--;
     // Otherwise some of its rows are not acked, or more are written into it.
     if (!this.chunks.includes(chunk)) this.keep(chunk);
   }
 
   private keep(chunk: ChangeChunk): void {
-    if (chunk.lent > 0 || chunk.bytes.length !== MORE || this.free.length >= MOST_FREE) return;
+    if (chunk.retained > 0 || chunk.bytes.length !== MORE || this.free.length >= MAX_FREE) return;
     this.free.push(chunk);
   }
 

@@ -1,97 +1,69 @@
-import { batchOf, type Consumer, type Delivery, type EndpointStatus, endOfInput } from "@mqb/core/plugin";
-import type {} from "@mqb/core/unstable";
+import { type Consumer, type Delivery, type EndpointStatus, isEndOfInput } from "@mqb/core/plugin";
+import type { LatestWriter } from "./latest-writer.ts";
+import { SnapshotConsumer, type SnapshotProgress, type SnapshotReader } from "./snapshot-consumer.ts";
+import { compareTables, type SourceTable } from "./table-pattern.ts";
 
-/** Reads rows of tables. An empty batch stands for the end, or for a stop. */
-export interface TablesConsumer extends Consumer {
-  /** Every row was handed out and acked. */
-  readonly isDone: boolean;
-}
-
-export interface Phases {
-  /** Every row of the tables was acked. */
+export interface PhasedSetup {
+  readonly reader: SnapshotReader;
+  readonly tables: readonly SourceTable[];
+  /** Where an interrupted snapshot continues. A table without a single-column key is read from its start. */
+  readonly from: SnapshotProgress | undefined;
+  readonly checkpointer: Pick<LatestWriter<SnapshotProgress>, "save" | "settled">;
+  /** Called when every row is acked. */
   finished(): Promise<void>;
-  /** What is read behind them; nothing = that was all. */
-  next?(): Promise<Consumer>;
-  /** Thrown at the end, where there is no next. */
-  end?(): Error;
+  /** Opens the change stream, which then owns the resources. Absent if the input ends with the snapshot. */
+  readonly openStream?: (() => Promise<Consumer>) | undefined;
+  /** Thrown instead of `endOfInput()` if there is no stream. */
+  readonly end?: Error | undefined;
   release(): Promise<void>;
 }
 
-const DONE: Promise<void> = Promise.resolve();
-const NOTHING: Delivery = { batch: batchOf([]), commit: () => DONE };
-
-/** Reads the tables, and behind them what comes then: once every row is acked. */
+/** Reads a snapshot, then optionally the change stream: `consume: capture_all` and `consume: snapshot`. */
 export class PhasedConsumer implements Consumer {
-  private current: Consumer;
-  private readonly tables: TablesConsumer;
-  private readonly phases: Phases;
-  private isFinished = false;
+  private readonly setup: PhasedSetup;
+  private readonly snapshot: SnapshotConsumer;
+  private stream: Consumer | undefined;
   private closed = false;
-  private settled: (() => void) | undefined;
 
-  constructor(tables: TablesConsumer, phases: Phases) {
-    this.tables = this.current = tables;
-    this.phases = phases;
+  constructor(setup: PhasedSetup) {
+    const { reader, tables, from, checkpointer } = setup;
+    this.setup = setup;
+    const scans = tables
+      .toSorted(compareTables)
+      .filter((table) => !from || compareTables(table, from) >= 0)
+      .map(({ schema, table }) => ({
+        schema,
+        table,
+        after: from?.schema === schema && from.table === table ? from.key : undefined,
+      }));
+    const onProgress = (progress: SnapshotProgress): Promise<void> => checkpointer.save(progress);
+    this.snapshot = new SnapshotConsumer({ reader, scans, rows: from?.rows, onProgress });
   }
 
   async receive(max: number, signal: AbortSignal): Promise<Delivery> {
-    while (this.current === this.tables && !this.isFinished) {
-      const delivery = await this.tables.receive(max, signal);
-      if (delivery.batch.length > 0) return this.tracked(delivery);
-      if (signal.aborted) return delivery;
-      if (!this.tables.isDone) await this.somethingSettled(signal);
-      if (signal.aborted) return NOTHING;
-      if (this.tables.isDone) await this.goOn();
+    if (this.stream) return this.stream.receive(max, signal);
+    try {
+      return await this.snapshot.receive(max, signal);
+    } catch (error) {
+      if (!isEndOfInput(error)) throw error;
+      const { openStream, end } = this.setup;
+      await this.setup.finished();
+      if (!openStream || this.closed) throw end ?? error;
+      await this.snapshot.close();
+      this.stream = await openStream();
+      if (this.closed) await this.stream.close();
+      return this.stream.receive(max, signal);
     }
-    if (this.current !== this.tables) return this.current.receive(max, signal);
-    throw this.phases.end?.() ?? endOfInput();
   }
 
   async close(): Promise<void> {
     this.closed = true;
-    this.settled?.();
-    await this.tables.close();
-    if (this.current !== this.tables) await this.current.close();
-    else await this.phases.release();
+    await this.snapshot.close();
+    await this.setup.checkpointer.settled();
+    await (this.stream ? this.stream.close() : this.setup.release());
   }
 
   status(): EndpointStatus {
-    return this.current.status!();
-  }
-
-  private async goOn(): Promise<void> {
-    await this.phases.finished();
-    this.isFinished = true;
-    if (!this.phases.next || this.closed) return;
-    const next = await this.phases.next();
-    this.current = next;
-    if (this.closed) await next.close();
-    await this.tables.close();
-  }
-
-  private tracked(delivery: Delivery): Delivery {
-    return {
-      batch: delivery.batch,
-      unsafeRecycle: () => delivery.unsafeRecycle?.(),
-      commit: async (dispositions) => {
-        try {
-          await delivery.commit(dispositions);
-        } finally {
-          this.settled?.();
-        }
-      },
-    };
-  }
-
-  private somethingSettled(signal: AbortSignal): Promise<void> {
-    return new Promise((resolve) => {
-      const wake = (): void => {
-        this.settled = undefined;
-        signal.removeEventListener("abort", wake);
-        resolve();
-      };
-      this.settled = wake;
-      signal.addEventListener("abort", wake, { once: true });
-    });
+    return (this.stream ?? this.snapshot).status!();
   }
 }

@@ -7,7 +7,7 @@ import { type Charset, charsetNamed, singleByteCharset, toUtf8 } from "./decode/
 import { type Column, overheadOf } from "./decode/column.ts";
 import type { Table } from "./decode/row-writer.ts";
 import type { MapColumn, TableMap } from "./decode/table-map.ts";
-import { BLOB, ENUM, INT24, NEWDECIMAL, SET, STRING, TINY, UNREAD, VAR_STRING, VARCHAR } from "./decode/types.ts";
+import { BLOB, ENUM, INT24, NEWDECIMAL, SET, STRING, TINY, UNSUPPORTED_TYPES, VAR_STRING, VARCHAR } from "./decode/types.ts";
 
 const BINARY = 63;
 const TEXTS = new Set([STRING, VAR_STRING, VARCHAR, BLOB, ENUM, SET]);
@@ -55,11 +55,11 @@ export class Columns {
     { type, meta, name = "", isUnsigned, isKey, collation, labels }: MapColumn,
     described: Described | undefined,
   ): Promise<Column> {
-    const refuse = (reason: string): Error => errors.COLUMN({ table: `${schema}.${table}`, column: name, reason });
-    const unread = UNREAD.get(type);
-    if (unread !== undefined) throw refuse(unread);
+    const reject = (reason: string): Error => errors.COLUMN({ table: `${schema}.${table}`, column: name, reason });
+    const unsupported = UNSUPPORTED_TYPES.get(type);
+    if (unsupported !== undefined) throw reject(unsupported);
     const charset = TEXTS.has(type) ? await this.charset(session, collation, labels, described) : "binary";
-    if (typeof charset === "object" && "unknown" in charset) throw refuse(`a text of character set ${charset.unknown}`);
+    if (typeof charset === "object" && "unknown" in charset) throw reject(`a text of character set ${charset.unknown}`);
     const known = type === STRING && collation === BINARY ? knownType(described?.type, meta) : undefined;
     const isBinary = type === STRING && charset === "binary" && known === undefined;
     return {
@@ -87,7 +87,7 @@ export class Columns {
     let name = collation === undefined ? described?.charset : await this.charsetOf(session, collation);
     if (name === undefined && collation === undefined && labels?.every(isAscii)) name = "ascii";
     if (name === undefined) return { unknown: collation === undefined ? "unknown" : `of collation ${collation}` };
-    if (!this.charsets.has(name)) this.charsets.set(name, charsetNamed(name) ?? (await askServer(session, name)));
+    if (!this.charsets.has(name)) this.charsets.set(name, charsetNamed(name) ?? (await queryCharset(session, name)));
     return this.charsets.get(name) ?? { unknown: name };
   }
 
@@ -124,7 +124,7 @@ async function collationsOf(session: Session): Promise<ReadonlyMap<number, strin
 }
 
 /** Undefined where its characters have several bytes. */
-async function askServer(session: Session, name: string): Promise<Charset | undefined> {
+async function queryCharset(session: Session, name: string): Promise<Charset | undefined> {
   const { rows } = await session.query(
     `SELECT MAXLEN FROM information_schema.CHARACTER_SETS WHERE CHARACTER_SET_NAME = ${textLiteral(name)}`,
   );

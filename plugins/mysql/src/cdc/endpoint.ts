@@ -1,4 +1,5 @@
 import { defineEndpoint } from "@mqb/core/plugin";
+import { CHANGES, selectsChangedTables } from "@mqb/sql";
 import { checkCdc } from "./check.ts";
 import { checkpointCdc } from "./checkpoint.ts";
 import { type CdcConfig, cdcSchema } from "./config.ts";
@@ -6,24 +7,15 @@ import { openCdc, pinCdc } from "./open.ts";
 import { probeCdc } from "./probe.ts";
 
 export const mysqlCdc = defineEndpoint<CdcConfig>({
-  description:
-    "Changes of MySQL and MariaDB tables, read from the binary log; first their rows, where that is asked for",
+  description: "Changes of MySQL and MariaDB tables from the binary log, optionally after a snapshot of their rows",
   schema: cdcSchema,
   aliases: ["mysql-cdc"],
-  input: {
-    capabilities: () => ({
-      redelivery: "durable",
-      orderedCommit: true,
-      replies: false,
-      stableIds: true,
-      positions: "replayable",
-      bounded: true,
-    }),
-    open: openCdc,
-  },
+  input: { capabilities: () => CHANGES, open: openCdc },
   check: checkCdc,
   checkpoint: checkpointCdc,
   pin: pinCdc,
   probe: probeCdc,
-  resume: (written, id) => (id === undefined ? written : { cursor_id: id, ...written }),
+  resumesByDefault: selectsChangedTables,
+  resume: (written, id, store) =>
+    id === undefined ? written : { cursor_id: id, ...(store !== undefined && { checkpoint_store: store }), ...written },
 });

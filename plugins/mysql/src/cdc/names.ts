@@ -1,7 +1,7 @@
 import { type ChangeNames, changeNames } from "@mqb/sql";
-import { formatPlace } from "./place.ts";
+import { formatPosition } from "./binlog-position.ts";
 
 /** `base`: how the files of the log are called. */
-export function namesIn(base: string): ChangeNames {
-  return changeNames("mysql", "position", "source", (place) => formatPlace(base, place));
+export function metadataNames(base: string): ChangeNames {
+  return changeNames("mysql", "position", "source", (position) => formatPosition(base, position));
 }

@@ -2,13 +2,13 @@ import { describeError, isMqbError, type ProbeContext, type ProbeResult } from "
 import type { MysqlPool } from "../client/pool.ts";
 import { target as targetOf } from "../client/url.ts";
 import { type CdcConfig, consumeOf } from "./config.ts";
-import { connectCdc } from "./open.ts";
-import { formatPlace } from "./place.ts";
-import { ask, checkServer, endOfLog, logFiles } from "./server.ts";
-import { backfillTables } from "./snapshot.ts";
-import { findTables } from "./tables.ts";
+import { connectCdc } from "./resources.ts";
+import { formatPosition } from "./binlog-position.ts";
+import { withSession, checkServer, endOfLog, logFiles } from "./server.ts";
+import { errors } from "../errors.ts";
+import { findSelectedTables, tablePatterns } from "./tables.ts";
 
-/** Connects, and looks at the server's settings, the rights and the tables. */
+/** Checks the connection, the server's settings, the privileges and the tables. */
 export async function probeCdc(config: CdcConfig, context: ProbeContext): Promise<ProbeResult[]> {
   const target = targetOf(config.url);
   const found: ProbeResult[] = [];
@@ -26,19 +26,13 @@ export async function probeCdc(config: CdcConfig, context: ProbeContext): Promis
   }
   const consume = consumeOf(config);
   try {
-    const [time, folds] = await ask(pool, async (session) => {
-      const { rows } = await session.query("SELECT UNIX_TIMESTAMP(NOW(3)) * 1000, @@GLOBAL.lower_case_table_names");
-      return [Math.round(Number(rows[0]![0])), String(rows[0]![1]) !== "0"] as const;
-    });
+    const { rows } = await withSession(pool, (session) => session.query("SELECT UNIX_TIMESTAMP(NOW(3)) * 1000"));
+    const time = Math.round(Number(rows[0]![0]));
     found.push({ check: "reachable", ok: true, detail: `${target} answers`, serverTime: time });
     if (consume !== "snapshot") await probeLog(pool, target, found, failing);
-    const wanted = await ask(pool, (session) => findTables(session, config, folds, target));
-    found.push({ check: "exists", ok: true, detail: `${wanted.now.length} tables` });
-    if (consume !== "capture_new")
-      await ask(pool, (session) => backfillTables(session, wanted, consume, target)).then(
-        () => found.push({ check: "keys", ok: true, detail: "each table has a primary key of one column" }),
-        (error) => failing("keys", error),
-      );
+    const { tables, unmatched } = await withSession(pool, async (session) => findSelectedTables(session, await tablePatterns(session, config)));
+    if (config.tables != null && unmatched[0] !== undefined) throw errors.NO_TABLE({ table: unmatched[0], target });
+    found.push({ check: "exists", ok: true, detail: `${tables.length} tables` });
   } catch (error) {
     failing("readable", error);
   } finally {
@@ -53,13 +47,13 @@ async function probeLog(
   found: ProbeResult[],
   failing: (check: string, error: unknown) => void,
 ): Promise<void> {
-  await ask(pool, (session) => checkServer(session, target)).then(
-    () => found.push({ check: "settings", ok: true, detail: "the log holds whole rows and the names of columns" }),
+  await withSession(pool, (session) => checkServer(session, target)).then(
+    () => found.push({ check: "settings", ok: true, detail: "the log contains full rows and column names" }),
     (error) => failing("settings", error),
   );
-  await ask(pool, async (session) => ({ end: await endOfLog(session), files: await logFiles(session) })).then(
+  await withSession(pool, async (session) => ({ end: await endOfLog(session), files: await logFiles(session) })).then(
     ({ end, files }) => {
-      const detail = `the log goes from file ${Math.min(...files.keys())} to ${formatPlace(end.base, end.place)}`;
+      const detail = `the log extends from file ${Math.min(...files.keys())} to ${formatPosition(end.base, end.position)}`;
       found.push({ check: "rights", ok: true, detail });
     },
     (error) => failing("rights", error),

@@ -4,7 +4,7 @@ import type { MysqlPool } from "../client/pool.ts";
 import type { Session } from "../client/session.ts";
 import { errors } from "../errors.ts";
 import { textLiteral } from "../literal.ts";
-import { byteOf, fileName, fileOf, formatPlace, parseFile, placeOf } from "./place.ts";
+import { byteOf, fileName, fileOf, formatPosition, parseFile, toPosition } from "./binlog-position.ts";
 
 /** What a reader of its log must know of a server. */
 export interface Server {
@@ -12,15 +12,13 @@ export interface Server {
   readonly identity: string;
   readonly isMariaDb: boolean;
   readonly hasChecksums: boolean;
-  /** Names of tables mean the same in any case. */
-  readonly foldsNames: boolean;
 }
 
 /** Where its log ends. */
 export interface LogEnd {
   /** The name of the files without their numbers. */
   readonly base: string;
-  readonly place: bigint;
+  readonly position: bigint;
 }
 
 const NEEDED: readonly (readonly [setting: string, wanted: RegExp, name: string])[] = [
@@ -41,9 +39,9 @@ export async function checkServer(session: Session, target: string): Promise<Ser
   const needed = isMariaDb ? NEEDED : [...NEEDED, ...NEEDED_OF_MYSQL];
   const columns = needed.map(([setting]) => `@@GLOBAL.${setting}`).join(", ");
   const { rows } = await session.query(
-    `SELECT @@GLOBAL.binlog_checksum, @@GLOBAL.lower_case_table_names, @@GLOBAL.server_id, ${columns}`,
+    `SELECT @@GLOBAL.binlog_checksum, @@GLOBAL.server_id, ${columns}`,
   );
-  const [checksum, lowerCase, serverId, ...values] = rows[0]!.map((cell) => (cell === null ? "" : String(cell)));
+  const [checksum, serverId, ...values] = rows[0]!.map((cell) => (cell === null ? "" : String(cell)));
   for (const [i, [setting, wanted, name]] of needed.entries()) {
     const value = values[i] ?? "";
     if (!wanted.test(value)) throw errors.SETTING({ target, setting, value, wanted: name });
@@ -52,7 +50,6 @@ export async function checkServer(session: Session, target: string): Promise<Ser
     identity: await identityOf(session, serverId!),
     isMariaDb,
     hasChecksums: checksum !== "NONE",
-    foldsNames: lowerCase !== "0",
   };
 }
 
@@ -93,7 +90,7 @@ export async function endOfLog(session: Session): Promise<LogEnd> {
 export function endAt(name: string, byte: string): LogEnd {
   const file = parseFile(name);
   if (!file) throw errors.CONFIG({ field: "url", reason: `the server names its log "${name}", without a number` });
-  return { base: file.base, place: placeOf(file.number, Number(byte)) };
+  return { base: file.base, position: toPosition(file.number, Number(byte)) };
 }
 
 /** The log files that the server still has, by their numbers, with their sizes. */
@@ -109,22 +106,22 @@ export async function logFiles(session: Session): Promise<ReadonlyMap<number, nu
 
 const WRONG_OFFSET = 1220;
 
-/** Why the log has no such place; undefined when it has. The server itself would wait there for ever. */
-export async function placeFault(session: Session, base: string, place: bigint): Promise<PlaceFault | undefined> {
+/** Why the log has no such position; undefined when it has. The server itself would wait there for ever. */
+export async function checkPosition(session: Session, base: string, position: bigint): Promise<PositionProblem | undefined> {
   const end = await endOfLog(session);
-  const foreign = (reason: string): PlaceFault => ({ isPurged: false, reason });
+  const foreign = (reason: string): PositionProblem => ({ isPurged: false, reason });
   if (base !== end.base) return foreign(`its log is called ${end.base}`);
-  if (place > end.place) return foreign(`its log ends at ${formatPlace(end.base, end.place)}`);
+  if (position > end.position) return foreign(`its log ends at ${formatPosition(end.base, end.position)}`);
   const files = await logFiles(session);
-  if (!files.has(fileOf(place))) {
+  if (!files.has(fileOf(position))) {
     const first = Math.min(...files.keys());
     return { isPurged: true, reason: `its log begins with file ${first} now, and what was before it is deleted` };
   }
-  // Behind the last event of a file there is none, and that is a place.
-  if (place === end.place || byteOf(place) === files.get(fileOf(place))) return undefined;
+  // Behind the last event of a file there is none, and that is a position.
+  if (position === end.position || byteOf(position) === files.get(fileOf(position))) return undefined;
   try {
     await session.query(
-      `SHOW BINLOG EVENTS IN ${textLiteral(fileName(base, fileOf(place)))} FROM ${byteOf(place)} LIMIT 1`,
+      `SHOW BINLOG EVENTS IN ${textLiteral(fileName(base, fileOf(position)))} FROM ${byteOf(position)} LIMIT 1`,
     );
     return undefined;
   } catch (error) {
@@ -133,7 +130,7 @@ export async function placeFault(session: Session, base: string, place: bigint):
   }
 }
 
-export interface PlaceFault {
+export interface PositionProblem {
   readonly isPurged: boolean;
   readonly reason: string;
 }
@@ -142,7 +139,7 @@ const NO_RIGHT = new Set([1044, 1142, 1143, 1227, 1370]);
 const LOG_ERROR = 1236;
 
 /** The mqb error for what the server says of the log. `position`: where it was to be read. */
-export function refused(error: unknown, target: string, position: string): MqbError {
+export function classifyCdcError(error: unknown, target: string, position: string): MqbError {
   const known = classify(error, target);
   const { errno } = (isMqbError(error) ? ((error.cause ?? error) as object) : (error as object)) as { errno?: unknown };
   const { message } = (isMqbError(error) ? (error.cause ?? error) : error) as Error;
@@ -164,7 +161,7 @@ export function refused(error: unknown, target: string, position: string): MqbEr
 }
 
 /** Runs work on a connection, and says what is wrong in the words of this endpoint. */
-export async function ask<T>(
+export async function withSession<T>(
   pool: MysqlPool,
   work: (session: Session) => Promise<T>,
   signal?: AbortSignal,
@@ -172,6 +169,6 @@ export async function ask<T>(
   try {
     return await pool.use(work, signal);
   } catch (error) {
-    throw refused(error, pool.target, "its end");
+    throw classifyCdcError(error, pool.target, "its end");
   }
 }

@@ -1,60 +1,198 @@
-import { describe } from "../catalog.ts";
+import { compileFields, isJsonObject, JsonNumber, parseJson } from "@mqb/json";
+import {
+  ChangeIds,
+  changedTable,
+  INSERT,
+  type MirrorTable,
+  qualifiedName,
+  RowIndexer,
+  type SnapshotOutput,
+  type SnapshotReader,
+  type TableScan,
+} from "@mqb/sql";
+import { describe, type MysqlTable, nameOf } from "../catalog.ts";
 import type { Session } from "../client/session.ts";
-import { errors } from "../errors.ts";
-import type { BackfillTable } from "./backfill/backfill-consumer.ts";
+import { formOf, selectInOrder, selectList } from "../source/pages.ts";
+import { RowBytes } from "../source/row-bytes.ts";
+import { formatPosition } from "./binlog-position.ts";
 import { committedEnd } from "./committed-end.ts";
-import { endAt, type LogEnd } from "./server.ts";
-import type { Wanted } from "./tables.ts";
+import { consumeOf, sourceName } from "./config.ts";
+import { metadataNames } from "./names.ts";
+import type { Resources } from "./resources.ts";
+import { classifyCdcError, endAt, endOfLog, type LogEnd } from "./server.ts";
+import { findSelectedTables, tablePatterns } from "./tables.ts";
 
-const LASTING_S = 31_536_000;
-
-/** The tables, with what reading their rows needs. Throws for one that cannot be read in the order of a key. */
-export async function backfillTables(
-  session: Session,
-  { now }: Wanted,
-  consume: string,
-  target: string,
-): Promise<BackfillTable[]> {
-  if (now.length === 0) throw errors.NO_TABLES({ target, consume });
-  const tables: BackfillTable[] = [];
-  for (const { schema, table } of now) {
-    const described = await describe(session, { schema, table, written: table });
-    if (!described) throw errors.NO_TABLE({ table: `${schema}.${table}`, target });
-    const columns = await primaryKey(session, described.sql);
-    const [key, ...more] = columns;
-    if (key === undefined || more.length > 0) throw errors.TABLE_KEY({ table: `${schema}.${table}`, columns, consume });
-    tables.push({ schema, table, key, described });
-  }
-  return tables;
-}
-
-async function primaryKey(session: Session, sql: string): Promise<string[]> {
-  const { rows, fields } = await session.query(`SHOW INDEX FROM ${sql} WHERE Key_name = 'PRIMARY'`);
-  const at = (name: string): number => fields.findIndex((field) => field.name.toLowerCase() === name);
-  const [column, part] = [at("column_name"), at("sub_part")];
-  // One over the beginning of a value gives no order of rows.
-  return rows.every((row) => row[part] === null) ? rows.map((row) => String(row[column])) : [];
-}
+const ONE_YEAR_SECS = 31_536_000;
+const LOCK_TIMEOUT_SECS = 2;
+const PAGE_BYTES = 128 * 1024;
 
 /**
- * Begins a transaction that sees one state of all tables, and says where in the log that is. MariaDB knows it to the byte.
- * MySQL tells where the log ended just before: what was committed in between is in the rows, and comes once more as changes.
+ * Begins a transaction that sees one state of all tables, and returns its log position. On MariaDB the position is
+ * exact. On MySQL it is the end of the log just before, so some of the following changes may be in the snapshot.
  */
 export async function beginSnapshot(session: Session, signal: AbortSignal): Promise<LogEnd> {
   const before = await committedEnd(session, signal);
-  // Nobody ends what waits for a slow sink.
-  const patience = session.isMariaDb
-    ? ", @@SESSION.idle_transaction_timeout = 0, @@SESSION.idle_readonly_transaction_timeout = 0, @@SESSION.max_statement_time = 0"
-    : ", @@SESSION.max_execution_time = 0";
-  await session.query(`SET @@SESSION.wait_timeout = ${LASTING_S}${patience}`);
+  // A slow sink must not end the snapshot.
+  const timeouts = session.isMariaDb
+    ? "idle_transaction_timeout = 0, idle_readonly_transaction_timeout = 0, max_statement_time = 0"
+    : "max_execution_time = 0";
+  await session.query(`SET wait_timeout = ${ONE_YEAR_SECS}, net_write_timeout = ${ONE_YEAR_SECS}, ${timeouts}`);
   await session.query("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ");
   await session.query("START TRANSACTION WITH CONSISTENT SNAPSHOT, READ ONLY");
   if (!session.isMariaDb) return before;
   const { rows } = await session.query("SHOW STATUS LIKE 'binlog_snapshot_%'");
-  const of = (name: string): string | undefined => {
-    const found = rows.find(([one]) => String(one).toLowerCase() === name);
-    return found && String(found[1]);
-  };
-  const [file, byte] = [of("binlog_snapshot_file"), of("binlog_snapshot_position")];
-  return file && byte ? endAt(file, byte) : before;
+  const status = new Map(rows.map(([name, value]) => [String(name).toLowerCase(), String(value)]));
+  const [file, offset] = [status.get("binlog_snapshot_file"), status.get("binlog_snapshot_position")];
+  return file && offset ? endAt(file, offset) : before;
+}
+
+/** Replaying an insert would duplicate a row that has no key, so these tables need an exact position on MySQL too. */
+async function beginExactSnapshot(
+  resources: Resources,
+  session: Session,
+  keyless: readonly MirrorTable[],
+): Promise<LogEnd> {
+  const { signal } = resources.context;
+  const start = await beginSnapshot(session, signal);
+  if (session.isMariaDb || keyless.length === 0 || (await endOfLog(session)).position === start.position) return start;
+  await session.query("ROLLBACK");
+  return resources.withSession(async (locker) => {
+    const names = keyless.map(({ schema, table }) => `${nameOf({ schema, table, written: table })} READ`);
+    await locker.query(`SET lock_wait_timeout = ${LOCK_TIMEOUT_SECS}`);
+    await locker.query(`LOCK TABLES ${names.join(", ")}`);
+    try {
+      return await beginSnapshot(session, signal);
+    } finally {
+      await locker.query("UNLOCK TABLES");
+    }
+  });
+}
+
+/** @param resumed The position of the interrupted snapshot that this one continues. */
+export function openSnapshot(
+  resources: Resources,
+  tables: readonly MirrorTable[],
+  resumed: LogEnd | undefined,
+): Promise<{ readonly reader: SnapshotReader; readonly start: LogEnd }> {
+  const { config, target, sourceMetadata } = resources;
+  const isMirror = consumeOf(config) === "mirror";
+  const source = sourceName(config);
+  return new Promise((resolve, reject) => {
+    // Holds the session until the reader is closed.
+    const held: Promise<void> = resources
+      .withSession(async (session) => {
+        const began = await beginExactSnapshot(resources, session, isMirror ? tables.filter(({ hasKey }) => !hasKey) : []);
+        const start = resumed ?? began;
+        const scanner = new TableScanner(resources, session, isMirror);
+        await new Promise<void>((release) => {
+          const reader: SnapshotReader = {
+            position: start.position,
+            fields: { ids: new ChangeIds(config.id_hash ?? "fnv1a"), names: metadataNames(start.base), source, sourceMetadata },
+            status: { target, details: { source } },
+            read: (scan, output) => scanner.read(scan, output),
+            resumeKey: (table, payload) => scanner.resumeKey(qualifiedName(table), payload),
+            classify: (error) => classifyCdcError(error, target, formatPosition(start.base, start.position)),
+            close() {
+              release();
+              return held;
+            },
+          };
+          resolve({ reader, start });
+        });
+        if (scanner.isReading || session.lost) discard(session);
+        else await session.query("ROLLBACK").catch(() => discard(session));
+      })
+      .catch(reject);
+  });
+}
+
+function discard(session: Session): void {
+  session.lost ??= new Error("the snapshot was closed");
+  session.destroy();
+}
+
+/** Streams each table with one SELECT, which needs no key. */
+class TableScanner {
+  isReading = false;
+  private readonly resources: Resources;
+  private readonly session: Session;
+  private readonly isMirror: boolean;
+  /** The key column of each table that is read in key order. */
+  private readonly cursors = new Map<string, string>();
+
+  constructor(resources: Resources, session: Session, isMirror: boolean) {
+    this.resources = resources;
+    this.session = session;
+    this.isMirror = isMirror;
+  }
+
+  async read(scan: TableScan, output: SnapshotOutput): Promise<void> {
+    const { session } = this;
+    const name = qualifiedName(scan);
+    this.isReading = true;
+    const patterns = await tablePatterns(session, this.resources.config);
+    const [table] = (await findSelectedTables(session, patterns, (one) => qualifiedName(one) === name)).tables;
+    const info = table && (await describe(session, { schema: scan.schema, table: scan.table, written: name }));
+    // The table may have been dropped.
+    if (info) await this.stream(scan, info, table.key, output);
+    this.isReading = false;
+  }
+
+  resumeKey(table: string, payload: Buffer): string | undefined {
+    const cursor = this.cursors.get(table);
+    if (cursor === undefined) return undefined;
+    const record = parseJson(payload);
+    const value = isJsonObject(record) ? record.get(cursor) : undefined;
+    return value instanceof JsonNumber ? value.text : String(value);
+  }
+
+  private async stream(scan: TableScan, info: MysqlTable, key: readonly string[], output: SnapshotOutput): Promise<void> {
+    const { session } = this;
+    // A mirror restarts an interrupted table, so it needs no order.
+    const orderBy = this.isMirror || key.length > 1 ? undefined : key[0];
+    const ordered = orderBy === undefined ? undefined : selectInOrder(info, orderBy, scan.after, this.resources.target);
+    const sql = ordered ?? `SELECT ${selectList(info.columns)} FROM ${info.sql}`;
+    const forms = info.columns.map(formOf);
+    if (ordered !== undefined) this.cursors.set(qualifiedName(scan), orderBy!);
+    const names = info.columns.map(({ name }) => name);
+    const memory = Buffer.allocUnsafeSlow(2 * PAGE_BYTES);
+    const append = pageAppender(scan, key, output);
+    let page = new RowBytes(names, forms, memory);
+    await session.rows(sql, {
+      row(bytes, at, end) {
+        page.row(bytes, at, end);
+        if (page.size < PAGE_BYTES) return;
+        append(page);
+        page = new RowBytes(names, forms, memory);
+        if (!output.log.isFull) return;
+        session.pause();
+        // If the consumer is closed instead, the session is destroyed.
+        output.drained().then(() => session.resume(), () => {});
+      },
+    });
+    append(page);
+  }
+}
+
+function pageAppender(scan: TableScan, key: readonly string[], output: SnapshotOutput): (page: RowBytes) => void {
+  const table = changedTable(scan, key);
+  const finder = key.length > 0 ? compileFields(key.map((name) => [name])) : undefined;
+  const indexer = new RowIndexer(output.log);
+  return (page) =>
+    output.append((nextOrdinal) => {
+      const { bytes, starts, ends } = page.slab();
+      for (const [row, start] of starts.entries()) {
+        const end = ends[row]!;
+        finder?.find(bytes, start, end);
+        const keyBytes = key.reduce((sum, _, i) => sum + finder!.ends[i]! - finder!.starts[i]! + 1, 0);
+        const chunk = output.log.room(end - start + keyBytes + 16);
+        const offset = chunk.front - start;
+        chunk.bytes.set(bytes.subarray(start, end), chunk.front);
+        for (let i = 0; i < key.length; i++) {
+          indexer.keyRanges[2 * i] = finder!.starts[i]! + offset;
+          indexer.keyRanges[2 * i + 1] = finder!.ends[i]! + offset;
+        }
+        indexer.finish(chunk, table, INSERT, end + offset, nextOrdinal(), 2 * key.length);
+      }
+    });
 }

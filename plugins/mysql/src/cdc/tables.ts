@@ -1,78 +1,74 @@
+import type { TableDescription } from "@mqb/core/plugin";
+import { describeChangedTable, type MirrorTable, qualifiedName, type SourceTable, TablePatterns } from "@mqb/sql";
+import { describe } from "../catalog.ts";
 import type { Session } from "../client/session.ts";
 import { readAddress } from "../client/url.ts";
-import { errors } from "../errors.ts";
 import { textLiteral } from "../literal.ts";
 import type { CdcConfig } from "./config.ts";
 
-export interface NamedTable {
-  readonly schema: string;
-  readonly table: string;
+export interface SelectedTable extends MirrorTable {
+  /** The key that the binary log uses, in column order: the primary key, or else a unique index without nulls. */
+  readonly key: readonly string[];
+  /** MariaDB logs a delete of such a row as an update of a hidden column. */
+  readonly isVersioned: boolean;
 }
 
-/** The tables that somebody wants. */
-export interface Wanted {
-  has(schema: string, table: string): boolean;
-  /** Those that are there now, in the order of their names. */
-  readonly now: readonly NamedTable[];
-}
+const SYSTEM_SCHEMAS = "'mysql', 'sys', 'information_schema', 'performance_schema'";
 
-/** State of ours: whoever captures it captures what capturing writes. */
-const OWN = /^mqb_/i;
-
-/** Finds the tables of the configuration. Throws for one that is not there. */
-export async function findTables(session: Session, config: CdcConfig, folds: boolean, target: string): Promise<Wanted> {
-  const database = databaseOf(config.url);
-  const fold = (name: string): string => (folds ? name.toLowerCase() : name);
-  const { tables } = config;
-  if (tables == null) {
-    const schema = fold(database!);
-    return {
-      has: (one, table) => fold(one) === schema && !OWN.test(table),
-      now: (await tablesOf(session, database!, fold)).filter(({ table }) => !OWN.test(table)).sort(byName),
-    };
-  }
-  const now: NamedTable[] = [];
-  for (const written of tables) {
-    const dot = written.indexOf(".");
-    const schema = dot < 0 ? database! : written.slice(0, dot);
-    const name = written.slice(dot + 1);
-    const there = await tablesOf(session, schema, fold, name);
-    if (!there[0]) throw errors.NO_TABLE({ table: written, target });
-    now.push(there[0]);
-  }
-  const keys = new Set(now.map(({ schema, table }) => `${fold(schema)}\0${fold(table)}`));
-  return { has: (schema, table) => keys.has(`${fold(schema)}\0${fold(table)}`), now: now.sort(byName) };
-}
-
-/** Undefined where the URL names none, and each table says its own. */
-function databaseOf(url: string): string | undefined {
+export async function tablePatterns(session: Session, { url, tables }: CdcConfig): Promise<TablePatterns> {
+  const { rows } = await session.query("SELECT @@GLOBAL.lower_case_table_names");
   const address = readAddress(url);
-  return typeof address === "string" ? undefined : address.database;
+  const database = typeof address === "string" ? undefined : address.database;
+  return new TablePatterns(tables ?? ["*"], database ?? "", String(rows[0]![0]) !== "0");
 }
 
-async function tablesOf(
+/** Returns the existing tables that the patterns select, and the patterns that select none. */
+export async function findSelectedTables(
   session: Session,
-  schema: string,
-  fold: (name: string) => string,
-  table?: string,
-): Promise<NamedTable[]> {
-  const only = table === undefined ? "" : ` AND TABLE_NAME = ${textLiteral(table)}`;
-  const { rows } = await session.query(
-    `SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES WHERE TABLE_SCHEMA = ${textLiteral(schema)}${only} AND TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED')`,
+  patterns: TablePatterns,
+  filter: (table: SourceTable) => boolean = () => true,
+): Promise<{ readonly tables: SelectedTable[]; readonly unmatched: readonly string[] }> {
+  const schemas = await session.query(
+    `SELECT SCHEMA_NAME FROM information_schema.SCHEMATA WHERE SCHEMA_NAME NOT IN (${SYSTEM_SCHEMAS})`,
   );
-  return rows
-    .map(([one, name]) => ({ schema: String(one), table: String(name) }))
-    .filter((one) => fold(one.schema) === fold(schema) && (table === undefined || fold(one.table) === fold(table)));
+  const all: (SourceTable & { readonly isVersioned: boolean })[] = [];
+  for (const schema of schemas.rows.map(([name]) => String(name)).filter((name) => patterns.matchesSchema(name))) {
+    const { rows } = await session.query(
+      `SELECT TABLE_NAME, TABLE_TYPE FROM information_schema.TABLES WHERE TABLE_SCHEMA = ${textLiteral(schema)} AND TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED')`,
+    );
+    for (const [name, type] of rows) all.push({ schema, table: String(name), isVersioned: String(type) !== "BASE TABLE" });
+  }
+  const tables: SelectedTable[] = [];
+  for (const table of all.filter((one) => patterns.matches(one) && filter(one))) {
+    const { rows } = await session.query(
+      `SELECT COLUMN_NAME, COLUMN_KEY, COLUMN_TYPE, IS_NULLABLE = 'NO' OR COALESCE(COLUMN_DEFAULT, 'NULL') <> 'NULL' OR EXTRA <> '', COALESCE(GENERATION_EXPRESSION, '')
+       FROM information_schema.COLUMNS WHERE TABLE_SCHEMA = ${textLiteral(table.schema)} AND TABLE_NAME = ${textLiteral(table.table)} ORDER BY ORDINAL_POSITION`,
+    );
+    const columns = rows.map((row) => row.map(String));
+    const key = columns.filter(([, index]) => index === "PRI").map(([name]) => name!);
+    const parts = columns.map(([name, , type, hasData, expression]) => ({
+      definition: `${type} ${name} ${expression}`,
+      hasData: hasData === "1",
+    }));
+    parts.push({ definition: JSON.stringify(key), hasData: true });
+    tables.push({ ...table, key, hasKey: key.length > 0, parts });
+  }
+  return { tables, unmatched: patterns.unmatched(all) };
 }
 
-function byName(a: NamedTable, b: NamedTable): number {
-  return compareNames(a, b);
-}
-
-/** In the order of the bytes of their names. */
-export function compareNames(a: NamedTable, b: NamedTable): number {
-  return (
-    Buffer.compare(Buffer.from(a.schema), Buffer.from(b.schema)) ||
-    Buffer.compare(Buffer.from(a.table), Buffer.from(b.table))
-  );
+/** Implements `Consumer.describe`. */
+export async function describeTables(
+  session: Session,
+  patterns: TablePatterns,
+  name: string | undefined,
+): Promise<TableDescription[]> {
+  const isRequested = (table: SourceTable): boolean => name === undefined || qualifiedName(table) === name;
+  const descriptions: TableDescription[] = [];
+  for (const { schema, table, key } of (await findSelectedTables(session, patterns, isRequested)).tables) {
+    const info = await describe(session, { schema, table, written: table });
+    if (!info) continue;
+    const isDeclaredKey = info.primaryKey?.length === key.length && key.every((one) => info.primaryKey!.includes(one));
+    descriptions.push(describeChangedTable({ schema, table }, isDeclaredKey ? info : { ...info, primaryKey: key }, "mysql"));
+  }
+  return descriptions;
 }

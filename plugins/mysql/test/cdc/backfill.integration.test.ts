@@ -174,8 +174,18 @@ describe("rows first, then the changes behind them", () => {
     await source.close();
   });
 
-  it("need a primary key of one column", async () => {
-    await rows("CREATE TABLE t (a INT, b INT, PRIMARY KEY (a, b))");
-    await expect(Capture.open(options())).rejects.toMatchObject({ code: "MQB_MYSQL_TABLE_KEY", kind: "config" });
+  it("are read from tables with a composite, binary or missing key, across a restart", async () => {
+    await rows(
+      `CREATE TABLE a (tenant INT, id INT, PRIMARY KEY (tenant, id)); INSERT INTO a SELECT seq % 2, seq FROM ${numbers(1, 6000)};
+       CREATE TABLE b (id VARBINARY(4) PRIMARY KEY); INSERT INTO b VALUES (0x00), (0xff); CREATE TABLE c (v INT); INSERT INTO c VALUES (1), (1)`,
+    );
+    const first = await Capture.open(options());
+    await first.take(10, 10);
+    await first.close();
+    const second = await Capture.open(options(), { draining: true });
+    const messages = await second.drain();
+    await second.close();
+    expect(new Set(messages.slice(0, -4).map(({ metadata }) => metadata.get("mqb.change.key"))).size).toBe(6000);
+    expect(messages.slice(6000).map((one) => one.text())).toEqual(['{"id":"00"}', '{"id":"ff"}', '{"v":1}', '{"v":1}']);
   });
 });

@@ -27,7 +27,7 @@ export class Capture {
     const definition = plugin.endpoints!["mysql_cdc"]!;
     const log = recordingLogger();
     const session = more.session ?? new Map<string, unknown>();
-    const config = cdcSchema.parse(options);
+    const config = cdcSchema.parse({ consume: "capture_new", ...options });
     const context: FakeContext<typeof systemClock> = fakeContext({
       log,
       clock: systemClock,

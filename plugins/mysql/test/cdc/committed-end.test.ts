@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { placeOf } from "../../src/cdc/place.ts";
+import { toPosition } from "../../src/cdc/binlog-position.ts";
 import { beginSnapshot } from "../../src/cdc/snapshot.ts";
 import type { Session } from "../../src/client/session.ts";
 
@@ -16,7 +16,7 @@ describe.each(["with", "without"])("the snapshot of a MySQL %s GTIDs", (mode) =>
       return [];
     };
     const session = { isMariaDb: false, query: async (sql: string) => ({ rows: [answer(sql)] }) };
-    expect((await beginSnapshot(session as unknown as Session, signal)).place).toBe(placeOf(1, ends[0]!));
+    expect((await beginSnapshot(session as unknown as Session, signal)).position).toBe(toPosition(1, ends[0]!));
     return began;
   }
 

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { deflateSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
-import { StreamFault } from "../../src/cdc/decode/fault.ts";
+import { DecodeError } from "../../src/cdc/decode/decode-error.ts";
 import { TYPES } from "../type-values.ts";
 import { Feed, recorded } from "./feed.ts";
 
@@ -66,7 +66,7 @@ describe("a recorded log", () => {
     expect(ordinals).toEqual(["0", "1", "0", "0", "0", "0", "0", "1"]);
     expect(feed.log.confirmed).toBe(feed.log.position);
     // The statement that was written instead of its rows.
-    expect(feed.unseen).toEqual(["statement"]);
+    expect(feed.unsupported).toEqual(["statement"]);
   });
 
   it("gives a change of the key as two, where that is asked for", async () => {
@@ -121,7 +121,7 @@ describe("a log that is not what it should be", () => {
       const wrong = Buffer.from(event);
       wrong[wrong.length - 6]! ^= 1;
       // Of the description, that is whether there are checksums.
-      if (n > 1) await expect(feed.event(wrong)).rejects.toThrow(StreamFault);
+      if (n > 1) await expect(feed.event(wrong)).rejects.toThrow(DecodeError);
     }
   });
 

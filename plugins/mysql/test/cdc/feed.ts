@@ -6,7 +6,7 @@ import { Columns } from "../../src/cdc/columns.ts";
 import { Decoder } from "../../src/cdc/decode/decoder.ts";
 import type { Table } from "../../src/cdc/decode/row-writer.ts";
 import type { TableMap } from "../../src/cdc/decode/table-map.ts";
-import { namesIn } from "../../src/cdc/names.ts";
+import { metadataNames } from "../../src/cdc/names.ts";
 import type { Session } from "../../src/client/session.ts";
 
 /** Events as a server has sent them, one behind the other; each says how long it is. */
@@ -48,7 +48,7 @@ export class Feed {
   readonly log: ChangeLog = new ChangeLog(0n);
   readonly decoder: Decoder;
   readonly warned: string[] = [];
-  readonly unseen: string[] = [];
+  readonly unsupported: string[] = [];
   private readonly columns = new Columns();
   private readonly session: Session;
   private readonly tables = new Map<TableMap, Table>();
@@ -64,8 +64,8 @@ export class Feed {
     const host = {
       wants: () => true,
       tableOf: (map: TableMap) => this.tables.get(map),
-      forget: () => this.tables.clear(),
-      unseen: (reason: string) => void this.unseen.push(reason),
+      invalidateColumns: () => this.tables.clear(),
+      unsupported: (reason: string) => void this.unsupported.push(reason),
       warn: (message: string) => void this.warned.push(message),
     };
     this.decoder = new Decoder(this.log, host, {
@@ -103,9 +103,9 @@ export class Feed {
       };
       const options = {
         ids: new ChangeIds("fnv1a"),
-        names: namesIn("binlog"),
+        names: metadataNames("binlog"),
         source: "s",
-        stamps: true,
+        sourceMetadata: true,
         isSnapshot: false,
       };
       messages.push(...slabBatch(slab, new ChangeFields(chunk, from, options)));

@@ -79,6 +79,7 @@ export function fixtureAt(server: string, more: Partial<ConnectorFixture> = {}):
         input: {
           url: at(url, (one) => void (one.username = table)),
           tables: [table],
+          consume: "capture_new",
           cursor_id: table,
           checkpoint_store: dir.file("state.json"),
           heartbeat_ms: 200,

@@ -1,98 +1,72 @@
 import type { Checkpoint, CheckpointContext } from "@mqb/core/plugin";
+import type { ChangeCheckpoint } from "@mqb/sql";
+import type pg from "pg";
 import { target as targetOf } from "../client/url.ts";
 import { errors } from "../errors.ts";
 import { rawRows } from "../raw.ts";
 import { type CdcConfig, consumeOf, slotOf } from "./config.ts";
-import { Positions, sourceOf, storeUrl } from "./position/positions.ts";
+import { openCheckpoint, sourceOf } from "./positions.ts";
 import { findSlot } from "./server/catalog.ts";
+import { classifyCdcError } from "./server/classify.ts";
 import { connect, disconnect } from "./server/connection.ts";
 import { formatLsn, parseLsn } from "./server/lsn.ts";
-import { refused } from "./server/refused.ts";
-import { serverOf } from "./server/server.ts";
+import { identifyServer } from "./server/server.ts";
 
-/** The position of a slot, with its copy in `checkpoint_store`. A slot goes forward only, and nothing brings back what it has passed. */
+/** The position of the slot and its copy in `checkpoint_store`. A slot cannot move backward. */
 export function checkpointCdc(config: CdcConfig, context: CheckpointContext): Checkpoint | undefined {
   if (consumeOf(config) === "snapshot" && config.checkpoint_store == null) return undefined;
   const slot = slotOf(config);
   const target = targetOf(config.url);
   const id = config.cursor_id ?? slot;
-  let opened: Promise<Positions> | undefined;
-  const positions = (): Promise<Positions> | undefined => {
-    const { checkpoint_store: store } = config;
-    if (store == null) return undefined;
-    return (opened ??= context
-      .openStore(storeUrl(store, context.baseDir))
-      .then((one) => new Positions(one, config, context.clock)));
-  };
-  const slotLsn = async (): Promise<bigint | undefined> => {
-    const client = await connect(config, place(context), false);
+  let opened: Promise<ChangeCheckpoint | undefined> | undefined;
+  const checkpoint = (): Promise<ChangeCheckpoint | undefined> => (opened ??= openCheckpoint(config, context));
+  const withClient = async <T>(replication: boolean, work: (client: pg.Client) => Promise<T>): Promise<T> => {
+    const signal = new AbortController().signal;
+    const client = await connect(config, { path: "input.postgres_cdc", baseDir: context.baseDir, signal }, replication);
     try {
-      const found = await findSlot(client, slot);
-      return found?.confirmed == null ? undefined : parseLsn(found.confirmed);
+      return await work(client);
+    } catch (error) {
+      throw classifyCdcError(error, target, slot);
     } finally {
       await disconnect(client);
     }
   };
-  const server = async (): Promise<string> => {
-    const client = await connect(config, place(context), true);
-    try {
-      return await serverOf(client, target);
-    } finally {
-      await disconnect(client);
-    }
-  };
+  const slotLsn = async (): Promise<bigint | undefined> =>
+    parseLsn((await withClient(false, (client) => findSlot(client, slot)))?.confirmed ?? "");
+  const server = (): Promise<string> => withClient(true, (client) => identifyServer(client, target));
   return {
     source: sourceOf(config),
     async read() {
-      const stored = await (await positions())?.readLsn();
-      const own = await slotLsn();
-      const isOwn = stored?.server === undefined || stored.server === (await server());
-      if (stored && isOwn && (own === undefined || stored.lsn >= own))
-        return {
-          value: formatLsn(stored.lsn),
-          ...(stored.updatedAt > 0 ? { updatedAt: stored.updatedAt } : {}),
-        };
-      return own === undefined ? undefined : { value: formatLsn(own) };
+      const stored = await (await checkpoint())?.readPosition(parseLsn);
+      const confirmed = await slotLsn();
+      const isSameServer = stored?.server === undefined || stored.server === (await server());
+      if (stored && isSameServer && (confirmed === undefined || stored.value >= confirmed))
+        return { value: formatLsn(stored.value), ...(stored.updatedAt > 0 ? { updatedAt: stored.updatedAt } : {}) };
+      return confirmed === undefined ? undefined : { value: formatLsn(confirmed) };
     },
     async write(value) {
       const lsn = parseLsn(value);
-      if (lsn === undefined) throw errors.CHECKPOINT({ id, reason: `"${value}" is no position (X/Y)` });
-      const own = await slotLsn();
-      if (own !== undefined && lsn < own)
+      if (lsn === undefined) throw errors.CHECKPOINT({ id, reason: `"${value}" is not a log position (X/Y)` });
+      const confirmed = await slotLsn();
+      if (confirmed !== undefined && lsn < confirmed)
         throw errors.CHECKPOINT({
           id,
-          reason: `the slot "${slot}" has passed ${value} and stands at ${formatLsn(own)}; a slot goes forward only`,
+          reason: `the slot "${slot}" is at ${formatLsn(confirmed)} and cannot move back to ${value}`,
         });
-      if (own !== undefined) await advance(config, context, lsn, target);
-      const kept = await positions();
-      if (kept) await kept.writeLsn(lsn, await server());
+      if (confirmed !== undefined)
+        await withClient(false, (client) =>
+          rawRows(client, "SELECT pg_replication_slot_advance($1, $2::pg_lsn)", [slot, formatLsn(lsn)]),
+        );
+      await (await checkpoint())?.writePosition(formatLsn(lsn), await server());
     },
     async clear() {
-      const kept = await positions();
-      if (!kept)
-        throw errors.CHECKPOINT({
-          id,
-          reason: `the position is in the slot "${slot}" of the server, which goes forward only; drop the slot there to begin anew`,
-        });
-      await kept.clear();
+      const stored = await checkpoint();
+      if (stored) return stored.clear();
+      const reason = `the position is stored in the slot "${slot}", which cannot move back; drop the slot to start over`;
+      throw errors.CHECKPOINT({ id, reason });
     },
     async close() {
       await (await opened)?.close();
     },
   };
-}
-
-async function advance(config: CdcConfig, context: CheckpointContext, lsn: bigint, target: string): Promise<void> {
-  const client = await connect(config, place(context), false);
-  try {
-    await rawRows(client, "SELECT pg_replication_slot_advance($1, $2::pg_lsn)", [slotOf(config), formatLsn(lsn)]);
-  } catch (error) {
-    throw refused(error, target, slotOf(config));
-  } finally {
-    await disconnect(client);
-  }
-}
-
-function place({ baseDir }: CheckpointContext): Parameters<typeof connect>[1] {
-  return { path: "input.postgres_cdc", baseDir, signal: new AbortController().signal };
 }

@@ -1,39 +1,53 @@
 import { tlsSchema } from "@mqb/net";
+import { fitIdentifier } from "@mqb/sdk";
 import * as z from "zod";
 
 const text = z.string().min(1);
 const flag = z.boolean().nullish();
-const SLOT = /^[a-z0-9_]{1,63}$/;
+const CONSUME = ["capture_new", "capture_all", "snapshot", "mirror"] as const;
 
 export const cdcSchema = z
   .strictObject({
     url: text.meta({
-      description: "The database, with a user that may replicate.",
+      description: "The database URL. The user needs the REPLICATION attribute.",
       examples: ["postgres://replicator@db.example/shop"],
     }),
     publication: z
       .string()
-      .regex(/^[A-Za-z0-9_]{1,63}$/, "is no name of a publication: letters, digits and underscores")
+      .regex(/^[A-Za-z0-9_]{1,63}$/, "must consist of at most 63 letters, digits and underscores")
+      .nullish()
       .meta({
-        description: "The publication: which tables, and which of their changes. Its case counts.",
+        description: "The publication to read (case-sensitive). Required unless `tables` is set.",
         examples: ["orders_pub"],
       }),
-    consume: z.enum(["capture_new", "capture_all", "snapshot"]).nullish().meta({
-      default: "capture_new",
+    tables: z
+      .array(text)
+      .nullish()
+      .meta({
+        description:
+          "The tables to read: `name` or `schema.name`, where `*` matches any characters and a leading `!` excludes. mqb creates and maintains the publications for them, named after the slot.",
+        examples: [["public.*", "!public.sessions"]],
+      }),
+    consume: z.enum(CONSUME).nullish().meta({
       description:
-        "`capture_new`: changes, from where the slot stands. `capture_all`: first the rows of the published tables, then the changes behind them. `snapshot`: the rows only. Where the reading of the rows is interrupted (a restart, a lost connection), it goes on behind the last row that was acked, with the rest as it is then, while the changes begin where they would have begun: a row of the rest that was inserted or updated in between comes as a row, with its newer state, and once more as each of its changes, under other ids; of a deleted one the delete comes. A sink that upserts and deletes by key is right in the end, one that only appends has them twice.",
+        "`capture_new` (the default with `publication`): changes from the slot's position. `capture_all`: the existing rows, then changes; after an interruption, a change can repeat a row that was already delivered. `snapshot`: the existing rows only. `mirror` (the default with `tables`): like `capture_all`, but new tables are copied too, and an interrupted or altered table is copied again after a truncate event.",
+    }),
+    refresh_interval_ms: z.int().min(1).max(2_147_483_647).nullish().meta({
+      default: 10_000,
+      description: "How often `consume: mirror` looks for new and altered tables.",
     }),
     source_metadata: flag.meta({
       default: false,
-      description: "Give each message its position as `mqb.src.postgres_slot`, `_lsn`, `_ordinal`.",
+      description: "Add each message's position as `mqb.src.postgres_slot`, `_lsn` and `_ordinal`.",
     }),
     slot_name: z
       .string()
-      .regex(SLOT, "is no name of a replication slot: at most 63 lower-case letters, digits and underscores")
+      .regex(/^[a-z0-9_]{1,63}$/, "must consist of at most 63 lowercase letters, digits and underscores")
       .nullish()
       .meta({
         default: "mq_bridge_slot",
-        description: "The replication slot, which keeps the position. Each route needs one of its own.",
+        description:
+          "The replication slot, which stores the position. Each route needs its own. Required with `tables`; `mqb copy` derives it from the source and target.",
       }),
     create_slot: flag.meta({
       default: true,
@@ -42,54 +56,61 @@ export const cdcSchema = z
     }),
     create_publication: flag.meta({
       default: false,
-      description: "Make the publication when it is not there, and add the tables that it lacks.",
+      description: "Create `publication` if it is missing, and add the tables in `publication_tables` to it.",
     }),
     publication_tables: z
       .array(text)
       .nullish()
       .meta({
         description:
-          "With `create_publication`: its tables, `t` or `schema.t` [all tables]. None is ever taken out of it.",
+          "The tables for `create_publication`, as `name` or `schema.name`. Default: all tables. Tables are never removed from the publication.",
         examples: [["orders", "shop.customers"]],
       }),
     temporary_slot: flag.meta({
       default: false,
-      description: "Drop the slot when the route stops. What changes while it does not run is missed.",
+      description: "Drop the slot when the route stops. Changes made while it is stopped are not captured.",
     }),
     cursor_id: text.nullish().meta({
-      description: "The name under which `checkpoint_store` keeps the position [the slot's name].",
+      description: "The name of the position in `checkpoint_store`. Default: the slot name.",
     }),
     checkpoint_store: text.nullish().meta({
       description:
-        "A second place for the position, that outlives a server which forgets the last acks of its slot; and how far `capture_all` has read the tables. A path or the URL of a state store.",
+        "A path or state store URL for the snapshot progress and a copy of the position, which survives a server crash that resets the slot to an older position.",
       examples: ["file:///var/lib/mqb/orders.json"],
       "x-mqb-store": true,
     }),
     status_interval_ms: z.int().min(1).max(2_147_483_647).nullish().meta({
       default: 10_000,
       description:
-        "The server hears of the position with each ack, and at least so often. One that has said nothing for three times as long is given up, though not within a second; where this is not set, not before its `wal_sender_timeout` (60 s where that is 0), since it may be silent while it decodes.",
+        "The maximum interval between status updates to the server. The connection times out after three intervals without a response (at least one second). If unset, the timeout is at least the server's `wal_sender_timeout`, or 60 s if that is 0.",
     }),
-    tls: tlsSchema.nullish().meta({ description: "TLS to the server." }),
+    tls: tlsSchema.nullish().meta({ description: "TLS settings." }),
     id_hash: z.enum(["fnv1a", "sha256"]).nullish().meta({
       default: "fnv1a",
-      description: "The hash that ids are made with.",
+      description: "The hash function for message ids.",
     }),
     split_key_change: flag.meta({
       default: false,
-      description: "Give an update that changes the key as a delete of the old one and an insert.",
+      description: "Deliver an update that changes the key as a delete and an insert.",
     }),
   })
   .meta({ "x-mqb-source": { named: ["url", "publication"], apart: ["slot_name"] } });
 
 export type CdcConfig = z.output<typeof cdcSchema>;
-/** A postgres_cdc endpoint as written. */
+/** The options of a `postgres_cdc` endpoint. */
 export type CdcOptions = z.input<typeof cdcSchema>;
 
 export function slotOf({ slot_name: slot }: CdcConfig): string {
   return slot ?? "mq_bridge_slot";
 }
 
-export function consumeOf({ consume }: CdcConfig): "capture_new" | "capture_all" | "snapshot" {
-  return consume ?? "capture_new";
+export function consumeOf({ consume, tables }: CdcConfig): (typeof CONSUME)[number] {
+  return consume ?? (tables == null ? "capture_new" : "mirror");
+}
+
+/** With `tables`, the second publication has only inserts and truncates, for tables without a replica identity. */
+export function publicationsOf(config: CdcConfig): readonly [all: string, insertOnly?: string] {
+  if (config.publication != null) return [config.publication];
+  const slot = slotOf(config);
+  return [slot, fitIdentifier(`${slot}_inserts`)];
 }

@@ -1,14 +1,14 @@
 import { defineEndpoint } from "@mqb/core/plugin";
-import { CHANGES, slotFor } from "@mqb/sql";
+import { CHANGES, selectsChangedTables, slotFor } from "@mqb/sql";
 import { errors } from "../errors.ts";
 import { checkCdc } from "./check.ts";
 import { checkpointCdc } from "./checkpoint.ts";
 import { type CdcConfig, cdcSchema } from "./config.ts";
-import { openCdc, pinCdc } from "./opening/open.ts";
+import { openCdc, pinCdc } from "./open/open.ts";
 import { probeCdc } from "./probe.ts";
 
 export const postgresCdc = defineEndpoint<CdcConfig>({
-  description: "Changes of PostgreSQL tables, read from a replication slot; first their rows, where that is asked for",
+  description: "Changes of PostgreSQL tables from a replication slot, optionally after a snapshot of their rows",
   schema: cdcSchema,
   aliases: ["postgres-cdc"],
   input: {
@@ -20,9 +20,11 @@ export const postgresCdc = defineEndpoint<CdcConfig>({
   checkpoint: checkpointCdc,
   pin: pinCdc,
   probe: probeCdc,
-  resume(written, id) {
-    if (written["temporary_slot"] === true) throw errors.RESUME({ reason: "temporary_slot: true leaves no position" });
+  resumesByDefault: (written) => selectsChangedTables(written) && written["temporary_slot"] !== true,
+  resume(written, id, store) {
+    if (written["temporary_slot"] === true) throw errors.RESUME({ reason: "temporary_slot: true stores no position" });
     if (id === undefined) return written;
-    return { slot_name: slotFor(id), cursor_id: id, ...written };
+    if (!selectsChangedTables(written)) return { slot_name: slotFor(id), cursor_id: id, ...written };
+    return { slot_name: slotFor(id), ...(store !== undefined && { checkpoint_store: store }), ...written };
   },
 });

@@ -1,14 +1,15 @@
 import { describeError, isMqbError, type ProbeContext, type ProbeResult } from "@mqb/core/plugin";
+import { qualifiedName } from "@mqb/sql";
 import { target as targetOf } from "../client/url.ts";
 import { rawRows } from "../raw.ts";
 import { type CdcConfig, consumeOf, slotOf } from "./config.ts";
 import { findPublication, findSlot } from "./server/catalog.ts";
 import { connect, disconnect } from "./server/connection.ts";
-import { checkTables } from "./server/publication.ts";
+import { findSelectedTables } from "./server/selected-tables.ts";
 import { CURRENT_LSN, checkServer } from "./server/server.ts";
 import { checkSlot } from "./server/slot.ts";
 
-/** Connects, and looks at the server's settings, the rights, the publication and the slot. */
+/** Checks the connection, the server's settings, the privileges, the publication and the slot. */
 export async function probeCdc(config: CdcConfig, context: ProbeContext): Promise<ProbeResult[]> {
   const target = targetOf(config.url);
   const found: ProbeResult[] = [];
@@ -41,12 +42,13 @@ export async function probeCdc(config: CdcConfig, context: ProbeContext): Promis
       await connect(config, context, true).then(
         async (replication) => {
           await disconnect(replication);
-          found.push({ check: "rights", ok: true, detail: "the user may replicate" });
+          found.push({ check: "rights", ok: true, detail: "the user has the REPLICATION attribute" });
         },
         (error) => failing("rights", error),
       );
     }
-    await probePublication(client, config, found, failing);
+    if (config.publication == null) await probeTables(client, config, found);
+    else await probePublication(client, config.publication, config, found);
     if (usesSlot) await probeSlot(client, config, target, found, failing);
   } catch (error) {
     failing("readable", error);
@@ -59,17 +61,20 @@ export async function probeCdc(config: CdcConfig, context: ProbeContext): Promis
 type Client = Awaited<ReturnType<typeof connect>>;
 type Failing = (check: string, error: unknown) => void;
 
-async function probePublication(
-  client: Client,
-  config: CdcConfig,
-  found: ProbeResult[],
-  failing: Failing,
-): Promise<void> {
-  const { publication: name } = config;
+async function probeTables(client: Client, config: CdcConfig, found: ProbeResult[]): Promise<void> {
+  const { tables, unmatched } = await findSelectedTables(client, config);
+  if (unmatched.length > 0) found.push({ check: "exists", ok: false, detail: `no table matches ${unmatched.join(", ")}` });
+  else found.push({ check: "exists", ok: true, detail: `${tables.length} tables are selected` });
+  const lacking = tables.filter(({ lacksIdentity }) => lacksIdentity).map(qualifiedName);
+  if (lacking.length > 0)
+    found.push({ check: "identity", ok: true, detail: `only inserts are published for ${lacking.join(", ")}` });
+}
+
+async function probePublication(client: Client, name: string, config: CdcConfig, found: ProbeResult[]): Promise<void> {
   const publication = await findPublication(client, name);
   if (!publication) {
     const detail = `there is no publication "${name}"`;
-    if (config.create_publication) found.push({ check: "exists", ok: true, detail: `${detail}; it will be made` });
+    if (config.create_publication) found.push({ check: "exists", ok: true, detail: `${detail}; it will be created` });
     else found.push({ check: "exists", ok: false, detail, hint: "create it, or set create_publication: true" });
     return;
   }
@@ -80,15 +85,9 @@ async function probePublication(
     found.push({
       check: "identity",
       ok: false,
-      detail: `no primary key and no replica identity: ${lacking.map(({ schema, table }) => `${schema}.${table}`).join(", ")}`,
-      hint: "PostgreSQL refuses UPDATE and DELETE of published tables without one: add a primary key, or ALTER TABLE … REPLICA IDENTITY FULL",
+      detail: `no primary key and no replica identity: ${lacking.map(qualifiedName).join(", ")}`,
+      hint: "PostgreSQL rejects UPDATE and DELETE on published tables without one: add a primary key, or ALTER TABLE … REPLICA IDENTITY FULL",
     });
-  if (consumeOf(config) === "capture_new") return;
-  try {
-    checkTables(publication, config);
-  } catch (error) {
-    failing("keys", error);
-  }
 }
 
 async function probeSlot(
@@ -104,7 +103,7 @@ async function probeSlot(
   if (!slot) {
     const detail = `there is no replication slot "${name}"`;
     if (config.create_slot !== false)
-      found.push({ check: "slot", ok: true, detail: `${detail}; it will be made`, identity });
+      found.push({ check: "slot", ok: true, detail: `${detail}; it will be created`, identity });
     else found.push({ check: "slot", ok: false, detail, hint: "create it, or set create_slot: true", identity });
     return;
   }
@@ -115,7 +114,7 @@ async function probeSlot(
       `SELECT pg_wal_lsn_diff(${CURRENT_LSN}, confirmed_flush_lsn)::text FROM pg_replication_slots WHERE slot_name = $1`,
       [name],
     );
-    const reader = slot.activePid === undefined ? "nobody reads it now" : `process ${slot.activePid} reads it now`;
+    const reader = slot.activePid === undefined ? "it is inactive" : `process ${slot.activePid} is reading it`;
     const detail = `slot "${name}" is ${row?.[0] ?? "?"} bytes behind the server; ${reader}`;
     found.push({ check: "slot", ok: true, detail, identity });
   } catch (error) {

@@ -1,6 +1,6 @@
 import type { ChangeLog } from "@mqb/sql";
 import { expect, it } from "vitest";
-import { CopyText } from "../../src/cdc/backfill/copy-text.ts";
+import { CopyText } from "../../src/cdc/snapshot/copy-text.ts";
 import { relationOf } from "../../src/cdc/decode/relation.ts";
 import { RowWriter } from "../../src/cdc/decode/row-writer.ts";
 import { UserTypes } from "../../src/user-types.ts";

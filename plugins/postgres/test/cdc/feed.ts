@@ -65,8 +65,8 @@ export class Feed {
   }
 
   private answer(): void {
-    for (const { type } of this.decoder.asks?.columns ?? []) this.types.learn(type, this.catalog.get(type));
-    this.decoder.answered();
+    for (const { type } of this.decoder.pendingRelation?.columns ?? []) this.types.learn(type, this.catalog.get(type));
+    this.decoder.resolveRelation();
   }
 
   /** Everything that is ready, as messages. */
@@ -75,7 +75,7 @@ export class Feed {
     for (let taken = this.log.take(1000); taken; taken = this.log.take(1000)) {
       const { chunk, from, to } = taken;
       const slab = { bytes: chunk.bytes, starts: chunk.starts.subarray(from, to), ends: chunk.ends.subarray(from, to) };
-      const options = { ids: this.ids, names: NAMES, source: "s", stamps: true, isSnapshot: false };
+      const options = { ids: this.ids, names: NAMES, source: "s", sourceMetadata: true, isSnapshot: false };
       messages.push(...slabBatch(slab, new ChangeFields(chunk, from, options)));
       this.log.ack(taken, to);
     }

@@ -1,6 +1,6 @@
 import { randomFrom } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { StreamFault } from "../../src/cdc/decode/fault.ts";
+import { DecodeError } from "../../src/cdc/decode/decode-error.ts";
 import { Feed, pgoutput, recorded } from "./feed.ts";
 
 /** Nothing, or what was wrong; anything but a fault of the stream fails the test. */
@@ -9,7 +9,7 @@ async function faultOf(work: () => Promise<unknown>): Promise<string | undefined
     await work();
     return undefined;
   } catch (error) {
-    expect(error).toBeInstanceOf(StreamFault);
+    expect(error).toBeInstanceOf(DecodeError);
     return (error as Error).message;
   }
 }

@@ -51,17 +51,6 @@ describe("a start is refused with what to do about it, and makes nothing,", () =
     });
   });
 
-  it("where consume: capture_all would page a table without a key of one column", async () => {
-    await lab.sql("CREATE PUBLICATION p FOR TABLE two");
-    await expect(open({ consume: "capture_all" })).rejects.toMatchObject({
-      code: "MQB_POSTGRES_TABLE_KEY",
-      kind: "config",
-      message: expect.stringMatching(/public\.two.*a, b/),
-      hint: expect.stringContaining("sequence"),
-    });
-    expect(await slots()).toEqual([]);
-  });
-
   it("where the publication has no table to read first", async () => {
     await lab.sql("CREATE PUBLICATION p");
     await expect(open({ consume: "snapshot" })).rejects.toMatchObject({

@@ -44,11 +44,11 @@ async function opened(): Promise<StreamConsumer> {
       return [];
     },
     idHash: "fnv1a",
-    stamps: false,
+    sourceMetadata: false,
     splitsKeyChange: false,
     clock: systemClock,
     session: new Map(),
-    saver: undefined,
+    checkpointer: undefined,
     isTemporary: false,
     log: recordingLogger(),
     serverEnd: () => Promise.resolve(0n),

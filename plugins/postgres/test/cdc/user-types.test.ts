@@ -1,6 +1,6 @@
 import { TempDir } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { MOST_OPEN } from "../../src/cdc/decode/decoder.ts";
+import { MAX_OPEN_BYTES } from "../../src/cdc/decode/decoder.ts";
 import type { UserType } from "../../src/user-types.ts";
 import { Feed, pgoutput, said } from "./feed.ts";
 
@@ -42,7 +42,7 @@ describe("the value of a type that is not built in", () => {
     feed.decoder.message(pgoutput.begin(), 0, pgoutput.begin().length);
     const relation = pgoutput.relation(1, [ID, ["v", 1009, false]]);
     feed.decoder.message(relation, 0, relation.length);
-    expect(feed.decoder.asks).toBeUndefined();
+    expect(feed.decoder.pendingRelation).toBeUndefined();
   });
 
   it("is known, too, where the table is described in the part of a transaction that lies in a file", async () => {
@@ -50,7 +50,7 @@ describe("the value of a type that is not built in", () => {
     const feed = new Feed({ folder: dir.path, catalog: new Map([[20_000, array(INT)]]) });
     await feed.message(pgoutput.begin());
     await feed.message(pgoutput.relation(1, [ID, ["v", TEXT, false]]));
-    await feed.message(pgoutput.insert(1, ["1", "x".repeat(MOST_OPEN)]));
+    await feed.message(pgoutput.insert(1, ["1", "x".repeat(MAX_OPEN_BYTES)]));
     await feed.message(pgoutput.insert(1, ["2", "y"]));
     await feed.message(pgoutput.relation(1, [ID, ["v", 20_000, false]]));
     await feed.message(pgoutput.insert(1, ["3", "{1,2}"]));

@@ -27,6 +27,7 @@ export const mysqlCdcToFile: Pair = {
       mysql_cdc: {
         url: database.through(source.address),
         tables: ["rows"],
+        consume: "capture_new",
         cursor_id: "campaign",
         checkpoint_store: `file://${join(world.folder, "position.json")}`,
         heartbeat_ms: 1000,

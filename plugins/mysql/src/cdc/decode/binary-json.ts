@@ -1,4 +1,4 @@
-import { StreamFault } from "./fault.ts";
+import { DecodeError } from "./decode-error.ts";
 import { decimalBytes, writeDecimal } from "./number-text.ts";
 import { Reader } from "./reader.ts";
 import { DATE, NEWDECIMAL, VAR_STRING } from "./types.ts";
@@ -120,5 +120,5 @@ function timeText(type: number, packed: bigint): string {
 }
 
 function malformed(): never {
-  throw new StreamFault("a JSON value of an unknown form");
+  throw new DecodeError("a JSON value of an unknown form");
 }

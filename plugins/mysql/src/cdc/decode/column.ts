@@ -2,8 +2,8 @@ import { doubleText } from "@mqb/json";
 import { writeEscaped, writeHex } from "../../json-text.ts";
 import { binaryJsonText } from "./binary-json.ts";
 import { type Charset, toUtf8 } from "./charset.ts";
-import { StreamFault } from "./fault.ts";
-import { decimalBytes, writeDecimal, writeDigits, writeWhole } from "./number-text.ts";
+import { DecodeError } from "./decode-error.ts";
+import { decimalBytes, writeDecimal, writeDigits, writeInteger } from "./number-text.ts";
 import { fractionBytes, writeDate, writeDateTime, writeTime, writeTimestamp } from "./time-text.ts";
 import {
   BIT,
@@ -103,7 +103,7 @@ export function fixedBytes({ type, meta }: Column): number {
     case SET:
       return meta;
     default:
-      throw new StreamFault(`a column of the unknown type ${type}`);
+      throw new DecodeError(`a column of the unknown type ${type}`);
   }
 }
 
@@ -117,9 +117,9 @@ export function writeValue(column: Column, bytes: Buffer, from: number, to: numb
   const { type, meta, isUnsigned, width } = column;
   switch (type) {
     case SHORT:
-      return writeWhole(isUnsigned ? bytes.readUInt16LE(from) : bytes.readInt16LE(from), 1, out, at);
+      return writeInteger(isUnsigned ? bytes.readUInt16LE(from) : bytes.readInt16LE(from), 1, out, at);
     case LONG:
-      return writeWhole(isUnsigned ? bytes.readUInt32LE(from) : bytes.readInt32LE(from), 1, out, at);
+      return writeInteger(isUnsigned ? bytes.readUInt32LE(from) : bytes.readInt32LE(from), 1, out, at);
     case LONGLONG:
       return writeLong(isUnsigned ? bytes.readBigUInt64LE(from) : bytes.readBigInt64LE(from), out, at);
     case FLOAT:
@@ -131,10 +131,10 @@ export function writeValue(column: Column, bytes: Buffer, from: number, to: numb
   out[at++] = QUOTE;
   switch (type) {
     case TINY:
-      at = writeWhole(isUnsigned ? bytes[from]! : bytes.readInt8(from), width, out, at);
+      at = writeInteger(isUnsigned ? bytes[from]! : bytes.readInt8(from), width, out, at);
       break;
     case INT24:
-      at = writeWhole(isUnsigned ? bytes.readUIntLE(from, 3) : bytes.readIntLE(from, 3), width, out, at);
+      at = writeInteger(isUnsigned ? bytes.readUIntLE(from, 3) : bytes.readIntLE(from, 3), width, out, at);
       break;
     case YEAR:
       at = writeDigits(bytes[from] === 0 ? 0 : 1900 + bytes[from]!, 4, out, at);
@@ -180,7 +180,7 @@ export function writeValue(column: Column, bytes: Buffer, from: number, to: numb
 }
 
 function writeLong(value: bigint, out: Buffer, at: number): number {
-  if (value <= LONGEST_SAFE && value >= -LONGEST_SAFE) return writeWhole(Number(value), 1, out, at);
+  if (value <= LONGEST_SAFE && value >= -LONGEST_SAFE) return writeInteger(Number(value), 1, out, at);
   return at + out.write(value.toString(), at, "latin1");
 }
 
@@ -198,7 +198,7 @@ function writeCharacters(bytes: Buffer, from: number, to: number, out: Buffer, a
 function writeLabel({ labels, name }: Column, number: number, out: Buffer, at: number): number {
   if (number === 0) return at;
   const label = labels[number - 1];
-  if (!label) throw new StreamFault(`a value of ${name} without a name`);
+  if (!label) throw new DecodeError(`a value of ${name} without a name`);
   return at + label.copy(out, at);
 }
 

@@ -1,7 +1,7 @@
 import { crc32, inflateSync } from "node:zlib";
-import { type ChangeLog, Fnv128 } from "@mqb/sql";
-import { parseFile, placeOf } from "../place.ts";
-import { StreamFault } from "./fault.ts";
+import { type ChangedTable, type ChangeLog, changedTable } from "@mqb/sql";
+import { parseFile, toPosition } from "../binlog-position.ts";
+import { DecodeError } from "./decode-error.ts";
 import { Reader } from "./reader.ts";
 import { RowWriter, type Table } from "./row-writer.ts";
 import { statementKind } from "./statement.ts";
@@ -34,15 +34,15 @@ const DELETE_ROWS_COMPRESSED_V1 = 168;
 const WRITE_ROWS_COMPRESSED = 169;
 const DELETE_ROWS_COMPRESSED = 171;
 /** What says nothing of rows: server stops, variables of statements, notes, lists of GTIDs. */
-const PASSED = new Set([1, 3, 5, 13, 14, 17, 28, 29, 35, 36, 37, 160, 161, 163, 164]);
+const IGNORED_EVENTS = new Set([1, 3, 5, 13, 14, 17, 28, 29, 35, 36, 37, 160, 161, 163, 164]);
 
 const HEAD = 19;
 const CHECKSUM = 4;
 const IGNORABLE = 0x80;
-const MOST_PLACE = 0xffff_ffff;
-const [INSERT, UPDATE] = [0, 1] as const;
+const MAX_OFFSET = 0xffff_ffff;
+const [INSERT, UPDATE, DELETE] = [0, 1, 2] as const;
 /** Of a transaction whose end has not come: what is more is handed out already. */
-export const MOST_OPEN = 2 * 1024 * 1024;
+export const MAX_OPEN_BYTES = 2 * 1024 * 1024;
 
 /** Where the events are told apart from those that nobody asked for, and where columns are known. */
 export interface DecoderHost {
@@ -50,10 +50,16 @@ export interface DecoderHost {
   /** Columns of a table, where they were asked for already. Throws what is wrong with them. */
   tableOf(map: TableMap): Table | undefined;
   /** Columns may have changed. */
-  forget(): void;
+  invalidateColumns(): void;
   /** Rows were changed without a word of which, by this statement of that transaction. Throws where that must end the stream. */
-  unseen(reason: "statement" | "load" | "incident" | "partial" | "compressed", text: string): void;
+  unsupported(reason: "statement" | "load" | "incident" | "partial" | "compressed", text: string, defaultSchema?: string): void;
   warn(message: string): void;
+}
+
+/** Receives the events after which a mirror may have to copy a table again. */
+export interface MirrorHooks {
+  schemaChanged(defaultSchema: string, sql: string, position: bigint): void;
+  rowsChanged(table: ChangedTable, change: "delete" | "update" | "key update", position: bigint): void;
 }
 
 /** Reads the events of a binary log, and writes the changes of its rows into the log of changes. */
@@ -65,6 +71,7 @@ export class Decoder {
   private readonly log: ChangeLog;
   private readonly rows: RowWriter;
   private readonly host: DecoderHost;
+  private readonly mirror: MirrorHooks | undefined;
   private readonly isMariaDb: boolean;
   private hasChecksums: boolean;
   private file: number;
@@ -88,12 +95,14 @@ export class Decoder {
       readonly isMariaDb: boolean;
       readonly hasChecksums: boolean;
       readonly splitsKeyChange: boolean;
+      readonly mirror?: MirrorHooks | undefined;
       readonly file: number;
       readonly byte: number;
     },
   ) {
     this.log = log;
-    this.rows = new RowWriter(log, setup.splitsKeyChange);
+    this.rows = new RowWriter(log, setup.splitsKeyChange, setup.mirror !== undefined);
+    this.mirror = setup.mirror;
     this.host = host;
     this.isMariaDb = setup.isMariaDb;
     this.hasChecksums = setup.hasChecksums;
@@ -103,10 +112,10 @@ export class Decoder {
 
   /** Reads the event in `bytes[at .. end)`. Where `unknown` is set behind it, nothing more until that is known. */
   event(bytes: Buffer, at: number, end: number): void {
-    if (end - at < HEAD) throw new StreamFault("an event that is too short");
+    if (end - at < HEAD) throw new DecodeError("an event that is too short");
     const type = bytes[at + 4]!;
     const time = bytes.readUInt32LE(at);
-    if (bytes.readUInt32LE(at + 9) !== end - at) throw new StreamFault("an event of another size than it says");
+    if (bytes.readUInt32LE(at + 9) !== end - at) throw new DecodeError("an event of another size than it says");
     const flags = bytes.readUInt16LE(at + 17);
     if (type === FORMAT_DESCRIPTION) {
       // What its last bytes are is said before them.
@@ -115,30 +124,30 @@ export class Decoder {
     let limit = end;
     if (this.hasChecksums || type === FORMAT_DESCRIPTION) {
       limit = end - CHECKSUM;
-      if (limit < at + HEAD) throw new StreamFault("an event that is too short");
+      if (limit < at + HEAD) throw new DecodeError("an event that is too short");
       if (this.hasChecksums && crc32(bytes.subarray(at, limit)) !== bytes.readUInt32LE(limit))
-        throw new StreamFault("an event with a wrong checksum");
+        throw new DecodeError("an event with a wrong checksum");
     }
     const next = bytes.readUInt32LE(at + 13);
     if (time > 0) this.time = time;
     const body = new Reader(bytes, at + HEAD, limit);
     if (type === ROTATE) return void this.rotate(body);
     if (type === HEARTBEAT || type === HEARTBEAT_2) return;
-    // Those that the server makes up have no place.
+    // Those that the server makes up have no position.
     if (next > 0) this.byte = this.after(end - at, next);
     this.read(type, flags, body, bytes.readUInt32LE(at + 5));
-    if (!this.log.isOpen) this.log.reached(this.place);
+    if (!this.log.isOpen) this.log.reached(this.position);
   }
 
-  get place(): bigint {
-    return placeOf(this.file, Math.min(this.byte, MOST_PLACE));
+  get position(): bigint {
+    return toPosition(this.file, Math.min(this.byte, MAX_OFFSET));
   }
 
   private read(type: number, flags: number, body: Reader, serverId: number): void {
     switch (type) {
       case FORMAT_DESCRIPTION:
-        this.undo();
-        this.forget();
+        this.rollback();
+        this.invalidateColumns();
         this.tables.clear();
         return;
       case MARIADB_GTID: {
@@ -168,13 +177,13 @@ export class Decoder {
       case TABLE_MAP:
         return void this.map(body);
       case EXECUTE_LOAD_QUERY:
-        return void this.host.unseen("load", "LOAD DATA");
+        return void this.host.unsupported("load", "LOAD DATA");
       case INCIDENT:
-        return void this.host.unseen("incident", "an incident: the server has lost events");
+        return void this.host.unsupported("incident", "an incident: the server has lost events");
       case PARTIAL_UPDATE_ROWS:
-        return void this.host.unseen("partial", "an update of parts of JSON values");
+        return void this.host.unsupported("partial", "an update of parts of JSON values");
       case TRANSACTION_PAYLOAD:
-        return void this.host.unseen("compressed", "a compressed transaction");
+        return void this.host.unsupported("compressed", "a compressed transaction");
       default:
     }
     if (type >= WRITE_ROWS_V1 && type <= DELETE_ROWS_V1) return void this.change(type - WRITE_ROWS_V1, body, 1, false);
@@ -183,8 +192,8 @@ export class Decoder {
       return void this.change(type - WRITE_ROWS_COMPRESSED_V1, body, 1, true);
     if (type >= WRITE_ROWS_COMPRESSED && type <= DELETE_ROWS_COMPRESSED)
       return void this.change(type - WRITE_ROWS_COMPRESSED, body, 2, true);
-    if (PASSED.has(type) || (flags & IGNORABLE) !== 0) return;
-    throw new StreamFault(`an event of the unknown kind ${type}`);
+    if (IGNORED_EVENTS.has(type) || (flags & IGNORABLE) !== 0) return;
+    throw new DecodeError(`an event of the unknown kind ${type}`);
   }
 
   /** Places of files over 4 GiB have more bits than an event. */
@@ -197,25 +206,25 @@ export class Decoder {
     const byte = Number(body.long());
     const name = body.bytes.toString("utf8", body.at, body.end);
     const file = parseFile(name);
-    if (!file) throw new StreamFault(`a log file without a number: ${name}`);
+    if (!file) throw new DecodeError(`a log file without a number: ${name}`);
     this.file = file.number;
     this.byte = byte;
-    if (!this.log.isOpen) this.log.reached(this.place);
+    if (!this.log.isOpen) this.log.reached(this.position);
   }
 
   private start(gtid: string | undefined, isInside: boolean): void {
-    this.undo();
+    this.rollback();
     this.gtid = gtid;
     this.namedIn = undefined;
     this.isInside = isInside;
-    this.begin = this.place;
+    this.begin = this.position;
     this.ordinal = 0;
     this.openBytes = 0;
     this.log.begin();
   }
 
   /** A server that crashed while it wrote a transaction has undone it. */
-  private undo(): void {
+  private rollback(): void {
     if (this.log.isOpen && this.log.discard())
       this.host.warn("a large transaction was undone by the server after a part of it was given");
   }
@@ -223,7 +232,7 @@ export class Decoder {
   private commit(): void {
     if (!this.log.isOpen) return;
     this.log.release(this.begin);
-    this.log.commit(this.place);
+    this.log.commit(this.position);
     this.isInside = false;
   }
 
@@ -245,43 +254,44 @@ export class Decoder {
       case "commit":
         return void this.commit();
       case "rollback":
-        this.undo();
+        this.rollback();
         this.isInside = false;
         return;
       case "savepoint":
         this.host.warn("a transaction was rolled back in part: its changes before that were given as they were");
         return;
       case "rows":
-        this.host.unseen("statement", sql);
+        this.host.unsupported("statement", sql, schema);
         break;
       case "truncate": {
         const name = { schema: statement.schema ?? schema, table: statement.table };
         if (this.host.wants(name.schema, name.table)) this.truncate(name);
-        this.forget();
+        this.invalidateColumns();
         break;
       }
       case "partition":
-        this.host.warn("a statement has changed the rows of partitions, which the log does not name");
-        this.forget();
+        if (this.mirror) this.mirror.schemaChanged(schema, sql, this.position);
+        else this.host.warn("a statement changed the rows of a partition, which produces no change events");
+        this.invalidateColumns();
         break;
       case "other":
-        this.forget();
+        this.mirror?.schemaChanged(schema, sql, this.position);
+        this.invalidateColumns();
         break;
       default:
     }
     if (!this.isInside) this.commit();
   }
 
-  private forget(): void {
+  private invalidateColumns(): void {
     this.maps.clear();
-    this.host.forget();
+    this.host.invalidateColumns();
   }
 
   private truncate({ schema, table }: { readonly schema: string; readonly table: string }): void {
     if (!this.log.isOpen) this.start(undefined, false);
-    const changed = { schema, table, keyColumns: [], idPrefix: Fnv128.of(Buffer.from(`${schema}.${table}\0`)) };
-    this.rows.truncate(changed, this.ordinal++);
-    this.named();
+    this.rows.truncate(changedTable({ schema, table }, []), this.ordinal++);
+    this.recordGtid();
   }
 
   private map(body: Reader): void {
@@ -309,18 +319,18 @@ export class Decoder {
     if (!this.tables.has(number)) {
       // A last event that only ends its statement.
       if (number === 0xff_ffff) return;
-      throw new StreamFault("rows of a table that was not named");
+      throw new DecodeError("rows of a table that was not named");
     }
     const map = this.tables.get(number);
     if (!map) return;
     const table = this.host.tableOf(map);
-    if (!table) throw new StreamFault("rows of a table whose columns are not known");
+    if (!table) throw new DecodeError("rows of a table whose columns are not known");
     if (table.isSequence) return;
     const count = body.length();
-    if (count !== table.columns.length) throw new StreamFault("rows with other columns than their table");
+    if (count !== table.columns.length) throw new DecodeError("rows with other columns than their table");
     const bitmap = (count + 7) >> 3;
     for (let left = operation === UPDATE ? 2 : 1; left > 0; left--)
-      if (!isFull(body.slice(bitmap), count)) this.host.unseen("partial", "rows without all of their columns");
+      if (!isFull(body.slice(bitmap), count)) this.host.unsupported("partial", "rows without all of their columns");
     const rows = isCompressed ? inflated(body.slice(body.left)) : body.bytes;
     const [from, to] = isCompressed ? [0, rows.length] : [body.at, body.end];
     this.write(operation, table, rows, from, to);
@@ -329,10 +339,12 @@ export class Decoder {
   private write(operation: number, table: Table, bytes: Buffer, from: number, end: number): void {
     const { rows, log } = this;
     if (!log.isOpen) this.start(undefined, true);
+    if (operation === DELETE) this.mirror?.rowsChanged(table, "delete", this.begin);
     const before = log.unread;
     for (let at = from; at < end; ) {
       if (operation === UPDATE) {
-        const { next, changes } = rows.update(table, bytes, at, end, this.ordinal);
+        const { next, changes, movesKey } = rows.update(table, bytes, at, end, this.ordinal);
+        this.mirror?.rowsChanged(table, movesKey ? "key update" : "update", this.begin);
         this.ordinal += changes;
         at = next;
       } else {
@@ -342,16 +354,16 @@ export class Decoder {
             : rows.remove(table, bytes, at, end, this.ordinal);
         this.ordinal++;
       }
-      this.named();
+      this.recordGtid();
     }
     this.openBytes += log.unread - before;
-    if (this.openBytes <= MOST_OPEN) return;
+    if (this.openBytes <= MAX_OPEN_BYTES) return;
     log.release(this.begin);
     this.openBytes = 0;
   }
 
   /** The chunk of the last row knows how its transaction is called. */
-  private named(): void {
+  private recordGtid(): void {
     const { gtid } = this;
     const { last } = this.log;
     if (gtid === undefined || last === this.namedIn) return;
@@ -369,9 +381,9 @@ function isFull(bitmap: Buffer, count: number): boolean {
 function inflated(bytes: Buffer): Buffer {
   const head = bytes[0] ?? 0;
   const size = head & 7;
-  if ((head & 0x80) === 0 || bytes.length < 1 + size) throw new StreamFault("something compressed in an unknown way");
+  if ((head & 0x80) === 0 || bytes.length < 1 + size) throw new DecodeError("something compressed in an unknown way");
   const length = bytes.readUIntBE(1, size);
   const whole = inflateSync(bytes.subarray(1 + size), { maxOutputLength: Math.max(1, length) });
-  if (whole.length !== length) throw new StreamFault("something compressed of another length than it says");
+  if (whole.length !== length) throw new DecodeError("something compressed of another length than it says");
   return whole;
 }

@@ -16,7 +16,7 @@ export function writeDigits(value: number, width: number, out: Buffer, at: numbe
 }
 
 /** The same with a sign where it needs one. */
-export function writeWhole(value: number, width: number, out: Buffer, at: number): number {
+export function writeInteger(value: number, width: number, out: Buffer, at: number): number {
   if (value >= 0) return writeDigits(value, width, out, at);
   out[at] = MINUS;
   return writeDigits(-value, width, out, at + 1);

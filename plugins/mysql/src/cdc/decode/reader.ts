@@ -1,4 +1,4 @@
-import { StreamFault } from "./fault.ts";
+import { DecodeError } from "./decode-error.ts";
 
 /** Reads fields of an event; throws where it ends too early. */
 export class Reader {
@@ -36,7 +36,7 @@ export class Reader {
     if (first === 252) return this.int(2);
     if (first === 253) return this.int(3);
     if (first === 254) return Number(this.long());
-    throw new StreamFault("a length that is none");
+    throw new DecodeError("a length that is none");
   }
 
   slice(size: number): Buffer {
@@ -46,7 +46,7 @@ export class Reader {
 
   take(size: number): number {
     const { at } = this;
-    if (size > this.end - at) throw new StreamFault("an event that is too short");
+    if (size > this.end - at) throw new DecodeError("an event that is too short");
     this.at = at + size;
     return at;
   }

@@ -4,14 +4,14 @@ import {
   type ChangeLog,
   DELETE,
   INSERT,
-  RowEnds,
-  rareOf,
-  TRUNCATE,
+  RowIndexer,
+  extrasOf,
+ 
   UPDATE,
 } from "@mqb/sql";
 import { countEscapes } from "../../json-text.ts";
 import { type Column, fixedBytes, lengthBytes, overheadOf, writeValue } from "./column.ts";
-import { StreamFault } from "./fault.ts";
+import { DecodeError } from "./decode-error.ts";
 
 /** A table as its rows lie in the log. */
 export interface Table extends ChangedTable {
@@ -32,15 +32,18 @@ const LONGEST_KEY = 3072;
 /** Writes changes into the log as JSON lines. */
 export class RowWriter {
   private readonly log: ChangeLog;
-  private readonly ends: RowEnds;
+  private readonly indexer: RowIndexer;
   private readonly splitsKeyChange: boolean;
+  /** Without a key, only a delete can tell a sink which row an update replaces. */
+  private readonly splitsKeyless: boolean;
   /** Where the values of a row lie: from, to of each column; -1 = NULL. */
   private row: number[] = [];
   private old: number[] = [];
 
-  constructor(log: ChangeLog, splitsKeyChange: boolean) {
+  constructor(log: ChangeLog, splitsKeyChange: boolean, splitsKeyless: boolean) {
+    this.splitsKeyless = splitsKeyless;
     this.log = log;
-    this.ends = new RowEnds(log);
+    this.indexer = new RowIndexer(log);
     this.splitsKeyChange = splitsKeyChange;
   }
 
@@ -58,30 +61,26 @@ export class RowWriter {
   }
 
   /** The old row, and behind it the new one. A change of the key may become two changes. */
-  update(table: Table, bytes: Buffer, at: number, end: number, ordinal: number): { next: number; changes: number } {
+  update(table: Table, bytes: Buffer, at: number, end: number, ordinal: number): { next: number; changes: number; movesKey: boolean } {
     const middle = readRow(this.old, table, bytes, at, end);
     const next = readRow(this.row, table, bytes, middle, end);
     const movesKey = table.hasKey && this.keyDiffers(table, bytes);
-    if (movesKey && this.splitsKeyChange) {
+    if (table.hasKey ? movesKey && this.splitsKeyChange : this.splitsKeyless) {
       this.write(table, DELETE, bytes, this.old, at, middle, ordinal);
       this.write(table, INSERT, bytes, this.row, middle, next, ordinal + 1);
-      return { next, changes: 2 };
+      return { next, changes: 2, movesKey };
     }
     const chunk = this.write(table, UPDATE, bytes, this.row, middle, next, ordinal);
     if (movesKey) {
-      const rare = rareOf(chunk);
-      rare.previousKey = keyValues(table, bytes, this.old);
-      rare.oldKey = `[${rare.previousKey.join(",")}]`;
+      const extras = extrasOf(chunk);
+      extras.previousKey = keyValues(table, bytes, this.old);
+      extras.oldKey = `[${extras.previousKey.join(",")}]`;
     }
-    return { next, changes: 1 };
+    return { next, changes: 1, movesKey };
   }
 
   truncate(table: ChangedTable, ordinal: number): void {
-    const chunk = this.log.room(16);
-    const from = chunk.front;
-    chunk.bytes[from] = OPEN;
-    chunk.bytes[from + 1] = CLOSE;
-    this.ends.finish(chunk, table, TRUNCATE, from + 2, ordinal, 0);
+    this.indexer.truncate(table, ordinal);
   }
 
   private write(
@@ -100,7 +99,7 @@ export class RowWriter {
     const chunk = this.log.room(worst + table.overhead + key);
     const out = chunk.bytes;
     const { columns } = table;
-    const { keyRanges } = this.ends;
+    const { keyRanges } = this.indexer;
     let at = chunk.front;
     let keys = 0;
     for (let i = 0; i < columns.length; i++) {
@@ -117,7 +116,7 @@ export class RowWriter {
       }
     }
     out[at++] = CLOSE;
-    this.ends.finish(chunk, table, operation, at, ordinal, keys);
+    this.indexer.finish(chunk, table, operation, at, ordinal, keys);
     return chunk;
   }
 
@@ -141,12 +140,12 @@ function readRow(into: number[], { columns }: Table, bytes: Buffer, at: number, 
     }
     const column = columns[i]!;
     const lead = lengthBytes(column);
-    if (next + lead > end) throw new StreamFault("a row that is too short");
+    if (next + lead > end) throw new DecodeError("a row that is too short");
     const size = lead === 0 ? fixedBytes(column) : bytes.readUIntLE(next, lead);
     into[2 * i] = next + lead;
     into[2 * i + 1] = next += lead + size;
   }
-  if (next > end) throw new StreamFault("a row that is too short");
+  if (next > end) throw new DecodeError("a row that is too short");
   return next;
 }
 

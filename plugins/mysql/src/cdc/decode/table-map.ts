@@ -1,4 +1,4 @@
-import { StreamFault } from "./fault.ts";
+import { DecodeError } from "./decode-error.ts";
 import { Reader } from "./reader.ts";
 import {
   BIT,
@@ -136,7 +136,7 @@ function hasLabels({ type }: MapColumn): boolean {
 
 function markKey(columns: readonly MapColumn[], index: number): void {
   const column = columns[index];
-  if (!column) throw new StreamFault("a key of a column that is not there");
+  if (!column) throw new DecodeError("a key of a column that is not there");
   column.isKey = true;
 }
 
@@ -146,7 +146,7 @@ function readDefaultCharset(field: Reader, columns: readonly MapColumn[]): void 
   while (field.left > 0) {
     const column = columns[field.length()];
     const collation = field.length();
-    if (!column) throw new StreamFault("a character set of a column that is not there");
+    if (!column) throw new DecodeError("a character set of a column that is not there");
     column.collation = collation;
   }
 }

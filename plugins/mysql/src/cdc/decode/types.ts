@@ -24,7 +24,7 @@ export const STRING = 254;
 export const GEOMETRY = 255;
 
 /** What cannot be read, and why. */
-export const UNREAD: ReadonlyMap<number, string> = new Map([
+export const UNSUPPORTED_TYPES: ReadonlyMap<number, string> = new Map([
   [7, "a TIMESTAMP of the old format; ALTER TABLE … FORCE makes it a new one"],
   [11, "a TIME of the old format; ALTER TABLE … FORCE makes it a new one"],
   [12, "a DATETIME of the old format; ALTER TABLE … FORCE makes it a new one"],

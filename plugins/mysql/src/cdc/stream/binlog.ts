@@ -32,7 +32,7 @@ export class Binlog {
   private session: Session | undefined;
   private dump: Dump | undefined;
   private isPaused = false;
-  private isOver = false;
+  private isStopped = false;
   private started: { resolve(): void; reject(error: unknown): void } | undefined;
   private done: () => void = () => {};
   private running: Promise<void> = Promise.resolve();
@@ -49,7 +49,7 @@ export class Binlog {
     const begun = new Promise<void>((resolve, reject) => {
       this.started = { resolve, reject };
     });
-    this.running = setup.pool.use((session) => this.run(session, setup)).catch((error) => this.over(error));
+    this.running = setup.pool.use((session) => this.run(session, setup)).catch((error) => this.fail(error));
     setup.signal.addEventListener("abort", stop, { once: true });
     try {
       await begun;
@@ -60,25 +60,25 @@ export class Binlog {
   }
 
   pause(): void {
-    if (this.isPaused || this.isOver) return;
+    if (this.isPaused || this.isStopped) return;
     this.isPaused = true;
     this.dump?.pause();
   }
 
   resume(): void {
-    if (!this.isPaused || this.isOver) return;
+    if (!this.isPaused || this.isStopped) return;
     this.isPaused = false;
     // What came meanwhile lies with the system: it could not be heard.
     this.heard = this.clock.monotonic();
     this.dump?.resume();
   }
 
-  get listens(): boolean {
+  get isReading(): boolean {
     return !this.isPaused;
   }
 
   close(): void {
-    this.isOver = true;
+    this.isStopped = true;
     this.started?.reject(new Error("the stream was given up"));
     this.session?.destroy();
     this.done();
@@ -95,32 +95,32 @@ export class Binlog {
     await session.query(
       `SET @master_binlog_checksum = @@GLOBAL.binlog_checksum, @source_binlog_checksum = @@GLOBAL.binlog_checksum, @mariadb_slave_capability = 4, @master_heartbeat_period = ${heartbeatMs}000000, @source_heartbeat_period = ${heartbeatMs}000000, @@SESSION.net_write_timeout = ${WRITE_TIMEOUT_S}`,
     );
-    if (this.isOver) return;
-    const over = new Promise<void>((resolve) => {
+    if (this.isStopped) return;
+    const stopped = new Promise<void>((resolve) => {
       this.done = resolve;
     });
     const dump = session.dump(commandOf(setup), {
       // A byte before each event says that it is none of an error.
       packet: (bytes, at, end) => this.packet(bytes, at + 1, end),
-      ended: (error) => this.over(error),
+      ended: (error) => this.fail(error),
     });
     this.dump = dump;
-    await over;
+    await stopped;
     // It is good for nothing else.
     session.lost ??= new Error("its stream has ended");
   }
 
   private packet(bytes: Buffer, at: number, end: number): void {
     this.heard = this.clock.monotonic();
-    if (this.isOver) return;
+    if (this.isStopped) return;
     this.started?.resolve();
     this.host.event(bytes, at, end);
   }
 
-  private over(error: unknown): void {
+  private fail(error: unknown): void {
     this.done();
-    if (this.isOver) return;
-    this.isOver = true;
+    if (this.isStopped) return;
+    this.isStopped = true;
     if (this.started) this.started.reject(error);
     else this.host.lost(error);
   }

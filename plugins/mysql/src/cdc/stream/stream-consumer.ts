@@ -1,7 +1,5 @@
 import {
-  batchOf,
   type Clock,
-  type Consumer,
   type Delivery,
   type EndpointStatus,
   endOfInput,
@@ -9,49 +7,54 @@ import {
   type Logger,
 } from "@mqb/core/plugin";
 import {
+  type ChangeFilter,
   ChangeIds,
+  type ChangeStream,
+  EMPTY_DELIVERY,
+  type TablePatterns,
   ChangeLog,
-  Handout,
+  DeliveryQueue,
   type IdHash,
   type LatestWriter,
   type Part,
   type Settled,
-  Turns,
+  FlowControl,
 } from "@mqb/sql";
 import type { MysqlPool } from "../../client/pool.ts";
 import { errors } from "../../errors.ts";
 import { Columns } from "../columns.ts";
-import { Decoder, type DecoderHost } from "../decode/decoder.ts";
-import { StreamFault } from "../decode/fault.ts";
+import { Decoder, type DecoderHost, type MirrorHooks } from "../decode/decoder.ts";
+import { DecodeError } from "../decode/decode-error.ts";
+import { tablesIn } from "../decode/statement.ts";
 import type { Table } from "../decode/row-writer.ts";
 import type { TableMap } from "../decode/table-map.ts";
-import { namesIn } from "../names.ts";
-import { byteOf, fileName, fileOf, formatPlace } from "../place.ts";
-import { ask, logFiles, refused, type Server } from "../server.ts";
-import type { Wanted } from "../tables.ts";
+import { metadataNames } from "../names.ts";
+import { byteOf, fileName, fileOf, formatPosition } from "../binlog-position.ts";
+import { withSession, logFiles, classifyCdcError, type Server } from "../server.ts";
 import { Binlog, type BinlogHost } from "./binlog.ts";
 
 export interface StreamSetup {
   readonly pool: MysqlPool;
   readonly server: Server;
-  readonly wanted: Wanted;
+  readonly patterns: TablePatterns;
+  readonly mirror?: { readonly skips: ChangeFilter; readonly hooks: MirrorHooks };
   /** Whose position it is. */
   readonly source: string;
   readonly target: string;
   readonly base: string;
   /** Where it begins. */
-  readonly place: bigint;
+  readonly position: bigint;
   /** Where the log ended when it was opened. */
   readonly end: bigint;
   readonly isDraining: boolean;
   readonly serverId: number;
   readonly heartbeatMs: number;
   readonly idHash: IdHash;
-  readonly stamps: boolean;
+  readonly sourceMetadata: boolean;
   readonly splitsKeyChange: boolean;
   readonly clock: Clock;
   readonly session: Map<string, unknown>;
-  readonly saver: LatestWriter<bigint>;
+  readonly checkpointer: LatestWriter<bigint>;
   readonly log: Logger;
   readonly signal: AbortSignal;
   readonly release: () => Promise<void>;
@@ -60,7 +63,6 @@ export interface StreamSetup {
 /** Heartbeats that may be missed. */
 const BEATS = 3;
 const DONE: Promise<void> = Promise.resolve();
-const NOTHING: Delivery = { batch: batchOf([]), commit: () => DONE };
 
 /** In the session: how far a stream was acked. */
 export const ACKED = "mysql_cdc acked";
@@ -68,12 +70,12 @@ export const ACKED = "mysql_cdc acked";
 export const PART = "mysql_cdc part";
 
 /** Reads the binary log. What was acked without a gap is stored as the position; what was not is handed out again. */
-export class StreamConsumer implements Consumer, BinlogHost, DecoderHost {
-  private readonly s: StreamSetup;
+export class StreamConsumer implements ChangeStream, BinlogHost, DecoderHost {
+  private readonly setup: StreamSetup;
   private readonly log: ChangeLog;
   private readonly decoder: Decoder;
-  private readonly handout: Handout;
-  private readonly turns: Turns = new Turns();
+  private readonly deliveries: DeliveryQueue;
+  private readonly flow: FlowControl = new FlowControl();
   private readonly columns = new Columns();
   private tables = new Map<TableMap, Table>();
   private binlog: Binlog | undefined;
@@ -85,34 +87,35 @@ export class StreamConsumer implements Consumer, BinlogHost, DecoderHost {
   private cancelTick: () => void = () => {};
 
   private constructor(setup: StreamSetup) {
-    this.s = setup;
-    this.log = new ChangeLog(setup.place, setup.session.get(PART) as Part | undefined);
-    const { base, source, stamps, idHash } = setup;
-    const fields = { ids: new ChangeIds(idHash), names: namesIn(base), source, stamps, isSnapshot: false };
-    this.handout = new Handout(this.log, fields, (settled) => this.settled(settled));
-    this.saved = setup.place;
+    this.setup = setup;
+    this.log = new ChangeLog(setup.position, setup.session.get(PART) as Part | undefined);
+    const { base, source, sourceMetadata, idHash } = setup;
+    const fields = { ids: new ChangeIds(idHash), names: metadataNames(base), source, sourceMetadata, isSnapshot: false };
+    this.deliveries = new DeliveryQueue(this.log, fields, (settled) => this.settled(settled), setup.mirror?.skips);
+    this.saved = setup.position;
     this.decoder = new Decoder(this.log, this, {
       isMariaDb: setup.server.isMariaDb,
       hasChecksums: setup.server.hasChecksums,
       splitsKeyChange: setup.splitsKeyChange,
-      file: fileOf(setup.place),
-      byte: byteOf(setup.place),
+      mirror: setup.mirror?.hooks,
+      file: fileOf(setup.position),
+      byte: byteOf(setup.position),
     });
   }
 
   static async open(setup: StreamSetup): Promise<StreamConsumer> {
     const consumer = new StreamConsumer(setup);
-    const { pool, serverId, heartbeatMs, clock, signal, base, place, target } = setup;
-    consumer.files = await ask(pool, logFiles, signal);
+    const { pool, serverId, heartbeatMs, clock, signal, base, position, target } = setup;
+    consumer.files = await withSession(pool, logFiles, signal);
     try {
-      const file = fileName(base, fileOf(place));
+      const file = fileName(base, fileOf(position));
       consumer.binlog = new Binlog(clock, consumer);
-      await consumer.binlog.start({ pool, file, byte: byteOf(place), serverId, heartbeatMs, signal });
+      await consumer.binlog.start({ pool, file, byte: byteOf(position), serverId, heartbeatMs, signal });
     } catch (error) {
       signal.throwIfAborted();
-      throw refused(error, target, formatPlace(base, place));
+      throw classifyCdcError(error, target, formatPosition(base, position));
     }
-    consumer.flow();
+    consumer.updateFlow();
     consumer.tick();
     return consumer;
   }
@@ -120,15 +123,15 @@ export class StreamConsumer implements Consumer, BinlogHost, DecoderHost {
   async receive(max: number, signal: AbortSignal): Promise<Delivery> {
     for (;;) {
       if (this.failure) throw this.failure.error;
-      if (this.closing) throw errors.CLOSED({ target: this.s.target });
-      const delivery = this.handout.next(max);
+      if (this.closing) throw errors.CLOSED({ target: this.setup.target });
+      const delivery = this.deliveries.next(max);
       if (delivery) {
-        this.flow();
+        this.updateFlow();
         return delivery;
       }
-      if (signal.aborted) return NOTHING;
+      if (signal.aborted) return EMPTY_DELIVERY;
       if (this.isDrained) throw endOfInput();
-      await this.turns.rows(signal);
+      await this.flow.waitForRows(signal);
     }
   }
 
@@ -137,7 +140,7 @@ export class StreamConsumer implements Consumer, BinlogHost, DecoderHost {
   }
 
   status(): EndpointStatus {
-    const { target, source, base } = this.s;
+    const { target, source, base } = this.setup;
     const { error } = this.failure ?? {};
     const { confirmed, position, unsettled } = this.log;
     return {
@@ -147,16 +150,20 @@ export class StreamConsumer implements Consumer, BinlogHost, DecoderHost {
       details: {
         mode: "stream",
         source,
-        confirmed_position: formatPlace(base, confirmed),
-        received_position: formatPlace(base, position),
+        confirmed_position: formatPosition(base, confirmed),
+        received_position: formatPosition(base, position),
         lag_bytes: this.lag(),
         unsettled,
       },
     };
   }
 
+  get confirmed(): bigint {
+    return this.log.confirmed;
+  }
+
   event(bytes: Buffer, at: number, end: number): void {
-    if (this.isOver) return;
+    if (this.isStopped) return;
     const { decoder, log } = this;
     try {
       decoder.event(bytes, at, end);
@@ -165,40 +172,40 @@ export class StreamConsumer implements Consumer, BinlogHost, DecoderHost {
     }
     if (decoder.unknown) void this.resolve(decoder.unknown);
     if (this.isBlocked) this.binlog?.pause();
-    if (log.hasReady || this.isDrained) this.turns.hasRows();
+    if (log.hasReady || this.isDrained) this.flow.notifyRows();
   }
 
   lost(error: unknown): void {
-    if (this.isOver) return;
-    const { target, base } = this.s;
+    if (this.isStopped) return;
+    const { target, base } = this.setup;
     this.failure = {
       error:
-        error instanceof StreamFault
+        error instanceof DecodeError
           ? errors.STREAM({ target, reason: `${error.message} at ${this.here()}` }, { cause: error })
           : isMqbError(error)
             ? error
-            : refused(error, target, formatPlace(base, this.log.position)),
+            : classifyCdcError(error, target, formatPosition(base, this.log.position)),
     };
     this.cancelTick();
     this.binlog?.close();
-    this.turns.hasRows();
+    this.flow.notifyRows();
   }
 
   wants(schema: string, table: string): boolean {
-    return this.s.wanted.has(schema, table);
+    return this.setup.patterns.matches({ schema, table });
   }
 
   tableOf(map: TableMap): Table | undefined {
     return this.tables.get(map);
   }
 
-  forget(): void {
+  invalidateColumns(): void {
     this.tables = new Map();
   }
 
-  unseen(reason: Parameters<DecoderHost["unseen"]>[0], text: string): void {
+  unsupported(reason: Parameters<DecoderHost["unsupported"]>[0], text: string, defaultSchema = ""): void {
     // Of other tables, as far as the names in it tell.
-    if (reason === "statement" && !this.s.wanted.now.some(({ table }) => names(text, table))) return;
+    if (reason === "statement" && !tablesIn(text, defaultSchema).some((table) => this.setup.patterns.matches(table))) return;
     const what =
       reason === "statement"
         ? "a statement was written instead of rows; binlog_format was not ROW in its session"
@@ -207,11 +214,11 @@ export class StreamConsumer implements Consumer, BinlogHost, DecoderHost {
   }
 
   warn(message: string): void {
-    this.s.log.warn(`${message} (${this.here()} of ${this.s.target})`);
+    this.setup.log.warn(`${message} (${this.here()} of ${this.setup.target})`);
   }
 
   private here(): string {
-    return formatPlace(this.s.base, this.decoder.place);
+    return formatPosition(this.setup.base, this.decoder.position);
   }
 
   /** Learns of the columns of a table, before its rows are read. */
@@ -220,40 +227,40 @@ export class StreamConsumer implements Consumer, BinlogHost, DecoderHost {
     this.decoder.unknown = undefined;
     try {
       const position = this.here();
-      this.tables.set(map, await ask(this.s.pool, (session) => this.columns.resolve(session, map, position)));
+      this.tables.set(map, await withSession(this.setup.pool, (session) => this.columns.resolve(session, map, position)));
     } catch (error) {
       this.lost(error);
     } finally {
       this.isResolving = false;
     }
-    this.flow();
+    this.updateFlow();
   }
 
   private get isBlocked(): boolean {
     return this.isResolving || this.log.isFull;
   }
 
-  private get isOver(): boolean {
+  private get isStopped(): boolean {
     return this.closing !== undefined || this.failure !== undefined;
   }
 
   /** Reads on where there is room. */
-  private flow(): void {
-    if (this.isOver || !this.binlog) return;
+  private updateFlow(): void {
+    if (this.isStopped || !this.binlog) return;
     if (this.isBlocked) this.binlog.pause();
     else this.binlog.resume();
   }
 
   private tick(): void {
-    const { clock, heartbeatMs, target, pool } = this.s;
+    const { clock, heartbeatMs, target, pool } = this.setup;
     this.cancelTick = clock.timer(heartbeatMs, () => {
-      if (this.isOver) return;
+      if (this.isStopped) return;
       const sinceMs = clock.monotonic() - this.binlog!.heard;
-      if (this.binlog!.listens && sinceMs > BEATS * heartbeatMs)
+      if (this.binlog!.isReading && sinceMs > BEATS * heartbeatMs)
         return this.lost(errors.SILENT({ target, ms: Math.round(sinceMs) }));
       // Where only other tables change, nothing is acked.
       if (this.log.confirmed > this.saved) void this.save();
-      ask(pool, logFiles).then(
+      withSession(pool, logFiles).then(
         (files) => {
           this.files = files;
         },
@@ -277,9 +284,9 @@ export class StreamConsumer implements Consumer, BinlogHost, DecoderHost {
   }
 
   private settled({ taken, to, hasNacked, hasMoved }: Settled): Promise<void> {
-    const { session } = this.s;
+    const { session } = this.setup;
     if (to > taken.from) session.set(PART, this.log.partOf(taken, to));
-    if (hasNacked) this.turns.hasRows();
+    if (hasNacked) this.flow.notifyRows();
     if (!hasMoved) return DONE;
     // Where the stream is lost, the next one begins there.
     session.set(ACKED, this.log.confirmed);
@@ -288,27 +295,21 @@ export class StreamConsumer implements Consumer, BinlogHost, DecoderHost {
 
   private save(): Promise<void> {
     this.saved = this.log.confirmed;
-    return this.s.saver.save(this.saved);
+    return this.setup.checkpointer.save(this.saved);
   }
 
   private get isDrained(): boolean {
     const { log } = this;
-    return this.s.isDraining && !log.hasReady && !log.isOpen && !this.isResolving && log.position >= this.s.end;
+    return this.setup.isDraining && !log.hasReady && !log.isOpen && !this.isResolving && log.position >= this.setup.end;
   }
 
   private async end(): Promise<void> {
     this.cancelTick();
-    this.turns.hasRows();
+    this.flow.notifyRows();
     this.binlog?.close();
     if (this.log.confirmed > this.saved) void this.save();
-    await this.s.saver.settled();
+    await this.setup.checkpointer.settled();
     await this.binlog?.ended();
-    await this.s.release();
+    await this.setup.release();
   }
-}
-
-/** Whether a statement has the word in it. */
-function names(sql: string, table: string): boolean {
-  const word = table.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
-  return new RegExp(`(?<![\\w$])${word}(?![\\w$])`, "i").test(sql);
 }

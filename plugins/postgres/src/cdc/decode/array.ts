@@ -1,6 +1,6 @@
 import type { Column } from "./column.ts";
 import { KIND, writeByte, writeNull, writeScalar, writeString } from "./column.ts";
-import { StreamFault } from "./fault.ts";
+import { DecodeError } from "./decode-error.ts";
 
 const [OPEN, CLOSE, QUOTE, BACKSLASH] = [123, 125, 34, 92];
 const [SQUARE, SQUARE_END] = [91, 93];
@@ -86,6 +86,6 @@ function writeQuoted(column: Column, bytes: Buffer, from: number, to: number, ou
   return at;
 }
 
-function malformed(): StreamFault {
-  return new StreamFault("an array that is none");
+function malformed(): DecodeError {
+  return new DecodeError("an array that is none");
 }

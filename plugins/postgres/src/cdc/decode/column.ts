@@ -1,5 +1,5 @@
 import type { UserType } from "../../user-types.ts";
-import { StreamFault } from "./fault.ts";
+import { DecodeError } from "./decode-error.ts";
 
 /** How the text of a value becomes JSON. */
 export const KIND = { text: 0, int: 1, float: 2, bool: 3, json: 4, bytes: 5, numeric: 6, array: 7 } as const;
@@ -103,10 +103,10 @@ export function writeWord(word: Buffer, out: Buffer, at: number): number {
 }
 
 function writeInteger(bytes: Buffer, from: number, to: number, out: Buffer, at: number): number {
-  if (from === to) throw new StreamFault("an integer without digits");
+  if (from === to) throw new DecodeError("an integer without digits");
   for (let i = from; i < to; i++) {
     const byte = bytes[i]!;
-    if (byte - 48 > 9 || (byte < 48 && (byte !== MINUS || i > from))) throw new StreamFault("an integer that is none");
+    if (byte - 48 > 9 || (byte < 48 && (byte !== MINUS || i > from))) throw new DecodeError("an integer that is none");
     out[at++] = byte;
   }
   return at;

@@ -1,12 +1,12 @@
 import type { ChangeLog } from "@mqb/sql";
 import { UserTypes } from "../../user-types.ts";
-import { StreamFault } from "./fault.ts";
-import { type Described, Fields, type Relation, readDescription, relationOf } from "./relation.ts";
+import { DecodeError } from "./decode-error.ts";
+import { type RelationMessage, Fields, type Relation, readDescription, relationOf } from "./relation.ts";
 import { RowWriter } from "./row-writer.ts";
 import type { Spool, Spools } from "./spool.ts";
 
 /** What an open transaction may have in memory; the rest of it is kept in a file until its commit. */
-export const MOST_OPEN = 2 * 1024 * 1024;
+export const MAX_OPEN_BYTES = 2 * 1024 * 1024;
 
 const B = 66;
 const C = 67;
@@ -39,8 +39,9 @@ export class Decoder {
   /** Set when a commit has arrived for what lies in a file: that has to be read before the next message. */
   replay: Replay | undefined;
   /** Set when the catalog must be queried before the next message, for column types or the primary key. */
-  asks: Described | undefined;
+  pendingRelation: RelationMessage | undefined;
   private readonly types: UserTypes;
+  private readonly isMirror: boolean;
   private readonly log: ChangeLog;
   private readonly rows: RowWriter;
   private readonly spools: Spools;
@@ -55,16 +56,17 @@ export class Decoder {
   private streamed = 0;
   private readonly pieces = new Map<number, Spool>();
 
-  constructor(log: ChangeLog, spools: Spools, splitsKeyChange: boolean, types: UserTypes = new UserTypes()) {
+  constructor(log: ChangeLog, spools: Spools, splitsKeyChange: boolean, types: UserTypes = new UserTypes(), isMirror = false) {
+    this.isMirror = isMirror;
     this.types = types;
     this.log = log;
     this.spools = spools;
     this.rows = new RowWriter(log, splitsKeyChange);
   }
 
-  /** One message, `bytes[at .. end)`. Throws a `StreamFault` for what is none. */
+  /** One message, `bytes[at .. end)`. Throws a `DecodeError` for what is none. */
   message(bytes: Buffer, at: number, end: number): void {
-    if (at >= end) throw new StreamFault("an empty message");
+    if (at >= end) throw new DecodeError("an empty message");
     const kind = bytes[at]!;
     if (this.streamed !== 0 && kind !== E) return void this.keepPiece(bytes, at, end);
     switch (kind) {
@@ -75,7 +77,7 @@ export class Decoder {
         return void this.change(bytes, at, end);
       case B:
         readBegin(new Fields(bytes, at + 1, end));
-        if (this.log.isOpen) throw new StreamFault("a transaction inside of another one");
+        if (this.log.isOpen) throw new DecodeError("a transaction inside of another one");
         this.log.begin();
         this.ordinal = 0;
         this.opened = this.log.unread;
@@ -92,7 +94,7 @@ export class Decoder {
       case S:
         return void this.startPiece(new Fields(bytes, at + 1, end));
       case E:
-        if (this.streamed === 0) throw new StreamFault("the end of a piece without its beginning");
+        if (this.streamed === 0) throw new DecodeError("the end of a piece without its beginning");
         this.streamed = 0;
         return;
       case c:
@@ -100,7 +102,7 @@ export class Decoder {
       case A:
         return void this.abort(new Fields(bytes, at + 1, end));
       default:
-        throw new StreamFault(`a message of the unknown kind ${kind}`);
+        throw new DecodeError(`a message of the unknown kind ${kind}`);
     }
   }
 
@@ -122,16 +124,16 @@ export class Decoder {
   }
 
   /** Continues after the catalog query for `asks`. */
-  answered(primaryKey: readonly string[] = []): void {
-    const { asks } = this;
-    this.asks = undefined;
-    if (asks) this.describe({ ...asks, primaryKey });
+  resolveRelation(primaryKey: readonly string[] = []): void {
+    const { pendingRelation } = this;
+    this.pendingRelation = undefined;
+    if (pendingRelation) this.describe({ ...pendingRelation, primaryKey });
   }
 
   private change(bytes: Buffer, at: number, end: number): void {
-    if (!this.log.isOpen) throw new StreamFault("a change outside of a transaction");
+    if (!this.log.isOpen) throw new DecodeError("a change outside of a transaction");
     if (this.overflow) return void this.overflow.add(0, bytes, at, end);
-    if (this.log.unread - this.opened > MOST_OPEN) {
+    if (this.log.unread - this.opened > MAX_OPEN_BYTES) {
       this.overflow = this.spools.open();
       return void this.overflow.add(0, bytes, at, end);
     }
@@ -141,7 +143,7 @@ export class Decoder {
   private row(bytes: Buffer, at: number, end: number): void {
     const kind = bytes[at]!;
     if (kind === T) return void this.truncate(new Fields(bytes, at + 1, end));
-    if (at + 6 > end) throw new StreamFault("a change that is too short");
+    if (at + 6 > end) throw new DecodeError("a change that is too short");
     const oid = bytes.readUInt32BE(at + 1);
     if (oid !== this.lastOid) {
       this.last = this.known(oid);
@@ -151,18 +153,18 @@ export class Decoder {
     const tuple = bytes[at + 5]!;
     switch (kind) {
       case I:
-        if (tuple !== 78) throw new StreamFault("an insert without its row");
+        if (tuple !== 78) throw new DecodeError("an insert without its row");
         this.ordinal += this.rows.insert(relation, bytes, at + 6, end, this.ordinal);
         return;
       case U:
         this.ordinal += this.rows.update(relation, bytes, at + 5, end, this.ordinal);
         return;
       case D:
-        if (tuple !== 75 && tuple !== 79) throw new StreamFault("a delete without its row");
+        if (tuple !== 75 && tuple !== 79) throw new DecodeError("a delete without its row");
         this.ordinal += this.rows.remove(relation, bytes, at + 6, end, this.ordinal);
         return;
       default:
-        throw new StreamFault(`a message of the unknown kind ${kind}`);
+        throw new DecodeError(`a message of the unknown kind ${kind}`);
     }
   }
 
@@ -174,24 +176,24 @@ export class Decoder {
 
   private known(oid: number): Relation {
     const relation = this.relations.get(oid);
-    if (!relation) throw new StreamFault(`a change of table ${oid}, which was not described`);
+    if (!relation) throw new DecodeError(`a change of table ${oid}, which was not described`);
     return relation;
   }
 
   private relation(fields: Fields): void {
     const described = readDescription(fields);
     if (!described.isFull && described.columns.every(({ type }) => this.types.knows(type))) this.describe(described);
-    else this.asks = described;
+    else this.pendingRelation = described;
   }
 
-  private describe(described: Described): void {
-    this.relations.set(described.oid, relationOf(described, this.types));
+  private describe(described: RelationMessage): void {
+    this.relations.set(described.oid, relationOf(described, this.types, this.isMirror));
     this.lastOid = -1;
   }
 
   private commit(fields: Fields): void {
     const lsn = readCommit(fields);
-    if (!this.log.isOpen) throw new StreamFault("a commit without its transaction");
+    if (!this.log.isOpen) throw new DecodeError("a commit without its transaction");
     const spool = this.overflow;
     if (!spool) return void this.log.commit(lsn);
     this.overflow = undefined;
@@ -201,7 +203,7 @@ export class Decoder {
   private startPiece(fields: Fields): void {
     const xid = fields.int();
     fields.byte();
-    if (xid === 0 || this.log.isOpen) throw new StreamFault("a piece of a transaction where none can be");
+    if (xid === 0 || this.log.isOpen) throw new DecodeError("a piece of a transaction where none can be");
     this.streamed = xid;
     if (!this.pieces.has(xid)) this.pieces.set(xid, this.spools.open());
   }
@@ -211,8 +213,8 @@ export class Decoder {
     const kind = bytes[at]!;
     if (kind === Y || kind === O || kind === M) return;
     if (kind !== I && kind !== U && kind !== D && kind !== T && kind !== R)
-      throw new StreamFault(`a message of the kind ${kind} in a piece of a transaction`);
-    if (at + 5 > end) throw new StreamFault("a message that is too short");
+      throw new DecodeError(`a message of the kind ${kind} in a piece of a transaction`);
+    if (at + 5 > end) throw new DecodeError("a message that is too short");
     const xid = bytes.readUInt32BE(at + 1);
     // Tables that are described in what is rolled back later are not described again.
     this.pieces.get(this.streamed)!.addWithout(kind === R ? 0 : xid, bytes, at, end);
@@ -222,7 +224,7 @@ export class Decoder {
     const xid = fields.int();
     const lsn = readCommit(fields);
     const spool = this.pieces.get(xid);
-    if (!spool) throw new StreamFault("the commit of a transaction of which no piece has come");
+    if (!spool) throw new DecodeError("the commit of a transaction of which no piece has come");
     this.pieces.delete(xid);
     this.replay = { spool, lsn, ordinal: 0 };
   }
@@ -232,7 +234,7 @@ export class Decoder {
     const part = fields.int();
     const spool = this.pieces.get(xid);
     if (!spool) return;
-    if (part !== xid) return void spool.leaveOut(part);
+    if (part !== xid) return void spool.exclude(part);
     this.pieces.delete(xid);
     void spool.discard();
   }

@@ -1,12 +1,13 @@
-import { type ChangedTable, Fnv128 } from "@mqb/sql";
+import { type ChangedTable, changedTable } from "@mqb/sql";
 import type { UserTypes } from "../../user-types.ts";
 import { type Column, columnOf } from "./column.ts";
-import { StreamFault } from "./fault.ts";
+import { DecodeError } from "./decode-error.ts";
 
 /** A table, as the server describes it before its first change and after each change of its columns. */
 export interface Relation extends ChangedTable {
   readonly columns: readonly Column[];
-  readonly hasKey: boolean;
+  /** Updates are delivered as a delete of the old row and an insert. */
+  readonly splitsUpdates: boolean;
   /** Every column tells a row from others: REPLICA IDENTITY FULL. */
   readonly isFull: boolean;
   /** What a JSON object of it needs beside its values, in bytes. */
@@ -43,7 +44,7 @@ export class Fields {
 
   text(): string {
     const zero = this.bytes.indexOf(0, this.at);
-    if (zero < 0 || zero >= this.end) throw new StreamFault("a text without an end");
+    if (zero < 0 || zero >= this.end) throw new DecodeError("a text without an end");
     const text = this.bytes.toString("utf8", this.at, zero);
     this.at = zero + 1;
     return text;
@@ -51,7 +52,7 @@ export class Fields {
 
   private take(size: number): number {
     const { at } = this;
-    if (at + size > this.end) throw new StreamFault("a message that is too short");
+    if (at + size > this.end) throw new DecodeError("a message that is too short");
     this.at = at + size;
     return at;
   }
@@ -60,7 +61,7 @@ export class Fields {
 const FULL = 102; // f
 
 /** What a message R says of a table. */
-export interface Described {
+export interface RelationMessage {
   readonly oid: number;
   readonly schema: string;
   readonly table: string;
@@ -71,12 +72,12 @@ export interface Described {
 }
 
 /** The rest of a message R, behind its kind. */
-export function readDescription(fields: Fields): Described {
+export function readDescription(fields: Fields): RelationMessage {
   const oid = fields.int();
   const schema = fields.text();
   const table = fields.text();
   const isFull = fields.byte() === FULL;
-  const columns: Described["columns"][number][] = [];
+  const columns: RelationMessage["columns"][number][] = [];
   for (let left = fields.short(); left > 0; left--) {
     const isKey = (fields.byte() & 1) === 1;
     const name = fields.text();
@@ -88,24 +89,25 @@ export function readDescription(fields: Fields): Described {
   return { oid, schema: schema === "" ? "pg_catalog" : schema, table, isFull, columns };
 }
 
-/** A table as it was described; `types` knows those of its columns. */
+/** `types` must know the column types. */
 export function relationOf(
-  { schema, table, columns, isFull, primaryKey = [] }: Omit<Described, "oid">,
+  { schema, table, columns, isFull, primaryKey = [] }: Omit<RelationMessage, "oid">,
   types: UserTypes,
+  isMirror = false,
 ): Relation {
-  const all = columns.map(({ name, type, isKey }) => columnOf(name, type, isKey, types.of(type)));
-  const identity = all.filter(({ isKey }) => isKey).map(({ name }) => name);
+  const identity = columns.filter(({ isKey }) => isKey).map(({ name }) => name);
   // The catalog can be newer than the stream, so its key may name columns that this version of the table lacks.
   const usesPrimaryKey = isFull && primaryKey.length > 0 && primaryKey.every((name) => identity.includes(name));
+  // Equal rows can occur more than once, so a mirror must not treat the whole row as a key.
+  const splitsUpdates = isMirror && isFull && !usesPrimaryKey;
+  const all = columns.map(({ name, type, isKey }) => columnOf(name, type, isKey && !splitsUpdates, types.of(type)));
+  const key = usesPrimaryKey ? identity.filter((name) => primaryKey.includes(name)) : identity;
   return {
-    schema,
-    table,
+    ...changedTable({ schema, table }, splitsUpdates ? [] : key),
     columns: all,
-    keyColumns: usesPrimaryKey ? identity.filter((name) => primaryKey.includes(name)) : identity,
-    hasKey: all.some(({ isKey }) => isKey),
-    isFull,
-    // A label and `null` for each.
+    isFull: isFull && !splitsUpdates,
+    splitsUpdates,
+    // A label and `null` for each column.
     overhead: 16 + all.reduce((sum, { label }) => sum + label.length + 8, 0),
-    idPrefix: Fnv128.of(Buffer.from(`${schema}.${table}\0`)),
   };
 }

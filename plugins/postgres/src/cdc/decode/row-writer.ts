@@ -1,6 +1,6 @@
-import { type ChangeChunk, type ChangeLog, DELETE, INSERT, RowEnds, rareOf, TRUNCATE, UPDATE } from "@mqb/sql";
+import { type ChangeChunk, type ChangeLog, DELETE, INSERT, RowIndexer, extrasOf, UPDATE } from "@mqb/sql";
 import { countEscapes, KIND, writeNull } from "./column.ts";
-import { StreamFault } from "./fault.ts";
+import { DecodeError } from "./decode-error.ts";
 import type { Relation } from "./relation.ts";
 import { writeValue } from "./value.ts";
 
@@ -15,7 +15,7 @@ const SMALL = 16 * 1024;
 /** Writes changes into the log as JSON lines: the server's texts straight into their place. */
 export class RowWriter {
   private readonly log: ChangeLog;
-  private readonly ends: RowEnds;
+  private readonly indexer: RowIndexer;
   private readonly splitsKeyChange: boolean;
   /** Where the values of a tuple lie: kind, from, to of each column. */
   private tuple: number[] = [];
@@ -24,7 +24,7 @@ export class RowWriter {
 
   constructor(log: ChangeLog, splitsKeyChange: boolean) {
     this.log = log;
-    this.ends = new RowEnds(log);
+    this.indexer = new RowIndexer(log);
     this.splitsKeyChange = splitsKeyChange;
   }
 
@@ -49,20 +49,20 @@ export class RowWriter {
     let next = at + 1;
     const hasOld = isKey || kind === 79; // O
     if (hasOld) next = this.readTuple(this.old, relation, bytes, next, end) + 1;
-    if (bytes[next - 1] !== 78 || next > end) throw new StreamFault("an update without its new row");
+    if (bytes[next - 1] !== 78 || next > end) throw new DecodeError("an update without its new row");
     this.readTuple(this.tuple, relation, bytes, next, end);
     const old = hasOld ? this.old : undefined;
     // An insert cannot refer to unchanged values of the deleted row, so such an update is never split.
-    if (isKey && this.splitsKeyChange && !this.omitsValues()) {
+    if ((relation.splitsUpdates ? hasOld : isKey && this.splitsKeyChange) && !this.omitsValues()) {
       this.write(relation, DELETE, bytes, this.old, undefined, at, end, ordinal);
       this.write(relation, INSERT, bytes, this.tuple, old, at, end, ordinal + 1);
       return 2;
     }
     const chunk = this.write(relation, UPDATE, bytes, this.tuple, old, at, end, ordinal);
     if (!old) return 1;
-    const rare = rareOf(chunk);
-    rare.previousKey = this.keyValues(relation, bytes, old);
-    if (isKey) rare.oldKey = `[${rare.previousKey.join(",")}]`;
+    const extras = extrasOf(chunk);
+    extras.previousKey = this.keyValues(relation, bytes, old);
+    if (isKey) extras.oldKey = `[${extras.previousKey.join(",")}]`;
     return 1;
   }
 
@@ -76,11 +76,7 @@ export class RowWriter {
   }
 
   truncate(relation: Relation, ordinal: number): void {
-    const chunk = this.log.room(16);
-    const from = chunk.front;
-    chunk.bytes[from] = OPEN;
-    chunk.bytes[from + 1] = CLOSE;
-    this.ends.finish(chunk, relation, TRUNCATE, from + 2, ordinal, 0);
+    this.indexer.truncate(relation, ordinal);
   }
 
   private write(
@@ -98,7 +94,7 @@ export class RowWriter {
     const chunk = this.log.room(2 * (worst + relation.overhead));
     const out = chunk.bytes;
     const { columns } = relation;
-    const { keyRanges } = this.ends;
+    const { keyRanges } = this.indexer;
     let at = chunk.front;
     let isFirst = true;
     let keys = 0;
@@ -135,10 +131,10 @@ export class RowWriter {
       }
     }
     out[at++] = CLOSE;
-    this.ends.finish(chunk, relation, operation, at, ordinal, keys);
-    if (this.unchanged.length > 0) rareOf(chunk).unchanged = [...this.unchanged];
-    if (jsonNulls) rareOf(chunk).jsonNulls = jsonNulls;
-    if (relation.isFull) rareOf(chunk).key = this.keyValues(relation, bytes, tuple, old);
+    this.indexer.finish(chunk, relation, operation, at, ordinal, keys);
+    if (this.unchanged.length > 0) extrasOf(chunk).unchanged = [...this.unchanged];
+    if (jsonNulls) extrasOf(chunk).jsonNulls = jsonNulls;
+    if (relation.isFull) extrasOf(chunk).key = this.keyValues(relation, bytes, tuple, old);
     return chunk;
   }
 
@@ -164,26 +160,26 @@ export class RowWriter {
 
   /** Finds the values of a tuple. Gives where it ends. */
   private readTuple(into: number[], { columns }: Relation, bytes: Buffer, at: number, end: number): number {
-    if (at + 2 > end) throw new StreamFault("a row that is too short");
+    if (at + 2 > end) throw new DecodeError("a row that is too short");
     const count = (bytes[at]! << 8) | bytes[at + 1]!;
-    if (count !== columns.length) throw new StreamFault("a row with other columns than its table");
+    if (count !== columns.length) throw new DecodeError("a row with other columns than its table");
     at += 2;
     for (let i = 0, k = 0; i < count; i++, k += 3) {
       const kind = bytes[at]!;
-      if (at >= end) throw new StreamFault("a row that is too short");
+      if (at >= end) throw new DecodeError("a row that is too short");
       at += 1;
       into[k] = kind;
       into[k + 1] = into[k + 2] = at;
       if (kind === TEXT) {
-        if (at + 4 > end) throw new StreamFault("a row that is too short");
+        if (at + 4 > end) throw new DecodeError("a row that is too short");
         const size = bytes.readUInt32BE(at);
         at += 4;
         into[k + 1] = at;
         at += size;
         into[k + 2] = at;
-        if (at > end) throw new StreamFault("a row that is too short");
+        if (at > end) throw new DecodeError("a row that is too short");
       } else if (kind !== NULL_VALUE && kind !== UNCHANGED) {
-        throw new StreamFault(`a value of the unknown kind ${kind}`);
+        throw new DecodeError(`a value of the unknown kind ${kind}`);
       }
     }
     // Setting it costs more than looking, and tables follow one another seldom.

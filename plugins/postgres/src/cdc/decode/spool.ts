@@ -6,7 +6,7 @@ import { join } from "node:path";
 const BLOCK = 256 * 1024;
 const HEAD = 8;
 /** Blocks that may wait for the disk. */
-const MOST_WAITING = 8;
+const MAX_WAITING = 8;
 
 /** The files of one stream. What is not read back is removed with it; a process that is killed leaves none behind. */
 export class Spools {
@@ -70,7 +70,7 @@ export class Spool {
   private writing: Promise<void> = Promise.resolve();
   private file: FileHandle | undefined;
   private size = 0;
-  private leftOut: Set<number> | undefined;
+  private excluded: Set<number> | undefined;
   private discarded: Promise<void> | undefined;
 
   constructor(path: string, hooks: Hooks) {
@@ -79,7 +79,7 @@ export class Spool {
   }
 
   get isBehind(): boolean {
-    return this.waiting > MOST_WAITING;
+    return this.waiting > MAX_WAITING;
   }
 
   /** Keeps `bytes[at .. end)` as a message of the transaction below with this number. */
@@ -96,13 +96,13 @@ export class Spool {
   }
 
   /** A transaction below was rolled back. */
-  leaveOut(xid: number): void {
-    (this.leftOut ??= new Set()).add(xid);
+  exclude(xid: number): void {
+    (this.excluded ??= new Set()).add(xid);
   }
 
   /** Gives the messages that are left, in blocks, of which each is there until the next one. Removes the file at the end. */
-  async *messages(): AsyncGenerator<KeptBlock> {
-    const { leftOut } = this;
+  async *messages(): AsyncGenerator<SpooledBlock> {
+    const { excluded } = this;
     if (this.used > 0) this.flush();
     await this.writing;
     this.free.length = 0;
@@ -124,7 +124,7 @@ export class Spool {
       while (end - from >= HEAD) {
         const size = bytes.readUInt32BE(from);
         if (end - from < HEAD + size) break;
-        if (!leftOut?.has(bytes.readUInt32BE(from + 4))) block.push(from + HEAD, from + HEAD + size);
+        if (!excluded?.has(bytes.readUInt32BE(from + 4))) block.push(from + HEAD, from + HEAD + size);
         from += HEAD + size;
       }
       rest = bytes.subarray(from, end);
@@ -169,7 +169,7 @@ export class Spool {
     this.writing = this.writing
       .then(() => this.write(part, at))
       .then(() => {
-        if (block.length === BLOCK && this.free.length < MOST_WAITING) this.free.push(block);
+        if (block.length === BLOCK && this.free.length < MAX_WAITING) this.free.push(block);
       })
       .catch((error: unknown) => this.hooks.failed(error));
   }
@@ -183,11 +183,11 @@ export class Spool {
     }
     this.hooks.wrote(part.length);
     this.waiting--;
-    if (this.waiting === MOST_WAITING) this.hooks.drained();
+    if (this.waiting === MAX_WAITING) this.hooks.drained();
   }
 }
 
-export interface KeptBlock {
+export interface SpooledBlock {
   readonly bytes: Buffer;
   /** From and to of each message. */
   readonly ranges: readonly number[];

@@ -85,12 +85,12 @@ export async function findPublication(client: pg.ClientBase, name: string): Prom
 }
 
 /** Empty if the table has no primary key or no longer exists. */
-export async function primaryKeyOf(client: pg.ClientBase, oid: number): Promise<string[]> {
+export async function primaryKeyOf(client: pg.ClientBase, oid: number, ignoresDeferrable: boolean): Promise<string[]> {
   const rows = await rawRows(
     client,
     `SELECT a.attname FROM pg_constraint c JOIN pg_attribute a ON a.attrelid = c.conrelid AND a.attnum = ANY (c.conkey)
-     WHERE c.conrelid = $1 AND c.contype = 'p'`,
-    [oid],
+     WHERE c.conrelid = $1 AND c.contype = 'p' AND NOT (c.condeferrable AND $2)`,
+    [oid, ignoresDeferrable],
   );
   return rows.map(([name]) => name!);
 }

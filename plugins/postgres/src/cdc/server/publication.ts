@@ -1,52 +1,98 @@
 import type { Logger } from "@mqb/core/plugin";
-import { quoteIdentifier } from "@mqb/sql";
+import { qualifiedName, quoteIdentifier, type SourceTable } from "@mqb/sql";
 import type pg from "pg";
 import { errors } from "../../errors.ts";
 import { rawRows } from "../../raw.ts";
-import { type CdcConfig, consumeOf } from "../config.ts";
-import { findPublication, type Publication, tableSql } from "./catalog.ts";
-import { codeOf, EXISTS, refused } from "./refused.ts";
+import { type CdcConfig, publicationsOf } from "../config.ts";
+import { findPublication, type Publication, tableSql, versionOf } from "./catalog.ts";
+import { classifyCdcError, codeOf, DUPLICATE_OBJECT } from "./classify.ts";
+import type { SelectedTable } from "./selected-tables.ts";
 
-/** Of the tables of a publication, in a warning. */
-const SHOWN = 5;
+const MAX_LISTED_TABLES = 5;
+/** Marks the publications that mqb may remove tables from. */
+const COMMENT = "maintained by mqb";
 
-/** The publication as it is, made or filled up where the configuration says so. */
+/** Returns the user's publication. With `create_publication`, creates it or adds the missing tables. */
 export async function preparePublication(
   client: pg.ClientBase,
-  config: CdcConfig,
+  name: string,
+  { create_publication: creates, publication_tables: tables }: CdcConfig,
   target: string,
 ): Promise<Publication> {
-  const { publication: name, create_publication: creates, publication_tables: tables } = config;
   const found = await findPublication(client, name);
   if (!found && !creates) throw errors.NO_PUBLICATION({ publication: name, target });
-  if (!creates) return found!;
-  const wanted = await namesOf(client, tables ?? [], target);
+  if (!creates || found?.forAll) return found!;
+  const wanted = (await resolveNames(client, tables ?? [], target)).map(tableSql);
   const quoted = quoteIdentifier(name);
-  const missing = wanted.filter((one) => !found?.tables.some((has) => tableSql(has) === tableSql(one)));
-  const statements: string[] = [];
-  if (!found && wanted.length === 0) statements.push(`CREATE PUBLICATION ${quoted} FOR ALL TABLES`);
-  else if (!found) statements.push(`CREATE PUBLICATION ${quoted} FOR TABLE ${wanted.map(tableSql).join(", ")}`);
-  // One by one: of a partitioned table only the partitions are listed, and a statement with one that is in adds none.
-  else if (!found.forAll)
-    for (const table of missing) statements.push(`ALTER PUBLICATION ${quoted} ADD TABLE ${tableSql(table)}`);
-  if (found && statements.length === 0) return found;
-  for (const statement of statements) {
-    try {
-      await client.query(statement);
-    } catch (error) {
-      // It is in, or another one has made it meanwhile.
-      if (codeOf(error) !== EXISTS) throw refused(error, target);
-    }
+  if (!found) {
+    const scope = wanted.length === 0 ? "ALL TABLES" : `TABLE ${wanted.join(", ")}`;
+    await execute(client, `CREATE PUBLICATION ${quoted} FOR ${scope}`, target);
   }
+  // One statement each: a partitioned table is listed by its partitions, so it may already be a member.
+  for (const table of found ? wanted.filter((one) => !found.tables.map(tableSql).includes(one)) : [])
+    await execute(client, `ALTER PUBLICATION ${quoted} ADD TABLE ${table}`, target);
   return (await findPublication(client, name)) ?? { forAll: false, tables: [] };
 }
 
-async function namesOf(
+/**
+ * Makes mqb's two publications contain exactly `tables`. They list each table, because a publication for a whole
+ * schema would make the server reject updates of a new table that has no replica identity.
+ *
+ * @returns The oid of each table's membership, by table oid.
+ */
+export async function syncPublications(
   client: pg.ClientBase,
-  written: readonly string[],
+  config: CdcConfig,
+  tables: readonly SelectedTable[],
   target: string,
-): Promise<{ readonly schema: string; readonly table: string }[]> {
-  const names: { readonly schema: string; readonly table: string }[] = [];
+  log: Logger,
+): Promise<ReadonlyMap<string, string>> {
+  const memberships = new Map<string, string>();
+  for (const [i, name] of publicationsOf(config).entries()) {
+    const isInsertOnly = i === 1;
+    const quoted = quoteIdentifier(name!);
+    const [found] = await rawRows(
+      client,
+      "SELECT obj_description(oid, 'pg_publication') FROM pg_publication WHERE pubname = $1",
+      [name],
+    );
+    if (found && found[0] !== COMMENT)
+      throw errors.CONFIG({ field: "slot_name", reason: `the publication "${name}" was not created by mqb; use another name` });
+    if (!found) {
+      if ((await versionOf(client)) < 130_000)
+        throw errors.CONFIG({ field: "tables", reason: "it requires PostgreSQL 13 or newer; use publication" });
+      const options = `publish_via_partition_root = true${isInsertOnly ? ", publish = 'insert, truncate'" : ""}`;
+      await execute(client, `CREATE PUBLICATION ${quoted} WITH (${options}); COMMENT ON PUBLICATION ${quoted} IS '${COMMENT}'`, target);
+      log.info(`created the publication "${name}" in ${target}`);
+    }
+    const listMembers = () =>
+      rawRows(
+        client,
+        "SELECT r.prrelid, r.oid, r.prrelid::regclass FROM pg_publication_rel r JOIN pg_publication p ON p.oid = r.prpubid WHERE p.pubname = $1",
+        [name],
+      );
+    const members = await listMembers();
+    const wanted = tables.filter(({ lacksIdentity }) => lacksIdentity === isInsertOnly);
+    for (const [, , table] of members.filter(([oid]) => !wanted.some((one) => one.oid === oid)))
+      await execute(client, `ALTER PUBLICATION ${quoted} DROP TABLE ONLY ${table}`, target);
+    for (const table of wanted.filter((one) => !members.some(([oid]) => one.oid === oid)))
+      await execute(client, `ALTER PUBLICATION ${quoted} ADD TABLE ONLY ${tableSql(table)}`, target);
+    for (const [table, membership] of await listMembers()) memberships.set(table!, membership!);
+  }
+  return memberships;
+}
+
+/** Ignores an object that another process has just created. */
+async function execute(client: pg.ClientBase, statement: string, target: string): Promise<void> {
+  try {
+    await client.query(statement);
+  } catch (error) {
+    if (codeOf(error) !== DUPLICATE_OBJECT) throw classifyCdcError(error, target);
+  }
+}
+
+async function resolveNames(client: pg.ClientBase, written: readonly string[], target: string): Promise<SourceTable[]> {
+  const names: SourceTable[] = [];
   for (const table of written) {
     const parts = table.split(".");
     const [row] = await rawRows(
@@ -60,33 +106,21 @@ async function namesOf(
   return names;
 }
 
-/** Tables of which the server refuses updates and deletes, as long as they are published. */
-export function warnOfIdentity({ tables }: Publication, name: string, log: Logger): void {
-  const lacking = tables.filter(({ lacksIdentity }) => lacksIdentity).map(({ schema, table }) => `${schema}.${table}`);
-  if (lacking.length === 0) return;
-  log.warn(
-    `${lacking.join(", ")}: no primary key and no replica identity; PostgreSQL refuses UPDATE and DELETE of published tables without one (publication "${name}")`,
-  );
-}
-
-/** The publication decides which changes come, and not the table that is named beside it. */
-export function warnOfOthers({ tables }: Publication, name: string, table: string, log: Logger): void {
-  const wanted = table.toLowerCase();
-  const others = tables
-    .map((one) => `${one.schema}.${one.table}`)
-    .filter((one) => ![one, one.slice(one.indexOf(".") + 1)].some((written) => written.toLowerCase() === wanted));
-  if (others.length === 0) return;
-  const shown = [...others.slice(0, SHOWN), ...(others.length > SHOWN ? [`${others.length - SHOWN} more`] : [])];
-  log.warn(`publication "${name}" has more than table "${table}", and their changes come, too: ${shown.join(", ")}`);
-}
-
-/** Throws where rows cannot be read first. */
-export function checkTables({ tables }: Publication, config: CdcConfig): void {
-  const consume = consumeOf(config);
-  if (tables.length === 0) throw errors.NO_TABLES({ publication: config.publication, consume });
-  for (const { schema, table, primaryKey, columns } of tables) {
-    const [key, ...more] = primaryKey;
-    const isRead = key !== undefined && more.length === 0 && columns.some(({ name }) => name === key);
-    if (!isRead) throw errors.TABLE_KEY({ table: `${schema}.${table}`, columns: primaryKey, consume });
-  }
+/** @param table The `table` option of an `sqlx` input, which does not restrict the publication. */
+export function publicationWarnings({ tables }: Publication, name: string, table: string | undefined): string[] {
+  const warnings: string[] = [];
+  const lacking = tables.filter(({ lacksIdentity }) => lacksIdentity).map(qualifiedName);
+  if (lacking.length > 0)
+    warnings.push(
+      `${lacking.join(", ")}: no primary key and no replica identity; PostgreSQL rejects UPDATE and DELETE on these tables while they are in publication "${name}"`,
+    );
+  const isNamed = (one: SourceTable): boolean =>
+    [qualifiedName(one), one.table].some((written) => written.toLowerCase() === table?.toLowerCase());
+  const others = table === undefined ? [] : tables.filter((one) => !isNamed(one)).map(qualifiedName);
+  const more = others.length > MAX_LISTED_TABLES ? [`${others.length - MAX_LISTED_TABLES} more`] : [];
+  if (others.length > 0)
+    warnings.push(
+      `publication "${name}" has tables other than "${table}", whose changes are delivered too: ${[...others.slice(0, MAX_LISTED_TABLES), ...more].join(", ")}`,
+    );
+  return warnings;
 }

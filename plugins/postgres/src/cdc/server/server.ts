@@ -2,7 +2,7 @@ import type pg from "pg";
 import { errors } from "../../errors.ts";
 import { lastRows, rawRows } from "../../raw.ts";
 import { parseLsn } from "./lsn.ts";
-import { refused } from "./refused.ts";
+import { classifyCdcError } from "./classify.ts";
 
 /** Throws what is wrong with the server for this at once, with the remedy. */
 export async function checkServer(client: pg.ClientBase, target: string): Promise<void> {
@@ -12,13 +12,13 @@ export async function checkServer(client: pg.ClientBase, target: string): Promis
 }
 
 /** Which server this is, and which of its histories: one that took over, or goes on from a backup, has another one. */
-export async function serverOf(replication: pg.Client, target: string): Promise<string> {
+export async function identifyServer(replication: pg.Client, target: string): Promise<string> {
   try {
     const [row] = await lastRows(replication, "IDENTIFY_SYSTEM");
     const [system, timeline] = row!;
     return `${system}/${timeline}`;
   } catch (error) {
-    throw refused(error, target);
+    throw classifyCdcError(error, target);
   }
 }
 

@@ -1,4 +1,4 @@
-import type { Clock, Logger } from "@mqb/core/plugin";
+import type { OpenContext } from "@mqb/core/plugin";
 import { quoteIdentifier } from "@mqb/sql";
 import type pg from "pg";
 import { shown } from "../../client/classify.ts";
@@ -6,12 +6,13 @@ import { errors } from "../../errors.ts";
 import { rawRows } from "../../raw.ts";
 import { type CdcConfig, slotOf } from "../config.ts";
 import { findSlot, type SlotState } from "./catalog.ts";
-import { codeOf, EXISTS, refused } from "./refused.ts";
+import { classifyCdcError, codeOf, DUPLICATE_OBJECT } from "./classify.ts";
+import { parseLsn } from "./lsn.ts";
 
-const LIMIT = "53400";
-const SLOW_MS = 1000;
+const CONFIGURATION_LIMIT_EXCEEDED = "53400";
+const SLOW_CREATION_MS = 1000;
 
-/** Throws when a slot cannot be the one of this stream. */
+/** Throws if this route cannot stream from the slot. */
 export async function checkSlot(
   client: pg.ClientBase,
   slot: SlotState,
@@ -20,52 +21,50 @@ export async function checkSlot(
 ): Promise<void> {
   const [row] = await rawRows(client, "SELECT current_database()");
   const name = { slot: slotOf(config), target };
-  const other = (reason: string): Error => errors.SLOT_OTHER({ ...name, reason });
-  if (!slot.isLogical) throw other("it is a physical one");
-  if (slot.plugin !== "pgoutput") throw other(`its plugin is ${slot.plugin}, and changes come from pgoutput`);
-  if (slot.database !== row![0]) throw other(`it is of the database ${slot.database}`);
+  const unusable = (reason: string): Error => errors.SLOT_OTHER({ ...name, reason });
+  if (!slot.isLogical) throw unusable("it is a physical slot");
+  if (slot.plugin !== "pgoutput") throw unusable(`its plugin is ${slot.plugin} instead of pgoutput`);
+  if (slot.database !== row![0]) throw unusable(`it belongs to the database ${slot.database}`);
   if (slot.isLost) throw errors.SLOT_LOST(name);
 }
 
-export interface MadeSlot {
-  readonly consistentPoint: string;
-  /** What the tables were like there; as long as the connection does nothing else. */
-  readonly snapshot: string | undefined;
+interface SlotOptions {
+  readonly slot: string;
+  /** Export a snapshot, which is valid until the connection runs another command. */
+  readonly exports: boolean;
+  /** The server drops the slot when the connection ends. */
+  readonly isTemporary?: boolean;
 }
 
-/** Makes the slot on a replication connection. Waits for the transactions that are open now. */
+/** Creates a slot on a replication connection. This waits for all open transactions. */
 export async function createSlot(
   client: pg.Client,
-  config: CdcConfig,
-  exports: boolean,
+  { slot, exports, isTemporary }: SlotOptions,
   target: string,
-  { clock, log }: { readonly clock: Clock; readonly log: Logger },
-): Promise<MadeSlot | "exists"> {
-  const slot = slotOf(config);
-  const cancel = clock.timer(SLOW_MS, () =>
+  { clock, log }: Pick<OpenContext, "clock" | "log">,
+): Promise<{ readonly lsn: bigint; readonly snapshot: string | undefined }> {
+  const cancel = clock.timer(SLOW_CREATION_MS, () =>
     log.warn(
-      `the replication slot "${slot}" of ${target} is being made: that waits for the transactions that are open now (pg_stat_activity); on a standby, run SELECT pg_log_standby_snapshot() on the primary`,
+      `creating the replication slot "${slot}" of ${target} waits for open transactions (see pg_stat_activity); on a standby, run SELECT pg_log_standby_snapshot() on the primary`,
     ),
   );
-  const command = `CREATE_REPLICATION_SLOT ${quoteIdentifier(slot)} LOGICAL pgoutput ${exports ? "EXPORT_SNAPSHOT" : "NOEXPORT_SNAPSHOT"}`;
+  const command = `CREATE_REPLICATION_SLOT ${quoteIdentifier(slot)}${isTemporary ? " TEMPORARY" : ""} LOGICAL pgoutput ${exports ? "EXPORT_SNAPSHOT" : "NOEXPORT_SNAPSHOT"}`;
   try {
     const { rows } = await client.query<Record<string, string | null>>(command);
     const { consistent_point: point, snapshot_name: snapshot } = rows[0]!;
-    return { consistentPoint: point!, snapshot: snapshot ?? undefined };
+    return { lsn: parseLsn(point!)!, snapshot: snapshot ?? undefined };
   } catch (error) {
     const code = codeOf(error);
-    if (code === EXISTS) return "exists";
-    if (code === LIMIT) {
-      const { reason, cause } = shown(error);
-      throw errors.NO_SLOT_FREE({ slot, target, reason }, { cause });
-    }
-    throw refused(error, target);
+    if (code === DUPLICATE_OBJECT) throw errors.SLOT_IN_USE({ slot, target, reason: "another process is creating it" });
+    if (code !== CONFIGURATION_LIMIT_EXCEEDED) throw classifyCdcError(error, target);
+    const { reason, cause } = shown(error);
+    throw errors.NO_SLOT_FREE({ slot, target, reason }, { cause });
   } finally {
     cancel();
   }
 }
 
-/** The slot, or `undefined` when it may be made. One that keeps nothing yet is neither. */
+/** Returns the usable slot, or `undefined` if it is missing and may be created. */
 export async function existingSlot(
   client: pg.ClientBase,
   config: CdcConfig,
@@ -76,7 +75,7 @@ export async function existingSlot(
   if (found) await checkSlot(client, found, config, target);
   else if (config.create_slot === false) throw errors.NO_SLOT({ slot, target });
   if (found?.confirmed === null) {
-    const reason = "it is still being made, which waits for the transactions that were open then (pg_stat_activity)";
+    const reason = "it is still being created, which waits for open transactions (see pg_stat_activity)";
     throw errors.SLOT_IN_USE({ slot, target, reason });
   }
   return found;

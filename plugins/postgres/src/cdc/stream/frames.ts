@@ -1,4 +1,4 @@
-import { StreamFault } from "../decode/fault.ts";
+import { DecodeError } from "../decode/decode-error.ts";
 
 const HEAD = 5;
 /** The server makes no message that is larger. */
@@ -34,7 +34,7 @@ export class Frames {
     for (;;) {
       const have = this.limit - this.at;
       const size = have >= HEAD ? this.bytes.readUInt32BE(this.at + 1) + 1 : HEAD;
-      if (size < HEAD || size > MOST) throw new StreamFault(`a message of ${size} bytes`);
+      if (size < HEAD || size > MOST) throw new DecodeError(`a message of ${size} bytes`);
       if (have >= HEAD && have >= size) {
         this.kind = this.bytes[this.at]!;
         this.start = this.at + HEAD;

@@ -1,14 +1,14 @@
 import type { Clock } from "@mqb/core/plugin";
 import type { ChangeLog } from "@mqb/sql";
 import { errors } from "../../errors.ts";
-import type { Pace } from "./pace.ts";
+import type { Heartbeat } from "./heartbeat.ts";
 import type { Replication } from "./replication.ts";
 
-export interface KeepAliveSetup extends Pace {
+export interface KeepAliveSetup extends Heartbeat {
   readonly target: string;
   readonly clock: Clock;
   /** Where the server's log ends, asked on another connection. */
-  readonly serverEnd: (signal: AbortSignal) => Promise<bigint>;
+  readonly serverEnd: () => Promise<bigint>;
 }
 
 export interface KeepAliveHost {
@@ -27,7 +27,7 @@ const STOPPING = { soonMs: 60, pauseMs: 150, times: 20 };
 
 /** Tells the server what is confirmed, hears how far it is, and finds out when it is silent. */
 export class KeepAlive {
-  private readonly s: KeepAliveSetup;
+  private readonly setup: KeepAliveSetup;
   private readonly log: ChangeLog;
   private readonly stream: Replication;
   private readonly host: KeepAliveHost;
@@ -42,7 +42,7 @@ export class KeepAlive {
   private cancelAnswer: (() => void) | undefined;
 
   constructor(setup: KeepAliveSetup, log: ChangeLog, stream: Replication, host: KeepAliveHost) {
-    this.s = setup;
+    this.setup = setup;
     this.log = log;
     this.stream = stream;
     this.host = host;
@@ -74,7 +74,7 @@ export class KeepAlive {
 
   /** The server says how far it is. It wants to hear from us when it asks, or when an idle slot can move. */
   heard(lsn: bigint, asks: boolean): void {
-    const { clock, target } = this.s;
+    const { clock, target } = this.setup;
     if (lsn > this.end) this.end = lsn;
     this.log.reached(lsn);
     const sinceMs = clock.monotonic() - this.sentAt;
@@ -102,34 +102,34 @@ export class KeepAlive {
 
   confirm(wantsReply = false): void {
     this.sent = this.log.confirmed;
-    this.sentAt = this.s.clock.monotonic();
+    this.sentAt = this.setup.clock.monotonic();
     this.stream.confirm(this.sent, wantsReply);
   }
 
   private tick(): void {
-    const { clock, tickMs, silentMs, target } = this.s;
+    const { clock, tickMs, silentMs, target } = this.setup;
     const { stream } = this;
     if (this.host.signal.aborted) return;
     const sinceMs = clock.monotonic() - stream.heard;
-    if (stream.listens && sinceMs > silentMs)
+    if (stream.isReading && sinceMs > silentMs)
       return void this.host.lost(errors.SILENT({ target, ms: Math.round(sinceMs) }));
-    this.confirm(stream.listens && sinceMs > tickMs / 2);
-    if (!stream.listens) void this.askAside();
+    this.confirm(stream.isReading && sinceMs > tickMs / 2);
+    if (!stream.isReading) void this.pollServerEnd();
     this.cancelTick = clock.timer(tickMs, () => this.tick());
   }
 
   /** A stream that is held back does not say how far the server is, and how much it keeps for us. */
-  private async askAside(): Promise<void> {
-    const now = this.s.clock.monotonic();
+  private async pollServerEnd(): Promise<void> {
+    const now = this.setup.clock.monotonic();
     if (now - this.asideAt < ASIDE_MS) return;
     // Until it has answered.
     this.asideAt = Number.POSITIVE_INFINITY;
     try {
-      const end = await this.s.serverEnd(this.host.signal);
+      const end = await this.setup.serverEnd();
       if (end > this.end) this.end = end;
     } catch {
       // Only the status is older.
     }
-    this.asideAt = this.s.clock.monotonic();
+    this.asideAt = this.setup.clock.monotonic();
   }
 }

@@ -2,7 +2,7 @@ import type { Clock } from "@mqb/core/plugin";
 import { sleep } from "@mqb/core/plugin";
 import type pg from "pg";
 import { cut, socketOf } from "../../client/connect.ts";
-import { StreamFault } from "../decode/fault.ts";
+import { DecodeError } from "../decode/decode-error.ts";
 import { disconnect } from "../server/connection.ts";
 import { Frames } from "./frames.ts";
 
@@ -79,12 +79,12 @@ export class Replication {
     const { socket } = stream;
     socket.removeAllListeners("data");
     socket.on("data", (chunk: Buffer) => stream.data(chunk));
-    socket.on("close", () => stream.over(new Error("the connection has ended")));
-    socket.on("error", (error) => stream.over(error));
+    socket.on("close", () => stream.fail(new Error("the connection has ended")));
+    socket.on("error", (error) => stream.fail(error));
     const begun = new Promise<void>((resolve, reject) => {
       stream.started = { resolve, reject };
     });
-    if (socket.destroyed) stream.over(new Error("the connection has ended"));
+    if (socket.destroyed) stream.fail(new Error("the connection has ended"));
     const text = Buffer.from(`${command}\0`);
     const query = Buffer.alloc(5);
     query[0] = 81; // Q
@@ -99,12 +99,12 @@ export class Replication {
     return stream;
   }
 
-  /** Goes to the next data message; false when there is none yet. Throws what the server says, and `StreamFault`s. */
+  /** Goes to the next data message; false when there is none yet. Throws what the server says, and `DecodeError`s. */
   next(): boolean {
     const { frames } = this;
     while (frames.next()) {
       if (frames.kind === COPY_DATA) {
-        if (frames.end - frames.start < 18) throw new StreamFault("a data message that is too short");
+        if (frames.end - frames.start < 18) throw new DecodeError("a data message that is too short");
         return true;
       }
       if (frames.kind === NOTICE) {
@@ -116,7 +116,7 @@ export class Replication {
       if (frames.kind === ERROR) throw this.errorOf(frames);
       if (frames.kind === COPY_DONE || frames.kind === COMPLETE || frames.kind === READY)
         throw new Error("the server has ended the stream");
-      throw new StreamFault(`a message of the unknown kind ${frames.kind}`);
+      throw new DecodeError(`a message of the unknown kind ${frames.kind}`);
     }
     return false;
   }
@@ -135,7 +135,7 @@ export class Replication {
     this.socket.resume();
   }
 
-  get listens(): boolean {
+  get isReading(): boolean {
     return !this.isPaused;
   }
 
@@ -163,20 +163,20 @@ export class Replication {
     this.socket.resume();
     this.socket.write(Buffer.from([COPY_DONE, 0, 0, 0, 4]));
     this.drop();
-    const over = new AbortController();
+    const stopped = new AbortController();
     const inTime = await Promise.race([
       done.then(() => true),
-      sleep(this.clock, CLOSE_MS, over.signal).then(() => false),
+      sleep(this.clock, CLOSE_MS, stopped.signal).then(() => false),
     ]);
-    over.abort();
-    if (!inTime || this.isOver) return this.leave();
+    stopped.abort();
+    if (!inTime || this.isStopped) return this.leave();
     const isDone = then !== undefined && (await this.run(then));
     await disconnect(this.client);
     this.state = "over";
     return isDone;
   }
 
-  private get isOver(): boolean {
+  private get isStopped(): boolean {
     return this.state === "over";
   }
 
@@ -195,9 +195,9 @@ export class Replication {
     });
     this.isComplete = false;
     this.socket.write(Buffer.concat([head, text]));
-    const over = new AbortController();
-    await Promise.race([done, sleep(this.clock, CLOSE_MS, over.signal)]);
-    over.abort();
+    const stopped = new AbortController();
+    await Promise.race([done, sleep(this.clock, CLOSE_MS, stopped.signal)]);
+    stopped.abort();
     return this.isComplete;
   }
 
@@ -221,10 +221,10 @@ export class Replication {
           return;
         }
         if (frames.kind === ERROR) throw this.errorOf(frames);
-        if (!ASIDE.has(frames.kind)) throw new StreamFault(`a message of the unknown kind ${frames.kind}`);
+        if (!ASIDE.has(frames.kind)) throw new DecodeError(`a message of the unknown kind ${frames.kind}`);
       }
     } catch (error) {
-      this.over(error);
+      this.fail(error);
     }
   }
 
@@ -243,7 +243,7 @@ export class Replication {
     }
   }
 
-  private over(error: unknown): void {
+  private fail(error: unknown): void {
     const { state } = this;
     if (state === "over") return;
     this.state = "over";

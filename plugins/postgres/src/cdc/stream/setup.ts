@@ -1,8 +1,8 @@
 import type { Logger } from "@mqb/core/plugin";
-import type { IdHash, LatestWriter } from "@mqb/sql";
+import type { ChangeFilter, IdHash, LatestWriter } from "@mqb/sql";
 import type pg from "pg";
 import type { UserTypes } from "../../user-types.ts";
-import type { Described } from "../decode/relation.ts";
+import type { RelationMessage } from "../decode/relation.ts";
 import type { KeepAliveSetup } from "./keep-alive.ts";
 
 export interface StreamSetup extends KeepAliveSetup {
@@ -18,12 +18,14 @@ export interface StreamSetup extends KeepAliveSetup {
   /** Knows those of the tables, as far as they were there when it was opened. */
   readonly types: UserTypes;
   /** Loads the column types of a table into `types` and returns its primary key columns. */
-  readonly queryCatalog: (table: Described, signal: AbortSignal) => Promise<readonly string[]>;
+  readonly queryCatalog: (table: RelationMessage) => Promise<readonly string[]>;
   readonly idHash: IdHash;
-  readonly stamps: boolean;
+  readonly sourceMetadata: boolean;
   readonly splitsKeyChange: boolean;
+  readonly isMirror?: boolean;
+  readonly skips?: ChangeFilter | undefined;
   readonly session: Map<string, unknown>;
-  readonly saver: LatestWriter<bigint> | undefined;
+  readonly checkpointer: LatestWriter<bigint> | undefined;
   /** The slot is dropped when the route ends with nothing left. */
   readonly isTemporary: boolean;
   readonly log: Logger;

@@ -1,51 +1,50 @@
-import { batchOf, type Consumer, type Delivery, type EndpointStatus, endOfInput, isMqbError } from "@mqb/core/plugin";
-import { ChangeIds, ChangeLog, Handout, type Part, quoteIdentifier, type Settled, Turns } from "@mqb/sql";
+import { type Delivery, type EndpointStatus, endOfInput, isMqbError } from "@mqb/core/plugin";
+import { ChangeIds, ChangeLog, type ChangeStream, EMPTY_DELIVERY, DeliveryQueue, type Part, quoteIdentifier, type Settled, FlowControl } from "@mqb/sql";
 import { errors } from "../../errors.ts";
 import { Decoder } from "../decode/decoder.ts";
-import { StreamFault } from "../decode/fault.ts";
+import { DecodeError } from "../decode/decode-error.ts";
 import { Spools } from "../decode/spool.ts";
 import { NAMES } from "../names.ts";
-import { ACKED, PART, PROCESS } from "../opening/session.ts";
+import { ACKED, PART, PROCESS } from "../open/session.ts";
 import { formatLsn } from "../server/lsn.ts";
-import { refused } from "../server/refused.ts";
+import { classifyCdcError } from "../server/classify.ts";
 import { KeepAlive, type KeepAliveHost } from "./keep-alive.ts";
 import { Replication, type StreamHost } from "./replication.ts";
 import type { StreamSetup } from "./setup.ts";
 
 const DRAIN_ASK_MS = 20;
 const DONE: Promise<void> = Promise.resolve();
-const NOTHING: Delivery = { batch: batchOf([]), commit: () => DONE };
 
 /** Reads the stream of a slot. What was acked without a gap is confirmed to the server; what was not is handed out again. */
-export class StreamConsumer implements Consumer, StreamHost, KeepAliveHost {
-  private readonly s: StreamSetup;
+export class StreamConsumer implements ChangeStream, StreamHost, KeepAliveHost {
+  private readonly setup: StreamSetup;
   private readonly log: ChangeLog;
   private readonly decoder: Decoder;
   private readonly spools: Spools;
-  private readonly handout: Handout;
-  private readonly turns: Turns = new Turns();
+  private readonly deliveries: DeliveryQueue;
+  private readonly flow: FlowControl = new FlowControl();
   private stream!: Replication;
   private keepAlive!: KeepAlive;
   private failure: { readonly error: unknown } | undefined;
   private closing: Promise<void> | undefined;
-  private readonly over: AbortController = new AbortController();
+  private readonly stopped: AbortController = new AbortController();
   private isReplaying = false;
   private isWorking = false;
   /** Something was given back and is not acked since. */
   private hasNacked = false;
 
   private constructor(setup: StreamSetup) {
-    const { slot, stamps, idHash } = setup;
-    this.s = setup;
+    const { slot, sourceMetadata, idHash } = setup;
+    this.setup = setup;
     this.log = new ChangeLog(setup.position, setup.session.get(PART) as Part | undefined);
-    const fields = { ids: new ChangeIds(idHash), names: NAMES, source: slot, stamps, isSnapshot: false };
-    this.handout = new Handout(this.log, fields, (settled) => this.settled(settled));
+    const fields = { ids: new ChangeIds(idHash), names: NAMES, source: slot, sourceMetadata, isSnapshot: false };
+    this.deliveries = new DeliveryQueue(this.log, fields, (settled) => this.settled(settled), setup.skips);
     this.spools = new Spools({
       failed: (cause) =>
         this.lost(errors.SPOOL({ folder: this.spools.folder, reason: (cause as Error).message }, { cause })),
       drained: () => this.work(),
     });
-    this.decoder = new Decoder(this.log, this.spools, setup.splitsKeyChange, setup.types);
+    this.decoder = new Decoder(this.log, this.spools, setup.splitsKeyChange, setup.types, setup.isMirror);
   }
 
   static async open(setup: StreamSetup): Promise<StreamConsumer> {
@@ -54,11 +53,11 @@ export class StreamConsumer implements Consumer, StreamHost, KeepAliveHost {
     try {
       consumer.stream = await Replication.start(client, command, clock, consumer);
     } catch (error) {
-      throw refused(error, target, slot);
+      throw classifyCdcError(error, target, slot);
     }
     session.set(PROCESS, consumer.stream.processId);
     consumer.keepAlive = new KeepAlive(setup, consumer.log, consumer.stream, consumer);
-    if (!consumer.isOver) consumer.keepAlive.begin();
+    if (!consumer.isStopped) consumer.keepAlive.begin();
     consumer.work();
     return consumer;
   }
@@ -66,15 +65,15 @@ export class StreamConsumer implements Consumer, StreamHost, KeepAliveHost {
   async receive(max: number, signal: AbortSignal): Promise<Delivery> {
     for (;;) {
       if (this.failure) throw this.failure.error;
-      if (this.closing) throw errors.CLOSED({ target: this.s.target });
-      const delivery = this.handout.next(max);
+      if (this.closing) throw errors.CLOSED({ target: this.setup.target });
+      const delivery = this.deliveries.next(max);
       if (delivery) {
-        this.madeRoom();
+        this.onCapacity();
         return delivery;
       }
-      if (signal.aborted) return NOTHING;
+      if (signal.aborted) return EMPTY_DELIVERY;
       if (this.isDrained) throw endOfInput();
-      await this.somethingNew(signal);
+      await this.waitForRows(signal);
     }
   }
 
@@ -83,7 +82,7 @@ export class StreamConsumer implements Consumer, StreamHost, KeepAliveHost {
   }
 
   status(): EndpointStatus {
-    const { target, slot, publication } = this.s;
+    const { target, slot, publication } = this.setup;
     const { error } = this.failure ?? {};
     const end = this.keepAlive.serverEnd;
     const { confirmed } = this.log;
@@ -105,8 +104,12 @@ export class StreamConsumer implements Consumer, StreamHost, KeepAliveHost {
     };
   }
 
+  get confirmed(): bigint {
+    return this.log.confirmed;
+  }
+
   get signal(): AbortSignal {
-    return this.over.signal;
+    return this.stopped.signal;
   }
 
   arrived(): void {
@@ -114,34 +117,29 @@ export class StreamConsumer implements Consumer, StreamHost, KeepAliveHost {
   }
 
   lost(error: unknown): void {
-    if (this.isOver) return;
-    const { target, slot } = this.s;
-    this.failure = {
-      error:
-        error instanceof StreamFault
-          ? errors.STREAM({ target, reason: error.message }, { cause: error })
-          : refused(error, target, slot),
-    };
-    this.over.abort();
+    if (this.isStopped) return;
+    const { target, slot } = this.setup;
+    this.failure = { error: classifyCdcError(error, target, slot) };
+    this.stopped.abort();
     this.keepAlive?.stop();
-    this.turns.hasRows();
-    this.madeRoom();
+    this.flow.notifyRows();
+    this.onCapacity();
   }
 
   /** Reads what has come, as long as there is room for it. */
   private work(): void {
     const { stream, decoder, keepAlive } = this;
-    if (!keepAlive || this.isWorking || this.isOver) return;
+    if (!keepAlive || this.isWorking || this.isStopped) return;
     this.isWorking = true;
     try {
       while (!this.isBlocked && stream.next()) {
         const { bytes, start, end } = stream.frames;
         if (bytes[start] === 119) {
-          if (end - start < 25) throw new StreamFault("a data message that is too short");
+          if (end - start < 25) throw new DecodeError("a data message that is too short");
           keepAlive.saw(bytes.readUInt32BE(start + 9), bytes.readUInt32BE(start + 13));
           decoder.message(bytes, start + 25, end);
           if (decoder.replay) void this.replay();
-          else if (decoder.asks) void this.learn();
+          else if (decoder.pendingRelation) void this.learn();
         } else if (bytes[start] === 107) {
           keepAlive.heard(bytes.readBigUInt64BE(start + 1), bytes[start + 17] === 1);
         }
@@ -154,13 +152,13 @@ export class StreamConsumer implements Consumer, StreamHost, KeepAliveHost {
     if (this.failure) return;
     if (this.isBlocked) stream.pause();
     else stream.resume();
-    if (this.log.hasReady || this.isDrained) this.turns.hasRows();
+    if (this.log.hasReady || this.isDrained) this.flow.notifyRows();
   }
 
   private get isBlocked(): boolean {
     const { decoder, log, spools } = this;
     return (
-      this.isReplaying || decoder.replay !== undefined || decoder.asks !== undefined || log.isFull || spools.isBehind
+      this.isReplaying || decoder.replay !== undefined || decoder.pendingRelation !== undefined || log.isFull || spools.isBehind
     );
   }
 
@@ -174,19 +172,19 @@ export class StreamConsumer implements Consumer, StreamHost, KeepAliveHost {
       for await (const { bytes, ranges } of replay.spool.messages()) {
         for (let i = 0; i < ranges.length; i += 2) {
           decoder.replayed(bytes, ranges[i]!, ranges[i + 1]!);
-          if (decoder.asks) await this.queryCatalog();
+          if (decoder.pendingRelation) await this.queryCatalog();
         }
         log.release(replay.lsn);
-        this.turns.hasRows();
-        while (log.isFull && !this.isOver) await this.turns.room();
-        if (this.isOver) return;
+        this.flow.notifyRows();
+        while (log.isFull && !this.isStopped) await this.flow.waitForCapacity();
+        if (this.isStopped) return;
       }
       decoder.endReplay(replay);
-      this.turns.hasRows();
+      this.flow.notifyRows();
     } catch (error) {
       const { folder } = this.spools;
       this.lost(
-        error instanceof StreamFault || isMqbError(error)
+        error instanceof DecodeError || isMqbError(error)
           ? error
           : errors.SPOOL({ folder, reason: (error as Error).message }, { cause: error }),
       );
@@ -210,34 +208,34 @@ export class StreamConsumer implements Consumer, StreamHost, KeepAliveHost {
 
   private async queryCatalog(): Promise<void> {
     const { decoder } = this;
-    decoder.answered(await this.s.queryCatalog(decoder.asks!, this.signal));
+    decoder.resolveRelation(await this.setup.queryCatalog(decoder.pendingRelation!));
   }
 
-  private get isOver(): boolean {
+  private get isStopped(): boolean {
     return this.closing !== undefined || this.failure !== undefined;
   }
 
   private settled({ taken, to, hasNacked, hasMoved }: Settled): Promise<void> {
     const { log } = this;
-    const { session, saver } = this.s;
+    const { session, checkpointer } = this.setup;
     if (to > taken.from) session.set(PART, log.partOf(taken, to));
     this.hasNacked = hasNacked;
-    if (hasNacked) this.turns.hasRows();
+    if (hasNacked) this.flow.notifyRows();
     if (!hasMoved) return DONE;
     session.set(ACKED, log.confirmed);
     // Where the stream is lost, the next one begins there.
     this.keepAlive.confirm();
-    return saver?.save(log.confirmed) ?? DONE;
+    return checkpointer?.save(log.confirmed) ?? DONE;
   }
 
   private get isDrained(): boolean {
-    const { end } = this.s;
+    const { end } = this.setup;
     const { log } = this;
     return end !== undefined && !log.hasReady && !log.isOpen && log.position >= end;
   }
 
-  private async somethingNew(signal: AbortSignal): Promise<void> {
-    const { end, clock } = this.s;
+  private async waitForRows(signal: AbortSignal): Promise<void> {
+    const { end, clock } = this.setup;
     let cancelAsk: () => void = () => {};
     // A server that has nothing to send says how far it is when it is asked.
     const ask = (): void => {
@@ -245,32 +243,32 @@ export class StreamConsumer implements Consumer, StreamHost, KeepAliveHost {
       cancelAsk = clock.timer(DRAIN_ASK_MS, ask);
     };
     if (end !== undefined) cancelAsk = clock.timer(DRAIN_ASK_MS, ask);
-    await this.turns.rows(signal);
+    await this.flow.waitForRows(signal);
     cancelAsk();
   }
 
-  private madeRoom(): void {
-    if (this.turns.hasRoom()) return;
-    if (this.stream && !this.stream.listens && !this.isBlocked) queueMicrotask(() => this.work());
+  private onCapacity(): void {
+    if (this.flow.notifyCapacity()) return;
+    if (this.stream && !this.stream.isReading && !this.isBlocked) queueMicrotask(() => this.work());
   }
 
   private async end(): Promise<void> {
-    this.over.abort();
+    this.stopped.abort();
     this.keepAlive.stop();
-    this.turns.hasRows();
-    this.madeRoom();
-    const { log, s } = this;
+    this.flow.notifyRows();
+    this.onCapacity();
+    const { log, setup } = this;
     // Whoever reconnects goes on with the slot.
     const isLast = !this.failure && log.unsettled === 0 && !this.hasNacked;
     this.keepAlive.confirm();
-    const drops = isLast && s.isTemporary;
-    const isDropped = await this.stream.close(drops ? `DROP_REPLICATION_SLOT ${quoteIdentifier(s.slot)}` : undefined);
+    const drops = isLast && setup.isTemporary;
+    const isDropped = await this.stream.close(drops ? `DROP_REPLICATION_SLOT ${quoteIdentifier(setup.slot)}` : undefined);
     if (drops && !isDropped)
-      s.log.warn(
-        `${s.target} has not said that the replication slot "${s.slot}" is dropped; where it is still there, it keeps what is written from now on: SELECT pg_drop_replication_slot('${s.slot}')`,
+      setup.log.warn(
+        `${setup.target} has not said that the replication slot "${setup.slot}" is dropped; where it is still there, it keeps what is written from now on: SELECT pg_drop_replication_slot('${setup.slot}')`,
       );
     await this.spools.close();
-    await s.saver?.settled();
-    await s.release();
+    await setup.checkpointer?.settled();
+    await setup.release();
   }
 }

@@ -1,10 +1,10 @@
-import type { ChangeChunk, ChangedTable, Rare } from "./chunk.ts";
+import { type ChangeChunk, type ChangedTable, type RowExtras, TRUNCATE } from "./chunk.ts";
 import type { ChangeLog } from "./log.ts";
 
 const [SQUARE, SQUARE_END, COMMA, NEWLINE] = [91, 93, 44, 10];
 
 /** Puts rows into the books of their chunk, whose payloads were written at its front. */
-export class RowEnds {
+export class RowIndexer {
   /** Of the values of key columns in what was just written: from, to of each; -1 = none. */
   readonly keyRanges: number[] = [];
   private readonly log: ChangeLog;
@@ -32,6 +32,11 @@ export class RowEnds {
     this.log.added(size);
   }
 
+  truncate(table: ChangedTable, ordinal: number): void {
+    const chunk = this.log.room(16);
+    this.finish(chunk, table, TRUNCATE, chunk.front + chunk.bytes.write("{}", chunk.front), ordinal, 0);
+  }
+
   /** From the back: `[1,"a"]`. Gives where it begins. */
   private writeKey(out: Buffer, back: number, count: number): number {
     const { keyRanges } = this;
@@ -56,10 +61,10 @@ export class RowEnds {
 }
 
 /** Of the row that was written last. */
-export function rareOf(chunk: ChangeChunk): Rare {
-  const rare = (chunk.rare ??= new Map());
+export function extrasOf(chunk: ChangeChunk): RowExtras {
+  const extras = (chunk.extras ??= new Map());
   const row = chunk.rows - 1;
-  let found = rare.get(row);
-  if (!found) rare.set(row, (found = {}));
+  let found = extras.get(row);
+  if (!found) extras.set(row, (found = {}));
   return found;
 }

@@ -1,4 +1,4 @@
-import { StreamFault } from "../decode/fault.ts";
+import { DecodeError } from "../decode/decode-error.ts";
 import { NULL_VALUE, TEXT } from "../decode/row-writer.ts";
 
 const [TAB, NEWLINE, BACKSLASH, NULL_SIGN] = [9, 10, 92, 78];
@@ -55,7 +55,7 @@ export class CopyText {
   private read(chunk: Buffer, from: number, to: number): void {
     const { tuple } = this;
     if (!this.readPlain(chunk, from, to)) this.readEscaped(chunk, from, to);
-    if (tuple.length !== 3 * this.columns) throw new StreamFault("a row of another number of columns");
+    if (tuple.length !== 3 * this.columns) throw new DecodeError("a row of another number of columns");
   }
 
   /** False for a row with an escape. */

@@ -4,7 +4,7 @@ import { errors } from "../errors.ts";
 import { checkCdc } from "./check.ts";
 import { checkpointCdc } from "./checkpoint.ts";
 import { type CdcConfig, cdcSchema } from "./config.ts";
-import { openCdc, pinCdc } from "./opening/open.ts";
+import { openCdc, pinCdc } from "./open/open.ts";
 import { probeCdc } from "./probe.ts";
 
 /** What an `sqlx` input with `publication` is: the source of change capture, with the settings that such an input has. */

@@ -1,2 +1,2 @@
 /** The log is not what it should be. The next connection may get it right. */
-export class StreamFault extends Error {}
+export class DecodeError extends Error {}

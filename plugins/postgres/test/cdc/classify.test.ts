@@ -3,7 +3,7 @@ import { FakeClock } from "@mqb/testkit";
 import type pg from "pg";
 import { expect, it } from "vitest";
 import { cdcSchema } from "../../src/cdc/config.ts";
-import { refused } from "../../src/cdc/server/refused.ts";
+import { classifyCdcError } from "../../src/cdc/server/classify.ts";
 import { checkServer } from "../../src/cdc/server/server.ts";
 import { createSlot } from "../../src/cdc/server/slot.ts";
 
@@ -48,8 +48,7 @@ it.each([
     answering(() => {
       throw saying(code, words);
     }),
-    config,
-    false,
+    { slot: "orders", exports: false },
     TARGET,
     { clock: new FakeClock(), log: silentLogger },
   );
@@ -65,7 +64,7 @@ it.each([
   ["of which the server has removed changes", "55000", 'can no longer get changes from replication slot "orders"'],
   ["that exceeded what may be kept", "55000", "This slot has been invalidated because it exceeded the maximum size."],
 ])("a slot %s ends the route with what to do", (_, code, words) => {
-  expect(refused(saying(code, words), TARGET, "orders")).toMatchObject({
+  expect(classifyCdcError(saying(code, words), TARGET, "orders")).toMatchObject({
     code: "MQB_POSTGRES_SLOT_LOST",
     kind: "permanent",
     hint: expect.stringContaining("capture_all"),

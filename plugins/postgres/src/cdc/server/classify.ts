@@ -1,18 +1,22 @@
+import { isMqbError } from "@mqb/core/plugin";
 import { classify, shown } from "../../client/classify.ts";
 import { errors } from "../../errors.ts";
+import { DecodeError } from "../decode/decode-error.ts";
 
-const BUSY = "55006";
-export const EXISTS = "42710";
-const NO_RIGHT = "42501";
+const OBJECT_IN_USE = "55006";
+export const DUPLICATE_OBJECT = "42710";
+const INSUFFICIENT_PRIVILEGE = "42501";
 
 /** The error for what the server says about a stream or slot. */
-export function refused(error: unknown, target: string, slot = ""): Error {
+export function classifyCdcError(error: unknown, target: string, slot = ""): Error {
+  if (isMqbError(error)) return error;
+  if (error instanceof DecodeError) return errors.STREAM({ target, reason: error.message }, { cause: error });
   const { reason, cause } = shown(error);
   const options = { cause };
   switch (codeOf(error)) {
-    case NO_RIGHT:
+    case INSUFFICIENT_PRIVILEGE:
       return errors.NO_RIGHT({ target, reason }, options);
-    case BUSY:
+    case OBJECT_IN_USE:
       return errors.SLOT_IN_USE({ slot, target, reason }, options);
     case "42704":
       if (/^replication slot /.test(reason)) return errors.SLOT_GONE({ slot, target }, options);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { paceOf } from "../../src/cdc/stream/pace.ts";
+import { heartbeatOf } from "../../src/cdc/stream/heartbeat.ts";
 
 describe("a server that says nothing", () => {
   it.each([
@@ -9,6 +9,6 @@ describe("a server that says nothing", () => {
     ["for three intervals that were asked for", 2000, 60_000, { tickMs: 2000, silentMs: 6000 }],
     ["for longer intervals too, where it gives nobody up", 90_000, 0, { tickMs: 90_000, silentMs: 270_000 }],
   ])("may be silent %s", (_, interval, timeoutMs, pace) => {
-    expect(paceOf(interval, timeoutMs)).toEqual(pace);
+    expect(heartbeatOf(interval, timeoutMs)).toEqual(pace);
   });
 });

@@ -1,0 +1,118 @@
+import { resolve } from "node:path";
+import { pathToFileURL } from "node:url";
+import { type CheckpointContext, type StateStore, storeScheme } from "@mqb/core/plugin";
+
+/** The checkpoint format of mq-bridge. */
+interface Envelope {
+  readonly mqb_checkpoint: 1;
+  readonly source: string;
+  readonly value: string;
+  readonly updated_at_ms: number;
+}
+
+export interface ChangeCheckpointSetup {
+  /** The `checkpoint_store` option: a URL or a path. */
+  readonly store: string;
+  readonly key: string;
+  /** Identifies the owner, so that another source cannot use the position. */
+  readonly source: string;
+  readonly invalid: (reason: string, options?: ErrorOptions) => Error;
+}
+
+export interface StoredPosition {
+  readonly text: string;
+  /** Unix milliseconds, or 0 if unknown. */
+  readonly updatedAt: number;
+  /** The server that the position belongs to; `undefined` if another program wrote it. */
+  readonly server: string | undefined;
+}
+
+/** `backfill` is the progress of `capture_all`, and `tables` the state of a mirror. */
+type Document = "backfill" | "tables";
+type Context = Pick<CheckpointContext, "baseDir" | "clock" | "openStore">;
+
+/** The log position of a change source and its related documents, in a state store. */
+export class ChangeCheckpoint {
+  private readonly store: StateStore;
+  private readonly setup: ChangeCheckpointSetup;
+  private readonly context: Context;
+  private writtenServer: string | undefined;
+
+  private constructor(store: StateStore, setup: ChangeCheckpointSetup, context: Context) {
+    this.store = store;
+    this.setup = setup;
+    this.context = context;
+  }
+
+  static async open(setup: ChangeCheckpointSetup, context: Context): Promise<ChangeCheckpoint> {
+    const url = storeScheme(setup.store) ? setup.store : pathToFileURL(resolve(context.baseDir, setup.store)).href;
+    return new ChangeCheckpoint(await context.openStore(url), setup, context);
+  }
+
+  /** @param parse Returns `undefined` for an invalid position. */
+  async readPosition<T>(parse: (text: string) => T | undefined): Promise<(StoredPosition & { value: T }) | undefined> {
+    const found = await this.read("");
+    if (!found) return undefined;
+    const value = parse(found.value);
+    if (value === undefined) throw this.setup.invalid(`"${found.value}" is not a log position`);
+    return { value, text: found.value, updatedAt: found.updated_at_ms, server: (await this.read(":server"))?.value };
+  }
+
+  async writePosition(text: string, server: string): Promise<void> {
+    await this.write({ "": text, ...(this.writtenServer !== server && { ":server": server }) });
+    this.writtenServer = server;
+  }
+
+  async readDocument<T>(name: Document): Promise<T | undefined> {
+    const found = await this.read(`:${name}`);
+    return found && this.parse<T>(found.value);
+  }
+
+  writeDocument(name: Document, value: unknown): Promise<void> {
+    return this.write({ [`:${name}`]: JSON.stringify(value) });
+  }
+
+  /** A mirror keeps the names of its tables, so that the next copy replaces their rows. */
+  async clear(): Promise<void> {
+    const mirrored = await this.readDocument<object>("tables").catch(() => undefined);
+    if (mirrored) await this.writeDocument("tables", { ...mirrored, server: "" });
+    await this.store.deleteMany(["", ":server", ":backfill", ...(mirrored ? [] : [":tables"])].map((suffix) => this.setup.key + suffix));
+    this.writtenServer = undefined;
+  }
+
+  close(): Promise<void> {
+    return this.store.close();
+  }
+
+  private async read(suffix: string): Promise<Omit<Envelope, "mqb_checkpoint" | "source"> | undefined> {
+    const [entry] = await this.store.getMany([this.setup.key + suffix]);
+    if (!entry) return undefined;
+    const text = Buffer.from(entry.value).toString("utf8");
+    // Older versions of mq-bridge store the bare position.
+    if (!text.startsWith("{")) return { value: text, updated_at_ms: 0 };
+    const { mqb_checkpoint: version, source, value, updated_at_ms: at } = this.parse<Partial<Envelope>>(text);
+    if (version !== 1 || typeof source !== "string" || typeof value !== "string")
+      throw this.setup.invalid("it is not an mqb checkpoint");
+    if (source !== this.setup.source) throw this.setup.invalid(`it belongs to ${source}, not to ${this.setup.source}`);
+    return { value, updated_at_ms: typeof at === "number" ? at : 0 };
+  }
+
+  private parse<T>(json: string): T {
+    try {
+      return JSON.parse(json) as T;
+    } catch (cause) {
+      throw this.setup.invalid("it is not valid JSON", { cause });
+    }
+  }
+
+  private async write(values: Readonly<Record<string, string>>): Promise<void> {
+    const { key, source } = this.setup;
+    const now = this.context.clock.now();
+    await this.store.putMany(
+      Object.entries(values).map(([suffix, value]) => {
+        const envelope: Envelope = { mqb_checkpoint: 1, source, value, updated_at_ms: now };
+        return { key: key + suffix, value: Buffer.from(JSON.stringify(envelope)) };
+      }),
+    );
+  }
+}

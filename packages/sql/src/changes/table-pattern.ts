@@ -1,0 +1,77 @@
+export interface SourceTable {
+  readonly schema: string;
+  readonly table: string;
+}
+
+/** The name in `mqb.change.table`. */
+export function qualifiedName({ schema, table }: SourceTable): string {
+  return `${schema}.${table}`;
+}
+
+/** Orders by the bytes of the names, independent of any collation. */
+export function compareTables(a: SourceTable, b: SourceTable): number {
+  return (
+    Buffer.compare(Buffer.from(a.schema), Buffer.from(b.schema)) ||
+    Buffer.compare(Buffer.from(a.table), Buffer.from(b.table))
+  );
+}
+
+/** mqb's own state tables. Capturing them would capture the writes of the capture itself. */
+const INTERNAL = /^mqb_/i;
+
+interface Pattern {
+  readonly written: string;
+  readonly schemas: RegExp;
+  readonly matches: (table: SourceTable) => boolean;
+}
+
+/** The `tables` option: `name` or `schema.name`, where `*` matches any characters and a leading `!` excludes. */
+export class TablePatterns {
+  private readonly included: readonly Pattern[];
+  private readonly excluded: readonly Pattern[];
+
+  constructor(patterns: readonly string[], defaultSchema: string, ignoresCase = false) {
+    const compile = (written: string): Pattern => compilePattern(written, defaultSchema, ignoresCase);
+    this.included = patterns.filter((one) => !one.startsWith("!")).map(compile);
+    this.excluded = patterns.filter((one) => one.startsWith("!")).map((one) => compile(one.slice(1)));
+  }
+
+  /** Returns the reason why a list is invalid, or `undefined`. */
+  static validate(patterns: readonly string[]): string | undefined {
+    const invalid = patterns.find((one) => !/^!?[^.!][^.]*(?:\.[^.]+)?$/.test(one));
+    if (invalid !== undefined) return `"${invalid}" is not a table pattern; use name, schema.name or schema.*`;
+    return patterns.some((one) => !one.startsWith("!")) ? undefined : "it selects no table; use * for all tables";
+  }
+
+  matches(table: SourceTable): boolean {
+    return this.included.some((one) => one.matches(table)) && !this.excluded.some((one) => one.matches(table));
+  }
+
+  /** Whether a table in this schema could match. */
+  matchesSchema(schema: string): boolean {
+    return this.included.some(({ schemas }) => schemas.test(schema));
+  }
+
+  /** The patterns that match none of `tables`. */
+  unmatched(tables: readonly SourceTable[]): string[] {
+    return this.included.filter(({ matches }) => !tables.some(matches)).map(({ written }) => written);
+  }
+}
+
+function compilePattern(written: string, defaultSchema: string, ignoresCase: boolean): Pattern {
+  const dot = written.indexOf(".");
+  const name = written.slice(dot + 1);
+  const regExp = (parts: readonly string[]): RegExp =>
+    new RegExp(
+      `^${parts.map((part) => part.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&")).join(".*")}$`,
+      ignoresCase ? "is" : "s",
+    );
+  const schemas = regExp(dot < 0 ? [defaultSchema] : written.slice(0, dot).split("*"));
+  const tables = regExp(name.split("*"));
+  return {
+    written,
+    schemas,
+    matches: ({ schema, table }) =>
+      schemas.test(schema) && tables.test(table) && (INTERNAL.test(name) || !INTERNAL.test(table)),
+  };
+}

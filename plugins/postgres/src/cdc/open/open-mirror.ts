@@ -1,0 +1,111 @@
+import { randomBytes } from "node:crypto";
+import type { Consumer } from "@mqb/core/plugin";
+import { MirrorConsumer, MirrorState, qualifiedName, type SnapshotReader } from "@mqb/sql";
+import type pg from "pg";
+import { errors } from "../../errors.ts";
+import { rawRows } from "../../raw.ts";
+import { consumeOf } from "../config.ts";
+import { syncPublications } from "../server/publication.ts";
+import { findSelectedTables, type SelectedTable } from "../server/selected-tables.ts";
+import { identifyServer } from "../server/server.ts";
+import { createSlot, existingSlot } from "../server/slot.ts";
+import { beginSnapshot, snapshotReader } from "../snapshot/reader.ts";
+import { createMainSlot } from "./open-slot.ts";
+import { openStream } from "./open-stream.ts";
+import type { Resources } from "./resources.ts";
+import { ACKED, PART } from "./session.ts";
+
+export async function openMirror(resources: Resources, admin: pg.Client): Promise<Consumer> {
+  const { config, context, target, slot } = resources;
+  await resources.openCheckpoint();
+  const server = await resources.withConnection((client) => identifyServer(client, target), true);
+  const state = await MirrorState.load(resources.checkpoint, context.session, server);
+  const { tables, unmatched } = await findSelectedTables(admin, config);
+  const found = await existingSlot(admin, config, target);
+  // Later, a pattern without a match means that a table was dropped, which must not stop the others.
+  if (state.isNew && unmatched[0] !== undefined) throw errors.NO_TABLE({ table: unmatched[0], target });
+  await publishSelectedTables(resources, admin, tables);
+  if (!found) {
+    if (!state.isNew) context.log.warn(`the replication slot "${slot}" is missing, so all tables are copied again`);
+    state.invalidateAll();
+    await state.save();
+    context.session.delete(ACKED);
+    context.session.delete(PART);
+    await warnOfIdleSlots(resources, admin);
+    await createMainSlot(resources, false);
+  } else if (state.isNew) {
+    // The slot shows that an earlier run has written to the target.
+    for (const table of tables) state.invalidate(table);
+  }
+  return MirrorConsumer.open({
+    state,
+    context,
+    refreshIntervalMs: config.refresh_interval_ms,
+    source: {
+      listTables: () =>
+        resources.withConnection(async (client) =>
+          publishSelectedTables(resources, client, (await findSelectedTables(client, config)).tables),
+        ),
+      beginSnapshot: () => beginExactSnapshot(resources),
+      openStream: (skips) =>
+        resources.withConnection((client) => openStream(resources, client, { requiresSlot: true, skips })),
+      close: () => resources.dispose(),
+    },
+  });
+}
+
+/** Publishes the tables in a way that cannot make the source reject writes. Returns those that are published. */
+export async function publishSelectedTables(
+  resources: Resources,
+  client: pg.Client,
+  selected: readonly SelectedTable[],
+): Promise<SelectedTable[]> {
+  const { config, context, target } = resources;
+  const tables = selected.filter(({ isUnlogged }) => !isUnlogged);
+  for (const table of selected) {
+    const name = qualifiedName(table);
+    const effect =
+      consumeOf(config) === "mirror"
+        ? "the whole table is copied again after an update or delete"
+        : "its updates and deletes are not captured";
+    if (table.isUnlogged) resources.warnOnce(`${name} is skipped: an unlogged table cannot be published`);
+    else if (table.lacksIdentity)
+      resources.warnOnce(
+        `${name} has no usable replica identity, so only its inserts are published and ${effect}; add a primary key${table.isPartitioned ? "" : " or set REPLICA IDENTITY FULL"}`,
+      );
+  }
+  const memberships = await syncPublications(client, config, tables, target, context.log);
+  // A table that left a publication and was added again has a gap in its changes.
+  return tables.map((table) => ({
+    ...table,
+    parts: [...table.parts, { definition: `published ${memberships.get(table.oid)}`, hasData: true }],
+  }));
+}
+
+/** A temporary slot is the only way to learn the exact log position of a snapshot. */
+async function beginExactSnapshot(resources: Resources): Promise<SnapshotReader> {
+  const { config, context, target, types } = resources;
+  const replication = await resources.connect(true);
+  const options = { slot: `mqb_snapshot_${randomBytes(8).toString("hex")}`, exports: true, isTemporary: true };
+  const { lsn, snapshot } = await createSlot(replication, options, target, context);
+  const client = await beginSnapshot(resources, { client: replication, name: snapshot!, lsn });
+  // Read in the snapshot, so that it includes a column that was added a moment ago.
+  const { tables } = await findSelectedTables(client, config);
+  await types.ask(
+    client,
+    tables.flatMap(({ columns }) => columns.map(({ type }) => type)),
+  );
+  return snapshotReader(resources, client, tables, lsn);
+}
+
+/** Changing the arguments of `mqb copy` derives a new slot name and abandons the old slot. */
+async function warnOfIdleSlots({ context }: Resources, admin: pg.Client): Promise<void> {
+  const idle = await rawRows(
+    admin,
+    "SELECT slot_name FROM pg_replication_slots WHERE database = current_database() AND NOT active AND slot_name ~ '^mqb_copy_'",
+  );
+  for (const [name] of idle)
+    context.log.warn(
+      `the slot "${name}" of another copy is inactive and retains the server's log; if it is obsolete, run SELECT pg_drop_replication_slot('${name}')`,
+    );
+}

@@ -1,0 +1,69 @@
+import type pg from "pg";
+import { errors } from "../../errors.ts";
+import { rawRows } from "../../raw.ts";
+import type { SlotState } from "../server/catalog.ts";
+import { formatLsn, parseLsn } from "../server/lsn.ts";
+import { identifyServer } from "../server/server.ts";
+import { createSlot } from "../server/slot.ts";
+import { consumeOf, publicationsOf } from "../config.ts";
+import type { Resources } from "./resources.ts";
+import { PINNED, PROCESS } from "./session.ts";
+
+export interface ExportedSnapshot {
+  /** The snapshot is valid until this connection runs another command. */
+  readonly client: pg.Client;
+  readonly name: string;
+  /** The slot streams the changes after this position. */
+  readonly lsn: bigint;
+}
+
+/** Creates the route's slot, unless it would replace one whose changes were needed. */
+export async function createMainSlot(resources: Resources, exports: boolean): Promise<ExportedSnapshot | undefined> {
+  const { slot, target, config, context, checkpoint } = resources;
+  if (!config.temporary_slot && consumeOf(config) !== "mirror") await rejectGap(resources);
+  const client = await resources.connect(true);
+  const server = await identifyServer(client, target);
+  const created = await createSlot(client, { slot, exports }, target, context);
+  logCreation(resources, created.lsn, !server.endsWith("/1"));
+  // Lets a later start detect the loss of the slot, even if no change is ever acknowledged.
+  if (!config.temporary_slot) await checkpoint?.writePosition(formatLsn(created.lsn), server);
+  if (created.snapshot !== undefined) return { client, name: created.snapshot, lsn: created.lsn };
+  await resources.disconnect(client);
+  return undefined;
+}
+
+/** A new snapshot does not close the gap either: it contains no deletes. */
+async function rejectGap(resources: Resources): Promise<void> {
+  const { context, target, slot, checkpoint } = resources;
+  if (context.session.has(PROCESS) || context.session.has(PINNED)) throw errors.SLOT_GONE({ slot, target });
+  if ((await checkpoint?.readPosition(parseLsn)) || (await resources.progress()))
+    throw errors.SLOT_GONE({ slot, target });
+}
+
+function logCreation({ config, context, slot, target }: Resources, lsn: bigint, wasPromoted: boolean): void {
+  const created = `created the replication slot "${slot}" of ${target} at ${formatLsn(lsn)}`;
+  if (config.tables != null && !config.temporary_slot) {
+    const drop = `SELECT pg_drop_replication_slot('${slot}'); DROP PUBLICATION "${publicationsOf(config).join('", "')}";`;
+    return context.log.warn(`${created}. The server retains its log for this slot until you run: ${drop}`);
+  }
+  const gap = `${created}; earlier changes are not captured`;
+  const advice = "set create_slot: false so that a lost slot is an error";
+  if (config.temporary_slot) context.log.info(gap);
+  else if (!wasPromoted) context.log.info(`${gap}; ${advice}`);
+  else context.log.warn(`${gap}. This server was promoted or restored, which can lose a slot; ${advice}`);
+}
+
+/** Ends the server process of this route's previous stream, which may not have noticed the disconnect yet. */
+export async function terminateOwnSender(
+  { context: { session, clock }, slot }: Resources,
+  admin: pg.Client,
+  { activePid }: SlotState,
+): Promise<void> {
+  if (activePid === undefined || session.get(PROCESS) !== activePid) return;
+  await rawRows(admin, "SELECT pg_terminate_backend($1::int)", [activePid]);
+  for (let attempt = 0; attempt < 20; attempt++) {
+    const [row] = await rawRows(admin, "SELECT active_pid FROM pg_replication_slots WHERE slot_name = $1", [slot]);
+    if (row?.[0] == null) return;
+    await new Promise<void>((resolve) => void clock.timer(50, resolve));
+  }
+}

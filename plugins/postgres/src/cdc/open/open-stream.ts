@@ -1,0 +1,110 @@
+import { type ChangeFilter, LatestWriter, quoteIdentifier } from "@mqb/sql";
+import type pg from "pg";
+import { errors } from "../../errors.ts";
+import { consumeOf, publicationsOf } from "../config.ts";
+import { type SlotState, versionOf, primaryKeyOf } from "../server/catalog.ts";
+import { formatLsn, parseLsn } from "../server/lsn.ts";
+import { currentPosition, endOfLog, senderTimeout, identifyServer } from "../server/server.ts";
+import { existingSlot } from "../server/slot.ts";
+import { heartbeatOf } from "../stream/heartbeat.ts";
+import { StreamConsumer } from "../stream/stream-consumer.ts";
+import { terminateOwnSender, createMainSlot } from "./open-slot.ts";
+import type { Resources } from "./resources.ts";
+import { ACKED, PART, SERVER } from "./session.ts";
+
+interface StreamOptions {
+  /** A snapshot relies on the slot, so a missing one must not be created. */
+  readonly requiresSlot: boolean;
+  readonly skips?: ChangeFilter;
+}
+
+export async function openStream(resources: Resources, admin: pg.Client, { requiresSlot, skips }: StreamOptions): Promise<StreamConsumer> {
+  const { config, context, target, slot, checkpoint } = resources;
+  const found = await existingSlot(admin, config, target);
+  if (!found && requiresSlot) throw errors.SLOT_GONE({ slot, target });
+  if (found) await terminateOwnSender(resources, admin, found);
+  else await createMainSlot(resources, false);
+  const client = await resources.connect(true);
+  const server = await identifyServer(client, target);
+  const position = await positionOf(resources, admin, found, server);
+  const [version, timeoutMs] = [await versionOf(admin), await senderTimeout(admin)];
+  const end = context.draining ? await endOfLog(admin) : undefined;
+  const isMirror = consumeOf(config) === "mirror";
+  const consumer = await StreamConsumer.open({
+    client,
+    command: commandOf(resources, position, version),
+    slot,
+    publication: publicationsOf(config)[0],
+    skips,
+    isMirror,
+    target,
+    position,
+    end,
+    ...heartbeatOf(config.status_interval_ms, timeoutMs),
+    idHash: config.id_hash ?? "fnv1a",
+    sourceMetadata: resources.sourceMetadata,
+    splitsKeyChange: config.split_key_change === true,
+    clock: context.clock,
+    session: context.session,
+    checkpointer:
+      checkpoint &&
+      new LatestWriter((lsn) => checkpoint.writePosition(formatLsn(lsn), server), context.log, `the position of slot ${slot}`),
+    isTemporary: config.temporary_slot === true,
+    log: context.log,
+    serverEnd: () => resources.withConnection(currentPosition),
+    types: resources.types,
+    queryCatalog: ({ oid, columns }) =>
+      resources.withConnection(async (other) => {
+        await resources.types.ask(
+          other,
+          columns.map(({ type }) => type),
+        );
+        return primaryKeyOf(other, oid, isMirror);
+      }),
+    // A mirror opens several streams with the same resources.
+    release: async () => (isMirror ? undefined : resources.dispose()),
+  });
+  resources.transfer(client);
+  return consumer;
+}
+
+function commandOf({ config, slot }: Resources, position: bigint, version: number): string {
+  // Streaming of in-progress transactions spares the server from buffering them until they commit.
+  const protocol = version >= 140_000 ? "proto_version '2', streaming 'on'" : "proto_version '1'";
+  const publication = publicationsOf(config).map((name) => quoteIdentifier(name!)).join().replaceAll("'", "''");
+  return `START_REPLICATION SLOT ${quoteIdentifier(slot)} LOGICAL ${formatLsn(position)} (${protocol}, publication_names '${publication}')`;
+}
+
+/** The most advanced known position. The server cannot resend changes before the position of the slot. */
+async function positionOf(
+  { config, context, target, slot: name, checkpoint }: Resources,
+  admin: pg.Client,
+  slot: SlotState | undefined,
+  server: string,
+): Promise<bigint> {
+  const { session, log } = context;
+  const before = session.get(SERVER);
+  session.set(SERVER, server);
+  const stored = await checkpoint?.readPosition(parseLsn);
+  const isForeign = stored?.server !== undefined && stored.server !== server;
+  if (isForeign || (before !== undefined && before !== server)) {
+    log.warn(
+      `${target} is a different server or was restored: continuing from the position of the slot "${name}", so changes may be redelivered`,
+    );
+    session.delete(ACKED);
+    session.delete(PART);
+  }
+  const known = [
+    slot?.confirmed == null ? undefined : parseLsn(slot.confirmed),
+    session.get(ACKED) as bigint | undefined,
+    isForeign ? undefined : stored?.value,
+  ];
+  let position = 0n;
+  for (const lsn of known) if (lsn !== undefined && lsn > position) position = lsn;
+  const end = await currentPosition(admin);
+  if (position > end) {
+    const reason = `its position ${formatLsn(position)} belongs to another server: the log of ${target} ends at ${formatLsn(end)}`;
+    throw errors.CHECKPOINT({ id: config.cursor_id ?? name, reason });
+  }
+  return position;
+}

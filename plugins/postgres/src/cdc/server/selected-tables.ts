@@ -1,0 +1,134 @@
+import { type MirrorTable, type TablePart, TablePatterns } from "@mqb/sql";
+import type pg from "pg";
+import { rawRows } from "../../raw.ts";
+import type { CdcConfig } from "../config.ts";
+import type { PublishedTable } from "./catalog.ts";
+
+/** A table that the `tables` option selects. */
+export interface SelectedTable extends PublishedTable, MirrorTable {
+  readonly oid: string;
+  readonly isUnlogged: boolean;
+}
+
+interface Details {
+  readonly oid: string;
+  readonly schema: string;
+  readonly table: string;
+  readonly isPartitioned: boolean;
+  readonly isUnlogged: boolean;
+  /** `relreplident`: default, full, index or nothing. */
+  readonly identity: "d" | "f" | "i" | "n";
+  /** Changes when the table is renamed, even if it gets its old name back. */
+  readonly version: string;
+  readonly serverVersion: number;
+  readonly columns: readonly {
+    readonly name: string;
+    readonly type: number;
+    readonly definition: string;
+    readonly isGenerated: boolean;
+    readonly hasData: boolean;
+  }[];
+  readonly primaryKey: readonly string[] | null;
+  readonly identityIndex: readonly string[] | null;
+  readonly partitions: readonly (TablePart & { readonly identity: string; readonly isUnlogged: boolean })[];
+  /** The number of updated and deleted rows, from the cumulative statistics. */
+  readonly modified: number;
+}
+
+const TABLES = `
+SELECT c.oid, n.nspname, c.relname FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
+WHERE c.relkind IN ('r', 'p') AND NOT c.relispartition AND n.nspname !~ '^pg_' AND n.nspname <> 'information_schema'`;
+
+/** A deferrable key can hold duplicates during a transaction, and the server does not accept it as an identity. */
+const indexColumns = (flag: string): string => `(
+  SELECT json_agg(a.attname ORDER BY k.n) FROM pg_index x
+  JOIN LATERAL unnest(x.indkey::int[]) WITH ORDINALITY AS k(attnum, n) ON k.n <= x.indnkeyatts
+  JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum = k.attnum
+  WHERE x.indrelid = c.oid AND x.${flag} AND x.indimmediate AND x.indisvalid)`;
+
+const DETAILS = `
+SELECT json_build_object(
+  'oid', c.oid::text, 'schema', n.nspname, 'table', c.relname, 'isPartitioned', c.relkind = 'p',
+  'isUnlogged', c.relpersistence <> 'p', 'identity', c.relreplident, 'version', t.xmin::text,
+  'serverVersion', current_setting('server_version_num')::int,
+  'primaryKey', ${indexColumns("indisprimary")},
+  'identityIndex', ${indexColumns("indisreplident")},
+  'columns', (
+    SELECT coalesce(json_agg(json_build_object(
+      'name', a.attname, 'type', a.atttypid::bigint, 'isGenerated', a.attgenerated <> '',
+      'definition', concat_ws(' ', a.attnum, a.atttypid, a.atttypmod, a.attname),
+      'hasData', a.atthasdef OR a.atthasmissing OR a.attnotnull OR ct.typdefault IS NOT NULL) ORDER BY a.attnum), '[]')
+    FROM pg_attribute a JOIN pg_type ct ON ct.oid = a.atttypid
+    WHERE a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped),
+  'partitions', leaves.list,
+  'modified', leaves.modified + pg_stat_get_tuples_updated(c.oid) + pg_stat_get_tuples_deleted(c.oid))
+FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace JOIN pg_type t ON t.oid = c.reltype,
+LATERAL (
+  WITH RECURSIVE tree AS (
+    SELECT inhrelid, xmin::text AS attached FROM pg_inherits WHERE inhparent = c.oid AND c.relkind = 'p'
+    UNION ALL SELECT i.inhrelid, tree.attached || ' ' || i.xmin::text FROM pg_inherits i JOIN tree ON i.inhparent = tree.inhrelid)
+  SELECT coalesce(json_agg(json_build_object(
+      'definition', concat_ws(' ', 'partition', p.oid, p.relfilenode, tree.attached), 'hasData', coalesce(pg_relation_size(p.oid), 0) > 0,
+      'identity', p.relreplident, 'isUnlogged', p.relpersistence <> 'p' OR p.relkind = 'f')), '[]') AS list,
+    coalesce(sum(pg_stat_get_tuples_updated(p.oid) + pg_stat_get_tuples_deleted(p.oid)), 0) AS modified
+  FROM tree JOIN pg_class p ON p.oid = tree.inhrelid AND p.relkind <> 'p') leaves
+WHERE c.oid = ANY ($1::oid[])`;
+
+/** `unmatched` lists the patterns that select no table. */
+export async function findSelectedTables(
+  client: pg.ClientBase,
+  config: CdcConfig,
+  filter: (table: { readonly schema: string; readonly table: string }) => boolean = () => true,
+): Promise<{ readonly tables: SelectedTable[]; readonly unmatched: readonly string[] }> {
+  const [[defaultSchema] = []] = await rawRows(client, "SELECT current_schema()");
+  const patterns = new TablePatterns(config.tables ?? [], defaultSchema ?? "public");
+  const all = (await rawRows(client, TABLES)).map(([oid, schema, table]) => ({ oid, schema: schema!, table: table! }));
+  const oids = all.filter((table) => patterns.matches(table) && filter(table)).map(({ oid }) => oid);
+  const rows = await rawRows(client, DETAILS, [`{${oids.join()}}`]);
+  return { tables: rows.map(([json]) => toTable(JSON.parse(json!) as Details)), unmatched: patterns.unmatched(all) };
+}
+
+function toTable(details: Details): SelectedTable {
+  const { oid, schema, table, isPartitioned, partitions } = details;
+  const usableKey = identityKey(details);
+  const lacksIdentity = usableKey === undefined;
+  const key = usableKey ?? [];
+  const isFull = !lacksIdentity && details.identity === "f";
+  const columns = details.columns.filter(({ isGenerated }) => !isGenerated);
+  const modified = lacksIdentity ? details.modified : "";
+  return {
+    oid,
+    schema,
+    table,
+    isPartitioned,
+    isFull,
+    lacksIdentity,
+    isUnlogged: details.isUnlogged || partitions.some(({ isUnlogged }) => isUnlogged),
+    filter: undefined,
+    primaryKey: key,
+    hasKey: key.length > 0,
+    columns: columns.map(({ name, type }) => ({ name, type, isKey: isFull || key.includes(name) })),
+    // The log has no events for rows that come or go with a partition.
+    parts: [
+      { definition: `table ${oid} ${details.version} ${JSON.stringify(key)} ${modified}`, hasData: true },
+      ...columns,
+      ...partitions,
+    ],
+  };
+}
+
+/**
+ * The columns that identify a row in updates and deletes; empty for REPLICA IDENTITY FULL without a primary key.
+ * Returns `undefined` if publishing updates and deletes could make the server reject them.
+ */
+function identityKey(details: Details): readonly string[] | undefined {
+  const { identity, primaryKey, isPartitioned, partitions, columns, serverVersion } = details;
+  const key = { d: primaryKey, f: primaryKey ?? [], i: details.identityIndex, n: null }[identity];
+  if (key === null) return undefined;
+  // PostgreSQL 18 rejects updates if the identity includes a generated column that is not published.
+  const includesAll = serverVersion >= 180_000 && [details, ...partitions].some((one) => one.identity === "f");
+  if (columns.some(({ name, isGenerated }) => isGenerated && (includesAll || key.includes(name)))) return undefined;
+  // Future partitions inherit the primary key, but not the REPLICA IDENTITY setting.
+  const usesPrimaryKey = primaryKey !== null && [details, ...partitions].every((one) => "df".includes(one.identity));
+  return isPartitioned && !usesPrimaryKey ? undefined : key;
+}

@@ -1,0 +1,106 @@
+import { isJsonArray, isJsonObject, JsonNumber, parseJson, writeJson } from "@mqb/json";
+import { ChangeIds, qualifiedName, quoteIdentifier, type SnapshotReader } from "@mqb/sql";
+import type pg from "pg";
+import { cut, setStatements } from "../../client/connect.ts";
+import { literal } from "../../source/row-json.ts";
+import { arrayText } from "../../types.ts";
+import { consumeOf, publicationsOf } from "../config.ts";
+import { relationOf } from "../decode/relation.ts";
+import { RowWriter } from "../decode/row-writer.ts";
+import { NAMES } from "../names.ts";
+import type { ExportedSnapshot } from "../open/open-slot.ts";
+import type { Resources } from "../open/resources.ts";
+import { type PublishedTable, tableSql } from "../server/catalog.ts";
+import { classifyCdcError } from "../server/classify.ts";
+import { CDC_SETTINGS, disconnect } from "../server/connection.ts";
+import { CopyText } from "./copy-text.ts";
+
+const BYTEA = 17;
+
+/** Opens a connection with a transaction that sees the exported snapshot, or else the current state. */
+export async function beginSnapshot(resources: Resources, exported: ExportedSnapshot | undefined): Promise<pg.Client> {
+  const client = await resources.connect(false);
+  try {
+    await client.query("BEGIN ISOLATION LEVEL REPEATABLE READ, READ ONLY");
+    await client.query(exported ? `SET TRANSACTION SNAPSHOT ${literal(exported.name)}` : "SELECT 1");
+    // A pooler may have ignored the startup options.
+    await client.query(setStatements("LOCAL", CDC_SETTINGS));
+  } catch (error) {
+    throw classifyCdcError(error, resources.target);
+  }
+  if (exported) await resources.disconnect(exported.client);
+  return client;
+}
+
+/** Reads tables with COPY in the transaction of `client`, which it takes over. */
+export function snapshotReader(
+  resources: Resources,
+  client: pg.Client,
+  tables: readonly PublishedTable[],
+  position: bigint,
+): SnapshotReader {
+  const { config, slot, target, types, sourceMetadata } = resources;
+  const [publication] = publicationsOf(config);
+  const isMirror = consumeOf(config) === "mirror";
+  const byName = new Map(tables.map((table) => [qualifiedName(table), table]));
+  // A mirror restarts an interrupted table, so it needs no order.
+  const cursorOf = ({ primaryKey }: PublishedTable) => (isMirror || primaryKey.length > 1 ? undefined : primaryKey[0]);
+  let isCopying = false;
+  resources.transfer(client);
+  return {
+    position,
+    fields: { ids: new ChangeIds(config.id_hash ?? "fnv1a"), names: NAMES, source: slot, sourceMetadata },
+    status: { target: `${target} ${publication}`, details: { slot, publication } },
+    async read(scan, output) {
+      const table = byName.get(qualifiedName(scan));
+      // It was dropped just before the snapshot.
+      if (!table) return;
+      const { to: copyTo } = await import("pg-copy-streams");
+      const relation = relationOf(table, types, isMirror);
+      const rows = new RowWriter(output.log, false);
+      const text = new CopyText(table.columns.length);
+      isCopying = true;
+      const chunks = client.query(copyTo(copyStatement(table, cursorOf(table), scan.after)));
+      for await (const chunk of chunks as AsyncIterable<Buffer>) {
+        text.push(chunk);
+        output.append((nextOrdinal) => {
+          while (text.next()) rows.row(relation, text.bytes, text.tuple, text.end, nextOrdinal());
+        });
+        await output.drained();
+      }
+      isCopying = false;
+    },
+    resumeKey(name, payload) {
+      const table = byName.get(qualifiedName(name))!;
+      const cursor = cursorOf(table);
+      return cursor === undefined ? undefined : keyText(payload, table, cursor);
+    },
+    classify: (error) => classifyCdcError(error, target, slot),
+    async close() {
+      if (isCopying) cut(client);
+      await disconnect(client);
+    },
+  };
+}
+
+/** Converts the payload's key to the text form of its type. */
+function keyText(payload: Buffer, { columns }: PublishedTable, name: string): string {
+  const record = parseJson(payload);
+  const value = isJsonObject(record) ? record.get(name) : undefined;
+  if (value instanceof JsonNumber) return value.text;
+  if (isJsonArray(value)) return arrayText(value);
+  if (isJsonObject(value)) return writeJson(value).toString();
+  const isBytes = columns.find((column) => column.name === name)?.type === BYTEA;
+  return `${isBytes ? "\\x" : ""}${String(value)}`;
+}
+
+function copyStatement(table: PublishedTable, cursor: string | undefined, after: string | undefined): string {
+  const conditions = table.filter === undefined ? [] : [`(${table.filter})`];
+  if (cursor !== undefined && after !== undefined) conditions.push(`${quoteIdentifier(cursor)} > ${literal(after)}`);
+  const where = conditions.length > 0 ? ` WHERE ${conditions.join(" AND ")}` : "";
+  const order = cursor === undefined ? "" : ` ORDER BY ${quoteIdentifier(cursor)}`;
+  const columns = table.columns.map(({ name }) => quoteIdentifier(name)).join(", ");
+  // Inheritance children are published under their own names.
+  const from = `${table.isPartitioned ? "" : "ONLY "}${tableSql(table)}`;
+  return `COPY (SELECT ${columns} FROM ${from}${where}${order}) TO STDOUT`;
+}
