@@ -1,5 +1,5 @@
 import type { FindService, InputCapabilities, TableDescription } from "@mqb/core/plugin";
-import { qualifiedName, type SourceTable } from "./changes/table-pattern.ts";
+import { sourceTableName, type SourceTable } from "./changes/table-pattern.ts";
 import type { SqlxConfig } from "./config.ts";
 import type { ChangeCapture, ChangeSettings, Dialect, SqlDriver, TableInfo } from "./contract.ts";
 import { toDescription } from "./description.ts";
@@ -54,7 +54,7 @@ export function selectsChangedTables(written: Readonly<Record<string, unknown>>)
 /** Only the key is described as NOT NULL, because the source can drop a column or its constraint at any time. */
 export function describeChangedTable(name: SourceTable, info: TableInfo, dialect: Dialect): TableDescription {
   const columns = info.columns.map((column) => ({ ...column, notNull: info.primaryKey?.includes(column.name) === true }));
-  return toDescription({ ...info, columns }, dialect, qualifiedName(name));
+  return toDescription({ ...info, columns }, dialect, sourceTableName(name));
 }
 
 /** Derives a valid replication slot name from a resume id. */

@@ -155,6 +155,15 @@ export const errors = defineErrors("MQB_SQL", {
     message: (p) => `cannot apply the ${p.operation} event: ${p.reason}`,
     hint: (p) => p.hint,
   }),
+  SELF_MIRROR: errorRow<{ table: string }>({
+    kind: "config",
+    message: (p) => `the route would write to its own source table ${p.table}`,
+    hint: "use another database or table as the target",
+  }),
+  VERIFY: errorRow<{ reason: string }>({
+    kind: "config",
+    message: (p) => `cannot compare the tables: ${p.reason}`,
+  }),
   SCHEMA_CHANGED: errorRow<{ target: string }>({
     kind: "retryable",
     message: (p) => `the definition of ${p.target} changed during a write`,

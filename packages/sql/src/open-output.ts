@@ -1,4 +1,5 @@
 import { CHANGE_METADATA, Destination, type OpenContext, type Publisher } from "@mqb/sdk";
+import { type MirrorTarget, mirrorTargets } from "./changes/mirror-target.ts";
 import type { SqlxConfig } from "./config.ts";
 import { openDatabase } from "./database.ts";
 import { driverFor } from "./driver.ts";
@@ -21,7 +22,16 @@ export async function openOutput(config: SqlxConfig, context: OpenContext): Prom
   const states = (context.session.get(STATE) as Map<string, TableState> | undefined) ?? new Map<string, TableState>();
   context.session.set(STATE, states);
   const shared = await openDatabase(driver, config, context);
-  const release = (): Promise<void> => shared.release();
+  const mirrorTarget: MirrorTarget = {
+    database: shared.value,
+    dialect,
+    tableFor: (source) => (isMirror(config) ? mirrorTableName(source, dialect) : parseTableName(config.table, "table")),
+  };
+  if (writesColumns(config) && !isTemplated(config)) mirrorTargets(context).add(mirrorTarget);
+  const release = (): Promise<void> => {
+    mirrorTargets(context).delete(mirrorTarget);
+    return shared.release();
+  };
   const open = (table: TableName) =>
     openTable(
       { config, context, database: shared.value, dialect, table, target: `${target} ${table.written}`.trim(), release },

@@ -20,6 +20,16 @@ export function testMysql(server: Server): void {
     expect(sink.warnings()).toEqual(warnings);
   });
 
+  it("rejects a change whose key a case-insensitive collation would merge with another key", async () => {
+    const database = await createDatabase(server, "CREATE TABLE t (id varchar(9) COLLATE utf8mb4_general_ci PRIMARY KEY, v int)");
+    const sink = await openSink(database);
+    const insert = (id: string, v: number) => change("insert", { id, v });
+    const merged = expect.stringMatching(/^permanent: .*collation/);
+    expect(await sink.send(insert("a", 1), insert("A", 2), insert("b", 3))).toEqual(["ok", merged, "ok"]);
+    expect(await sink.send(insert("B", 4), change("delete", { id: "A" }))).toEqual([merged, "ok"]);
+    expect(await database.query("SELECT id, v FROM t ORDER BY id")).toEqual(["a|1", "b|3"]);
+  });
+
   it.each(["float(5,2)", "double(5,2)"])("reports numbers that %s rounds to its scale", async (type) => {
     const sink = await openSink(await createDatabase(server, `CREATE TABLE t (id int PRIMARY KEY, v ${type})`));
     await sink.send('{"id":1,"v":1.24}', '{"id":2,"v":1.239}');

@@ -8,11 +8,13 @@ import { init } from "./init.ts";
 import { run } from "./run.ts";
 import { checkpointReset, checkpointSet, checkpointShow, stateCheck, stateRepair } from "./state.ts";
 import { status } from "./status.ts";
+import { verify } from "./verify.ts";
 
 /** In the order of the help. */
 export const COMMANDS: readonly CommandDefinition[] = [
   run,
   copy,
+  verify,
   init,
   check,
   doctor,

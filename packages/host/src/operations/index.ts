@@ -22,3 +22,4 @@ export {
   routesList,
 } from "./routes.ts";
 export { stateCheck, stateRepair } from "./state/state.ts";
+export { verify } from "./verify.ts";

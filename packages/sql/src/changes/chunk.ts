@@ -1,5 +1,5 @@
 import { Fnv128 } from "./change-id.ts";
-import { qualifiedName, type SourceTable } from "./table-pattern.ts";
+import { sourceTableName, type SourceTable } from "./table-pattern.ts";
 
 export const OPERATIONS = ["insert", "update", "delete", "truncate"] as const;
 export const INSERT = 0;
@@ -16,7 +16,7 @@ export interface ChangedTable extends SourceTable {
 }
 
 export function changedTable({ schema, table }: SourceTable, keyColumns: readonly string[]): ChangedTable {
-  return { schema, table, keyColumns, idPrefix: Fnv128.of(Buffer.from(`${qualifiedName({ schema, table })}\0`)) };
+  return { schema, table, keyColumns, idPrefix: Fnv128.of(Buffer.from(`${sourceTableName({ schema, table })}\0`)) };
 }
 
 /** Details that few changes have. */

@@ -11,8 +11,9 @@ import type {} from "@mqb/core/unstable";
 import { Notifier, once } from "@mqb/sdk";
 import { type ChangeFilter, EMPTY_DELIVERY } from "./delivery-queue.ts";
 import type { MirrorState, MirrorTable } from "./mirror-state.ts";
+import { missingInTarget } from "./mirror-target.ts";
 import { SnapshotConsumer, type SnapshotReader } from "./snapshot-consumer.ts";
-import { compareTables, qualifiedName } from "./table-pattern.ts";
+import { compareTables, sourceTableName } from "./table-pattern.ts";
 
 export interface ChangeStream extends Consumer {
   /** All changes up to this position are acked. */
@@ -33,7 +34,7 @@ export interface MirrorSetup {
   readonly source: MirrorSource;
   readonly state: MirrorState;
   readonly refreshIntervalMs: number | null | undefined;
-  readonly context: Pick<OpenContext, "clock" | "log">;
+  readonly context: Pick<OpenContext, "clock" | "log" | "local" | "route">;
 }
 
 const DEFAULT_REFRESH_INTERVAL_MS = 10_000;
@@ -68,6 +69,10 @@ export class MirrorConsumer implements Consumer {
   }
 
   static async open(setup: MirrorSetup): Promise<MirrorConsumer> {
+    const { source, state, context } = setup;
+    // A target table that was dropped would otherwise receive only the future changes.
+    for (const table of await missingInTarget(context, await source.listTables()))
+      if (state.wasStarted(table)) state.invalidate(table);
     const consumer = new MirrorConsumer(setup);
     await consumer.copyOrStream();
     return consumer;
@@ -182,8 +187,10 @@ export class MirrorConsumer implements Consumer {
 
   private async copy(pending: MirrorTable[]): Promise<void> {
     const { source, state, context } = this.setup;
-    const scans = pending.map(({ schema, table }) => ({ schema, table, truncate: state.wasStarted({ schema, table }) }));
-    const names = scans.map((scan) => qualifiedName(scan) + (scan.truncate ? " (replacing its rows)" : ""));
+    // A truncate event also makes the sink create a table that has no rows.
+    const missing = await missingInTarget(context, pending);
+    const scans = pending.map((table) => ({ ...table, truncate: state.wasStarted(table) || missing.includes(table) }));
+    const names = pending.map((table) => sourceTableName(table) + (state.wasStarted(table) ? " (replacing its rows)" : ""));
     context.log.info(`copying ${names.join(", ")}`);
     for (const table of pending) state.invalidate(table);
     await state.save();

@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
 import type { ChangeCheckpoint } from "./checkpoint.ts";
-import { qualifiedName, type SourceTable } from "./table-pattern.ts";
+import { sourceTableName, type SourceTable } from "./table-pattern.ts";
 
 /** A catalog fact that the copied rows depend on: a column, a partition or the table's identity. */
 export interface TablePart {
@@ -74,18 +74,18 @@ export class MirrorState {
 
   /** Whether the target may contain rows from an earlier copy. */
   wasStarted(table: SourceTable): boolean {
-    return this.entries.has(qualifiedName(table));
+    return this.entries.has(sourceTableName(table));
   }
 
   /** Whether a copy of the table, past or future, includes the change at `position`. */
   includes(table: SourceTable, position: bigint): boolean {
-    const copied = this.entries.get(qualifiedName(table))?.position;
+    const copied = this.entries.get(sourceTableName(table))?.position;
     return copied === undefined || position <= copied;
   }
 
   /** Marks a table as incomplete, so that it is copied from the start. */
   invalidate(table: SourceTable): void {
-    this.set(qualifiedName(table), { parts: [] });
+    this.set(sourceTableName(table), { parts: [] });
   }
 
   invalidateAll(): void {
@@ -93,16 +93,16 @@ export class MirrorState {
   }
 
   complete(table: MirrorTable, position: bigint): void {
-    this.set(qualifiedName(table), { position, parts: table.parts.map(digest) });
+    this.set(sourceTableName(table), { position, parts: table.parts.map(digest) });
   }
 
   /** Compares the catalog with the state, and returns the tables that need a copy. */
   reconcile(tables: readonly MirrorTable[]): MirrorTable[] {
-    const listed = new Set(tables.map(qualifiedName));
+    const listed = new Set(tables.map(sourceTableName));
     for (const [name, { position }] of this.entries)
       if (position !== undefined && !listed.has(name)) this.set(name, { parts: [] });
     return tables.filter((table) => {
-      const { position, parts = [] } = this.entries.get(qualifiedName(table)) ?? {};
+      const { position, parts = [] } = this.entries.get(sourceTableName(table)) ?? {};
       if (position === undefined) return true;
       const added = table.parts.filter((part) => !parts.includes(digest(part)));
       const isStale = table.parts.length - added.length < parts.length || added.some(({ hasData }) => hasData);

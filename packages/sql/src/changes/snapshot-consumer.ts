@@ -6,7 +6,7 @@ import type { FieldOptions } from "./fields.ts";
 import { FlowControl } from "./flow-control.ts";
 import { ChangeLog } from "./log.ts";
 import { RowIndexer } from "./row-indexer.ts";
-import { qualifiedName, type SourceTable } from "./table-pattern.ts";
+import { sourceTableName, type SourceTable } from "./table-pattern.ts";
 
 /** One table of a snapshot. */
 export interface TableScan extends SourceTable {
@@ -107,7 +107,7 @@ export class SnapshotConsumer implements Consumer, SnapshotOutput {
         mode: "snapshot",
         ...reader.status.details,
         tables: scans.length,
-        table: this.current ? qualifiedName(this.current) : null,
+        table: this.current ? sourceTableName(this.current) : null,
         rows: this.acked,
         unsettled: this.log.unsettled,
       },

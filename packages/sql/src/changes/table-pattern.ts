@@ -4,7 +4,7 @@ export interface SourceTable {
 }
 
 /** The name in `mqb.change.table`. */
-export function qualifiedName({ schema, table }: SourceTable): string {
+export function sourceTableName({ schema, table }: SourceTable): string {
   return `${schema}.${table}`;
 }
 

@@ -4,7 +4,8 @@ import {
   compareTables,
   MirrorConsumer,
   MirrorState,
-  qualifiedName,
+  rejectSelfMirror,
+  sourceTableName,
   type SourceTable,
   type TablePatterns,
 } from "@mqb/sql";
@@ -22,7 +23,8 @@ export async function openMirror(resources: Resources, server: Server, patterns:
   const { config, context, target } = resources;
   const state = await MirrorState.load(resources.checkpoint, context.session, server.identity);
   const catalog = new MirrorCatalog(resources, patterns, state);
-  await catalog.listTables();
+  const tables = await catalog.listTables();
+  await resources.withSession((session) => rejectSelfMirror(context, "mysql", tables, (sql) => session.query(sql)));
   // Later, a pattern without a match means that a table was dropped, which must not stop the others.
   const [unmatched] = catalog.unmatched;
   if (state.isNew && unmatched !== undefined) throw errors.NO_TABLE({ table: unmatched, target });
@@ -79,7 +81,7 @@ class MirrorCatalog implements MirrorHooks {
     await this.resources.withSession(async (session) => {
       const { tables, unmatched } = await findSelectedTables(session, this.patterns);
       for (const table of tables.filter(({ isVersioned }) => isVersioned))
-        this.warnOnce(`${qualifiedName(table)} is skipped: system-versioned tables cannot be mirrored`);
+        this.warnOnce(`${sourceTableName(table)} is skipped: system-versioned tables cannot be mirrored`);
       this.tables = tables.filter(({ isVersioned }) => !isVersioned);
       this.unmatched = unmatched;
       this.cascades = await unloggedCascades(session, this.tables);
@@ -87,8 +89,8 @@ class MirrorCatalog implements MirrorHooks {
     for (const { child, parent } of this.cascades) {
       const effect = this.patterns.matches(parent)
         ? "so the whole table is copied again whenever one may have run"
-        : `so they are not mirrored; add ${qualifiedName(parent)} to tables`;
-      this.warnOnce(`the server does not log foreign key actions (CASCADE, SET NULL) on ${qualifiedName(child)}, ${effect}`);
+        : `so they are not mirrored; add ${sourceTableName(parent)} to tables`;
+      this.warnOnce(`the server does not log foreign key actions (CASCADE, SET NULL) on ${sourceTableName(child)}, ${effect}`);
     }
     this.listedVersion = version;
     return this.tables;

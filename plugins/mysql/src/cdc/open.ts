@@ -1,5 +1,5 @@
 import type { Consumer, OpenContext } from "@mqb/core/plugin";
-import { LatestWriter, PhasedConsumer, qualifiedName, type TablePatterns } from "@mqb/sql";
+import { LatestWriter, PhasedConsumer, sourceTableName, type TablePatterns } from "@mqb/sql";
 import { errors } from "../errors.ts";
 import { formatPosition, parsePosition } from "./binlog-position.ts";
 import { unloggedCascades } from "./cascades.ts";
@@ -116,7 +116,7 @@ async function warnOfCascades(resources: Resources, tables: readonly SelectedTab
   if (session.has(CHECKED_CASCADES)) return;
   const cascades = await resources.withSession((one) => unloggedCascades(one, tables));
   session.set(CHECKED_CASCADES, true);
-  const children = [...new Set(cascades.map(({ child }) => qualifiedName(child)))].sort();
+  const children = [...new Set(cascades.map(({ child }) => sourceTableName(child)))].sort();
   if (children.length === 0) return;
   log.warn(
     `${resources.target} does not log changes made by foreign key actions (CASCADE, SET NULL), so they are not captured for ${children.join(", ")}; update or delete child rows explicitly, or use MySQL 9.6 or newer`,

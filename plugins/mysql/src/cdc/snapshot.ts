@@ -4,7 +4,7 @@ import {
   changedTable,
   INSERT,
   type MirrorTable,
-  qualifiedName,
+  sourceTableName,
   RowIndexer,
   type SnapshotOutput,
   type SnapshotReader,
@@ -90,7 +90,7 @@ export function openSnapshot(
             fields: { ids: new ChangeIds(config.id_hash ?? "fnv1a"), names: metadataNames(start.base), source, sourceMetadata },
             status: { target, details: { source } },
             read: (scan, output) => scanner.read(scan, output),
-            resumeKey: (table, payload) => scanner.resumeKey(qualifiedName(table), payload),
+            resumeKey: (table, payload) => scanner.resumeKey(sourceTableName(table), payload),
             classify: (error) => classifyCdcError(error, target, formatPosition(start.base, start.position)),
             close() {
               release();
@@ -128,10 +128,10 @@ class TableScanner {
 
   async read(scan: TableScan, output: SnapshotOutput): Promise<void> {
     const { session } = this;
-    const name = qualifiedName(scan);
+    const name = sourceTableName(scan);
     this.isReading = true;
     const patterns = await tablePatterns(session, this.resources.config);
-    const [table] = (await findSelectedTables(session, patterns, (one) => qualifiedName(one) === name)).tables;
+    const [table] = (await findSelectedTables(session, patterns, (one) => sourceTableName(one) === name)).tables;
     const info = table && (await describe(session, { schema: scan.schema, table: scan.table, written: name }));
     // The table may have been dropped.
     if (info) await this.stream(scan, info, table.key, output);
@@ -153,7 +153,7 @@ class TableScanner {
     const ordered = orderBy === undefined ? undefined : selectInOrder(info, orderBy, scan.after, this.resources.target);
     const sql = ordered ?? `SELECT ${selectList(info.columns)} FROM ${info.sql}`;
     const forms = info.columns.map(formOf);
-    if (ordered !== undefined) this.cursors.set(qualifiedName(scan), orderBy!);
+    if (ordered !== undefined) this.cursors.set(sourceTableName(scan), orderBy!);
     const names = info.columns.map(({ name }) => name);
     const memory = Buffer.allocUnsafeSlow(2 * PAGE_BYTES);
     const append = pageAppender(scan, key, output);

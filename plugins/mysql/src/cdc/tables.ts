@@ -1,5 +1,5 @@
 import type { TableDescription } from "@mqb/core/plugin";
-import { describeChangedTable, type MirrorTable, qualifiedName, type SourceTable, TablePatterns } from "@mqb/sql";
+import { describeChangedTable, type MirrorTable, sourceTableName, type SourceTable, TablePatterns } from "@mqb/sql";
 import { describe } from "../catalog.ts";
 import type { Session } from "../client/session.ts";
 import { readAddress } from "../client/url.ts";
@@ -62,7 +62,7 @@ export async function describeTables(
   patterns: TablePatterns,
   name: string | undefined,
 ): Promise<TableDescription[]> {
-  const isRequested = (table: SourceTable): boolean => name === undefined || qualifiedName(table) === name;
+  const isRequested = (table: SourceTable): boolean => name === undefined || sourceTableName(table) === name;
   const descriptions: TableDescription[] = [];
   for (const { schema, table, key } of (await findSelectedTables(session, patterns, isRequested)).tables) {
     const info = await describe(session, { schema, table, written: table });

@@ -1,5 +1,5 @@
 import { describeError, isMqbError, type ProbeContext, type ProbeResult } from "@mqb/core/plugin";
-import { qualifiedName } from "@mqb/sql";
+import { sourceTableName } from "@mqb/sql";
 import { target as targetOf } from "../client/url.ts";
 import { rawRows } from "../raw.ts";
 import { type CdcConfig, consumeOf, slotOf } from "./config.ts";
@@ -65,7 +65,7 @@ async function probeTables(client: Client, config: CdcConfig, found: ProbeResult
   const { tables, unmatched } = await findSelectedTables(client, config);
   if (unmatched.length > 0) found.push({ check: "exists", ok: false, detail: `no table matches ${unmatched.join(", ")}` });
   else found.push({ check: "exists", ok: true, detail: `${tables.length} tables are selected` });
-  const lacking = tables.filter(({ lacksIdentity }) => lacksIdentity).map(qualifiedName);
+  const lacking = tables.filter(({ lacksIdentity }) => lacksIdentity).map(sourceTableName);
   if (lacking.length > 0)
     found.push({ check: "identity", ok: true, detail: `only inserts are published for ${lacking.join(", ")}` });
 }
@@ -85,7 +85,7 @@ async function probePublication(client: Client, name: string, config: CdcConfig,
     found.push({
       check: "identity",
       ok: false,
-      detail: `no primary key and no replica identity: ${lacking.map(qualifiedName).join(", ")}`,
+      detail: `no primary key and no replica identity: ${lacking.map(sourceTableName).join(", ")}`,
       hint: "PostgreSQL rejects UPDATE and DELETE on published tables without one: add a primary key, or ALTER TABLE … REPLICA IDENTITY FULL",
     });
 }

@@ -15,7 +15,7 @@ import { discoverPlugins } from "../../plugins/discover.ts";
 import { loadRegistry } from "../../plugins/load.ts";
 import { checkFiles, endsAtEof } from "./files.ts";
 import type { CopyInput } from "./input.ts";
-import { copyIdentity, type ResumeKind, resumeInput, withoutPosition } from "./resume.ts";
+import { copyIdentity, type ResumeKind, resumeInput, resumesByDefault, withoutPosition } from "./resume.ts";
 
 export const COPY_ROUTE = "copy";
 const DEFAULTS = { concurrency: 4, batch_size: 1024 };
@@ -72,11 +72,11 @@ export async function prepareCopy(options: CopyInput, context: HostContext): Pro
     });
   let route: ReturnType<typeof checkRoute>;
   let resume: ResumeKind = "off";
-  if (options.resume) {
+  if (options.resume ?? resumesByDefault(input, registry)) {
     // The id excludes secrets, and only a checked route identifies them.
-    const draft = check(resumeInput(input, COPY_ROUTE, registry).input);
+    const draft = check(resumeInput(input, COPY_ROUTE, output, registry).input);
     const id = copyIdentity({ source: unfiltered, destination: output, filter }, draft.plan);
-    const resumed = resumeInput(input, id, registry);
+    const resumed = resumeInput(input, id, output, registry);
     resume = resumed.kind;
     route = check(resumed.input);
   } else route = check(options.resume === false ? withoutPosition(input, registry) : input);

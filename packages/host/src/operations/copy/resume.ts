@@ -38,11 +38,18 @@ export function copyIdentity({ source, destination, filter }: CopyKey, plan: Rou
  * Configures the input to store its position under `id`.
  * @throws A `config` error if the source cannot resume.
  */
-export function resumeInput(input: Endpoint, id: string, registry: Registry): Resumed {
+export function resumeInput(input: Endpoint, id: string, output: Endpoint, registry: Registry): Resumed {
   const { type, config, definition } = partsOf(input, registry);
   if (type === "file" || !definition?.resume) throw hostErrors.RESUME_UNSUPPORTED({ source: type });
-  const resumed = definition.resume(config, id);
+  const target = partsOf(output, registry);
+  const resumed = definition.resume(config, id, target.definition?.stateStore?.(target.config));
   return { input: { ...input, [type]: resumed }, kind: kindOf(config, resumed) };
+}
+
+/** Whether the source keeps a position even without `--resume`, as a database mirror does. */
+export function resumesByDefault(input: Endpoint, registry: Registry): boolean {
+  const { config, definition } = partsOf(input, registry);
+  return definition?.resumesByDefault?.(config) ?? false;
 }
 
 /** Configures the input to neither read nor store a position. */

@@ -68,7 +68,7 @@ export class ChangeReader {
     if (event) this.checkSourceTable(event);
     if (event && this.looseKey && !batch.metadata(index).has("mysql.operation"))
       this.setup.warnings.warn(
-        `the collation of the key column ${this.looseKey.name} ignores case: source rows with keys such as "a" and "A" overwrite each other; use a binary collation`,
+        `the collation of the key column ${this.looseKey.name} ignores case: of two source rows with keys such as "a" and "A", the second is rejected; use a binary collation`,
       );
     let change: Change;
     if (event?.operation === "truncate") change = { type: "truncate" };

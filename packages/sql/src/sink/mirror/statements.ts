@@ -1,5 +1,6 @@
 import type { Bound, ColumnInfo, KeyedTable, Sql, TableInfo, TableTransaction } from "../../contract.ts";
 import { errors } from "../../errors.ts";
+import { chunks } from "../../state/batches.ts";
 import type { Change, Row, Write } from "./change-reader.ts";
 
 /** Keeps a DELETE well below SQLite's limit on expression depth. */
@@ -64,7 +65,11 @@ export class ChangeStatements {
         columns.map((column) => row.get(column)),
       );
     }
+    const keys = changes.slice(start, i).map((change) => (change as Write).key);
+    await this.rejectMergedKeys(keys);
     await this.transaction.upsert(columns, [...rows.values()]);
+    // The rows may also collide with each other.
+    if (keys.length > 1) await this.rejectMergedKeys(keys);
     return i - start;
   }
 
@@ -72,10 +77,31 @@ export class ChangeStatements {
     const conditions: Sql[] = [];
     for (const change of changes.slice(start, start + MAX_DELETES)) {
       if (change.type !== "delete") break;
-      conditions.push(this.matches(change.key));
+      conditions.push(this.matchesExactly(change.key));
     }
     await this.delete(join(conditions, " OR "));
     return conditions.length;
+  }
+
+  /** Throws if the collation treats a stored key, other than `except`, as equal to a different key in `keys`. */
+  private async rejectMergedKeys(keys: readonly Row[], except?: Row): Promise<void> {
+    const column = [...keys[0]!.keys()].find(({ ignoresCase }) => ignoresCase);
+    if (!column) return;
+    const others = except ? [" AND NOT ", ...this.matchesExactly(except)] : [];
+    for (const part of chunks(keys, MAX_DELETES)) {
+      const conflicts = part.map((key) => [...this.matches(key), " AND NOT ", ...this.matchesExactly(key), ...others]);
+      if (!(await this.exists(join(conflicts, " OR ")))) continue;
+      throw errors.CHANGE({
+        operation: "insert or update",
+        reason: `the collation of the key column ${column.name} treats its key as equal to that of another row`,
+        hint: "give the column a binary collation, and copy the table again",
+      });
+    }
+  }
+
+  private matchesExactly(key: Row): Sql {
+    const exact = [...key].filter(([column]) => column.ignoresCase).map(([column, value]) => this.table.identical(column, value));
+    return ["(", ...join([this.matches(key), ...exact], " AND "), ")"];
   }
 
   private async remove(row: Row): Promise<void> {
@@ -88,6 +114,8 @@ export class ChangeStatements {
 
   /** Updates in place, which preserves unchanged and target-only columns and lets foreign keys cascade. */
   private async update({ row, key, previous, isPartial }: Write): Promise<void> {
+    await this.rejectMergedKeys([key], previous);
+    if (previous) await this.rejectMergedKeys([previous], key);
     let where = this.matches(previous ?? key);
     // The new key is already taken if this event is a replay. NOT covers keys that the collation treats as equal.
     if (previous && (await this.exists([...this.matches(key), " AND NOT ", ...where]))) {

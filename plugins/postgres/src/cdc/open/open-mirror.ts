@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import type { Consumer } from "@mqb/core/plugin";
-import { MirrorConsumer, MirrorState, qualifiedName, type SnapshotReader } from "@mqb/sql";
+import { MirrorConsumer, MirrorState, rejectSelfMirror, sourceTableName, type SnapshotReader } from "@mqb/sql";
 import type pg from "pg";
 import { errors } from "../../errors.ts";
 import { rawRows } from "../../raw.ts";
@@ -24,6 +24,7 @@ export async function openMirror(resources: Resources, admin: pg.Client): Promis
   const found = await existingSlot(admin, config, target);
   // Later, a pattern without a match means that a table was dropped, which must not stop the others.
   if (state.isNew && unmatched[0] !== undefined) throw errors.NO_TABLE({ table: unmatched[0], target });
+  await rejectSelfMirror(context, "postgres", tables, (sql) => admin.query(sql));
   await publishSelectedTables(resources, admin, tables);
   if (!found) {
     if (!state.isNew) context.log.warn(`the replication slot "${slot}" is missing, so all tables are copied again`);
@@ -63,7 +64,7 @@ export async function publishSelectedTables(
   const { config, context, target } = resources;
   const tables = selected.filter(({ isUnlogged }) => !isUnlogged);
   for (const table of selected) {
-    const name = qualifiedName(table);
+    const name = sourceTableName(table);
     const effect =
       consumeOf(config) === "mirror"
         ? "the whole table is copied again after an update or delete"

@@ -1,5 +1,5 @@
 import type { TableDescription } from "@mqb/core/plugin";
-import { describeChangedTable, qualifiedName, type SourceTable } from "@mqb/sql";
+import { describeChangedTable, sourceTableName, type SourceTable } from "@mqb/sql";
 import type pg from "pg";
 import { describe } from "../../catalog.ts";
 import type { CdcConfig } from "../config.ts";
@@ -12,14 +12,14 @@ export async function describeTables(
   config: CdcConfig,
   name: string | undefined,
 ): Promise<TableDescription[]> {
-  const isRequested = (table: SourceTable): boolean => name === undefined || qualifiedName(table) === name;
+  const isRequested = (table: SourceTable): boolean => name === undefined || sourceTableName(table) === name;
   const tables =
     config.publication == null
       ? (await findSelectedTables(client, config, isRequested)).tables.filter(({ isUnlogged }) => !isUnlogged)
       : ((await findPublication(client, config.publication))?.tables.filter(isRequested) ?? []);
   const descriptions: TableDescription[] = [];
   for (const table of tables) {
-    const info = await describe(client, { schema: table.schema, table: table.table, written: qualifiedName(table) });
+    const info = await describe(client, { schema: table.schema, table: table.table, written: sourceTableName(table) });
     if (!info) continue;
     const columns = info.columns.filter(({ name }) => table.columns.some((published) => published.name === name));
     descriptions.push(describeChangedTable(table, { ...info, columns, primaryKey: table.primaryKey }, "postgres"));

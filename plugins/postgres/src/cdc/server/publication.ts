@@ -1,5 +1,5 @@
 import type { Logger } from "@mqb/core/plugin";
-import { qualifiedName, quoteIdentifier, type SourceTable } from "@mqb/sql";
+import { sourceTableName, quoteIdentifier, type SourceTable } from "@mqb/sql";
 import type pg from "pg";
 import { errors } from "../../errors.ts";
 import { rawRows } from "../../raw.ts";
@@ -109,14 +109,14 @@ async function resolveNames(client: pg.ClientBase, written: readonly string[], t
 /** @param table The `table` option of an `sqlx` input, which does not restrict the publication. */
 export function publicationWarnings({ tables }: Publication, name: string, table: string | undefined): string[] {
   const warnings: string[] = [];
-  const lacking = tables.filter(({ lacksIdentity }) => lacksIdentity).map(qualifiedName);
+  const lacking = tables.filter(({ lacksIdentity }) => lacksIdentity).map(sourceTableName);
   if (lacking.length > 0)
     warnings.push(
       `${lacking.join(", ")}: no primary key and no replica identity; PostgreSQL rejects UPDATE and DELETE on these tables while they are in publication "${name}"`,
     );
   const isNamed = (one: SourceTable): boolean =>
-    [qualifiedName(one), one.table].some((written) => written.toLowerCase() === table?.toLowerCase());
-  const others = table === undefined ? [] : tables.filter((one) => !isNamed(one)).map(qualifiedName);
+    [sourceTableName(one), one.table].some((written) => written.toLowerCase() === table?.toLowerCase());
+  const others = table === undefined ? [] : tables.filter((one) => !isNamed(one)).map(sourceTableName);
   const more = others.length > MAX_LISTED_TABLES ? [`${others.length - MAX_LISTED_TABLES} more`] : [];
   if (others.length > 0)
     warnings.push(

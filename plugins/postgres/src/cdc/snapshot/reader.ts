@@ -1,5 +1,5 @@
 import { isJsonArray, isJsonObject, JsonNumber, parseJson, writeJson } from "@mqb/json";
-import { ChangeIds, qualifiedName, quoteIdentifier, type SnapshotReader } from "@mqb/sql";
+import { ChangeIds, sourceTableName, quoteIdentifier, type SnapshotReader } from "@mqb/sql";
 import type pg from "pg";
 import { cut, setStatements } from "../../client/connect.ts";
 import { literal } from "../../source/row-json.ts";
@@ -42,7 +42,7 @@ export function snapshotReader(
   const { config, slot, target, types, sourceMetadata } = resources;
   const [publication] = publicationsOf(config);
   const isMirror = consumeOf(config) === "mirror";
-  const byName = new Map(tables.map((table) => [qualifiedName(table), table]));
+  const byName = new Map(tables.map((table) => [sourceTableName(table), table]));
   // A mirror restarts an interrupted table, so it needs no order.
   const cursorOf = ({ primaryKey }: PublishedTable) => (isMirror || primaryKey.length > 1 ? undefined : primaryKey[0]);
   let isCopying = false;
@@ -52,7 +52,7 @@ export function snapshotReader(
     fields: { ids: new ChangeIds(config.id_hash ?? "fnv1a"), names: NAMES, source: slot, sourceMetadata },
     status: { target: `${target} ${publication}`, details: { slot, publication } },
     async read(scan, output) {
-      const table = byName.get(qualifiedName(scan));
+      const table = byName.get(sourceTableName(scan));
       // It was dropped just before the snapshot.
       if (!table) return;
       const { to: copyTo } = await import("pg-copy-streams");
@@ -71,7 +71,7 @@ export function snapshotReader(
       isCopying = false;
     },
     resumeKey(name, payload) {
-      const table = byName.get(qualifiedName(name))!;
+      const table = byName.get(sourceTableName(name))!;
       const cursor = cursorOf(table);
       return cursor === undefined ? undefined : keyText(payload, table, cursor);
     },

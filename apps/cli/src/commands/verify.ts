@@ -1,0 +1,47 @@
+import { type OutputOf, operations } from "@mqb/host";
+import { Argument } from "commander";
+import { defineCommand, integerOption, JSON_OPTION, PLUGIN_OPTION } from "../command.ts";
+import { EXIT } from "../exit.ts";
+import { indent } from "../format.ts";
+
+type Report = OutputOf<typeof operations.verify>;
+
+export const verify = defineCommand<{ readonly examples?: number }>({
+  name: "verify",
+  summary: "Compare SQL tables with their copies",
+  description:
+    "Reads both sides once and matches rows by primary key, across database systems and collations. Memory use is bounded; unmatched rows are held in temporary files. Exits with 1 if there is a difference. Changes that a mirror has not applied yet count as differences, so pause writes first.",
+  arguments: [
+    new Argument("<source>", "a database URI with table=NAME or tables=PATTERN (default: all tables)"),
+    new Argument("<target>", "a database URI; without table=NAME, tables are found as a mirror names them"),
+  ],
+  options: [integerOption("--examples <n>", "the differing rows to list per table (default: 10)", 0, 10_000), PLUGIN_OPTION, JSON_OPTION],
+  examples: [
+    "mqb verify 'postgres://app@db/shop?tables=public.*' postgres://app@replica/shop",
+    "mqb verify 'mysql://app@db/sakila?table=film' 'sqlite://films.db?table=film'",
+  ],
+  async run({ args: [source = "", target = ""], options, host, output, runtime }) {
+    const input = { source, target, examples: options.examples };
+    const report = await host.execute(operations.verify, input, { signal: runtime.stop });
+    output.print(report, render);
+    return report.equal ? EXIT.ok : EXIT.failed;
+  },
+});
+
+function render({ tables }: Report): string[] {
+  const differing = tables.filter(({ equal }) => !equal).length;
+  return [...tables.flatMap(renderTable), `tables: ${tables.length - differing} equal, ${differing} different`];
+}
+
+function renderTable(table: Report["tables"][number]): string[] {
+  const { source, target, missing, extra, changed, missing_columns: missingColumns } = table;
+  if (!table.target_exists) return [`${source}: the target has no table ${target}`];
+  const result = table.equal ? "equal" : `${missing} missing, ${extra} extra, ${changed} changed`;
+  return [
+    `${source}: ${result} (${table.source_rows} source rows)`,
+    ...indent(missingColumns.map((name) => `the target has no column ${name}`)),
+    ...indent(
+      table.examples.map(({ kind, key, columns }) => `${kind} ${key}${columns.length > 0 ? `: ${columns.join(", ")}` : ""}`),
+    ),
+  ];
+}

@@ -1,0 +1,91 @@
+import { canonicalJson, isJsonArray, isJsonObject, JsonNumber, type JsonValue, parseJson } from "@mqb/json";
+import type { ColumnType } from "@mqb/sdk";
+
+/** Converts a value that is not SQL NULL to a string that is equal in every database if the values are equal. */
+export type Canonicalizer = (value: JsonValue) => string;
+
+const NUMBER = /^([+-]?)(?=\.?\d)(\d*)(?:\.(\d*))?(?:e([+-]?\d{1,4}))?$/i;
+const TIMESTAMP = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d:\d\d)(\.\d+)? ?(Z|[+-]\d\d(?::\d\d)?)?)?$/;
+const TRUE = new Set(["true", "t", "1", "\u0001"]);
+const FALSE = new Set(["false", "f", "0", "\u0000"]);
+
+/**
+ * @param compareAs The type of the source column.
+ * @param stored The type of the column that the values are read from, which determines their representation.
+ */
+export function canonicalizer(compareAs: ColumnType | undefined, stored: ColumnType | undefined): Canonicalizer {
+  switch (compareAs?.kind) {
+    case "boolean":
+      return (value) => (TRUE.has(text(value)) ? "1" : FALSE.has(text(value)) ? "0" : text(value));
+    case "integer":
+    case "decimal":
+      return (value) => (typeof value === "boolean" ? String(Number(value)) : canonicalNumber(text(value)));
+    case "float": {
+      const round = compareAs.bits === 32 ? Math.fround : Number;
+      return (value) => (NUMBER.test(text(value)) ? String(round(Number(text(value)))) : text(value));
+    }
+    case "binary":
+      if (stored?.kind === "binary" && stored.latin1) return (value) => Buffer.from(text(value), "latin1").toString("hex");
+      return (value) => text(value).replace(/^\\x/, "");
+    case "uuid":
+      return (value) => text(value).toLowerCase();
+    case "date":
+    case "timestamp":
+      return (value) => canonicalTimestamp(text(value));
+    case "time":
+      return (value) => text(value).replace(/\.\d+$/, trimFraction);
+    case "json":
+      return (value) => canonicalJson(deserialize(value, stored)).toString();
+    case "array": {
+      const element = canonicalizer(compareAs.element, compareAs.element);
+      const convert = (value: JsonValue): unknown =>
+        value === null ? null : isJsonArray(value) ? value.map(convert) : element(value);
+      return (value) => JSON.stringify(convert(deserialize(value, stored)));
+    }
+    default:
+      if (stored?.kind !== "binary" || compareAs?.kind !== "string") return text;
+      return (value) => Buffer.from(text(value).replace(/^\\x/, ""), "hex").toString();
+  }
+}
+
+function text(value: JsonValue): string {
+  if (value instanceof JsonNumber) return value.text;
+  return isJsonArray(value) || isJsonObject(value) ? canonicalJson(value).toString() : String(value);
+}
+
+/** MySQL and SQLite return JSON as a string that contains it. */
+function deserialize(value: JsonValue, stored: ColumnType | undefined): JsonValue {
+  const isNative = stored?.kind === "array" || (stored?.kind === "json" && !stored.serialized);
+  if (typeof value !== "string" || isNative) return value;
+  try {
+    return parseJson(Buffer.from(value));
+  } catch {
+    return value;
+  }
+}
+
+/** Plain decimal notation without leading or trailing zeros. No digit is rounded. */
+function canonicalNumber(number: string): string {
+  const match = NUMBER.exec(number);
+  if (!match) return number;
+  const [, sign, whole = "", fraction = "", exponent = "0"] = match;
+  const point = whole.length + Number(exponent);
+  const digits = ("0".repeat(Math.max(0, -point)) + whole + fraction).padEnd(point, "0");
+  const split = Math.max(0, point);
+  const plain = (digits.slice(0, split).replace(/^0+/, "") || "0") + trimFraction(`.${digits.slice(split)}`);
+  return sign === "-" && plain !== "0" ? `-${plain}` : plain;
+}
+
+/** A value without an offset counts as UTC. */
+function canonicalTimestamp(value: string): string {
+  const [, date, time = "00:00:00", fraction = "", zone = "Z"] = TIMESTAMP.exec(value) ?? [];
+  if (date === undefined) return value;
+  const instant = /[1-9]/.test(zone) ? new Date(`${date}T${time}${zone.padEnd(6, ":00")}`).toJSON() : undefined;
+  return `${instant?.slice(0, 19) ?? `${date}T${time}`}${trimFraction(fraction)}`;
+}
+
+function trimFraction(fraction: string): string {
+  let end = fraction.length;
+  while (fraction[end - 1] === "0") end--;
+  return end > 1 ? fraction.slice(0, end) : "";
+}

@@ -1,0 +1,137 @@
+import { hash } from "node:crypto";
+import { isJsonObject, parseJson } from "@mqb/json";
+import type { ColumnInfo, SqlDatabase, TableInfo } from "../contract.ts";
+import { canonicalizer } from "./canonical.ts";
+import { RowDiff, type Unmatched } from "./row-diff.ts";
+
+export interface RowDifference {
+  /** `missing`: only in the source. `extra`: only in the target. */
+  readonly kind: "missing" | "extra" | "changed";
+  /** A JSON object of the key columns, or of all columns if there is no key. Long values are shown as hashes. */
+  readonly key: string;
+  /** The columns that differ in a changed row. */
+  readonly columns: string[];
+}
+
+export interface TableComparison {
+  readonly sourceRows: number;
+  readonly targetRows: number;
+  readonly missing: number;
+  readonly extra: number;
+  readonly changed: number;
+  /** The target lacks these columns. They are compared as NULL. */
+  readonly missingColumns: string[];
+  readonly examples: RowDifference[];
+}
+
+export interface OpenTable {
+  readonly database: SqlDatabase;
+  readonly info: TableInfo;
+}
+
+export interface CompareOptions {
+  readonly maxExamples: number;
+  readonly signal: AbortSignal;
+}
+
+const MAX_MEMORY_BYTES = 8 * 1024 * 1024;
+const MAX_KEY_LENGTH = 200;
+const MAX_VALUE_LENGTH = 24;
+
+/** Reads both tables once, in any order, so the result does not depend on their collations. */
+export async function compareTable(
+  source: OpenTable,
+  target: OpenTable | undefined,
+  { maxExamples, signal }: CompareOptions,
+): Promise<TableComparison> {
+  const counterpart = ({ name }: ColumnInfo): ColumnInfo | undefined =>
+    target?.info.columns.find((one) => one.name === name) ??
+    target?.info.columns.find((one) => one.name.toLowerCase() === name.toLowerCase());
+  // PostgreSQL does not publish generated columns.
+  const columns = source.info.columns.filter((column) => !column.generated || counterpart(column));
+  const isKey = source.info.primaryKey?.length
+    ? (column: ColumnInfo) => source.info.primaryKey!.includes(column.name)
+    : (column: ColumnInfo) => !target?.info.primaryKey?.length || target.info.primaryKey.includes(counterpart(column)?.name ?? "");
+  const [keys, values] = [columns.filter(isKey), columns.filter((column) => !isKey(column))];
+
+  const diff = new RowDiff(MAX_MEMORY_BYTES);
+  const failed = new AbortController();
+  const scan = async (table: OpenTable, sign: number, stored: (column: ColumnInfo) => ColumnInfo | undefined) => {
+    const encoder = (list: readonly ColumnInfo[], maxLength: number) =>
+      rowEncoder(list.map((column) => [column.neutral ?? counterpart(column)?.neutral, stored(column)]), maxLength);
+    const [encodeKey, encodeValues] = [encoder(keys, MAX_KEY_LENGTH), encoder(values, MAX_VALUE_LENGTH)];
+    let rows = 0;
+    try {
+      const prepared = await table.database.prepareScan({ from: table.info, rfc3339: false });
+      await prepared.run(async ({ bytes, starts, ends, jsonNulls }) => {
+        signal.throwIfAborted();
+        failed.signal.throwIfAborted();
+        for (const [index, start] of starts.entries()) {
+          const row = parseJson(bytes.subarray(start, ends[index]));
+          const nulls = jsonNulls?.get(index);
+          diff.add(encodeKey(row, nulls), encodeValues(row, nulls), sign);
+        }
+        rows += starts.length;
+      }, signal);
+    } catch (error) {
+      failed.abort(error);
+    }
+    return rows;
+  };
+  try {
+    const [sourceRows, targetRows] = await Promise.all([
+      scan(source, 1, (column) => column),
+      target ? scan(target, -1, counterpart) : 0,
+    ]);
+    failed.signal.throwIfAborted();
+    const counts = { missing: 0, extra: 0, changed: 0 };
+    const examples: RowDifference[] = [];
+    for await (const unmatched of diff.unmatched()) {
+      signal.throwIfAborted();
+      const changed = Math.min(unmatched.source.count, unmatched.target.count);
+      counts.changed += changed;
+      counts.missing += unmatched.source.count - changed;
+      counts.extra += unmatched.target.count - changed;
+      if (examples.length < maxExamples) examples.push(toExample(unmatched, keys, values));
+    }
+    const missingColumns = target ? columns.filter((column) => !counterpart(column)).map(({ name }) => name) : [];
+    return { sourceRows, targetRows, ...counts, missingColumns, examples };
+  } finally {
+    diff.dispose();
+  }
+}
+
+/** Encodes some columns of a row as a JSON array on one line. */
+function rowEncoder(
+  columns: readonly (readonly [compareAs: ColumnInfo["neutral"], stored: ColumnInfo | undefined])[],
+  maxLength: number,
+): (row: ReturnType<typeof parseJson>, jsonNulls: readonly string[] | undefined) => string {
+  const fields = columns.map(([type, stored]) => ({ name: stored?.name, convert: canonicalizer(type, stored?.neutral) }));
+  return (row, jsonNulls) => {
+    const encoded = fields.map(({ name, convert }) => {
+      const value = name !== undefined && isJsonObject(row) ? row.get(name) : undefined;
+      if (value === undefined || (value === null && !jsonNulls?.includes(name!))) return null;
+      const text = convert(value);
+      // A hash is longer than a short value, so that the two cannot be confused.
+      return text.length <= maxLength ? text : `${text.slice(0, maxLength - 20)}…${hash("sha256", text, "base64").slice(0, 22)}`;
+    });
+    // readline would treat these separators as line breaks.
+    return JSON.stringify(encoded).replace(/[\u2028\u2029]/g, (char) => `\\u${char.charCodeAt(0).toString(16)}`);
+  };
+}
+
+function toExample(
+  { key, source, target }: Unmatched,
+  keys: readonly ColumnInfo[],
+  values: readonly ColumnInfo[],
+): RowDifference {
+  const [keyValues, before, after] = [key, source.values, target.values].map(
+    (json) => JSON.parse(json ?? "[]") as (string | null)[],
+  );
+  const kind = target.count === 0 ? "missing" : source.count === 0 ? "extra" : "changed";
+  return {
+    kind,
+    key: JSON.stringify(Object.fromEntries(keys.map(({ name }, i) => [name, keyValues![i]]))),
+    columns: kind === "changed" ? values.filter((_, i) => before![i] !== after![i]).map(({ name }) => name) : [],
+  };
+}
