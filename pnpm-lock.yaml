@@ -518,6 +518,9 @@ importers:
       '@mqb/sdk':
         specifier: workspace:*
         version: link:../sdk
+      '@mqb/sql':
+        specifier: workspace:*
+        version: link:../sql
       '@mqb/state':
         specifier: workspace:*
         version: link:../state

@@ -25,19 +25,27 @@ interface Pattern {
   readonly matches: (table: SourceTable) => boolean;
 }
 
+type TableList = string | readonly string[];
+
+export function splitTableList(written: TableList): readonly string[] {
+  return typeof written === "string" ? written.split(",").map((one) => one.trim()) : written;
+}
+
 /** The `tables` option: `name` or `schema.name`, where `*` matches any characters and a leading `!` excludes. */
 export class TablePatterns {
   private readonly included: readonly Pattern[];
   private readonly excluded: readonly Pattern[];
 
-  constructor(patterns: readonly string[], defaultSchema: string, ignoresCase = false) {
-    const compile = (written: string): Pattern => compilePattern(written, defaultSchema, ignoresCase);
+  constructor(written: TableList, defaultSchema: string, ignoresCase = false) {
+    const patterns = splitTableList(written);
+    const compile = (pattern: string): Pattern => compilePattern(pattern, defaultSchema, ignoresCase);
     this.included = patterns.filter((one) => !one.startsWith("!")).map(compile);
     this.excluded = patterns.filter((one) => one.startsWith("!")).map((one) => compile(one.slice(1)));
   }
 
   /** Returns the reason why a list is invalid, or `undefined`. */
-  static validate(patterns: readonly string[]): string | undefined {
+  static validate(written: TableList): string | undefined {
+    const patterns = splitTableList(written);
     const invalid = patterns.find((one) => !/^!?[^.!][^.]*(?:\.[^.]+)?$/.test(one));
     if (invalid !== undefined) return `"${invalid}" is not a table pattern; use name, schema.name or schema.*`;
     return patterns.some((one) => !one.startsWith("!")) ? undefined : "it selects no table; use * for all tables";

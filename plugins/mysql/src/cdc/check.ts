@@ -1,6 +1,6 @@
 import type { CheckContext, Diagnostic, MqbError } from "@mqb/core/plugin";
 import { checkTls } from "@mqb/net";
-import { sqlErrors, TablePatterns } from "@mqb/sql";
+import { splitTableList, sqlErrors, TablePatterns } from "@mqb/sql";
 import { readAddress } from "../client/url.ts";
 import { errors } from "../errors.ts";
 import { type CdcConfig, consumeOf } from "./config.ts";
@@ -39,6 +39,6 @@ function urlProblem({ url, tables }: CdcConfig): string | undefined {
   const address = readAddress(url);
   if (typeof address === "string") return address;
   if (!/^(?:mysql|mariadb):/i.test(url)) return "it must start with mysql:// or mariadb://";
-  const needsDatabase = !tables?.every((table) => table.includes("."));
+  const needsDatabase = !splitTableList(tables ?? "*").every((table) => table.includes("."));
   return needsDatabase && address.database === undefined ? "neither it nor tables names a database" : undefined;
 }

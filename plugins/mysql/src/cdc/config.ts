@@ -12,11 +12,11 @@ export const cdcSchema = z
       examples: ["mysql://replicator@db.example/shop"],
     }),
     tables: z
-      .array(text)
+      .union([text, z.array(text)])
       .nullish()
       .meta({
         description:
-          "The tables to read: `name` or `database.name`, where `*` matches any characters and a leading `!` excludes. Default: all tables of the URL's database.",
+          "The tables to read, as a list or separated by commas: `name` or `database.name`, where `*` matches any characters and a leading `!` excludes. Default: all tables of the URL's database.",
         examples: [["orders", "crm.*"]],
       }),
     consume: z.enum(CONSUME).nullish().meta({

@@ -21,11 +21,11 @@ export const cdcSchema = z
         examples: ["orders_pub"],
       }),
     tables: z
-      .array(text)
+      .union([text, z.array(text)])
       .nullish()
       .meta({
         description:
-          "The tables to read: `name` or `schema.name`, where `*` matches any characters and a leading `!` excludes. mqb creates and maintains the publications for them, named after the slot.",
+          "The tables to read, as a list or separated by commas: `name` or `schema.name`, where `*` matches any characters and a leading `!` excludes. mqb creates and maintains the publications for them, named after the slot.",
         examples: [["public.*", "!public.sessions"]],
       }),
     consume: z.enum(CONSUME).nullish().meta({

@@ -2,12 +2,10 @@ import { silentLogger } from "@mqb/core/plugin";
 import { FakeClock } from "@mqb/testkit";
 import type pg from "pg";
 import { expect, it } from "vitest";
-import { cdcSchema } from "../../src/cdc/config.ts";
 import { classifyCdcError } from "../../src/cdc/server/classify.ts";
 import { checkServer } from "../../src/cdc/server/server.ts";
 import { createSlot } from "../../src/cdc/server/slot.ts";
 
-const config = cdcSchema.parse({ url: "postgres://u@h/d", publication: "p", slot_name: "orders" });
 const TARGET = "postgres://h:5432/d";
 
 /** A server that gives one answer to whatever is asked. */

@@ -1,0 +1,25 @@
+import { fileURLToPath } from "node:url";
+import { runProcess } from "@mqb/testkit";
+import type { Database } from "./databases.ts";
+
+const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
+
+/** Starts the built CLI with the plugins of this checkout. */
+export function startCli(home: string, ...args: string[]): ReturnType<typeof runProcess> {
+  const env = { HOME: home, MQB_PLUGIN_DIR: `${ROOT}/plugins` };
+  return runProcess({ args: [`${ROOT}/apps/cli/dist/mqb.cjs`, ...args], cwd: home, env });
+}
+
+export async function runCli(home: string, ...args: string[]) {
+  await using process = startCli(home, ...args);
+  const { code } = await process.ended;
+  return { code, stdout: process.stdout, stderr: process.stderr };
+}
+
+/** The schema of a database's tables: `public`, or the MySQL database. */
+export const schemaOf = ({ url, name }: Database): string => (url.startsWith("postgres") ? "public" : name);
+
+/** The source argument of a mirror of all tables. */
+export function mirrorUri(source: Database): string {
+  return `${source.url.replace(/^(\w+):/, "$1-cdc:")}?tables=${schemaOf(source)}.*`;
+}
