@@ -1812,6 +1812,9 @@ importers:
 
   tests/sql:
     dependencies:
+      '@mqb/cli':
+        specifier: workspace:*
+        version: link:../../apps/cli
       '@mqb/config':
         specifier: workspace:*
         version: link:../../packages/config
@@ -1830,6 +1833,9 @@ importers:
       '@mqb/sdk':
         specifier: workspace:*
         version: link:../../packages/sdk
+      '@mqb/sql':
+        specifier: workspace:*
+        version: link:../../packages/sql
       '@mqb/sqlite':
         specifier: workspace:*
         version: link:../../plugins/sqlite
