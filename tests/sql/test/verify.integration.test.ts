@@ -11,10 +11,10 @@ function verify(source: Database, target: Database) {
 const TYPED = {
   postgres: [
     `CREATE TABLE t (id text PRIMARY KEY, big bigint, price numeric(30, 4), ratio real, exact double precision, flag boolean,
-      bytes bytea, day date, moment timestamptz, wall timestamp(3), hour time, doc jsonb, list int[], stamps timestamptz[], code uuid, padded char(4))`,
+      bytes bytea, day date, moment timestamptz, wall timestamp(3), hour time, doc jsonb, list int[], stamps timestamptz[], code uuid, padded char(4), address inet, span interval)`,
     `INSERT INTO t VALUES ('a', 9007199254740993, 12345678901234567890.1200, 0.1, 1e-7, true, '\\x00ff', '2031-04-05',
       '2031-04-05 06:07:08.5+02', '2031-04-05 06:07:08', '06:07:08.25', '{"b": 1.50, "a": [null, "x"]}', '{1,NULL}', '{2031-04-05 06:07:08+00}',
-      'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11', 'ab')`,
+      'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11', 'ab', '10.0.0.1', '1 day')`,
     `INSERT INTO t (id, doc) VALUES ('A', '"text"'), ('ä', 'null'), ('a ', NULL)`,
   ],
   mariadb: [

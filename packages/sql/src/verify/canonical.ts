@@ -1,19 +1,32 @@
 import { canonicalJson, isJsonArray, isJsonObject, JsonNumber, type JsonValue, parseJson } from "@mqb/json";
 import type { ColumnType } from "@mqb/sdk";
+import type { ColumnInfo } from "../contract.ts";
 
 /** Converts a value that is not SQL NULL to a string that is equal in every database if the values are equal. */
-export type Canonicalizer = (value: JsonValue) => string;
+type Canonicalizer = (value: JsonValue) => string;
 
 const NUMBER = /^([+-]?)(?=\.?\d)(\d*)(?:\.(\d*))?(?:e([+-]?\d{1,4}))?$/i;
 const TIMESTAMP = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d:\d\d)(\.\d+)? ?(Z|[+-]\d\d(?::\d\d)?)?)?$/;
 const TRUE = new Set(["true", "t", "1", "\u0001"]);
 const FALSE = new Set(["false", "f", "0", "\u0000"]);
 
+/** Parts of a value that PostgreSQL ignores, and prints or omits depending on how the value is read. */
+const INSIGNIFICANT: ReadonlyMap<string | undefined, RegExp> = new Map([
+  ["pg_catalog.bpchar", /(?<! ) +$/],
+  ["pg_catalog.inet", /(?<=^[\d.]+)\/32$|\/128$/],
+]);
+
 /**
- * @param compareAs The type of the source column.
- * @param stored The type of the column that the values are read from, which determines their representation.
+ * @param compareAs The source column.
+ * @param stored The column that the values are read from, which determines their representation.
  */
-export function canonicalizer(compareAs: ColumnType | undefined, stored: ColumnType | undefined): Canonicalizer {
+export function columnCanonicalizer(compareAs: ColumnInfo, stored: ColumnInfo | undefined): Canonicalizer {
+  const convert = canonicalizer(compareAs.neutral, stored?.neutral);
+  const suffix = INSIGNIFICANT.get(compareAs.base);
+  return suffix ? (value) => convert(value).replace(suffix, "") : convert;
+}
+
+function canonicalizer(compareAs: ColumnType | undefined, stored: ColumnType | undefined): Canonicalizer {
   switch (compareAs?.kind) {
     case "boolean":
       return (value) => (TRUE.has(text(value)) ? "1" : FALSE.has(text(value)) ? "0" : text(value));

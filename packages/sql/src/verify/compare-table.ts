@@ -1,7 +1,7 @@
 import { hash } from "node:crypto";
 import { isJsonObject, parseJson } from "@mqb/json";
 import type { ColumnInfo, SqlDatabase, TableInfo } from "../contract.ts";
-import { canonicalizer } from "./canonical.ts";
+import { columnCanonicalizer } from "./canonical.ts";
 import { RowDiff, type Unmatched } from "./row-diff.ts";
 
 export interface RowDifference {
@@ -58,7 +58,7 @@ export async function compareTable(
   const failed = new AbortController();
   const scan = async (table: OpenTable, sign: number, stored: (column: ColumnInfo) => ColumnInfo | undefined) => {
     const encoder = (list: readonly ColumnInfo[], maxLength: number) =>
-      rowEncoder(list.map((column) => [column.neutral ?? counterpart(column)?.neutral, stored(column)]), maxLength);
+      rowEncoder(list.map((column) => [column.neutral ? column : (counterpart(column) ?? column), stored(column)]), maxLength);
     const [encodeKey, encodeValues] = [encoder(keys, MAX_KEY_LENGTH), encoder(values, MAX_VALUE_LENGTH)];
     let rows = 0;
     try {
@@ -103,10 +103,10 @@ export async function compareTable(
 
 /** Encodes some columns of a row as a JSON array on one line. */
 function rowEncoder(
-  columns: readonly (readonly [compareAs: ColumnInfo["neutral"], stored: ColumnInfo | undefined])[],
+  columns: readonly (readonly [compareAs: ColumnInfo, stored: ColumnInfo | undefined])[],
   maxLength: number,
 ): (row: ReturnType<typeof parseJson>, jsonNulls: readonly string[] | undefined) => string {
-  const fields = columns.map(([type, stored]) => ({ name: stored?.name, convert: canonicalizer(type, stored?.neutral) }));
+  const fields = columns.map(([compareAs, stored]) => ({ name: stored?.name, convert: columnCanonicalizer(compareAs, stored) }));
   return (row, jsonNulls) => {
     const encoded = fields.map(({ name, convert }) => {
       const value = name !== undefined && isJsonObject(row) ? row.get(name) : undefined;
