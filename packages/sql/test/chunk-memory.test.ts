@@ -31,7 +31,7 @@ class Lab {
   write(rows: number): void {
     this.log.begin();
     for (let i = 0; i < rows; i++) {
-      const chunk = this.log.room(WIDTH + 16);
+      const chunk = this.log.reserve(WIDTH + 16);
       const end = chunk.front + WIDTH;
       chunk.bytes.fill(`${this.count} `, chunk.front, end);
       this.ends.finish(chunk, TABLE, INSERT, end, this.count++, 0);
@@ -71,11 +71,11 @@ function numbers(batch: MessageBatch): number[] {
 
 const range = (from: number, to: number): number[] => Array.from({ length: to - from }, (_, i) => from + i);
 
-it("memory that was released is written again", async () => {
+it("reuses a recycled chunk", async () => {
   expect((await new Lab().pass()).size).toBeLessThan(6);
 });
 
-it("memory of a delivery that is never released is left alone, beside others of its rows that are", async () => {
+it("does not reuse a chunk while one of its deliveries is not recycled", async () => {
   const lab = new Lab();
   lab.write(MANY);
   // The first chunk is a small one.
@@ -89,7 +89,7 @@ it("memory of a delivery that is never released is left alone, beside others of 
   expect(numbers(held.batch)).toEqual(range(from, from + 40));
 });
 
-it("what was handed out twice is left alone until both are released", async () => {
+it("does not reuse redelivered rows until both deliveries are recycled", async () => {
   const lab = new Lab();
   lab.write(MANY);
   const [small, first, second] = [lab.next(MANY), lab.next(40), lab.next(MANY)];
@@ -105,7 +105,7 @@ it("what was handed out twice is left alone until both are released", async () =
   expect(numbers(rest.batch)).toEqual(range(from + 40, from + 40 + rest.batch.length));
 });
 
-it("rows that are not acked yet are left alone, whoever has released them", async () => {
+it("does not reuse a chunk with unacked rows", async () => {
   const lab = new Lab();
   lab.write(MANY);
   const [small, first] = [lab.next(MANY), lab.next(40)];

@@ -64,7 +64,7 @@ describe("mqb checkpoint", () => {
     expect(await checkpoint(input, "show")).toContain(`value:   ${start}\n`);
 
     await checkpoint(input, "set", "--value", between);
-    await expect(checkpoint(input, "set", "--value", start)).rejects.toThrow(/goes forward only/);
+    await expect(checkpoint(input, "set", "--value", start)).rejects.toThrow(/cannot move back/);
     expect(await slot()).toBe(between);
     expect(await one("SELECT string_agg(convert_from(value, 'UTF8'), '') FROM copies")).toContain(between);
     expect(await drained(input)).toEqual([2]);

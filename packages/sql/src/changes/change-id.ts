@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 const WORD = 0x1_0000_0000;
 const PRIME_LOW = 0x13b;
 
-/** FNV-1a of 128 bits, byte by byte, in four words of 32 bits. The prime is 2^88 + 0x13b. */
+/** 128-bit FNV-1a in four 32-bit words, as mq-bridge derives message ids. The prime is 2^88 + 0x13b. */
 export class Fnv128 {
   private w0: number;
   private w1: number;
@@ -23,7 +23,7 @@ export class Fnv128 {
     return hash;
   }
 
-  /** Takes over the state of another one. */
+  /** Copies the state of another hash. */
   from({ w0, w1, w2, w3 }: Fnv128): this {
     this.w0 = w0;
     this.w1 = w1;
@@ -52,7 +52,7 @@ export class Fnv128 {
     return this;
   }
 
-  /** Sixteen bytes, the highest first. */
+  /** Writes 16 bytes, big-endian. */
   writeTo(out: Buffer): void {
     out.writeUInt32BE(this.w3, 0);
     out.writeUInt32BE(this.w2, 4);
@@ -72,10 +72,7 @@ export interface ChangeIdentity {
   readonly ordinal: number;
 }
 
-/**
- * Ids that are the same whenever a change is read: a hash of its table, key, operation, the end of its commit and its number
- * in the transaction.
- */
+/** Derives stable message ids from the table, key, operation, commit position and ordinal of a change. */
 export class ChangeIds {
   readonly bytes: Buffer = Buffer.alloc(16);
   private readonly kind: IdHash;
@@ -86,7 +83,7 @@ export class ChangeIds {
     this.kind = kind;
   }
 
-  /** Leaves the id in `bytes`. The key lies in `keys[from .. to)`. */
+  /** Writes the id to `bytes`. The key is `keys[from .. to)`. */
   hash(change: ChangeIdentity, keys: Buffer, from: number, to: number): void {
     const { tail, state } = this;
     tail.writeBigUInt64BE(change.lsn, 1);

@@ -7,11 +7,11 @@ export const UPDATE = 1;
 export const DELETE = 2;
 export const TRUNCATE = 3;
 
-/** What messages say of the table of a change. */
+/** The table of a change. */
 export interface ChangedTable extends SourceTable {
   /** Names of the columns that identify a row, in table order. */
   readonly keyColumns: readonly string[];
-  /** The hash of ids as far as all of its rows have it in common. */
+  /** The hash state after the table name, which all ids of this table share. */
   readonly idPrefix: Fnv128;
 }
 
@@ -21,7 +21,7 @@ export function changedTable({ schema, table }: SourceTable, keyColumns: readonl
 
 /** Details that few changes have. */
 export interface RowExtras {
-  /** The key before it was changed. */
+  /** The key before an update changed it. */
   oldKey?: string;
   /** JSON values of `keyColumns`, if they differ from the system-specific key stored in the chunk. */
   key?: readonly string[];
@@ -33,13 +33,13 @@ export interface RowExtras {
   jsonNulls?: readonly string[];
 }
 
-/** A row has about so many bytes; of large ones there are few. */
+/** The assumed row size, for sizing the index arrays. */
 const BYTES_OF_ROW = 128;
 const MAX_ROWS = 8192;
 
 /**
- * Changes one behind the other: their payloads as lines from the front of one buffer, their keys from its back. Only ever
- * added to, so that batches of what is ready are views of it while more comes.
+ * An append-only buffer of changes: payload lines grow from the front and keys from the back. Batches are views of the
+ * ready rows.
  */
 export class ChangeChunk {
   readonly bytes: Buffer;
@@ -50,24 +50,24 @@ export class ChangeChunk {
   readonly operations: Uint8Array;
   readonly relationOf: Uint16Array;
   readonly ordinals: Float64Array;
-  /** The place of the commit; known when a row is ready. */
+  /** Commit positions, set when a row becomes ready. */
   readonly lsns: BigUint64Array;
   readonly relations: ChangedTable[] = [];
   extras: Map<number, RowExtras> | undefined;
-  /** What a log calls a transaction beside its place, by that. */
+  /** Transaction ids (GTIDs) by position. */
   names: Map<bigint, string> | undefined;
-  /** The number of its first row among all. */
+  /** The index of the first row in the whole log. */
   readonly base: number;
   rows = 0;
-  /** Rows before it may be handed out. */
+  /** Rows before this index can be delivered. */
   ready = 0;
-  /** Behind the last payload, and before the keys. */
+  /** The offset after the last payload. */
   front = 0;
   back: number;
-  /** Deliveries of its rows that have not said that nobody looks at them any more. */
+  /** The number of deliveries that still reference this chunk. */
   retained = 0;
 
-  /** `used`: one of this size that nobody looks at any more; its memory is this one's from here on. */
+  /** @param used An unreferenced chunk of the same size, whose memory is reused. */
   constructor(base: number, size: number, used?: ChangeChunk) {
     const rows = Math.min(MAX_ROWS, Math.ceil(size / BYTES_OF_ROW));
     this.base = base;
@@ -83,11 +83,11 @@ export class ChangeChunk {
     this.lsns = used?.lsns ?? new BigUint64Array(rows);
   }
 
-  hasRoom(bytes: number): boolean {
+  hasCapacity(bytes: number): boolean {
     return this.rows < this.starts.length && this.back - this.front >= bytes && this.relations.length < 0xffff;
   }
 
-  /** Takes back the rows from this one on, which nobody has seen. Gives how many bytes their payloads had. */
+  /** Removes the undelivered rows from this index on, and returns the size of their payloads. */
   discard(from: number): number {
     const size = this.front;
     this.front = from > 0 ? this.ends[from - 1]! + 1 : 0;

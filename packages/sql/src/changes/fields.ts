@@ -7,25 +7,24 @@ import { JSON_NULLS } from "../json-nulls.ts";
 import type { ChangeIds } from "./change-id.ts";
 import { type ChangeChunk, OPERATIONS } from "./chunk.ts";
 
-/** How messages of a database name what they say of a change. */
+/** The system-specific metadata keys of a change. */
 export interface ChangeNames {
   readonly operation: string;
   readonly schema: string;
   readonly table: string;
   readonly key: string;
   readonly position: string;
-  /** What the log calls a transaction beside its place. */
   readonly transaction: string;
   readonly snapshot: string;
   readonly oldKey: string;
   readonly unchanged: string;
-  readonly sourceStamp: string;
-  readonly positionStamp: string;
-  readonly ordinalStamp: string;
+  readonly sourceKey: string;
+  readonly positionKey: string;
+  readonly ordinalKey: string;
   formatPosition(position: bigint): string;
 }
 
-/** `prefix` stands before all of them: `postgres`; the place is called `position` there, and whose it is `source`. */
+/** @example changeNames("postgres", "lsn", "slot", formatLsn) // postgres.lsn, mqb.src.postgres_slot, … */
 export function changeNames(
   prefix: string,
   position: string,
@@ -42,9 +41,9 @@ export function changeNames(
     snapshot: `${prefix}.snapshot`,
     oldKey: `${prefix}.old_key`,
     unchanged: `${prefix}.unchanged`,
-    sourceStamp: `mqb.src.${prefix}_${source}`,
-    positionStamp: `mqb.src.${prefix}_${position}`,
-    ordinalStamp: `mqb.src.${prefix}_ordinal`,
+    sourceKey: `mqb.src.${prefix}_${source}`,
+    positionKey: `mqb.src.${prefix}_${position}`,
+    ordinalKey: `mqb.src.${prefix}_ordinal`,
     formatPosition,
   };
 }
@@ -52,11 +51,10 @@ export function changeNames(
 export interface FieldOptions {
   readonly ids: ChangeIds;
   readonly names: ChangeNames;
-  /** Whose place it is. */
+  /** The slot or cursor that owns the position. */
   readonly source: string;
-  /** Whether messages carry their positions. */
+  /** Add the `mqb.src.*` metadata. */
   readonly sourceMetadata: boolean;
-  /** They are rows of the tables as they were, and not changes. */
   readonly isSnapshot: boolean;
 }
 
@@ -64,7 +62,7 @@ const DIGITS = Buffer.from("0123456789abcdef");
 const HYPHEN = 45;
 const SCAN_STACK = new Uint8Array(MAX_JSON_DEPTH);
 
-/** Ids and metadata of changes, made when somebody asks. `base` is the row at position 0. */
+/** Creates ids and metadata on demand. `base` is the chunk row of the batch's first message. */
 export class ChangeFields implements SlabFields {
   private readonly chunk: ChangeChunk;
   private readonly base: number;
@@ -76,7 +74,7 @@ export class ChangeFields implements SlabFields {
     this.options = options;
   }
 
-  /** A hash of what the change is; none for rows that nothing tells apart. */
+  /** Rows without a key have no stable id. */
   id(index: number): MessageId | undefined {
     return this.hash(this.base + index) ? idFromBytes(this.options.ids.bytes) : undefined;
   }
@@ -121,9 +119,9 @@ export class ChangeFields implements SlabFields {
       position: options.isSnapshot ? undefined : `${names.formatPosition(lsn)}#${chunk.ordinals[row]}`,
     });
     if (options.sourceMetadata) {
-      metadata.set(names.sourceStamp, options.source);
-      metadata.set(names.positionStamp, `${lsn}`);
-      metadata.set(names.ordinalStamp, `${chunk.ordinals[row]}`);
+      metadata.set(names.sourceKey, options.source);
+      metadata.set(names.positionKey, `${lsn}`);
+      metadata.set(names.ordinalKey, `${chunk.ordinals[row]}`);
     }
     return metadata;
   }
@@ -134,7 +132,7 @@ export class ChangeFields implements SlabFields {
     const operation = OPERATIONS[chunk.operations[row]!]!;
     if (to === from && operation !== "truncate") return false;
     const { schema, table, idPrefix: prefix } = chunk.relations[chunk.relationOf[row]!]!;
-    // The same row read again from its table is the same message, whatever its number then.
+    // A snapshot row keeps its id when it is read again with another ordinal.
     const change = {
       schema,
       table,

@@ -1,6 +1,6 @@
 import type { Logger } from "@mqb/core/plugin";
 
-/** Writes the latest of what it is told, one after another: what comes while a write is on its way goes into the next. */
+/** Serializes writes, and coalesces the values that arrive during a write. */
 export class LatestWriter<T> {
   private readonly write: (value: T) => Promise<void>;
   private readonly log: Logger;
@@ -14,7 +14,7 @@ export class LatestWriter<T> {
     this.what = what;
   }
 
-  /** Resolves when this value, or a later one, is written. One that cannot be is said, and costs what comes again. */
+  /** Resolves when this value or a later one is written. A failure is only logged: it causes redelivery, not loss. */
   save(value: T): Promise<void> {
     if (this.waiting) {
       this.waiting = { value, done: this.waiting.done };
@@ -26,7 +26,7 @@ export class LatestWriter<T> {
       try {
         await this.write(latest);
       } catch (error) {
-        this.log.warn(`${this.what} was not stored: after a restart messages may come again`, { error });
+        this.log.warn(`${this.what} was not stored, so messages may be redelivered after a restart`, { error });
       }
     });
     this.waiting = { value, done };
@@ -34,7 +34,7 @@ export class LatestWriter<T> {
     return done;
   }
 
-  /** Everything is written, or was given up. */
+  /** Resolves when no write is pending. */
   settled(): Promise<void> {
     return this.running;
   }

@@ -1,17 +1,17 @@
 import { ChangeChunk } from "./chunk.ts";
 
-/** The first rows of a transaction, which the end of its commit tells from others. */
+/** The first `rows` rows of the transaction that commits at `lsn`. */
 export interface Part {
   readonly lsn: bigint;
   readonly rows: number;
 }
 
-/** The first chunk is a small one: most streams are idle. */
-const FIRST = 64 * 1024;
-const MORE = 1 << 20;
-/** Chunks that wait to be used again: as many as are filled while a sink writes. */
+/** The first chunk is small, because most streams are idle. */
+const FIRST_CHUNK_BYTES = 64 * 1024;
+const CHUNK_BYTES = 1 << 20;
+/** The number of chunks that are pooled for reuse. */
 const MAX_FREE = 4;
-/** Ready rows up to which more is read, in bytes. */
+/** Reading pauses when this many bytes are undelivered. */
 const MAX_UNREAD = 4 * 1024 * 1024;
 
 /** Rows of one chunk that were taken together. */
@@ -22,29 +22,28 @@ export interface Taken {
 }
 
 /**
- * The changes that were read and are not settled, in the order of their commits. Rows of a transaction become ready with its
- * commit. Position moves over what was acked without a gap.
+ * The unacked changes in commit order. Rows become ready when their transaction commits, and the confirmed position
+ * advances over contiguous acks.
  */
 export class ChangeLog {
-  /** Everything before it was acked, or was never anybody's. */
+  /** All changes before this position are acked. */
   confirmed: bigint;
-  /** Everything before it was read, as far as the server has said. */
+  /** All changes before this position were received. */
   private passed: bigint;
-  /** Bytes of rows that wait to be handed out, the open transaction included. */
+  /** The size of the undelivered rows, including those of the open transaction. */
   unread = 0;
-  private readonly chunks: ChangeChunk[] = [new ChangeChunk(0, FIRST)];
-  /** Behind their last row, and nobody looks at them any more. */
+  private readonly chunks: ChangeChunk[] = [new ChangeChunk(0, FIRST_CHUNK_BYTES)];
   private readonly free: ChangeChunk[] = [];
-  /** Numbers among all rows. */
+  /** Row indexes in the whole log. */
   private next = 0;
   private read = 0;
   private acked = 0;
   private readyRows = 0;
-  /** Where what is not released of the open transaction begins; -1 = there is none. */
+  /** The first unreleased row of the open transaction, or -1. */
   private open = -1;
-  /** The first row of the transaction that was begun last. */
+  /** The first row of the latest transaction. */
   private began = 0;
-  /** The ends of transactions that are not settled, from `firstMark` on. */
+  /** The ends of unacked transactions, from `firstMark` on. */
   private marks: { readonly row: number; lsn: bigint }[] = [];
   private firstMark = 0;
 
@@ -61,12 +60,12 @@ export class ChangeLog {
     return this.read < this.readyRows;
   }
 
-  /** Nothing more should be read until some of it is taken. */
+  /** The producer should pause. */
   get isFull(): boolean {
     return this.unread > MAX_UNREAD && this.hasReady;
   }
 
-  /** Nothing is on its way or waits. */
+  /** No row is buffered or in flight. */
   get isIdle(): boolean {
     return this.acked === this.next && this.open < 0;
   }
@@ -75,7 +74,6 @@ export class ChangeLog {
     return this.readyRows - this.acked;
   }
 
-  /** Rows of a transaction follow. */
   begin(): void {
     this.open = this.began = this.next;
   }
@@ -84,12 +82,11 @@ export class ChangeLog {
     return this.open >= 0;
   }
 
-  /** A chunk with room for one more row. */
-  room(bytes: number): ChangeChunk {
+  /** Returns a chunk with capacity for one more row. */
+  reserve(bytes: number): ChangeChunk {
     const last = this.chunks.at(-1)!;
-    if (last.hasRoom(bytes)) return last;
-    const chunk = bytes > MORE ? new ChangeChunk(this.next, bytes) : new ChangeChunk(this.next, MORE, this.free.pop());
-    // One without rows is nobody's.
+    if (last.hasCapacity(bytes)) return last;
+    const chunk = bytes > CHUNK_BYTES ? new ChangeChunk(this.next, bytes) : new ChangeChunk(this.next, CHUNK_BYTES, this.free.pop());
     if (last.rows === 0 && this.chunks.length > 0) this.chunks.pop();
     this.chunks.push(chunk);
     return chunk;
@@ -101,12 +98,11 @@ export class ChangeLog {
     this.unread += bytes;
   }
 
-  /** The chunk that the last row was written into. */
   get last(): ChangeChunk {
     return this.chunks.at(-1)!;
   }
 
-  /** The open transaction was undone: what is not released of it is nobody's. Gives whether some of it was released. */
+  /** Removes the unreleased rows of a rolled-back transaction. Returns whether other rows were already released. */
   discard(): boolean {
     const { open } = this;
     while (this.chunks.length > 1 && this.chunks.at(-1)!.base > open) this.unread -= this.chunks.pop()!.discard(0);
@@ -117,7 +113,7 @@ export class ChangeLog {
     return this.readyRows > this.began;
   }
 
-  /** What was added to the open transaction may be handed out: its commit ended there. */
+  /** Makes the rows of the open transaction ready, with `lsn` as their position. */
   release(lsn: bigint): void {
     for (let i = this.chunks.length - 1; i >= 0; i--) {
       const chunk = this.chunks[i]!;
@@ -131,7 +127,7 @@ export class ChangeLog {
     if (this.known) this.exclude(lsn, this.known);
   }
 
-  /** After an ack that ends inside of a transaction: which of its rows are acked. */
+  /** The acked rows of the current transaction, if an ack ends inside it. */
   partOf({ chunk }: Taken, to: number): Part | undefined {
     const lsn = to > 0 ? chunk.lsns[to - 1]! : 0n;
     return lsn > this.confirmed ? { lsn, rows: chunk.ordinals[to - 1]! + 1 } : undefined;
@@ -146,23 +142,22 @@ export class ChangeLog {
       left -= taken.to - taken.from;
       this.ack(taken, taken.to);
     }
-    // The rest of it is released later.
+    // The rest of the transaction is released later.
     if (left > 0) this.known = { lsn, rows: left };
   }
 
-  /** The transaction is complete. */
   commit(lsn: bigint): void {
     this.release(lsn);
     this.open = -1;
     const last = this.marks.at(-1);
-    // Servers up to version 14 send transactions without rows too, without end while a batch is held.
+    // PostgreSQL 14 and older also send empty transactions, which must not accumulate while a batch is in flight.
     if (last?.row === this.next) last.lsn = lsn;
     else this.marks.push({ row: this.next, lsn });
     if (lsn > this.passed) this.passed = lsn;
     this.settleMarks();
   }
 
-  /** The server has nothing for us before this place but what it has sent. */
+  /** The server has sent all changes before this position. */
   reached(lsn: bigint): void {
     if (this.open < 0 && lsn > this.passed) this.passed = lsn;
     if (this.isIdle && this.passed > this.confirmed) this.confirmed = this.passed;
@@ -182,24 +177,24 @@ export class ChangeLog {
     return { chunk, from, to };
   }
 
-  /** Somebody looks at these rows until `recycle`; whoever never says it keeps their memory. */
+  /** Prevents the reuse of the chunk until `recycle`. */
   retain({ chunk }: Taken): void {
     chunk.retained++;
   }
 
-  /** Called once for what was lent, behind its `ack`. */
+  /** Call once per `retain`, after `ack`. */
   recycle({ chunk }: Taken): void {
     chunk.retained--;
-    // Otherwise some of its rows are not acked, or more are written into it.
+    // A chunk that is still listed has unacked rows or is still being written.
     if (!this.chunks.includes(chunk)) this.keep(chunk);
   }
 
   private keep(chunk: ChangeChunk): void {
-    if (chunk.retained > 0 || chunk.bytes.length !== MORE || this.free.length >= MAX_FREE) return;
+    if (chunk.retained > 0 || chunk.bytes.length !== CHUNK_BYTES || this.free.length >= MAX_FREE) return;
     this.free.push(chunk);
   }
 
-  /** Everything up to and without this row is acked. Called in the order of the rows. */
+  /** Acks the rows before index `to`. Call in row order. */
   ack({ chunk }: Taken, to: number): void {
     this.acked = Math.max(this.acked, chunk.base + to);
     while (this.chunks.length > 1 && this.chunks[0]!.base + this.chunks[0]!.rows <= this.acked)
@@ -207,7 +202,7 @@ export class ChangeLog {
     this.settleMarks();
   }
 
-  /** What was handed out and is not acked is handed out again. */
+  /** Makes all unacked rows deliverable again. */
   rewind(): void {
     for (const chunk of this.chunks) {
       const from = Math.max(this.acked - chunk.base, 0);
@@ -232,6 +227,6 @@ export class ChangeLog {
 }
 
 function sizeOf({ starts, ends }: ChangeChunk, from: number, to: number): number {
-  // With the line break behind the last one.
+  // Includes the last line break.
   return ends[to - 1]! + 1 - starts[from]!;
 }

@@ -3,9 +3,9 @@ import type { ChangeLog } from "./log.ts";
 
 const [SQUARE, SQUARE_END, COMMA, NEWLINE] = [91, 93, 44, 10];
 
-/** Puts rows into the books of their chunk, whose payloads were written at its front. */
+/** Indexes the rows whose payloads were written at the front of a chunk. */
 export class RowIndexer {
-  /** Of the values of key columns in what was just written: from, to of each; -1 = none. */
+  /** The start and end of each key value in the last payload; -1 for an absent value. */
   readonly keyRanges: number[] = [];
   private readonly log: ChangeLog;
 
@@ -13,7 +13,7 @@ export class RowIndexer {
     this.log = log;
   }
 
-  /** The payload ends at `end`; `keys` ranges are of this row. */
+  /** @param keys The number of entries of `keyRanges` that belong to this row. */
   finish(chunk: ChangeChunk, table: ChangedTable, operation: number, end: number, ordinal: number, keys: number): void {
     const row = chunk.rows;
     const { bytes: out } = chunk;
@@ -33,11 +33,11 @@ export class RowIndexer {
   }
 
   truncate(table: ChangedTable, ordinal: number): void {
-    const chunk = this.log.room(16);
+    const chunk = this.log.reserve(16);
     this.finish(chunk, table, TRUNCATE, chunk.front + chunk.bytes.write("{}", chunk.front), ordinal, 0);
   }
 
-  /** From the back: `[1,"a"]`. Gives where it begins. */
+  /** Writes a key such as `[1,"a"]` backward from `back`, and returns its start. */
   private writeKey(out: Buffer, back: number, count: number): number {
     const { keyRanges } = this;
     let at = back - 1;
@@ -60,7 +60,7 @@ export class RowIndexer {
   }
 }
 
-/** Of the row that was written last. */
+/** The extras of the last row. */
 export function extrasOf(chunk: ChangeChunk): RowExtras {
   const extras = (chunk.extras ??= new Map());
   const row = chunk.rows - 1;

@@ -1,6 +1,6 @@
 const MAX_OFFSET = 0xffff_ffffn;
 
-/** A position in the binary log as a number that only grows: the file's number, and the byte in it. */
+/** Encodes a file number and an offset as one increasing number. */
 export function toPosition(file: number, byte: number): bigint {
   return (BigInt(file) << 32n) | BigInt(byte);
 }
@@ -13,7 +13,7 @@ export function byteOf(position: bigint): number {
   return Number(position & MAX_OFFSET);
 }
 
-/** The name of a log file without its number, and the number. Undefined for anything else. */
+/** Splits a log file name such as `binlog.000012`. */
 export function parseFile(name: string): { readonly base: string; readonly number: number } | undefined {
   const [, base, digits] = /^(.+)\.(\d{1,10})$/s.exec(name) ?? [];
   return base === undefined ? undefined : { base, number: Number(digits) };
@@ -23,17 +23,16 @@ export function fileName(base: string, number: number): string {
   return `${base}.${String(number).padStart(6, "0")}`;
 }
 
-/** As people and stores have it: `binlog.000012:3456`. */
+/** Formats a position as `binlog.000012:3456`. */
 export function formatPosition(base: string, position: bigint): string {
   return `${fileName(base, fileOf(position))}:${byteOf(position)}`;
 }
 
-/** Undefined for what is none. */
 export function parsePosition(text: string): { readonly base: string; readonly position: bigint } | undefined {
   const [, name, digits] = /^(.+):(\d{1,10})$/s.exec(text) ?? [];
   const file = name === undefined ? undefined : parseFile(name);
   const byte = Number(digits);
-  // Before 4 there is only the mark of the file.
+  // The first four bytes of a file are its magic number.
   if (!file || byte < 4 || byte > Number(MAX_OFFSET)) return undefined;
   return { base: file.base, position: toPosition(file.number, byte) };
 }

@@ -11,24 +11,24 @@ import { BLOB, ENUM, INT24, NEWDECIMAL, SET, STRING, TINY, UNSUPPORTED_TYPES, VA
 
 const BINARY = 63;
 const TEXTS = new Set([STRING, VAR_STRING, VARCHAR, BLOB, ENUM, SET]);
-/** The columns of a SEQUENCE of MariaDB. */
+/** The columns of a MariaDB SEQUENCE. */
 const SEQUENCE =
   "next_not_cached_value,minimum_value,maximum_value,start_value,increment,cache_size,cycle_option,cycle_count";
-/** All bytes, one after another. */
+/** The bytes 0 to 255. */
 const BYTES = Buffer.from(Array.from({ length: 256 }, (_, i) => i)).toString("hex");
 
-/** What a server says of a column now. */
+/** A column in the current catalog. */
 interface Described {
   readonly type: string;
   readonly charset: string | undefined;
 }
 
-/** Makes of what an event says of a table how its rows are read; asks the server for what no event says. */
+/** Builds column decoders from a table map event, and from the catalog for what the event omits. */
 export class Columns {
   private readonly charsets = new Map<string, Charset | undefined>();
   private collations: ReadonlyMap<number, string> | undefined;
 
-  /** `position`: for people, where that event is. Throws for what cannot be read. */
+  /** Throws for an unsupported column. `position` is used in error messages. */
   async resolve(session: Session, map: TableMap, position: string): Promise<Table> {
     const { schema, table } = map;
     const described = await describe(session, map);
@@ -59,7 +59,7 @@ export class Columns {
     const unsupported = UNSUPPORTED_TYPES.get(type);
     if (unsupported !== undefined) throw reject(unsupported);
     const charset = TEXTS.has(type) ? await this.charset(session, collation, labels, described) : "binary";
-    if (typeof charset === "object" && "unknown" in charset) throw reject(`a text of character set ${charset.unknown}`);
+    if (typeof charset === "object" && "unknown" in charset) throw reject(`a string in the character set ${charset.unknown}`);
     const known = type === STRING && collation === BINARY ? knownType(described?.type, meta) : undefined;
     const isBinary = type === STRING && charset === "binary" && known === undefined;
     return {
@@ -83,7 +83,7 @@ export class Columns {
     labels: readonly Buffer[] | undefined,
     described: Described | undefined,
   ): Promise<Charset | { readonly unknown: string }> {
-    // MariaDB does not say in which one the names of ENUM and SET are.
+    // MariaDB does not log the character set of ENUM and SET labels.
     let name = collation === undefined ? described?.charset : await this.charsetOf(session, collation);
     if (name === undefined && collation === undefined && labels?.every(isAscii)) name = "ascii";
     if (name === undefined) return { unknown: collation === undefined ? "unknown" : `of collation ${collation}` };
@@ -118,12 +118,12 @@ async function collationsOf(session: Session): Promise<ReadonlyMap<number, strin
     for (const [id, name] of rows) found.set(Number(id), String(name));
   };
   await add("COLLATIONS");
-  // Collations of several character sets stand only there, with a number for each; older servers have no numbers there.
+  // Only this table has ids for collations that apply to several character sets. Older servers lack its ID column.
   if (session.isMariaDb) await add("COLLATION_CHARACTER_SET_APPLICABILITY").catch(() => {});
   return found;
 }
 
-/** Undefined where its characters have several bytes. */
+/** Returns `undefined` for a multibyte character set. */
 async function queryCharset(session: Session, name: string): Promise<Charset | undefined> {
   const { rows } = await session.query(
     `SELECT MAXLEN FROM information_schema.CHARACTER_SETS WHERE CHARACTER_SET_NAME = ${textLiteral(name)}`,
@@ -147,7 +147,7 @@ function knownType(type: string | undefined, size: number): Column["known"] {
   return type === "inet4" && size === 4 ? type : undefined;
 }
 
-/** How many digits a number with ZEROFILL has at least, where `sqlx` gives it as a text. */
+/** The minimum number of digits of a ZEROFILL number that `sqlx` emits as a string. */
 function widthOf(type: number, described: string | undefined): number {
   const [, digits] = /^(?:tinyint|mediumint|decimal)\((\d+)[^)]*\).*\bzerofill/.exec(described ?? "") ?? [];
   const isOne = type === TINY || type === INT24 || type === NEWDECIMAL;

@@ -2,14 +2,14 @@ import type { Session } from "../client/session.ts";
 import { endOfLog, type LogEnd } from "./server.ts";
 
 /**
- * An end of the log before which everything can be seen in the tables. MySQL logs a transaction before it commits it: one
- * between the two would be neither in rows that are read now nor in the changes behind this position.
+ * Returns a position before which all transactions are visible. MySQL logs a transaction before it commits it, so one
+ * in between would be in neither the snapshot nor the stream.
  */
 export async function committedEnd(session: Session, signal: AbortSignal): Promise<LogEnd> {
   const end = await endOfLog(session);
   if (session.isMariaDb) return end;
-  // A busy server always has some under way. They commit in the order of the log, and each move of its end is at least one
-  // more: when no more are under way than came later, none is before our position.
+  // Transactions commit in log order, and each advance of the log's end is at least one later transaction.
+  // Once no more are in flight than started later, none precedes our position.
   let [later, last] = [0, end.position];
   while ((await countInFlight(session)) > later) {
     signal.throwIfAborted();
@@ -21,7 +21,7 @@ export async function committedEnd(session: Session, signal: AbortSignal): Promi
   return end;
 }
 
-/** How many transactions are logged and not committed: those without a GTID, and those with one (`uuid:7#thread`). */
+/** Counts transactions that are logged but not committed, both anonymous and with a GTID (`uuid:7#thread`). */
 async function countInFlight(session: Session): Promise<number> {
   const anonymous = await session.query("SHOW GLOBAL STATUS LIKE 'Ongoing_anonymous_transaction_count'");
   const owned = await session.query("SELECT @@GLOBAL.gtid_owned");

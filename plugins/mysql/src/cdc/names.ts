@@ -1,7 +1,7 @@
 import { type ChangeNames, changeNames } from "@mqb/sql";
 import { formatPosition } from "./binlog-position.ts";
 
-/** `base`: how the files of the log are called. */
+/** @param base The log file name without its number. */
 export function metadataNames(base: string): ChangeNames {
   return changeNames("mysql", "position", "source", (position) => formatPosition(base, position));
 }

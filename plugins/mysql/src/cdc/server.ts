@@ -6,37 +6,34 @@ import { errors } from "../errors.ts";
 import { textLiteral } from "../literal.ts";
 import { byteOf, fileName, fileOf, formatPosition, parseFile, toPosition } from "./binlog-position.ts";
 
-/** What a reader of its log must know of a server. */
 export interface Server {
-  /** Tells it from others. */
   readonly identity: string;
   readonly isMariaDb: boolean;
   readonly hasChecksums: boolean;
 }
 
-/** Where its log ends. */
 export interface LogEnd {
-  /** The name of the files without their numbers. */
+  /** The log file name without its number. */
   readonly base: string;
   readonly position: bigint;
 }
 
-const NEEDED: readonly (readonly [setting: string, wanted: RegExp, name: string])[] = [
+const REQUIRED_SETTINGS: readonly (readonly [setting: string, wanted: RegExp, name: string])[] = [
   ["log_bin", /^(?:1|ON)$/i, "log_bin ON"],
   ["binlog_format", /^ROW$/i, "binlog_format ROW"],
   ["binlog_row_image", /^FULL$/i, "binlog_row_image FULL"],
   ["binlog_row_metadata", /^FULL$/i, "binlog_row_metadata FULL"],
 ];
-const NEEDED_OF_MYSQL: typeof NEEDED = [
+const REQUIRED_MYSQL_SETTINGS: typeof REQUIRED_SETTINGS = [
   ["binlog_transaction_compression", /^(?:0|OFF)$/i, "binlog_transaction_compression OFF"],
   ["binlog_row_value_options", /^$/, "binlog_row_value_options ''"],
 ];
 
-/** Throws what is wrong with the settings of the server for this, with the remedy. */
+/** Throws if the server's settings do not allow change capture. */
 export async function checkServer(session: Session, target: string): Promise<Server> {
   const { isMariaDb } = session;
   if (!isMariaDb) await checkVersion(session, target);
-  const needed = isMariaDb ? NEEDED : [...NEEDED, ...NEEDED_OF_MYSQL];
+  const needed = isMariaDb ? REQUIRED_SETTINGS : [...REQUIRED_SETTINGS, ...REQUIRED_MYSQL_SETTINGS];
   const columns = needed.map(([setting]) => `@@GLOBAL.${setting}`).join(", ");
   const { rows } = await session.query(
     `SELECT @@GLOBAL.binlog_checksum, @@GLOBAL.server_id, ${columns}`,
@@ -53,14 +50,14 @@ export async function checkServer(session: Session, target: string): Promise<Ser
   };
 }
 
-/** Older ones log no sign for a YEAR: each integer behind one would be read with the sign of its neighbour. */
+/** Older versions log no signedness bit for YEAR, which shifts the bits of the following integer columns. */
 async function checkVersion(session: Session, target: string): Promise<void> {
   const version = String((await session.query("SELECT VERSION()")).rows[0]![0]);
   const [major = 0, minor = 0, patch = 0] = version.split(/\D/, 3).map(Number);
   if (major * 10_000 + minor * 100 + patch >= 80_022) return;
   throw errors.CONFIG({
     field: "url",
-    reason: `${target} is MySQL ${version}, and changes are captured from 8.0.22 on`,
+    reason: `${target} is MySQL ${version}, but change capture requires 8.0.22`,
   });
 }
 
@@ -70,7 +67,7 @@ async function identityOf(session: Session, serverId: string): Promise<string> {
     const { rows } = await session.query(`SELECT @@GLOBAL.${name}`);
     return String(rows[0]![0]);
   } catch {
-    // Older ones have no such thing.
+    // Older versions lack this variable.
     return `server_id ${serverId}`;
   }
 }
@@ -78,7 +75,7 @@ async function identityOf(session: Session, serverId: string): Promise<string> {
 export async function endOfLog(session: Session): Promise<LogEnd> {
   const { rows } = await session
     .query("SHOW MASTER STATUS")
-    // What it is called from MySQL 8.4 on.
+    // MySQL 8.4 renamed the statement.
     .catch((error: unknown) => {
       if ((error as { readonly errno?: unknown }).errno !== 1064) throw error;
       return session.query("SHOW BINARY LOG STATUS");
@@ -93,7 +90,7 @@ export function endAt(name: string, byte: string): LogEnd {
   return { base: file.base, position: toPosition(file.number, Number(byte)) };
 }
 
-/** The log files that the server still has, by their numbers, with their sizes. */
+/** The sizes of the available log files, by number. */
 export async function logFiles(session: Session): Promise<ReadonlyMap<number, number>> {
   const { rows } = await session.query("SHOW BINARY LOGS");
   const files = new Map<number, number>();
@@ -106,18 +103,18 @@ export async function logFiles(session: Session): Promise<ReadonlyMap<number, nu
 
 const WRONG_OFFSET = 1220;
 
-/** Why the log has no such position; undefined when it has. The server itself would wait there for ever. */
+/** Checks that the log contains a position. The server would wait indefinitely at an invalid one. */
 export async function checkPosition(session: Session, base: string, position: bigint): Promise<PositionProblem | undefined> {
   const end = await endOfLog(session);
   const foreign = (reason: string): PositionProblem => ({ isPurged: false, reason });
-  if (base !== end.base) return foreign(`its log is called ${end.base}`);
+  if (base !== end.base) return foreign(`its log is named ${end.base}`);
   if (position > end.position) return foreign(`its log ends at ${formatPosition(end.base, end.position)}`);
   const files = await logFiles(session);
   if (!files.has(fileOf(position))) {
     const first = Math.min(...files.keys());
-    return { isPurged: true, reason: `its log begins with file ${first} now, and what was before it is deleted` };
+    return { isPurged: true, reason: `its log starts at file ${first} because earlier files were purged` };
   }
-  // Behind the last event of a file there is none, and that is a position.
+  // The end of a file is a valid position, although no event starts there.
   if (position === end.position || byteOf(position) === files.get(fileOf(position))) return undefined;
   try {
     await session.query(
@@ -126,7 +123,7 @@ export async function checkPosition(session: Session, base: string, position: bi
     return undefined;
   } catch (error) {
     if ((error as { readonly errno?: unknown }).errno !== WRONG_OFFSET) throw error;
-    return foreign("no event of its log begins there");
+    return foreign("no event starts at that offset");
   }
 }
 
@@ -138,7 +135,7 @@ export interface PositionProblem {
 const NO_RIGHT = new Set([1044, 1142, 1143, 1227, 1370]);
 const LOG_ERROR = 1236;
 
-/** The mqb error for what the server says of the log. `position`: where it was to be read. */
+/** Converts a server error that occurred while reading the log at `position`. */
 export function classifyCdcError(error: unknown, target: string, position: string): MqbError {
   const known = classify(error, target);
   const { errno } = (isMqbError(error) ? ((error.cause ?? error) as object) : (error as object)) as { errno?: unknown };
@@ -146,7 +143,7 @@ export function classifyCdcError(error: unknown, target: string, position: strin
   const options = { cause: error };
   if (NO_RIGHT.has(errno as number)) return errors.NO_RIGHT({ target, reason: message }, options);
   if (errno !== LOG_ERROR) {
-    // Whatever is in the way of a connection is tried again with a new one.
+    // Any other error is retried on a new connection.
     return known.kind === "connection" || known.kind === "config"
       ? known
       : errors.STREAM({ target, reason: known.message }, options);
@@ -160,7 +157,7 @@ export function classifyCdcError(error: unknown, target: string, position: strin
   return errors.STREAM({ target, reason: message }, options);
 }
 
-/** Runs work on a connection, and says what is wrong in the words of this endpoint. */
+/** Runs `work` on a pooled connection and classifies its errors. */
 export async function withSession<T>(
   pool: MysqlPool,
   work: (session: Session) => Promise<T>,

@@ -185,7 +185,7 @@ function pageAppender(scan: TableScan, key: readonly string[], output: SnapshotO
         const end = ends[row]!;
         finder?.find(bytes, start, end);
         const keyBytes = key.reduce((sum, _, i) => sum + finder!.ends[i]! - finder!.starts[i]! + 1, 0);
-        const chunk = output.log.room(end - start + keyBytes + 16);
+        const chunk = output.log.reserve(end - start + keyBytes + 16);
         const offset = chunk.front - start;
         chunk.bytes.set(bytes.subarray(start, end), chunk.front);
         for (let i = 0; i < key.length; i++) {

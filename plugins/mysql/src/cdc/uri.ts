@@ -1,6 +1,6 @@
 import type { EndpointUri, SchemeDefinition } from "@mqb/core/plugin";
 
-/** `mysql-cdc://host/db?cursor_id=c`: what is no field stays on the connection URL. */
+/** Maps `mysql-cdc://host/db?tables=shop.*` to the endpoint. Unknown parameters stay on the connection URL. */
 export function cdcScheme(scheme: "mysql-cdc" | "mariadb-cdc"): SchemeDefinition {
   const driver = scheme.replace("-cdc", "");
   return {

@@ -28,7 +28,7 @@ async function capture(options: Readonly<Record<string, unknown>> = {}, more = {
 
 const texts = (messages: Iterable<{ text(): string }>): string[] => Array.from(messages, (message) => message.text());
 
-it("changes come with what they were, in the order of their commits", async () => {
+it("delivers changes with their metadata in commit order", async () => {
   await rows("CREATE TABLE t (id INT PRIMARY KEY, v VARCHAR(20))");
   const source = await capture({}, { positions: true });
   await rows("INSERT INTO t VALUES (1, 'a'), (2, 'b')");
@@ -58,7 +58,7 @@ it("changes come with what they were, in the order of their commits", async () =
   expect(new Set(messages.map(({ id }) => id)).size).toBe(6);
 });
 
-it("each type is what a cursor reads, as a change and as a row that was there before", async () => {
+it("encodes every type like a cursor, in changes and in snapshots", async () => {
   const types = typesOf(await isMysql());
   const columns = types.map(([type], i) => `c${i} ${type}`).join(", ");
   await rows(`CREATE TABLE source (id INT PRIMARY KEY, ${columns})`);
@@ -74,7 +74,7 @@ it("each type is what a cursor reads, as a change and as a row that was there be
   expect(texts(await snapshot.drain())).toEqual(wanted);
 });
 
-it("JSON of every kind, signs behind a YEAR and texts behind a geometry are what a cursor reads", async () => {
+it("encodes JSON, integers after a YEAR and strings after a geometry like a cursor", async () => {
   const source = await capture();
   await rows(MIXED_ROWS);
   const wanted = await read({ url: database.url, table: "t", cursor_column: "id" });

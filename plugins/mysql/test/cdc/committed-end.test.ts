@@ -3,7 +3,7 @@ import { toPosition } from "../../src/cdc/binlog-position.ts";
 import { beginSnapshot } from "../../src/cdc/snapshot.ts";
 import type { Session } from "../../src/client/session.ts";
 
-describe.each(["with", "without"])("the snapshot of a MySQL %s GTIDs", (mode) => {
+describe.each(["with", "without"])("a MySQL snapshot %s GTIDs", (mode) => {
   /** A server that is in the next of these moments after each pause. Gives the one in which the snapshot began. */
   async function begun(ends: number[], underWay: number[], signal = new AbortController().signal): Promise<number> {
     let [now, began] = [0, -1];
@@ -28,7 +28,7 @@ describe.each(["with", "without"])("the snapshot of a MySQL %s GTIDs", (mode) =>
     expect(await begun(ends, underWay)).toBe(ends.length - 1);
   });
 
-  it("is not waited for by a route that stops", async () => {
+  it("stops waiting when the route stops", async () => {
     await expect(begun([100], [1], AbortSignal.abort())).rejects.toMatchObject({ name: "AbortError" });
   });
 });

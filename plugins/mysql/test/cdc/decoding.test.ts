@@ -34,7 +34,7 @@ function unchecked(format: Buffer): Buffer {
 }
 
 describe("a recorded log", () => {
-  it("of every type becomes the lines that a cursor reads", async () => {
+  it("decodes every type like a cursor", async () => {
     const types = Object.fromEntries(Object.keys(TYPES).map((type, i) => [`c${i}`, type]));
     const feed = await new Feed({ types }).all(recorded("every-type"));
     const wanted = readFileSync(new URL("./streams/every-type.jsonl", import.meta.url), "utf8")
@@ -43,14 +43,14 @@ describe("a recorded log", () => {
     expect(texts(feed.take())).toEqual(wanted);
   });
 
-  it("of MySQL 8.4 has its binary JSON, its signs and its GTIDs as the server prints them", async () => {
+  it("decodes the binary JSON, signedness and GTIDs of MySQL 8.4", async () => {
     const messages = (await new Feed({ isMariaDb: false }).all(recorded("mysql"))).take();
     const wanted = readFileSync(new URL("./streams/mysql.jsonl", import.meta.url), "utf8");
     expect(texts(messages)).toEqual(wanted.trimEnd().split("\n"));
     expect(messages[0]!.metadata.get("mysql.gtid")).toMatch(/^[\da-f-]{36}:\d+$/);
   });
 
-  it("of changes has their operations, keys, transactions and places", async () => {
+  it("yields operations, keys, transactions and positions", async () => {
     const feed = await new Feed().all(recorded("changes"));
     const messages = feed.take();
     expect(texts(messages)).toEqual(CHANGES);
@@ -69,7 +69,7 @@ describe("a recorded log", () => {
     expect(feed.unsupported).toEqual(["statement"]);
   });
 
-  it("gives a change of the key as two, where that is asked for", async () => {
+  it("splits a key change on request", async () => {
     const messages = (await new Feed({ splitsKeyChange: true }).all(recorded("changes"))).take();
     expect(
       messages.slice(3, 5).map(({ metadata }) => [metadata.get("mysql.operation"), metadata.get("mysql.key")]),
@@ -80,14 +80,14 @@ describe("a recorded log", () => {
     expect(new Set(messages.map(({ id }) => id)).size).toBe(9);
   });
 
-  it("gives each change the same id whenever it is read", async () => {
+  it("yields stable ids", async () => {
     const read = async () => (await new Feed().all(recorded("changes"))).take().map(({ id }) => id);
     expect(await read()).toEqual(await read());
   });
 });
 
 describe("the position", () => {
-  it("moves at the ends of transactions only", async () => {
+  it("advances only at the end of a transaction", async () => {
     const feed = new Feed();
     let before = feed.log.position;
     for (const event of recorded("changes")) {
@@ -102,8 +102,8 @@ describe("the position", () => {
   });
 });
 
-describe("a transaction that a crashed server has not ended", () => {
-  it("is nobody's, and what comes behind it is", async () => {
+describe("a transaction that a server crash left incomplete", () => {
+  it("is discarded, and later ones are delivered", async () => {
     const events = recorded("changes");
     const format = events[1]!;
     const cut = events.findIndex((event) => kind(event) === XID);
@@ -113,8 +113,8 @@ describe("a transaction that a crashed server has not ended", () => {
   });
 });
 
-describe("a log that is not what it should be", () => {
-  it("is refused at the event whose bytes have changed", async () => {
+describe("a malformed log", () => {
+  it("fails at the corrupted event", async () => {
     for (const [n, event] of recorded("changes").entries()) {
       if (n === 0) continue;
       const feed = await new Feed().all(recorded("changes").slice(0, n));
@@ -125,7 +125,7 @@ describe("a log that is not what it should be", () => {
     }
   });
 
-  it("is refused where an event ends too early, wherever that is, also without checksums", async () => {
+  it("fails at any truncated event, even without checksums", async () => {
     const events = recorded("every-type");
     const at = events.findIndex((event) => kind(event) === WRITE_ROWS);
     const before = [events[0]!, unchecked(events[1]!), ...events.slice(2, at - 1).map(plain)];
@@ -145,7 +145,7 @@ describe("a log that is not what it should be", () => {
     }
   });
 
-  it("is refused where rows are of a table that nobody has named, and where an event is of an unknown kind", async () => {
+  it("fails on rows of an unmapped table and on an unknown event type", async () => {
     const events = recorded("changes");
     const [head, rows] = [events.slice(0, 2), events.find((event) => kind(event) === WRITE_ROWS)!];
     const feed = await new Feed().all([head[0]!, unchecked(head[1]!)]);
@@ -156,7 +156,7 @@ describe("a log that is not what it should be", () => {
   });
 });
 
-it("rows that MariaDB has compressed are the same rows", async () => {
+it("decodes MariaDB's compressed row events", async () => {
   const events = recorded("changes");
   const head = [events[0]!, unchecked(events[1]!)];
   const compressed = events.slice(2).map((event) => {

@@ -16,7 +16,7 @@ afterEach(async () => {
   await database.drop();
 });
 
-it("columns that are added, renamed, moved, changed and dropped in the middle are those of the moment of each change", async () => {
+it("uses the columns at the time of each change across schema changes", async () => {
   await rows("CREATE TABLE t (id INT PRIMARY KEY, a INT)");
   await open();
   for (const statement of [
@@ -44,7 +44,7 @@ it("columns that are added, renamed, moved, changed and dropped in the middle ar
   ]);
 });
 
-it("only the tables that are named come, from whatever database, by the server's rules for names", async () => {
+it("delivers only the selected tables, from any database", async () => {
   const other = await freshDatabase();
   const name = new URL(other.url).pathname.slice(1);
   await rows(`CREATE TABLE \`Odd "name" ü\` (id INT PRIMARY KEY); CREATE TABLE not_this (id INT)`);
@@ -59,7 +59,7 @@ it("only the tables that are named come, from whatever database, by the server's
   await other.drop();
 });
 
-it("a table that is made later comes too, where all of a database are captured, and state of ours does not", async () => {
+it("captures tables that are created later, but not mqb's state tables", async () => {
   await open();
   const table = freshName("t");
   await rows(
@@ -68,7 +68,7 @@ it("a table that is made later comes too, where all of a database are captured, 
   expect((await source.take(2)).map((message) => message.text())).toEqual(['{"id":5}', '{"id":6}']);
 });
 
-it("tables without transactions come like others, and how far a sequence is does not", async () => {
+it("captures non-transactional tables, but not sequences", async () => {
   await rows("CREATE TABLE t (id INT PRIMARY KEY, v INT) ENGINE = MyISAM");
   await open();
   if (!(await isMysql())) await rows("CREATE SEQUENCE s; DO NEXT VALUE FOR s");
@@ -82,7 +82,7 @@ it("tables without transactions come like others, and how far a sequence is does
   ]);
 });
 
-it("what is rolled back never comes, whole or in part, and rows of a prepared transaction come with a warning", async () => {
+it("omits rolled-back changes, and warns about prepared XA transactions", async () => {
   await rows("CREATE TABLE t (id INT PRIMARY KEY)");
   await open();
   await rows("START TRANSACTION; INSERT INTO t VALUES (1); ROLLBACK");
@@ -96,7 +96,7 @@ it("what is rolled back never comes, whole or in part, and rows of a prepared tr
   expect(source.log.at("warn").join()).toContain("XA transaction");
 });
 
-it("texts of every character set come in UTF-8, and one that cannot is refused by name", async () => {
+it("converts character sets to UTF-8, and names an unsupported one", async () => {
   await rows(
     `CREATE TABLE t (id INT PRIMARY KEY, a VARCHAR(9) CHARACTER SET latin1, b VARCHAR(9) CHARACTER SET cp1251,
        c VARCHAR(9) CHARACTER SET utf16, d VARCHAR(9) CHARACTER SET utf32, e TEXT CHARACTER SET ucs2,
@@ -112,7 +112,7 @@ it("texts of every character set come in UTF-8, and one that cannot is refused b
   await expect(source.receive()).rejects.toMatchObject({ code: "MQB_MYSQL_COLUMN", kind: "config" });
 });
 
-it("addresses and numbers with leading zeros are as the server prints them", async () => {
+it("formats addresses and ZEROFILL numbers like the server", async () => {
   const own = (await isMysql()) ? "a TEXT, b TEXT, c TEXT" : "a INET6, b INET4, c UUID";
   await rows(
     `CREATE TABLE t (id INT PRIMARY KEY, ${own}, d TINYINT(4) ZEROFILL, e DECIMAL(8,2) ZEROFILL, f MEDIUMINT ZEROFILL, g BINARY(4), h CHAR(4))`,

@@ -44,7 +44,7 @@ describe("a server that is stopped and killed", () => {
   );
 });
 
-describe("settings of the server", () => {
+describe("server settings", () => {
   let database: Awaited<ReturnType<typeof freshDatabase>>;
   let dir: TempDir;
   const rows = (query: string) => sql(query, database.url);
@@ -70,14 +70,14 @@ describe("settings of the server", () => {
     ["binlog_format", "MIXED"],
     ["binlog_row_image", "MINIMAL"],
     ["binlog_row_metadata", "MINIMAL"],
-  ])("without whole rows of the log are refused: %s", async (name, value) => {
+  ])("are rejected if the log lacks full rows: %s", async (name, value) => {
     await sql(`SET GLOBAL ${name} = ${value}`, SPARE);
     const error = (await Capture.open(options()).catch((thrown: unknown) => thrown)) as Error;
     expect(error).toMatchObject({ code: "MQB_MYSQL_SETTING", kind: "config" });
     expect(error.message).toContain(`${name} ${value}`);
   });
 
-  it("that were others when a change was written end the stream at that change", async () => {
+  it("end the stream at a change that was logged with unsupported values", async () => {
     await pin(options());
     await sql("SET GLOBAL binlog_row_metadata = NO_LOG", SPARE);
     await rows("INSERT INTO t VALUES (1, 'x')");
@@ -113,7 +113,7 @@ describe("settings of the server", () => {
     await source.close();
   });
 
-  it("for compression and checksums change nothing", async () => {
+  it("for compression and checksums do not affect the changes", async () => {
     await sql("SET GLOBAL log_bin_compress = ON, GLOBAL binlog_checksum = NONE", SPARE);
     await pin(options());
     await rows("INSERT INTO t VALUES (1, REPEAT('x', 5000)); UPDATE t SET v = REPEAT('y', 5000); DELETE FROM t");
@@ -126,7 +126,7 @@ describe("settings of the server", () => {
     await source.close();
   });
 
-  it("that let the log be purged end the start with what to do, and skip nothing", { timeout: 60_000 }, async () => {
+  it("that purge the log fail the start with a remedy", { timeout: 60_000 }, async () => {
     await pin(options());
     await rows("INSERT INTO t VALUES (1, 'x'); FLUSH BINARY LOGS");
     const [[file] = []] = await sql("SHOW MASTER STATUS", SPARE);
@@ -139,7 +139,7 @@ describe("settings of the server", () => {
     await expect(Capture.open(options())).rejects.toMatchObject({ code: "MQB_MYSQL_PURGED", kind: "config" });
   });
 
-  it("a second reader with the same number ends the first one, which says so", async () => {
+  it("reports a second reader with the same server id", async () => {
     const first = await Capture.open({ ...options(), server_id: 4711 });
     const waiting = first.receive();
     waiting.catch(() => {});

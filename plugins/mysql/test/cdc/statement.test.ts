@@ -17,6 +17,6 @@ it.each([
   ["ALTER TABLE t DROP COLUMN a", { kind: "other" }],
   ["CREATE TABLE t (a INT)", { kind: "other" }],
   ["", { kind: "other" }],
-])("%s is told by its first words", (sql, kind) => {
+])("classifies %s by its first words", (sql, kind) => {
   expect(statementKind(sql)).toEqual(kind);
 });

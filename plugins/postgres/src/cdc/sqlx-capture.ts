@@ -7,15 +7,15 @@ import { type CdcConfig, cdcSchema } from "./config.ts";
 import { openCdc, pinCdc } from "./open/open.ts";
 import { probeCdc } from "./probe.ts";
 
-/** What an `sqlx` input with `publication` is: the source of change capture, with the settings that such an input has. */
+/** Implements an `sqlx` input with `publication` through `postgres_cdc`. */
 export const changeCapture: ChangeCapture = {
   check(settings) {
     const parsed = cdcSchema.safeParse(written(settings));
-    if (parsed.success) return checkCdc(parsed.data, { side: "input" }).map((finding) => ofSqlx(finding));
+    if (parsed.success) return checkCdc(parsed.data, { side: "input" }).map((finding) => toSqlxDiagnostic(finding));
     return parsed.error.issues.map(({ path, message: reason }) => {
       const [field = ""] = path.map(String);
       const { code, message } = errors.CONFIG({ field, reason });
-      return ofSqlx({ level: "error", path: [field], code, message });
+      return toSqlxDiagnostic({ level: "error", path: [field], code, message });
     });
   },
   open: async (settings, context) => openCdc(configOf(settings), context, settings.table),
@@ -40,7 +40,7 @@ function written(settings: ChangeSettings): Readonly<Record<string, unknown>> {
   };
 }
 
-/** Name and password win over those of the URL. */
+/** The `username` and `password` options override those of the URL. */
 function withLogin({ url, username, password }: ChangeSettings): string {
   const login = Object.entries({ user: username, password }).flatMap(([name, value]) =>
     value === undefined ? [] : `${name}=${encodeURIComponent(value)}`,
@@ -51,8 +51,8 @@ function withLogin({ url, username, password }: ChangeSettings): string {
   return `${head}?${[...others, ...login].join("&")}`;
 }
 
-/** That field has another name there. */
-function ofSqlx(finding: Diagnostic): Diagnostic {
+/** `publication_tables` is called `table` in `sqlx`. */
+function toSqlxDiagnostic(finding: Diagnostic): Diagnostic {
   const [field, ...rest] = finding.path ?? [];
   return field === "publication_tables" ? { ...finding, path: ["table", ...rest] } : finding;
 }

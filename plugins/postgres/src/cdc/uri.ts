@@ -1,6 +1,6 @@
 import type { EndpointUri, SchemeDefinition } from "@mqb/core/plugin";
 
-/** `postgres-cdc://host/db?publication=p`: what is no field stays on the connection URL. */
+/** Maps `postgres-cdc://host/db?tables=public.*` to the endpoint. Unknown parameters stay on the connection URL. */
 export function cdcScheme(scheme: "postgres-cdc" | "pgcdc"): SchemeDefinition {
   return {
     endpoint: "postgres_cdc",

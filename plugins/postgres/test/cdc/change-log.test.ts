@@ -9,7 +9,7 @@ async function transaction(feed: Feed, lsn: number, ids: readonly number[]): Pro
 }
 
 describe("the position", () => {
-  it("moves over transactions whose rows were all acked", async () => {
+  it("advances over fully acked transactions", async () => {
     const { log } = new Feed();
     expect(log.confirmed).toBe(0n);
     const feed = new Feed();
@@ -25,7 +25,7 @@ describe("the position", () => {
     expect(feed.log.confirmed).toBe(20n);
   });
 
-  it("follows an idle server, and stays before what is on its way", async () => {
+  it("follows an idle server, but not past unacked rows", async () => {
     const feed = new Feed();
     feed.log.reached(5n);
     expect(feed.log.confirmed).toBe(5n);
@@ -39,14 +39,14 @@ describe("the position", () => {
     expect(feed.log.confirmed).toBe(60n);
   });
 
-  it("does not follow the server into a transaction that has not ended", async () => {
+  it("does not advance into an open transaction", async () => {
     const feed = new Feed();
     await feed.message(pgoutput.begin());
     feed.log.reached(50n);
     expect(feed.log.confirmed).toBe(0n);
   });
 
-  it("moves over transactions without rows behind the ones with rows", async () => {
+  it("advances over empty transactions", async () => {
     const feed = new Feed();
     await transaction(feed, 10, [1]);
     await transaction(feed, 20, []);
@@ -56,7 +56,7 @@ describe("the position", () => {
     expect(feed.log.confirmed).toBe(20n);
   });
 
-  it("is kept once for all transactions without rows behind one that waits", async () => {
+  it("coalesces empty transactions after an unacked one", async () => {
     const feed = new Feed();
     await transaction(feed, 10, [1]);
     for (let lsn = 20; lsn <= 2000; lsn++) await transaction(feed, lsn, []);
@@ -70,7 +70,7 @@ describe("the position", () => {
   });
 });
 
-it("what was given back comes again, from there on", async () => {
+it("redelivers from the first nacked row", async () => {
   const feed = new Feed();
   await transaction(feed, 10, [1, 2, 3]);
   await transaction(feed, 20, [4]);

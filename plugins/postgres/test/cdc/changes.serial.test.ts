@@ -45,8 +45,8 @@ async function table(): Promise<void> {
   await lab.sql("CREATE TABLE t (id int PRIMARY KEY, v text); CREATE PUBLICATION p FOR TABLE t");
 }
 
-describe("transactions that come in pieces", () => {
-  it("arrive whole, in the order of their commits, without what was rolled back", async () => {
+describe("streamed transactions", () => {
+  it("arrive complete and in commit order, without rolled-back changes", async () => {
     await table();
     const capture = await Capture.open(inPieces());
     const clients = await Promise.all([0, 1, 2].map(() => connected()));
@@ -72,7 +72,7 @@ describe("transactions that come in pieces", () => {
     for (const client of clients) await client.end();
   });
 
-  it("come again from where they were acked when the connection is lost in the middle", async () => {
+  it("resume after the last acked row when the connection is lost", async () => {
     await table();
     const first = await Capture.open(inPieces());
     await lab.sql("INSERT INTO t SELECT n, repeat('a', 50) FROM generate_series(1, 4000) n");
@@ -99,13 +99,13 @@ async function connected(): Promise<pg.Client> {
   return client;
 }
 
-describe("values that an update leaves alone", () => {
+describe("unchanged TOAST values", () => {
   it.each([
     ["text", "repeat(md5('x'), 300)"],
     ["jsonb", "to_jsonb(array_fill(md5('x'), array[500]))"],
     ["bytea", "decode(repeat(md5('x'), 500), 'hex')"],
     ["text[]", "array_fill(md5('x'), array[500])"],
-  ])("and that the server keeps apart are named, or there with REPLICA IDENTITY FULL: %s", async (type, value) => {
+  ])("are listed as unchanged, or included with REPLICA IDENTITY FULL: %s", async (type, value) => {
     await lab.sql(
       `CREATE TABLE t (id int PRIMARY KEY, title text, body ${type}); ALTER TABLE t ALTER body SET STORAGE external; CREATE PUBLICATION p FOR TABLE t`,
     );
@@ -124,7 +124,7 @@ describe("values that an update leaves alone", () => {
 });
 
 describe("old rows", () => {
-  it("say as much as the table's replica identity", async () => {
+  it("contain the columns of the replica identity", async () => {
     await lab.sql(
       "CREATE TABLE t (id int PRIMARY KEY, code text NOT NULL UNIQUE, v text); ALTER TABLE t REPLICA IDENTITY USING INDEX t_code_key; CREATE TABLE n (v text); ALTER TABLE n REPLICA IDENTITY FULL; CREATE PUBLICATION p FOR TABLE t, n",
     );
@@ -143,7 +143,7 @@ describe("old rows", () => {
   });
 });
 
-it("changes of partitions come under the partition's name, or the table's where the publication says so", async () => {
+it("names partition changes by the partition, or by the root if the publication says so", async () => {
   await lab.sql(
     "CREATE TABLE t (id int, k int, PRIMARY KEY (id, k)) PARTITION BY LIST (k); CREATE TABLE t1 PARTITION OF t FOR VALUES IN (1); CREATE TABLE t2 PARTITION OF t FOR VALUES IN (2); CREATE PUBLICATION p FOR TABLE t; CREATE PUBLICATION root FOR TABLE t WITH (publish_via_partition_root)",
   );
@@ -158,7 +158,7 @@ it("changes of partitions come under the partition's name, or the table's where 
   await rooted.close();
 });
 
-it("changes that came from another server come as others do, and messages in the log are no changes", async () => {
+it("delivers replicated changes, and ignores logical messages", async () => {
   await table();
   const capture = await Capture.open(inPieces());
   const origin = freshName("origin");
@@ -179,7 +179,7 @@ it("changes that came from another server come as others do, and messages in the
 });
 
 describe("the slot", () => {
-  it("stays before what is not acked, says how far it is behind, and moves with the ack", async () => {
+  it("stays before unacked changes, reports its lag and advances with an ack", async () => {
     await table();
     const capture = await Capture.open(config());
     const before = await confirmed();
@@ -197,7 +197,7 @@ describe("the slot", () => {
     await capture.close();
   });
 
-  it("says how far it is behind also while so much waits that nothing is read", async () => {
+  it("reports its lag while reading is paused", async () => {
     await table();
     const capture = await Capture.open(config());
     for (let n = 0; n < 10; n++)
@@ -209,7 +209,7 @@ describe("the slot", () => {
     await capture.close();
   });
 
-  it("of a quiet table follows the server while others write", async () => {
+  it("of an idle table follows the server's log", async () => {
     await table();
     const capture = await Capture.open(config());
     const before = await confirmed();
@@ -220,7 +220,7 @@ describe("the slot", () => {
     await capture.close();
   });
 
-  it("gives nothing again after restarts, and everything after a kill before the ack", async () => {
+  it("redelivers nothing after a restart, and unacked changes after a kill", async () => {
     await table();
     const first = await Capture.open(config());
     await lab.sql("INSERT INTO t SELECT n, 'x' FROM generate_series(1, 4) n");
@@ -244,7 +244,7 @@ describe("the slot", () => {
   });
 });
 
-it("what is given back comes again in the same process, with what was behind it", async () => {
+it("redelivers a nacked change and all later ones", async () => {
   await table();
   const capture = await Capture.open(config());
   await lab.sql("INSERT INTO t SELECT n, 'x' FROM generate_series(1, 6) n");
@@ -255,7 +255,7 @@ it("what is given back comes again in the same process, with what was behind it"
   await capture.close();
 });
 
-it("parts are named by the places of their changes", async () => {
+it("names file parts by the positions of their changes", async () => {
   await using dir = await TempDir.make();
   await table();
   await lab.sql(`SELECT pg_create_logical_replication_slot('${lab.slot}', 'pgoutput')`);
@@ -274,7 +274,7 @@ it("parts are named by the places of their changes", async () => {
   expect(await readFile(dir.file(`parts/${names[0]}`), "utf8")).toBe('{"id":1,"v":"a"}\n{"id":2,"v":"b"}\n');
 });
 
-it("a sink that refuses everything for a while, across a restart, loses nothing and gets it in order", async () => {
+it("keeps all changes in order during a sink outage and a restart", async () => {
   await table();
   const sink = new CollectingPublisher();
   const bridge = createBridge({

@@ -18,7 +18,7 @@ function saying(code: string, message: string): Error {
 }
 
 it.each(["replica", "minimal"])(
-  "a server with wal_level %s is refused with the setting and what to do",
+  "rejects a server with wal_level %s and names the remedy",
   async (level) => {
     await expect(
       checkServer(
@@ -41,7 +41,7 @@ it.each(["replica", "minimal"])(
 it.each([
   ["53400", "all replication slots are in use", "MQB_POSTGRES_NO_SLOT_FREE", "config", "max_replication_slots"],
   ["42501", "must be superuser or replication role", "MQB_POSTGRES_NO_RIGHT", "config", "REPLICATION"],
-])("a slot that the server does not make is refused with what to do: %s", async (code, words, ours, kind, remedy) => {
+])("reports a failed slot creation with a remedy: %s", async (code, words, ours, kind, remedy) => {
   const making = createSlot(
     answering(() => {
       throw saying(code, words);
@@ -61,7 +61,7 @@ it.each([
 it.each([
   ["of which the server has removed changes", "55000", 'can no longer get changes from replication slot "orders"'],
   ["that exceeded what may be kept", "55000", "This slot has been invalidated because it exceeded the maximum size."],
-])("a slot %s ends the route with what to do", (_, code, words) => {
+])("a slot %s ends the route with a remedy", (_, code, words) => {
   expect(classifyCdcError(saying(code, words), TARGET, "orders")).toMatchObject({
     code: "MQB_POSTGRES_SLOT_LOST",
     kind: "permanent",

@@ -3,7 +3,7 @@ import { type AddressInfo, createServer, Socket } from "node:net";
 import { expect, it, vi } from "vitest";
 import { connect } from "../../src/cdc/server/connection.ts";
 
-it("a server without a place for another stream is asked again, and how to make room is said", async () => {
+it("retries a server without a free WAL sender, and names the remedy", async () => {
   const keepAlive = vi.spyOn(Socket.prototype, "setKeepAlive");
   const fields = Buffer.from("SFATAL\0C53300\0Mall places are taken\0\0");
   const refusal = Buffer.concat([Buffer.from("E\0\0\0\0"), fields]);

@@ -5,7 +5,7 @@ import { relationOf } from "../../src/cdc/decode/relation.ts";
 import { RowWriter } from "../../src/cdc/decode/row-writer.ts";
 import { UserTypes } from "../../src/user-types.ts";
 
-it("a row of a table is measured by itself, not with all that came before it in its chunk", () => {
+it("reserves capacity for a snapshot row by its own size", () => {
   const asked = new Set<number>();
   const room = (bytes: number): never => {
     asked.add(bytes);

@@ -22,11 +22,11 @@ const CHANGES = [
 ];
 
 describe("a recorded stream", () => {
-  it("becomes its changes, with tables that change in between", async () => {
+  it("is decoded across schema changes", async () => {
     expect((await Feed.all(recorded("changes"))).map(said)).toEqual(CHANGES);
   });
 
-  it("becomes the same changes wherever it is cut", async () => {
+  it("is decoded identically for any chunk boundaries", async () => {
     const bytes = recorded("changes");
     // One byte at a time is every cut there is; these have whole messages on both sides of theirs.
     for (let at = 1; at < bytes.length; at += 61)
@@ -35,7 +35,7 @@ describe("a recorded stream", () => {
     expect(single.map(said)).toEqual(CHANGES);
   });
 
-  it("has a place for each change: the end of its commit, and its number in the transaction", async () => {
+  it("gives each change its commit position and ordinal", async () => {
     const messages = await Feed.all(recorded("changes"));
     const places = messages.map(({ metadata }) => metadata.get("mqb.src.postgres_ordinal"));
     expect(places).toEqual(["0", "1", "2", "3", "4", "5", "6", "0", "1", "0", "0", "0", "1"]);
@@ -43,7 +43,7 @@ describe("a recorded stream", () => {
     expect(new Set(messages.map(({ id }) => id)).size).toBe(messages.length);
   });
 
-  it("of pieces gives what was committed, in the order of the commits, without what was rolled back", async () => {
+  it("with streamed transactions yields the committed changes in commit order", async () => {
     await using dir = await TempDir.make();
     const feed = new Feed({ folder: dir.path });
     await feed.push(recorded("pieces"));
@@ -70,18 +70,18 @@ describe("a change", () => {
     return feed.take().map(said);
   }
 
-  it("names the columns that were left out because they have not changed", async () => {
+  it("names the columns omitted as unchanged", async () => {
     expect(await changes(new Feed(), pgoutput.update(1, ["1", undefined, undefined]))).toEqual([
       'update [1] v,big {"id":1}',
     ]);
   });
 
-  it("takes what was left out from the old row, where that is there", async () => {
+  it("fills unchanged columns from the old row", async () => {
     const update = pgoutput.update(1, ["1", "b", undefined], ["O", ["1", "a", "long"]]);
     expect(await changes(new Feed(), update)).toEqual(['update [1] {"id":1,"v":"b","big":"long"}']);
   });
 
-  it("of the key can be a delete and an insert", async () => {
+  it("of the key can be split into a delete and an insert", async () => {
     const update = pgoutput.update(1, ["2", "b", "c"], ["K", ["1", null, null]]);
     expect(await changes(new Feed({ splitsKeyChange: true }), update)).toEqual([
       'delete [1] {"id":1,"v":null,"big":null}',
@@ -89,7 +89,7 @@ describe("a change", () => {
     ]);
   });
 
-  it("of a transaction that is larger than the memory for one goes through a file that is gone afterwards", async () => {
+  it("of a large transaction is spooled to a file that is removed afterwards", async () => {
     await using dir = await TempDir.make();
     const feed = new Feed({ folder: dir.path });
     const count = 150;
@@ -116,7 +116,7 @@ describe("a change", () => {
   });
 });
 
-it("ids are the hash that the original makes", () => {
+it("ids match those of mq-bridge", () => {
   for (const text of ["", "a", "public.orders\0[1]\0insert\0", "é".repeat(500)]) {
     const out = Buffer.alloc(16);
     Fnv128.of(Buffer.from(text)).writeTo(out);

@@ -45,7 +45,7 @@ async function held(url: string): Promise<{ readonly url: string; hold(is: boole
 
 const passed = (ms: number): Promise<void> => new Promise((resolve) => void setTimeout(resolve, ms));
 
-it("a server that says nothing is given time, however short the interval is, and is given up when it stays silent", async () => {
+it("applies the minimum idle timeout, and then disconnects an unresponsive server", async () => {
   const way = await held(lab.url);
   const capture = await Capture.open({ url: way.url, publication: "p", slot_name: lab.slot, status_interval_ms: 1 });
   way.hold(true);
@@ -63,7 +63,7 @@ it("a server that says nothing is given time, however short the interval is, and
   way.close();
 });
 
-it("a temporary slot that a silent server may not have dropped is named at the end", async () => {
+it("warns if an unresponsive server may not have dropped a temporary slot", async () => {
   const way = await held(lab.url);
   const capture = await Capture.open({ url: way.url, publication: "p", slot_name: lab.slot, temporary_slot: true });
   way.hold(true);

@@ -22,7 +22,7 @@ async function held(): Promise<number> {
   return least;
 }
 
-it("a transaction of any size takes the memory of a few batches, from its begin to its end", async () => {
+it("reads a transaction of any size in bounded memory", async () => {
   const lab = await freshLab();
   try {
     await lab.sql("CREATE TABLE t (id int PRIMARY KEY, v text); CREATE PUBLICATION p FOR TABLE t");

@@ -46,22 +46,22 @@ async function openTransaction(): Promise<pg.Client> {
   return client;
 }
 
-describe("a slot that is still being made", () => {
-  it("is none to read rows beside: what the transactions write that it waits for would be missed", async () => {
+describe("a slot that is still being created", () => {
+  it("is not used for a snapshot, which would miss the open transactions", async () => {
     await lab.sql("CREATE PUBLICATION p FOR TABLE t");
     const writer = await openTransaction();
     const context = contextOf();
     const opening = Promise.resolve(input!.open(cdcSchema.parse(config({ consume: "capture_all" })), context));
     const gaveUp = expect(opening).rejects.toThrow();
     await eventually(beingMade, "the slot");
-    await eventually(() => context.log.text().includes("waits for the transactions"), "the warning");
+    await eventually(() => context.log.text().includes("waits for open transactions"), "the warning");
     context.abort(new Error("too late"));
     await gaveUp;
     for (const consume of ["capture_all", "capture_new"])
       await expect(Capture.open(config({ consume }))).rejects.toMatchObject({
         code: "MQB_POSTGRES_SLOT_IN_USE",
         kind: "connection",
-        message: expect.stringContaining("being made"),
+        message: expect.stringContaining("being created"),
       });
     await expect(pin!(cdcSchema.parse(config()), contextOf())).rejects.toMatchObject({
       code: "MQB_POSTGRES_SLOT_IN_USE",
@@ -73,7 +73,7 @@ describe("a slot that is still being made", () => {
     await capture.close();
   });
 
-  it("lets a sequence stop at once", async () => {
+  it("does not delay stopping a sequence", async () => {
     await lab.sql("CREATE PUBLICATION p FOR TABLE t");
     await openTransaction();
     const context = contextOf();
@@ -87,8 +87,8 @@ describe("a slot that is still being made", () => {
   });
 });
 
-describe("a slot that somebody drops", () => {
-  it("while the rows are read before its changes is not made anew", async () => {
+describe("a dropped slot", () => {
+  it("is not recreated during a snapshot", async () => {
     await lab.sql("CREATE PUBLICATION p FOR TABLE t; INSERT INTO t VALUES (1, 'a')");
     const capture = await Capture.open(config({ consume: "capture_all" }));
     const { commit } = await capture.receive();
@@ -100,7 +100,7 @@ describe("a slot that somebody drops", () => {
     await capture.close();
   });
 
-  it("while an earlier phase of a sequence runs is not made anew", async () => {
+  it("is not recreated during an earlier phase of a sequence", async () => {
     await lab.sql("CREATE PUBLICATION p FOR TABLE t");
     const context = contextOf();
     for (let reconnects = 0; reconnects < 2; reconnects++) await pin!(cdcSchema.parse(config()), context);
@@ -113,13 +113,13 @@ describe("a slot that somebody drops", () => {
   });
 });
 
-it("a later phase of a sequence that reads rows only makes no slot", async () => {
+it("a snapshot phase of a sequence creates no slot", async () => {
   await lab.sql("CREATE PUBLICATION p FOR TABLE t");
   await pin!(cdcSchema.parse(config({ consume: "snapshot" })), contextOf());
   expect(await slots()).toEqual([]);
 });
 
-it("rows that are read again beside their slot have no position behind the changes that it brings", async () => {
+it("a repeated snapshot has no position later than the slot's changes", async () => {
   await lab.sql("CREATE PUBLICATION p FOR TABLE t");
   await (await Capture.open(config())).close();
   await lab.sql("INSERT INTO t VALUES (1, 'a')");
@@ -133,8 +133,8 @@ it("rows that are read again beside their slot have no position behind the chang
   expect(positions[1]! < positions[2]!).toBe(true);
 });
 
-describe("a position of another server, or of another history of this one,", () => {
-  it("is left out where it is stored, and the slot's is taken", async () => {
+describe("a position of another server or timeline", () => {
+  it("is ignored in the store in favor of the slot's position", async () => {
     await using dir = await TempDir.make();
     await lab.sql("CREATE PUBLICATION p FOR TABLE t");
     await (await Capture.open(config())).close();
@@ -146,18 +146,18 @@ describe("a position of another server, or of another history of this one,", () 
     const kept = config({ checkpoint_store: `file://${dir.file("cp.json")}` });
     const capture = await Capture.open(kept);
     expect(await capture.take(1)).toHaveLength(1);
-    expect(capture.log.text()).toContain("another server");
+    expect(capture.log.text()).toContain("different server");
     await capture.close();
     const written = JSON.parse(await dir.read("cp.json")) as Record<string, string>;
     const [[system]] = (await lab.sql("SELECT system_identifier FROM pg_control_system()")) as [[string]];
     expect(JSON.parse(written[`${key}:server`]!)).toMatchObject({ value: `${system}/1` });
     const again = await Capture.open(kept, { draining: true });
     expect(await again.drain()).toEqual([]);
-    expect(again.log.text()).not.toContain("another server");
+    expect(again.log.text()).not.toContain("different server");
     await again.close();
   });
 
-  it("is forgotten over a reconnect", async () => {
+  it("is discarded on reconnect", async () => {
     await lab.sql("CREATE PUBLICATION p FOR TABLE t");
     const first = await Capture.open(config());
     await lab.sql("INSERT INTO t VALUES (0, 'acked')");
@@ -170,12 +170,12 @@ describe("a position of another server, or of another history of this one,", () 
     session.set("postgres_cdc acked", parseLsn("FFFF/0"));
     const second = await Capture.open(config(), { session });
     expect((await second.take(1)).map((message) => message.text())).toEqual(['{"id":1,"v":"a"}']);
-    expect(second.log.text()).toContain("another server");
+    expect(second.log.text()).toContain("different server");
     await second.close();
   });
 });
 
-it("tables are added beside a partitioned one that is in the publication", async () => {
+it("adds tables to a publication that has a partitioned table", async () => {
   await lab.sql(
     "CREATE TABLE parted (id int PRIMARY KEY) PARTITION BY RANGE (id); CREATE TABLE part PARTITION OF parted DEFAULT; CREATE PUBLICATION p FOR TABLE parted",
   );
@@ -187,7 +187,7 @@ it("tables are added beside a partitioned one that is in the publication", async
   ]);
 });
 
-it("a publication that is younger than the changes of the slot ends the route with what to do", async () => {
+it("a publication that is newer than the slot's changes ends the route with a remedy", async () => {
   await lab.sql(`SELECT pg_create_logical_replication_slot('${lab.slot}', 'pgoutput')`);
   await lab.sql("INSERT INTO t VALUES (1, 'a')");
   await lab.sql("CREATE PUBLICATION of_slot FOR TABLE t");

@@ -14,30 +14,30 @@ async function faultOf(work: () => Promise<unknown>): Promise<string | undefined
   }
 }
 
-describe("a stream that is none", () => {
+describe("a malformed stream", () => {
   it.each([
     ["an unknown message", Buffer.from("X")],
     ["no message", Buffer.alloc(0)],
-    ["a change outside of a transaction", pgoutput.insert(1, ["1"])],
+    ["a change outside a transaction", pgoutput.insert(1, ["1"])],
     ["a commit without its transaction", pgoutput.commit(10)],
-    ["the end of a piece without its beginning", Buffer.from("E")],
-  ])("is a fault: %s", async (_, message) => {
+    ["end of a stream segment without a start", Buffer.from("E")],
+  ])("fails: %s", async (_, message) => {
     expect(await faultOf(() => new Feed().message(message))).toBeDefined();
   });
 
   it.each([
     ["a table that was not described", pgoutput.insert(9, ["1"])],
     ["other columns than its table", pgoutput.insert(1, ["1", "2"])],
-    ["an integer that is none", pgoutput.insert(1, ["1x"])],
-    ["a transaction inside of another one", pgoutput.begin()],
-  ])("is a fault inside of a transaction: %s", async (_, message) => {
+    ["malformed integer", pgoutput.insert(1, ["1x"])],
+    ["nested transaction", pgoutput.begin()],
+  ])("fails inside a transaction: %s", async (_, message) => {
     const feed = new Feed();
     await feed.message(pgoutput.begin());
     await feed.message(pgoutput.relation(1, [["id", 23, true]]));
     expect(await faultOf(() => feed.message(message))).toBeDefined();
   });
 
-  it("is a fault wherever a message ends too early", async () => {
+  it("fails at any truncated message", async () => {
     const columns = [["id", 23, true]] as const;
     for (const whole of [
       pgoutput.insert(1, ["1"]),
@@ -54,7 +54,7 @@ describe("a stream that is none", () => {
     }
   });
 
-  it("ends with a fault or with nothing when bytes of it are others, and never hangs", async () => {
+  it("never hangs on corrupted bytes", async () => {
     const random = randomFrom(7);
     const whole = [recorded("changes"), recorded("pieces").subarray(0, 12_000)];
     let faults = 0;

@@ -11,7 +11,7 @@ beforeEach(async () => {
 });
 afterEach(() => lab.drop());
 
-it("an sqlx input with a publication reads changes, with a login that stands beside the URL", async () => {
+it("an sqlx input with a publication reads changes with separate credentials", async () => {
   await lab.sql("CREATE TABLE t (id int PRIMARY KEY); CREATE TABLE other (id int PRIMARY KEY)");
   const { username, password, host, pathname } = new URL(lab.url);
   const log = recordingLogger();
@@ -35,11 +35,11 @@ it("an sqlx input with a publication reads changes, with a login that stands bes
   expect(message!.metadata.get("mqb.src.postgres_slot")).toBe(lab.slot);
   await commit();
   await consumer.close();
-  expect(log.text()).not.toContain("more than table");
+  expect(log.text()).not.toContain("tables other than");
   await bridge.stop();
 });
 
-it("an sqlx input with a publication says which tables it has beside the one that is named", async () => {
+it("an sqlx input with a publication warns about its other tables", async () => {
   await lab.sql(
     "CREATE TABLE t (id int PRIMARY KEY); CREATE TABLE other (id int PRIMARY KEY); CREATE PUBLICATION p FOR TABLE t, other",
   );
@@ -47,6 +47,6 @@ it("an sqlx input with a publication says which tables it has beside the one tha
   const bridge = createBridge({ registry: createRegistry([standard, plugin]), log });
   const sqlx = { url: lab.url, table: "t", publication: "p", slot_name: lab.slot };
   await (await bridge.openConsumer({ sqlx })).close();
-  expect(log.text()).toContain('publication "p" has more than table "t", and their changes come, too: public.other');
+  expect(log.text()).toContain('publication "p" has tables other than "t", whose changes are delivered too: public.other');
   await bridge.stop();
 });

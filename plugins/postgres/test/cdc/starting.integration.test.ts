@@ -32,8 +32,8 @@ async function slots(): Promise<unknown> {
   return lab.sql("SELECT slot_name FROM pg_replication_slots WHERE database = current_database()");
 }
 
-describe("a start is refused with what to do about it, and makes nothing,", () => {
-  it("without a slot that create_slot: false leaves to others", async () => {
+describe("startup fails with a remedy and creates nothing", () => {
+  it("without a slot if create_slot is false", async () => {
     await lab.sql("CREATE PUBLICATION p FOR TABLE t");
     await expect(open({ slot_name: "gone", create_slot: false })).rejects.toMatchObject({
       code: "MQB_POSTGRES_NO_SLOT",
@@ -43,7 +43,7 @@ describe("a start is refused with what to do about it, and makes nothing,", () =
     expect(await slots()).toEqual([]);
   });
 
-  it("with a temporary slot that it may not make again", async () => {
+  it("with a temporary slot that it may not recreate", async () => {
     await lab.sql("CREATE PUBLICATION p FOR TABLE t");
     await expect(open({ temporary_slot: true, create_slot: false })).rejects.toMatchObject({
       kind: "config",
@@ -51,7 +51,7 @@ describe("a start is refused with what to do about it, and makes nothing,", () =
     });
   });
 
-  it("where the publication has no table to read first", async () => {
+  it("with an empty publication and a snapshot", async () => {
     await lab.sql("CREATE PUBLICATION p");
     await expect(open({ consume: "snapshot" })).rejects.toMatchObject({
       code: "MQB_POSTGRES_NO_TABLES",
@@ -64,7 +64,7 @@ describe("a start is refused with what to do about it, and makes nothing,", () =
     expect(await slots()).toEqual([]);
   });
 
-  it("with a table to publish that is not there", async () => {
+  it("with a missing table to publish", async () => {
     await expect(open({ create_publication: true, publication_tables: ["t", "nothing"] })).rejects.toMatchObject({
       code: "MQB_POSTGRES_NO_TABLE",
       message: expect.stringContaining('"nothing"'),
@@ -72,7 +72,7 @@ describe("a start is refused with what to do about it, and makes nothing,", () =
     expect(await lab.sql("SELECT pubname FROM pg_publication")).toEqual([]);
   });
 
-  it("with a slot of another plugin, of another kind or of another database", async () => {
+  it("with a slot of another plugin, type or database", async () => {
     await lab.sql("CREATE PUBLICATION p FOR TABLE t");
     await lab.sql(`SELECT pg_create_logical_replication_slot('${lab.slot}', 'test_decoding')`);
     await expect(open()).rejects.toMatchObject({
@@ -93,7 +93,7 @@ describe("a start is refused with what to do about it, and makes nothing,", () =
     await other.drop();
   });
 
-  it("with a slot that somebody else reads", async () => {
+  it("with a slot that is in use", async () => {
     await lab.sql("CREATE PUBLICATION p FOR TABLE t");
     const first = await Capture.open(config());
     await expect(open()).rejects.toMatchObject({ code: "MQB_POSTGRES_SLOT_IN_USE", kind: "connection" });
@@ -101,7 +101,7 @@ describe("a start is refused with what to do about it, and makes nothing,", () =
     await open();
   });
 
-  it("for a user that may not replicate", async () => {
+  it("for a user without the REPLICATION attribute", async () => {
     const user = freshName("user");
     await sql(`CREATE ROLE ${user} LOGIN PASSWORD 'x'`);
     await lab.sql(`CREATE PUBLICATION p FOR TABLE t; GRANT SELECT ON t TO ${user}`);
@@ -143,7 +143,7 @@ describe("a start is refused with what to do about it, and makes nothing,", () =
   });
 });
 
-it("tables of which PostgreSQL will refuse updates are named once", async () => {
+it("warns once about tables whose updates PostgreSQL will reject", async () => {
   await lab.sql("CREATE TABLE keyless (v text); CREATE PUBLICATION p FOR TABLE t, keyless");
   const capture = await Capture.open(config());
   expect(capture.log.text()).toContain("public.keyless");
@@ -154,7 +154,7 @@ it("tables of which PostgreSQL will refuse updates are named once", async () => 
   await again.close();
 });
 
-it("a slot is made before anything is read, and a restart goes on with it", async () => {
+it("creates the slot before reading, and resumes from it after a restart", async () => {
   await lab.sql("CREATE PUBLICATION p FOR TABLE t");
   await open();
   await lab.sql("INSERT INTO t VALUES (1, 'while nobody reads')");
@@ -165,7 +165,7 @@ it("a slot is made before anything is read, and a restart goes on with it", asyn
   await capture.close();
 });
 
-it("a temporary slot is gone after an orderly end, and stays while something is left", async () => {
+it("drops a temporary slot after a graceful stop, unless changes are unacked", async () => {
   await lab.sql("CREATE PUBLICATION p FOR TABLE t");
   const left = await Capture.open(config({ temporary_slot: true }));
   await lab.sql("INSERT INTO t VALUES (1, 'a')");
@@ -179,8 +179,8 @@ it("a temporary slot is gone after an orderly end, and stays while something is 
   expect(taken.log.text()).not.toContain("pg_drop_replication_slot");
 });
 
-describe("a slot that is gone", () => {
-  it("ends a route that has read it, since changes were missed", async () => {
+describe("a missing slot", () => {
+  it("ends a route that has read it, because changes were missed", async () => {
     await lab.sql("CREATE PUBLICATION p FOR TABLE t");
     const first = await Capture.open(config());
     await first.close();

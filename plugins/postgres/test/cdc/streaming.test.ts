@@ -30,7 +30,7 @@ async function opened(): Promise<StreamConsumer> {
     position: 0n,
     end: undefined,
     tickMs: 60_000,
-    silentMs: 60_000,
+    idleTimeoutMs: 60_000,
     types,
     queryCatalog: async ({ columns }) => {
       const wanted = columns.map(({ type }) => type);
@@ -66,7 +66,7 @@ async function take(consumer: StreamConsumer, count: number): Promise<Message[]>
   return messages;
 }
 
-it("a stream is read to where it ends, its acks are confirmed, and it is closed in order", async () => {
+it("reads a stream to its end, confirms acks and closes gracefully", async () => {
   const consumer = await opened();
   server.send(recorded("changes"));
   const messages = await take(consumer, 13);
@@ -81,7 +81,7 @@ it("a stream is read to where it ends, its acks are confirmed, and it is closed 
   });
 });
 
-it("what is given back is handed out again with what is behind it, and the position stays before it", async () => {
+it("redelivers from a nacked change without advancing the position", async () => {
   const consumer = await opened();
   const messages = [pgoutput.begin(), pgoutput.relation(1, [["id", 23, true]]), pgoutput.insert(1, ["1"])];
   for (const message of [...messages, pgoutput.insert(1, ["2"]), pgoutput.commit(100)]) server.message(message);
@@ -93,7 +93,7 @@ it("what is given back is handed out again with what is behind it, and the posit
   await consumer.close();
 });
 
-it("a table with types that are not known waits until the catalog has answered, and everything behind it", async () => {
+it("pauses the stream while it queries unknown types", async () => {
   const consumer = await opened();
   const table = pgoutput.relation(1, [
     ["id", 23, true],
@@ -117,7 +117,7 @@ it("a table with types that are not known waits until the catalog has answered, 
   await consumer.close();
 });
 
-it("a server that goes away fails the stream, and what waits for it", async () => {
+it("fails pending receives when the server disconnects", async () => {
   const consumer = await opened();
   const waiting = consumer.receive(1, new AbortController().signal);
   await server.close();

@@ -32,7 +32,7 @@ const config = (more: Readonly<Record<string, unknown>> = {}) => ({
   ...more,
 });
 
-it("values of types of one's own are the same in rows that are read first, in changes, and for a cursor", async () => {
+it("encodes user-defined types identically in snapshots, changes and cursors", async () => {
   await lab.sql(`${MADE}; CREATE TABLE t (id int PRIMARY KEY, ${COLUMNS}); CREATE PUBLICATION p FOR TABLE t`);
   await lab.sql(`INSERT INTO t VALUES (1, ${VALUES})`);
   const capture = await Capture.open(config({ consume: "capture_all" }));
@@ -53,7 +53,7 @@ it.each([
     "INSERT INTO big SELECT n, repeat('x', 1000) FROM generate_series(1, 5000) n;",
     5001,
   ],
-])("types that are made while the stream is read are known: %s", async (_, before, count) => {
+])("resolves types that are created while streaming: %s", async (_, before, count) => {
   await lab.sql("CREATE TABLE big (id int PRIMARY KEY, v text); CREATE PUBLICATION p FOR ALL TABLES");
   const capture = await Capture.open(config());
   await lab.sql(
@@ -63,7 +63,7 @@ it.each([
   await capture.close();
 });
 
-it("rows of a table whose key is an array go on behind the last one", async () => {
+it("resumes a snapshot after an array key", async () => {
   await lab.sql(`${MADE}; CREATE TABLE t (id posint[] PRIMARY KEY); CREATE PUBLICATION p FOR TABLE t`);
   await lab.sql("INSERT INTO t VALUES ('{1}'), ('{1,2}'), ('{3}')");
   const session = new Map<string, unknown>();

@@ -20,7 +20,7 @@ async function valueAs(type: UserType | undefined, text: string): Promise<string
   return said(feed.take()[0]!);
 }
 
-describe("the value of a type that is not built in", () => {
+describe("a user-defined type", () => {
   it.each([
     ["an array of a domain over int", array(INT), "{5,NULL,{7}}", "[5,null,[7]]"],
     ["an array of a domain over numeric", array(NUMERIC), "{1.50,NaN}", '[1.50,"NaN"]'],
@@ -37,7 +37,7 @@ describe("the value of a type that is not built in", () => {
     expect(await valueAs(type, text)).toBe(`insert [1] {"id":1,"v":${json}}`);
   });
 
-  it("waits for nothing where every type is built in", async () => {
+  it("needs no catalog query if every type is built in", async () => {
     const feed = new Feed();
     feed.decoder.message(pgoutput.begin(), 0, pgoutput.begin().length);
     const relation = pgoutput.relation(1, [ID, ["v", 1009, false]]);
@@ -45,7 +45,7 @@ describe("the value of a type that is not built in", () => {
     expect(feed.decoder.pendingRelation).toBeUndefined();
   });
 
-  it("is known, too, where the table is described in the part of a transaction that lies in a file", async () => {
+  it("is also resolved in a spooled transaction", async () => {
     await using dir = await TempDir.make();
     const feed = new Feed({ folder: dir.path, catalog: new Map([[20_000, array(INT)]]) });
     await feed.message(pgoutput.begin());

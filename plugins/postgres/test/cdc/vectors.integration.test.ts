@@ -173,18 +173,18 @@ async function run(name: string): Promise<void> {
   }
 }
 
-describe("recorded runs of the original", () => {
+describe("recorded runs of mq-bridge", () => {
   const names = readdirSync(folder).sort();
   it.each(names)("%s", run);
 
-  it("have the ids that are worked out for them", () => {
+  it("have the expected ids", () => {
     for (const name of names) {
       const recorded = new URL(`${name}/expected.out.jsonl`, folder);
       if (existsSync(recorded)) expectIds(readFileSync(recorded, "utf8"), name.includes("sha256") ? "sha256" : "fnv1a");
     }
   });
 
-  it("have a reason wherever ours are different", () => {
+  it("have a reason for each deviation", () => {
     const different = names.filter((name) =>
       readdirSync(new URL(`${name}/`, folder)).some((one) => one.startsWith("ours.")),
     );

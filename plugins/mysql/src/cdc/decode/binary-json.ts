@@ -8,9 +8,9 @@ const [INT16, UINT16, INT32, UINT32, INT64, UINT64, DOUBLE, STRING, OPAQUE] = [5
 const [TIMESTAMP, TIME, DATETIME] = [7, 11, 12];
 const LITERALS = ["null", "true", "false"];
 
-/** The text that MySQL prints for a value of a JSON column, which its log has as a tree of bytes. */
+/** Converts MySQL's binary JSON to the text that the server prints. */
 export function binaryJsonText(bytes: Buffer, from: number, to: number): string {
-  // What a NOT NULL column holds that was given no value.
+  // The implicit default of a NOT NULL column.
   if (from === to) return "null";
   return valueText(bytes[from]!, new Reader(bytes, from + 1, to));
 }
@@ -48,7 +48,7 @@ function valueText(type: number, value: Reader): string {
   }
 }
 
-/** A count, a size, where each key lies, and where each value does, unless it fits into the `width` bytes of that. */
+/** Layout: count, size, key offsets, then each value's offset, or the value itself if it fits in `width` bytes. */
 function members(list: Reader, width: 2 | 4, hasKeys: boolean): string {
   const { bytes, at: start, end } = list;
   const at = (offset: number): Reader => (offset === 0 ? malformed() : new Reader(bytes, start + offset, end));
@@ -66,7 +66,7 @@ function members(list: Reader, width: 2 | 4, hasKeys: boolean): string {
   return texts.join(", ");
 }
 
-/** Bytes behind their number, which has seven bits in each of its own. */
+/** Reads bytes after a varint length. */
 function counted(value: Reader): Buffer {
   for (let i = 0, size = 0; i < 5; i++) {
     const byte = value.byte();
@@ -81,13 +81,13 @@ function realText(value: number): string {
   const size = Math.abs(value);
   const [digits = "", power] = size.toExponential().split("e");
   const exponent = Number(power);
-  const isWhole = Number.isInteger(size);
-  if (exponent < -15 || (exponent >= 15 && isWhole)) return `${sign}${digits}e${exponent}`;
+  const isInteger = Number.isInteger(size);
+  if (exponent < -15 || (exponent >= 15 && isInteger)) return `${sign}${digits}e${exponent}`;
   if (exponent < 0) return `${sign}0.${"0".repeat(-exponent - 1)}${digits.replace(".", "")}`;
-  return `${sign}${size}${isWhole ? ".0" : ""}`;
+  return `${sign}${size}${isInteger ? ".0" : ""}`;
 }
 
-/** A value of a type of SQL that JSON does not have. */
+/** A value of an SQL type that JSON lacks. */
 function opaqueText(type: number, bytes: Buffer): string {
   const value = new Reader(bytes, 0, bytes.length);
   switch (type) {
@@ -120,5 +120,5 @@ function timeText(type: number, packed: bigint): string {
 }
 
 function malformed(): never {
-  throw new DecodeError("a JSON value of an unknown form");
+  throw new DecodeError("unknown JSON value format");
 }

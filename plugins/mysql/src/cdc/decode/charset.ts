@@ -1,4 +1,4 @@
-/** How the texts of a character set become UTF-8: as they are, by a table of one character for each byte, or by a rule. */
+/** How a character set is converted to UTF-8: unchanged, by a table with one character per byte, or by a function. */
 export type Charset =
   | "utf8"
   | "binary"
@@ -7,7 +7,7 @@ export type Charset =
 
 const AS_IS = new Set(["utf8", "utf8mb3", "utf8mb4", "ascii"]);
 
-/** Undefined where the server must be asked, if it is one of single bytes. */
+/** Returns `undefined` if the conversion table must be queried from the server. */
 export function charsetNamed(name: string): Charset | undefined {
   if (AS_IS.has(name)) return "utf8";
   switch (name) {
@@ -31,13 +31,12 @@ export function charsetNamed(name: string): Charset | undefined {
   }
 }
 
-/** What the server makes of the bytes 0 to 255, in their order; undefined when it is not one character for each. */
+/** Builds a table from the server's conversion of the bytes 0 to 255. Returns `undefined` unless it is one-to-one. */
 export function singleByteCharset(characters: string): Charset | undefined {
   const table = Array.from(characters, (one) => Buffer.from(one));
   return table.length === 256 ? { table } : undefined;
 }
 
-/** Into UTF-8. */
 export function toUtf8(charset: Charset, bytes: Buffer): Buffer {
   if (typeof charset === "string") return bytes;
   if ("decode" in charset) return Buffer.from(charset.decode(bytes));

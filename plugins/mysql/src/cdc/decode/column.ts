@@ -31,7 +31,7 @@ import {
   YEAR,
 } from "./types.ts";
 
-/** How the bytes of a column become JSON. */
+/** Describes how to convert a column's bytes to JSON. */
 export interface Column {
   readonly name: string;
   /** `"name":` */
@@ -40,22 +40,21 @@ export interface Column {
   readonly meta: number;
   readonly isUnsigned: boolean;
   readonly isKey: boolean;
-  /** Of texts. */
   readonly charset: Charset;
-  /** Of ENUM and SET: as they stand in JSON, without quotes. */
+  /** ENUM and SET labels, JSON-escaped and without quotes. */
   readonly labels: readonly Buffer[];
-  /** ZEROFILL: digits that a number has at least. 0 = none. */
+  /** The minimum number of digits for ZEROFILL, or 0. */
   readonly width: number;
-  /** What its bytes stand for, where that is no string of bytes. */
+  /** A MariaDB type that is logged as BINARY. */
   readonly known: "uuid" | "inet6" | "inet4" | undefined;
-  /** Of BINARY: zeros at the end are not sent. */
+  /** The length of a BINARY column, whose trailing zeros are not logged. */
   readonly size: number;
 }
 
 const QUOTE = 34;
 const LONGEST_SAFE = 999_999_999_999_999n;
 
-/** The number of bytes behind `at` that a value takes; those of its length come first, and are `lengthBytes`. */
+/** The size of a value's length prefix, or 0. */
 export function lengthBytes({ type, meta }: Column): number {
   switch (type) {
     case VARCHAR:
@@ -71,7 +70,7 @@ export function lengthBytes({ type, meta }: Column): number {
   }
 }
 
-/** Of a value without a length of its own. */
+/** The size of a value without a length prefix. */
 export function fixedBytes({ type, meta }: Column): number {
   switch (type) {
     case TINY:
@@ -107,12 +106,12 @@ export function fixedBytes({ type, meta }: Column): number {
   }
 }
 
-/** How many bytes its JSON may have beside what its bytes become. */
+/** The maximum JSON size of a column in addition to its converted bytes. */
 export function overheadOf({ label, labels, size }: Column): number {
   return label.length + 100 + 2 * size + labels.reduce((sum, one) => sum + one.length + 1, 0);
 }
 
-/** Writes `bytes[from .. to)` as JSON, as `sqlx` does it for the same value. Gives where it ends. */
+/** Writes `bytes[from .. to)` as JSON in the format of `sqlx`, and returns the end offset. */
 export function writeValue(column: Column, bytes: Buffer, from: number, to: number, out: Buffer, at: number): number {
   const { type, meta, isUnsigned, width } = column;
   switch (type) {
@@ -188,13 +187,13 @@ function writeReal(value: number, out: Buffer, at: number): number {
   return at + out.write(Number.isFinite(value) ? doubleText(value) : "null", at, "latin1");
 }
 
-/** A character for each byte. */
+/** Writes one character per byte. */
 function writeCharacters(bytes: Buffer, from: number, to: number, out: Buffer, at: number): number {
   const text = Buffer.from(bytes.toString("latin1", from, to));
   return writeEscaped(text, 0, text.length, out, at);
 }
 
-/** The number of a label counts from 1; 0 is the empty text that stands for a wrong value. */
+/** Labels count from 1; 0 is the empty string that MySQL stores for an invalid value. */
 function writeLabel({ labels, name }: Column, number: number, out: Buffer, at: number): number {
   if (number === 0) return at;
   const label = labels[number - 1];
@@ -230,7 +229,7 @@ function writeString(column: Column, bytes: Buffer, from: number, to: number, ou
   return writeEscaped(text, 0, text.length, out, at);
 }
 
-/** As the server prints it. Zeros at the end were left out. */
+/** Formats the value like the server, after restoring its trailing zeros. */
 function knownText(known: NonNullable<Column["known"]>, sent: Buffer): string {
   const bytes = Buffer.alloc(known === "inet4" ? 4 : 16);
   sent.copy(bytes);
@@ -240,7 +239,7 @@ function knownText(known: NonNullable<Column["known"]>, sent: Buffer): string {
   return [hex.slice(0, 8), hex.slice(8, 12), hex.slice(12, 16), hex.slice(16, 20), hex.slice(20)].join("-");
 }
 
-/** The longest gap of zeros is left out; addresses of IPv4 stand at the end as such. */
+/** Compresses the longest run of zeros, and prints an embedded IPv4 address in dotted form. */
 function inet6Text(bytes: Buffer): string {
   const words = Array.from({ length: 8 }, (_, i) => bytes.readUInt16BE(2 * i));
   let [start, length] = [-1, 1];

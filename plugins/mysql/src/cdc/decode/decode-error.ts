@@ -1,2 +1,2 @@
-/** The log is not what it should be. The next connection may get it right. */
+/** The binary log is malformed. The route reconnects. */
 export class DecodeError extends Error {}

@@ -7,7 +7,7 @@ import { RowWriter, type Table } from "./row-writer.ts";
 import { statementKind } from "./statement.ts";
 import { readTableMap, readTableName, type TableMap } from "./table-map.ts";
 
-/** Kinds of events. */
+/** Event types. */
 const QUERY = 2;
 const ROTATE = 4;
 const FORMAT_DESCRIPTION = 15;
@@ -33,7 +33,7 @@ const WRITE_ROWS_COMPRESSED_V1 = 166;
 const DELETE_ROWS_COMPRESSED_V1 = 168;
 const WRITE_ROWS_COMPRESSED = 169;
 const DELETE_ROWS_COMPRESSED = 171;
-/** What says nothing of rows: server stops, variables of statements, notes, lists of GTIDs. */
+/** Events without row data: server stops, statement variables, annotations and GTID lists. */
 const IGNORED_EVENTS = new Set([1, 3, 5, 13, 14, 17, 28, 29, 35, 36, 37, 160, 161, 163, 164]);
 
 const HEAD = 19;
@@ -41,17 +41,17 @@ const CHECKSUM = 4;
 const IGNORABLE = 0x80;
 const MAX_OFFSET = 0xffff_ffff;
 const [INSERT, UPDATE, DELETE] = [0, 1, 2] as const;
-/** Of a transaction whose end has not come: what is more is handed out already. */
+/** Rows of a larger transaction are delivered before its commit event arrives. */
 export const MAX_OPEN_BYTES = 2 * 1024 * 1024;
 
-/** Where the events are told apart from those that nobody asked for, and where columns are known. */
+/** Selects tables and resolves their columns. */
 export interface DecoderHost {
   wants(schema: string, table: string): boolean;
-  /** Columns of a table, where they were asked for already. Throws what is wrong with them. */
+  /** Returns the table if its columns are resolved. */
   tableOf(map: TableMap): Table | undefined;
   /** Columns may have changed. */
   invalidateColumns(): void;
-  /** Rows were changed without a word of which, by this statement of that transaction. Throws where that must end the stream. */
+  /** Reports a change without row data. Throws if that must end the stream. */
   unsupported(reason: "statement" | "load" | "incident" | "partial" | "compressed", text: string, defaultSchema?: string): void;
   warn(message: string): void;
 }
@@ -62,7 +62,7 @@ export interface MirrorHooks {
   rowsChanged(table: ChangedTable, change: "delete" | "update" | "key update", position: bigint): void;
 }
 
-/** Reads the events of a binary log, and writes the changes of its rows into the log of changes. */
+/** Decodes binary log events into a change log. */
 export class Decoder {
   /** A table whose columns must be known before the next event is read. */
   unknown: TableMap | undefined;
@@ -76,14 +76,14 @@ export class Decoder {
   private hasChecksums: boolean;
   private file: number;
   private byte: number;
-  /** By the numbers that the events of rows have; undefined = nobody wants it. */
+  /** By table id; `undefined` for a table that is not selected. */
   private readonly tables = new Map<number, TableMap | undefined>();
-  /** By the bytes that describe them: each statement does it anew. */
+  /** By the bytes of the table map event, which every statement repeats. */
   private readonly maps = new Map<string, TableMap>();
   private namedIn: unknown;
   private begin = 0n;
   private gtid: string | undefined;
-  /** Events of it are to come, until its end. */
+  /** A multi-statement transaction is open. */
   private isInside = false;
   private ordinal = 0;
   private openBytes = 0;
@@ -110,21 +110,21 @@ export class Decoder {
     this.byte = setup.byte;
   }
 
-  /** Reads the event in `bytes[at .. end)`. Where `unknown` is set behind it, nothing more until that is known. */
+  /** Decodes `bytes[at .. end)`. If that sets `unknown`, resolve the table before the next event. */
   event(bytes: Buffer, at: number, end: number): void {
-    if (end - at < HEAD) throw new DecodeError("an event that is too short");
+    if (end - at < HEAD) throw new DecodeError("truncated event");
     const type = bytes[at + 4]!;
     const time = bytes.readUInt32LE(at);
-    if (bytes.readUInt32LE(at + 9) !== end - at) throw new DecodeError("an event of another size than it says");
+    if (bytes.readUInt32LE(at + 9) !== end - at) throw new DecodeError("wrong event size");
     const flags = bytes.readUInt16LE(at + 17);
     if (type === FORMAT_DESCRIPTION) {
-      // What its last bytes are is said before them.
+      // The checksum algorithm precedes the checksum.
       this.hasChecksums = bytes[end - CHECKSUM - 1] === 1;
     }
     let limit = end;
     if (this.hasChecksums || type === FORMAT_DESCRIPTION) {
       limit = end - CHECKSUM;
-      if (limit < at + HEAD) throw new DecodeError("an event that is too short");
+      if (limit < at + HEAD) throw new DecodeError("truncated event");
       if (this.hasChecksums && crc32(bytes.subarray(at, limit)) !== bytes.readUInt32LE(limit))
         throw new DecodeError("an event with a wrong checksum");
     }
@@ -133,7 +133,7 @@ export class Decoder {
     const body = new Reader(bytes, at + HEAD, limit);
     if (type === ROTATE) return void this.rotate(body);
     if (type === HEARTBEAT || type === HEARTBEAT_2) return;
-    // Those that the server makes up have no position.
+    // Artificial events have no position.
     if (next > 0) this.byte = this.after(end - at, next);
     this.read(type, flags, body, bytes.readUInt32LE(at + 5));
     if (!this.log.isOpen) this.log.reached(this.position);
@@ -153,8 +153,8 @@ export class Decoder {
       case MARIADB_GTID: {
         const number = body.long();
         const domain = body.int(4);
-        const isAlone = (body.byte() & 1) !== 0;
-        return void this.start(`${domain}-${serverId}-${number}`, !isAlone);
+        const isStandalone = (body.byte() & 1) !== 0;
+        return void this.start(`${domain}-${serverId}-${number}`, !isStandalone);
       }
       case GTID: {
         body.byte();
@@ -172,7 +172,7 @@ export class Decoder {
       case XID:
         return void this.commit();
       case XA_PREPARE:
-        this.host.warn("rows of an XA transaction are given when it is prepared, whatever becomes of it");
+        this.host.warn("rows of an XA transaction are delivered when it is prepared, even if it is later rolled back");
         return void this.commit();
       case TABLE_MAP:
         return void this.map(body);
@@ -181,7 +181,7 @@ export class Decoder {
       case INCIDENT:
         return void this.host.unsupported("incident", "an incident: the server has lost events");
       case PARTIAL_UPDATE_ROWS:
-        return void this.host.unsupported("partial", "an update of parts of JSON values");
+        return void this.host.unsupported("partial", "a partial JSON update");
       case TRANSACTION_PAYLOAD:
         return void this.host.unsupported("compressed", "a compressed transaction");
       default:
@@ -193,10 +193,10 @@ export class Decoder {
     if (type >= WRITE_ROWS_COMPRESSED && type <= DELETE_ROWS_COMPRESSED)
       return void this.change(type - WRITE_ROWS_COMPRESSED, body, 2, true);
     if (IGNORED_EVENTS.has(type) || (flags & IGNORABLE) !== 0) return;
-    throw new DecodeError(`an event of the unknown kind ${type}`);
+    throw new DecodeError(`an event of unknown type ${type}`);
   }
 
-  /** Places of files over 4 GiB have more bits than an event. */
+  /** An event holds only the low 32 bits of its offset in a file over 4 GiB. */
   private after(size: number, low: number): number {
     const sum = this.byte + size;
     return sum >>> 0 === low ? sum : low;
@@ -223,10 +223,10 @@ export class Decoder {
     this.log.begin();
   }
 
-  /** A server that crashed while it wrote a transaction has undone it. */
+  /** Discards a transaction that a server crash left incomplete. */
   private rollback(): void {
     if (this.log.isOpen && this.log.discard())
-      this.host.warn("a large transaction was undone by the server after a part of it was given");
+      this.host.warn("the server rolled back a large transaction after part of it was delivered");
   }
 
   private commit(): void {
@@ -258,7 +258,7 @@ export class Decoder {
         this.isInside = false;
         return;
       case "savepoint":
-        this.host.warn("a transaction was rolled back in part: its changes before that were given as they were");
+        this.host.warn("a transaction was rolled back to a savepoint, but all of its logged changes were delivered");
         return;
       case "rows":
         this.host.unsupported("statement", sql, schema);
@@ -317,9 +317,9 @@ export class Decoder {
       body.take(extra - 2);
     }
     if (!this.tables.has(number)) {
-      // A last event that only ends its statement.
+      // A dummy event that only ends its statement.
       if (number === 0xff_ffff) return;
-      throw new DecodeError("rows of a table that was not named");
+      throw new DecodeError("rows without a table map event");
     }
     const map = this.tables.get(number);
     if (!map) return;
@@ -327,7 +327,7 @@ export class Decoder {
     if (!table) throw new DecodeError("rows of a table whose columns are not known");
     if (table.isSequence) return;
     const count = body.length();
-    if (count !== table.columns.length) throw new DecodeError("rows with other columns than their table");
+    if (count !== table.columns.length) throw new DecodeError("wrong number of columns");
     const bitmap = (count + 7) >> 3;
     for (let left = operation === UPDATE ? 2 : 1; left > 0; left--)
       if (!isFull(body.slice(bitmap), count)) this.host.unsupported("partial", "rows without all of their columns");
@@ -362,7 +362,6 @@ export class Decoder {
     this.openBytes = 0;
   }
 
-  /** The chunk of the last row knows how its transaction is called. */
   private recordGtid(): void {
     const { gtid } = this;
     const { last } = this.log;
@@ -377,13 +376,13 @@ function isFull(bitmap: Buffer, count: number): boolean {
   return true;
 }
 
-/** How MariaDB compresses: the length of the length, the length, and what zlib makes. */
+/** MariaDB's format: the size of the length, the length and the zlib stream. */
 function inflated(bytes: Buffer): Buffer {
   const head = bytes[0] ?? 0;
   const size = head & 7;
-  if ((head & 0x80) === 0 || bytes.length < 1 + size) throw new DecodeError("something compressed in an unknown way");
+  if ((head & 0x80) === 0 || bytes.length < 1 + size) throw new DecodeError("unknown compression format");
   const length = bytes.readUIntBE(1, size);
   const whole = inflateSync(bytes.subarray(1 + size), { maxOutputLength: Math.max(1, length) });
-  if (whole.length !== length) throw new DecodeError("something compressed of another length than it says");
+  if (whole.length !== length) throw new DecodeError("wrong decompressed length");
   return whole;
 }

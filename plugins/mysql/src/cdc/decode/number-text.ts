@@ -1,8 +1,8 @@
 const [ZERO, MINUS, POINT] = [48, 45, 46];
-/** Bytes that so many digits take. */
+/** The storage size by number of digits. */
 const BYTES_OF = [0, 1, 1, 2, 2, 3, 3, 4, 4, 4];
 
-/** Writes a whole number that is not negative, with at least `width` digits. Gives where it ends. */
+/** Writes a non-negative integer with at least `width` digits, and returns the end offset. */
 export function writeDigits(value: number, width: number, out: Buffer, at: number): number {
   let size = 1;
   for (let rest = value; rest >= 10; rest = Math.floor(rest / 10)) size++;
@@ -15,20 +15,18 @@ export function writeDigits(value: number, width: number, out: Buffer, at: numbe
   return end;
 }
 
-/** The same with a sign where it needs one. */
 export function writeInteger(value: number, width: number, out: Buffer, at: number): number {
   if (value >= 0) return writeDigits(value, width, out, at);
   out[at] = MINUS;
   return writeDigits(-value, width, out, at + 1);
 }
 
-/** How many bytes a DECIMAL takes. */
 export function decimalBytes(precision: number, scale: number): number {
   const whole = precision - scale;
   return 4 * Math.floor(whole / 9) + BYTES_OF[whole % 9]! + 4 * Math.floor(scale / 9) + BYTES_OF[scale % 9]!;
 }
 
-/** Writes a DECIMAL with every digit that its column has behind the point. `fill`: with all of those before it, too. */
+/** Writes a DECIMAL with its full scale. `fill` pads the integer part with zeros. */
 export function writeDecimal(
   bytes: Buffer,
   from: number,
@@ -39,7 +37,7 @@ export function writeDecimal(
   at: number,
 ): number {
   const whole = precision - scale;
-  // The sign is in the first bit; negative values have all bits turned.
+  // The first bit is the sign, and negative values are inverted.
   const isNegative = (bytes[from]! & 0x80) === 0;
   const mask = isNegative ? 0xff : 0;
   let next = from;

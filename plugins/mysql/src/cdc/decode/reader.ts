@@ -1,6 +1,6 @@
 import { DecodeError } from "./decode-error.ts";
 
-/** Reads fields of an event; throws where it ends too early. */
+/** Reads the fields of an event, with bounds checks. */
 export class Reader {
   at: number;
   readonly end: number;
@@ -20,7 +20,7 @@ export class Reader {
     return this.bytes[this.take(1)]!;
   }
 
-  /** Of at most six bytes, the lowest first. */
+  /** A little-endian integer of at most six bytes. */
   int(size: number): number {
     return this.bytes.readUIntLE(this.take(size), size);
   }
@@ -29,14 +29,14 @@ export class Reader {
     return this.bytes.readBigUInt64LE(this.take(8));
   }
 
-  /** A number that says how long it is. */
+  /** A length-encoded integer. */
   length(): number {
     const first = this.byte();
     if (first < 251) return first;
     if (first === 252) return this.int(2);
     if (first === 253) return this.int(3);
     if (first === 254) return Number(this.long());
-    throw new DecodeError("a length that is none");
+    throw new DecodeError("invalid length");
   }
 
   slice(size: number): Buffer {
@@ -46,7 +46,7 @@ export class Reader {
 
   take(size: number): number {
     const { at } = this;
-    if (size > this.end - at) throw new DecodeError("an event that is too short");
+    if (size > this.end - at) throw new DecodeError("truncated event");
     this.at = at + size;
     return at;
   }

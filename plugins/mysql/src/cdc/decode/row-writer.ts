@@ -13,20 +13,19 @@ import { countEscapes } from "../../json-text.ts";
 import { type Column, fixedBytes, lengthBytes, overheadOf, writeValue } from "./column.ts";
 import { DecodeError } from "./decode-error.ts";
 
-/** A table as its rows lie in the log. */
 export interface Table extends ChangedTable {
   readonly columns: readonly Column[];
   readonly hasKey: boolean;
-  /** It is where MariaDB keeps how far a SEQUENCE has come. */
+  /** The table stores the state of a MariaDB SEQUENCE. */
   readonly isSequence: boolean;
-  /** What a JSON object of it needs beside its values, in bytes. */
+  /** The size of a row's JSON without its values. */
   readonly overhead: number;
 }
 
 const [OPEN, CLOSE, COMMA] = [123, 125, 44];
-/** Of a row up to which the room is taken for the worst case, without counting. */
+/** Up to this row size, reserve the worst case instead of counting escapes. */
 const SMALL = 16 * 1024;
-/** No key is longer. */
+/** InnoDB's limit. */
 const LONGEST_KEY = 3072;
 
 /** Writes changes into the log as JSON lines. */
@@ -36,7 +35,7 @@ export class RowWriter {
   private readonly splitsKeyChange: boolean;
   /** Without a key, only a delete can tell a sink which row an update replaces. */
   private readonly splitsKeyless: boolean;
-  /** Where the values of a row lie: from, to of each column; -1 = NULL. */
+  /** The start and end of each column's value; -1 for NULL. */
   private row: number[] = [];
   private old: number[] = [];
 
@@ -47,7 +46,7 @@ export class RowWriter {
     this.splitsKeyChange = splitsKeyChange;
   }
 
-  /** Writes the row at `at`; gives where it ends. */
+  /** Writes the row at `at`, and returns its end offset. */
   insert(table: Table, bytes: Buffer, at: number, end: number, ordinal: number): number {
     const next = readRow(this.row, table, bytes, at, end);
     this.write(table, INSERT, bytes, this.row, at, next, ordinal);
@@ -60,7 +59,7 @@ export class RowWriter {
     return next;
   }
 
-  /** The old row, and behind it the new one. A change of the key may become two changes. */
+  /** Reads the old and the new row. An update may be split into two changes. */
   update(table: Table, bytes: Buffer, at: number, end: number, ordinal: number): { next: number; changes: number; movesKey: boolean } {
     const middle = readRow(this.old, table, bytes, at, end);
     const next = readRow(this.row, table, bytes, middle, end);
@@ -96,7 +95,7 @@ export class RowWriter {
     // A control character inside binary JSON is escaped twice, into seven bytes.
     const worst = size < SMALL ? 7 * size : 3 * size + 5 * countEscapes(bytes, begin, end);
     const key = Math.min(worst, 6 * LONGEST_KEY) + table.overhead;
-    const chunk = this.log.room(worst + table.overhead + key);
+    const chunk = this.log.reserve(worst + table.overhead + key);
     const out = chunk.bytes;
     const { columns } = table;
     const { keyRanges } = this.indexer;
@@ -130,7 +129,7 @@ export class RowWriter {
   }
 }
 
-/** Finds the values of a row. Gives where it ends. */
+/** Locates the values of a row, and returns its end offset. */
 function readRow(into: number[], { columns }: Table, bytes: Buffer, at: number, end: number): number {
   let next = at + ((columns.length + 7) >> 3);
   for (let i = 0; i < columns.length; i++) {
@@ -140,12 +139,12 @@ function readRow(into: number[], { columns }: Table, bytes: Buffer, at: number, 
     }
     const column = columns[i]!;
     const lead = lengthBytes(column);
-    if (next + lead > end) throw new DecodeError("a row that is too short");
+    if (next + lead > end) throw new DecodeError("truncated row");
     const size = lead === 0 ? fixedBytes(column) : bytes.readUIntLE(next, lead);
     into[2 * i] = next + lead;
     into[2 * i + 1] = next += lead + size;
   }
-  if (next > end) throw new DecodeError("a row that is too short");
+  if (next > end) throw new DecodeError("truncated row");
   return next;
 }
 

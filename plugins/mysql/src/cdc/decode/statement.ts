@@ -1,4 +1,4 @@
-/** What a statement in the log does to rows, as far as it must be known. */
+/** The effect of a logged statement on rows. */
 export type StatementKind =
   | { readonly kind: "begin" | "commit" | "rollback" | "savepoint" | "xa" | "rows" | "other" }
   | { readonly kind: "truncate"; readonly schema: string | undefined; readonly table: string }
@@ -12,7 +12,7 @@ const IDENTIFIERS = new RegExp(`${IDENTIFIER}(?:\\s*\\.\\s*${IDENTIFIER})?`, "g"
 const REPLACES_TABLE = /^(?:(?:drop|rename|create\s+or\s+replace)\s+table|alter\s[\s\S]*\brename\s+(?!index|key))/i;
 const PARTITION = /^alter\s[\s\S]*\b(?:truncate|drop|exchange|discard|import)\s+(?:partition|tablespace)\b/i;
 
-/** Reads as much of a statement as it takes to tell. */
+/** Classifies a statement by its first words. */
 export function statementKind(sql: string): StatementKind {
   const text = sql.replace(COMMENTS, "");
   const [word = ""] = /^[a-z]+/i.exec(text) ?? [];

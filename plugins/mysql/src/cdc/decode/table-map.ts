@@ -24,17 +24,16 @@ import {
   YEAR,
 } from "./types.ts";
 
-/** A column as an event describes it. */
+/** A column of a table map event. */
 export interface MapColumn {
   readonly type: number;
-  /** By the type: bytes of a length, digits of a second, precision · 256 + scale, longest value, bits. */
+  /** Depends on the type: length prefix size, fractional digits, precision * 256 + scale, maximum length or bits. */
   readonly meta: number;
   name: string | undefined;
   isUnsigned: boolean;
   isKey: boolean;
-  /** The number of the collation. */
   collation: number | undefined;
-  /** Of ENUM and SET, in the bytes of the column's character set. */
+  /** ENUM and SET labels in the column's character set. */
   labels: readonly Buffer[] | undefined;
 }
 
@@ -58,7 +57,7 @@ const ENUM_AND_SET_COLUMN_CHARSET = 11;
 const NUMERIC = new Set([TINY, SHORT, INT24, LONG, LONGLONG, NEWDECIMAL, FLOAT, DOUBLE, YEAR]);
 const CHARACTER = new Set([STRING, VAR_STRING, VARCHAR, BLOB]);
 
-/** The names of an event of a table, which stand at its front. */
+/** Reads the names at the start of a table map event. */
 export function readTableName(reader: Reader): { readonly schema: string; readonly table: string } {
   const schema = reader.slice(reader.byte()).toString();
   reader.byte();
@@ -67,7 +66,7 @@ export function readTableName(reader: Reader): { readonly schema: string; readon
   return { schema, table };
 }
 
-/** Reads the rest of it. What `binlog_row_metadata` adds may be missing. */
+/** Reads the rest of the event. The fields of `binlog_row_metadata` may be absent. */
 export function readTableMap(
   { schema, table }: { readonly schema: string; readonly table: string },
   reader: Reader,
@@ -77,7 +76,7 @@ export function readTableMap(
   const metas = reader.slice(reader.length());
   const meta = new Reader(metas, 0, metas.length);
   const columns = types.map((type) => columnOf(type, meta));
-  // Whether they may be NULL.
+  // Skip the nullability bitmap.
   reader.take((types.length + 7) >> 3);
   const numbers = columns.filter(({ type }) => NUMERIC.has(type));
   const texts = columns.filter(({ type }) => CHARACTER.has(type) || (isMariaDb && type === GEOMETRY));
@@ -124,7 +123,7 @@ export function readTableMap(
         }
         break;
       default:
-      // The type of geometries, and what is not for us.
+      // Geometry types and other metadata are not needed.
     }
   }
   return { schema, table, columns };
@@ -136,7 +135,7 @@ function hasLabels({ type }: MapColumn): boolean {
 
 function markKey(columns: readonly MapColumn[], index: number): void {
   const column = columns[index];
-  if (!column) throw new DecodeError("a key of a column that is not there");
+  if (!column) throw new DecodeError("key with an unknown column");
   column.isKey = true;
 }
 
@@ -146,7 +145,7 @@ function readDefaultCharset(field: Reader, columns: readonly MapColumn[]): void 
   while (field.left > 0) {
     const column = columns[field.length()];
     const collation = field.length();
-    if (!column) throw new DecodeError("a character set of a column that is not there");
+    if (!column) throw new DecodeError("character set for an unknown column");
     column.collation = collation;
   }
 }
@@ -187,7 +186,7 @@ function columnOf(written: number, meta: Reader): MapColumn {
     case STRING: {
       const first = meta.byte();
       const size = meta.byte();
-      // Two bits of a length over 255 stand, turned, in the type.
+      // Two bits of a length over 255 are stored inverted in the type byte.
       type = first | 0x30;
       value = size | (((first & 0x30) ^ 0x30) << 4);
       break;

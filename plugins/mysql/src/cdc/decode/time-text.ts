@@ -2,7 +2,7 @@ import { writeDigits } from "./number-text.ts";
 
 const [HYPHEN, COLON, SPACE, POINT] = [45, 58, 32, 46];
 
-/** How many bytes the part of a second with so many digits takes. */
+/** The storage size of fractional seconds. */
 export function fractionBytes(digits: number): number {
   return (digits + 1) >> 1;
 }
@@ -44,7 +44,7 @@ export function writeTimestamp(bytes: Buffer, from: number, digits: number, out:
   return writeFraction(bytes, from + 4, digits, out, to);
 }
 
-/** TIME: three bytes and the fraction, as one number, less than zero for times before midnight. */
+/** TIME: three bytes and the fraction, as one signed number. */
 export function writeTime(bytes: Buffer, from: number, digits: number, out: Buffer, at: number): number {
   const size = fractionBytes(digits);
   const unit = 256 ** size;
@@ -83,7 +83,7 @@ function writeFraction(bytes: Buffer, from: number, digits: number, out: Buffer,
   return writePart(bytes.readUIntBE(from, fractionBytes(digits)), digits, out, at + 1);
 }
 
-/** Of an odd number of digits a last one is kept that is always zero. */
+/** An odd number of digits is stored with an extra zero. */
 function writePart(value: number, digits: number, out: Buffer, at: number): number {
   return writeDigits(digits % 2 === 1 ? Math.floor(value / 10) : value, digits, out, at);
 }

@@ -1,4 +1,4 @@
-/** Types of columns, as the binary log numbers them. */
+/** Column type codes of the binary log. */
 export const TINY = 1;
 export const SHORT = 2;
 export const LONG = 3;
@@ -23,7 +23,6 @@ export const VAR_STRING = 253;
 export const STRING = 254;
 export const GEOMETRY = 255;
 
-/** What cannot be read, and why. */
 export const UNSUPPORTED_TYPES: ReadonlyMap<number, string> = new Map([
   [7, "a TIMESTAMP of the old format; ALTER TABLE … FORCE makes it a new one"],
   [11, "a TIME of the old format; ALTER TABLE … FORCE makes it a new one"],

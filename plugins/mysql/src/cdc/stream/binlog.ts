@@ -4,13 +4,13 @@ import type { MysqlPool } from "../../client/pool.ts";
 import type { Session } from "../../client/session.ts";
 
 const COM_BINLOG_DUMP = 0x12;
-/** Of a sink that is slow; the server's own is a minute. */
+/** The default of one minute would disconnect a reader with a slow sink. */
 const WRITE_TIMEOUT_S = 31_536_000;
 
 export interface BinlogHost {
-  /** An event lies in `bytes[at .. end)`, during the call. */
+  /** `bytes[at .. end)` is valid only during the call. */
   event(bytes: Buffer, at: number, end: number): void;
-  /** It is over. */
+  /** The stream has failed. */
   lost(error: unknown): void;
 }
 
@@ -23,10 +23,10 @@ export interface BinlogSetup {
   readonly signal: AbortSignal;
 }
 
-/** The server sends its log, on a connection of its own. */
+/** A binary log dump on a dedicated connection. */
 export class Binlog {
-  /** When something was heard last, on the monotonic clock. */
-  heard: number;
+  /** The monotonic time of the last packet. */
+  lastReceivedAt: number;
   private readonly clock: Clock;
   private readonly host: BinlogHost;
   private session: Session | undefined;
@@ -40,10 +40,10 @@ export class Binlog {
   constructor(clock: Clock, host: BinlogHost) {
     this.clock = clock;
     this.host = host;
-    this.heard = clock.monotonic();
+    this.lastReceivedAt = clock.monotonic();
   }
 
-  /** Resolves when the server has begun to send. Rejects with what the driver or the server says. Called once. */
+  /** Resolves on the first packet. Call it once. */
   async start(setup: BinlogSetup): Promise<void> {
     const stop = (): void => this.close();
     const begun = new Promise<void>((resolve, reject) => {
@@ -68,8 +68,8 @@ export class Binlog {
   resume(): void {
     if (!this.isPaused || this.isStopped) return;
     this.isPaused = false;
-    // What came meanwhile lies with the system: it could not be heard.
-    this.heard = this.clock.monotonic();
+    // The idle timeout does not count the time that reading was paused.
+    this.lastReceivedAt = this.clock.monotonic();
     this.dump?.resume();
   }
 
@@ -79,12 +79,12 @@ export class Binlog {
 
   close(): void {
     this.isStopped = true;
-    this.started?.reject(new Error("the stream was given up"));
+    this.started?.reject(new Error("the stream was closed"));
     this.session?.destroy();
     this.done();
   }
 
-  /** The connection is gone. */
+  /** Resolves when the connection is released. */
   ended(): Promise<void> {
     return this.running;
   }
@@ -100,18 +100,18 @@ export class Binlog {
       this.done = resolve;
     });
     const dump = session.dump(commandOf(setup), {
-      // A byte before each event says that it is none of an error.
+      // Each event is prefixed with an OK byte.
       packet: (bytes, at, end) => this.packet(bytes, at + 1, end),
       ended: (error) => this.fail(error),
     });
     this.dump = dump;
     await stopped;
-    // It is good for nothing else.
+    // The connection cannot be reused.
     session.lost ??= new Error("its stream has ended");
   }
 
   private packet(bytes: Buffer, at: number, end: number): void {
-    this.heard = this.clock.monotonic();
+    this.lastReceivedAt = this.clock.monotonic();
     if (this.isStopped) return;
     this.started?.resolve();
     this.host.event(bytes, at, end);

@@ -38,13 +38,12 @@ export interface StreamSetup {
   readonly server: Server;
   readonly patterns: TablePatterns;
   readonly mirror?: { readonly skips: ChangeFilter; readonly hooks: MirrorHooks };
-  /** Whose position it is. */
+  /** The cursor id. */
   readonly source: string;
   readonly target: string;
   readonly base: string;
-  /** Where it begins. */
   readonly position: bigint;
-  /** Where the log ended when it was opened. */
+  /** The end of the log when the stream was opened. */
   readonly end: bigint;
   readonly isDraining: boolean;
   readonly serverId: number;
@@ -60,16 +59,16 @@ export interface StreamSetup {
   readonly release: () => Promise<void>;
 }
 
-/** Heartbeats that may be missed. */
-const BEATS = 3;
+/** The number of missed heartbeats that is a timeout. */
+const MAX_MISSED_HEARTBEATS = 3;
 const DONE: Promise<void> = Promise.resolve();
 
-/** In the session: how far a stream was acked. */
+/** Session key of the last acked position. */
 export const ACKED = "mysql_cdc acked";
-/** In the session: how many rows of the next transaction were acked. */
+/** Session key of the acked rows of the next transaction. */
 export const PART = "mysql_cdc part";
 
-/** Reads the binary log. What was acked without a gap is stored as the position; what was not is handed out again. */
+/** Streams the binary log, stores the position of contiguous acks, and redelivers after a nack. */
 export class StreamConsumer implements ChangeStream, BinlogHost, DecoderHost {
   private readonly setup: StreamSetup;
   private readonly log: ChangeLog;
@@ -204,7 +203,7 @@ export class StreamConsumer implements ChangeStream, BinlogHost, DecoderHost {
   }
 
   unsupported(reason: Parameters<DecoderHost["unsupported"]>[0], text: string, defaultSchema = ""): void {
-    // Of other tables, as far as the names in it tell.
+    // The statement names no selected table.
     if (reason === "statement" && !tablesIn(text, defaultSchema).some((table) => this.setup.patterns.matches(table))) return;
     const what =
       reason === "statement"
@@ -221,7 +220,7 @@ export class StreamConsumer implements ChangeStream, BinlogHost, DecoderHost {
     return formatPosition(this.setup.base, this.decoder.position);
   }
 
-  /** Learns of the columns of a table, before its rows are read. */
+  /** Resolves a table's columns before its rows are decoded. */
   private async resolve(map: TableMap): Promise<void> {
     this.isResolving = true;
     this.decoder.unknown = undefined;
@@ -244,7 +243,7 @@ export class StreamConsumer implements ChangeStream, BinlogHost, DecoderHost {
     return this.closing !== undefined || this.failure !== undefined;
   }
 
-  /** Reads on where there is room. */
+  /** Pauses or resumes reading. */
   private updateFlow(): void {
     if (this.isStopped || !this.binlog) return;
     if (this.isBlocked) this.binlog.pause();
@@ -255,24 +254,24 @@ export class StreamConsumer implements ChangeStream, BinlogHost, DecoderHost {
     const { clock, heartbeatMs, target, pool } = this.setup;
     this.cancelTick = clock.timer(heartbeatMs, () => {
       if (this.isStopped) return;
-      const sinceMs = clock.monotonic() - this.binlog!.heard;
-      if (this.binlog!.isReading && sinceMs > BEATS * heartbeatMs)
+      const sinceMs = clock.monotonic() - this.binlog!.lastReceivedAt;
+      if (this.binlog!.isReading && sinceMs > MAX_MISSED_HEARTBEATS * heartbeatMs)
         return this.lost(errors.SILENT({ target, ms: Math.round(sinceMs) }));
-      // Where only other tables change, nothing is acked.
+      // Changes of other tables advance the position without an ack.
       if (this.log.confirmed > this.saved) void this.save();
       withSession(pool, logFiles).then(
         (files) => {
           this.files = files;
         },
         () => {
-          // Only the lag is older.
+          // The file sizes are used only for the reported lag.
         },
       );
       this.tick();
     });
   }
 
-  /** How much of the log is not settled, as far as its files were known last. */
+  /** The unacked bytes of the log, based on the last known file sizes. */
   private lag(): number {
     const { confirmed, position } = this.log;
     let bytes = 0;
@@ -288,7 +287,7 @@ export class StreamConsumer implements ChangeStream, BinlogHost, DecoderHost {
     if (to > taken.from) session.set(PART, this.log.partOf(taken, to));
     if (hasNacked) this.flow.notifyRows();
     if (!hasMoved) return DONE;
-    // Where the stream is lost, the next one begins there.
+    // A reconnect resumes here.
     session.set(ACKED, this.log.confirmed);
     return this.save();
   }

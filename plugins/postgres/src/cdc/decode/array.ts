@@ -49,7 +49,7 @@ export function writeArray(column: Column, bytes: Buffer, from: number, to: numb
   return at;
 }
 
-/** Bytes keep their sign inside of arrays, where a reader has nothing else to know them by. */
+/** `bytea` elements keep their `\x` prefix, because a reader cannot otherwise recognize them. */
 function elementKind({ element }: Column): Column["element"] {
   return element === KIND.bytes ? KIND.text : element;
 }
@@ -87,5 +87,5 @@ function writeQuoted(column: Column, bytes: Buffer, from: number, to: number, ou
 }
 
 function malformed(): DecodeError {
-  return new DecodeError("an array that is none");
+  return new DecodeError("malformed array");
 }

@@ -1,23 +1,23 @@
 import type { UserType } from "../../user-types.ts";
 import { DecodeError } from "./decode-error.ts";
 
-/** How the text of a value becomes JSON. */
+/** How a value's text is converted to JSON. */
 export const KIND = { text: 0, int: 1, float: 2, bool: 3, json: 4, bytes: 5, numeric: 6, array: 7 } as const;
 export type ValueKind = (typeof KIND)[keyof typeof KIND];
 
 export interface Column {
   readonly name: string;
   readonly kind: ValueKind;
-  /** Of the elements, where it is an array. */
+  /** The kind of an array's elements. */
   readonly element: ValueKind;
-  /** What separates them: a comma, of boxes a semicolon. */
+  /** The array delimiter: a comma, or a semicolon for `box`. */
   readonly delimiter: number;
   readonly isKey: boolean;
   /** `,"name":` */
   readonly label: Buffer;
 }
 
-/** Built-in types by their numbers, which never change. */
+/** The OIDs of built-in types are stable. */
 const SCALARS: ReadonlyMap<number, ValueKind> = new Map<number, ValueKind>([
   [16, KIND.bool],
   [17, KIND.bytes],
@@ -30,7 +30,6 @@ const SCALARS: ReadonlyMap<number, ValueKind> = new Map<number, ValueKind>([
   [701, KIND.float],
 ]);
 
-/** The arrays among them. */
 const ARRAYS =
   "143 199 210 270 271 272 273 629 651 719 775 791 1000 1001 1002 1003 1005 1006 1007 1008 1009 1010 1011 1012 1013 1014 1015 1016 1017 1018 1019 1020 1021 1022 1027 1028 1034 1040 1041 1115 1182 1183 1185 1187 1231 1263 1270 1561 1563 2201 2207 2208 2209 2210 2211 2949 2951 3221 3643 3644 3645 3735 3770 3807 3905 3907 3909 3911 3913 3927 4073 4090 4097 4192 5039 6150 6151 6152 6153 6155 6157";
 
@@ -51,7 +50,7 @@ const BOX_ARRAY = 1020;
 const NUMERIC = 1700;
 const [COMMA, SEMICOLON, QUOTE, BACKSLASH, MINUS, DOT] = [44, 59, 34, 92, 45, 46];
 
-/** `user`: what a type is that is not built in. */
+/** @param user The structure of a type that is not built in. */
 export function columnOf(name: string, type: number, isKey: boolean, user?: UserType): Column {
   return { name, ...formOf(type, user), isKey, label: Buffer.from(`,${JSON.stringify(name)}:`) };
 }
@@ -106,30 +105,30 @@ function writeInteger(bytes: Buffer, from: number, to: number, out: Buffer, at: 
   if (from === to) throw new DecodeError("an integer without digits");
   for (let i = from; i < to; i++) {
     const byte = bytes[i]!;
-    if (byte - 48 > 9 || (byte < 48 && (byte !== MINUS || i > from))) throw new DecodeError("an integer that is none");
+    if (byte - 48 > 9 || (byte < 48 && (byte !== MINUS || i > from))) throw new DecodeError("malformed integer");
     out[at++] = byte;
   }
   return at;
 }
 
-/** NaN and the infinities are strings. A real keeps a point or an exponent. */
+/** NaN and the infinities become strings. A float keeps a decimal point or an exponent. */
 function writeReal(bytes: Buffer, from: number, to: number, out: Buffer, at: number, isReal: boolean): number {
   const last = bytes[to - 1]!;
-  // `NaN`, `Infinity`, `-Infinity`; digits otherwise.
+  // Only `NaN`, `Infinity` and `-Infinity` do not end in a digit.
   if (from === to || last < 48 || last > 57) return writeString(bytes, from, to, out, at);
-  let isWhole = isReal;
+  let isInteger = isReal;
   for (let i = from; i < to; i++) {
     const byte = bytes[i]!;
-    if (byte < 48 || byte > 57) isWhole &&= byte === MINUS && i === from;
+    if (byte < 48 || byte > 57) isInteger &&= byte === MINUS && i === from;
     out[at++] = byte;
   }
-  if (!isWhole) return at;
+  if (!isInteger) return at;
   out[at++] = DOT;
   out[at++] = 48;
   return at;
 }
 
-/** As the server prints it; line breaks stand only between values, and would end the record. */
+/** Line breaks occur only between tokens, and are replaced because they would end the record. */
 function writeJson(bytes: Buffer, from: number, to: number, out: Buffer, at: number): number {
   for (let i = from; i < to; i++) {
     const byte = bytes[i]!;
@@ -138,13 +137,13 @@ function writeJson(bytes: Buffer, from: number, to: number, out: Buffer, at: num
   return at;
 }
 
-/** `\x00ff` without the sign before it, as sources of bytes write them. */
+/** Writes `\x00ff` without its prefix, like all other sources. */
 function writeBytes(bytes: Buffer, from: number, to: number, out: Buffer, at: number): number {
   const isHex = bytes[from] === BACKSLASH && bytes[from + 1] === 120;
   return writeString(bytes, isHex ? from + 2 : from, to, out, at);
 }
 
-/** How a byte stands in a JSON string: 0 = as it is, 1 = as `\u00XX`, else the letter behind the backslash. */
+/** The JSON escape of each byte: 0 for none, 1 for `\u00XX`, otherwise the letter after the backslash. */
 const ESCAPES = new Uint8Array(256);
 ESCAPES.fill(1, 0, 32);
 for (const [byte, letter] of [
@@ -159,7 +158,7 @@ for (const [byte, letter] of [
   ESCAPES[byte] = letter;
 }
 const HEX = Buffer.from("0123456789abcdef");
-/** From here on a copy that the engine makes is sooner done than a loop. */
+/** Above this length, a native copy is faster than a loop. */
 const LONG = 192;
 
 export function writeString(bytes: Buffer, from: number, to: number, out: Buffer, at: number): number {
@@ -191,7 +190,7 @@ function writeRuns(bytes: Buffer, from: number, to: number, out: Buffer, at: num
   return copy(bytes, start, to, out, at);
 }
 
-/** One byte of a string that is unescaped elsewhere. */
+/** Writes one byte of a JSON string. */
 export function writeByte(byte: number, out: Buffer, at: number): number {
   const letter = ESCAPES[byte]!;
   if (letter !== 0) return writeEscape(byte, letter, out, at);
@@ -222,7 +221,6 @@ function copy(bytes: Buffer, from: number, to: number, out: Buffer, at: number):
   return at;
 }
 
-/** How many bytes stand as something longer in a string. */
 export function countEscapes(bytes: Buffer, from: number, to: number): number {
   let count = 0;
   for (let i = from; i < to; i++) if (ESCAPES[bytes[i]!] !== 0) count++;

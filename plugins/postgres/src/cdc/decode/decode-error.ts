@@ -1,2 +1,2 @@
-/** Bytes that are not what the protocol says. Whoever knows the server makes an error of it. */
+/** The replication stream is malformed. The route reconnects. */
 export class DecodeError extends Error {}

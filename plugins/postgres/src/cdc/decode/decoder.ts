@@ -5,7 +5,7 @@ import { type RelationMessage, Fields, type Relation, readDescription, relationO
 import { RowWriter } from "./row-writer.ts";
 import type { Spool, Spools } from "./spool.ts";
 
-/** What an open transaction may have in memory; the rest of it is kept in a file until its commit. */
+/** The memory limit for an open transaction. The rest is spooled to a file until the commit. */
 export const MAX_OPEN_BYTES = 2 * 1024 * 1024;
 
 const B = 66;
@@ -23,7 +23,7 @@ const E = 69;
 const A = 65;
 const c = 99;
 
-/** A transaction whose commit has arrived, with what of it lies in a file. */
+/** A committed transaction with spooled messages. */
 export interface Replay {
   readonly spool: Spool;
   readonly lsn: bigint;
@@ -31,12 +31,11 @@ export interface Replay {
 }
 
 /**
- * Reads the messages of pgoutput, protocol 1 and 2: https://www.postgresql.org/docs/current/protocol-logicalrep-message-formats.html
- * Transactions of which the server sends pieces before they are committed are kept in files until then; so is the larger part
- * of other large ones.
+ * Decodes pgoutput versions 1 and 2: https://www.postgresql.org/docs/current/protocol-logicalrep-message-formats.html
+ * Streamed and large transactions are spooled to files until they commit.
  */
 export class Decoder {
-  /** Set when a commit has arrived for what lies in a file: that has to be read before the next message. */
+  /** Set when a spooled transaction has committed. Replay it before the next message. */
   replay: Replay | undefined;
   /** Set when the catalog must be queried before the next message, for column types or the primary key. */
   pendingRelation: RelationMessage | undefined;
@@ -50,9 +49,9 @@ export class Decoder {
   private last: Relation | undefined;
   private ordinal = 0;
   private opened = 0;
-  /** Of the open transaction, when it has become large. */
+  /** The spool of the open transaction, once it is large. */
   private overflow: Spool | undefined;
-  /** The transaction of which a piece is being read; 0 = none. */
+  /** The id of the transaction whose stream segment is being read, or 0. */
   private streamed = 0;
   private readonly pieces = new Map<number, Spool>();
 
@@ -64,11 +63,11 @@ export class Decoder {
     this.rows = new RowWriter(log, splitsKeyChange);
   }
 
-  /** One message, `bytes[at .. end)`. Throws a `DecodeError` for what is none. */
+  /** Decodes `bytes[at .. end)`. Throws a `DecodeError` if it is malformed. */
   message(bytes: Buffer, at: number, end: number): void {
     if (at >= end) throw new DecodeError("an empty message");
     const kind = bytes[at]!;
-    if (this.streamed !== 0 && kind !== E) return void this.keepPiece(bytes, at, end);
+    if (this.streamed !== 0 && kind !== E) return void this.spoolSegment(bytes, at, end);
     switch (kind) {
       case I:
       case U:
@@ -77,7 +76,7 @@ export class Decoder {
         return void this.change(bytes, at, end);
       case B:
         readBegin(new Fields(bytes, at + 1, end));
-        if (this.log.isOpen) throw new DecodeError("a transaction inside of another one");
+        if (this.log.isOpen) throw new DecodeError("nested transaction");
         this.log.begin();
         this.ordinal = 0;
         this.opened = this.log.unread;
@@ -92,21 +91,21 @@ export class Decoder {
       case M:
         return;
       case S:
-        return void this.startPiece(new Fields(bytes, at + 1, end));
+        return void this.startSegment(new Fields(bytes, at + 1, end));
       case E:
-        if (this.streamed === 0) throw new DecodeError("the end of a piece without its beginning");
+        if (this.streamed === 0) throw new DecodeError("end of a stream segment without a start");
         this.streamed = 0;
         return;
       case c:
-        return void this.commitPieces(new Fields(bytes, at + 1, end));
+        return void this.commitStreamed(new Fields(bytes, at + 1, end));
       case A:
         return void this.abort(new Fields(bytes, at + 1, end));
       default:
-        throw new DecodeError(`a message of the unknown kind ${kind}`);
+        throw new DecodeError(`a message of unknown type ${kind}`);
     }
   }
 
-  /** A message that was kept: of a transaction whose commit is known. */
+  /** Decodes a spooled message. */
   replayed(bytes: Buffer, at: number, end: number): void {
     if (bytes[at] === R) this.relation(new Fields(bytes, at + 1, end));
     else this.row(bytes, at, end);
@@ -123,7 +122,7 @@ export class Decoder {
     this.log.commit(lsn);
   }
 
-  /** Continues after the catalog query for `asks`. */
+  /** Continues after the catalog query for `pendingRelation`. */
   resolveRelation(primaryKey: readonly string[] = []): void {
     const { pendingRelation } = this;
     this.pendingRelation = undefined;
@@ -131,7 +130,7 @@ export class Decoder {
   }
 
   private change(bytes: Buffer, at: number, end: number): void {
-    if (!this.log.isOpen) throw new DecodeError("a change outside of a transaction");
+    if (!this.log.isOpen) throw new DecodeError("a change outside a transaction");
     if (this.overflow) return void this.overflow.add(0, bytes, at, end);
     if (this.log.unread - this.opened > MAX_OPEN_BYTES) {
       this.overflow = this.spools.open();
@@ -143,7 +142,7 @@ export class Decoder {
   private row(bytes: Buffer, at: number, end: number): void {
     const kind = bytes[at]!;
     if (kind === T) return void this.truncate(new Fields(bytes, at + 1, end));
-    if (at + 6 > end) throw new DecodeError("a change that is too short");
+    if (at + 6 > end) throw new DecodeError("truncated change message");
     const oid = bytes.readUInt32BE(at + 1);
     if (oid !== this.lastOid) {
       this.last = this.known(oid);
@@ -164,7 +163,7 @@ export class Decoder {
         this.ordinal += this.rows.remove(relation, bytes, at + 6, end, this.ordinal);
         return;
       default:
-        throw new DecodeError(`a message of the unknown kind ${kind}`);
+        throw new DecodeError(`a message of unknown type ${kind}`);
     }
   }
 
@@ -200,31 +199,31 @@ export class Decoder {
     this.replay = { spool, lsn, ordinal: this.ordinal };
   }
 
-  private startPiece(fields: Fields): void {
+  private startSegment(fields: Fields): void {
     const xid = fields.int();
     fields.byte();
-    if (xid === 0 || this.log.isOpen) throw new DecodeError("a piece of a transaction where none can be");
+    if (xid === 0 || this.log.isOpen) throw new DecodeError("unexpected stream segment");
     this.streamed = xid;
     if (!this.pieces.has(xid)) this.pieces.set(xid, this.spools.open());
   }
 
-  /** Inside of a piece a message names the transaction that it is of, which may be one below, behind its kind. */
-  private keepPiece(bytes: Buffer, at: number, end: number): void {
+  /** In a stream segment, the message type is followed by the id of its transaction or subtransaction. */
+  private spoolSegment(bytes: Buffer, at: number, end: number): void {
     const kind = bytes[at]!;
     if (kind === Y || kind === O || kind === M) return;
     if (kind !== I && kind !== U && kind !== D && kind !== T && kind !== R)
-      throw new DecodeError(`a message of the kind ${kind} in a piece of a transaction`);
-    if (at + 5 > end) throw new DecodeError("a message that is too short");
+      throw new DecodeError(`a message of the kind ${kind} in a stream segment`);
+    if (at + 5 > end) throw new DecodeError("truncated message");
     const xid = bytes.readUInt32BE(at + 1);
-    // Tables that are described in what is rolled back later are not described again.
+    // Keep Relation messages of aborted subtransactions, because the server does not repeat them.
     this.pieces.get(this.streamed)!.addWithout(kind === R ? 0 : xid, bytes, at, end);
   }
 
-  private commitPieces(fields: Fields): void {
+  private commitStreamed(fields: Fields): void {
     const xid = fields.int();
     const lsn = readCommit(fields);
     const spool = this.pieces.get(xid);
-    if (!spool) throw new DecodeError("the commit of a transaction of which no piece has come");
+    if (!spool) throw new DecodeError("commit of an unknown streamed transaction");
     this.pieces.delete(xid);
     this.replay = { spool, lsn, ordinal: 0 };
   }
@@ -246,7 +245,7 @@ function readBegin(fields: Fields): void {
   fields.int();
 }
 
-/** Gives where the commit ends. */
+/** Returns the end position of the commit. */
 function readCommit(fields: Fields): bigint {
   fields.byte();
   fields.long();

@@ -3,18 +3,18 @@ import type { UserTypes } from "../../user-types.ts";
 import { type Column, columnOf } from "./column.ts";
 import { DecodeError } from "./decode-error.ts";
 
-/** A table, as the server describes it before its first change and after each change of its columns. */
+/** A table, as the server describes it before its first change and after a schema change. */
 export interface Relation extends ChangedTable {
   readonly columns: readonly Column[];
   /** Updates are delivered as a delete of the old row and an insert. */
   readonly splitsUpdates: boolean;
-  /** Every column tells a row from others: REPLICA IDENTITY FULL. */
+  /** REPLICA IDENTITY FULL. */
   readonly isFull: boolean;
-  /** What a JSON object of it needs beside its values, in bytes. */
+  /** The size of a row's JSON without its values. */
   readonly overhead: number;
 }
 
-/** Reads fields of one message; throws where it ends too early. */
+/** Reads the fields of a message, with bounds checks. */
 export class Fields {
   at: number;
   private readonly bytes: Buffer;
@@ -44,7 +44,7 @@ export class Fields {
 
   text(): string {
     const zero = this.bytes.indexOf(0, this.at);
-    if (zero < 0 || zero >= this.end) throw new DecodeError("a text without an end");
+    if (zero < 0 || zero >= this.end) throw new DecodeError("unterminated string");
     const text = this.bytes.toString("utf8", this.at, zero);
     this.at = zero + 1;
     return text;
@@ -52,7 +52,7 @@ export class Fields {
 
   private take(size: number): number {
     const { at } = this;
-    if (at + size > this.end) throw new DecodeError("a message that is too short");
+    if (at + size > this.end) throw new DecodeError("truncated message");
     this.at = at + size;
     return at;
   }
@@ -60,7 +60,6 @@ export class Fields {
 
 const FULL = 102; // f
 
-/** What a message R says of a table. */
 export interface RelationMessage {
   readonly oid: number;
   readonly schema: string;
@@ -71,7 +70,7 @@ export interface RelationMessage {
   readonly primaryKey?: readonly string[];
 }
 
-/** The rest of a message R, behind its kind. */
+/** Reads a Relation message after its type byte. */
 export function readDescription(fields: Fields): RelationMessage {
   const oid = fields.int();
   const schema = fields.text();

@@ -4,20 +4,20 @@ import { DecodeError } from "./decode-error.ts";
 import type { Relation } from "./relation.ts";
 import { writeValue } from "./value.ts";
 
-/** How a tuple says what a value is. */
+/** The value kinds of a tuple. */
 export const NULL_VALUE = 110;
 export const TEXT = 116;
 const UNCHANGED = 117;
 const [OPEN, CLOSE, LETTER_N] = [123, 125, 110];
-/** Of a message up to which the room is taken for the worst case, without counting. */
+/** Up to this message size, reserve the worst case instead of counting escapes. */
 const SMALL = 16 * 1024;
 
-/** Writes changes into the log as JSON lines: the server's texts straight into their place. */
+/** Writes changes into the log as JSON lines, without parsing their values. */
 export class RowWriter {
   private readonly log: ChangeLog;
   private readonly indexer: RowIndexer;
   private readonly splitsKeyChange: boolean;
-  /** Where the values of a tuple lie: kind, from, to of each column. */
+  /** The kind, start and end of each column's value. */
   private tuple: number[] = [];
   private old: number[] = [];
   private unchanged: string[] = [];
@@ -28,21 +28,21 @@ export class RowWriter {
     this.splitsKeyChange = splitsKeyChange;
   }
 
-  /** Messages I; `at` is behind the kind of the tuple. Gives the number of changes that were written. */
+  /** `at` is the start of the tuple. Like `remove` and `update`, returns the number of changes written. */
   insert(relation: Relation, bytes: Buffer, at: number, end: number, ordinal: number): number {
     this.readTuple(this.tuple, relation, bytes, at, end);
     this.write(relation, INSERT, bytes, this.tuple, undefined, at, end, ordinal);
     return 1;
   }
 
-  /** Messages D. The old tuple has all columns, or only those of the key. */
+  /** The old tuple has either all columns or only the key. */
   remove(relation: Relation, bytes: Buffer, at: number, end: number, ordinal: number): number {
     this.readTuple(this.tuple, relation, bytes, at, end);
     this.write(relation, DELETE, bytes, this.tuple, undefined, at, end, ordinal);
     return 1;
   }
 
-  /** Messages U; `at` is at the kind of the first tuple. */
+  /** `at` is the type byte of the first tuple. */
   update(relation: Relation, bytes: Buffer, at: number, end: number, ordinal: number): number {
     const kind = bytes[at]!;
     const isKey = kind === 75; // K
@@ -70,7 +70,7 @@ export class RowWriter {
     return this.tuple.some((kind, k) => k % 3 === 0 && kind === UNCHANGED && this.old[k] !== TEXT);
   }
 
-  /** A row that was read from its table; `tuple` says where its values lie in `bytes`: kind, from, to of each. */
+  /** Writes a snapshot row. `tuple` has the kind, start and end of each value in `bytes`. */
   row(relation: Relation, bytes: Buffer, tuple: readonly number[], end: number, ordinal: number): void {
     this.write(relation, INSERT, bytes, tuple, undefined, tuple[1] ?? end, end, ordinal);
   }
@@ -91,7 +91,7 @@ export class RowWriter {
   ): ChangeChunk {
     const size = end - begin;
     const worst = size < SMALL ? 6 * size : 3 * size + 5 * countEscapes(bytes, begin, end);
-    const chunk = this.log.room(2 * (worst + relation.overhead));
+    const chunk = this.log.reserve(2 * (worst + relation.overhead));
     const out = chunk.bytes;
     const { columns } = relation;
     const { keyRanges } = this.indexer;
@@ -113,12 +113,12 @@ export class RowWriter {
       }
       if (kind === UNCHANGED) {
         this.unchanged.push(column.name);
-        // It stands in no payload, and as null in the key.
+        // The column is omitted from the payload, and null in the key.
         if (column.isKey) keyRanges[keys++] = keyRanges[keys++] = -1;
         continue;
       }
       const { label } = column;
-      // The first one without its comma.
+      // The first label is written without its comma.
       for (let j = isFirst ? 1 : 0; j < label.length; j++) out[at++] = label[j]!;
       isFirst = false;
       const start = at;
@@ -158,31 +158,31 @@ export class RowWriter {
     return texts;
   }
 
-  /** Finds the values of a tuple. Gives where it ends. */
+  /** Locates the values of a tuple, and returns its end offset. */
   private readTuple(into: number[], { columns }: Relation, bytes: Buffer, at: number, end: number): number {
-    if (at + 2 > end) throw new DecodeError("a row that is too short");
+    if (at + 2 > end) throw new DecodeError("truncated row");
     const count = (bytes[at]! << 8) | bytes[at + 1]!;
-    if (count !== columns.length) throw new DecodeError("a row with other columns than its table");
+    if (count !== columns.length) throw new DecodeError("wrong number of columns");
     at += 2;
     for (let i = 0, k = 0; i < count; i++, k += 3) {
       const kind = bytes[at]!;
-      if (at >= end) throw new DecodeError("a row that is too short");
+      if (at >= end) throw new DecodeError("truncated row");
       at += 1;
       into[k] = kind;
       into[k + 1] = into[k + 2] = at;
       if (kind === TEXT) {
-        if (at + 4 > end) throw new DecodeError("a row that is too short");
+        if (at + 4 > end) throw new DecodeError("truncated row");
         const size = bytes.readUInt32BE(at);
         at += 4;
         into[k + 1] = at;
         at += size;
         into[k + 2] = at;
-        if (at > end) throw new DecodeError("a row that is too short");
+        if (at > end) throw new DecodeError("truncated row");
       } else if (kind !== NULL_VALUE && kind !== UNCHANGED) {
-        throw new DecodeError(`a value of the unknown kind ${kind}`);
+        throw new DecodeError(`a value of unknown type ${kind}`);
       }
     }
-    // Setting it costs more than looking, and tables follow one another seldom.
+    // Setting the length is slower than comparing it.
     if (into.length !== 3 * count) into.length = 3 * count;
     return at;
   }

@@ -5,18 +5,17 @@ import { join } from "node:path";
 
 const BLOCK = 256 * 1024;
 const HEAD = 8;
-/** Blocks that may wait for the disk. */
+/** The number of blocks that may be queued for writing. */
 const MAX_WAITING = 8;
 
-/** The files of one stream. What is not read back is removed with it; a process that is killed leaves none behind. */
+/** The spool files of one stream. They are unlinked when opened, so a killed process leaves none behind. */
 export class Spools {
-  /** Told when a file cannot be written. */
   private readonly failed: (error: unknown) => void;
-  /** Told when the disk has taken what waited. */
+  /** Called when the write queue has capacity again. */
   private readonly drained: () => void;
   private readonly spools = new Set<Spool>();
   readonly folder: string;
-  /** Bytes that were ever kept, for status pages. */
+  /** The total bytes spooled, for the status. */
   written = 0;
 
   constructor(hooks: { failed(error: unknown): void; drained(): void }, folder: string = tmpdir()) {
@@ -38,9 +37,9 @@ export class Spools {
     return spool;
   }
 
-  /** The disk is behind: nothing more should be kept for now. */
+  /** The write queue is full, so reading should pause. */
   get isBehind(): boolean {
-    // Asked with each message: an iterator costs an object.
+    // This runs for every message, so avoid allocating an iterator.
     if (this.spools.size === 0) return false;
     for (const spool of this.spools) if (spool.isBehind) return true;
     return false;
@@ -58,14 +57,14 @@ interface Hooks {
   wrote(bytes: number): void;
 }
 
-/** Messages of one transaction in the order in which they came, in a temporary file as soon as they are many. */
+/** The messages of one transaction in arrival order, in a temporary file. */
 export class Spool {
   private readonly path: string;
   private readonly hooks: Hooks;
   private block: Buffer = Buffer.allocUnsafe(BLOCK);
   private used = 0;
   private waiting = 0;
-  /** Blocks that the disk has taken: new ones would be garbage as fast as the server sends. */
+  /** Written blocks, pooled to avoid garbage. */
   private readonly free: Buffer[] = [];
   private writing: Promise<void> = Promise.resolve();
   private file: FileHandle | undefined;
@@ -82,32 +81,32 @@ export class Spool {
     return this.waiting > MAX_WAITING;
   }
 
-  /** Keeps `bytes[at .. end)` as a message of the transaction below with this number. */
+  /** Appends a message of the subtransaction `xid`. */
   add(xid: number, bytes: Buffer, at: number, end: number): void {
     const to = this.reserve(xid, end - at);
     bytes.copy(this.block, to, at, end);
   }
 
-  /** The same without the four bytes behind the kind. */
+  /** Like `add`, but omits the transaction id after the type byte. */
   addWithout(xid: number, bytes: Buffer, at: number, end: number): void {
     const to = this.reserve(xid, end - at - 4);
     this.block[to] = bytes[at]!;
     bytes.copy(this.block, to + 1, at + 5, end);
   }
 
-  /** A transaction below was rolled back. */
+  /** Omits the messages of an aborted subtransaction. */
   exclude(xid: number): void {
     (this.excluded ??= new Set()).add(xid);
   }
 
-  /** Gives the messages that are left, in blocks, of which each is there until the next one. Removes the file at the end. */
+  /** Yields the remaining messages in blocks, each valid until the next one. Removes the file at the end. */
   async *messages(): AsyncGenerator<SpooledBlock> {
     const { excluded } = this;
     if (this.used > 0) this.flush();
     await this.writing;
     this.free.length = 0;
     let rest: Buffer = EMPTY;
-    // In turn: the rest of one is the beginning of the other.
+    // Two buffers alternate, because the tail of one block is copied to the start of the next.
     let [next, other] = [Buffer.allocUnsafe(2 * BLOCK), Buffer.allocUnsafe(2 * BLOCK)];
     for (let at = 0; at < this.size; ) {
       const want = Math.max(BLOCK, rest.length < HEAD ? 0 : rest.readUInt32BE(0) + HEAD - rest.length);
@@ -116,7 +115,7 @@ export class Spool {
       [next, other] = [other, next];
       rest.copy(bytes);
       const { bytesRead } = await this.file!.read(bytes, rest.length, bytes.length - rest.length, at);
-      if (bytesRead === 0) throw new Error("the file has become shorter");
+      if (bytesRead === 0) throw new Error("the file was truncated");
       at += bytesRead;
       const end = rest.length + bytesRead;
       let from = 0;
@@ -176,7 +175,7 @@ export class Spool {
 
   private async write(part: Buffer, at: number): Promise<void> {
     if (this.discarded) return;
-    this.file ??= await make(this.path);
+    this.file ??= await createUnlinked(this.path);
     for (let done = 0; done < part.length; ) {
       const { bytesWritten } = await this.file.write(part, done, part.length - done, at + done);
       done += bytesWritten;
@@ -189,14 +188,14 @@ export class Spool {
 
 export interface SpooledBlock {
   readonly bytes: Buffer;
-  /** From and to of each message. */
+  /** The start and end of each message. */
   readonly ranges: readonly number[];
 }
 
 const EMPTY = Buffer.alloc(0);
 
-/** Only this process has it: its name is gone as soon as it is open, where the system can do that. */
-async function make(path: string): Promise<FileHandle> {
+/** Creates a file and unlinks it at once, where the platform allows that. */
+async function createUnlinked(path: string): Promise<FileHandle> {
   const file = await open(path, "wx+", 0o600);
   await unlink(path).catch(() => {});
   return file;

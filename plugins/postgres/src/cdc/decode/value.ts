@@ -2,8 +2,8 @@ import { writeArray } from "./array.ts";
 import { type Column, KIND, writeScalar } from "./column.ts";
 
 /**
- * Writes the text of a value as JSON: integers, reals, truth values and JSON itself as such, arrays as arrays, bytes as
- * hex, everything else as a string. No digit changes. Gives where it ends; `out` has room for six times the text.
+ * Converts a value's text to JSON without changing any digit, and returns the end offset. `out` must have capacity for
+ * six times the text.
  */
 export function writeValue(column: Column, bytes: Buffer, from: number, to: number, out: Buffer, at: number): number {
   if (column.kind === KIND.array) return writeArray(column, bytes, from, to, out, at);

@@ -2,18 +2,16 @@ import { quoteIdentifier } from "@mqb/sql";
 import type pg from "pg";
 import { rawRows } from "../../raw.ts";
 
-/** A published table, as far as reading its rows needs it. */
 export interface PublishedTable {
   readonly schema: string;
   readonly table: string;
   readonly columns: readonly { readonly name: string; readonly type: number; readonly isKey: boolean }[];
   readonly primaryKey: readonly string[];
-  /** The publication's condition on rows. */
+  /** The publication's row filter. */
   readonly filter: string | undefined;
-  /** An update or delete of it is refused by the server: nothing would tell the row. */
+  /** The server would reject updates and deletes of this table if they were published. */
   readonly lacksIdentity: boolean;
   readonly isFull: boolean;
-  /** Its rows are those of its partitions. */
   readonly isPartitioned: boolean;
 }
 
@@ -26,7 +24,6 @@ export function tableSql({ schema, table }: { readonly schema: string; readonly 
   return `${quoteIdentifier(schema)}.${quoteIdentifier(table)}`;
 }
 
-/** Undefined when there is none. */
 export async function findPublication(client: pg.ClientBase, name: string): Promise<Publication | undefined> {
   const [found] = await rawRows(
     client,
@@ -109,7 +106,6 @@ export interface SlotState {
   readonly isLost: boolean;
 }
 
-/** Undefined when there is none. */
 export async function findSlot(client: pg.ClientBase, name: string): Promise<SlotState | undefined> {
   const status = (await versionOf(client)) >= 130_000 ? "wal_status" : "NULL";
   const [row] = await rawRows(

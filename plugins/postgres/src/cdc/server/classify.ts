@@ -7,7 +7,7 @@ const OBJECT_IN_USE = "55006";
 export const DUPLICATE_OBJECT = "42710";
 const INSUFFICIENT_PRIVILEGE = "42501";
 
-/** The error for what the server says about a stream or slot. */
+/** Converts an error from a replication command or stream. */
 export function classifyCdcError(error: unknown, target: string, slot = ""): Error {
   if (isMqbError(error)) return error;
   if (error instanceof DecodeError) return errors.STREAM({ target, reason: error.message }, { cause: error });

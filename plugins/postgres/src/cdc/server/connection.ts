@@ -19,16 +19,16 @@ export const CDC_SETTINGS: Readonly<Record<string, string>> = {
 
 export type ConnectContext = Pick<OpenContext, "path" | "baseDir" | "signal">;
 
-export interface Place {
+export interface Address {
   readonly url: string;
   readonly tls?: TlsConfig | null | undefined;
 }
 
 /** Opens a connection outside the pool. `replication` is required for streams and slots. */
-export async function connect(place: Place, context: ConnectContext, replication: boolean): Promise<pg.Client> {
-  const target = targetOf(place.url);
-  const tls = place.tls ?? undefined;
-  const candidates = await candidatesOf({ url: place.url, ...(tls && { tls }) }, context);
+export async function connect(address: Address, context: ConnectContext, replication: boolean): Promise<pg.Client> {
+  const target = targetOf(address.url);
+  const tls = address.tls ?? undefined;
+  const candidates = await candidatesOf({ url: address.url, ...(tls && { tls }) }, context);
   const { default: driver } = await import("pg");
   const settings = Object.entries(CDC_SETTINGS).map(([name, value]) => `-c ${name}=${value}`);
   const attempt = async (candidate: Candidate): Promise<pg.Client> => {
@@ -55,7 +55,7 @@ export async function connect(place: Place, context: ConnectContext, replication
   return tryCandidates(candidates, target, attempt, explain);
 }
 
-/** Ends it in order, or after a moment without. */
+/** Closes the connection gracefully, or destroys it after a timeout. */
 export async function disconnect(client: pg.Client): Promise<void> {
   const late = setTimeout(() => cut(client), 500);
   await client.end().catch(() => {});

@@ -1,9 +1,8 @@
-/** A place in the write-ahead log, as PostgreSQL writes it (`16/B374D848`), and as the number that it is. */
+/** Formats a log sequence number as `16/B374D848`. */
 export function formatLsn(lsn: bigint): string {
   return `${(lsn >> 32n).toString(16).toUpperCase()}/${(lsn & 0xffff_ffffn).toString(16).toUpperCase()}`;
 }
 
-/** Undefined for anything else. */
 export function parseLsn(text: string): bigint | undefined {
   const [, high, low] = /^([0-9a-f]{1,8})\/([0-9a-f]{1,8})$/i.exec(text) ?? [];
   return high === undefined ? undefined : (BigInt(`0x${high}`) << 32n) | BigInt(`0x${low}`);

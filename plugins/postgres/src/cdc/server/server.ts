@@ -4,14 +4,14 @@ import { lastRows, rawRows } from "../../raw.ts";
 import { parseLsn } from "./lsn.ts";
 import { classifyCdcError } from "./classify.ts";
 
-/** Throws what is wrong with the server for this at once, with the remedy. */
+/** Throws if the server's settings do not allow change capture. */
 export async function checkServer(client: pg.ClientBase, target: string): Promise<void> {
   const [row] = await rawRows(client, "SELECT current_setting('wal_level')");
   const level = row![0]!;
   if (level !== "logical") throw errors.WAL_LEVEL({ target, level });
 }
 
-/** Which server this is, and which of its histories: one that took over, or goes on from a backup, has another one. */
+/** Returns the system id and the timeline, which changes after a promotion or a restore. */
 export async function identifyServer(replication: pg.Client, target: string): Promise<string> {
   try {
     const [row] = await lastRows(replication, "IDENTIFY_SYSTEM");
@@ -31,7 +31,7 @@ export async function currentPosition(client: pg.ClientBase): Promise<bigint> {
   return parseLsn(row![0]!)!;
 }
 
-/** How long it waits for a sign of life; 0 = for ever. */
+/** In milliseconds; 0 if disabled. */
 export async function senderTimeout(client: pg.ClientBase): Promise<number> {
   const [row] = await rawRows(client, "SELECT setting FROM pg_settings WHERE name = 'wal_sender_timeout'");
   return Number(row?.[0] ?? 0);
@@ -40,7 +40,7 @@ export async function senderTimeout(client: pg.ClientBase): Promise<number> {
 const PAGE = 8192n;
 const PAGE_HEADS: readonly bigint[] = [24n, 40n];
 
-/** Where the log ends now. At the beginning of a page that is behind the page's head, which no change reaches. */
+/** The end of the log. A position just after a page header is moved before it, because no change reaches it. */
 export async function endOfLog(client: pg.ClientBase): Promise<bigint> {
   const end = await currentPosition(client);
   const inPage = end % PAGE;

@@ -2,7 +2,7 @@ import { DecodeError } from "../decode/decode-error.ts";
 import { NULL_VALUE, TEXT } from "../decode/row-writer.ts";
 
 const [TAB, NEWLINE, BACKSLASH, NULL_SIGN] = [9, 10, 92, 78];
-/** What a letter behind a backslash stands for, as COPY writes it. */
+/** The backslash escapes of COPY. */
 const LETTERS: ReadonlyMap<number, number> = new Map([
   [98, 8],
   [102, 12],
@@ -12,12 +12,12 @@ const LETTERS: ReadonlyMap<number, number> = new Map([
   [118, 11],
 ]);
 
-/** Reads the text format of COPY: `next` goes from row to row, whose values then lie in `bytes` as `tuple` says. */
+/** Parses the text format of COPY. After `next`, `tuple` locates the row's values in `bytes`. */
 export class CopyText {
-  /** Kind, from, to of each value. */
+  /** The kind, start and end of each value. */
   readonly tuple: number[] = [];
   bytes: Buffer = EMPTY;
-  /** Behind the last value. */
+  /** The offset after the last value. */
   end = 0;
   private readonly columns: number;
   private chunk: Buffer = EMPTY;
@@ -55,10 +55,10 @@ export class CopyText {
   private read(chunk: Buffer, from: number, to: number): void {
     const { tuple } = this;
     if (!this.readPlain(chunk, from, to)) this.readEscaped(chunk, from, to);
-    if (tuple.length !== 3 * this.columns) throw new DecodeError("a row of another number of columns");
+    if (tuple.length !== 3 * this.columns) throw new DecodeError("wrong number of columns");
   }
 
-  /** False for a row with an escape. */
+  /** Returns `false` if the row has an escape. */
   private readPlain(chunk: Buffer, from: number, to: number): boolean {
     this.bytes = chunk;
     this.end = to;

@@ -1,23 +1,22 @@
 import { DecodeError } from "../decode/decode-error.ts";
 
 const HEAD = 5;
-/** The server makes no message that is larger. */
-const MOST = 0x4000_0000 + 1024;
+/** The server's limit on message size. */
+const MAX_MESSAGE_BYTES = 0x4000_0000 + 1024;
 
-/** Cuts what a server sends into its messages. They are views of the chunks that came, unless one lies in several. */
+/** Splits the server's bytes into messages. A message is copied only if it spans chunks. */
 export class Frames {
-  /** Of the message that `next` has found: its kind, and `bytes[start .. end)`. */
+  /** The current message: its type and `bytes[start .. end)`. */
   kind = 0;
   bytes: Buffer = EMPTY;
   start = 0;
   end = 0;
   private at = 0;
   private limit = 0;
-  /** Chunks behind `bytes`, while a message is not whole. */
+  /** The chunks of an incomplete message after `bytes`. */
   private pieces: Buffer[] = [];
   private waiting = 0;
 
-  /** More bytes. */
   push(chunk: Buffer): void {
     if (this.at === this.limit && this.pieces.length === 0) {
       this.bytes = chunk;
@@ -29,12 +28,12 @@ export class Frames {
     this.waiting += chunk.length;
   }
 
-  /** Goes to the next message; false when it is not whole yet. */
+  /** Advances to the next message. Returns `false` if it is incomplete. */
   next(): boolean {
     for (;;) {
       const have = this.limit - this.at;
       const size = have >= HEAD ? this.bytes.readUInt32BE(this.at + 1) + 1 : HEAD;
-      if (size < HEAD || size > MOST) throw new DecodeError(`a message of ${size} bytes`);
+      if (size < HEAD || size > MAX_MESSAGE_BYTES) throw new DecodeError(`a message of ${size} bytes`);
       if (have >= HEAD && have >= size) {
         this.kind = this.bytes[this.at]!;
         this.start = this.at + HEAD;
@@ -42,7 +41,7 @@ export class Frames {
         this.at = this.end;
         return true;
       }
-      // Joined once it is whole, so that a large one is not copied again and again.
+      // Concatenate only once the message is complete, to avoid quadratic copying.
       if (this.waiting === 0 || have + this.waiting < size) return false;
       this.bytes = Buffer.concat([this.bytes.subarray(this.at, this.limit), ...this.pieces]);
       this.at = 0;

@@ -7,25 +7,25 @@ import type { Replication } from "./replication.ts";
 export interface KeepAliveSetup extends Heartbeat {
   readonly target: string;
   readonly clock: Clock;
-  /** Where the server's log ends, asked on another connection. */
+  /** Queries the end of the server's log on another connection. */
   readonly serverEnd: () => Promise<bigint>;
 }
 
 export interface KeepAliveHost {
-  /** Aborted when it is over. */
+  /** Aborts when the stream ends. */
   readonly signal: AbortSignal;
-  /** The server is to be given up. */
+  /** Fails the stream. */
   lost(error: unknown): void;
 }
 
-/** An idle slot moves at most so often. */
+/** The minimum interval between updates of an idle slot. */
 const IDLE_MS = 500;
-/** Where the server is costs a connection while the stream is held back. */
-const ASIDE_MS = 2000;
-/** A server that asks again and again wants to stop, and waits for what is on its way. */
+/** The minimum interval for `serverEnd`, which opens a connection. */
+const SERVER_END_POLL_MS = 2000;
+/** A server that keeps requesting replies is shutting down, and waits for the changes in flight. */
 const STOPPING = { soonMs: 60, pauseMs: 150, times: 20 };
 
-/** Tells the server what is confirmed, hears how far it is, and finds out when it is silent. */
+/** Sends status updates, tracks the end of the server's log and detects timeouts. */
 export class KeepAlive {
   private readonly setup: KeepAliveSetup;
   private readonly log: ChangeLog;
@@ -36,10 +36,10 @@ export class KeepAlive {
   private end: bigint;
   private walHigh = 0;
   private walLow = 0;
-  private asks = 0;
-  private asideAt = Number.NEGATIVE_INFINITY;
+  private replyRequests = 0;
+  private serverEndPolledAt = Number.NEGATIVE_INFINITY;
   private cancelTick: () => void = () => {};
-  private cancelAnswer: (() => void) | undefined;
+  private cancelReply: (() => void) | undefined;
 
   constructor(setup: KeepAliveSetup, log: ChangeLog, stream: Replication, host: KeepAliveHost) {
     this.setup = setup;
@@ -54,48 +54,48 @@ export class KeepAlive {
     this.tick();
   }
 
-  /** What is confirmed can still be said. */
+  /** `confirm` still works afterwards. */
   stop(): void {
     this.cancelTick();
-    this.cancelAnswer?.();
+    this.cancelReply?.();
   }
 
-  /** How far the server is, as it was heard last. */
+  /** The last known end of the server's log. */
   get serverEnd(): bigint {
     const seen = (BigInt(this.walHigh) << 32n) | BigInt(this.walLow);
     return seen > this.end ? seen : this.end;
   }
 
-  /** With each data message, in two halves: a bigint would cost an object. */
-  saw(walHigh: number, walLow: number): void {
+  /** Called for each data message. Two numbers avoid allocating a bigint. */
+  onData(walHigh: number, walLow: number): void {
     this.walHigh = walHigh;
     this.walLow = walLow;
   }
 
-  /** The server says how far it is. It wants to hear from us when it asks, or when an idle slot can move. */
-  heard(lsn: bigint, asks: boolean): void {
+  /** Handles a keepalive message. Replies if the server requests it, or if an idle slot can advance. */
+  onKeepalive(lsn: bigint, wantsReply: boolean): void {
     const { clock, target } = this.setup;
     if (lsn > this.end) this.end = lsn;
     this.log.reached(lsn);
     const sinceMs = clock.monotonic() - this.sentAt;
-    if (!asks) {
+    if (!wantsReply) {
       if (sinceMs >= IDLE_MS) this.confirmNew();
       return;
     }
     if (this.log.isIdle || sinceMs > STOPPING.soonMs + STOPPING.pauseMs) {
-      this.asks = 0;
+      this.replyRequests = 0;
       return void this.confirm();
     }
-    // It asks as soon as it was answered: it only waits for what is on its way, and may be kept waiting for a moment.
-    this.asks++;
-    if (this.asks > STOPPING.times) return void this.host.lost(errors.STOPPING({ target }));
-    this.cancelAnswer ??= clock.timer(STOPPING.pauseMs, () => {
-      this.cancelAnswer = undefined;
+    // The server repeats its request after each reply, so delay the replies.
+    this.replyRequests++;
+    if (this.replyRequests > STOPPING.times) return void this.host.lost(errors.STOPPING({ target }));
+    this.cancelReply ??= clock.timer(STOPPING.pauseMs, () => {
+      this.cancelReply = undefined;
       this.confirm();
     });
   }
 
-  /** Says what is confirmed, where the server has not heard of it. */
+  /** Sends the confirmed position if it has advanced. */
   confirmNew(): void {
     if (this.log.confirmed > this.sent) this.confirm();
   }
@@ -107,29 +107,29 @@ export class KeepAlive {
   }
 
   private tick(): void {
-    const { clock, tickMs, silentMs, target } = this.setup;
+    const { clock, tickMs, idleTimeoutMs, target } = this.setup;
     const { stream } = this;
     if (this.host.signal.aborted) return;
-    const sinceMs = clock.monotonic() - stream.heard;
-    if (stream.isReading && sinceMs > silentMs)
+    const sinceMs = clock.monotonic() - stream.lastReceivedAt;
+    if (stream.isReading && sinceMs > idleTimeoutMs)
       return void this.host.lost(errors.SILENT({ target, ms: Math.round(sinceMs) }));
     this.confirm(stream.isReading && sinceMs > tickMs / 2);
     if (!stream.isReading) void this.pollServerEnd();
     this.cancelTick = clock.timer(tickMs, () => this.tick());
   }
 
-  /** A stream that is held back does not say how far the server is, and how much it keeps for us. */
+  /** A paused stream receives no keepalive messages, so the lag must be queried. */
   private async pollServerEnd(): Promise<void> {
     const now = this.setup.clock.monotonic();
-    if (now - this.asideAt < ASIDE_MS) return;
-    // Until it has answered.
-    this.asideAt = Number.POSITIVE_INFINITY;
+    if (now - this.serverEndPolledAt < SERVER_END_POLL_MS) return;
+    // Prevents overlapping queries.
+    this.serverEndPolledAt = Number.POSITIVE_INFINITY;
     try {
       const end = await this.setup.serverEnd();
       if (end > this.end) this.end = end;
     } catch {
-      // Only the status is older.
+      // The result is used only for the reported lag.
     }
-    this.asideAt = this.setup.clock.monotonic();
+    this.serverEndPolledAt = this.setup.clock.monotonic();
   }
 }

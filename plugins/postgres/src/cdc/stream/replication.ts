@@ -13,14 +13,14 @@ const ERROR = 69; // E
 const NOTICE = 78; // N
 const READY = 90; // Z
 const COMPLETE = 67; // C
-/** Notices, parameters and notifications may come at any time. */
-const ASIDE = new Set([78, 83, 65]);
+/** Notice, ParameterStatus and Notification messages can arrive at any time. */
+const ASYNCHRONOUS = new Set([78, 83, 65]);
 
-/** Seconds between 1970 and 2000, from where PostgreSQL counts. */
+/** PostgreSQL's epoch, 2000-01-01. */
 const EPOCH_MS = 946_684_800_000;
 const CLOSE_MS = 1000;
 
-/** What the server says when it refuses something. */
+/** An ErrorResponse or NoticeResponse. */
 export class ServerError extends Error {
   readonly code: string;
   readonly routine: string | undefined;
@@ -33,21 +33,20 @@ export class ServerError extends Error {
 }
 
 export interface StreamHost {
-  /** Something has come. */
+  /** Data was received. */
   arrived(): void;
-  /** It is over. */
+  /** The stream has failed. */
   lost(error: unknown): void;
 }
 
 /**
- * A stream of changes in both directions (CopyBoth) on a connection that was made by the driver. The driver has no such thing:
- * its socket is taken over while nothing is on its way.
+ * A CopyBoth replication stream. pg has no public API for it, so this class takes over the socket of an idle client.
  */
 export class Replication {
-  /** The data message that `next` has found: `bytes[start .. end)`. */
+  /** Holds the message that `next` has found. */
   readonly frames: Frames = new Frames();
-  /** When something was heard last, on the monotonic clock. */
-  heard: number;
+  /** The monotonic time of the last received data. */
+  lastReceivedAt: number;
   readonly processId: number;
   private readonly client: pg.Client;
   private readonly socket: import("node:net").Socket;
@@ -58,14 +57,14 @@ export class Replication {
   private started: { resolve(): void; reject(error: unknown): void } | undefined;
   private ended: (() => void) | undefined;
   private isPaused = false;
-  /** The last command that was sent is done. */
+  /** The last command has completed. */
   private isComplete = false;
 
   private constructor(client: pg.Client, clock: Clock, host: StreamHost) {
     this.client = client;
     this.clock = clock;
     this.host = host;
-    this.heard = clock.monotonic();
+    this.lastReceivedAt = clock.monotonic();
     this.processId = (client as unknown as { readonly processID?: number }).processID ?? 0;
     this.socket = socketOf(client);
     this.update[0] = COPY_DATA;
@@ -73,7 +72,7 @@ export class Replication {
     this.update[5] = 114; // r
   }
 
-  /** Begins the stream; the client is its own from here on. Rejects with what the server says, and cuts the connection. */
+  /** Starts the stream and takes ownership of the client. On failure, destroys the connection. */
   static async start(client: pg.Client, command: string, clock: Clock, host: StreamHost): Promise<Replication> {
     const stream = new Replication(client, clock, host);
     const { socket } = stream;
@@ -99,12 +98,12 @@ export class Replication {
     return stream;
   }
 
-  /** Goes to the next data message; false when there is none yet. Throws what the server says, and `DecodeError`s. */
+  /** Advances to the next data message, if there is one. Throws server errors and `DecodeError`. */
   next(): boolean {
     const { frames } = this;
     while (frames.next()) {
       if (frames.kind === COPY_DATA) {
-        if (frames.end - frames.start < 18) throw new DecodeError("a data message that is too short");
+        if (frames.end - frames.start < 18) throw new DecodeError("truncated data message");
         return true;
       }
       if (frames.kind === NOTICE) {
@@ -112,11 +111,11 @@ export class Replication {
         const notice = this.errorOf(frames);
         if (notice.routine === "LoadPublications") throw notice;
       }
-      if (ASIDE.has(frames.kind)) continue;
+      if (ASYNCHRONOUS.has(frames.kind)) continue;
       if (frames.kind === ERROR) throw this.errorOf(frames);
       if (frames.kind === COPY_DONE || frames.kind === COMPLETE || frames.kind === READY)
         throw new Error("the server has ended the stream");
-      throw new DecodeError(`a message of the unknown kind ${frames.kind}`);
+      throw new DecodeError(`a message of unknown type ${frames.kind}`);
     }
     return false;
   }
@@ -130,8 +129,8 @@ export class Replication {
   resume(): void {
     if (!this.isPaused) return;
     this.isPaused = false;
-    // What came meanwhile lies with the system: it could not be heard.
-    this.heard = this.clock.monotonic();
+    // The idle timeout does not count the time that reading was paused.
+    this.lastReceivedAt = this.clock.monotonic();
     this.socket.resume();
   }
 
@@ -139,20 +138,20 @@ export class Replication {
     return !this.isPaused;
   }
 
-  /** Tells the server that everything before `lsn` is settled. `wantsReply`: it shall say something at once. */
+  /** Confirms all changes before `lsn`. `wantsReply` requests an immediate keepalive message. */
   confirm(lsn: bigint, wantsReply = false): void {
     if (this.state !== "streaming") return;
     const { update } = this;
     for (const at of [6, 14, 22]) update.writeBigUInt64BE(lsn, at);
     update.writeBigInt64BE(BigInt(Math.max(0, this.clock.now() - EPOCH_MS)) * 1000n, 30);
     update[38] = wantsReply ? 1 : 0;
-    // The socket keeps it until it is written; the next one may come before that.
+    // Copy the buffer, because the socket may still hold it during the next call.
     this.socket.write(Buffer.from(update));
   }
 
   /**
-   * Ends the stream in order, so that the server has heard of what was confirmed; `then` is run on the free connection. A
-   * server that does not answer is left after a moment. Gives whether it has said that `then` is done.
+   * Ends the stream gracefully, so that the server receives the last confirmation, and then runs the command `then`.
+   * Returns whether that command completed before the timeout.
    */
   async close(then?: string): Promise<boolean> {
     if (this.state !== "streaming") return this.leave();
@@ -202,7 +201,7 @@ export class Replication {
   }
 
   private data(chunk: Buffer): void {
-    this.heard = this.clock.monotonic();
+    this.lastReceivedAt = this.clock.monotonic();
     if (this.state === "over") return;
     this.frames.push(chunk);
     if (this.state === "streaming") return void this.host.arrived();
@@ -216,19 +215,19 @@ export class Replication {
       while (frames.next()) {
         if (frames.kind === COPY_BOTH) {
           this.state = "streaming";
-          // What has come with it waits in the frames until the host looks.
+          // Messages that arrived in the same chunk stay in `frames`.
           this.started?.resolve();
           return;
         }
         if (frames.kind === ERROR) throw this.errorOf(frames);
-        if (!ASIDE.has(frames.kind)) throw new DecodeError(`a message of the unknown kind ${frames.kind}`);
+        if (!ASYNCHRONOUS.has(frames.kind)) throw new DecodeError(`a message of unknown type ${frames.kind}`);
       }
     } catch (error) {
       this.fail(error);
     }
   }
 
-  /** Lets what still comes go by, until the connection is free. */
+  /** Discards messages until the connection is ready for a command. */
   private drop(): void {
     try {
       while (this.frames.next()) {
@@ -261,6 +260,6 @@ export class Replication {
       fields.set(String.fromCharCode(bytes[at]!), bytes.toString("utf8", at + 1, zero));
       at = zero + 1;
     }
-    return new ServerError(fields.get("C") ?? "XX000", fields.get("M") ?? "it gave no reason", fields.get("R"));
+    return new ServerError(fields.get("C") ?? "XX000", fields.get("M") ?? "no reason given", fields.get("R"));
   }
 }

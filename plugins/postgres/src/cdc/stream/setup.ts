@@ -7,15 +7,13 @@ import type { KeepAliveSetup } from "./keep-alive.ts";
 
 export interface StreamSetup extends KeepAliveSetup {
   readonly client: pg.Client;
-  /** START_REPLICATION … */
+  /** The START_REPLICATION command. */
   readonly command: string;
   readonly slot: string;
   readonly publication: string;
-  /** Where it begins. */
   readonly position: bigint;
-  /** Of a drain: where the log ended when it was opened. */
+  /** For a drain: the end of the log when the stream was opened. */
   readonly end: bigint | undefined;
-  /** Knows those of the tables, as far as they were there when it was opened. */
   readonly types: UserTypes;
   /** Loads the column types of a table into `types` and returns its primary key columns. */
   readonly queryCatalog: (table: RelationMessage) => Promise<readonly string[]>;
@@ -26,7 +24,7 @@ export interface StreamSetup extends KeepAliveSetup {
   readonly skips?: ChangeFilter | undefined;
   readonly session: Map<string, unknown>;
   readonly checkpointer: LatestWriter<bigint> | undefined;
-  /** The slot is dropped when the route ends with nothing left. */
+  /** Drop the slot when the route ends with no unacked change. */
   readonly isTemporary: boolean;
   readonly log: Logger;
   readonly release: () => Promise<void>;

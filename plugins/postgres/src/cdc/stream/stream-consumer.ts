@@ -12,10 +12,10 @@ import { KeepAlive, type KeepAliveHost } from "./keep-alive.ts";
 import { Replication, type StreamHost } from "./replication.ts";
 import type { StreamSetup } from "./setup.ts";
 
-const DRAIN_ASK_MS = 20;
+const DRAIN_POLL_MS = 20;
 const DONE: Promise<void> = Promise.resolve();
 
-/** Reads the stream of a slot. What was acked without a gap is confirmed to the server; what was not is handed out again. */
+/** Streams a slot, confirms contiguous acks to the server, and redelivers after a nack. */
 export class StreamConsumer implements ChangeStream, StreamHost, KeepAliveHost {
   private readonly setup: StreamSetup;
   private readonly log: ChangeLog;
@@ -30,7 +30,7 @@ export class StreamConsumer implements ChangeStream, StreamHost, KeepAliveHost {
   private readonly stopped: AbortController = new AbortController();
   private isReplaying = false;
   private isWorking = false;
-  /** Something was given back and is not acked since. */
+  /** The last commit contained a nack. */
   private hasNacked = false;
 
   private constructor(setup: StreamSetup) {
@@ -126,7 +126,7 @@ export class StreamConsumer implements ChangeStream, StreamHost, KeepAliveHost {
     this.onCapacity();
   }
 
-  /** Reads what has come, as long as there is room for it. */
+  /** Decodes the received messages while the log has capacity. */
   private work(): void {
     const { stream, decoder, keepAlive } = this;
     if (!keepAlive || this.isWorking || this.isStopped) return;
@@ -135,13 +135,13 @@ export class StreamConsumer implements ChangeStream, StreamHost, KeepAliveHost {
       while (!this.isBlocked && stream.next()) {
         const { bytes, start, end } = stream.frames;
         if (bytes[start] === 119) {
-          if (end - start < 25) throw new DecodeError("a data message that is too short");
-          keepAlive.saw(bytes.readUInt32BE(start + 9), bytes.readUInt32BE(start + 13));
+          if (end - start < 25) throw new DecodeError("truncated data message");
+          keepAlive.onData(bytes.readUInt32BE(start + 9), bytes.readUInt32BE(start + 13));
           decoder.message(bytes, start + 25, end);
           if (decoder.replay) void this.replay();
-          else if (decoder.pendingRelation) void this.learn();
+          else if (decoder.pendingRelation) void this.resolveRelation();
         } else if (bytes[start] === 107) {
-          keepAlive.heard(bytes.readBigUInt64BE(start + 1), bytes[start + 17] === 1);
+          keepAlive.onKeepalive(bytes.readBigUInt64BE(start + 1), bytes[start + 17] === 1);
         }
       }
     } catch (error) {
@@ -162,7 +162,7 @@ export class StreamConsumer implements ChangeStream, StreamHost, KeepAliveHost {
     );
   }
 
-  /** Hands out what was kept of a large transaction, block by block. */
+  /** Delivers a spooled transaction block by block. */
   private async replay(): Promise<void> {
     const { decoder, log } = this;
     const replay = decoder.replay!;
@@ -191,13 +191,13 @@ export class StreamConsumer implements ChangeStream, StreamHost, KeepAliveHost {
     } finally {
       this.isReplaying = false;
     }
-    // A transaction all of whose rows were rolled back, or acked meanwhile.
+    // All rows of the transaction may have been rolled back or already acked.
     this.keepAlive.confirmNew();
     this.work();
   }
 
-  /** A table has come with a type that was made meanwhile. */
-  private async learn(): Promise<void> {
+  /** Resolves a relation that needs a catalog query. */
+  private async resolveRelation(): Promise<void> {
     try {
       await this.queryCatalog();
     } catch (error) {
@@ -223,7 +223,7 @@ export class StreamConsumer implements ChangeStream, StreamHost, KeepAliveHost {
     if (hasNacked) this.flow.notifyRows();
     if (!hasMoved) return DONE;
     session.set(ACKED, log.confirmed);
-    // Where the stream is lost, the next one begins there.
+    // If the stream has failed, the next one resumes from the session.
     this.keepAlive.confirm();
     return checkpointer?.save(log.confirmed) ?? DONE;
   }
@@ -236,15 +236,15 @@ export class StreamConsumer implements ChangeStream, StreamHost, KeepAliveHost {
 
   private async waitForRows(signal: AbortSignal): Promise<void> {
     const { end, clock } = this.setup;
-    let cancelAsk: () => void = () => {};
-    // A server that has nothing to send says how far it is when it is asked.
+    let cancelRequest: () => void = () => {};
+    // An idle server reports its position only on request.
     const ask = (): void => {
       if (!this.isBlocked) this.keepAlive.confirm(true);
-      cancelAsk = clock.timer(DRAIN_ASK_MS, ask);
+      cancelRequest = clock.timer(DRAIN_POLL_MS, ask);
     };
-    if (end !== undefined) cancelAsk = clock.timer(DRAIN_ASK_MS, ask);
+    if (end !== undefined) cancelRequest = clock.timer(DRAIN_POLL_MS, ask);
     await this.flow.waitForRows(signal);
-    cancelAsk();
+    cancelRequest();
   }
 
   private onCapacity(): void {
@@ -258,14 +258,14 @@ export class StreamConsumer implements ChangeStream, StreamHost, KeepAliveHost {
     this.flow.notifyRows();
     this.onCapacity();
     const { log, setup } = this;
-    // Whoever reconnects goes on with the slot.
+    // A reconnect needs the slot.
     const isLast = !this.failure && log.unsettled === 0 && !this.hasNacked;
     this.keepAlive.confirm();
     const drops = isLast && setup.isTemporary;
     const isDropped = await this.stream.close(drops ? `DROP_REPLICATION_SLOT ${quoteIdentifier(setup.slot)}` : undefined);
     if (drops && !isDropped)
       setup.log.warn(
-        `${setup.target} has not said that the replication slot "${setup.slot}" is dropped; where it is still there, it keeps what is written from now on: SELECT pg_drop_replication_slot('${setup.slot}')`,
+        `${setup.target} did not confirm that the replication slot "${setup.slot}" was dropped; if it still exists, it retains the log until you run SELECT pg_drop_replication_slot('${setup.slot}')`,
       );
     await this.spools.close();
     await setup.checkpointer?.settled();

@@ -28,8 +28,8 @@ interface Row {
   readonly v: number;
 }
 
-describe("rows first, then the changes behind them", () => {
-  it("give each row and each change once, while others write", { timeout: 60_000 }, async () => {
+describe("snapshots", () => {
+  it("deliver each row and change once under concurrent writes", { timeout: 60_000 }, async () => {
     await rows(
       `CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY, v INT NOT NULL); INSERT INTO t (v) SELECT 0 FROM ${numbers(1, 5000)}`,
     );
@@ -75,7 +75,7 @@ describe("rows first, then the changes behind them", () => {
     await source.close();
   });
 
-  it("miss no row that is in the log at the start and not yet in its table", async () => {
+  it("miss no row that is logged but not yet committed at the start", async () => {
     await rows("CREATE TABLE t (id INT PRIMARY KEY)");
     const end = async () => String(await rows("SHOW BINARY LOGS"));
     const before = await end();
@@ -95,7 +95,7 @@ describe("rows first, then the changes behind them", () => {
     }
   });
 
-  it("go on behind the last acked row after a restart, and lose nothing that has changed meanwhile", async () => {
+  it("resume after the last acked row without losing changes", async () => {
     await rows(
       `CREATE TABLE t (id INT PRIMARY KEY, v INT NOT NULL); INSERT INTO t SELECT seq, 0 FROM ${numbers(1, 100)}`,
     );
@@ -123,7 +123,7 @@ describe("rows first, then the changes behind them", () => {
     await third.close();
   });
 
-  it("come once more as their changes, where they changed while the reading was interrupted: as the README says", async () => {
+  it("repeat rows as changes if they changed during an interruption", async () => {
     await rows(
       `CREATE TABLE t (id INT PRIMARY KEY, v INT NOT NULL); INSERT INTO t SELECT seq, 0 FROM ${numbers(1, 100)}`,
     );
@@ -162,7 +162,7 @@ describe("rows first, then the changes behind them", () => {
     );
   });
 
-  it("are the rows only, for a snapshot, which then ends", async () => {
+  it("end without streaming with consume: snapshot", async () => {
     await rows(
       "CREATE TABLE a (id VARCHAR(9) PRIMARY KEY, v INT); CREATE TABLE b (id INT PRIMARY KEY); INSERT INTO a VALUES ('B', 1), ('a', 2); INSERT INTO b VALUES (7)",
     );
@@ -174,7 +174,7 @@ describe("rows first, then the changes behind them", () => {
     await source.close();
   });
 
-  it("are read from tables with a composite, binary or missing key, across a restart", async () => {
+  it("read tables with a composite, binary or missing key across a restart", async () => {
     await rows(
       `CREATE TABLE a (tenant INT, id INT, PRIMARY KEY (tenant, id)); INSERT INTO a SELECT seq % 2, seq FROM ${numbers(1, 6000)};
        CREATE TABLE b (id VARBINARY(4) PRIMARY KEY); INSERT INTO b VALUES (0x00), (0xff); CREATE TABLE c (v INT); INSERT INTO c VALUES (1), (1)`,

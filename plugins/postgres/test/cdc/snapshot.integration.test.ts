@@ -84,8 +84,8 @@ async function applyAll(capture: Capture, replica: Replica, limit = Number.POSIT
   }
 }
 
-describe("rows that are read while others write", () => {
-  it("and the changes behind them give each row once, in its last state, without a gap", async () => {
+describe("a snapshot under concurrent writes", () => {
+  it("and the following changes deliver each row once, without a gap", async () => {
     await fill();
     let over = false;
     const writers = [1, 2, 3].map((seed) => writer(seed, () => over));
@@ -104,7 +104,7 @@ describe("rows that are read while others write", () => {
     expect(replica.changes).toBeGreaterThan(12_000);
   });
 
-  it("converge also when the reading is ended and goes on in another process, in every phase", async () => {
+  it("converges after a restart in any phase", async () => {
     await using dir = await TempDir.make();
     const kept = config({ checkpoint_store: `file://${dir.file("cp.json")}` });
     await fill();
@@ -132,7 +132,7 @@ describe("rows that are read while others write", () => {
   });
 });
 
-it("what changes while the reading of the rows is interrupted comes as the README says: rows of the rest, and their changes too", async () => {
+it("repeats rows as changes if they changed during an interruption", async () => {
   await using dir = await TempDir.make();
   const kept = config({ checkpoint_store: `file://${dir.file("cp.json")}` });
   await lab.sql("INSERT INTO a SELECT n, 0 FROM generate_series(1, 100) n");
@@ -178,7 +178,7 @@ it("what changes while the reading of the rows is interrupted comes as the READM
   );
 });
 
-it("rows of a snapshot are the rows, with the table and key of each; no slot is made", async () => {
+it("consume: snapshot delivers rows with their table and key, and creates no slot", async () => {
   await lab.sql("INSERT INTO a VALUES (1, 10), (2, 20); INSERT INTO b VALUES (E'x\\ty\\\\z', 30)");
   const capture = await Capture.open(config({ consume: "snapshot" }), { draining: true });
   const messages = await capture.drain();
@@ -198,7 +198,7 @@ it("rows of a snapshot are the rows, with the table and key of each; no slot is 
   expect(await lab.sql("SELECT 1 FROM pg_replication_slots WHERE database = current_database()")).toEqual([]);
 });
 
-it("a publication's lists of columns and conditions hold for the rows too", async () => {
+it("a snapshot applies the publication's column lists and row filters", async () => {
   await lab.sql(
     "CREATE TABLE c (id int PRIMARY KEY, shown text, hidden text); INSERT INTO c VALUES (1, 'a', 'x'), (2, 'b', 'y'); CREATE PUBLICATION few FOR TABLE c (id, shown) WHERE (id > 1)",
   );
@@ -207,7 +207,7 @@ it("a publication's lists of columns and conditions hold for the rows too", asyn
   await capture.close();
 });
 
-it("rows come once, under the table whose changes they would be: of tables that inherit, and of partitions", async () => {
+it("a snapshot delivers rows of inheritance children and partitions once, under their published name", async () => {
   await lab.sql(
     "CREATE TABLE parent (id int PRIMARY KEY); CREATE TABLE child (PRIMARY KEY (id)) INHERITS (parent); INSERT INTO parent VALUES (1); INSERT INTO child VALUES (2)",
   );
@@ -230,7 +230,7 @@ it("rows come once, under the table whose changes they would be: of tables that 
   }
 });
 
-it("a table whose policies hide rows from the user is named, and none of it is left out without a word", async () => {
+it("a snapshot fails instead of omitting rows that row-level security hides", async () => {
   const user = freshName("user");
   await lab.sql(`CREATE ROLE ${user} LOGIN REPLICATION PASSWORD 'x'`);
   await lab.sql(
