@@ -53,7 +53,10 @@ export function selectsChangedTables(written: Readonly<Record<string, unknown>>)
 
 /** Only the key is described as NOT NULL, because the source can drop a column or its constraint at any time. */
 export function describeChangedTable(name: SourceTable, info: TableInfo, dialect: Dialect): TableDescription {
-  const columns = info.columns.map((column) => ({ ...column, notNull: info.primaryKey?.includes(column.name) === true }));
+  const columns = info.columns.map((column) => ({
+    ...column,
+    notNull: info.primaryKey?.includes(column.name) === true,
+  }));
   return toDescription({ ...info, columns }, dialect, sourceTableName(name));
 }
 

@@ -47,7 +47,8 @@ export const sqlx = defineEndpoint<SqlxConfig>({
     const changes = context.side === "input" ? changesOf(config, context.service) : undefined;
     return changes ? changes.capture.probe(changes.settings, context) : probe(config, context);
   },
-  stateStore: ({ url }) => (typeof url === "string" ? `${url}${url.includes("?") ? "&" : "?"}table=mqb_state` : undefined),
+  stateStore: ({ url }) =>
+    typeof url === "string" ? `${url}${url.includes("?") ? "&" : "?"}table=mqb_state` : undefined,
   resume(written, id) {
     if (id === undefined) {
       const { cursor_id: _, checkpoint_store: __, ...rest } = written;

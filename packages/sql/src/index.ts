@@ -5,7 +5,13 @@ export { type ChangeStream, MirrorConsumer } from "./changes/mirror-consumer.ts"
 export { MirrorState, type MirrorTable, type TablePart } from "./changes/mirror-state.ts";
 export { PhasedConsumer } from "./changes/phased-consumer.ts";
 export type { SnapshotOutput, SnapshotProgress, SnapshotReader, TableScan } from "./changes/snapshot-consumer.ts";
-export { compareTables, sourceTableName, type SourceTable, splitTableList, TablePatterns } from "./changes/table-pattern.ts";
+export {
+  compareTables,
+  sourceTableName,
+  type SourceTable,
+  splitTableList,
+  TablePatterns,
+} from "./changes/table-pattern.ts";
 export { ChangeIds, Fnv128, type IdHash } from "./changes/change-id.ts";
 export { ChangeFields, type ChangeNames, changeNames } from "./changes/fields.ts";
 export { LatestWriter } from "./changes/latest-writer.ts";

@@ -27,7 +27,8 @@ export const errors = defineErrors("MQB_MYSQL", {
   }),
   NO_TABLES: errorRow<{ target: string; consume: string }>({
     kind: "config",
-    message: (p) => `${p.target} has no table that is visible to the user, but consume: ${p.consume} requires at least one`,
+    message: (p) =>
+      `${p.target} has no table that is visible to the user, but consume: ${p.consume} requires at least one`,
     hint: "name them in tables, grant SELECT, or use consume: capture_new",
   }),
   COLUMN: errorRow<{ table: string; column: string; reason: string }>({
@@ -58,7 +59,8 @@ export const errors = defineErrors("MQB_MYSQL", {
   }),
   SERVER_ID: errorRow<{ target: string; reason: string }>({
     kind: "connection",
-    message: (p) => `${p.target} ended the stream because another reader connected with the same server id: ${p.reason}`,
+    message: (p) =>
+      `${p.target} ended the stream because another reader connected with the same server id: ${p.reason}`,
     hint: "give each reader a unique server_id, or remove the option",
   }),
   STREAM: errorRow<{ target: string; reason: string }>({

@@ -80,7 +80,8 @@ describe.each(["postgres", "mariadb"] as const)("a mirror from %s", TIMEOUT, (fr
 
   it("is one command, and mqb verify finds a planted difference", async () => {
     const { source, target, dir, inTarget } = await createMirror(from, "postgres", ...TABLE);
-    const mqb = (command: string, ...flags: string[]) => runCli(dir.path, command, mirrorUri(source), target.url, ...flags);
+    const mqb = (command: string, ...flags: string[]) =>
+      runCli(dir.path, command, mirrorUri(source), target.url, ...flags);
     const first = await mqb("copy", "--drain");
     expect(first.code, first.stderr).toBe(0);
     if (isPostgres(from)) expect(first.stdout + first.stderr).toMatch(/pg_drop_replication_slot\('mqb_copy_\w+'\)/);
@@ -97,7 +98,10 @@ describe.each(["postgres", "mariadb"] as const)("a mirror from %s", TIMEOUT, (fr
   it("removes a row that was deleted while its snapshot was interrupted, and repeats no row without a key", async () => {
     const mirror = await createMirror(from, "postgres", ...TABLE, "CREATE TABLE u (v int)", "INSERT INTO u VALUES (1)");
     const bridge = createBridge({ registry });
-    const [consumer, publisher] = [await bridge.openConsumer(mirror.route.input), await bridge.openPublisher(mirror.route.output)];
+    const [consumer, publisher] = [
+      await bridge.openConsumer(mirror.route.input),
+      await bridge.openPublisher(mirror.route.output),
+    ];
     const signal = new AbortController().signal;
     const delivery = await consumer.receive(1, signal);
     await publisher.send(delivery.batch, signal);
@@ -169,16 +173,26 @@ describe("a PostgreSQL mirror", TIMEOUT, () => {
     );
     await mirror.write(...tables.map((table) => `INSERT INTO ${table} VALUES (1), (2)`));
     await mirror.expectMirrored(...tables);
-    await mirror.write(...tables.map((table) => `UPDATE ${table} SET id = id + 10`), "SELECT pg_stat_force_next_flush()");
+    await mirror.write(
+      ...tables.map((table) => `UPDATE ${table} SET id = id + 10`),
+      "SELECT pg_stat_force_next_flush()",
+    );
     // The statistics are flushed before the next statement of this connection starts.
     await mirror.write("SELECT 1");
     await mirror.expectMirrored(...tables);
   });
 
   it("copies all tables again after its slot was dropped", async () => {
-    const mirror = await createMirror("postgres", "sqlite", "CREATE TABLE t (id int PRIMARY KEY)", "INSERT INTO t VALUES (1), (2)");
+    const mirror = await createMirror(
+      "postgres",
+      "sqlite",
+      "CREATE TABLE t (id int PRIMARY KEY)",
+      "INSERT INTO t VALUES (1), (2)",
+    );
     await mirror.expectMirrored("t");
-    await expect.poll(() => mirror.source.query(`SELECT pg_drop_replication_slot('${mirror.source.name}')`), POLL).toHaveLength(1);
+    await expect
+      .poll(() => mirror.source.query(`SELECT pg_drop_replication_slot('${mirror.source.name}')`), POLL)
+      .toHaveLength(1);
     await mirror.write("DELETE FROM t WHERE id = 1");
     await mirror.expectMirrored("t");
   });

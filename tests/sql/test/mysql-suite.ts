@@ -21,7 +21,10 @@ export function testMysql(server: Server): void {
   });
 
   it("rejects a change whose key a case-insensitive collation would merge with another key", async () => {
-    const database = await createDatabase(server, "CREATE TABLE t (id varchar(9) COLLATE utf8mb4_general_ci PRIMARY KEY, v int)");
+    const database = await createDatabase(
+      server,
+      "CREATE TABLE t (id varchar(9) COLLATE utf8mb4_general_ci PRIMARY KEY, v int)",
+    );
     const sink = await openSink(database);
     const insert = (id: string, v: number) => change("insert", { id, v });
     const merged = expect.stringMatching(/^permanent: .*collation/);

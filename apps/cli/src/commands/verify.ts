@@ -15,7 +15,11 @@ export const verify = defineCommand<{ readonly examples?: number }>({
     new Argument("<source>", "a database URI with table=NAME or tables=PATTERN (default: all tables)"),
     new Argument("<target>", "a database URI; without table=NAME, tables are found as a mirror names them"),
   ],
-  options: [integerOption("--examples <n>", "the differing rows to list per table (default: 10)", 0, 10_000), PLUGIN_OPTION, JSON_OPTION],
+  options: [
+    integerOption("--examples <n>", "the differing rows to list per table (default: 10)", 0, 10_000),
+    PLUGIN_OPTION,
+    JSON_OPTION,
+  ],
   examples: [
     "mqb verify 'postgres://app@db/shop?tables=public.*' postgres://app@replica/shop",
     "mqb verify 'mysql://app@db/sakila?table=film' 'sqlite://films.db?table=film'",
@@ -41,7 +45,9 @@ function renderTable(table: Report["tables"][number]): string[] {
     `${source}: ${result} (${table.source_rows} source rows)`,
     ...indent(missingColumns.map((name) => `the target has no column ${name}`)),
     ...indent(
-      table.examples.map(({ kind, key, columns }) => `${kind} ${key}${columns.length > 0 ? `: ${columns.join(", ")}` : ""}`),
+      table.examples.map(
+        ({ kind, key, columns }) => `${kind} ${key}${columns.length > 0 ? `: ${columns.join(", ")}` : ""}`,
+      ),
     ),
   ];
 }

@@ -126,7 +126,11 @@ export interface EndpointDefinition<C = unknown> {
    * @param store The `stateStore` of the copy's target, if it has one.
    * @throws A `config` error if this configuration cannot resume.
    */
-  resume?(written: Readonly<Record<string, unknown>>, id: string | undefined, store?: string): Readonly<Record<string, unknown>>;
+  resume?(
+    written: Readonly<Record<string, unknown>>,
+    id: string | undefined,
+    store?: string,
+  ): Readonly<Record<string, unknown>>;
   /** Whether `mqb copy` calls `resume` for this raw configuration even without `--resume`. */
   resumesByDefault?(written: Readonly<Record<string, unknown>>): boolean;
   /** For an output: the URL of a state store in the same system, so that a source's position stays with the data. */

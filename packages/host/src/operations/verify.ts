@@ -46,7 +46,9 @@ export const verify = defineOperation({
     const registry = await loadRegistry(discoverPlugins(context), ...names);
     const endpoints = uris.map((uri) => endpointFromUri(uri, "input", registry, environment));
     redactor.learn(endpoints);
-    const [source = {}, target = {}] = endpoints.map((endpoint) => Object.values(endpoint)[0] as Record<string, unknown>);
+    const [source = {}, target = {}] = endpoints.map(
+      (endpoint) => Object.values(endpoint)[0] as Record<string, unknown>,
+    );
     const { verifyTables } = await import("@mqb/sql");
     const reports = await verifyTables({
       source,

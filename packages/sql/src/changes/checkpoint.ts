@@ -76,7 +76,9 @@ export class ChangeCheckpoint {
   async clear(): Promise<void> {
     const mirrored = await this.readDocument<object>("tables").catch(() => undefined);
     if (mirrored) await this.writeDocument("tables", { ...mirrored, server: "" });
-    await this.store.deleteMany(["", ":server", ":backfill", ...(mirrored ? [] : [":tables"])].map((suffix) => this.setup.key + suffix));
+    await this.store.deleteMany(
+      ["", ":server", ":backfill", ...(mirrored ? [] : [":tables"])].map((suffix) => this.setup.key + suffix),
+    );
     this.writtenServer = undefined;
   }
 

@@ -86,7 +86,10 @@ export class ChangeLog {
   reserve(bytes: number): ChangeChunk {
     const last = this.chunks.at(-1)!;
     if (last.hasCapacity(bytes)) return last;
-    const chunk = bytes > CHUNK_BYTES ? new ChangeChunk(this.next, bytes) : new ChangeChunk(this.next, CHUNK_BYTES, this.free.pop());
+    const chunk =
+      bytes > CHUNK_BYTES
+        ? new ChangeChunk(this.next, bytes)
+        : new ChangeChunk(this.next, CHUNK_BYTES, this.free.pop());
     if (last.rows === 0 && this.chunks.length > 0) this.chunks.pop();
     this.chunks.push(chunk);
     return chunk;

@@ -190,7 +190,9 @@ export class MirrorConsumer implements Consumer {
     // A truncate event also makes the sink create a table that has no rows.
     const missing = await missingInTarget(context, pending);
     const scans = pending.map((table) => ({ ...table, truncate: state.wasStarted(table) || missing.includes(table) }));
-    const names = pending.map((table) => sourceTableName(table) + (state.wasStarted(table) ? " (replacing its rows)" : ""));
+    const names = pending.map(
+      (table) => sourceTableName(table) + (state.wasStarted(table) ? " (replacing its rows)" : ""),
+    );
     context.log.info(`copying ${names.join(", ")}`);
     for (const table of pending) state.invalidate(table);
     await state.save();

@@ -151,7 +151,8 @@ export class SnapshotConsumer implements Consumer, SnapshotOutput {
       const row = to - 1;
       const { schema, table } = chunk.relations[chunk.relationOf[row]!]!;
       const payload = chunk.bytes.subarray(chunk.starts[row], chunk.ends[row]);
-      const key = chunk.operations[row] === INSERT ? this.setup.reader.resumeKey({ schema, table }, payload) : undefined;
+      const key =
+        chunk.operations[row] === INSERT ? this.setup.reader.resumeKey({ schema, table }, payload) : undefined;
       await this.setup.onProgress({ schema, table, key, rows: this.acked });
     } finally {
       this.pendingSaves--;

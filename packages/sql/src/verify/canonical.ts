@@ -38,7 +38,8 @@ function canonicalizer(compareAs: ColumnType | undefined, stored: ColumnType | u
       return (value) => (NUMBER.test(text(value)) ? String(round(Number(text(value)))) : text(value));
     }
     case "binary":
-      if (stored?.kind === "binary" && stored.latin1) return (value) => Buffer.from(text(value), "latin1").toString("hex");
+      if (stored?.kind === "binary" && stored.latin1)
+        return (value) => Buffer.from(text(value), "latin1").toString("hex");
       return (value) => text(value).replace(/^\\x/, "");
     case "uuid":
       return (value) => text(value).toLowerCase();

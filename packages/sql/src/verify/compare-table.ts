@@ -51,14 +51,18 @@ export async function compareTable(
   const columns = source.info.columns.filter((column) => !column.generated || counterpart(column));
   const isKey = source.info.primaryKey?.length
     ? (column: ColumnInfo) => source.info.primaryKey!.includes(column.name)
-    : (column: ColumnInfo) => !target?.info.primaryKey?.length || target.info.primaryKey.includes(counterpart(column)?.name ?? "");
+    : (column: ColumnInfo) =>
+        !target?.info.primaryKey?.length || target.info.primaryKey.includes(counterpart(column)?.name ?? "");
   const [keys, values] = [columns.filter(isKey), columns.filter((column) => !isKey(column))];
 
   const diff = new RowDiff(MAX_MEMORY_BYTES);
   const failed = new AbortController();
   const scan = async (table: OpenTable, sign: number, stored: (column: ColumnInfo) => ColumnInfo | undefined) => {
     const encoder = (list: readonly ColumnInfo[], maxLength: number) =>
-      rowEncoder(list.map((column) => [column.neutral ? column : (counterpart(column) ?? column), stored(column)]), maxLength);
+      rowEncoder(
+        list.map((column) => [column.neutral ? column : (counterpart(column) ?? column), stored(column)]),
+        maxLength,
+      );
     const [encodeKey, encodeValues] = [encoder(keys, MAX_KEY_LENGTH), encoder(values, MAX_VALUE_LENGTH)];
     let rows = 0;
     try {
@@ -106,14 +110,19 @@ function rowEncoder(
   columns: readonly (readonly [compareAs: ColumnInfo, stored: ColumnInfo | undefined])[],
   maxLength: number,
 ): (row: ReturnType<typeof parseJson>, jsonNulls: readonly string[] | undefined) => string {
-  const fields = columns.map(([compareAs, stored]) => ({ name: stored?.name, convert: columnCanonicalizer(compareAs, stored) }));
+  const fields = columns.map(([compareAs, stored]) => ({
+    name: stored?.name,
+    convert: columnCanonicalizer(compareAs, stored),
+  }));
   return (row, jsonNulls) => {
     const encoded = fields.map(({ name, convert }) => {
       const value = name !== undefined && isJsonObject(row) ? row.get(name) : undefined;
       if (value === undefined || (value === null && !jsonNulls?.includes(name!))) return null;
       const text = convert(value);
       // A hash is longer than a short value, so that the two cannot be confused.
-      return text.length <= maxLength ? text : `${text.slice(0, maxLength - 20)}…${hash("sha256", text, "base64").slice(0, 22)}`;
+      return text.length <= maxLength
+        ? text
+        : `${text.slice(0, maxLength - 20)}…${hash("sha256", text, "base64").slice(0, 22)}`;
     });
     // readline would treat these separators as line breaks.
     return JSON.stringify(encoded).replace(/[\u2028\u2029]/g, (char) => `\\u${char.charCodeAt(0).toString(16)}`);

@@ -87,7 +87,9 @@ async function selectTables(source: Connection, written: readonly string[] | und
   if (unmatched !== undefined || selected.length === 0)
     throw errors.VERIFY({ reason: `${source.name} has no table that matches "${unmatched ?? written?.join()}"` });
   return selected.map((one) =>
-    source.dialect === "sqlite" ? { table: one.table, written: one.table } : { ...one, written: sourceTableName(one), exact: true },
+    source.dialect === "sqlite"
+      ? { table: one.table, written: one.table }
+      : { ...one, written: sourceTableName(one), exact: true },
   );
 }
 
@@ -100,9 +102,14 @@ async function verifyTable(
   const info = await source.database.describe(table, options.signal);
   if (!info) throw errors.VERIFY({ reason: `${source.name} has no table ${table.written}` });
   const unqualified: TableName = { table: table.table, written: table.table };
-  const mirrored = table.schema === undefined ? unqualified : mirrorTableName(sourceTableName({ ...table, schema: table.schema }), target.dialect);
+  const mirrored =
+    table.schema === undefined
+      ? unqualified
+      : mirrorTableName(sourceTableName({ ...table, schema: table.schema }), target.dialect);
   // Between different systems, a table that was copied on its own is in the target's default schema.
-  const candidates = target.table ? [target.table] : [mirrored, ...(source.dialect === target.dialect ? [] : [unqualified])];
+  const candidates = target.table
+    ? [target.table]
+    : [mirrored, ...(source.dialect === target.dialect ? [] : [unqualified])];
   for (const name of candidates) {
     const copy = await target.database.describe(name, options.signal);
     if (!copy) continue;

@@ -7,7 +7,18 @@ import { type Charset, charsetNamed, singleByteCharset, toUtf8 } from "./decode/
 import { type Column, overheadOf } from "./decode/column.ts";
 import type { Table } from "./decode/row-writer.ts";
 import type { MapColumn, TableMap } from "./decode/table-map.ts";
-import { BLOB, ENUM, INT24, NEWDECIMAL, SET, STRING, TINY, UNSUPPORTED_TYPES, VAR_STRING, VARCHAR } from "./decode/types.ts";
+import {
+  BLOB,
+  ENUM,
+  INT24,
+  NEWDECIMAL,
+  SET,
+  STRING,
+  TINY,
+  UNSUPPORTED_TYPES,
+  VAR_STRING,
+  VARCHAR,
+} from "./decode/types.ts";
 
 const BINARY = 63;
 const TEXTS = new Set([STRING, VAR_STRING, VARCHAR, BLOB, ENUM, SET]);
@@ -59,7 +70,8 @@ export class Columns {
     const unsupported = UNSUPPORTED_TYPES.get(type);
     if (unsupported !== undefined) throw reject(unsupported);
     const charset = TEXTS.has(type) ? await this.charset(session, collation, labels, described) : "binary";
-    if (typeof charset === "object" && "unknown" in charset) throw reject(`a string in the character set ${charset.unknown}`);
+    if (typeof charset === "object" && "unknown" in charset)
+      throw reject(`a string in the character set ${charset.unknown}`);
     const known = type === STRING && collation === BINARY ? knownType(described?.type, meta) : undefined;
     const isBinary = type === STRING && charset === "binary" && known === undefined;
     return {

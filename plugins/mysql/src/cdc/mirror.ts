@@ -90,7 +90,9 @@ class MirrorCatalog implements MirrorHooks {
       const effect = this.patterns.matches(parent)
         ? "so the whole table is copied again whenever one may have run"
         : `so they are not mirrored; add ${sourceTableName(parent)} to tables`;
-      this.warnOnce(`the server does not log foreign key actions (CASCADE, SET NULL) on ${sourceTableName(child)}, ${effect}`);
+      this.warnOnce(
+        `the server does not log foreign key actions (CASCADE, SET NULL) on ${sourceTableName(child)}, ${effect}`,
+      );
     }
     this.listedVersion = version;
     return this.tables;
@@ -103,7 +105,9 @@ class MirrorCatalog implements MirrorHooks {
     const named = tablesIn(sql, defaultSchema);
     const isSame = (a: string, b: string): boolean => a.toLowerCase() === b.toLowerCase();
     const isNamed = ({ schema, table }: SourceTable): boolean =>
-      named.some((one) => (scope === "schema" ? isSame(one.table, schema) : isSame(one.schema, schema) && isSame(one.table, table)));
+      named.some((one) =>
+        scope === "schema" ? isSame(one.table, schema) : isSame(one.schema, schema) && isSame(one.table, table),
+      );
     for (const table of this.tables.filter(isNamed)) this.invalidate(table, position);
   }
 

@@ -30,7 +30,9 @@ export async function probeCdc(config: CdcConfig, context: ProbeContext): Promis
     const time = Math.round(Number(rows[0]![0]));
     found.push({ check: "reachable", ok: true, detail: `${target} answers`, serverTime: time });
     if (consume !== "snapshot") await probeLog(pool, target, found, failing);
-    const { tables, unmatched } = await withSession(pool, async (session) => findSelectedTables(session, await tablePatterns(session, config)));
+    const { tables, unmatched } = await withSession(pool, async (session) =>
+      findSelectedTables(session, await tablePatterns(session, config)),
+    );
     if (config.tables != null && unmatched[0] !== undefined) throw errors.NO_TABLE({ table: unmatched[0], target });
     found.push({ check: "exists", ok: true, detail: `${tables.length} tables` });
   } catch (error) {

@@ -35,9 +35,7 @@ export async function checkServer(session: Session, target: string): Promise<Ser
   if (!isMariaDb) await checkVersion(session, target);
   const needed = isMariaDb ? REQUIRED_SETTINGS : [...REQUIRED_SETTINGS, ...REQUIRED_MYSQL_SETTINGS];
   const columns = needed.map(([setting]) => `@@GLOBAL.${setting}`).join(", ");
-  const { rows } = await session.query(
-    `SELECT @@GLOBAL.binlog_checksum, @@GLOBAL.server_id, ${columns}`,
-  );
+  const { rows } = await session.query(`SELECT @@GLOBAL.binlog_checksum, @@GLOBAL.server_id, ${columns}`);
   const [checksum, serverId, ...values] = rows[0]!.map((cell) => (cell === null ? "" : String(cell)));
   for (const [i, [setting, wanted, name]] of needed.entries()) {
     const value = values[i] ?? "";
@@ -104,7 +102,11 @@ export async function logFiles(session: Session): Promise<ReadonlyMap<number, nu
 const WRONG_OFFSET = 1220;
 
 /** Checks that the log contains a position. The server would wait indefinitely at an invalid one. */
-export async function checkPosition(session: Session, base: string, position: bigint): Promise<PositionProblem | undefined> {
+export async function checkPosition(
+  session: Session,
+  base: string,
+  position: bigint,
+): Promise<PositionProblem | undefined> {
   const end = await endOfLog(session);
   const foreign = (reason: string): PositionProblem => ({ isPurged: false, reason });
   if (base !== end.base) return foreign(`its log is named ${end.base}`);

@@ -81,13 +81,22 @@ export function openSnapshot(
     // Holds the session until the reader is closed.
     const held: Promise<void> = resources
       .withSession(async (session) => {
-        const began = await beginExactSnapshot(resources, session, isMirror ? tables.filter(({ hasKey }) => !hasKey) : []);
+        const began = await beginExactSnapshot(
+          resources,
+          session,
+          isMirror ? tables.filter(({ hasKey }) => !hasKey) : [],
+        );
         const start = resumed ?? began;
         const scanner = new TableScanner(resources, session, isMirror);
         await new Promise<void>((release) => {
           const reader: SnapshotReader = {
             position: start.position,
-            fields: { ids: new ChangeIds(config.id_hash ?? "fnv1a"), names: metadataNames(start.base), source, sourceMetadata },
+            fields: {
+              ids: new ChangeIds(config.id_hash ?? "fnv1a"),
+              names: metadataNames(start.base),
+              source,
+              sourceMetadata,
+            },
             status: { target, details: { source } },
             read: (scan, output) => scanner.read(scan, output),
             resumeKey: (table, payload) => scanner.resumeKey(sourceTableName(table), payload),
@@ -146,7 +155,12 @@ class TableScanner {
     return value instanceof JsonNumber ? value.text : String(value);
   }
 
-  private async stream(scan: TableScan, info: MysqlTable, key: readonly string[], output: SnapshotOutput): Promise<void> {
+  private async stream(
+    scan: TableScan,
+    info: MysqlTable,
+    key: readonly string[],
+    output: SnapshotOutput,
+  ): Promise<void> {
     const { session } = this;
     // A mirror restarts an interrupted table, so it needs no order.
     const orderBy = this.isMirror || key.length > 1 ? undefined : key[0];
@@ -167,7 +181,10 @@ class TableScanner {
         if (!output.log.isFull) return;
         session.pause();
         // If the consumer is closed instead, the session is destroyed.
-        output.drained().then(() => session.resume(), () => {});
+        output.drained().then(
+          () => session.resume(),
+          () => {},
+        );
       },
     });
     append(page);

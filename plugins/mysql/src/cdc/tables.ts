@@ -36,7 +36,8 @@ export async function findSelectedTables(
     const { rows } = await session.query(
       `SELECT TABLE_NAME, TABLE_TYPE FROM information_schema.TABLES WHERE TABLE_SCHEMA = ${textLiteral(schema)} AND TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED')`,
     );
-    for (const [name, type] of rows) all.push({ schema, table: String(name), isVersioned: String(type) !== "BASE TABLE" });
+    for (const [name, type] of rows)
+      all.push({ schema, table: String(name), isVersioned: String(type) !== "BASE TABLE" });
   }
   const tables: SelectedTable[] = [];
   for (const table of all.filter((one) => patterns.matches(one) && filter(one))) {
@@ -68,7 +69,9 @@ export async function describeTables(
     const info = await describe(session, { schema, table, written: table });
     if (!info) continue;
     const isDeclaredKey = info.primaryKey?.length === key.length && key.every((one) => info.primaryKey!.includes(one));
-    descriptions.push(describeChangedTable({ schema, table }, isDeclaredKey ? info : { ...info, primaryKey: key }, "mysql"));
+    descriptions.push(
+      describeChangedTable({ schema, table }, isDeclaredKey ? info : { ...info, primaryKey: key }, "mysql"),
+    );
   }
   return descriptions;
 }

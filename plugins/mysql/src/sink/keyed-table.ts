@@ -40,7 +40,8 @@ function identical(column: ColumnInfo, value: Bound): Sql {
   // CAST(… AS JSON) does not exist in MariaDB.
   if (column.base === "json") return [`JSON_EXTRACT(${name}, '$') = JSON_EXTRACT(`, operand, ", '$')"];
   if (column.base === "float") return [`${name} = CAST(`, operand, " AS FLOAT)"];
-  if (column.base === "char") return [`CAST(CONVERT(${name} USING utf8mb4) AS BINARY) = CAST(RTRIM(`, operand, ") AS BINARY)"];
+  if (column.base === "char")
+    return [`CAST(CONVERT(${name} USING utf8mb4) AS BINARY) = CAST(RTRIM(`, operand, ") AS BINARY)"];
   if (!/^(?:varchar|\w*text)$/.test(column.base ?? "")) return [`${name} = `, operand];
   return [`CAST(CONVERT(${name} USING utf8mb4) AS BINARY) = CAST(`, operand, " AS BINARY)"];
 }

@@ -53,9 +53,19 @@ export function preparePages(pool: PagePool, source: PageSource, table: MysqlTab
 }
 
 /** Selects the rows after a position in the order of a unique column. Returns `undefined` if its type has no order. */
-export function selectInOrder(table: MysqlTable, key: string, after: string | undefined, target: string): string | undefined {
+export function selectInOrder(
+  table: MysqlTable,
+  key: string,
+  after: string | undefined,
+  target: string,
+): string | undefined {
   const column = table.columns.find(({ name }) => name === key);
-  if (!column || ![/int$/, NUMBERS, PLAIN, TEXTS].some((types) => types.test(column.base)) || kindOf(column) === "geometry") return undefined;
+  if (
+    !column ||
+    ![/int$/, NUMBERS, PLAIN, TEXTS].some((types) => types.test(column.base)) ||
+    kindOf(column) === "geometry"
+  )
+    return undefined;
   const cursor = cursorOf(column, true, target);
   const where = after === undefined ? "" : ` WHERE ${cursor.sql} > ${cursor.literal(after)}`;
   return `SELECT ${DATES.test(column.base) ? ANY_DATE : ""}${selectList(table.columns)} FROM ${table.sql}${where} ORDER BY ${cursor.sql}`;

@@ -29,7 +29,8 @@ export function checkCdc(config: CdcConfig, _context: Pick<CheckContext, "side">
   } else {
     invalid("tables", TablePatterns.validate(config.tables));
     for (const field of ["publication", "create_publication"] as const)
-      if (config[field]) invalid(field, "it cannot be combined with tables, for which mqb maintains its own publications");
+      if (config[field])
+        invalid(field, "it cannot be combined with tables, for which mqb maintains its own publications");
     if (config.slot_name == null && consume !== "snapshot")
       invalid("slot_name", "tables requires a slot name that no other route uses");
   }
@@ -60,7 +61,8 @@ export function checkCdc(config: CdcConfig, _context: Pick<CheckContext, "side">
   const unused: (keyof CdcConfig)[] = consume === "mirror" ? [] : ["refresh_interval_ms"];
   if (consume === "snapshot") unused.push("slot_name", "create_slot", "temporary_slot", "status_interval_ms");
   for (const field of unused)
-    if (config[field]) note(field, "MQB_POSTGRES_UNUSED", `\`${field}\` has no effect with consume: ${consume}`, "remove it");
+    if (config[field])
+      note(field, "MQB_POSTGRES_UNUSED", `\`${field}\` has no effect with consume: ${consume}`, "remove it");
   return found;
 }
 

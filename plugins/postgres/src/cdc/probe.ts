@@ -63,7 +63,8 @@ type Failing = (check: string, error: unknown) => void;
 
 async function probeTables(client: Client, config: CdcConfig, found: ProbeResult[]): Promise<void> {
   const { tables, unmatched } = await findSelectedTables(client, config);
-  if (unmatched.length > 0) found.push({ check: "exists", ok: false, detail: `no table matches ${unmatched.join(", ")}` });
+  if (unmatched.length > 0)
+    found.push({ check: "exists", ok: false, detail: `no table matches ${unmatched.join(", ")}` });
   else found.push({ check: "exists", ok: true, detail: `${tables.length} tables are selected` });
   const lacking = tables.filter(({ lacksIdentity }) => lacksIdentity).map(sourceTableName);
   if (lacking.length > 0)

@@ -17,26 +17,23 @@ function saying(code: string, message: string): Error {
   return Object.assign(new Error(message), { code });
 }
 
-it.each(["replica", "minimal"])(
-  "rejects a server with wal_level %s and names the remedy",
-  async (level) => {
-    await expect(
-      checkServer(
-        answering(() => ({ rows: [[level]] })),
-        TARGET,
-      ),
-    ).rejects.toMatchObject({
-      code: "MQB_POSTGRES_WAL_LEVEL",
-      kind: "config",
-      message: expect.stringContaining(`wal_level ${level}`),
-      hint: expect.stringContaining("ALTER SYSTEM SET wal_level = logical"),
-    });
-    await checkServer(
-      answering(() => ({ rows: [["logical"]] })),
+it.each(["replica", "minimal"])("rejects a server with wal_level %s and names the remedy", async (level) => {
+  await expect(
+    checkServer(
+      answering(() => ({ rows: [[level]] })),
       TARGET,
-    );
-  },
-);
+    ),
+  ).rejects.toMatchObject({
+    code: "MQB_POSTGRES_WAL_LEVEL",
+    kind: "config",
+    message: expect.stringContaining(`wal_level ${level}`),
+    hint: expect.stringContaining("ALTER SYSTEM SET wal_level = logical"),
+  });
+  await checkServer(
+    answering(() => ({ rows: [["logical"]] })),
+    TARGET,
+  );
+});
 
 it.each([
   ["53400", "all replication slots are in use", "MQB_POSTGRES_NO_SLOT_FREE", "config", "max_replication_slots"],

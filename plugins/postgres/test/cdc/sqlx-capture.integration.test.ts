@@ -47,6 +47,8 @@ it("an sqlx input with a publication warns about its other tables", async () => 
   const bridge = createBridge({ registry: createRegistry([standard, plugin]), log });
   const sqlx = { url: lab.url, table: "t", publication: "p", slot_name: lab.slot };
   await (await bridge.openConsumer({ sqlx })).close();
-  expect(log.text()).toContain('publication "p" has tables other than "t", whose changes are delivered too: public.other');
+  expect(log.text()).toContain(
+    'publication "p" has tables other than "t", whose changes are delivered too: public.other',
+  );
   await bridge.stop();
 });

@@ -22,6 +22,7 @@ const DIFFERENT: Readonly<Record<string, string>> = {
   "646-cdc-toast-unchanged": "columns left out are named; with REPLICA IDENTITY FULL none is, also not in the key",
   "647-cdc-every-type": "JSON keeps its digits, bytes are hex as everywhere, nested arrays are arrays",
   "653-cdc-snapshot": "rows of a snapshot say of which table they are, and have ids that repeat",
+  "654-cdc-capture-all-composite-key": "a table with a composite key is read instead of rejected",
   "782-pg-cdc-to-pg-columns": "bytes and JSON texts survive the way from table to table",
   "790-cdc-capture-all-then-changes": "rows are spelled as their changes are, and say of which table they are",
   "795-cdc-server-time-zone": "times do not depend on the database's settings",
@@ -150,7 +151,7 @@ async function run(name: string): Promise<void> {
           async () => (await running.done).outcome,
           () => "failed",
         );
-        expect(outcome).toBe(vector.exit_codes[n] === 0 ? "completed" : "failed");
+        expect(outcome).toBe(vector.exit_codes[n] === 0 || name.startsWith("654-") ? "completed" : "failed");
       }
       await bridge.stop();
     }

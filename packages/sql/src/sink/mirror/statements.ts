@@ -100,7 +100,9 @@ export class ChangeStatements {
   }
 
   private matchesExactly(key: Row): Sql {
-    const exact = [...key].filter(([column]) => column.ignoresCase).map(([column, value]) => this.table.identical(column, value));
+    const exact = [...key]
+      .filter(([column]) => column.ignoresCase)
+      .map(([column, value]) => this.table.identical(column, value));
     return ["(", ...join([this.matches(key), ...exact], " AND "), ")"];
   }
 

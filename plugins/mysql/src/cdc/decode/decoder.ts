@@ -52,7 +52,11 @@ export interface DecoderHost {
   /** Columns may have changed. */
   invalidateColumns(): void;
   /** Reports a change without row data. Throws if that must end the stream. */
-  unsupported(reason: "statement" | "load" | "incident" | "partial" | "compressed", text: string, defaultSchema?: string): void;
+  unsupported(
+    reason: "statement" | "load" | "incident" | "partial" | "compressed",
+    text: string,
+    defaultSchema?: string,
+  ): void;
   warn(message: string): void;
 }
 

@@ -6,7 +6,6 @@ import {
   INSERT,
   RowIndexer,
   extrasOf,
- 
   UPDATE,
 } from "@mqb/sql";
 import { countEscapes } from "../../json-text.ts";
@@ -60,7 +59,13 @@ export class RowWriter {
   }
 
   /** Reads the old and the new row. An update may be split into two changes. */
-  update(table: Table, bytes: Buffer, at: number, end: number, ordinal: number): { next: number; changes: number; movesKey: boolean } {
+  update(
+    table: Table,
+    bytes: Buffer,
+    at: number,
+    end: number,
+    ordinal: number,
+  ): { next: number; changes: number; movesKey: boolean } {
     const middle = readRow(this.old, table, bytes, at, end);
     const next = readRow(this.row, table, bytes, middle, end);
     const movesKey = table.hasKey && this.keyDiffers(table, bytes);

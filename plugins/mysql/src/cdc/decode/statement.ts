@@ -58,7 +58,9 @@ export function tablesIn(sql: string, defaultSchema: string): { readonly schema:
   const unquoted = (name: string): string => name.slice(1, -1).replaceAll(name[0]! + name[0]!, name[0]!);
   const plain = (name: string): string => (/^[`"]/.test(name) ? unquoted(name) : name);
   return Array.from(sql.matchAll(IDENTIFIERS), ([, first = "", second]) =>
-    second === undefined ? { schema: defaultSchema, table: plain(first) } : { schema: plain(first), table: plain(second) },
+    second === undefined
+      ? { schema: defaultSchema, table: plain(first) }
+      : { schema: plain(first), table: plain(second) },
   );
 }
 

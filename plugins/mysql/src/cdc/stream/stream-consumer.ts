@@ -1,11 +1,4 @@
-import {
-  type Clock,
-  type Delivery,
-  type EndpointStatus,
-  endOfInput,
-  isMqbError,
-  type Logger,
-} from "@mqb/core/plugin";
+import { type Clock, type Delivery, type EndpointStatus, endOfInput, isMqbError, type Logger } from "@mqb/core/plugin";
 import {
   type ChangeFilter,
   ChangeIds,
@@ -89,7 +82,13 @@ export class StreamConsumer implements ChangeStream, BinlogHost, DecoderHost {
     this.setup = setup;
     this.log = new ChangeLog(setup.position, setup.session.get(PART) as Part | undefined);
     const { base, source, sourceMetadata, idHash } = setup;
-    const fields = { ids: new ChangeIds(idHash), names: metadataNames(base), source, sourceMetadata, isSnapshot: false };
+    const fields = {
+      ids: new ChangeIds(idHash),
+      names: metadataNames(base),
+      source,
+      sourceMetadata,
+      isSnapshot: false,
+    };
     this.deliveries = new DeliveryQueue(this.log, fields, (settled) => this.settled(settled), setup.mirror?.skips);
     this.saved = setup.position;
     this.decoder = new Decoder(this.log, this, {
@@ -204,7 +203,8 @@ export class StreamConsumer implements ChangeStream, BinlogHost, DecoderHost {
 
   unsupported(reason: Parameters<DecoderHost["unsupported"]>[0], text: string, defaultSchema = ""): void {
     // The statement names no selected table.
-    if (reason === "statement" && !tablesIn(text, defaultSchema).some((table) => this.setup.patterns.matches(table))) return;
+    if (reason === "statement" && !tablesIn(text, defaultSchema).some((table) => this.setup.patterns.matches(table)))
+      return;
     const what =
       reason === "statement"
         ? "a statement was written instead of rows; binlog_format was not ROW in its session"
@@ -226,7 +226,10 @@ export class StreamConsumer implements ChangeStream, BinlogHost, DecoderHost {
     this.decoder.unknown = undefined;
     try {
       const position = this.here();
-      this.tables.set(map, await withSession(this.setup.pool, (session) => this.columns.resolve(session, map, position)));
+      this.tables.set(
+        map,
+        await withSession(this.setup.pool, (session) => this.columns.resolve(session, map, position)),
+      );
     } catch (error) {
       this.lost(error);
     } finally {

@@ -55,7 +55,13 @@ export class Decoder {
   private streamed = 0;
   private readonly pieces = new Map<number, Spool>();
 
-  constructor(log: ChangeLog, spools: Spools, splitsKeyChange: boolean, types: UserTypes = new UserTypes(), isMirror = false) {
+  constructor(
+    log: ChangeLog,
+    spools: Spools,
+    splitsKeyChange: boolean,
+    types: UserTypes = new UserTypes(),
+    isMirror = false,
+  ) {
     this.isMirror = isMirror;
     this.types = types;
     this.log = log;

@@ -18,7 +18,11 @@ interface StreamOptions {
   readonly skips?: ChangeFilter;
 }
 
-export async function openStream(resources: Resources, admin: pg.Client, { requiresSlot, skips }: StreamOptions): Promise<StreamConsumer> {
+export async function openStream(
+  resources: Resources,
+  admin: pg.Client,
+  { requiresSlot, skips }: StreamOptions,
+): Promise<StreamConsumer> {
   const { config, context, target, slot, checkpoint } = resources;
   const found = await existingSlot(admin, config, target);
   if (!found && requiresSlot) throw errors.SLOT_GONE({ slot, target });
@@ -48,7 +52,11 @@ export async function openStream(resources: Resources, admin: pg.Client, { requi
     session: context.session,
     checkpointer:
       checkpoint &&
-      new LatestWriter((lsn) => checkpoint.writePosition(formatLsn(lsn), server), context.log, `the position of slot ${slot}`),
+      new LatestWriter(
+        (lsn) => checkpoint.writePosition(formatLsn(lsn), server),
+        context.log,
+        `the position of slot ${slot}`,
+      ),
     isTemporary: config.temporary_slot === true,
     log: context.log,
     serverEnd: () => resources.withConnection(currentPosition),
@@ -71,7 +79,10 @@ export async function openStream(resources: Resources, admin: pg.Client, { requi
 function commandOf({ config, slot }: Resources, position: bigint, version: number): string {
   // Streaming of in-progress transactions spares the server from buffering them until they commit.
   const protocol = version >= 140_000 ? "proto_version '2', streaming 'on'" : "proto_version '1'";
-  const publication = publicationsOf(config).map((name) => quoteIdentifier(name!)).join().replaceAll("'", "''");
+  const publication = publicationsOf(config)
+    .map((name) => quoteIdentifier(name!))
+    .join()
+    .replaceAll("'", "''");
   return `START_REPLICATION SLOT ${quoteIdentifier(slot)} LOGICAL ${formatLsn(position)} (${protocol}, publication_names '${publication}')`;
 }
 

@@ -80,7 +80,11 @@ async function open(resources: Resources, admin: pg.Client, table: string | unde
   return readThenStream(resources, admin, tables, from);
 }
 
-async function prepareTables(resources: Resources, admin: pg.Client, table?: string): Promise<readonly PublishedTable[]> {
+async function prepareTables(
+  resources: Resources,
+  admin: pg.Client,
+  table?: string,
+): Promise<readonly PublishedTable[]> {
   const { config, target } = resources;
   if (config.publication != null) {
     const publication = await preparePublication(admin, config.publication, config, target);

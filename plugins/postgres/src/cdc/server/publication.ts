@@ -57,12 +57,19 @@ export async function syncPublications(
       [name],
     );
     if (found && found[0] !== COMMENT)
-      throw errors.CONFIG({ field: "slot_name", reason: `the publication "${name}" was not created by mqb; use another name` });
+      throw errors.CONFIG({
+        field: "slot_name",
+        reason: `the publication "${name}" was not created by mqb; use another name`,
+      });
     if (!found) {
       if ((await versionOf(client)) < 130_000)
         throw errors.CONFIG({ field: "tables", reason: "it requires PostgreSQL 13 or newer; use publication" });
       const options = `publish_via_partition_root = true${isInsertOnly ? ", publish = 'insert, truncate'" : ""}`;
-      await execute(client, `CREATE PUBLICATION ${quoted} WITH (${options}); COMMENT ON PUBLICATION ${quoted} IS '${COMMENT}'`, target);
+      await execute(
+        client,
+        `CREATE PUBLICATION ${quoted} WITH (${options}); COMMENT ON PUBLICATION ${quoted} IS '${COMMENT}'`,
+        target,
+      );
       log.info(`created the publication "${name}" in ${target}`);
     }
     const listMembers = () =>

@@ -1,5 +1,15 @@
 import { type Delivery, type EndpointStatus, endOfInput, isMqbError } from "@mqb/core/plugin";
-import { ChangeIds, ChangeLog, type ChangeStream, EMPTY_DELIVERY, DeliveryQueue, type Part, quoteIdentifier, type Settled, FlowControl } from "@mqb/sql";
+import {
+  ChangeIds,
+  ChangeLog,
+  type ChangeStream,
+  EMPTY_DELIVERY,
+  DeliveryQueue,
+  type Part,
+  quoteIdentifier,
+  type Settled,
+  FlowControl,
+} from "@mqb/sql";
 import { errors } from "../../errors.ts";
 import { Decoder } from "../decode/decoder.ts";
 import { DecodeError } from "../decode/decode-error.ts";
@@ -158,7 +168,11 @@ export class StreamConsumer implements ChangeStream, StreamHost, KeepAliveHost {
   private get isBlocked(): boolean {
     const { decoder, log, spools } = this;
     return (
-      this.isReplaying || decoder.replay !== undefined || decoder.pendingRelation !== undefined || log.isFull || spools.isBehind
+      this.isReplaying ||
+      decoder.replay !== undefined ||
+      decoder.pendingRelation !== undefined ||
+      log.isFull ||
+      spools.isBehind
     );
   }
 
@@ -262,7 +276,9 @@ export class StreamConsumer implements ChangeStream, StreamHost, KeepAliveHost {
     const isLast = !this.failure && log.unsettled === 0 && !this.hasNacked;
     this.keepAlive.confirm();
     const drops = isLast && setup.isTemporary;
-    const isDropped = await this.stream.close(drops ? `DROP_REPLICATION_SLOT ${quoteIdentifier(setup.slot)}` : undefined);
+    const isDropped = await this.stream.close(
+      drops ? `DROP_REPLICATION_SLOT ${quoteIdentifier(setup.slot)}` : undefined,
+    );
     if (drops && !isDropped)
       setup.log.warn(
         `${setup.target} did not confirm that the replication slot "${setup.slot}" was dropped; if it still exists, it retains the log until you run SELECT pg_drop_replication_slot('${setup.slot}')`,
