@@ -96,10 +96,6 @@
 - what: "consume: capture_all with temporary_slot: true"
   yaml: '{input: {postgres_cdc: {url: "postgres://u@localhost/s", publication: p, consume: capture_all, temporary_slot: true}}}'
   error: ["temporary_slot", "consume: capture_all"]
-- what: "consume: capture_all over a table without a single-column key (given: table t has two key columns)"
-  yaml: '{input: {postgres_cdc: {url: "postgres://u@localhost/s", publication: p, consume: capture_all}}}'
-  error: ["sequence"]
-  start: plugins/postgres/test/cdc/starting.integration.test.ts
 - what: "phase marker of other endpoint types (given: the marker was stored for [file, kafka])"
   yaml: '{input: {sequence: {endpoints: [{file: {path: f}}, {nats: {url: "nats://localhost", stream: s, subject: s.a}}], cursor_id: c, checkpoint_store: /tmp/m.json}}}'
   error: ["cursor_id", "cursor_id"]
