@@ -21,7 +21,6 @@ interface SharedOptions {
   readonly initConfig?: string;
   readonly initConfigStr?: string;
   readonly plugin?: readonly string[];
-  readonly color?: "auto" | "always" | "never";
   readonly json?: boolean;
   readonly verbose?: boolean;
 }
@@ -45,6 +44,9 @@ export async function main(process: Process, output = new Output(process, proces
 
 async function dispatch(process: Process, output: Output): Promise<number> {
   const { version } = installation();
+  // Read before parsing, so that it also applies to usage errors.
+  const color = /(?:^|\0)--color[=\0](always|never)/.exec(process.argv.join("\0"))?.[1];
+  if (color !== undefined) output.color = color === "always";
   const parse = (argv: readonly string[]) => parseCommandLine(argv, COMMANDS, version, (text) => output.result(text));
   if (process.argv.length === 0 && !isConfigured(process.cwd, process.environment)) {
     parse(["--help"]);
@@ -55,13 +57,23 @@ async function dispatch(process: Process, output: Output): Promise<number> {
   const { definition, args } = parsed;
   const options: SharedOptions = parsed.options;
   output.json = options.json === true;
-  if (options.color !== undefined && options.color !== "auto") output.color = options.color === "always";
-  const host = hostFor(options, process, output);
-  return (await definition.run({ args, options: options as never, host, output, runtime: process })) ?? EXIT.ok;
+  let host: Host | undefined;
+  const invocation = {
+    args,
+    options: options as never,
+    output,
+    runtime: process,
+    // Created on first use, because it requires the working directory to exist.
+    get host() {
+      return (host ??= hostFor(options, process, output));
+    },
+  };
+  return (await definition.run(invocation)) ?? EXIT.ok;
 }
 
 function hostFor(options: SharedOptions, { cwd, environment }: Runtime, output: Output): Host {
   const { config: file, configStr: text, initConfig: initialFile, initConfigStr: initialText } = options;
+  output.cwd = cwd;
   return createHost({
     installation: installation(),
     cwd,

@@ -23,6 +23,8 @@ export class Output {
   stacks = false;
   /** Whether `print` writes JSON. */
   json = false;
+  /** Determines the package manager in install hints. */
+  cwd: string | undefined;
   hasResult = false;
   /** The first write error, other than a closed pipe. */
   failure: unknown;
@@ -58,7 +60,7 @@ export class Output {
     const code = codeOf(error);
     const hint = hintOf(error);
     const message = `${describeError(error)}${hint === undefined ? "" : `\n  hint: ${hint}`}`;
-    const text = withInstallCommands(message, this.environment) + (this.stacks ? stackOf(error) : "");
+    const text = withInstallCommands(message, this.environment, this.cwd) + (this.stacks ? stackOf(error) : "");
     const label = this.paint("error", code === undefined ? "error:" : `error[${code}]:`);
     this.write(this.streams.stderr(), `${label} ${printable(this.redactor.text(text))}\n`);
   }

@@ -33,6 +33,12 @@ const GROUPS: Readonly<Record<string, string>> = {
   state: "Check or repair state on disk",
 };
 
+const EXAMPLES = [
+  "mqb copy orders.csv orders.jsonl",
+  "mqb init --from orders.csv --to orders.jsonl --out mqb.yaml",
+  "mqb check && mqb run",
+];
+
 const DEFAULT_COMMAND = "run";
 /** Prefixed to URIs such as `-?format=csv`, which commander would parse as options. Arguments cannot contain it. */
 const ESCAPE = "\0";
@@ -62,6 +68,7 @@ export function parseCommandLine(
     .exitOverride()
     .configureHelp({ helpWidth: 110 })
     .configureOutput({ writeOut: print, writeErr: (text) => void (usage += text), outputError: () => {} })
+    .addHelpText("after", section("Examples", EXAMPLES))
     .addHelpText("after", section("Environment (also read from .env)", columns(VARIABLES)))
     .addHelpText("after", section("Exit codes", columns(EXIT_CODES)));
   for (const definition of commands) {

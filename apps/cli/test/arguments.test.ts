@@ -1,113 +1,83 @@
 import { describe, expect, it } from "vitest";
-import { helpOf } from "../src/args/help.ts";
-import { parseCommandLine } from "../src/args/parse.ts";
-import { COMMANDS, PROGRAM } from "../src/commands.ts";
+import { COMMANDS } from "../src/commands/index.ts";
+import { parseCommandLine } from "../src/program.ts";
+import { commandReference } from "../src/reference.ts";
+import { runMain } from "./support/main.ts";
 
-const parse = (...argv: string[]) => parseCommandLine(argv, PROGRAM, COMMANDS);
+const parse = (...argv: string[]) => parseCommandLine(argv, COMMANDS, "1", () => {})!;
+const mqb = (...argv: string[]) => runMain(argv, { cwd: "/" });
 
-function usage(...argv: string[]): string {
-  try {
-    parse(...argv);
-  } catch (error) {
-    const { code, message, hint } = error as { code: string; message: string; hint?: string };
-    expect(code).toBe("MQB_CLI_USAGE");
-    return `${message}; ${hint}`;
-  }
-  throw new Error("nothing was refused");
-}
+describe("parsing", () => {
+  it("defaults to the run command and collects --plugin", () => {
+    expect(parse("-c", "check", "--no-ui", "--plugin", "./p.js", "--plugin=q")).toMatchObject({
+      definition: { name: "run" },
+      options: { config: "check", ui: false, plugin: ["./p.js", "q"] },
+    });
+  });
 
-describe("a command line", () => {
-  it("without a command is the program's own", () => {
-    const { command, args } = parse("-c", "a.yml", "--no-ui", "--plugin", "./p.js", "--plugin=mqb-plugin-q");
-    expect(command.name).toBe("");
-    expect([args.text("config"), args.has("no-ui"), args.texts("plugin")]).toEqual([
-      "a.yml",
-      true,
-      ["./p.js", "mqb-plugin-q"],
-    ]);
+  it("accepts options before the command", () => {
+    expect(parse("-c", "a.yml", "config", "show", "--origin")).toMatchObject({
+      definition: { name: "config show" },
+      options: { config: "a.yml", origin: true },
+    });
+  });
+
+  it("accepts URIs that start with a dash", () => {
+    expect(parse("copy", "-?format=csv", "-|filter?a", "-v").args).toEqual(["-?format=csv", "-|filter?a"]);
+    expect(parse("copy", "--", "--odd", "-x").args).toEqual(["--odd", "-x"]);
+    expect(parse("copy", "--from", "-?format=csv", "--to", "-").options).toEqual({ from: "-?format=csv", to: "-" });
   });
 
   it.each([
-    [["-ca.yml"]],
-    [["-c=a.yml"]],
-    [["--config=a.yml"]],
-    [["--config", "a.yml"]],
-    [["run", "-c", "a.yml"]],
-    [["-c", "a.yml", "run"]],
-  ])("takes a value in every spelling: %j", (argv) => {
-    expect(parse(...argv).args.text("config")).toBe("a.yml");
+    [["--bogus"], /unknown option '--bogus'/],
+    [["copy", "--drian"], /did you mean --drain\?/],
+    [["cpoy", "a", "b"], /unknown command 'cpoy'\n.*did you mean copy\?/],
+    [["help", "cpoy"], /unknown command 'cpoy'/],
+    [["mqb.yaml"], /pass a configuration with -c mqb\.yaml/],
+    [["run", "mqb.yaml"], /pass a configuration with -c mqb\.yaml/],
+    [["checkpoint"], /requires a subcommand/],
+    [["copy", "a", "b", "c"], /too many arguments/],
+    [["--config", "x", "copy", "a", "b"], /unknown option '--config'/],
+    [["copy", "--filter", "a", "--filter", "b"], /--filter is given twice/],
+    [["copy", "--resume", "--no-resume"], /--no-resume cannot be used with --resume/],
+    [["copy", "--follow", "--drain"], /'--follow' cannot be used with option '--drain'/],
+    [["copy", "a", "b", "--limit", "3", "--resume"], /--resume cannot be used with --limit/],
+    [["--metrics-addr", ":1", "--no-metrics"], /cannot be used with option '--no-metrics'/],
+    [["status", "--watch", "0"], /from 0\.1 to 86400/],
+    ...["0", "-1", "1.5", "1e9", "ten", "99999999999999999999"].map((value): [string[], RegExp] => [
+      ["copy", `--limit=${value}`],
+      /--limit.*Expected an integer from 1 to/,
+    ]),
+  ])("exits with 2 for %j", async (argv, message) => {
+    expect(await mqb(...argv)).toEqual({ code: 2, stdout: "", stderr: expect.stringMatching(message) });
   });
 
-  it("takes URIs that begin with -, and everything after --", () => {
-    expect(parse("copy", "-?format=csv", "-|filter?a", "-v").args.positionals).toEqual(["-?format=csv", "-|filter?a"]);
-    expect(parse("copy", "--", "--odd", "-x").args.positionals).toEqual(["--odd", "-x"]);
-    expect(parse("copy", "--from", "-?format=csv", "--to", "-").args.text("from")).toBe("-?format=csv");
-  });
-
-  it("reads numbers within their range", () => {
-    expect(parse("copy", "a", "b", "--batch-size", "7", "--wait", "0").args.integer("batch-size")).toBe(7);
-    expect(parse("copy", "a", "b", "--wait", "0").args.integer("wait")).toBe(0);
-  });
-
-  it("knows help for the program and for a command, whatever else is missing", () => {
-    expect(parse("--help")).toMatchObject({ help: true, command: { name: "" } });
-    expect(parse("copy", "-h")).toMatchObject({ help: true, command: { name: "copy" } });
-    expect(parse("-c", "x", "-V")).toMatchObject({ version: true });
-  });
-});
-
-describe("wrong arguments are refused by name", () => {
   it.each([
-    [["--bogus"], /"mqb" has no flag --bogus; known: .*--config/],
-    [["copy", "--drian"], /"mqb copy" has no flag --drian; did you mean "--drain"\?/],
-    [["copy", "--form=file:a", "--to", "b"], /no flag --form; did you mean "--from=file:a"\?/],
-    [["copy", "--form", "file:a", "--to", "b"], /no flag --form; did you mean "--from file:a"\?/],
-    [["copy", "--drian", "a", "b"], /did you mean "--drain"\?/],
-    [["run", "mqb.yaml"], /unexpected argument "mqb.yaml"; a configuration is given with -c: mqb run -c mqb.yaml/],
-    [["mqb.yaml"], /there is no command "mqb.yaml"; for a configuration: mqb run -c mqb.yaml/],
-    [["cpoy", "a b", "c", "--drain"], /did you mean "copy"\? mqb copy 'a b' c --drain/],
-    [["copy", "-x"], /no flag -x/],
-    [["copy", "a", "b", "c"], /unexpected argument "c"/],
-    [["cpoy"], /there is no command "cpoy"; did you mean "copy"\?/],
-    [["--drain", "copy", "a", "b", "--drain"], /--drain is given twice/],
-    [["--config", "x", "copy", "a", "b"], /"mqb copy" does not take --config/],
-    [["copy", "--to"], /--to needs a value: --to <TARGET>/],
-    [["copy", "--drain=yes"], /--drain takes no value/],
-    [["--color", "sometimes"], /--color is one of auto, always, never, not "sometimes"/],
-    [["copy", "--batch-size", "-1"], /--batch-size takes a whole number from 1 to 100000000, not "-1"/],
-    [["copy", "--batch-size", "1.5"], /not "1.5"/],
-    [["copy", "--concurrency", "0"], /from 1 to 1000000/],
-    [["copy", "--limit", "0"], /of at least 1/],
-    [["copy", "--wait", "soon"], /--wait takes a whole number/],
-    [["copy", "--resume", "--no-resume"], /--resume cannot be used together with --no-resume/],
-    [["copy", "--limit", "3", "--resume"], /--limit cannot be used together with --resume/],
-    [["--ui"], /--ui is not available yet/],
-    [["mcp"], /"mqb mcp" is not available yet/],
-  ])("%j", (argv, message) => {
-    expect(usage(...argv)).toMatch(message);
+    [[], "a copy needs a source and a target"],
+    [["--from", "a"], "--to is missing"],
+    [["--to", "a"], "--from is missing"],
+    [["a"], "the target is missing"],
+    [["a", "--to", "b"], "cannot be mixed"],
+  ])("exits with 1 for copy %j, as mq-bridge does", async (argv, message) => {
+    expect(await mqb("copy", ...argv)).toMatchObject({ code: 1, stderr: expect.stringContaining(message) });
+  });
+
+  it("applies --color to usage errors", async () => {
+    expect((await mqb("--color", "always", "--bogus")).stderr).toMatch(/^\x1b\[31merror\[/);
+    expect((await mqb("--bogus")).stderr).not.toContain("\x1b");
   });
 });
 
 describe("help", () => {
-  it("is made from the declarations: every flag that works, with value and default, and none that is refused", () => {
-    for (const command of [PROGRAM, ...COMMANDS.filter((one) => one.refused === undefined)]) {
-      const text = helpOf(command, command === PROGRAM ? COMMANDS : []);
-      for (const flag of command.flags) {
-        const shown = new RegExp(
-          `--${flag.name}\\b(?!-)${flag.value === undefined ? "" : ` [<[]${flag.value.replaceAll("|", "\\|")}[>\\]]`}`,
-        );
-        if (flag.refused === undefined) expect(text).toMatch(shown);
-        else expect(text).not.toMatch(shown);
-        if (flag.refused === undefined && flag.default !== undefined)
-          expect(text.replace(/\s+/g, " ")).toContain(flag.default);
-      }
-      expect(Math.max(...text.split("\n").map((line) => line.length))).toBeLessThanOrEqual(110);
-    }
+  it.each([["--version"], ["-c", "x", "-V"]])("prints the version for %s", async (...argv) => {
+    expect(await mqb(...argv)).toEqual({ code: 0, stdout: expect.stringMatching(/^mqb \d+\.\d+\.\d+\n$/), stderr: "" });
   });
 
-  it("lists the commands that there are", () => {
-    const text = helpOf(PROGRAM, COMMANDS);
-    expect(text).toMatch(/^ {2}copy +Copy messages/m);
-    expect(text).not.toContain("mcp");
+  it.each(COMMANDS)("of $name is the same in both forms, and has examples", async ({ name, examples }) => {
+    const help = await mqb(...name.split(" "), "--help");
+    expect(help).toEqual({ code: 0, stdout: expect.stringContaining(`Usage: mqb ${name} `), stderr: "" });
+    expect(help.stdout).toContain(examples[0]);
+    expect(await mqb("help", ...name.split(" "))).toEqual(help);
+    expect(commandReference()).toContain(`\n## mqb ${name}\n`);
   });
 });

@@ -86,14 +86,14 @@ describe("a configuration in TypeScript", () => {
   });
 
   it.each([
-    ["export default 5;", "default export is no configuration"],
+    ["export default 5;", "default export is not a configuration"],
     ["throw new Error('not today');", "not today"],
-    ["export const x = {};", "default export is no configuration"],
+    ["export const x = {};", "default export is not a configuration"],
   ])("%s is refused with the reason", async (text, reason) => {
     folder.write("mqb.config.mjs", text);
     const { code, stderr } = await folder.mqb(["run"]);
     expect(code).toBe(1);
-    expect(stderr).toContain("MQB_CLI_CONFIG_MODULE");
+    expect(stderr).toContain("MQB_HOST_CONFIG_MODULE");
     expect(stderr).toContain(reason);
   });
 });

@@ -26,7 +26,7 @@ describe("a fault that nobody catches", () => {
 
   it("shows where it comes from at the level debug only", async () => {
     expect((await run("throws")).stderr).not.toMatch(/^\s+at /m);
-    expect((await run("throws")).stderr).toContain("RUST_LOG=debug shows where");
+    expect((await run("throws")).stderr).toContain("RUST_LOG=debug shows the stack trace");
     const debug = await run("throws", { RUST_LOG: "debug" });
     expect(debug.stderr).toMatch(/^\s+at .*crashing\.mjs/m);
     expect(debug.stderr).not.toContain("geheim");

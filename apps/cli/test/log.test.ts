@@ -1,16 +1,14 @@
 import { createRedactor, levelOf, parseFilter } from "@mqb/config/uri";
 import { describe, expect, it } from "vitest";
-import { createLogger, type LoggerOptions } from "../src/log/logger.ts";
-import { everyModule, wantedFilter } from "../src/log/setup.ts";
+import { createLogger, environmentFilter, type LoggerOptions } from "../src/logger.ts";
 
 function logged(options: Partial<LoggerOptions>, use: (log: ReturnType<typeof createLogger>) => void): string {
   let text = "";
   const redactor = createRedactor();
   redactor.add("hunter22");
   const log = createLogger({
-    filter: everyModule("info"),
+    filter: parseFilter("info")!,
     format: "plain",
-    color: false,
     redactor,
     write: (line) => (text += line),
     now: () => 0,
@@ -43,8 +41,8 @@ describe("log lines", () => {
       log.warn("w");
       log.error("e");
     };
-    expect(logged({ filter: everyModule("warn") }, all).match(/[dwie]\n/g)).toEqual(["w\n", "e\n"]);
-    expect(logged({ filter: everyModule("off") }, all)).toBe("");
+    expect(logged({ filter: parseFilter("warn")! }, all).match(/[dwie]\n/g)).toEqual(["w\n", "e\n"]);
+    expect(logged({ filter: parseFilter("off")! }, all)).toBe("");
   });
 
   it.each(["plain", "json"] as const)("hold no secret (%s)", (format) => {
@@ -115,10 +113,9 @@ describe("the log level", () => {
   });
 
   it("is that of RUST_LOG before any other", () => {
-    const warn = everyModule("warn");
-    expect(levelOf(wantedFilter({ RUST_LOG: "debug" }, warn))).toBe("debug");
-    expect(wantedFilter({ RUST_LOG: "" }, warn)).toBe(warn);
-    expect(() => wantedFilter({ RUST_LOG: "loud" }, warn)).toThrow(/RUST_LOG is "loud"/);
+    expect(levelOf(environmentFilter({ RUST_LOG: "debug" })!)).toBe("debug");
+    expect(environmentFilter({ RUST_LOG: "" })).toBeUndefined();
+    expect(() => environmentFilter({ RUST_LOG: "loud" })).toThrow(/"loud" for RUST_LOG/);
   });
 
   it("of a module is applied to what the module logs", () => {

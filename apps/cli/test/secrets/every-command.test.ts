@@ -4,8 +4,8 @@ import { fileURLToPath } from "node:url";
 import { afterAll, describe, expect, it } from "vitest";
 import { registryWithStubs } from "../../../../packages/config/test/stubs/registry.ts";
 import { scratchFolder } from "../support/cli.ts";
+import { runMain } from "../support/main.ts";
 import { asideDocuments, leaks, type SecretDocument, secretDocuments } from "./documents.ts";
-import { told } from "./told.ts";
 
 const STUBS = fileURLToPath(new URL("failing-stubs.ts", import.meta.url));
 const scratch = scratchFolder();
@@ -43,7 +43,7 @@ async function said(document: SecretDocument, index: number): Promise<string[]> 
     for (const level of command[0] === "run" || command[0] === "doctor" ? new Set(["trace", turn]) : [turn]) {
       const env = { ...document.env, RUST_LOG: level, MQ_BRIDGE_DRAIN_IDLE_TIMEOUT_MS: "1" };
       const argv = [...command, "-c", "config.json", "--plugin", STUBS];
-      const { stdout, stderr } = await told(argv, { cwd, env });
+      const { stdout, stderr } = await runMain(argv, { cwd, env });
       const lines = leaks(stdout, stderr);
       found.push(...lines.map((line) => `${command.join(" ")} [${level}]: ${line}`));
     }

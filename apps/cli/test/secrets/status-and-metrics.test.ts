@@ -7,8 +7,8 @@ import { afterAll, expect, it } from "vitest";
 import { registryWithStubs } from "../../../../packages/config/test/stubs/registry.ts";
 import { main } from "../../src/main.ts";
 import { scratchFolder } from "../support/cli.ts";
+import { runMain } from "../support/main.ts";
 import { leaks, secretDocuments } from "./documents.ts";
-import { told } from "./told.ts";
 
 const STUBS = fileURLToPath(new URL("failing-stubs.ts", import.meta.url));
 const scratch = scratchFolder();
@@ -24,7 +24,7 @@ it("neither the status nor the metrics of routes that fail hold a part of a secr
   for (const { name, text, env: variables } of secretDocuments(await registryWithStubs())) {
     if (!name.startsWith("from_") && !name.startsWith("to_")) continue;
     writeFileSync(join(cwd, "config.json"), text);
-    const { code } = await told(["check", "-c", "config.json", "--plugin", STUBS], { cwd, env: variables });
+    const { code } = await runMain(["check", "-c", "config.json", "--plugin", STUBS], { cwd, env: variables });
     if (code !== 0) continue;
     const named = Object.entries(variables).map(([key, value]) => [`${name.split(",")[0]}_${key}`, value] as const);
     Object.assign(env, Object.fromEntries(named));
@@ -63,9 +63,9 @@ it("neither the status nor the metrics of routes that fail hold a part of a secr
     const folder = join(cwd, "mq-bridge-app", "instances");
     const records = readdirSync(folder).map((name) => readFileSync(join(folder, name), "utf8"));
     expect(records.join()).toContain("cannot connect");
-    const status = await told(["status", "--json"], { cwd, env });
+    const status = await runMain(["status", "--json"], { cwd, env });
     expect(status.stdout).toContain("cannot connect");
-    const table = await told(["status", "--no-watch"], { cwd, env });
+    const table = await runMain(["status", "--no-watch"], { cwd, env });
     const metrics = await fetched(`http://127.0.0.1:${/127\.0\.0\.1:(\d+)\/metrics/.exec(text)?.[1]}/metrics`);
     expect(metrics).toContain('route="from_amqp"');
     expect(leaks(...records, status.stdout, table.stdout, metrics)).toEqual([]);

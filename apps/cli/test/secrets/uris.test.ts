@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, describe, expect, it } from "vitest";
 import { scratchFolder } from "../support/cli.ts";
+import { runMain } from "../support/main.ts";
 import { leaks, SECRETS } from "./documents.ts";
-import { told } from "./told.ts";
 
 const STUBS = fileURLToPath(new URL("failing-stubs.ts", import.meta.url));
 const scratch = scratchFolder();
@@ -70,7 +70,7 @@ describe("neither a copy nor init says a part of a secret that stands in", () =>
           [uri],
         ];
         for (const command of commands) {
-          const { stdout, stderr } = await told([...command, "--plugin", STUBS], { cwd, env });
+          const { stdout, stderr } = await runMain([...command, "--plugin", STUBS], { cwd, env });
           const file = join(cwd, "c.yml");
           const written = existsSync(file) ? readFileSync(file, "utf8") : "";
           rmSync(file, { force: true });

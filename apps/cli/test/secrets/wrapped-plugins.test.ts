@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, afterEach, describe, expect, it, vi } from "vitest";
 import { scratchFolder } from "../support/cli.ts";
+import { runMain } from "../support/main.ts";
 import { leaks, SECRETS } from "./documents.ts";
-import { told } from "./told.ts";
 import { type FailingPlace, PLACES } from "./wrapped-plugins.ts";
 
 const WRAPPED = fileURLToPath(new URL("wrapped-plugins.ts", import.meta.url));
@@ -87,7 +87,7 @@ function folderWith(name: string, side: Side, secret: string): string {
 
 async function said(argv: readonly string[], cwd: string): Promise<string> {
   const env = { RUST_LOG: "trace", MQB_STATUS_SHOW_ERRORS: "1", MQ_BRIDGE_DRAIN_IDLE_TIMEOUT_MS: "1" };
-  const { stdout, stderr } = await told([...argv, "-c", "config.json", "--plugin", WRAPPED], { cwd, env });
+  const { stdout, stderr } = await runMain([...argv, "-c", "config.json", "--plugin", WRAPPED], { cwd, env });
   return stdout + stderr;
 }
 

@@ -118,13 +118,15 @@ function uriSyntax(scheme: string, definition: SchemeDefinition, params: Params)
 }
 
 function sampleConfig(scheme: string, definition: SchemeDefinition): object {
-  try {
-    const config = definition.config({ scheme, body: "//host/path", params: [] }, "output");
-    return isMap(config) ? config : {};
-  } catch {
-    // The scheme accepts no host or path.
-    return {};
+  for (const body of ["//host/path", "host/path"]) {
+    try {
+      const config = definition.config({ scheme, body, params: [] }, "output");
+      if (isMap(config)) return config;
+    } catch {
+      // The scheme does not accept this form.
+    }
   }
+  return {};
 }
 
 function paramsOf(schema: ConfigSchema): Params {

@@ -92,7 +92,7 @@ export class RouteSet {
         throw hostErrors.NONE_STARTED({ count: routes.length, reasons: this.failures() });
       }
       for (const { configured, failure = "" } of entries.filter(({ route }) => !route)) {
-        const reason = withInstallCommands(failure, this.context.environment);
+        const reason = withInstallCommands(failure, this.context.environment, this.context.cwd);
         this.log.error(`route ${configured.name} could not be started: ${reason}`);
       }
       const connecting = starts.filter(({ state }) => state === "connecting").map(({ route }) => route);

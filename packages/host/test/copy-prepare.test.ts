@@ -1,0 +1,189 @@
+import { fileURLToPath } from "node:url";
+import { describe, expect, it } from "vitest";
+import type { CopyInput } from "../src/operations/copy/input.ts";
+import { prepareCopy } from "../src/operations/copy/prepare.ts";
+import { testContext } from "./support.ts";
+
+const EXPRESSIONS = fileURLToPath(new URL("fixtures/expressions.mjs", import.meta.url));
+
+const ECHO = fileURLToPath(new URL("fixtures/echo.mjs", import.meta.url));
+
+type Options = Partial<CopyInput> & { readonly plugin?: string };
+
+const prepare = (source: string, target: string, { plugin, ...options }: Options = {}) =>
+  prepareCopy(
+    { source, target, ...options },
+    testContext({ environment: { SET: "orders" }, plugins: plugin ? [plugin] : [] }),
+  );
+
+const failure = (...args: Parameters<typeof prepare>) =>
+  prepare(...args).then(
+    () => expect.unreachable(),
+    (error: unknown) => error as { code: string; message: string; hint?: string },
+  );
+
+describe("the route of a copy", () => {
+  it("is made of the two URIs and the flags", async () => {
+    const { config, draining, usesStdout } = await prepare("memory://a", "null:", { drain: true, batch_size: 7 });
+    expect(config).toEqual({
+      input: { memory: { topic: "a" } },
+      output: { null: {} },
+      exit_on_empty: true,
+      concurrency: 4,
+      batch_size: 7,
+      startup_timeout_ms: 15_000,
+    });
+    expect([draining, usesStdout]).toEqual([true, false]);
+  });
+
+  it("goes on without --drain, and takes 1024 messages at a time where the target does not care", async () => {
+    expect((await prepare("memory://$SET", "null:", { concurrency: 2 })).config).toMatchObject({
+      input: { memory: { topic: "orders" } },
+      exit_on_empty: false,
+      concurrency: 2,
+      batch_size: 1024,
+    });
+  });
+
+  it("takes the startup timeout from --startup-timeout", async () => {
+    const { config } = await prepare("memory://a", "null:", { startup_timeout: 60 });
+    expect(config).toMatchObject({ startup_timeout_ms: 60_000 });
+  });
+
+  it("drains with --wait", async () => {
+    expect((await prepare("memory://a", "null:", { wait: 3 })).draining).toBe(true);
+  });
+});
+
+describe("a copy into the memory of its process", () => {
+  it.each([
+    ["memory://orders", ["orders"]],
+    ["null:|dlq?endpoint=memory://dead", ["dead"]],
+    ["null:", []],
+    ["file:memory", []],
+    ["memory:ipc:///run/app/q.sock", []],
+  ])("warns of what is lost with it: %s", async (target, topics) => {
+    const { warnings } = await prepare("file:in.jsonl", target);
+    expect(warnings).toEqual(topics.map((topic) => expect.stringContaining(`memory topic "${topic}" has no reader`)));
+  });
+});
+
+describe("a value that does not fit its field", () => {
+  it.each([
+    ["null:|retry?max_attempts=abc", 'retry.max_attempts: "max_attempts" of "retry" takes a whole number', '"abc"'],
+    ["null:|retry?max_attempts=1_000", "retry.max_attempts: ", '"1_000"'],
+    ["file:a?fsync_interval_ms=soon", "file.fsync_interval_ms: ", '"soon"'],
+    ["memory://t?subscribe_mode=yes", "memory.subscribe_mode: ", '"yes"'],
+  ])("is named: %s", async (target, place, value) => {
+    const { message } = await failure("memory://a", target);
+    expect(message).toContain(place);
+    expect(message).toContain(`, not ${value}`);
+  });
+});
+
+describe("a copy into its own source", () => {
+  it.each([["file:a.jsonl"], ["file:./x/../a.jsonl"], ["a.jsonl"]])(
+    "is refused before it begins: %s",
+    async (target) => {
+      const { code, message } = await failure("file:a.jsonl", target);
+      expect(code).toBe("MQB_HOST_COPY_ROUTE");
+      expect(message).toMatch(/target\.file\.path: .*which this route also reads.*; write to another file/);
+    },
+  );
+});
+
+describe("--filter", () => {
+  const filtered = async (source: string) => {
+    const { config } = await prepare(source, "null:", { plugin: EXPRESSIONS, filter: "good" });
+    return (config as { input: { middlewares: object[] } }).input.middlewares;
+  };
+
+  it("touches a message before the middlewares of the URI do: the list is read from its end", async () => {
+    expect(await filtered("memory://a")).toEqual([{ filter: "good" }]);
+    expect(await filtered("memory://a|delay?delay_ms=1|metrics")).toEqual([
+      { delay: { delay_ms: 1 } },
+      { metrics: {} },
+      { filter: "good" },
+    ]);
+  });
+
+  it("stays outside a buffer at the source", async () => {
+    expect(await filtered("memory://a|metrics|buffer")).toEqual([{ metrics: {} }, { filter: "good" }, { buffer: {} }]);
+    expect(await filtered("memory://a|buffer|metrics")).toEqual([{ buffer: {} }, { metrics: {} }, { filter: "good" }]);
+  });
+
+  it("is refused before anything is opened when the expression is wrong", async () => {
+    const error = await failure("memory://a", "null:", { plugin: EXPRESSIONS, filter: "a >" });
+    expect(error).toMatchObject({ code: "MQB_HOST_FILTER_INVALID", message: 'invalid filter expression "a >"' });
+  });
+
+  it("is in the language that comes with mqb, unless a listed plugin brings another", async () => {
+    const { config } = await prepare("memory://a", "null:", { filter: "amount > 100 and kind == 'x'" });
+    expect(config).toMatchObject({ input: { middlewares: [{ filter: "amount > 100 and kind == 'x'" }] } });
+    expect(await failure("memory://a", "null:", { filter: "amount >" })).toMatchObject({
+      code: "MQB_HOST_FILTER_INVALID",
+    });
+  });
+});
+
+describe("what cannot be copied is refused before anything is opened", () => {
+  it.each([
+    [["foo://x", "null:"], /unknown scheme "foo:"/],
+    [["kafka://h/t", "null:"], /the plugin for "kafka:" is not installed/],
+    [["memory://a?capasity=4", "null:"], /capasity/],
+    [["memory://a", "null:|retrry"], /unknown middleware "retrry"/],
+    [["memory://a|retry", "null:"], /source\.middlewares\[0\]\.retry: .*output/],
+    [["memory://${NOPE}", "null:"], /variable NOPE .* is not set/],
+    [["null:", "null:"], /source\.null: .*"null" can only be an output/],
+    [["memory://a", "null:|retry?max_attempts=many"], /target\.middlewares\[0\]\.retry\.max_attempts/],
+  ])("%j", async (argv, message) => {
+    expect((await failure(argv[0]!, argv[1]!)).message).toMatch(message);
+  });
+
+  it("suggests names of plugins that are installed but not loaded", async () => {
+    expect((await failure("memroy://a", "null:")).hint).toMatch(
+      /did you mean "memory:"\? known schemes: .*file, memory/,
+    );
+  });
+});
+
+describe("--resume", () => {
+  const cursorOf = async (query: string, options: Options = { resume: true }, target = "null:") => {
+    const { config, resume } = await prepare(`echo:${query}`, target, { ...options, plugin: ECHO });
+    return { cursor: (config as { input: { echo: { cursor_id?: string } } }).input.echo.cursor_id, resume };
+  };
+
+  it.each(["file", "memory"])("is rejected for %s", async (type) => {
+    const { message } = await failure(`${type}:a`, "null:", { resume: true });
+    expect(message).toBe(`source \`${type}\` does not support resumable copy`);
+  });
+
+  it("generates a cursor id, even for a source that requires one", async () => {
+    await expect(cursorOf("?mode=kept", {})).rejects.toThrow("cursor_id is missing");
+    for (const query of ["", "?mode=kept"])
+      expect(await cursorOf(query)).toEqual({ cursor: expect.stringMatching(/^copy-[0-9a-f]{32}$/), resume: "cursor" });
+  });
+
+  it("derives the id from the source, destination and filter, but not from their spelling or secrets", async () => {
+    const original = await cursorOf("?mode=live&token=abc");
+    expect(await cursorOf("?token=another&mode=live", { resume: true, concurrency: 2, drain: true })).toEqual(original);
+    const others = [
+      await cursorOf("?token=abc"),
+      await cursorOf("?mode=live&token=abc", { resume: true }, "file:other"),
+      await cursorOf("?mode=live&token=abc", { resume: true, filter: "a" }),
+      await cursorOf("?mode=live&token=abc|delay?delay_ms=1"),
+    ];
+    expect(new Set([original, ...others].map(({ cursor }) => cursor)).size).toBe(5);
+  });
+
+  it("keeps an explicit id, and reports the source's own error", async () => {
+    expect(await cursorOf("?cursor_id=mine")).toEqual({ cursor: "mine", resume: "cursor" });
+    await expect(cursorOf("?mode=snapshot")).rejects.toMatchObject({ code: "ECHO_RESUME" });
+  });
+
+  it("is off by default, and --no-resume removes an optional position", async () => {
+    expect(await cursorOf("?cursor_id=mine", {})).toEqual({ cursor: "mine", resume: "off" });
+    expect(await cursorOf("?cursor_id=mine", { resume: false })).toEqual({ cursor: undefined, resume: "off" });
+    await expect(prepare("memory://a", "null:", { resume: false })).resolves.toBeDefined();
+  });
+});
