@@ -1,5 +1,5 @@
-// tsx --conditions=@mqb/source scripts/random-pipelines.ts [N [SEED]]: N random pipelines with faults and kills, each message
-// accounted for.
+// Usage: tsx --conditions=@mqb/source scripts/random-pipelines.ts [N [SEED]]
+// Runs N random pipelines with injected failures, and checks the outcome of every message.
 import { runPipeline } from "../test/pipelines/run.ts";
 
 const count = Number(process.argv[2] ?? 10_000);

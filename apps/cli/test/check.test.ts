@@ -7,7 +7,7 @@ import { inProcessFolder } from "./support/in-process.ts";
 const folder = inProcessFolder();
 
 describe("mqb check", () => {
-  it("says that nothing is wrong, opens nothing, and ends with 0", async () => {
+  it("accepts a valid configuration without opening anything", async () => {
     folder.write("config.yml", ROUTE);
     expect(await folder.mqb(["check"])).toEqual({
       code: 0,
@@ -42,7 +42,7 @@ describe("mqb check", () => {
     expect(code).toBe(1);
   });
 
-  it("lists every fault in the order of the document, with its line and a caret", async () => {
+  it("lists all errors in document order, with the source line and a marker", async () => {
     folder.write(
       "bad.yml",
       `routes:
@@ -68,7 +68,7 @@ describe("mqb check", () => {
     expect(stdout).toMatch(/\nbad\.yml: \d errors; 3 routes, 1 disabled\n$/);
   });
 
-  it("ends with 3 when only plugins are missing, and says what to type", async () => {
+  it("exits with 3 and an install command if only plugins are missing", async () => {
     folder.write("package-lock.json", "{}");
     folder.write("config.yml", ROUTE.replace("file: { path: out.jsonl }", "kafka: { topic: x, url: h }"));
     const missing = await folder.mqb(["check"]);
@@ -84,14 +84,14 @@ describe("mqb check", () => {
     );
   });
 
-  it("ends with 1 when something else is wrong too, also a name that nobody brings", async () => {
+  it("exits with 1 if there are other errors, including an unknown name", async () => {
     folder.write("config.yml", `${ROUTE.replace("in.jsonl }", "in.jsonl, x: 1 }")}plugins: [mqb-plugin-absent]\n`);
     expect((await folder.mqb(["check"])).code).toBe(1);
     folder.write("config.yml", ROUTE.replace("file: { path: out.jsonl }", "kafkaa: { topic: x }"));
     expect((await folder.mqb(["check"])).code).toBe(1);
   });
 
-  it("ends with 5 for warnings, but only with --strict", async () => {
+  it("exits with 5 for warnings only with --strict", async () => {
     folder.write("config.yml", ROUTE.replace("path: in.jsonl", "path: in.jsonl, group_id: g"));
     const lenient = await folder.mqb(["check"]);
     expect([lenient.code, lenient.stdout]).toEqual([0, expect.stringContaining("warning[MQB_FILE_MODE_MISSING]")]);
@@ -114,7 +114,7 @@ describe("mqb check", () => {
     [`metrics_addr: here\n${ROUTE}`, /metrics_addr.*takes host:port, not "here"/],
     [`metrics_addr: "127.0.0.1:70000"\n${ROUTE}`, /metrics_addr.*not "127\.0\.0\.1:70000"/],
     [`logger: xml\n${ROUTE}`, /logger.*not "xml"/],
-  ])("refuses what a run refuses, with the same words and the same place: %j", async (text, words) => {
+  ])("reports the same error and location as mqb run: %j", async (text, words) => {
     folder.write("config.yml", text);
     const checked = await folder.mqb(["check", "--color", "never"]);
     const ran = await folder.mqb(["run", "--no-metrics"]);
@@ -151,14 +151,14 @@ describe("mqb check", () => {
     });
   });
 
-  it("answers in JSON also when the file is not there", async () => {
+  it("prints a JSON error if the file does not exist", async () => {
     const { code, stdout, stderr } = await folder.mqb(["check", "-c", "no.yml", "--json"]);
     expect(code).toBe(1);
     expect(JSON.parse(stdout).error).toMatchObject({ code: "MQB_CONFIG_CANNOT_READ" });
     expect(stderr).toContain("no.yml");
   });
 
-  it("shows no secret, neither in a message nor in a line that it quotes", async () => {
+  it("redacts secrets in messages and source excerpts", async () => {
     folder.write(
       "config.yml",
       ROUTE.replace(

@@ -24,7 +24,7 @@ async function copied(): Promise<string> {
 }
 
 describe("mqb checkpoint", () => {
-  it("shows how far a group has read, of a route and of a source", async () => {
+  it("shows the position of a route or a source", async () => {
     folder.write("config.yml", ROUTE);
     folder.write("in.txt", "one\ntwo\n");
     expect((await folder.mqb(["checkpoint", "show", "--route", "orders"])).stdout).toBe(
@@ -40,7 +40,7 @@ describe("mqb checkpoint", () => {
     expect(JSON.parse(stdout)).toMatchObject({ value: "int:8", source: "file:in.txt:g" });
   });
 
-  it("resets a position and prints the old one: everything is read again", async () => {
+  it("resets a position and prints its previous value", async () => {
     folder.write("in.txt", "one\ntwo\n");
     await copied();
     expect((await folder.mqb(["checkpoint", "reset", SOURCE])).stdout).toContain("int:8");
@@ -48,7 +48,7 @@ describe("mqb checkpoint", () => {
     expect(await copied()).toBe("one\ntwo\none\ntwo\n");
   });
 
-  it("sets a position: what lies behind it is read", async () => {
+  it("sets the position from which the source continues", async () => {
     folder.write("in.txt", "one\ntwo\nthree\n");
     await copied();
     expect((await folder.mqb(["checkpoint", "set", SOURCE, "--value", "int:4"])).stdout).toContain("int:4");
@@ -67,7 +67,7 @@ describe("mqb checkpoint", () => {
     },
   );
 
-  it("refuses while the route runs, unless it is forced", async () => {
+  it("requires --force while the route is running", async () => {
     folder.write("config.yml", ROUTE);
     folder.write("in.txt", "one\n");
     const env = { XDG_RUNTIME_DIR: folder.path };
@@ -80,7 +80,7 @@ describe("mqb checkpoint", () => {
     await run.stop();
   });
 
-  it("names what keeps no position, and what does not exist", async () => {
+  it("reports a source without a checkpoint and an unknown route", async () => {
     folder.write("config.yml", ROUTE);
     folder.write("in.txt", "");
     const plain = await folder.mqb(["checkpoint", "show", "--route", "plain"]);

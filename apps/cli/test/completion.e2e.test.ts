@@ -27,7 +27,7 @@ beforeEach(async () => {
     folder.write(`mqb.${name}`, (await folder.mqb(["completion", name])).stdout);
 });
 
-/** What bash offers for a line that is cut into words as bash does it; the last one is being written. */
+/** The candidates that bash offers for the last word. */
 async function offered(...words: string[]): Promise<string[]> {
   const script = `source "$1"; shift; COMP_WORDS=(mqb "$@"); COMP_CWORD=$(( \${#COMP_WORDS[@]} - 1 )); _mqb; printf '%s\\n' "\${COMPREPLY[@]}"`;
   const out = await shell("bash", ["-c", script, "bash", join(folder.path, "mqb.bash"), ...words]);
@@ -35,11 +35,11 @@ async function offered(...words: string[]): Promise<string[]> {
 }
 
 describe("bash completes", () => {
-  it("every command that works, and none that is refused", async () => {
+  it("commands", async () => {
     expect(await offered("co")).toContain("copy");
   });
 
-  it("the flags of the command that stands on the line", async () => {
+  it("the options of the current command", async () => {
     expect((await offered("copy", "--dr")).sort()).toEqual(["--drain"]);
     expect(await offered("run", "--fil")).toEqual([]);
     expect(await offered("--no-")).toEqual(expect.arrayContaining(["--no-ui"]));
@@ -51,7 +51,7 @@ describe("bash completes", () => {
     expect(await offered("plugins", "info", "file", "--js")).toEqual(["--json"]);
   });
 
-  it("the choices of a flag and of an argument, also after =", async () => {
+  it("the choices of an option and of an argument", async () => {
     expect(await offered("run", "--color", "a")).toEqual(["auto", "always"]);
     expect(await offered("completion", "z")).toEqual(["zsh"]);
   });

@@ -6,7 +6,7 @@ import { folderPerTest } from "./support/folder.ts";
 
 const scratch = folderPerTest();
 
-it("processes that append to one file at the same time do not write into each other's records", async () => {
+it("concurrent appenders do not interleave their records", async () => {
   const names = ["a", "b", "c"];
   const rows = (name: string) => Array.from({ length: 3000 }, (_, i) => `${name} ${i} ${name.repeat(200 + (i % 50))}`);
   for (const name of names) writeFileSync(join(scratch.path, name), `${rows(name).join("\n")}\n`);

@@ -24,7 +24,6 @@ export default defineConfig({
 });
 `;
 
-/** As an installation would have it. */
 function installCore(): void {
   mkdirSync(join(folder.path, "node_modules/@mqb"), { recursive: true });
   symlinkSync(CORE, join(folder.path, "node_modules/@mqb/core"));
@@ -40,7 +39,7 @@ describe("a configuration in TypeScript", () => {
     expect(readFileSync(join(folder.path, "out.txt"), "utf8")).toBe("a\n");
   });
 
-  it("stands behind config.yml, and can be asked for by name", async () => {
+  it("has lower precedence than config.yml, and can be selected by name", async () => {
     folder.write("in.txt", "a\n");
     folder.write(
       "config.yml",
@@ -59,7 +58,7 @@ describe("a configuration in TypeScript", () => {
     expect(existsSync(join(folder.path, "module.txt"))).toBe(true);
   });
 
-  it("has its faults named by path", async () => {
+  it("reports errors by path", async () => {
     installCore();
     folder.write("mqb.config.ts", typed("out", ", bach_size: 3"));
     const { code, stderr } = await folder.mqb(["check"]);
@@ -69,7 +68,7 @@ describe("a configuration in TypeScript", () => {
     );
   });
 
-  it("is read anew at a reload", async () => {
+  it("is imported again on reload", async () => {
     const follow = (target: string): string =>
       `export default { routes: { r: { input: { file: { path: "in.txt", format: "raw", mode: "subscribe" } }, output: { file: { path: "${target}.txt", format: "raw" } } } } };`;
     folder.write("in.txt", "");
@@ -89,7 +88,7 @@ describe("a configuration in TypeScript", () => {
     ["export default 5;", "default export is not a configuration"],
     ["throw new Error('not today');", "not today"],
     ["export const x = {};", "default export is not a configuration"],
-  ])("%s is refused with the reason", async (text, reason) => {
+  ])("rejects %s", async (text, reason) => {
     folder.write("mqb.config.mjs", text);
     const { code, stderr } = await folder.mqb(["run"]);
     expect(code).toBe(1);

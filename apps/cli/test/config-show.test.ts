@@ -37,7 +37,7 @@ const show = (...args: string[]) =>
     },
   });
 
-it("config show prints each value of the configuration, and with --origin where it comes from", async () => {
+it("config show prints each value, and its origin with --origin", async () => {
   const { stdout, code } = await show("--origin");
   const lines = stdout.split("\n").map((line) => line.replace(/ {2,}#/, "  #"));
   for (const line of [
@@ -48,16 +48,16 @@ it("config show prints each value of the configuration, and with --origin where 
     "routes.a.concurrency: 1  # default",
     'routes.b.output.custom.config.url: "https://u:***@h"  # mqb.yaml:10:49',
     "routes.b.output.custom.config.api_key: ***  # mqb.yaml:10:82",
-    // What stands in one value hides nothing of the next.
+    // Redacting one value must not affect the next.
     'routes.c.output.file.path: "h://x?q=[\\"b\\", {\\"c\\": \\"d\\"}] and more"  # mqb.yaml:13:27',
     'log_level: "info"  # default',
   ])
     expect(lines).toContain(line);
-  // A plugin is missing; what is known is shown all the same.
+  // A plugin is missing, but the values are still shown.
   expect(code).toBe(1);
 });
 
-it("config show holds no secret, in any form, and says what is wrong on stderr", async () => {
+it("config show redacts secrets in every format, and reports errors on stderr", async () => {
   for (const args of [[], ["--origin"], ["--json"]]) {
     const { stdout, stderr } = await show(...args);
     expect(stdout).not.toMatch(/hunter/);

@@ -3,7 +3,7 @@ import "@mqb/standard";
 import { defineConfig } from "@mqb/core";
 import { expect, it } from "vitest";
 
-it("a configuration in TypeScript knows exactly the endpoints and middlewares that are imported", () => {
+it("the types of a configuration include exactly the imported endpoints and middlewares", () => {
   const config = defineConfig({
     log_level: "info,file=debug",
     metrics_addr: "127.0.0.1:9100",
@@ -26,12 +26,12 @@ it("a configuration in TypeScript knows exactly the endpoints and middlewares th
   expect(Object.keys(config.routes)).toEqual(["orders"]);
 });
 
-it("the compiler refuses what is not installed, misspelt or of the wrong type", () => {
-  // @ts-expect-error no plugin brings it
+it("the compiler rejects unknown names and wrong types", () => {
+  // @ts-expect-error no plugin provides it
   defineConfig({ routes: { r: { input: { pulsar: { topic: "a" } } } } });
   // @ts-expect-error no such field
   defineConfig({ routes: { r: { input: { file: { pth: "a" } } } } });
-  // @ts-expect-error no such field beside those that are needed
+  // @ts-expect-error no such field in addition to the required ones
   defineConfig({ routes: { r: { input: { file: { path: "a", formt: "raw" } } } } });
   // @ts-expect-error not one of the values
   defineConfig({ routes: { r: { input: { file: { path: "a", format: "xml" } } } } });
@@ -43,6 +43,6 @@ it("the compiler refuses what is not installed, misspelt or of the wrong type", 
   defineConfig({ routes: { r: { output: { file: { path: "a" } } } } });
   // @ts-expect-error no such option
   defineConfig({ routes: { r: { input: { file: { path: "a" } }, bach_size: 1 } } });
-  // What counts happened when this file was compiled.
+  // The assertions are checked at compile time.
   expect(defineConfig.length).toBe(1);
 });

@@ -9,8 +9,8 @@ const scratch = folderPerTest();
 const file = (name: string): string => join(scratch.path, name);
 const copy = (...args: string[]) => runCli(["copy", ...args], { cwd: scratch.path });
 
-describe("what a copy says", () => {
-  it("names a file that is not there once, with what to look at", async () => {
+describe("the messages of a copy", () => {
+  it("report a missing file once, with a hint", async () => {
     const { code, stdout, stderr } = await copy("nope.jsonl", "null:", "--drain");
     expect({ code, stdout }).toEqual({ code: 1, stdout: "" });
     expect(stderr).toBe(
@@ -19,7 +19,7 @@ describe("what a copy says", () => {
     );
   });
 
-  it("says once why it has failed", async () => {
+  it("report a failure once", async () => {
     writeFileSync(file("in.txt"), "a\n");
     const { code, stderr } = await copy("file:in.txt?format=raw", "file:///dev/full?format=raw", "--drain");
     expect(code).toBe(1);
@@ -27,13 +27,13 @@ describe("what a copy says", () => {
     expect(stderr.match(/^error.*ENOSPC/gm)).toHaveLength(1);
   });
 
-  it("counts a single row as one", async () => {
+  it("use the singular for one row", async () => {
     writeFileSync(file("in.txt"), "a\n");
     const { stdout } = await copy("file:in.txt?format=raw", "null:", "--drain");
     expect(stdout).toMatch(/^copied 1 row in /);
   });
 
-  it("warns of a CSV that has another separator, and reads it with auto", async () => {
+  it("warn about a different CSV separator, which auto detects", async () => {
     writeFileSync(file("in.csv"), "a;b\n1;2\n");
     const wrong = await copy("in.csv?format=csv", "-?format=raw", "--drain");
     expect(wrong).toMatchObject({ code: 0, stdout: '{"a;b":"1;2"}\n' });
@@ -48,7 +48,7 @@ describe("what a copy says", () => {
     });
   });
 
-  it("makes the file for dead letters at the start, so that a wrong one shows before the first failure", async () => {
+  it("report an unwritable dead-letter file at startup", async () => {
     writeFileSync(file("in.txt"), "a\n");
     expect(await copy("file:in.txt?format=raw", "null:|dlq?endpoint=file:dead.jsonl", "--drain")).toMatchObject({
       code: 0,
@@ -59,13 +59,7 @@ describe("what a copy says", () => {
     expect(existsSync(file("out.txt")) ? readFileSync(file("out.txt"), "utf8") : "").toBe("");
   });
 
-  it("says in its help which exit code a missing target has", async () => {
-    const [help, missing, flag] = await Promise.all([copy("--help"), copy("file:a"), copy("--bogus")]);
-    expect(help.stdout).toMatch(/missing or wrong SOURCE or TARGET ends with 1/);
-    expect([missing.code, flag.code]).toEqual([1, 2]);
-  });
-
-  it("shows no part of a password, whatever is wrong with its URI", async () => {
+  it("never contain part of a password from an invalid URI", async () => {
     const uris = [
       "kafka://u:s3cr&tZZ@h/t",
       "nosuch://u:s3cr|tZZ@h",

@@ -34,7 +34,7 @@ describe("a signal during a copy", () => {
     },
   );
 
-  describe("with a target that never answers", () => {
+  describe("with a target that never responds", () => {
     const startStuck = async () => {
       writeFileSync(join(scratch.path, "in.txt"), "a\n");
       const args = ["copy", "file:in.txt?format=raw", "stuck:", "--plugin", STUCK];
@@ -43,7 +43,7 @@ describe("a signal during a copy", () => {
       return running;
     };
 
-    it("ends when the grace period is over, and says that it did not finish", async () => {
+    it("exits after the grace period and reports the unfinished messages", async () => {
       const running = await startStuck();
       running.child.kill("SIGTERM");
       const { code, stdout, stderr } = await running.done;
@@ -58,7 +58,7 @@ describe("a signal during a copy", () => {
     ] as const)("a second %s ends the process at once with %i", async (signal, code) => {
       const running = await startStuck();
       running.child.kill(signal);
-      // Signals that have not been seen yet count as one.
+      // Pending signals are coalesced.
       const again = setInterval(() => running.child.kill(signal), 20);
       const finished = await running.done;
       clearInterval(again);

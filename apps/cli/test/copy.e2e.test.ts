@@ -12,7 +12,7 @@ const numbers = (count: number): string[] => Array.from({ length: count }, (_, i
 const lines = (name: string): string[] => readFileSync(file(name), "utf8").split("\n").slice(0, -1);
 
 describe("mqb copy", () => {
-  it("means the same with arguments and with flags", async () => {
+  it("accepts arguments or --from and --to", async () => {
     writeFileSync(file("in.txt"), "a\nb\n");
     const named = await copy("--to", "file:two.txt?format=raw", "--drain", "--from", "file:in.txt?format=raw");
     expect(await copy("file:in.txt?format=raw", "file:one.txt?format=raw", "--drain")).toMatchObject({
@@ -39,14 +39,14 @@ describe("mqb copy", () => {
     expect(lines("out.txt")).toEqual(numbers(5000));
   });
 
-  it("keeps standard output for the rows when they go there", async () => {
+  it("writes only rows to standard output if that is the target", async () => {
     writeFileSync(file("in.txt"), "a\nb\n");
     const { code, stdout, stderr } = await copy("file:in.txt?format=raw", "-?format=raw", "--drain");
     expect({ code, stdout }).toEqual({ code: 0, stdout: "a\nb\n" });
     expect(stderr).toMatch(/^copied 2 rows in /);
   });
 
-  it("ends with standard input, also without --drain", async () => {
+  it("ends at the end of standard input without --drain", async () => {
     const { code, stdout } = await runCli(["copy", "-?format=raw", "file:out.txt?format=raw"], {
       cwd: scratch.path,
       stdin: "x\ny",
@@ -61,14 +61,14 @@ describe("mqb copy", () => {
     expect([code, stdout.length]).toEqual([0, stdin.length]);
   });
 
-  it("is quiet when nobody reads its output any more", async () => {
+  it("exits quietly when the reader closes its output", async () => {
     const stdin = `${"x".repeat(1000)}\n`.repeat(20_000);
     const running = startCli(["copy", "-?format=raw", "-?format=raw"], { cwd: scratch.path, stdin });
     running.child.stdout!.once("data", () => running.child.stdout!.destroy());
     expect(await running.done).toMatchObject({ code: 0, stderr: "" });
   });
 
-  it("goes on without --drain, and ends at --limit exactly", async () => {
+  it("stops exactly at --limit without --drain", async () => {
     writeFileSync(file("in.txt"), "1\n2\n");
     const running = startCli(["copy", "file:in.txt?format=raw", "-?format=raw", "--limit", "3"], { cwd: scratch.path });
     await new Promise((resolve) => running.child.stdout!.once("data", resolve));
@@ -81,14 +81,14 @@ describe("mqb copy", () => {
     const running = startCli(["copy", "file:in.txt?format=raw", "file:out.txt?format=raw", "--wait", "30", "-v"], {
       cwd: scratch.path,
     });
-    // It says so once for each time that it looks.
+    // This is logged once per poll.
     await running.stderr(/route copy:[\s\S]*route copy:/);
     appendFileSync(file("in.txt"), "late\n");
     expect(await running.done).toMatchObject({ code: 0, stdout: expect.stringMatching(/^copied 1 row in/) });
     expect(lines("out.txt")).toEqual(["late"]);
   });
 
-  it("gives up waiting when the time is over, and never waits for what has failed", async () => {
+  it("stops waiting after the timeout, and does not wait after a failure", async () => {
     writeFileSync(file("in.txt"), "");
     expect(await copy("file:in.txt", "file:out.txt", "--wait", "1")).toMatchObject({
       code: 0,
@@ -102,14 +102,14 @@ describe("mqb copy", () => {
     });
   });
 
-  it("fails when rows were dropped permanently, and says how many and why", async () => {
+  it("fails if rows were dropped, and reports the count and the cause", async () => {
     writeFileSync(file("in.txt"), "no json\n");
     const { code, stdout, stderr } = await copy("file:in.txt?format=raw", "file:out.csv?format=csv", "--drain");
     expect([code, stdout]).toEqual([1, ""]);
     expect(stderr).toMatch(/copy did not deliver every row it read \(0 of 1 rows\): ./);
   });
 
-  it("counts a row that went to the dead letters as handled", async () => {
+  it("counts a dead-lettered row as handled", async () => {
     writeFileSync(file("in.txt"), "no json\n");
     const target = "file:out.csv?format=csv|dlq?endpoint=file:dead.txt%3Fformat=raw";
     const { code, stdout } = await copy("file:in.txt?format=raw", target, "--drain");
@@ -117,7 +117,7 @@ describe("mqb copy", () => {
     expect(lines("dead.txt")).toEqual(["no json"]);
   });
 
-  it("logs nothing but warnings unless -v is given, and then its ends without their secrets", async () => {
+  it("logs only warnings by default, and the redacted URIs with -v", async () => {
     writeFileSync(file("in.txt"), "a\n");
     const { stderr } = await copy("file:in.txt?format=raw", "null:", "--drain", "-v");
     expect(stderr).toMatch(
@@ -125,7 +125,7 @@ describe("mqb copy", () => {
     );
   });
 
-  it("shows no password of a URI that it refuses", async () => {
+  it("redacts the password of an invalid URI", async () => {
     const { code, stderr } = await copy(
       "kafka://bob:hunter22@h/t?sasl_password=hunter33",
       "null:|nosuch?token=hunter44",
@@ -134,7 +134,7 @@ describe("mqb copy", () => {
     expect(stderr).not.toMatch(/hunter/);
   });
 
-  it("takes variables from a .env file, which does not replace what is set", async () => {
+  it("reads variables from .env without overriding the environment", async () => {
     writeFileSync(file(".env"), "IN=in.txt\nOUT=wrong.txt\n");
     writeFileSync(file("in.txt"), "a\n");
     const options = { cwd: scratch.path, env: { OUT: "right.txt" } };

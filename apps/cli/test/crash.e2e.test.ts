@@ -13,7 +13,7 @@ const run = (say: string, env: Readonly<Record<string, string>> = {}) => {
   return folder.mqb(["run", "--plugin", CRASHING, "--no-metrics"], env);
 };
 
-describe("a fault that nobody catches", () => {
+describe("an uncaught error", () => {
   it.each(["throws", "rejects"])(
     "ends the process with 1 and tells no secret of the configuration: %s",
     async (how) => {
@@ -24,7 +24,7 @@ describe("a fault that nobody catches", () => {
     },
   );
 
-  it("shows where it comes from at the level debug only", async () => {
+  it("includes a stack trace only at the debug level", async () => {
     expect((await run("throws")).stderr).not.toMatch(/^\s+at /m);
     expect((await run("throws")).stderr).toContain("RUST_LOG=debug shows the stack trace");
     const debug = await run("throws", { RUST_LOG: "debug" });
@@ -34,7 +34,7 @@ describe("a fault that nobody catches", () => {
 });
 
 describe("an error that ends the command", () => {
-  it("shows where it comes from at the level debug only", async () => {
+  it("includes a stack trace only at the debug level", async () => {
     expect((await run("opens badly")).stderr).not.toMatch(/^\s+at /m);
     const debug = await run("opens badly", { RUST_LOG: "debug" });
     expect([debug.code, debug.stderr]).toEqual([1, expect.stringMatching(/^error\[/m)]);
@@ -48,7 +48,7 @@ describe("logs", () => {
     return await folder.mqb(["copy", "file:in.jsonl?format=raw", target, "--drain", "-v"], env);
   };
 
-  it("go to standard error, and to standard output where MQB_LOG_STDOUT asks for it", async () => {
+  it("go to standard error, or to standard output with MQB_LOG_STDOUT", async () => {
     const usual = await copied({});
     expect([usual.stdout, usual.stderr]).toEqual([
       expect.not.stringContaining("INFO"),
@@ -58,12 +58,12 @@ describe("logs", () => {
     expect([moved.stdout, moved.stderr]).toEqual([expect.stringContaining("INFO  copy route started"), ""]);
   });
 
-  it("never go among the rows", async () => {
+  it("are never mixed with rows", async () => {
     const { stdout, stderr } = await copied({ MQB_LOG_STDOUT: "1" }, "-?format=raw");
     expect([stdout, stderr]).toEqual(["1\n", expect.stringContaining("copy route started")]);
   });
 
-  it("of one module can be shown alone", async () => {
+  it("can be filtered by module", async () => {
     const { stderr } = await run("opens badly", { RUST_LOG: "off,crashing=debug" });
     const lines = stderr.split("\n").filter((line) => /^\d{4}-/.test(line));
     expect(lines.length).toBeGreaterThan(0);

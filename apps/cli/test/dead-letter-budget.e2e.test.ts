@@ -17,7 +17,7 @@ const CONFIG = `r:
       - dlq: { stop_window: 100, stop_threshold: 20, endpoint: { file: { path: dead.jsonl, format: raw } } }
 `;
 
-it("too many dead letters end the process with 1 and leave the rest with the source; a few do not", async () => {
+it("exceeding the dead-letter budget exits with 1 and leaves the remaining messages at the source", async () => {
   const bad = Array.from({ length: 10_000 }, (_, i) => `no object ${i}`);
   writeFileSync(join(scratch.path, "in.jsonl"), `${bad.join("\n")}\n`);
   writeFileSync(join(scratch.path, "config.yml"), CONFIG);

@@ -6,19 +6,19 @@ import { folderPerTest } from "./support/folder.ts";
 
 const folder = folderPerTest();
 
-/** MQB_KILLS=50 is the long form. */
+/** Set MQB_KILLS=50 for a longer run. */
 const ROUNDS = Number(process.env["MQB_KILLS"] || 8);
 const COUNT = 750 * ROUNDS;
-/** What a loaded machine takes for each start. */
+/** The startup time on a loaded machine. */
 const TIMEOUT_MS = 15_000 * (ROUNDS + 1);
 const BATCH = 20;
 const WORKERS = 2;
-/** Batches that have arrived and wait for their commit. */
+/** Batches that were written but not committed. */
 const WAITING = 2;
 const path = (name: string): string => join(folder.path, name);
 const size = (name: string): number => (existsSync(path(name)) ? statSync(path(name)).size : 0);
 
-/** Each row twice: at once, and in the second half once more. */
+/** Each row occurs twice in a row, and again in the second half. */
 const rows = Array.from({ length: COUNT }, (_, n) => `row ${n % (COUNT / 2)}`);
 
 const config = (store: string): string => `routes:
@@ -60,7 +60,7 @@ it.each(["file:keys", ...(process.env["MQB_TEST_NIGHTLY"] ? ["sled://keys?durabl
 
     const written = readFileSync(path("out.txt"), "utf8").split("\n").slice(0, -1);
     expect(new Set(written)).toEqual(new Set(rows));
-    // What was in flight at each kill may have arrived without its key being stored.
+    // Messages in flight at a kill may have been written before their keys were stored.
     expect(written.length - COUNT / 2).toBeLessThanOrEqual(killed * BATCH * (WORKERS + WAITING));
   },
   TIMEOUT_MS,

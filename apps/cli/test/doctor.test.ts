@@ -14,7 +14,7 @@ const looked = async (input: string, ...args: string[]) => {
 };
 
 describe("mqb doctor", () => {
-  it("ends with 0 when nothing is missing, and leaves everything as it was", async () => {
+  it("exits with 0 if all checks pass, and changes nothing", async () => {
     folder.write("config.yml", ROUTE);
     folder.write("in.jsonl", "{}\n");
     const { code, stdout } = await folder.mqb(["doctor"]);
@@ -26,7 +26,7 @@ describe("mqb doctor", () => {
     expect(readFileSync(`${folder.path}/in.jsonl`, "utf8")).toBe("{}\n");
   });
 
-  it("ends with 4 when something is missing, and says what to do", async () => {
+  it("exits with 4 and a hint if a check fails", async () => {
     folder.write("config.yml", ROUTE);
     const { code, stdout } = await folder.mqb(["doctor"]);
     expect(code).toBe(4);
@@ -34,7 +34,7 @@ describe("mqb doctor", () => {
     expect(stdout).toContain("1 check failed");
   });
 
-  it("finds a route that reads what it writes, which only the system can tell", async () => {
+  it("detects a route that reads its own output", async () => {
     const to = async (topic: string) => {
       const end = (name: string): string => `{ patient: { say: topic, topic: ${name} } }`;
       folder.write("config.yml", `routes:\n  r:\n    input: ${end("a")}\n    output: ${end(topic)}\n`);
@@ -48,7 +48,7 @@ describe("mqb doctor", () => {
     expect((await to("b")).code).toBe(0);
   });
 
-  it("looks at nested endpoints too, and at the routes that are named only", async () => {
+  it("probes nested endpoints, and only the named routes", async () => {
     folder.write(
       "config.yml",
       `routes:
@@ -65,7 +65,7 @@ describe("mqb doctor", () => {
     expect(code).toBe(0);
   });
 
-  it("ends with 1 when the configuration is wrong, and with 3 when only a plugin is missing", async () => {
+  it("exits with 1 for an invalid configuration, and with 3 if only a plugin is missing", async () => {
     folder.write("in.jsonl", "{}\n");
     folder.write("config.yml", ROUTE.replace("out.jsonl }", "out.jsonl, x: 1 }"));
     expect((await folder.mqb(["doctor"])).code).toBe(1);
@@ -104,13 +104,13 @@ describe("mqb doctor", () => {
     });
   });
 
-  it("reports a probe that throws, and one that does not answer in time, as not reachable", async () => {
+  it("reports a probe that throws or times out as unreachable", async () => {
     expect((await looked("{ say: throw }")).stdout).toMatch(/FAILED input\.patient reachable: the line is dead/);
     const silent = await looked("{ say: nothing }", "--timeout", "1");
     expect([silent.code, silent.stdout]).toEqual([4, expect.stringContaining("no response within 1000 ms")]);
   });
 
-  it("compares a server's clock with the own one", async () => {
+  it("compares the server's clock with the local one", async () => {
     const ahead = await looked("{ say: later }");
     expect(ahead.stdout).toMatch(/FAILED input\.patient clock: the server's clock is \d+\.\d s ahead/);
     expect((await looked("{ say: now }")).stdout).toMatch(
@@ -126,7 +126,7 @@ describe("mqb doctor", () => {
     expect(code).toBe(0);
   });
 
-  it("looks at the state stores that fields marked as such name", async () => {
+  it("probes the state stores that the route uses", async () => {
     const good = await looked('{ say: now, checkpoints: "file:state/s.json" }');
     expect(good.stdout).toMatch(/ok {5}input\.patient\.checkpoints exists: .*s\.json is made by the first write/);
     expect(good.code).toBe(0);

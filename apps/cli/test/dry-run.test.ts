@@ -9,7 +9,7 @@ const route = (input: string, output: string): string =>
   `routes:\n  orders:\n    input: ${input}\n    output: ${output}\n`;
 
 describe("a dry run", () => {
-  it("shows each message before and after, and why others are gone", async () => {
+  it("shows each message before and after processing, with its outcome", async () => {
     folder.write("in.jsonl", '{"n":1}\n{"n":2}\n');
     folder.write(
       "config.yml",
@@ -30,7 +30,7 @@ describe("a dry run", () => {
     });
   });
 
-  it("moves nothing: no sink, no position, no deletion, no dead letter", async () => {
+  it("has no side effects: no output, position, deletion or dead letter", async () => {
     folder.write("in.jsonl", "a\nb\nc\n");
     const dlq = "dlq: { endpoint: { file: { path: dead.jsonl } } }";
     folder.write(
@@ -51,7 +51,7 @@ describe("a dry run", () => {
     expect(readdirSync(folder.path).sort()).toEqual(["config.yml", "in.jsonl"]);
   });
 
-  it("keeps passwords out of what it shows", async () => {
+  it("redacts passwords", async () => {
     folder.write("in.jsonl", '{"url":"amqp://user:hunter2@host"}\n');
     folder.write("config.yml", route("{ file: { path: in.jsonl, format: raw } }", "{ file: { path: out.jsonl } }"));
     const { stdout } = await folder.mqb(["run", "--dry-run"]);
@@ -59,7 +59,7 @@ describe("a dry run", () => {
     expect(stdout).not.toContain("hunter2");
   });
 
-  it("says why a route cannot be tried", async () => {
+  it("reports why a route failed", async () => {
     folder.write("config.yml", route("{ file: { path: missing.jsonl } }", "{ file: { path: out.jsonl } }"));
     const { code, stdout } = await folder.mqb(["run", "--dry-run"]);
     expect(code).toBe(1);
@@ -67,7 +67,7 @@ describe("a dry run", () => {
     expect(existsSync(join(folder.path, "out.jsonl"))).toBe(false);
   });
 
-  it("does not take --limit without it", async () => {
+  it("is required for --limit", async () => {
     folder.write("config.yml", route("{ file: { path: a } }", "{ file: { path: b } }"));
     const { code, stderr } = await folder.mqb(["run", "--limit", "3"]);
     expect(code).toBe(2);

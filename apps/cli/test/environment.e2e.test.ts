@@ -20,20 +20,20 @@ function shell(script: string, cwd: string): Promise<{ code: unknown; stdout: st
   });
 }
 
-describe("in a folder that is gone", () => {
+describe("in a deleted working directory", () => {
   const gone = (args: string) => {
     const folder = join(scratch.path, "gone");
     mkdirSync(folder);
     return shell(`rmdir "${folder}" && $MQB ${args}`, folder);
   };
 
-  it.each(["--help", "completion bash"])("%s is answered", async (args) => {
+  it.each(["--help", "completion bash"])("%s works", async (args) => {
     const { code, stdout, stderr } = await gone(args);
     expect([code, stderr]).toEqual([0, ""]);
     expect(stdout).not.toBe("");
   });
 
-  it.each(["check"])("%s says so", async (args) => {
+  it.each(["check"])("%s fails with a clear error", async (args) => {
     expect(await gone(args)).toEqual({
       code: 1,
       stdout: "",
@@ -42,7 +42,7 @@ describe("in a folder that is gone", () => {
   });
 });
 
-it.each(["--help", "schema"])("%s fails when what it prints cannot be written", async (args) => {
+it.each(["--help", "schema"])("%s fails if its output cannot be written", async (args) => {
   const { code, stderr } = await shell(`$MQB ${args} > /dev/full`, scratch.path);
   expect([code, stderr]).toEqual([1, expect.stringMatching(/^error\[MQB_HOST_CANNOT_WRITE\]: .*ENOSPC/)]);
 });

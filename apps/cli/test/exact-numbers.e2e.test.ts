@@ -21,14 +21,14 @@ it("a constant of a mapping keeps every digit, from the configuration into the p
   expect(readFileSync(join(folder.path, "out.jsonl"), "utf8").split("\n")[0]).toBe(`{"id":${LONG}}`);
 });
 
-it("it is shown with every digit, as text and as JSON, and written so into a command", async () => {
+it("config show and to-cli keep every digit", async () => {
   folder.write("config.yml", CONFIGURATION);
   expect((await folder.mqb(["config", "show"])).stdout).toContain(`mapping.id.default: ${LONG}\n`);
   expect((await folder.mqb(["config", "show", "--json"])).stdout).toContain(`"value": ${LONG},`);
   expect((await folder.mqb(["to-cli"])).stdout).toContain(`"default":${LONG}`);
 });
 
-it("a field that cannot hold it refuses it, also when it comes from a variable", async () => {
+it("a field rejects a number that it cannot represent, even from a variable", async () => {
   folder.write("config.yml", CONFIGURATION.replace("exit_on_empty: true", "batch_size: $SIZE"));
   const { code, stdout } = await folder.mqb(["check"], { SIZE: LONG });
   expect([code, stdout]).toEqual([

@@ -18,7 +18,7 @@ const ORDERS = `routes:
 `;
 
 describe("mqb explain", () => {
-  it("tells the road of a message in the order in which it is touched", async () => {
+  it("lists the steps in execution order", async () => {
     folder.write("config.yml", ORDERS);
     const { code, stdout } = await folder.mqb(["explain", "orders", "--json"]);
     expect(code).toBe(0);
@@ -40,7 +40,7 @@ describe("mqb explain", () => {
     expect(readdirSync(folder.path)).toEqual(["config.yml"]);
   });
 
-  it("says what can be duplicated and lost, and what drain, stop and reconnect do, as the ends declare it", async () => {
+  it("derives duplicates, losses, drain, stop and reconnect from the capabilities", async () => {
     folder.write("config.yml", ORDERS);
     const { stdout } = await folder.mqb(["explain"]);
     const [orders = "", ticks = ""] = stdout.split("route ticks");
@@ -56,7 +56,7 @@ describe("mqb explain", () => {
     expect(ticks).toContain("A batch may reach the output before an older one");
   });
 
-  it("names what identifies an endpoint, and no secret", async () => {
+  it("shows the identifying settings of an endpoint without secrets", async () => {
     folder.write("config.yml", ROUTE.replace("in.jsonl", '"db://u:geheim-1@h/in.jsonl"'));
     const { stdout } = await folder.mqb(["explain"]);
     expect(stdout).toContain("(path: out.jsonl)");
@@ -64,7 +64,7 @@ describe("mqb explain", () => {
     expect(stdout).not.toContain("geheim");
   });
 
-  it("refuses a route that is not there with the nearest name, and explains none that cannot start", async () => {
+  it("suggests a name for an unknown route, and reports a route that cannot start", async () => {
     folder.write("config.yml", ORDERS);
     const unknown = await folder.mqb(["explain", "order"]);
     expect([unknown.code, unknown.stderr]).toEqual([1, expect.stringContaining('did you mean "orders"?')]);

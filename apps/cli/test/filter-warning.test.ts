@@ -3,7 +3,7 @@ import { inProcessFolder } from "./support/in-process.ts";
 
 const folder = inProcessFolder();
 
-it("a copy whose filter reads a field that no message has says so at its end", async () => {
+it("a copy warns if its filter reads a field that no message has", async () => {
   folder.write("in.jsonl", '{"amount":5}\n{"amount":7}\n');
   const copy = (filter: string) =>
     folder.mqb(["copy", "file:in.jsonl?format=raw", "null:", "--drain", "--filter", filter]);

@@ -19,7 +19,7 @@ async function stop(running: Running) {
 }
 
 describe("a peer that holds its end open does not block a stop", () => {
-  it("standard input that nobody closes", async () => {
+  it("standard input that stays open", async () => {
     const running = startCli(["copy", "-?format=raw", "file:out.txt?format=raw"], {
       cwd: scratch.path,
       stdin: "a\nhalf a record",
@@ -31,7 +31,7 @@ describe("a peer that holds its end open does not block a stop", () => {
     expect(readFileSync(file("out.txt"), "utf8")).toBe("a\n");
   });
 
-  it.skipIf(process.platform === "win32")("a FIFO that nobody writes to", async () => {
+  it.skipIf(process.platform === "win32")("a FIFO without a writer", async () => {
     execFileSync("mkfifo", [file("fifo")]);
     const running = startCli(["copy", "file:fifo?format=raw", "file:out.txt?format=raw", "-v"], { cwd: scratch.path });
     await running.stderr(/copy route started/);
@@ -39,7 +39,7 @@ describe("a peer that holds its end open does not block a stop", () => {
     expect(code).toBe(0);
   });
 
-  it.skipIf(process.platform === "win32")("a FIFO that nobody reads from", async () => {
+  it.skipIf(process.platform === "win32")("a FIFO without a reader", async () => {
     execFileSync("mkfifo", [file("fifo")]);
     writeFileSync(file("in.txt"), "a\n");
     const running = startCli(["copy", "file:in.txt?format=raw", "file:fifo?format=raw", "-v"], { cwd: scratch.path });
@@ -47,7 +47,7 @@ describe("a peer that holds its end open does not block a stop", () => {
     await stop(running);
   });
 
-  it("a reader of standard output that has stopped reading: the grace period ends it", async () => {
+  it("a stalled reader of standard output, after the grace period", async () => {
     writeFileSync(file("in.txt"), `${"x".repeat(1000)}\n`.repeat(20_000));
     const running = startCli(["copy", "file:in.txt?format=raw", "-?format=raw"], { cwd: scratch.path });
     await new Promise((resolve) => running.child.stdout!.once("data", resolve));

@@ -43,14 +43,14 @@ const FROM = expect.stringContaining("Source");
 const TO = expect.stringContaining("Target");
 const NAME = expect.stringContaining("[main]");
 
-it("asks on a terminal for what no flag has given", async () => {
+it("prompts for missing options on a terminal", async () => {
   const { code, asked } = await answered(["--to", "null:"], [" file:in.jsonl ", "orders"]);
   expect(code).toBe(0);
   expect(asked).toEqual([FROM, NAME]);
   expect(readFileSync(join(scratch.path, "config.yml"), "utf8")).toContain('"orders":');
 });
 
-it("takes the default for an empty answer, and asks nothing when both ends are given", async () => {
+it("uses the default for an empty answer, and does not prompt if both endpoints are given", async () => {
   expect((await answered([], ["file:in.jsonl", "null:", ""])).code).toBe(0);
   expect(readFileSync(join(scratch.path, "config.yml"), "utf8")).toContain('"main":');
   expect(await answered(["--from", "file:a", "--to", "null:", "--force"], [])).toMatchObject({ code: 0, asked: [] });
@@ -62,29 +62,29 @@ it.each([
   ["has an unknown parameter", "file:in.jsonl?fromat=csv", /"fromat".*did you mean "format"/s],
   ["has a value that does not fit", "file:in.jsonl?format=xml", /format/],
   ["cannot be an input", "fanout:?to=null:", /can only be an output/],
-])("says at once what is wrong with an answer that %s, and asks again", async (_, wrong, message) => {
+])("reports an answer that %s and prompts again", async (_, wrong, message) => {
   const { code, asked, shown } = await answered([], [wrong, "file:in.jsonl", "null:", ""]);
   expect(shown).toMatch(message);
   expect([code, asked]).toEqual([0, [FROM, FROM, TO, NAME]]);
 });
 
-it("checks an output together with the input that was given before", async () => {
+it("validates the output together with the input", async () => {
   const parts = "file:parts?name_by=source_position";
   const { code, asked, shown } = await answered(["--name", "r"], ["static:?body=x", parts, "null:"]);
   expect(shown).toMatch(/needs an input with a replayable position/);
   expect([code, asked]).toEqual([0, [FROM, TO, TO]]);
 });
 
-it("refuses a flag before it asks for anything", async () => {
+it("rejects an invalid option before prompting", async () => {
   expect(await answered(["--from", "fiel:a"], ["null:", ""])).toMatchObject({ code: 1, asked: [] });
 });
 
-it("asks nothing for a file that it will not write", async () => {
+it("does not prompt if the file exists", async () => {
   writeFileSync(join(scratch.path, "config.yml"), "mine");
   expect(await answered([], ["file:in.jsonl", "null:", ""])).toMatchObject({ code: 1, asked: [] });
 });
 
-it("writes nothing when every answer is wrong", async () => {
+it("writes nothing if every answer is invalid", async () => {
   expect(await answered([], ["", "null:", "x", "file:in.jsonl"])).toMatchObject({ code: 1, asked: [FROM, FROM, FROM] });
   expect(existsSync(join(scratch.path, "config.yml"))).toBe(false);
 });

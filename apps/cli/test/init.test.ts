@@ -19,7 +19,7 @@ describe("mqb init", () => {
     ],
     [["--from", "static:?body=a%22b%0A%23c", "--to", "null:", "--name", "no: 1 # x"]],
     [["--from", "memory://yes", "--to", "memory://no?capacity=7", "--name", "null"]],
-  ])("writes what mqb check accepts: %j", async (flags) => {
+  ])("writes a configuration that mqb check accepts: %j", async (flags) => {
     expect(await folder.mqb(["init", ...flags])).toMatchObject({ code: 0, stdout: "" });
     const checked = await folder.mqb(["check", "--json"]);
     expect(checked.code, checked.stdout).toBe(0);
@@ -29,7 +29,7 @@ describe("mqb init", () => {
     ]);
   });
 
-  it("writes a configuration that does what the URIs say", async () => {
+  it("writes a configuration that is equivalent to the URIs", async () => {
     folder.write("in.jsonl", "1\n2\n");
     await folder.mqb([
       "init",
@@ -45,13 +45,13 @@ describe("mqb init", () => {
     expect(read("deep/out.txt")).toBe("1\n2\n");
   });
 
-  it("explains fields in comments, and says what to do next", async () => {
+  it("describes fields in comments, and prints the next steps", async () => {
     const { stderr } = await folder.mqb(["init", "--from", "file:in.jsonl", "--to", "null:"]);
     expect(read("config.yml")).toMatch(/^ {8}# The file.*\n {8}path: "in\.jsonl"$/m);
     expect(stderr).toBe("wrote config.yml; next: mqb check -c config.yml, then mqb run -c config.yml\n");
   });
 
-  it("leaves a file that is there alone, unless --force says otherwise", async () => {
+  it("overwrites an existing file only with --force", async () => {
     folder.write("config.yml", "mine");
     const flags = ["--from", "file:in.jsonl", "--to", "null:"];
     const refused = await folder.mqb(["init", ...flags]);
@@ -66,18 +66,18 @@ describe("mqb init", () => {
     expect(existsSync(join(folder.path, "config.yml"))).toBe(false);
   });
 
-  it("names the flags that are missing where nobody can be asked", async () => {
+  it("names the missing options without a terminal", async () => {
     const { code, stderr } = await folder.mqb(["init", "--to", "null:"]);
     expect([code, stderr]).toEqual([2, expect.stringContaining("--from is missing")]);
   });
 
-  it("writes nothing for ends that make no route", async () => {
+  it("writes nothing for an invalid route", async () => {
     const { code, stderr } = await folder.mqb(["init", "--from", "null:", "--to", "file:a"]);
     expect([code, stderr]).toEqual([1, expect.stringContaining("null")]);
     expect(existsSync(join(folder.path, "config.yml"))).toBe(false);
   });
 
-  it("puts variables in the places of passwords, and names them", async () => {
+  it("replaces passwords with variables, and names them", async () => {
     const { code, stderr } = await folder.mqb(["init", "--from", "file:db://u:geheim-1@h", "--to", "null:"]);
     expect(code).toBe(0);
     expect(stderr).toContain("secrets are not written: set MQB_SECRET_MAIN_INPUT_FILE_PATH_PASSWORD");
@@ -85,7 +85,7 @@ describe("mqb init", () => {
     expect(stderr + read("config.yml")).not.toContain("geheim");
   });
 
-  it("leaves variables in the places of passwords as they are", async () => {
+  it("keeps variables that are used as passwords", async () => {
     const { stderr } = await folder.mqb(["init", "--from", "file:db://u:${PW}@h", "--to", "null:"]);
     expect(stderr).not.toContain("secrets");
     expect(read("config.yml")).toContain('path: "db://u:${PW}@h"');

@@ -21,7 +21,7 @@ const partNames = (): string[] =>
 
 const GROUP = "file:in.txt?format=raw&mode=group_subscribe&group_id=g";
 
-/** Kills copies that have written something more, each at another moment after that, then lets one finish. */
+/** Kills several copies at different times after they have made progress, then lets one finish. */
 async function killOften(source: string, target: string, written: () => number): Promise<void> {
   writeFileSync(file("in.txt"), `${rows.join("\n")}\n`);
   const args = ["copy", source, target, "--drain", "--batch-size", "50"];
@@ -42,14 +42,14 @@ async function killOften(source: string, target: string, written: () => number):
 }
 
 describe("after a kill -9 at any moment a copy starts again", () => {
-  it("and every row is in the file, whole", async () => {
+  it("and every row is in the file intact", async () => {
     await killOften(GROUP, "file:out.txt?format=raw|delay?delay_ms=6", () => size("out.txt"));
     const written = readFileSync(file("out.txt"), "utf8").split("\n").slice(0, -1);
     expect(new Set(written)).toEqual(new Set(rows));
     expect(written.length).toBeLessThan(COUNT + ROUNDS * 50 * 4);
   });
 
-  it("and every row is in the part files once, none of which was ever seen in part", async () => {
+  it("and every row is in the part files once, and no partial file is ever visible", async () => {
     const target = "file:parts?format=raw&name_by=source_position|delay?delay_ms=6";
     await killOften("file:in.txt?format=raw", target, () => partNames().length);
     const written = partNames().map((name) => readFileSync(file(join("parts", name)), "utf8"));

@@ -4,7 +4,7 @@ import { inProcessFolder } from "./support/in-process.ts";
 
 const folder = inProcessFolder();
 
-/** A project with ten plugins, each of which breaks the command when it is imported. */
+/** A project with ten plugins that throw when they are imported. */
 beforeEach(() => {
   const names = Array.from({ length: 10 }, (_, i) => `mqb-plugin-fake-${i}`);
   folder.write("package.json", JSON.stringify({ dependencies: Object.fromEntries(names.map((name) => [name, "1"])) }));
@@ -36,7 +36,7 @@ describe("with ten plugins installed, none is imported by", () => {
     expect([code, stderr]).toEqual([0, ""]);
   });
 
-  it("but the one that a configuration names", async () => {
+  it("except the one that the configuration uses", async () => {
     folder.write("config.yml", ROUTE.replace("file: { path: out.jsonl }", "fake_7: {}"));
     expect(await folder.mqb(["check"])).toMatchObject({ code: 1, stderr: expect.stringContaining("IMPORTED") });
   });

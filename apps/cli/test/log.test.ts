@@ -34,7 +34,7 @@ describe("log lines", () => {
     expect(JSON.parse(text)).toEqual({ time: "1970-01-01T00:00:00.000Z", level: "error", message: "x", error: "a: b" });
   });
 
-  it("show nothing below their level", () => {
+  it("omit entries below the level", () => {
     const all = (log: ReturnType<typeof createLogger>) => {
       log.debug("d");
       log.info("i");
@@ -45,7 +45,7 @@ describe("log lines", () => {
     expect(logged({ filter: parseFilter("off")! }, all)).toBe("");
   });
 
-  it.each(["plain", "json"] as const)("hold no secret (%s)", (format) => {
+  it.each(["plain", "json"] as const)("contain no secret (%s)", (format) => {
     const text = logged({ format }, (log) =>
       log.info("connect to db://u:pw-1234@h/d failed", {
         url: "http://h?token=abc123",
@@ -56,7 +56,7 @@ describe("log lines", () => {
     expect(text).toContain("***");
   });
 
-  it.each(["plain", "json"] as const)("hold no secret with characters that are escaped in quotes (%s)", (format) => {
+  it.each(["plain", "json"] as const)("contain no secret with characters that are escaped in quotes (%s)", (format) => {
     const secret = 'pa"ss\\word';
     const redactor = createRedactor();
     redactor.add(secret);
@@ -67,7 +67,7 @@ describe("log lines", () => {
     expect(text.match(/\*\*\*/g)).toHaveLength(3);
   });
 
-  it.each(["plain", "json"] as const)("hold no secret that is a number (%s)", (format) => {
+  it.each(["plain", "json"] as const)("contain no secret that is a number (%s)", (format) => {
     const redactor = createRedactor();
     redactor.learn({ password: 12345678, token: 123456789012345678901n });
     const text = logged({ format, redactor }, (log) =>
@@ -97,28 +97,28 @@ describe("the log level", () => {
     ).toEqual(["info", "warn", "debug", "off", "warn", "info", undefined, undefined]);
   });
 
-  it("can be another one for a module, however the module is spelled", () => {
+  it("can be set per module, in any spelling", () => {
     expect(seen("warn,kafka=debug", "kafka")).toBe("debug");
     expect(seen("warn,mq_bridge::endpoints::dir-spool=off", "dir_spool")).toBe("off");
     expect(seen("warn,kafka=debug", "nats")).toBe("warn");
   });
 
-  it("of mq_bridge is that of the whole, as configurations of mq-bridge have it", () => {
+  it("of mq_bridge is the global level, as in mq-bridge", () => {
     expect(seen("info,mq_bridge=trace")).toBe("debug");
     expect(seen("mq_bridge=error,warn", "file")).toBe("error");
   });
 
-  it("is refused as a whole when one level in it is none", () => {
+  it("is rejected if any level in the list is invalid", () => {
     expect(seen("info,kafka=loud")).toBeUndefined();
   });
 
-  it("is that of RUST_LOG before any other", () => {
+  it("can be set with RUST_LOG", () => {
     expect(levelOf(environmentFilter({ RUST_LOG: "debug" })!)).toBe("debug");
     expect(environmentFilter({ RUST_LOG: "" })).toBeUndefined();
     expect(() => environmentFilter({ RUST_LOG: "loud" })).toThrow(/"loud" for RUST_LOG/);
   });
 
-  it("of a module is applied to what the module logs", () => {
+  it("of a module applies to that module's entries", () => {
     const filter = parseFilter("off,kafka=info")!;
     const text = logged({ filter }, (log) => {
       log.error("of nobody");

@@ -17,7 +17,7 @@ const file = (name: string): string => join(scratch.path, name);
 const copy = (...args: string[]) => runCli(["copy", ...args, "--drain"], { cwd: scratch.path, env });
 const peak = ({ stderr }: Finished): number => Number(/peak (\d+) MiB/.exec(stderr)![1]);
 
-/** A file of zeros that takes no room on the disk. */
+/** A sparse file of zeros. */
 function zeros(name: string, bytes: number): void {
   const fd = openSync(file(name), "w");
   ftruncateSync(fd, bytes);
@@ -28,14 +28,14 @@ describe("a record that never ends", () => {
   it.each([
     ["raw", "longer than 67108864 bytes", 300],
     ["csv", "longer than 16777216 bytes", 200],
-  ])("is refused in %s when it is %s, however large the file is", async (format, reason, limit) => {
+  ])("is rejected in %s when it is %s, regardless of the file size", async (format, reason, limit) => {
     zeros("in.dat", 2048 * MIB);
     const finished = await copy(`file:in.dat?format=${format}`, "null:");
     expect(finished).toMatchObject({ code: 1, stdout: "", stderr: expect.stringContaining(reason) });
     expect(peak(finished)).toBeLessThan(limit);
   });
 
-  it("can be passed over without being held", async () => {
+  it("can be skipped without being buffered", async () => {
     zeros("in.dat", 400 * MIB);
     const limits = "max_message_bytes=8388608&on_oversize=skip";
     const finished = await copy(`file:in.dat?format=raw&${limits}`, "null:");
@@ -44,7 +44,7 @@ describe("a record that never ends", () => {
   });
 });
 
-it("one very long line among others is passed over, and no other line is lost", async () => {
+it("one very long line is skipped, and no other line is lost", async () => {
   const fd = openSync(file("in.txt"), "w");
   const long = "b".repeat(8 * MIB);
   writeSync(fd, `${"1".repeat(10)}\n${"a".repeat(3 * MIB)}\n`);
@@ -63,7 +63,7 @@ it("one very long line among others is passed over, and no other line is lost", 
 });
 
 describe("a big backlog", () => {
-  it("is read piece by piece: the first row comes at once, and memory does not grow with the file", async () => {
+  it("is streamed: the first row arrives immediately, and memory does not grow with the file", async () => {
     const row = `${JSON.stringify({ id: 1, name: "a name that is longer than nothing", value: 12345.678 })}\n`;
     const block = row.repeat(Math.ceil(MIB / row.length));
     const fd = openSync(file("in.jsonl"), "w");
@@ -100,7 +100,7 @@ describe("a decompression bomb of 320 MiB in one record", () => {
     ["zstd", "raw"],
     ["lz4", "raw"],
     ["gzip", "csv"],
-  ])("in %s is refused by the limit of a record, as %s", async (codec, format) => {
+  ])("in %s exceeds the record limit, as %s", async (codec, format) => {
     const member = Buffer.from(await compress[codec]!());
     writeFileSync(file("bomb"), Buffer.concat(Array.from({ length: 20 }, () => member)));
     const limits = format === "raw" ? "&max_message_bytes=8388608" : '&csv={"max_field_bytes":8388608}';

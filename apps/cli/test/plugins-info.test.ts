@@ -7,7 +7,7 @@ const folder = inProcessFolder();
 const PATIENT = fileURLToPath(new URL("fixtures/probed.mjs", import.meta.url));
 
 describe("mqb plugins", () => {
-  it("lists the same with and without the word list", async () => {
+  it("defaults to the list subcommand", async () => {
     const bare = await folder.mqb(["plugins"]);
     expect(bare.code).toBe(0);
     expect(bare.stdout).toMatch(/@mqb\/file .*bundled/);
@@ -36,7 +36,7 @@ describe("mqb plugins info", () => {
       expect(all.stdout).toContain(part);
   });
 
-  it("says which fields are secret, also of a plugin without a schema file, and with --json", async () => {
+  it("marks secret fields, also for a plugin without a schema file and with --json", async () => {
     const text = await folder.mqb(["plugins", "info", "patient", "--plugin", PATIENT]);
     expect(text.stdout).toMatch(/^ {4}password {2}string\n {8}Secret\.$/m);
     const { stdout } = await folder.mqb(["plugins", "info", "patient", "--plugin", PATIENT, "--json"]);
@@ -74,7 +74,7 @@ describe("mqb plugins info", () => {
     );
   });
 
-  it("says what to install for what is known, and the nearest name for what is not", async () => {
+  it("suggests a package for a known name, and a similar name for an unknown one", async () => {
     folder.write("yarn.lock", "");
     const kafka = await folder.mqb(["plugins", "info", "kafka"]);
     expect([kafka.code, kafka.stderr]).toEqual([1, expect.stringContaining("`yarn add @mqb/kafka`")]);
@@ -82,7 +82,7 @@ describe("mqb plugins info", () => {
     expect((await folder.mqb(["plugins", "info"])).code).toBe(2);
   });
 
-  it("names nothing that is not installed where no name is near", async () => {
+  it("does not suggest packages if no name is similar", async () => {
     const { stderr } = await folder.mqb(["plugins", "info", "zzzzzzzz"]);
     expect(stderr).toMatch(/mqb list/);
     expect(stderr).not.toMatch(/kafka|postgres|clickhouse/);
@@ -91,7 +91,7 @@ describe("mqb plugins info", () => {
     );
   });
 
-  it.each(["route", "batch_size", "middlewares"])("says that %s is no plugin's", async (name) => {
+  it.each(["route", "batch_size", "middlewares"])("identifies %s as a configuration keyword", async (name) => {
     const { code, stderr } = await folder.mqb(["plugins", "info", name]);
     expect([code, stderr]).toEqual([1, expect.stringMatching(/keyword of the configuration: see `mqb schema`/)]);
   });

@@ -39,7 +39,7 @@ function get(port: number, path: string, host?: string): Promise<{ status: numbe
 }
 
 describe("metrics of a run", () => {
-  it("are served while it runs, under the names of the original and ours", async () => {
+  it("include the names of mq-bridge and of mqb", async () => {
     await running(["--metrics-addr", "127.0.0.1:0"], async (port) => {
       folder.write("in.txt", "a\nb\n");
       await expect.poll(async () => (await get(port, "/metrics")).text).toContain('fate="delivered"} 2\n');
@@ -52,7 +52,7 @@ describe("metrics of a run", () => {
     });
   });
 
-  it("answer nobody who came under a foreign name", async () => {
+  it("are not served to a foreign Host", async () => {
     await running(["--metrics-addr", "127.0.0.1:0"], async (port) => {
       expect((await get(port, "/metrics", "evil.example")).status).toBe(403);
       expect((await get(port, "/metrics", "localhost:1")).status).toBe(200);
@@ -68,7 +68,7 @@ describe("metrics of a run", () => {
     });
   });
 
-  it("that were asked for at an address which is taken end the run before anything starts", async () => {
+  it("fail the run at startup if their configured address is in use", async () => {
     const other = createServer().listen(0, "127.0.0.1");
     await new Promise((resolve) => other.once("listening", resolve));
     const { port } = other.address() as { port: number };
@@ -89,7 +89,7 @@ describe("metrics of a run", () => {
 });
 
 describe("mqb status", () => {
-  it("shows a run while it lasts, and nothing after it", async () => {
+  it("shows a process only while it runs", async () => {
     const env = { XDG_RUNTIME_DIR: folder.path };
     await running(["--no-metrics"], async () => {
       const table = async () => (await folder.mqb(["status", "--no-watch"], env)).stdout;
@@ -102,12 +102,12 @@ describe("mqb status", () => {
     expect((await folder.mqb(["status"], env)).stdout).toBe("No running mq-bridge instances.\n");
   });
 
-  it("says when there is no private place for records", async () => {
+  it("reports that there is no private runtime directory", async () => {
     const { code, stderr } = await folder.mqb(["status"]);
     expect([code, stderr]).toEqual([1, expect.stringContaining("neither XDG_RUNTIME_DIR nor TMPDIR is set")]);
   });
 
-  it("watches until a signal, one line of JSON each time", async () => {
+  it("prints one line of JSON per interval with --watch", async () => {
     const watching = startMain(["status", "--watch=0.1", "--json"], {
       cwd: folder.path,
       env: { XDG_RUNTIME_DIR: folder.path },

@@ -11,7 +11,7 @@ const follow = (name: string, target = name): string =>
   `  ${name}:\n    input: { file: { path: in.txt, format: raw, mode: subscribe } }\n    output: { file: { path: ${target}.txt, format: raw } }\n`;
 const configuration = (...routes: string[]): string => `routes:\n${routes.join("")}`;
 
-/** Starts a run, waits for it, and ends it when the test has. */
+/** Runs the test while the CLI is running, then stops it. */
 async function running(flags: readonly string[], test: (run: Running) => Promise<void>): Promise<void> {
   folder.write("in.txt", "");
   const run = startCli(["run", "--no-metrics", ...flags], { cwd: folder.path });
@@ -30,7 +30,7 @@ async function arrives(target: string, line: string): Promise<void> {
 }
 
 describe("a changed configuration", () => {
-  it("is taken up at SIGHUP: what differs is started anew, the rest goes on", async () => {
+  it("is applied on SIGHUP, which restarts only the changed routes", async () => {
     folder.write("config.yml", configuration(follow("same"), follow("moves", "old"), follow("goes")));
     await running([], async ({ child, stderr }) => {
       await arrives("same.txt", "one");
@@ -46,7 +46,7 @@ describe("a changed configuration", () => {
     });
   });
 
-  it("is taken up when its file changes, with --watch", async () => {
+  it("is applied when the file changes with --watch", async () => {
     folder.write("config.yml", configuration(follow("first")));
     await running(["--watch"], async ({ stderr }) => {
       folder.write("config.yml", configuration(follow("first"), follow("second")));

@@ -23,7 +23,7 @@ function write(name: string, text: string): void {
   writeFileSync(join(scratch.path, name), text);
 }
 
-/** A route from in.txt to a file of its name. */
+/** A route that drains in.txt into NAME.txt. */
 const drain = (name: string): string => `${name}:
   exit_on_empty: true
   input: { file: { path: in.txt, format: raw } }
@@ -32,7 +32,7 @@ const drain = (name: string): string => `${name}:
 const lasting = (name: string): string => drain(name).replace("  exit_on_empty: true\n", "");
 
 describe("a configuration", () => {
-  it("is config.yml, the file that is asked for, or the one that a variable names", async () => {
+  it("is read from config.yml, --config or CONFIG_FILE", async () => {
     write("config.yml", drain("one"));
     write("conf/two.yaml", drain("two"));
     write(
@@ -56,7 +56,7 @@ describe("a configuration", () => {
     expect([read("one.txt"), read("two.txt"), read("three.txt")]).toEqual(["a\nb\n", "a\nb\n", "a\nb\n"]);
   });
 
-  it("can be an argument, alone or over a file", async () => {
+  it("can be an argument, alone or merged over a file", async () => {
     expect(await mqb(["--config-str", drain("alone")])).toMatchObject({ code: 0 });
     write("base.yml", drain("base"));
     expect(await mqb(["-c", "base.yml", "--config-str", "base: {output: {file: {path: other.txt}}}"])).toMatchObject({
@@ -69,7 +69,7 @@ describe("a configuration", () => {
     ]);
   });
 
-  it("that was asked for must be there", async () => {
+  it("must exist if it was named explicitly", async () => {
     const { code, stderr } = await mqb(["-c", "nowhere.yml"]);
     expect([code, stderr]).toEqual([
       1,
@@ -78,7 +78,7 @@ describe("a configuration", () => {
     expect(await mqb(["-c", "nowhere.yml", "--config-str", drain("a")])).toMatchObject({ code: 0 });
   });
 
-  it("with a fault starts nothing and touches no file; every fault is listed with its place", async () => {
+  it("with errors starts nothing, and lists each error with its location", async () => {
     write(
       "config.yml",
       `${drain("good")}${drain("bad").replace("format: raw } }\n  output", "formt: raw } }\n  output").replace("path: bad.txt", "pth: bad.txt")}`,
@@ -93,7 +93,7 @@ describe("a configuration", () => {
     expect(existsSync(join(scratch.path, "good.txt"))).toBe(false);
   });
 
-  it("never has a secret of it in a message", async () => {
+  it("has its secrets redacted in errors", async () => {
     write(
       "config.yml",
       "r:\n  input: { file: { path: in.txt, pasword: hunter22 } }\n  output: { kafka: { url: 'kafka://u:hunter33@h', password: hunter44 } }\n",
@@ -105,7 +105,7 @@ describe("a configuration", () => {
 });
 
 describe("a run", () => {
-  it("ends by itself when every route drains, and logs to stderr or, if wanted, to stdout", async () => {
+  it("ends when every route has drained, and can log to stdout", async () => {
     write("config.yml", `logger: json\n${drain("a")}${drain("b")}`);
     const { code, stdout } = await mqb([], { MQB_LOG_STDOUT: "1" });
     expect(code).toBe(0);
@@ -113,7 +113,7 @@ describe("a run", () => {
       .trimEnd()
       .split("\n")
       .map((line) => JSON.parse(line).message as string);
-    // Also a route that has ended already is not told to have ended before it has started.
+    // The start is logged first, even if a route has already ended.
     const [first, ...ends] = messages.filter((message) => /^Started|completed$/.test(message));
     expect(first).toBe("Started 2 of 2 enabled routes");
     expect(ends.sort()).toEqual(["route a completed", "route b completed"]);
@@ -125,7 +125,7 @@ describe("a run", () => {
     expect(read("a.txt")).toBe("a\nb\n");
   });
 
-  it("starts the routes that can, says which cannot, and ends with 1", async () => {
+  it("starts the valid routes, reports the others, and exits with 1", async () => {
     write("config.yml", `${drain("good")}bad:\n  exit_on_empty: true\n  input: { kafka: { topic: t } }\n`);
     const { code, stderr } = await mqb([]);
     expect([code, read("good.txt")]).toEqual([1, "a\nb\n"]);
@@ -174,7 +174,7 @@ describe("a run", () => {
     },
   );
 
-  it("says once while it runs, and once at its end, why a route has failed", async () => {
+  it("reports a route's failure once when it happens and once on exit", async () => {
     write("in.txt", "a\n");
     write(
       "config.yml",
@@ -186,7 +186,7 @@ describe("a run", () => {
     expect(stderr.match(/^ {2}route a: .*ENOSPC/gm)).toHaveLength(1);
   });
 
-  it("says that the name of the configuration is empty", async () => {
+  it("rejects an empty --config", async () => {
     expect(await mqb(["run", "-c", ""])).toMatchObject({
       code: 2,
       stderr: expect.stringContaining("--config is empty: expected a file name") as string,
@@ -203,7 +203,7 @@ describe("a run", () => {
     ]);
   });
 
-  it("says what it was asked to serve and cannot", async () => {
+  it("warns that ui_addr is not served", async () => {
     write("config.yml", `ui_addr: 127.0.0.1:9091\nmetrics_addr: 127.0.0.1:9090\n${drain("a")}`);
     const { code, stderr } = await mqb(["--no-metrics"]);
     expect(code).toBe(0);

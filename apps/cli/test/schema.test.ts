@@ -9,21 +9,21 @@ const scratch = inProcessFolder();
 const run = (...args: string[]) => scratch.mqb(args);
 
 describe("mqb schema", () => {
-  it("prints the committed schema where only what comes with mqb is installed", async () => {
+  it("prints the committed schema if only the bundled plugins are installed", async () => {
     const { code, stdout, stderr } = await run("schema");
     const committed = fileURLToPath(new URL("../../../docs/reference/mqb.schema.json", import.meta.url));
     expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
     expect(JSON.parse(stdout)).toEqual(JSON.parse(readFileSync(committed, "utf8")));
   });
 
-  it("writes a file, with the folders that it needs", async () => {
+  it("writes a file and creates its directories", async () => {
     expect(await run("schema", "--out", "a/b/schema.json")).toMatchObject({ code: 0, stdout: "", stderr: "" });
     expect(JSON.parse(readFileSync(join(scratch.path, "a/b/schema.json"), "utf8"))).toMatchObject({
       $schema: "https://json-schema.org/draft/2020-12/schema",
     });
   });
 
-  it("says why a file cannot be written", async () => {
+  it("reports why a file cannot be written", async () => {
     writeFileSync(join(scratch.path, "file"), "");
     const { code, stderr } = await run("schema", "--out", "file/schema.json");
     expect(code).toBe(1);
@@ -31,7 +31,7 @@ describe("mqb schema", () => {
     expect(existsSync(join(scratch.path, "file/schema.json"))).toBe(false);
   });
 
-  it("holds what a listed plugin brings", async () => {
+  it("includes a listed plugin", async () => {
     const plugin = fileURLToPath(new URL("fixtures/echo.mjs", import.meta.url));
     const { stdout } = await run("schema", "--plugin", plugin);
     const defs = (JSON.parse(stdout) as { $defs: Record<string, unknown> }).$defs;

@@ -11,9 +11,9 @@ const ROWS = 1_500;
 const BATCH = 100;
 const WORKERS = 2;
 const COMMITS = 4;
-/** Rows that one kill may make come twice: of the batches that were written or waited for their commit. */
+/** The rows that one kill can duplicate: those written but not committed. */
 const IN_FLIGHT = (WORKERS + COMMITS) * BATCH;
-/** The share of a phase behind which a kill might come too late for it. */
+/** After this fraction of a phase, a kill might arrive too late. */
 const LATEST = 0.8;
 const ROW_BYTES = "p0 00000\n".length;
 const TIMEOUT_MS = 240_000;
@@ -21,7 +21,7 @@ const TIMEOUT_MS = 240_000;
 const path = (name: string): string => join(folder.path, name);
 const row = (phase: number, n: number): string => `p${phase} ${String(n).padStart(5, "0")}`;
 
-/** The first phase keeps no position, the others theirs: what comes twice differs, what is lost must not. */
+/** Only the first phase stores no position. That affects duplicates, but not losses. */
 const CONFIG = `routes:
   r:
     exit_on_empty: true
@@ -41,14 +41,14 @@ const CONFIG = `routes:
       middlewares: [{ delay: { delay_ms: 80 } }]
 `;
 
-/** When a process is killed: so many milliseconds after a row is in the output, or a phase in the checkpoint. */
+/** A kill happens this many milliseconds after a row reaches the output or a phase reaches the checkpoint. */
 interface Point {
   readonly phase: number;
   readonly at: number | "handover";
   readonly afterMs: number;
 }
 
-/** In every phase at its beginning, and twice within; where the next one begins, and at the end of the last one. */
+/** At the start of each phase, twice within it, at each handover, and at the end. */
 function pointsOf(random: () => number): Point[] {
   return [0, 1, 2].flatMap((phase): Point[] => {
     const within = [random(), random()].sort((a, b) => a - b).map((share) => Math.floor(share * LATEST * ROWS));
@@ -58,11 +58,11 @@ function pointsOf(random: () => number): Point[] {
   });
 }
 
-/** Twelve kills each; MQB_KILLS=50 is the long form. */
+/** Twelve kills per seed. Set MQB_KILLS=50 for a longer run. */
 const SEEDS = Array.from({ length: Math.ceil(Number(process.env["MQB_KILLS"] || 24) / 12) }, (_, i) => 1 + i * 20_259);
 
 describe.each(SEEDS)("a sequence with its state on disk, killed at points from the seed %i", (seed) => {
-  it("goes on in the phase that it had reached: nothing is lost, and only what was in flight comes twice", {
+  it("resumes in its phase, loses nothing, and duplicates only messages in flight", {
     timeout: TIMEOUT_MS,
   }, async () => {
     folder.write("config.yml", CONFIG);
@@ -82,7 +82,7 @@ describe.each(SEEDS)("a sequence with its state on disk, killed at points from t
       clearInterval(looking);
       const about = `${JSON.stringify(point)} of seed ${seed}\n${stderr}`;
       expect(["SIGKILL", 0], about).toContain(code);
-      // The checkpoint is whole, and never behind what it was.
+      // The checkpoint is valid and never moves backward.
       expect(phaseOnDisk(), about).toBeGreaterThanOrEqual(reached);
       if (code === "SIGKILL") killedIn[phaseInOutput()]! += 1;
     }
@@ -99,7 +99,7 @@ describe.each(SEEDS)("a sequence with its state on disk, killed at points from t
     const phases = written.map((text) => Number(text[1]));
     expect(phases, "a phase that was left comes again").toEqual([...phases].sort());
     const counts = [0, 1, 2].map((phase) => phases.filter((one) => one === phase).length);
-    // Without a position the whole phase is read again, with each kill in it; its end may not be on disk at a handover.
+    // A phase without a position is reread after each kill, and its end may not be stored at a handover.
     expect(counts[0]).toBeLessThanOrEqual(ROWS * (killedIn[0]! + 1));
     for (const phase of [1, 2]) expect(counts[phase]).toBeLessThanOrEqual(ROWS + killedIn[phase]! * IN_FLIGHT);
   });
@@ -112,7 +112,7 @@ function isReached({ phase, at }: Point): boolean {
   return last.phase > phase || (last.phase === phase && last.n >= at);
 }
 
-/** The phase in the checkpoint; 0 while there is none. */
+/** The phase in the checkpoint, or 0 if there is none. */
 function phaseOnDisk(): number {
   if (!existsSync(path("phase.json"))) return 0;
   const { "sequence:backfill": entry } = JSON.parse(readFileSync(path("phase.json"), "utf8")) as Record<
@@ -127,7 +127,7 @@ function phaseInOutput(): number {
   return lastRow()?.phase ?? 0;
 }
 
-/** The last whole row of the output. */
+/** The last complete row of the output. */
 function lastRow(): { readonly phase: number; readonly n: number } | undefined {
   const size = existsSync(path("out.txt")) ? statSync(path("out.txt")).size : 0;
   const tail = Buffer.alloc(Math.min(size, 2 * ROW_BYTES));

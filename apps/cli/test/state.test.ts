@@ -31,7 +31,7 @@ function spoil(): void {
 }
 
 describe("mqb state", () => {
-  it("checks the state of a configuration, however it is named, and that of a folder", async () => {
+  it("checks the state of a configuration or a directory", async () => {
     await stored();
     for (const args of [[], ["-c", "config.yml"], ["config.yml"], ["state"], ["state", "config.yml"]]) {
       const { code, stdout } = await folder.mqb(["state", "check", ...args]);
@@ -43,7 +43,7 @@ describe("mqb state", () => {
     ]);
   });
 
-  it("finds damage, repairs it and keeps what was there", async () => {
+  it("detects and repairs damage, and keeps the original", async () => {
     await stored();
     spoil();
     const before = readFileSync(at(KEYS));
@@ -70,7 +70,7 @@ describe("mqb state", () => {
     expect(readFileSync(at("out.txt"), "utf8")).toBe("a\nb\nc\nb\n");
   });
 
-  it("tells of a write that did not finish, which is no fault", async () => {
+  it("reports an incomplete last write as harmless", async () => {
     await stored();
     const bytes = readFileSync(at(KEYS));
     writeFileSync(at(KEYS), bytes.subarray(0, bytes.length - 3));
@@ -81,7 +81,7 @@ describe("mqb state", () => {
     ]);
   });
 
-  it("keeps the whole entries of a file of states that was cut off", async () => {
+  it("recovers the complete entries of a truncated file", async () => {
     const entries = ['  "mqb_aggregate_r/a:1": "[1.0]"', '  "mqb_aggregate_r/a:\\"2\\",": "[2.0]"'];
     folder.write("states.json", `{\n${entries.join(",\n")},\n  "mqb_aggregate_r/a:3": "[3`);
     const { code, stdout } = await folder.mqb(["state", "repair", "states.json"]);
@@ -91,7 +91,7 @@ describe("mqb state", () => {
     expect((await folder.mqb(["state", "check", "states.json"])).code).toBe(0);
   });
 
-  it("looks at a file of positions, and moves one that cannot be read out of the way", async () => {
+  it("checks a checkpoint file, and renames an unreadable one", async () => {
     folder.write("positions.json", '{\n  "orders:id": "int:3"\n}');
     expect((await folder.mqb(["state", "check", "positions.json"])).stdout).toContain("intact");
     folder.write("positions.json", "");
@@ -104,7 +104,7 @@ describe("mqb state", () => {
     ["rows.csv", "a,b\n", "unrecognized data"],
     ["orders.jsonl", '{"id":1}\n{"id":2}\n', "JSON lines"],
     ["package.json", '{\n  "private": true\n}\n', "valid JSON of another shape"],
-  ])("leaves %s where it is, and says what it holds", async (name, text, what) => {
+  ])("does not change %s, and describes its content", async (name, text, what) => {
     folder.write(name, text);
     const { code, stderr } = await folder.mqb(["state", "repair", name]);
     expect([code, stderr]).toEqual([2, expect.stringContaining(`not a checkpoint file, but contains ${what}`)]);
@@ -122,7 +122,7 @@ describe("mqb state", () => {
     expect([stdout, existsSync(at("state%.json.damaged"))]).toEqual([expect.stringContaining("repaired"), true]);
   });
 
-  it("says when nothing is there, and touches no folder of somebody else", async () => {
+  it("reports absent state, and does not modify an unrelated directory", async () => {
     folder.write("config.yml", CONFIG);
     expect((await folder.mqb(["state", "check"])).stdout).toBe(`${at("state")}: absent\n`);
     folder.write("state/notes.txt", "mine");

@@ -5,7 +5,7 @@ import { inProcessFolder } from "./support/in-process.ts";
 
 const folder = inProcessFolder();
 
-/** What a message about a failed call of the system may say once: its code, its words, the path. */
+/** The parts of a system error that must not be repeated: its code, description and path. */
 const PARTS = [/\bE[A-Z]{4,}\b/g, /no such file/gi, /already in use/gi, /\babsent[./\w]*/g];
 
 it.each([
@@ -28,7 +28,7 @@ it.each([
     /cannot write absent\/c\.yml: ENOENT: no such file or directory$/m,
   ],
   ["a schema to write in a file", ["schema", "--out", "config.yml/absent"], /cannot write .*: E[A-Z]+: [^']*$/m],
-])("%s is told in one set of words", async (_, args, message) => {
+])("%s is reported without repetition", async (_, args, message) => {
   folder.write("config.yml", ROUTE);
   folder.write("folder/x", "");
   folder.write("in.txt", "1\n");
@@ -37,7 +37,7 @@ it.each([
   expectNoRepetition(stderr);
 });
 
-it("an address that is taken is told in one set of words", async () => {
+it("an address in use is reported without repetition", async () => {
   const other = createServer().listen(0, "127.0.0.1");
   await new Promise((resolve) => other.once("listening", resolve));
   const { port } = other.address() as { port: number };

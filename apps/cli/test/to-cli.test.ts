@@ -9,7 +9,7 @@ const scratch = inProcessFolder();
 const file = (name: string): string => join(scratch.path, name);
 const run = (args: readonly string[], env: Record<string, string> = {}) => scratch.mqb(args, env);
 
-/** The words of a command as a shell takes it apart, without the program. */
+/** The arguments of a command as a shell splits them. */
 function words(command: string): string[] {
   const script = `mqb() { for word in "$@"; do printf '%s\\0' "$word"; done; }; ${command}`;
   return execFileSync("sh", ["-c", script], { encoding: "utf8" }).split("\0").slice(0, -1);
@@ -24,7 +24,7 @@ routes:
 `;
 
 describe("mqb to-cli", () => {
-  it("prints a command that does the same, also through a shell", async () => {
+  it("prints an equivalent command that survives shell quoting", async () => {
     writeFileSync(file("config.yml"), CONFIG);
     writeFileSync(file("it's in.txt"), "a\nb\n");
     const { code, stdout, stderr } = await run(["to-cli"], { NAME: "out.txt" });
@@ -33,7 +33,7 @@ describe("mqb to-cli", () => {
     expect(readFileSync(file("out.txt"), "utf8")).toBe("a\nb\n");
   });
 
-  it("prints a copy that does the same", async () => {
+  it("prints an equivalent copy", async () => {
     writeFileSync(file("config.yml"), CONFIG);
     writeFileSync(file("it's in.txt"), "a\nb\n");
     const { stdout } = await run(["to-cli", "--copy"], { NAME: "out.txt" });
@@ -43,7 +43,7 @@ describe("mqb to-cli", () => {
     expect(await run(words(stdout))).toMatchObject({ code: 0, stdout: expect.stringMatching(/^copied 2 rows/) });
   });
 
-  it("names the variables that stand for secrets, and never shows one", async () => {
+  it("replaces secrets with variables, and names them", async () => {
     const input = { static: { body: "x", metadata: { authorization: "Bearer s3cret-t0ken" } } };
     writeFileSync(file("config.yml"), JSON.stringify({ input, output: null }));
     const plain = await run(["to-cli"]);
@@ -54,7 +54,7 @@ describe("mqb to-cli", () => {
     expect([plain.stdout, plain.stderr, json.stdout].join()).not.toContain("s3cret");
   });
 
-  it("refuses a copy for what is none, and a configuration that is wrong", async () => {
+  it("rejects --copy for several routes, and an invalid configuration", async () => {
     const two = "a: { input: { static: x } }\nb: { input: { static: x } }\n";
     const copy = await run(["to-cli", "--copy", "--config-str", two]);
     expect(copy).toMatchObject({

@@ -43,7 +43,7 @@ async function wellGoesOn(line: string): Promise<void> {
   await fileHolds(join(folder.path, "out.txt"), line);
 }
 
-it("a route whose source refuses it permanently is seen everywhere, and the others go on", async () => {
+it("a failed route appears in health, metrics and status, and the others continue", async () => {
   folder.write("config.yml", configuration("  sick:\n    input: { rejected: {} }\n"));
   await running(async (run, health, metrics) => {
     expect(await health()).toBe("OK\n");
@@ -61,7 +61,7 @@ it("a route whose source refuses it permanently is seen everywhere, and the othe
   });
 });
 
-it("a route whose sink is not there yet says so, keeps nobody else from starting, and works when it is", async () => {
+it("a route with an unreachable sink is unhealthy, does not block others, and recovers", async () => {
   folder.write("config.yml", configuration(`  early:\n${FAST}    input: { static: x }\n    output: { late: {} }\n`));
   await running(async (run, health, metrics) => {
     expect(run.text()).toMatch(/Started 1 of 2 enabled routes connecting=early/);
@@ -75,7 +75,7 @@ it("a route whose sink is not there yet says so, keeps nobody else from starting
   });
 });
 
-it("a copy to a sink that is not there gives up after its time, and says why", async () => {
+it("a copy to an unreachable sink times out and reports the cause", async () => {
   folder.write("in.txt", "1\n");
   const { code, stderr } = await folder.mqb([
     "copy",
@@ -90,7 +90,7 @@ it("a copy to a sink that is not there gives up after its time, and says why", a
   expect([code, stderr]).toEqual([1, expect.stringMatching(/copy failed after 0 rows: .*ECONNREFUSED/)]);
 });
 
-it("a reload to a sink that is not there replaces the route, which goes on trying; a later good one is taken up", async () => {
+it("a reloaded route keeps trying an unreachable sink, and can be replaced again", async () => {
   const route = (output: string): string =>
     `  orders:\n${FAST}    input: { file: { path: in.txt, format: raw, mode: subscribe } }\n    output: { ${output} }\n`;
   folder.write("config.yml", configuration(route("file: { path: a.txt, format: raw }")));

@@ -19,8 +19,8 @@ describe("a fanout", () => {
     expect([linesOf(folder.path, "a"), linesOf(folder.path, "b")]).toEqual([rows, rows]);
   });
 
-  it("is not disturbed by a mirror whose sends fail", async () => {
-    // The format refuses every row, once the route runs.
+  it("is not affected by a mirror whose sends fail", async () => {
+    // The format rejects every row at runtime.
     const { code, stdout } = await copied(
       `fanout:?to=${file("a")}&mirror=file:b%3Fformat=csv%26csv.columns=["nosuch"]`,
     );
@@ -28,7 +28,7 @@ describe("a fanout", () => {
     expect(stdout).toContain("copied 30 rows");
   });
 
-  it("holds a switch", async () => {
+  it("can contain a switch", async () => {
     const inner = encodeURIComponent(`switch:?when=tier=='pro'&to=${file("pro")}&default=${file("other")}`);
     expect((await copied(`fanout:?to=${file("all")}&to=${inner}`)).code).toBe(0);
     expect(["all", "pro", "other"].map((one) => linesOf(folder.path, one))).toEqual([rows, pro, free]);
@@ -36,12 +36,12 @@ describe("a fanout", () => {
 });
 
 describe("a switch", () => {
-  it("takes the first condition that holds", async () => {
+  it("selects the first matching condition", async () => {
     const { code } = await copied(`switch:?when=tier=='pro'&to=${file("a")}&when=id>0&to=${file("b")}`);
     expect([code, linesOf(folder.path, "a"), linesOf(folder.path, "b")]).toEqual([0, pro, free]);
   });
 
-  it("goes by metadata, with a key or in a condition", async () => {
+  it("routes by metadata, with a key or in a condition", async () => {
     const envelopes = ["x", "y", "x"].map((kind, i) =>
       JSON.stringify({
         message_id: `01890b7e-0000-7000-8000-00000000000${i}`,
@@ -63,7 +63,7 @@ describe("a switch", () => {
     ]);
   });
 
-  it("without a default says how many it dropped, and succeeds", async () => {
+  it("without a default reports the dropped messages and succeeds", async () => {
     const { code, stdout, stderr } = await copied(`switch:?when=tier=='pro'&to=${file("a")}`);
     expect([code, linesOf(folder.path, "a")]).toEqual([0, pro]);
     expect(stdout).toContain("copied 10 of 30 rows");
@@ -72,7 +72,7 @@ describe("a switch", () => {
 });
 
 describe("a static source", () => {
-  it("brings its body with its metadata to a file", async () => {
+  it("writes its body and metadata to a file", async () => {
     const { code } = await copied("file:out?format=json", 'static:?body={"a":1}&kind=x');
     expect(code).toBe(0);
     expect(JSON.parse(linesOf(folder.path, "out")[0]!)).toMatchObject({ payload: { a: 1 }, metadata: { kind: "x" } });

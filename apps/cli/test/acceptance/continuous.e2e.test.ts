@@ -9,7 +9,7 @@ import { linesOf } from "./rows.ts";
 const folder = folderPerTest();
 const at = (file: string): string => join(folder.path, file);
 
-/** Runs a copy without an end until the file holds the text. */
+/** Runs a continuous copy until the file contains the text. */
 async function copyUntil(source: string, last: string, meanwhile: () => void | Promise<void>): Promise<void> {
   const run = startCli(["copy", source, "file:out?format=raw", "-v"], { cwd: folder.path });
   try {
@@ -22,8 +22,8 @@ async function copyUntil(source: string, last: string, meanwhile: () => void | P
   }
 }
 
-describe("a copy that goes on", () => {
-  it("brings rows that are appended after its start", async () => {
+describe("a continuous copy", () => {
+  it("delivers rows that are appended after it starts", async () => {
     folder.write("in", "1\n2\n");
     await copyUntil("file:in?format=raw", "3", async () => {
       await fileHolds(at("out"), "2");
@@ -32,17 +32,17 @@ describe("a copy that goes on", () => {
     expect(linesOf(folder.path, "out")).toEqual(["1", "2", "3"]);
   });
 
-  it("brings only those with mode=subscribe", async () => {
+  it("delivers only appended rows with mode=subscribe", async () => {
     folder.write("in", "old\n");
     await copyUntil("file:in?format=raw&mode=subscribe", "new", async () => {
-      // The position is taken when the file is opened; rows are appended until one has come.
+      // The start position is set when the file opens, so rows are appended until one arrives.
       const again = setInterval(() => appendFileSync(at("in"), "new\n"), 50);
       await fileHolds(at("out"), "new").finally(() => clearInterval(again));
     });
     expect(new Set(linesOf(folder.path, "out"))).toEqual(new Set(["new"]));
   });
 
-  it("resumes where its group ended, and groups are apart", async () => {
+  it("resumes at the position of its group, independently of other groups", async () => {
     const drained = async (group: string): Promise<string> => {
       const source = `file:in?format=raw&mode=group_subscribe&group_id=${group}`;
       return (await folder.mqb(["copy", source, `file:${group}?format=raw`, "--drain"])).stdout;

@@ -15,7 +15,7 @@ describe("CSV", () => {
     ]);
   });
 
-  it("written and read again is the same", async () => {
+  it("survives a round trip", async () => {
     const rows = ['{"a":"1","b":"x, y"}', '{"a":"","b":"say \\"hi\\""}', '{"a":"ü","b":"two\\nlines"}'];
     folder.write("in", rows.map((row) => `${row}\n`).join(""));
     await folder.mqb(["copy", "file:in?format=raw", "file:t.csv?format=csv", "--drain"]);
@@ -23,7 +23,7 @@ describe("CSV", () => {
     expect(linesOf(folder.path, "out")).toEqual(rows);
   });
 
-  it("has keys of records as its own keys only, whatever they are called", async () => {
+  it("stores every column name as an own property", async () => {
     folder.write("in.csv", "id,__proto__,constructor,a.__proto__.polluted,toString\n1,2,3,4,5\n");
     const { code } = await folder.mqb(["copy", "in.csv?format=csv", "file:out?format=raw", "--drain"]);
     expect(code).toBe(0);

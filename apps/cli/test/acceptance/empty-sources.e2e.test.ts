@@ -10,7 +10,7 @@ it.each([
   ["an empty CSV", "", "csv"],
   ["a CSV of a header alone", "a,b\n", "csv"],
   ["an empty file of envelopes", "", "normal"],
-])("%s is copied as nothing, with success", async (_, text, format) => {
+])("%s copies no rows and succeeds", async (_, text, format) => {
   folder.write("in", text);
   const done = await folder.mqb(["copy", `file:in?format=${format}`, "file:out?format=raw", "--drain"]);
   expect([done.code, done.stdout]).toEqual([0, expect.stringContaining("copied 0 rows")]);

@@ -17,7 +17,7 @@ describe("--filter", () => {
     expect(linesOf(folder.path, "out")).toEqual(kept);
   });
 
-  it("that keeps nothing is a success", async () => {
+  it("succeeds if nothing matches", async () => {
     folder.write("in", asText(jsonRows(10)));
     const flags = ["--drain", "--filter", "id > 1000"];
     const { code, stdout } = await folder.mqb(["copy", "file:in?format=raw", "file:out?format=raw", ...flags]);
@@ -26,7 +26,7 @@ describe("--filter", () => {
     expect(existsSync(out) ? linesOf(folder.path, "out") : []).toEqual([]);
   });
 
-  it("fails on a payload that is no JSON object, and says so", async () => {
+  it("reports a payload that is not a JSON object", async () => {
     folder.write("in", "plain text\n");
     const { code, stderr } = await folder.mqb(["copy", "file:in?format=raw", "null:", "--drain", "--filter", "id > 1"]);
     expect([code, stderr]).toEqual([1, expect.stringMatching(/JSON object/)]);

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
-/** JSON lines with a number, a word and a text that needs care. */
+/** JSON lines with a number, a word and a string that needs escaping. */
 export function jsonRows(count: number): string[] {
   return Array.from({ length: count }, (_, i) =>
     JSON.stringify({ id: i + 1, tier: i % 3 === 0 ? "pro" : "free", text: `Zeile ${i}, "ü" \\ 𝄞` }),

@@ -9,7 +9,7 @@ const STUBS = fileURLToPath(new URL("../secrets/failing-stubs.ts", import.meta.u
 const scratch = scratchFolder();
 afterAll(() => scratch.remove());
 
-it("a mirror that cannot be reached does not keep a copy from its end", async () => {
+it("an unreachable mirror does not prevent a copy from completing", async () => {
   const cwd = scratch.path;
   writeFileSync(join(cwd, "in"), "1\n2\n");
   const target = "fanout:?to=file:a%3Fformat=raw&mirror=amqp://h%3Fqueue=q";

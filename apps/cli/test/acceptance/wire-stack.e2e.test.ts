@@ -4,7 +4,7 @@ import { fileURLToPath } from "node:url";
 import { expect, it } from "vitest";
 import { folderPerTest } from "../support/folder.ts";
 
-/** Packed, compressed and encrypted messages: the configuration and input, and what mq-bridge has made of them. */
+/** A configuration that packs, compresses and encrypts, with its input and the output of mq-bridge. */
 const RECORDED = fileURLToPath(new URL("../fixtures/wire-stack/", import.meta.url));
 const KEY = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=";
 const MIRRORED = `
@@ -36,12 +36,12 @@ async function readBack(): Promise<unknown[]> {
   return messages(join(folder.path, "back.jsonl"));
 }
 
-it("what mq-bridge has packed, compressed and encrypted is read by the mirrored list", async () => {
+it("reads what mq-bridge packed, compressed and encrypted", async () => {
   copyFileSync(join(RECORDED, "written-by-mq-bridge.jsonl"), join(folder.path, "out.jsonl"));
   expect(await readBack()).toEqual(messages(join(RECORDED, "input.jsonl")));
 });
 
-it("so is what we make of the same configuration, which is one packed message", async () => {
+it("reads its own output, which is one packed message", async () => {
   for (const file of ["config.yaml", "input.jsonl"]) copyFileSync(join(RECORDED, file), join(folder.path, file));
   expect((await folder.mqb(["--config", "config.yaml", "--no-ui", "--no-metrics"])).code).toBe(0);
   expect(messages(join(folder.path, "out.jsonl"))).toMatchObject([{ metadata: { "mqb.pack.count": "4" } }]);

@@ -13,7 +13,7 @@ const ENV = { MQ_BRIDGE_DRAIN_IDLE_TIMEOUT_MS: "400" };
 
 const recorded = (vector: string, file: string): Buffer => readFileSync(join(FOLDER, vector, file));
 
-/** The folder that the command runs in, with the configuration in it. */
+/** The working directory, which contains the configuration. */
 function prepared(vector: string) {
   const scratch = scratchFolder();
   const config = recorded(vector, "config.yaml").toString().replaceAll("${W}", scratch.path);
@@ -40,7 +40,7 @@ describe("messages between this program and mq-bridge", () => {
     },
   );
 
-  it("347-ipc-in: frames of the original are read, in both forms", async () => {
+  it("347-ipc-in: reads both frame formats of mq-bridge", async () => {
     const vector = "347-ipc-in";
     using at = prepared(vector);
     const running = startCli(ARGS, { cwd: at.path });

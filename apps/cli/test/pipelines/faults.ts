@@ -13,7 +13,7 @@ export const busy = (): Error => errors.BUSY({});
 export const refused = (): Error => errors.POISON({});
 export const cut = (): Error => errors.CUT({});
 
-/** Faults that pass: their number is limited, so that every pipeline comes to an end. */
+/** Transient failures. Their number is limited, so that every pipeline terminates. */
 export class Faults {
   private readonly random: Random;
   private left: number;

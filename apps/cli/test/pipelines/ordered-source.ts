@@ -5,15 +5,15 @@ import type { Pipeline } from "./pipeline.ts";
 import { type Entry, entriesOf, type Source } from "./source.ts";
 
 /**
- * A source that knows one position: what is committed covers everything before it, and a nack takes it back to there. Who
- * commits a later batch before an earlier one, or behind a nack, loses messages that nobody has acknowledged.
+ * A source with cumulative commits: a commit covers all earlier messages, and a nack rewinds. Committing out of order
+ * or after a nack therefore loses unacknowledged messages.
  */
 export class OrderedSource implements Source {
   readonly entries: readonly Entry[];
   readonly violations: string[] = [];
   private readonly faults: Faults;
   private readonly chances: Pipeline["faults"];
-  /** Everything before it was taken permanently. */
+  /** All earlier messages are committed. */
   private committed = 0;
 
   constructor(pipeline: Pipeline, faults: Faults, random: Random) {
@@ -33,7 +33,7 @@ export class OrderedSource implements Source {
   open(): Consumer {
     let next = this.committed;
     let closed = false;
-    /** Raised by a nack: what was in flight behind it comes again, and its commits mean nothing. */
+    /** Incremented by a nack. Later batches in flight are redelivered, and their commits are ignored. */
     let generation = 0;
     return {
       receive: async (max): Promise<Delivery> => {

@@ -1,14 +1,14 @@
 import { integer, pick, type Random } from "@mqb/testkit";
 import { some } from "./random.ts";
 
-/** A route as drawn, and what it does to the messages of the source. */
+/** A randomly generated route and its expected effect on the messages. */
 export interface Pipeline {
   readonly input: readonly object[];
   readonly output: readonly object[];
-  /** What puts messages into another form on the way out, and what takes it back: they are read over a second route. */
+  /** Encoding middlewares and their decoding counterparts, which run in a second route. */
   readonly wire: { readonly out: readonly object[]; readonly in: readonly object[] };
   readonly shape: "plain" | "switch" | "fanout";
-  /** The source commits positions, which cover what is before them. */
+  /** The source has cumulative commits. */
   readonly ordered: boolean;
   readonly concurrency: number;
   readonly batchSize: number;
@@ -16,20 +16,20 @@ export interface Pipeline {
   readonly filters: boolean;
   readonly deduplicates: boolean;
   readonly deadLetters: boolean;
-  /** Chances of faults that pass, for each message and for each batch. */
+  /** The probabilities of transient failures per message and per batch. */
   readonly faults: {
     readonly busy: number;
     readonly cut: number;
     readonly lostCommit: number;
     readonly brokenRead: number;
   };
-  /** The route is cut off and started again so often. */
+  /** How often the route is aborted and restarted. */
   readonly kills: number;
 }
 
-/** Messages whose `k` is this are taken out by the filters. */
+/** The filters remove messages with this `k`. */
 export const FILTERED_KIND = 3;
-/** The sink refuses messages whose number this divides, permanently. */
+/** The sink permanently rejects messages whose number is a multiple of this. */
 export const POISON = 11;
 
 const KEY = Buffer.alloc(32, 7).toString("base64");
@@ -74,14 +74,14 @@ export function drawPipeline(random: Random): Pipeline {
   if (filters) into(chance(0.5) ? inputs : outputs, FILTER);
   if (deduplicates) into(inputs, DEDUPLICATION);
   if (chance(0.5)) into(outputs, { retry: { max_attempts: integer(random, 1, 4), initial_interval_ms: 1 } });
-  // Above the retry, as the documents ask for: it gets what is given up.
+  // Outside the retry, so that it receives messages whose attempts are exhausted.
   if (deadLetters) outputs.unshift({ dlq: { endpoint: { dead: {} } } });
   const wire = chance(0.3) ? some(random, WIRE, 2) : [];
   const faulty = chance(0.7);
   return {
     input: inputs,
     output: outputs,
-    // Both lists are handled from their end on, so that what was put on last is taken off first.
+    // Both lists run from their last entry, so the last encoding is decoded first.
     wire: { out: wire.map(([out]) => out).reverse(), in: wire.map(([, back]) => back) },
     shape: wire.length > 0 ? "plain" : pick(random, ["plain", "plain", "switch", "fanout"] as const),
     ordered: chance(0.5),

@@ -3,7 +3,7 @@ import { ANY_CONFIG, fakePlugin } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { runPipeline } from "./run.ts";
 
-/** MQB_PIPELINES=10000 is the long form. */
+/** Set MQB_PIPELINES=10000 for a longer run. */
 const COUNT = Number(process.env["MQB_PIPELINES"] || 90);
 const PER_TEST = 30;
 /** The machine may be busy; thirty pipelines take less than a second. */
@@ -22,7 +22,7 @@ it.each(Array.from({ length: COUNT / PER_TEST }, (_, part) => part * PER_TEST))(
 
 type Send = (inner: Publisher, batch: MessageBatch, signal: AbortSignal) => ReturnType<Publisher["send"]>;
 
-/** Says of the first message of a batch that it was accepted, and sends the others. */
+/** Reports the first message of a batch as accepted, but sends only the others. */
 const losing: Send = async (inner, batch, signal) => {
   const rest = Uint32Array.from({ length: batch.length - 1 }, (_, index) => index + 1);
   const outcomes = await inner.send(batch.select(rest), signal);

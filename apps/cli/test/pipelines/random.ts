@@ -1,6 +1,6 @@
 import { integer, type Random } from "@mqb/testkit";
 
-/** Some of the entries, in random order. */
+/** A random subset in random order. */
 export function some<T>(random: Random, from: readonly T[], most: number): T[] {
   const left = [...from];
   const taken: T[] = [];

@@ -21,17 +21,17 @@ const MOST_RUNS = 60;
 
 export interface PipelineOutcome {
   readonly pipeline: Pipeline;
-  /** What is wrong, in words; empty = every message has its fate. */
+  /** The violations found; empty if every message is accounted for. */
   readonly wrong: readonly string[];
 }
 
 export interface PipelineMore {
-  /** One more middleware on the output, next to the others. */
+  /** An additional output middleware. */
   readonly output?: object;
   readonly plugins?: readonly Plugin[];
 }
 
-/** Draws a pipeline, runs it until its source is empty, through all faults and kills, and accounts for every message. */
+/** Generates a pipeline, drains it with failures and restarts, and accounts for every message. */
 export async function runPipeline(seed: number, more: PipelineMore = {}): Promise<PipelineOutcome> {
   const random = randomFrom(seed);
   const drawn = drawPipeline(random);
@@ -47,7 +47,7 @@ export async function runPipeline(seed: number, more: PipelineMore = {}): Promis
     last = describeError(result.error);
     wrong.push(...imbalances("main", result));
   }
-  // A cut before anything has arrived ends a drain; the topic keeps what is in it.
+  // An abort before the first delivery ends a drain. The topic keeps its messages.
   for (let run = 0, ended = pipeline.wire.out.length === 0; !ended && run < MOST_RUNS; run++) {
     const result = await world.run("reader", undefined);
     wrong.push(...imbalances("reader", result));
@@ -82,7 +82,7 @@ class World {
     this.routes = routesOf(pipeline);
   }
 
-  /** Until its source is empty, or until it is cut off in the middle. */
+  /** Runs until the source is empty or the route is aborted. */
   async run(name: "main" | "reader", cutAfter: number | undefined): Promise<RouteResult> {
     const route = this.bridge.route(name, this.routes[name]);
     const started = route.start().catch(() => {});
@@ -109,7 +109,7 @@ function routesOf(pipeline: Pipeline): Readonly<Record<"main" | "reader", unknow
   const topic = { memory: { topic: "wire", capacity: 10_000, enable_nack: true } };
   const whole = { sink: {}, middlewares: output };
   if (wire.out.length > 0) {
-    // Failures of the sink happen behind the second route; what is on the wire is as it is.
+    // Sink failures are injected in the second route only.
     return {
       main: { ...main, output: { ...topic, middlewares: wire.out } },
       reader: { ...options, input: { ...topic, middlewares: wire.in }, output: whole },
@@ -131,7 +131,7 @@ function imbalances(name: string, { accounting }: RouteResult): string[] {
   return [`route ${name}: received ${received}, ended ${ended}, in flight ${inFlight}: ${JSON.stringify(accounting)}`];
 }
 
-/** Messages that were acknowledged and are nowhere, those that are where they must not be, and those that came too often. */
+/** Finds messages that were acknowledged but lost, misrouted, or delivered too often. */
 function unexplained(pipeline: Pipeline, world: World): string[] {
   const { source } = world;
   const wrong: string[] = [];
@@ -154,7 +154,7 @@ function misplaced(pipeline: Pipeline, { sink, other, dead }: World, id: number,
   return at >= needed || dead.arrived.has(id) ? [] : [`message ${id} was acknowledged and is nowhere`];
 }
 
-/** Nothing goes wrong, so that nothing has to come twice. */
+/** Without failures there must be no duplicates. */
 function isCalm({ faults, kills }: Pipeline): boolean {
   return kills === 0 && Object.values(faults).every((chance) => chance === 0);
 }

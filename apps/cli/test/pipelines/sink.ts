@@ -2,7 +2,7 @@ import { ACCEPTED, failed, type Message, type MessageBatch, type Outcome, type P
 import { busy, cut, type Faults, refused } from "./faults.ts";
 import { POISON } from "./pipeline.ts";
 
-/** Keeps the ids that arrived; refuses poison permanently, and fails now and then for a while. */
+/** Records the ids that arrive, rejects poison messages, and fails transiently at random. */
 export class Sink {
   /** How often each id arrived. */
   readonly arrived = new Map<number, number>();

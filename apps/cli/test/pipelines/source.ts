@@ -3,17 +3,17 @@ import type { Random } from "@mqb/testkit";
 import { cut, type Faults } from "./faults.ts";
 import type { Pipeline } from "./pipeline.ts";
 
-/** A message of a source, and what it says. */
+/** A source message and its content. */
 export interface Entry {
   readonly id: number;
   readonly k: number;
   readonly message: Message;
 }
 
-/** Messages that come again until they are acknowledged. */
+/** Messages that are redelivered until they are acknowledged. */
 export interface Source {
   readonly entries: readonly Entry[];
-  /** Breaches of the contract by the route. */
+  /** Contract violations by the route. */
   readonly violations: readonly string[];
   /** Messages that are not acknowledged yet. */
   readonly waiting: number;
@@ -23,14 +23,14 @@ export interface Source {
 
 export function entriesOf({ messages }: Pipeline, random: Random): Entry[] {
   return Array.from({ length: messages }, (_, n) => {
-    // Some come a second time, under an id of their own.
+    // Some messages are duplicated with a different id.
     const id = n > 0 && random() < 0.15 ? Math.floor(random() * n) : n;
     const k = id % 5;
     return { id, k, message: new Message(JSON.stringify({ id, k, n }), undefined, hashId(`m${n}`)) };
   });
 }
 
-/** A queue: every message is acknowledged by itself, in any order. */
+/** A queue that acknowledges messages individually and in any order. */
 export class Queue implements Source {
   readonly entries: readonly Entry[];
   readonly violations: string[] = [];

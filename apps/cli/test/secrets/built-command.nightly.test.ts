@@ -17,7 +17,7 @@ beforeAll(async () => {
     platform: "node",
     format: "esm",
     conditions: ["@mqb/source"],
-    // The stubs look at the workspace to know what it has.
+    // The stubs inspect the workspace.
     define: {
       "import.meta.url": JSON.stringify(new URL("../../../../packages/config/test/stubs/x", import.meta.url).href),
     },
@@ -27,7 +27,7 @@ beforeAll(async () => {
 afterAll(() => scratch.remove());
 
 const all = secretDocuments(await registryWithStubs());
-/** Some from everywhere, and those with most secrets. */
+/** A sample of all documents, plus those with the most secrets. */
 const documents = [...all].sort((a, b) => b.count - a.count).filter((_, index) => index < 12 || index % 9 === 0);
 
 const COMMANDS = [
@@ -48,7 +48,7 @@ async function run(document: SecretDocument, command: readonly string[], env: Re
   return await runCli(argv, { cwd: scratch.path, env: variables });
 }
 
-describe("the built command says no part of a secret", () => {
+describe("the built CLI prints no part of a secret", () => {
   it("of at least twenty documents", () => {
     expect(documents.length).toBeGreaterThanOrEqual(20);
   });
@@ -67,7 +67,7 @@ describe("the built command says no part of a secret", () => {
   );
 });
 
-describe("a crash of a plugin says no part of a secret", () => {
+describe("a plugin crash prints no part of a secret", () => {
   const document = all.find(({ name }) => name.startsWith("from_mongodb,"))!;
 
   it.each(["throws", "rejects", "rejects with a value", "throws a text"])("that %s", async (how) => {
@@ -76,7 +76,7 @@ describe("a crash of a plugin says no part of a secret", () => {
       expect([code, stderr]).toEqual([1, expect.stringContaining("error: unexpected:")]);
       expect(leaks(stdout, stderr)).toEqual([]);
     }
-    // Nothing else was left behind, such as a report of Node's.
+    // No other file, such as a Node diagnostic report, was written.
     const files = readdirSync(scratch.path, { withFileTypes: true }).filter((one) => one.isFile());
     expect(files.map((one) => one.name).sort()).toEqual(["config.json", "stubs.mjs"]);
     const left = readdirSync(join(scratch.path, "mq-bridge-app/instances")).map((name) =>

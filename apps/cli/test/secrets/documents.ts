@@ -3,10 +3,10 @@ import { documentsOf, readExamples } from "../../../../packages/config/test/exam
 import { withSecrets } from "../../../../packages/config/test/marked.ts";
 import { filledRoutes } from "./filled.ts";
 
-/** Stands in every secret, more than once: what hides only a part of a secret leaves one of them. */
+/** Occurs several times in every secret, so that partial redaction is detected. */
 export const MARKER = "Mrk7";
 
-/** Secrets as people get them from a store: with every character that means something in a URL, in YAML, or in JSON. */
+/** Secrets with every character that is special in URLs, YAML or JSON. */
 export const SECRETS = [
   MARKER.repeat(3),
   `${MARKER}/w?${MARKER}#1${MARKER}`,
@@ -18,7 +18,7 @@ export const SECRETS = [
   `${MARKER}ü${MARKER}𝄞${MARKER}`,
 ];
 
-/** A document of the examples, with secrets in every place that holds one. */
+/** An example configuration with every secret field set. */
 export interface SecretDocument {
   readonly name: string;
   /** As JSON. */
@@ -34,8 +34,8 @@ const PUBLISHERS = {
 };
 
 /**
- * Every example that has a place for a secret, and a route for every endpoint and middleware that has one: by turns with
- * the secrets written out and with variables in their places. Paths are below the working directory.
+ * Every example that can contain a secret, and a route for every endpoint and middleware that can. They alternate
+ * between literal secrets and variables. Paths are inside the working directory.
  */
 export function secretDocuments(registry: Registry): SecretDocument[] {
   const examples = readExamples().flatMap((example) =>
@@ -51,7 +51,7 @@ export function secretDocuments(registry: Registry): SecretDocument[] {
   });
 }
 
-/** Documents with secrets in what no route that can start has: `what` is put into each of them. */
+/** Invalid documents, each of which contains `what`. */
 export function asideDocuments(): SecretDocument[] {
   const sink = (key: string) => ({ file: { path: "o", format: "normal", encryption: { key } } });
   const running = { input: { memory: { topic: "t" } }, output: null };
@@ -97,7 +97,7 @@ function secretDocument(
   return { text, env, count };
 }
 
-/** The lines of what was said that hold a part of a secret. */
+/** The output lines that contain part of a secret. */
 export function leaks(...said: readonly string[]): string[] {
   const text = said.flatMap((one) => one.split("\n"));
   return text.filter((line) => /mrk7/i.test(line));

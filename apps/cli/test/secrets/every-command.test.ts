@@ -13,7 +13,7 @@ afterAll(() => scratch.remove());
 
 const documents = secretDocuments(await registryWithStubs());
 
-/** What a person may run on a configuration. */
+/** The commands that read a configuration. */
 const COMMANDS = [
   ["check"],
   ["check", "--json"],
@@ -38,7 +38,7 @@ async function said(document: SecretDocument, index: number): Promise<string[]> 
   writeFileSync(join(cwd, "config.json"), document.text);
   const found: string[] = [];
   for (const [at, command] of COMMANDS.entries()) {
-    // What opens something logs: at the level that says most, and at another one in turn.
+    // Commands that open endpoints run at the debug level and at one other level.
     const turn = LEVELS[(index + at) % LEVELS.length]!;
     for (const level of command[0] === "run" || command[0] === "doctor" ? new Set(["trace", turn]) : [turn]) {
       const env = { ...document.env, RUST_LOG: level, MQ_BRIDGE_DRAIN_IDLE_TIMEOUT_MS: "1" };
@@ -52,7 +52,7 @@ async function said(document: SecretDocument, index: number): Promise<string[]> 
 }
 
 describe("no command prints a part of a secret", () => {
-  it("of the examples, which hold many", () => {
+  it("from the example configurations", () => {
     expect(documents.length).toBeGreaterThan(130);
     expect(documents.reduce((sum, { count }) => sum + count, 0)).toBeGreaterThan(250);
   });

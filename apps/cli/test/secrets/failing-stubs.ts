@@ -2,7 +2,7 @@ import { type EndpointDefinition, isMap, type Plugin, type SchemeDefinition } fr
 import { type Opened, stubsPlugin } from "../../../../packages/config/test/stubs/registry.ts";
 import { workspacePlugins } from "../../../../packages/config/test/stubs/workspace.ts";
 
-/** Fails with everything that it was given, as a driver may that quotes its options, and logs it before. */
+/** Logs and throws its whole configuration, like a driver that quotes its options. */
 const opened: Opened = (config, { log }) => {
   const url = isMap(config) && typeof config["url"] === "string" ? config["url"] : "";
   for (const level of ["debug", "info", "warn", "error"] as const) {
@@ -16,7 +16,7 @@ const opened: Opened = (config, { log }) => {
   throw error;
 };
 
-/** Faults that nobody catches. */
+/** Uncaught errors. */
 const CRASHES: Readonly<Record<string, (error: Error, config: unknown) => void>> = {
   throws: (error) =>
     void setImmediate(() => {
@@ -30,13 +30,13 @@ const CRASHES: Readonly<Record<string, (error: Error, config: unknown) => void>>
     }),
 };
 
-/** Every text in a value, as it is. */
+/** All strings in a value. */
 function texts(value: unknown): string[] {
   if (typeof value === "string") return [value];
   return typeof value === "object" && value !== null ? Object.values(value).flatMap(texts) : [];
 }
 
-/** Schemes as the plugins will have them: most keep what they do not know on the URL, for the driver. */
+/** Like real schemes, most of these keep unknown parameters in the URL for the driver. */
 const SCHEMES: Readonly<Record<string, SchemeDefinition>> = {
   kafka: { endpoint: "kafka", config: ({ body }) => ({ url: body.replace(/^\/\//, "") }) },
   nats: { endpoint: "nats", config: ({ body }) => ({ url: `nats:${body}` }) },

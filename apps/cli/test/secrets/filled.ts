@@ -2,7 +2,7 @@ import type { Registry } from "@mqb/core";
 import { type ConfigSchema, type JsonSchema, jsonSchemaOf } from "@mqb/core/plugin";
 import { isSecretName } from "../../../../packages/config/src/redact/secret-names.ts";
 
-/** A route for every endpoint and middleware that has a field for a secret, by schema or by name, with all of them written. */
+/** A route with all secrets set for every endpoint and middleware that has a secret field, by schema or by name. */
 export function filledRoutes(registry: Registry): Readonly<Record<string, object>> {
   const routes: Record<string, object> = {};
   const memory = { memory: { topic: "t" } };
@@ -23,7 +23,7 @@ export function filledRoutes(registry: Registry): Readonly<Record<string, object
   return routes;
 }
 
-/** Undefined when nothing in it may hold a secret. */
+/** Returns `undefined` if the schema has no secret field. */
 function filled(schema: ConfigSchema): unknown {
   const root = jsonSchemaOf(schema);
   return root && holdsSecret(root, root, "", 0) ? sampleOf(root, root, "", 0) : undefined;

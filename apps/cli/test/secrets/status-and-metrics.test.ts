@@ -14,7 +14,7 @@ const STUBS = fileURLToPath(new URL("failing-stubs.ts", import.meta.url));
 const scratch = scratchFolder();
 afterAll(() => scratch.remove());
 
-it("neither the status nor the metrics of routes that fail hold a part of a secret", async () => {
+it("the status and metrics of failing routes contain no part of a secret", async () => {
   const cwd = scratch.path;
   const env = { XDG_RUNTIME_DIR: cwd, MQB_STATUS_SHOW_ERRORS: "1", RUST_LOG: "trace" } as Record<string, string>;
   const routes: Record<string, object> = {

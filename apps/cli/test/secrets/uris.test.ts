@@ -10,7 +10,7 @@ const STUBS = fileURLToPath(new URL("failing-stubs.ts", import.meta.url));
 const scratch = scratchFolder();
 afterAll(() => scratch.remove());
 
-/** Where a secret may stand in a URI, with a fault and without one. */
+/** The positions of a secret in valid and invalid URIs. */
 const PLACES: readonly (readonly [string, (secret: string, encoded: string) => string])[] = [
   ["the password of a URL", (_, encoded) => `postgres://user:${encoded}@h:1/db?table=t`],
   ["the password of a URL, written as it is", (secret) => `amqp://user:${secret}@h:1/q?queue=t`],
@@ -42,7 +42,7 @@ const PLACES: readonly (readonly [string, (secret: string, encoded: string) => s
 ];
 const LEVELS = ["trace", "info", "off", "warn"];
 
-describe("neither a copy nor init says a part of a secret that stands in", () => {
+describe("copy and init print no part of a secret in", () => {
   it.each(PLACES)(
     "%s",
     async (place, uriOf) => {
@@ -65,7 +65,7 @@ describe("neither a copy nor init says a part of a secret that stands in", () =>
           ["copy", uri, "null:", "--resume"],
           ["init", "--from", uri, "--to", "null:", "--out", "-"],
           ["init", "--from", "static:?body=x", "--to", uri, "--out", "c.yml"],
-          // In the place of something else.
+          // The URI is passed where something else is expected.
           ["run", "-c", uri],
           [uri],
         ];

@@ -14,7 +14,7 @@ afterEach(() => vi.unstubAllEnvs());
 
 type Side = "input" | "output";
 
-/** Every secret that these endpoints have: passwords, tokens, keys, logins in URLs and in SASL. */
+/** All secrets of these endpoints: passwords, tokens, keys, and credentials in URLs and SASL. */
 const CONFIGS: Readonly<Record<string, (secret: string, side: Side) => object>> = {
   kafka: (secret, side) => ({
     url: "k1:9092,k2:9092",
@@ -46,12 +46,12 @@ const CONFIGS: Readonly<Record<string, (secret: string, side: Side) => object>> 
   }),
 };
 
-/** Three of them, others in each turn. */
+/** A different three on each iteration. */
 function some(turn: number): readonly string[] {
   return [0, 1, 2].map((n) => SECRETS[(3 * turn + n) % SECRETS.length]!);
 }
 
-/** As a header can have it. */
+/** Restricted to the characters that a header allows. */
 function printable(secret: string): string {
   return secret.replace(/[^\x20-\x7e]/g, "");
 }
@@ -75,7 +75,7 @@ const COMMANDS = [
   ["doctor", "--timeout", "1", "--json"],
 ] as const;
 
-/** Writes a document with a secret in each place, and returns what a command says to it. */
+/** Writes a configuration with all secrets set, and returns the output of a command. */
 function folderWith(name: string, side: Side, secret: string): string {
   const cwd = join(scratch.path, `${name}-${side}-${SECRETS.indexOf(secret)}`);
   mkdirSync(cwd, { recursive: true });
@@ -96,7 +96,7 @@ describe.each(ENDS)("an end of %s as %s that quotes its secrets", (name, side) =
     vi.stubEnv("WRAPPED_FAILS", place);
     for (const secret of some(turn)) {
       const text = await said(["run", "--drain", "--no-metrics"], folderWith(name, side, secret));
-      // It has come to that point: what the failure is about is told.
+      // The injected failure was reached and reported.
       if (place !== "status") expect(text).toContain(`a failing ${place}`);
       expect(leaks(text), JSON.stringify(secret)).toEqual([]);
     }
@@ -116,6 +116,6 @@ describe.each(ENDS)("an end of %s as %s that quotes its secrets", (name, side) =
   );
 });
 
-it("names every place of failure", () => {
+it("covers every failure point", () => {
   expect(new Set([...FAILS_ON.input, ...FAILS_ON.output, "probe"])).toEqual(new Set(PLACES));
 });

@@ -13,7 +13,7 @@ import {
   type Publisher,
 } from "@mqb/core/plugin";
 
-/** The command depends on none of them: they are named by their place in the workspace. */
+/** The CLI does not depend on these plugins, so they are loaded by path. */
 async function endpointOf(name: string): Promise<EndpointDefinition> {
   const path = new URL(`../../../../plugins/${name}/src/index.ts`, import.meta.url).href;
   const plugin = (await import(path)) as { default: Plugin };
@@ -26,7 +26,7 @@ export type FailingPlace = (typeof PLACES)[number];
 
 const fails = (place: FailingPlace): boolean => process.env["WRAPPED_FAILS"] === place;
 
-/** What a driver may say that quotes what it was given, in every way in which that can be done. */
+/** An error text that quotes the configuration in every way that a driver might. */
 function failure(place: FailingPlace, config: unknown, { log }: Pick<OpenContext, "log">): Error {
   const all = texts(config);
   const message = `a failing ${place} of ${JSON.stringify(config)} with ${all.join(", ")}`;
@@ -38,7 +38,7 @@ function failure(place: FailingPlace, config: unknown, { log }: Pick<OpenContext
   return Object.assign(new Error(message, { cause }), { code: "EFAILED", options: config });
 }
 
-/** Fails once: what is tried again then goes well, and the run ends. A status fails always. */
+/** Fails once, so that the retry succeeds and the run ends. `status` always fails. */
 function throwIf(place: FailingPlace, config: unknown, context: Pick<OpenContext, "log" | "session">): void {
   if (!fails(place) || (place !== "status" && context.session.has("failed"))) return;
   context.session.set("failed", true);
@@ -85,7 +85,7 @@ function publisherOf(config: unknown, context: OpenContext): Publisher {
   };
 }
 
-/** Schema, aliases, checks and capabilities of the real endpoint around ends that fail. */
+/** The real endpoint's schema, aliases, checks and capabilities, with a failing consumer and publisher. */
 function wrapped(real: EndpointDefinition): EndpointDefinition {
   const { input, output, ...rest } = real;
   return {
@@ -98,7 +98,7 @@ function wrapped(real: EndpointDefinition): EndpointDefinition {
   } as EndpointDefinition;
 }
 
-/** Every text in a value, as it is. */
+/** All strings in a value. */
 function texts(value: unknown): string[] {
   if (typeof value === "string") return [value];
   if (Array.isArray(value)) return value.flatMap(texts);

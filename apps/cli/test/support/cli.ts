@@ -15,7 +15,7 @@ export function scratchFolder(): { readonly path: string; remove(): void } {
 export interface CliOptions {
   readonly cwd: string;
   readonly env?: Readonly<Record<string, string>>;
-  /** Written to standard input, which is closed then; left out = standard input is empty. */
+  /** Written to standard input, which is then closed. Default: empty. */
   readonly stdin?: Uint8Array | string;
   /** Standard input is not closed. */
   readonly keepStdin?: boolean;
@@ -32,15 +32,15 @@ export interface Finished {
 export interface Running {
   readonly child: ChildProcess;
   readonly done: Promise<Finished>;
-  /** Resolves when stderr has matched. Rejects when the command ends before. */
+  /** Resolves when stderr matches. Rejects if the command ends first. */
   stderr(pattern: RegExp): Promise<void>;
   stdout(pattern: RegExp): Promise<void>;
-  /** What stderr holds so far. */
+  /** The content of stderr so far. */
   text(): string;
 }
 
 export function startCli(args: readonly string[], options: CliOptions): Running {
-  // Only what a test sets may steer the command, not the shell that runs the tests.
+  // The environment of the test runner must not affect the command.
   const env = { PATH: process.env["PATH"], HOME: options.cwd, ...options.env };
   const child = spawn(process.execPath, [BIN, ...args], { cwd: options.cwd, env, stdio: ["pipe", "pipe", "pipe"] });
   const text = { stdout: "", stderr: "" };

@@ -6,7 +6,7 @@ export function fileGrows(path: string, bytes: number): Promise<void> {
   return fileBecomes(path, () => statSync(path).size >= bytes);
 }
 
-/** Resolves when the file holds this text. */
+/** Resolves when the file contains this text. */
 export function fileHolds(path: string, text: string): Promise<void> {
   return fileBecomes(path, () => readFileSync(path, "utf8").includes(text));
 }

@@ -3,7 +3,7 @@ import { dirname, join } from "node:path";
 import { afterEach, beforeEach } from "vitest";
 import { type Finished, runCli, scratchFolder } from "./cli.ts";
 
-/** A folder for each test, with the command run in it. */
+/** A temporary working directory for each test. */
 export interface Folder {
   readonly path: string;
   write(name: string, text: string): void;

@@ -8,7 +8,7 @@ await zstd.isLoaded;
 
 const FOLDER = fileURLToPath(new URL("../vectors", import.meta.url));
 
-/** One recorded case: a command line with its input files, and the exact bytes that it has to write. */
+/** A recorded case: a command line, its input files and its expected output bytes. */
 export interface Vector {
   readonly name: string;
   readonly folder: string;
@@ -22,11 +22,11 @@ export interface Vector {
   >;
   readonly stdout: "empty" | "log" | "exact" | "normalised";
   readonly exit_code: number;
-  /** The command went on until it was killed. */
+  /** The command ran until it was killed. */
   readonly timed_out: boolean;
 }
 
-/** Vectors that are not run, or not as recorded, by number, with the reason. */
+/** Vectors that are skipped or differ from the recording, by number, with the reason. */
 export type Exceptions = Readonly<Record<string, string>>;
 
 export function readVectors(): Vector[] {
@@ -43,7 +43,7 @@ export function readExceptions(): { readonly skipped: Exceptions; readonly diffe
   return JSON.parse(readFileSync(join(FOLDER, "exceptions.json"), "utf8"));
 }
 
-/** Puts the configuration and the inputs into the folder that the command runs in. */
+/** Copies the configuration and inputs to the working directory. */
 export function prepareVector(vector: Vector, scratch: string): void {
   for (const name of ["config.yaml", ...vector.inputs]) {
     const from = join(vector.folder, name);
@@ -53,7 +53,7 @@ export function prepareVector(vector: Vector, scratch: string): void {
   }
 }
 
-/** What is wrong with the files that the command left behind; empty when they are as recorded. */
+/** The differences between the output files and the recording. */
 export function compareOutputs(vector: Vector, scratch: string): string[] {
   const wrong: string[] = [];
   for (const [file, { compare, expected, normalised }] of Object.entries(vector.outputs)) {
@@ -63,7 +63,7 @@ export function compareOutputs(vector: Vector, scratch: string): string[] {
       continue;
     }
     if (!existsSync(path)) {
-      // A sink that got nothing may leave no file at all.
+      // A sink that received nothing may create no file.
       if (readFileSync(join(vector.folder, expected!)).length > 0) wrong.push(`${file} is missing`);
       continue;
     }
@@ -81,7 +81,7 @@ export function compareStdout(vector: Vector, stdout: string): string[] {
     const got = vector.stdout === "exact" ? stdout : maskSummary(stdout);
     return got === want ? [] : [`stdout differs\n--- expected\n${want}\n--- written\n${got}`];
   }
-  // The original logs to stdout in places; ours keeps it for results.
+  // mq-bridge sometimes logs to stdout, which mqb reserves for results.
   return stdout === "" ? [] : [`stdout is not empty: ${stdout}`];
 }
 
@@ -108,14 +108,14 @@ function reader(compare: string): (bytes: Buffer) => string {
   }
 }
 
-/** An envelope with the content of its payload; its codec may have found other bytes for it. */
+/** An envelope with its payload decompressed, because codecs may produce different bytes. */
 function decompressPayload(line: string): string {
   if (line === "") return line;
   const { payload_base64: base64, ...rest } = JSON.parse(line) as Readonly<Record<string, unknown>>;
   const payload = Buffer.from(base64 === undefined ? "" : String(base64), "base64");
   const codec = sniff(payload);
   if (!codec) return line;
-  // A short zstd frame says its size in the byte behind magic and descriptor.
+  // A short zstd frame stores its size in the byte after the magic number and descriptor.
   const content = codec === "gzip" ? gunzipSync(payload) : zstd.decompress(payload, payload[5]!);
   return JSON.stringify({ ...rest, codec, content: content.toString("base64") });
 }
@@ -130,12 +130,12 @@ function maskIds(text: string): string {
     text
       .replace(/[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}/g, "<UUID7>")
       .replace(/"mq_bridge\.dlq\.timestamp_ms":"\d+"/g, '"mq_bridge.dlq.timestamp_ms":"<MS>"')
-      // The original makes a new name for each copy; ours has one.
+      // mq-bridge generates a route name for each copy, while mqb uses a fixed one.
       .replace('"mq_bridge.dlq.route":"copy-<UUID4>"', '"mq_bridge.dlq.route":"copy"')
   );
 }
 
-/** The order of members inside `metadata` is random in the original; everything else counts, byte for byte. */
+/** mq-bridge orders the keys of `metadata` randomly. Everything else is compared byte for byte. */
 function sortMetadata(line: string): string {
   return line.replace(/"metadata":\{((?:"(?:[^"\\]|\\.)*":"(?:[^"\\]|\\.)*",?)*)\}/, (_, members: string) => {
     const sorted = (members.match(/"(?:[^"\\]|\\.)*":"(?:[^"\\]|\\.)*"/g) ?? []).sort();

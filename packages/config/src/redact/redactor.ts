@@ -1,7 +1,8 @@
 import { maskSecret } from "./mask.ts";
 import { isSecretName, isSecretPair } from "./secret-names.ts";
 import { secretText } from "./secret-text.ts";
-import { passwordsIn, redactUri } from "./uri.ts";
+import { redactUri } from "./uri.ts";
+import { userInfos } from "./user-info.ts";
 import { oddPasswords } from "./user-passwords.ts";
 
 /** Keeps secrets out of everything that a process prints. One per process; text goes through it just before it is written. */
@@ -41,8 +42,12 @@ export function createRedactor(): Redactor {
       const secret = isSecretName(name) || name === KEY_MAP ? secretText(value, name) : undefined;
       if (secret !== undefined) add(secret);
       if (typeof value !== "string" || !value.includes("://")) return;
-      for (const password of passwordsIn(value)) {
+      for (const { user, password } of userInfos(value)) {
         add(password);
+        // A URL parser splits such a password into a port, a host and a path, and errors quote these separately.
+        const [head, ...tail] = password.split(/[/?#]/);
+        if (tail.length > 0)
+          for (const part of [`${user}:${head}`, ...password.split(/[/?#@]/), `${tail.at(-1)}@`]) add(part);
         // A short one alone stands in too many words.
         if (password.length < SHORTEST) add(`:${password}@`);
       }

@@ -49,7 +49,10 @@ export function isAmbiguous(url: string): boolean {
   if (authority === undefined) return false;
   const colon = authority.indexOf(":");
   if (colon >= 0 && authority.lastIndexOf("@") > colon) return /^[^#]*#[^&]*@|^[^?=]*\?[^=&]*@/.test(rest);
-  return authority.includes(":") && !authority.split(",").every(isHost) && text.includes("@");
+  if (colon < 0) return false;
+  // `user:123/rest@host` also parses as a host, a port and a path. Only web URLs commonly have an `@` in their path.
+  if (!/^(?:http|ws)s?:/i.test(text) && /:\d+$/.test(authority) && /^[^?]*(?:\?[^=&]*)?@/.test(rest)) return true;
+  return !authority.split(",").every(isHost) && text.includes("@");
 }
 
 function isHost(text: string): boolean {

@@ -15,6 +15,9 @@ import { orVariable, ref } from "./node.ts";
 export type Kind = "endpoint" | "middleware";
 type Definition = EndpointDefinition | MiddlewareDefinition;
 
+/** Endpoints that the specification calls structural although they contain no other endpoint. */
+const SELF_CONTAINED = ["null", "response", "static", "stream_buffer"].map((name) => `endpoint.${name}`);
+
 const SIDES: readonly Side[] = ["input", "output"];
 
 /** What each endpoint and middleware takes, under the name that `definitionName` gives. */
@@ -57,10 +60,12 @@ function definitionSchema(key: string, definition: Definition, side: Side): Json
   // A schema of a library that has no JSON Schema takes anything, as far as an editor knows.
   if (!root) return { description: definition.description };
   const { $schema: _, ...schema } = embedded(root, `#/$defs/${key}`, side);
+  const isStructural = ("structural" in definition && definition.structural) || SELF_CONTAINED.includes(key);
   const size = "open" in (definition.output ?? {}) ? batchSizeOf(definition as EndpointDefinition, root) : undefined;
   return {
     ...schema,
     description: definition.description,
+    ...(isStructural && { format: "structural_endpoint" }),
     ...(size === undefined ? {} : { "x-mqb-default-batch-size": size }),
   };
 }

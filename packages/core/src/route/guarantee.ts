@@ -12,8 +12,14 @@ const ORDER: readonly Guarantee[] = ["at_most_once", "at_least_once", "effective
 /** The delivery guarantee that follows from the declared capabilities of both sides. */
 export function inferGuarantee(input: ResolvedEndpoint, output: ResolvedEndpoint): InferredGuarantee {
   const [source, sink] = [input.input!, output.output!];
-  if (source.redelivery !== "durable")
-    return { level: "at_most_once", reason: `the input "${input.type}" cannot redeliver a message after a crash` };
+  if (source.redelivery !== "durable") {
+    // The first entry is the outermost, so the first one above a durable layer is the one that weakens it.
+    const culprit = input.middlewares.find(({ below }) => "redelivery" in below && below.redelivery === "durable");
+    const reason = culprit
+      ? `the middleware "${culprit.name}" acknowledges messages before they are delivered`
+      : `the input "${input.type}" cannot redeliver a message after a crash`;
+    return { level: "at_most_once", reason };
+  }
   if (!sink.confirms) return { level: "at_most_once", reason: `the output "${output.type}" does not confirm writes` };
   // A sink that deduplicates by position does not benefit from stable ids.
   const repeats = source.positions === "replayable" || (source.stableIds && sink.requiresPositions === undefined);

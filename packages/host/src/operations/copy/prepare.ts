@@ -87,7 +87,7 @@ export async function prepareCopy(options: CopyInput, context: HostContext): Pro
     ...route,
     redacted: { from: source.shown, to: target.shown },
     resume,
-    warnings: [...route.warnings, ...lossWarnings(plan)],
+    warnings: [...route.warnings, ...lossWarnings(plan), ...listenerNotice(plan.input)],
     usesStdout: exactJson(output).includes('"/dev/stdout"'),
     draining,
     overwrites: checkFiles({ source, target }, plan, options, context.cwd),
@@ -113,6 +113,14 @@ function lossWarnings({ input, output }: RoutePlan): string[] {
   if (output.type === "response" && input.input?.replies === false)
     warnings.push(`the source "${input.type}" does not support replies: everything sent to "response:" is dropped`);
   return warnings;
+}
+
+/** An `http://` source listens, which surprises users who expect a download. */
+function listenerNotice({ type, config }: ResolvedEndpoint): string[] {
+  if (type !== "http") return [];
+  const { url, path, method } = config as Readonly<Record<string, string | null | undefined>>;
+  const accepted = method ? `each ${method} request` : "each request, including GET (restrict this with ?method=POST),";
+  return [`listening on ${url}${path ?? ""}: ${accepted} becomes a row`];
 }
 
 /** The in-process topics that an output or its nested endpoints write to. */
