@@ -36,7 +36,7 @@ const config = (store: string): string => `routes:
 `;
 
 it.each(["file:keys", ...(process.env["MQB_TEST_NIGHTLY"] ? ["sled://keys?durable=true"] : [])])(
-  "keeps every key of what is known to have arrived when it is killed at any moment: %s",
+  "keeps the keys of all committed messages across kills: %s",
   async (store) => {
     folder.write("config.yml", config(store));
     folder.write("in.txt", `${rows.join("\n")}\n`);
@@ -53,7 +53,7 @@ it.each(["file:keys", ...(process.env["MQB_TEST_NIGHTLY"] ? ["sled://keys?durabl
       if ((await running.done).code === "SIGKILL") killed++;
       clearInterval(looking);
       const { code, stdout } = await folder.mqb(["state", "check"]);
-      expect([code, stdout], `after kill ${round}`).toEqual([0, expect.stringMatching(/: (sound|absent)\n/)]);
+      expect([code, stdout], `after kill ${round}`).toEqual([0, expect.stringMatching(/: (intact|absent)\n/)]);
     }
     expect(killed).toBeGreaterThan(ROUNDS / 2);
     expect(await folder.mqb(args)).toMatchObject({ code: 0 });

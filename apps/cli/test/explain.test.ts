@@ -75,3 +75,9 @@ describe("mqb explain", () => {
     expect(wrong.stdout).toContain("route ticks");
   });
 });
+
+it("names the middleware that weakens the guarantee", async () => {
+  const join = "middlewares: [{ weak_join: { group_by: k, expected_count: 2, timeout_ms: 10, ack: on_receive } }]";
+  folder.write("config.yml", ROUTE.replace("in.jsonl }", `in.jsonl }, ${join}`));
+  expect((await folder.mqb(["explain"])).stdout).toContain('at_most_once: the middleware "weak_join"');
+});

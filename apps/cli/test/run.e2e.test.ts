@@ -79,15 +79,16 @@ describe("the process", () => {
   });
 
   it("holds an exclusive lock on its deduplication keys", async () => {
-    const middlewares = 'middlewares: [{ deduplication: { store: "file:state", ttl_seconds: 60 } }],';
+    const middlewares = 'middlewares: [{ deduplication: { store: "file:state", ttl_seconds: 60, key: "${message:payload}" } }],';
     folder.write("config.yml", configuration(follow("orders")).replace("input: {", `input: { ${middlewares}`));
     await running([], async ({ child }) => {
+      await arrives("orders.txt", "one");
+      await expect.poll(async () => (await folder.mqb(["state", "check"])).stdout).toContain("1 keys");
       for (const args of [["--no-metrics"], ["state", "repair", "state"]])
         expect(await folder.mqb(args)).toMatchObject({
           code: 1,
           stderr: expect.stringContaining(`process ${child.pid}`),
         });
-      expect((await folder.mqb(["state", "check"])).code).toBe(0);
     });
   });
 

@@ -3,7 +3,7 @@ import { completeEntries, describeForeignContent } from "../src/operations/state
 
 const DOCUMENT = '{\n  "orders:id": "int:3",\n  "bills:id": "a}\\n{b"\n}';
 
-describe("what a crash leaves of a file of positions", () => {
+describe("the remains of a checkpoint file after a crash", () => {
   it.each([
     ["nothing", ""],
     ["zeros", "\0\0\0\0"],
@@ -12,11 +12,11 @@ describe("what a crash leaves of a file of positions", () => {
     ["an empty document with zeros behind it", "{}\0\0\0"],
     ["a whole one with zeros behind it", `${DOCUMENT}\0\0`],
     ["one with zeros in it", DOCUMENT.replace("int", "\0\0\0")],
-  ])("is %s", (_, text) => {
+  ])("can be %s", (_, text) => {
     expect(describeForeignContent(text)).toBeUndefined();
   });
 
-  it("is any beginning of it, with zeros behind it or not", () => {
+  it("can be any prefix, with or without trailing zeros", () => {
     for (let length = 1; length < DOCUMENT.length; length++) {
       const text = DOCUMENT.slice(0, length);
       expect(describeForeignContent(text), text).toBeUndefined();
@@ -25,10 +25,10 @@ describe("what a crash leaves of a file of positions", () => {
   });
 });
 
-describe("the whole entries of what a crash leaves", () => {
+describe("the complete entries of a damaged file", () => {
   const [first, second] = ['  "orders:id": "int:3"', '  "bills:id": "a}\\n{b"'] as const;
 
-  it("are those whose line is there to the end, wherever it was cut off", () => {
+  it("are the complete lines, wherever the file was truncated", () => {
     for (let length = 0; length <= DOCUMENT.length; length++) {
       const text = DOCUMENT.slice(0, length);
       const whole = [first, second].filter((entry) => text.includes(entry));
@@ -44,7 +44,7 @@ describe("the whole entries of what a crash leaves", () => {
   });
 });
 
-describe("what is something else", () => {
+describe("foreign content", () => {
   it.each([
     ["lines of JSON", '{"id":1}\n{"id":2}\n', "lines"],
     ["lines of JSON, the last one cut off", '{"id":1}\n{"id', "lines"],

@@ -23,7 +23,7 @@ const failure = (...args: Parameters<typeof prepare>) =>
   );
 
 describe("the route of a copy", () => {
-  it("is made of the two URIs and the flags", async () => {
+  it("is built from the two URIs and the options", async () => {
     const { config, draining, usesStdout } = await prepare("memory://a", "null:", { drain: true, batch_size: 7 });
     expect(config).toEqual({
       input: { memory: { topic: "a" } },
@@ -36,7 +36,7 @@ describe("the route of a copy", () => {
     expect([draining, usesStdout]).toEqual([true, false]);
   });
 
-  it("goes on without --drain, and takes 1024 messages at a time where the target does not care", async () => {
+  it("runs continuously by default, with batches of 1024", async () => {
     expect((await prepare("memory://$SET", "null:", { concurrency: 2 })).config).toMatchObject({
       input: { memory: { topic: "orders" } },
       exit_on_empty: false,
@@ -55,14 +55,14 @@ describe("the route of a copy", () => {
   });
 });
 
-describe("a copy into the memory of its process", () => {
+describe("a copy to an in-process topic", () => {
   it.each([
     ["memory://orders", ["orders"]],
     ["null:|dlq?endpoint=memory://dead", ["dead"]],
     ["null:", []],
     ["file:memory", []],
     ["memory:ipc:///run/app/q.sock", []],
-  ])("warns of what is lost with it: %s", async (target, topics) => {
+  ])("warns about the lost rows: %s", async (target, topics) => {
     const { warnings } = await prepare("file:in.jsonl", target);
     expect(warnings).toEqual(topics.map((topic) => expect.stringContaining(`memory topic "${topic}" has no reader`)));
   });
@@ -98,7 +98,7 @@ describe("--filter", () => {
     return (config as { input: { middlewares: object[] } }).input.middlewares;
   };
 
-  it("touches a message before the middlewares of the URI do: the list is read from its end", async () => {
+  it("runs before the middlewares of the URI", async () => {
     expect(await filtered("memory://a")).toEqual([{ filter: "good" }]);
     expect(await filtered("memory://a|delay?delay_ms=1|metrics")).toEqual([
       { delay: { delay_ms: 1 } },
@@ -112,12 +112,12 @@ describe("--filter", () => {
     expect(await filtered("memory://a|buffer|metrics")).toEqual([{ buffer: {} }, { metrics: {} }, { filter: "good" }]);
   });
 
-  it("is refused before anything is opened when the expression is wrong", async () => {
+  it("is rejected before anything is opened if the expression is invalid", async () => {
     const error = await failure("memory://a", "null:", { plugin: EXPRESSIONS, filter: "a >" });
     expect(error).toMatchObject({ code: "MQB_HOST_FILTER_INVALID", message: 'invalid filter expression "a >"' });
   });
 
-  it("is in the language that comes with mqb, unless a listed plugin brings another", async () => {
+  it("uses the bundled language, unless a listed plugin provides another", async () => {
     const { config } = await prepare("memory://a", "null:", { filter: "amount > 100 and kind == 'x'" });
     expect(config).toMatchObject({ input: { middlewares: [{ filter: "amount > 100 and kind == 'x'" }] } });
     expect(await failure("memory://a", "null:", { filter: "amount >" })).toMatchObject({
@@ -126,7 +126,7 @@ describe("--filter", () => {
   });
 });
 
-describe("what cannot be copied is refused before anything is opened", () => {
+describe("an invalid copy is rejected before anything is opened", () => {
   it.each([
     [["foo://x", "null:"], /unknown scheme "foo:"/],
     [["kafka://h/t", "null:"], /the plugin for "kafka:" is not installed/],

@@ -12,7 +12,7 @@ const refused = new MqbError("MQB_TEST_REFUSED", "permanent", "refused");
 const USERS = 2_000;
 const BATCH = 100;
 
-/** The values of a series over all of its labels. */
+/** The sum of a metric over all labels. */
 function total(text: string, name: string): number {
   return [...text.matchAll(new RegExp(`^${name}\\{.*\\} (\\S+)$`, "gm"))].reduce(
     (sum, [, value]) => sum + Number(value),
@@ -20,7 +20,7 @@ function total(text: string, name: string): number {
   );
 }
 
-it("received is what has a fate and what is in flight, at every scrape, and no value of a message becomes a series", async () => {
+it("received equals settled plus in flight at every scrape, and message content never creates a series", async () => {
   const clock = new FakeClock();
   const [source, sink] = [new ScriptedConsumer(), new CollectingPublisher()];
   const endpoints = fakePlugin({ source: { consumer: source }, sink: { publisher: sink } });
@@ -35,7 +35,7 @@ it("received is what has a fate and what is in flight, at every scrape, and no v
       now: clock.monotonic(),
     }).metrics();
   const scraping: Promise<string>[] = [];
-  // Of a hundred messages one is filtered, five are refused, two are sent a second time.
+  // Of every 100 messages, one is filtered, five are rejected and two are retried.
   sink.failWhen(({ payload, metadata }, index) => {
     if (index === 0) scraping.push(scrape());
     const n = Number(Buffer.from(payload).toString().replace(/\D/g, ""));

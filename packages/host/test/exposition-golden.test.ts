@@ -10,7 +10,7 @@ import { exposition } from "../src/metrics/exposition.ts";
 const busy = new MqbError("MQB_TEST_BUSY", "retryable", "busy");
 const refused = new MqbError("MQB_TEST_REFUSED", "permanent", "refused");
 
-/** Message 2 comes through at its second attempt, message 3 goes to the dead letters. */
+/** Message 2 succeeds on its second attempt, and message 3 is dead-lettered. */
 function orders() {
   const sink = new CollectingPublisher();
   sink.failWhen((message) => {
@@ -21,14 +21,14 @@ function orders() {
   return { source: new ScriptedConsumer(), sink, letters: new CollectingPublisher() };
 }
 
-/** The first message is refused, and dropped. */
+/** The first message is rejected and dropped. */
 function plain() {
   const sink = new CollectingPublisher();
   sink.failAt([0], refused);
   return { source: new ScriptedConsumer().push(messageBatch(2)).pushEnd(), sink };
 }
 
-it("the exported metrics of a run are these, to the letter", async () => {
+it("the metrics of a run match the golden file", async () => {
   const clock = new FakeClock();
   const [{ source, sink, letters }, other] = [orders(), plain()];
   const fakes = fakePlugin({

@@ -76,7 +76,7 @@ describe("an address", () => {
     expect(parseAddress(text)).toBeUndefined();
   });
 
-  it("is written so that it can be read again", () => {
+  it("survives a round trip", () => {
     for (const text of ["127.0.0.1:9090", "[::1]:9090"]) expect(formatAddress(parseAddress(text)!)).toBe(text);
   });
 
@@ -86,5 +86,5 @@ describe("an address", () => {
     ["[::1]:1", true],
     ["0.0.0.0:1", false],
     ["10.0.0.1:1", false],
-  ])("%s is of this machine only: %s", (text, expected) => expect(isLoopback(parseAddress(text)!.host)).toBe(expected));
+  ])("%s is loopback: %s", (text, expected) => expect(isLoopback(parseAddress(text)!.host)).toBe(expected));
 });

@@ -5,7 +5,7 @@ import { installCommand, withInstallCommands } from "../src/plugins/install-comm
 import { scratchFolder } from "./support.ts";
 
 const scratch = scratchFolder();
-/** Above it, a machine may have lock files of anything. */
+/** Directories below the root may contain unrelated lock files. */
 const ROOT = parse(scratch.path).root;
 afterAll(() => scratch.remove());
 
@@ -23,7 +23,7 @@ describe("the install command", () => {
     ["yarn.lock", "yarn add @mqb/kafka"],
     ["bun.lock", "bun add @mqb/kafka"],
     ["bun.lockb", "bun add @mqb/kafka"],
-  ])("follows a %s further up, whoever started the process", (file, command) => {
+  ])("follows a %s in a parent directory", (file, command) => {
     expect(installCommand("@mqb/kafka", { npm_config_user_agent: "cargo/1" }, project(file, file))).toBe(command);
   });
 
@@ -33,7 +33,7 @@ describe("the install command", () => {
     ["bun/1.2.0", "bun add @mqb/kafka"],
     ["npm/10.8.2 node/v20", "npm i @mqb/kafka"],
     [undefined, "npm i @mqb/kafka"],
-  ])("without a lock file is that of the package manager that runs: %s", (agent, command) => {
+  ])("without a lock file follows the calling package manager: %s", (agent, command) => {
     const environment = agent === undefined ? {} : { npm_config_user_agent: agent };
     expect(installCommand("@mqb/kafka", environment, ROOT)).toBe(command);
   });
@@ -42,20 +42,20 @@ describe("the install command", () => {
 describe("a message", () => {
   const shown = (text: string): string => withInstallCommands(text, {}, ROOT);
 
-  it("says the command after each package to install", () => {
+  it("gets the command after each package to install", () => {
     expect(shown("unknown; install @mqb/kafka")).toBe("unknown; install @mqb/kafka: `npm i @mqb/kafka`");
     expect(shown("install lz4-napi, or use another codec")).toBe(
       "install lz4-napi: `npm i lz4-napi`, or use another codec",
     );
   });
 
-  it("says one command where several packages would do", () => {
+  it("gets one command if there are alternative packages", () => {
     expect(shown("install @mqb/postgres or @mqb/mysql")).toBe(
       "install @mqb/postgres or @mqb/mysql, e.g. `npm i @mqb/postgres`",
     );
   });
 
-  it("is left alone where no package is named", () => {
+  it("is unchanged if it names no package", () => {
     const text = "install a version of it that is compatible with this mqb, or update mqb; install it well-known";
     expect(shown(text)).toBe(text);
   });

@@ -58,8 +58,8 @@ function lease(clock: FakeClock, over: { routes?: () => ReturnType<typeof report
   });
 }
 
-describe("the folder of the records", () => {
-  it("is in the user's runtime folder, else in a private temporary one", () => {
+describe("the status directory", () => {
+  it("is in the runtime directory, or else in the temporary directory", () => {
     expect(instancesFolder({ XDG_RUNTIME_DIR: "/run/user/1", TMPDIR: "/tmp/x" })).toBe(
       "/run/user/1/mq-bridge-app/instances",
     );
@@ -67,7 +67,7 @@ describe("the folder of the records", () => {
     expect(instancesFolder({})).toBeUndefined();
   });
 
-  it("belongs to its owner alone", () => {
+  it("is accessible only to its owner", () => {
     claimFolder(folder);
     expect(statSync(folder).mode & 0o777).toBe(0o700);
     claimFolder(folder);
@@ -75,7 +75,7 @@ describe("the folder of the records", () => {
     expect(() => claimFolder(folder)).toThrow(/others/);
   });
 
-  it("is no link", () => {
+  it("must not be a link", () => {
     mkdirSync(join(scratch.path, "elsewhere"));
     mkdirSync(join(scratch.path, "mq-bridge-app"));
     symlinkSync(join(scratch.path, "elsewhere"), folder);
@@ -102,7 +102,7 @@ describe("a record", () => {
     expect(readdirSync(folder)).toEqual([]);
   });
 
-  it("of a process that is gone is removed by whoever lists", () => {
+  it("is removed by a reader after it expires", () => {
     const clock = new FakeClock(1_000_000);
     lease(clock);
     expect(listInstances(folder, clock.now() + 7000)).toHaveLength(1);
@@ -110,7 +110,7 @@ describe("a record", () => {
     expect(readdirSync(folder)).toEqual([]);
   });
 
-  it("alone is touched: another version, what is no record, pipes, links and folders stay as they are", () => {
+  it("of another version, invalid files, pipes, links and directories are ignored and kept", () => {
     claimFolder(folder);
     const elsewhere = join(scratch.path, "package.json");
     writeFileSync(elsewhere, "{}");
@@ -127,7 +127,7 @@ describe("a record", () => {
     expect(readdirSync(folder)).toEqual(before);
   });
 
-  it("is not looked for in a folder of somebody else, or behind a link", () => {
+  it("is not read from a shared directory or through a link", () => {
     const victim = join(scratch.path, "victim");
     mkdirSync(victim, { mode: 0o700 });
     writeFileSync(join(victim, "package.json"), "{}");
@@ -139,7 +139,7 @@ describe("a record", () => {
     expect(existsSync(join(victim, "package.json"))).toBe(true);
   });
 
-  it("holds no error text unless that is asked for", () => {
+  it("contains error messages only on request", () => {
     const clock = new FakeClock(1000);
     const failing = () => reported(status({ healthy: false, error: "password hunter2 refused" }));
     const first = lease(clock, { routes: failing });
@@ -149,7 +149,7 @@ describe("a record", () => {
     expect(listInstances(folder, 1000)[0]!.routes[0]!.summary.error).toContain("refused");
   });
 
-  it("is written again after its folder came back", async () => {
+  it("is written again after its directory is restored", async () => {
     const clock = new FakeClock(1_000_000);
     lease(clock);
     scratch.remove();
@@ -173,7 +173,7 @@ describe("a record", () => {
 });
 
 describe("rates", () => {
-  it("are those since the last record, and since the start", () => {
+  it("are computed since the previous record and since the start", () => {
     const snapshots = new Snapshots(false);
     const summary = (received: number, now: number): Summary =>
       snapshots.take(reported(status({}, received)), now)[0]!.summary;

@@ -15,16 +15,16 @@ function living(): number {
 }
 
 describe("the process of a record", () => {
-  it("is there while it lives", () => {
+  it("has not exited while it runs", () => {
     expect(hasExited({ pid: living(), started_at_ms: Date.now() })).toBe(false);
     expect(hasExited({ pid: process.pid, started_at_ms: 0 })).toBe(false);
   });
 
-  it("is gone when it was killed, though its record was renewed a moment before", () => {
+  it("has exited if it was killed, even if its record is fresh", () => {
     expect(hasExited({ pid: ended(), started_at_ms: Date.now() })).toBe(true);
   });
 
-  it.runIf(process.platform === "linux")("is gone when another process has its pid, begun after the record", () => {
+  it.runIf(process.platform === "linux")("has exited if a newer process has its pid", () => {
     expect(hasExited({ pid: living(), started_at_ms: Date.now() - 60_000 })).toBe(true);
   });
 });

@@ -20,7 +20,7 @@ function write(path: string, content: string | object): void {
   writeFileSync(join(root, path), typeof content === "string" ? content : JSON.stringify(content));
 }
 
-/** The source of a plugin; it imports nothing, so that it needs no installation. */
+/** The source of a plugin without imports, which needs no installation. */
 function source(name: string, parts: { endpoints?: string[]; apiVersion?: number } = {}): string {
   const endpoints = Object.fromEntries((parts.endpoints ?? []).map((one) => [one, { description: name, schema: {} }]));
   return `export default { [Symbol.for("mqb.plugin")]: true, name: ${JSON.stringify(name)}, apiVersion: ${parts.apiVersion ?? 1}, endpoints: ${JSON.stringify(endpoints)} };`;
@@ -106,12 +106,12 @@ describe("plugins are found", () => {
     ]);
   });
 
-  it("in what mqb was installed with, last", () => {
+  it("among the dependencies of the application", () => {
     const bundled = discover().filter((plugin) => plugin.origin === "bundled");
     expect(bundled.map((plugin) => plugin.name).sort()).toEqual(["@mqb/expression", "@mqb/file", "@mqb/standard"]);
   });
 
-  it("where the user says: a package, a folder, a file", () => {
+  it("by package name, directory or file if they are listed", () => {
     install("mqb-plugin-a", { apiVersion: 1 }, "");
     write("local/package.json", { name: "local", mqb: { apiVersion: 1, endpoints: ["here"] } });
     write("lone.mjs", "");
@@ -123,7 +123,7 @@ describe("plugins are found", () => {
     ]);
   });
 
-  it("or are reported missing, with the place where they were looked for", () => {
+  it("or are reported as missing, with the directory that was searched", () => {
     expect(() => discover(["mqb-plugin-gone"])).toThrow(
       expect.objectContaining({ code: "MQB_HOST_PLUGIN_MISSING", hint: "install mqb-plugin-gone" }),
     );
@@ -166,7 +166,7 @@ describe("only what a configuration names is imported", () => {
     expect((await loadRegistry(discover(), names())).packageFor("endpoint", "kafka")).toBeUndefined();
   });
 
-  it("besides what the user listed", async () => {
+  it("in addition to the listed plugins", async () => {
     write("lone.mjs", source("lone", { endpoints: ["mine"] }));
     expect((await loadRegistry(discover(["./lone.mjs"]), names())).endpoint("mine")).toMatchObject({ plugin: "lone" });
   });
@@ -183,7 +183,7 @@ describe("a plugin that cannot be used", () => {
     throw new Error("nothing was refused");
   };
 
-  it("imports all that bring the same endpoint, where each says that others may", async () => {
+  it("imports all providers of a shared endpoint", async () => {
     const shared = { apiVersion: 1, endpoints: ["sql"], shared: ["sql"] };
     const module = (name: string) =>
       source(name, { endpoints: ["sql"] }).replace('"description"', '"shared":true,"description"');
@@ -202,7 +202,7 @@ describe("a plugin that cannot be used", () => {
     expect(error.message).toMatch(/"aaa".*mqb-plugin-a and mqb-plugin-b/);
   });
 
-  it("gives way to one that the user listed", async () => {
+  it("is overridden by a listed plugin", async () => {
     install(
       "mqb-plugin-a",
       { apiVersion: 1, endpoints: ["aaa", "more"] },
@@ -214,7 +214,7 @@ describe("a plugin that cannot be used", () => {
     expect([registry.endpoint("aaa")!.plugin, registry.endpoint("more")!.plugin]).toEqual(["lone", "mqb-plugin-a"]);
   });
 
-  it("says which API version it is made for, by its manifest", async () => {
+  it("reports the API version of its manifest", async () => {
     install("mqb-plugin-a", { apiVersion: 99, endpoints: ["aaa"] }, "throw new Error('imported')");
     expect(await loading()).toMatchObject({
       code: "MQB_CORE_API_VERSION",
@@ -222,7 +222,7 @@ describe("a plugin that cannot be used", () => {
     });
   });
 
-  it("is no obstacle while nobody names what it brings", async () => {
+  it("is ignored unless one of its names is used", async () => {
     install("mqb-plugin-a", { apiVersion: 99, endpoints: ["aaa"] }, "throw new Error('imported')");
     write("package.json", { dependencies: { "mqb-plugin-a": "1" } });
     await expect(loadRegistry(discover(), names("other"))).resolves.toBeDefined();
@@ -235,7 +235,7 @@ describe("a plugin that cannot be used", () => {
     expect(error.cause!.message).toBe("its own fault");
   });
 
-  it("is reported when it is no plugin, or brings less than its manifest says", async () => {
+  it("is reported if it is not a plugin, or provides less than its manifest lists", async () => {
     install("mqb-plugin-a", { apiVersion: 1, endpoints: ["aaa"] }, "export default { name: 'x' }");
     expect(await loading()).toMatchObject({
       code: "MQB_CORE_NOT_A_PLUGIN",

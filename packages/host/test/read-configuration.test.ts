@@ -21,13 +21,13 @@ async function read(source: ConfigurationSource, environment: Record<string, str
   return { level: configuration.settings.logLevel, from, name, sources: configuration.sources.map((one) => one.name) };
 }
 
-describe("what a configuration is read from", () => {
-  it("is the file, and not what stands in for it, while the file exists", async () => {
+describe("the source of a configuration", () => {
+  it("is the file if it exists", async () => {
     const both = await read({ file: "main.yml", initialFile: "other/init.yml", initialText: text("string") });
     expect(both).toMatchObject({ level: "main", name: "main.yml", from: folder.path, sources: ["main.yml"] });
   });
 
-  it("is the initial file, then the initial text, while there is no file, though one was asked for", async () => {
+  it("is the initial file, or else the initial text, if the file does not exist", async () => {
     expect(await read({ file: "gone.yml", initialFile: "other/init.yml", initialText: text("string") })).toMatchObject({
       level: "init",
       name: "other/init.yml",
@@ -40,7 +40,7 @@ describe("what a configuration is read from", () => {
     });
   });
 
-  it("may be named by variables; a flag goes before its variable, and a path before a text", async () => {
+  it("can be set by variables, which options override", async () => {
     const environment = { CONFIG_FILE: "gone.yml", INIT_CONFIG_FILE: "other/init.yml", INIT_CONFIG_STRING: text("s") };
     expect(await read({}, environment)).toMatchObject({ level: "init" });
     expect(await read({}, { ...environment, INIT_CONFIG_FILE: "" })).toMatchObject({
@@ -50,7 +50,7 @@ describe("what a configuration is read from", () => {
     expect(await read({ file: "main.yml" }, environment)).toMatchObject({ level: "main" });
   });
 
-  it("has the text over it, and then the variables", async () => {
+  it("is overlaid by the text, and then by variables", async () => {
     const source = { file: "main.yml", text: "log_level: over" };
     expect(await read(source, { CONFIG_STRING: "log_level: never" })).toMatchObject({
       level: "over",
@@ -66,7 +66,7 @@ describe("what a configuration is read from", () => {
     });
   });
 
-  it("is missed by its name when it was asked for and nothing stands in for it", async () => {
+  it("is reported by name if it is missing and there is no fallback", async () => {
     await expect(read({ file: "gone.yml" })).rejects.toThrow(/gone\.yml: there is no such file/);
     await expect(read({ file: "gone.yml", initialFile: "gone-too.yml" })).rejects.toThrow(/gone-too\.yml/);
     expect(await read({ file: "gone.yml", text: text("text") })).toMatchObject({ level: "text" });

@@ -41,12 +41,14 @@ describe("a file that cannot be read", () => {
 });
 
 describe("the status of a source", () => {
-  it("says how much of the file was read, in bytes", async () => {
+  it("reports the acknowledged bytes as progress", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("in.txt", "a\nbc\n");
     const source = await bench.source({ path: "in.txt", format: "raw" });
-    await source.take();
-    expect(source.consumer.status!().progress).toEqual({ position: 5, total: 5 });
+    const { commit } = await source.consumer.receive(1, new AbortController().signal);
+    expect(source.consumer.status!().progress).toEqual({ position: 0, total: 5 });
+    await commit(undefined);
+    expect(source.consumer.status!().progress).toEqual({ position: 2, total: 5 });
   });
 });
 

@@ -1,3 +1,4 @@
+import { createRedactor } from "@mqb/config";
 import { describe, expect, it } from "vitest";
 import { inProcessFolder } from "../support/in-process.ts";
 
@@ -16,5 +17,20 @@ describe("a secret in an argument", () => {
     const { stdout, stderr } = await scratch.mqb(args);
     expect(stderr).not.toBe("");
     expect(stdout + stderr).not.toMatch(/hunter22|h9/);
+  });
+});
+
+describe("a password with an unencoded slash", () => {
+  it("is rejected if the URI would parse as a host, port and path", async () => {
+    const { code, stderr } = await scratch.mqb(["copy", "mqtt://user:123/rest@host", "null:"]);
+    expect([code, stderr]).toEqual([1, expect.stringContaining("MQB_CONFIG_URI_PASSWORD")]);
+    expect(stderr).not.toMatch(/123|rest/);
+  });
+
+  it.each(["http://user:123/rest@host", "amqp://user:p@ssed/rest@host"])("is redacted in parts: %s", (url) => {
+    const redactor = createRedactor();
+    redactor.learn({ url });
+    const { host, pathname } = new URL(url);
+    expect(redactor.text(`cannot connect to ${host}, path ${pathname}`)).not.toMatch(/123|ssed|rest/);
   });
 });

@@ -85,13 +85,18 @@ export class FileConsumer implements Consumer {
   private idle: { readonly since: number; warned: boolean } | undefined;
   private preparing = false;
   private lastMax = 0;
+  /** The end of the acknowledged records in the decoded stream. */
+  private ackedOffset = 0;
   /** Ends the present wait. */
   private interrupt: (() => void) | undefined;
 
   constructor(options: ConsumerOptions, opened: OpenInput | undefined) {
     this.options = options;
     this.records = options.records;
-    this.ledger = new Ledger((acked) => this.options.acked(acked, this.header()));
+    this.ledger = new Ledger((acked) => {
+      if (acked.generation === this.generation) this.ackedOffset = acked.offset;
+      return this.options.acked(acked, this.header());
+    });
     this.ledger.onSettled = () => this.settled();
     if (opened) this.begin(opened);
   }
@@ -135,7 +140,7 @@ export class FileConsumer implements Consumer {
 
   status(): EndpointStatus {
     const regular = this.opened?.regular;
-    const progress = regular?.progress;
+    const progress = this.progress();
     return {
       healthy: this.failure === undefined && (this.opened !== undefined || !this.options.draining),
       target: this.options.path,
@@ -155,10 +160,23 @@ export class FileConsumer implements Consumer {
     return (this.decoder as { header?: CsvStreamHeader } | undefined)?.header;
   }
 
+  /** Counts acknowledged bytes. For a compressed file, they are estimated from the compression ratio so far. */
+  private progress(): EndpointStatus["progress"] {
+    const { opened, decoder, ackedOffset } = this;
+    const read = opened?.regular?.progress;
+    if (!read || !decoder) return read;
+    const position =
+      this.input === opened.regular
+        ? ackedOffset - opened.regular.generation.shift
+        : Math.round((read.position * ackedOffset) / Math.max(1, decoder.offset + decoder.pending));
+    return { position: Math.max(0, Math.min(position, read.position)), total: read.total };
+  }
+
   private begin(opened: OpenInput): void {
     this.opened = opened;
     this.input = opened.input;
     this.generation = opened.regular?.generation;
+    this.ackedOffset = opened.offset;
     this.decoder = this.makeDecoder(opened.offset, opened.header);
     void this.readAhead();
   }
@@ -363,6 +381,7 @@ export class FileConsumer implements Consumer {
     const { regular } = this.opened!;
     this.replaced = false;
     this.generation = regular!.generation;
+    this.ackedOffset = 0;
     const before = this.input;
     this.input = await this.options.reopen(regular!);
     before?.letGo?.();

@@ -1,9 +1,9 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { folderPerTest } from "./support/folder.ts";
+import { inProcessFolder } from "./support/in-process.ts";
 
-const folder = folderPerTest();
+const folder = inProcessFolder();
 const read = (name: string) => readFileSync(join(folder.path, name), "utf8");
 
 it("splits, edits, calls a TypeScript handler and writes one file per value", async () => {

@@ -1,10 +1,10 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { runCli } from "./support/cli.ts";
-import { folderPerTest } from "./support/folder.ts";
+import { runMain } from "./support/main.ts";
+import { inProcessFolder } from "./support/in-process.ts";
 
-const scratch = folderPerTest();
+const scratch = inProcessFolder();
 
 const lines = (name: string): string[] => readFileSync(join(scratch.path, name), "utf8").split("\n").slice(0, -1);
 
@@ -21,7 +21,7 @@ it("exceeding the dead-letter budget exits with 1 and leaves the remaining messa
   const bad = Array.from({ length: 10_000 }, (_, i) => `no object ${i}`);
   writeFileSync(join(scratch.path, "in.jsonl"), `${bad.join("\n")}\n`);
   writeFileSync(join(scratch.path, "config.yml"), CONFIG);
-  const first = await runCli([], { cwd: scratch.path });
+  const first = await runMain([], { cwd: scratch.path });
   expect(first).toMatchObject({ code: 1, stderr: expect.stringMatching(/more than 20 of the last 100 messages/) });
   const dead = lines("dead.jsonl");
   expect(dead.length).toBeLessThanOrEqual(100);
@@ -30,7 +30,7 @@ it("exceeding the dead-letter budget exits with 1 and leaves the remaining messa
   const good = Array.from({ length: 10_000 }, (_, i) => (i % 2000 === 7 ? `no object ${i}` : `{"id":${i}}`));
   writeFileSync(join(scratch.path, "in.jsonl"), `${good.join("\n")}\n`);
   writeFileSync(join(scratch.path, "dead.jsonl"), "");
-  const second = await runCli([], { cwd: scratch.path });
+  const second = await runMain([], { cwd: scratch.path });
   expect(second).toMatchObject({ code: 0 });
   expect(lines("dead.jsonl")).toEqual(good.filter((line) => line.startsWith("no")));
   expect(lines("out.csv")).toEqual([

@@ -1,10 +1,10 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { folderPerTest } from "../support/folder.ts";
+import { inProcessFolder } from "../support/in-process.ts";
 import { asText, jsonRows, linesOf } from "./rows.ts";
 
-const folder = folderPerTest();
+const folder = inProcessFolder();
 
 const MAGIC: Readonly<Record<string, string>> = { none: "", gzip: "1f8b", zstd: "28b52ffd", lz4: "04224d18" };
 const FORMATS = ["normal", "json", "text", "raw"];

@@ -2,10 +2,10 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
-import { runCli } from "./support/cli.ts";
-import { folderPerTest } from "./support/folder.ts";
+import { runMain } from "./support/main.ts";
+import { inProcessFolder } from "./support/in-process.ts";
 
-const scratch = folderPerTest();
+const scratch = inProcessFolder();
 
 const file = (name: string): string => join(scratch.path, name);
 const rows = Array.from({ length: 2000 }, (_, i) => `row ${i}\n`);
@@ -32,7 +32,7 @@ describe("a copy of a partly unreadable file fails with the row count and the of
     ],
   ])("%s", async (_, content, params, delivered, reason) => {
     writeFileSync(file("in.dat"), content);
-    const { code, stdout, stderr } = await runCli(
+    const { code, stdout, stderr } = await runMain(
       ["copy", `file:in.dat?${params}`, "file:out.txt?format=raw", "--drain"],
       { cwd: scratch.path },
     );

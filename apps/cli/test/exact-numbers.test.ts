@@ -1,9 +1,9 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { folderPerTest } from "./support/folder.ts";
+import { inProcessFolder } from "./support/in-process.ts";
 
-const folder = folderPerTest();
+const folder = inProcessFolder();
 const LONG = "12345678901234567890";
 const CONFIGURATION = `routes:
   r:

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { folderPerTest } from "../support/folder.ts";
+import { inProcessFolder } from "../support/in-process.ts";
 import { linesOf } from "./rows.ts";
 
-const folder = folderPerTest();
+const folder = inProcessFolder();
 
 describe("CSV", () => {
   it("has its header as keys, its values as strings and an empty cell as null", async () => {

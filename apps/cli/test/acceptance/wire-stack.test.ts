@@ -2,7 +2,7 @@ import { copyFileSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect, it } from "vitest";
-import { folderPerTest } from "../support/folder.ts";
+import { inProcessFolder } from "../support/in-process.ts";
 
 /** A configuration that packs, compresses and encrypts, with its input and the output of mq-bridge. */
 const RECORDED = fileURLToPath(new URL("../fixtures/wire-stack/", import.meta.url));
@@ -20,7 +20,7 @@ routes:
     output: { file: { path: back.jsonl } }
 `;
 
-const folder = folderPerTest();
+const folder = inProcessFolder();
 
 const messages = (file: string): unknown[] =>
   readFileSync(file, "utf8")

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { folderPerTest } from "../support/folder.ts";
+import { inProcessFolder } from "../support/in-process.ts";
 import { asText, jsonRows, linesOf } from "./rows.ts";
 
-const folder = folderPerTest();
+const folder = inProcessFolder();
 const rows = jsonRows(30);
 const pro = rows.filter((_, i) => i % 3 === 0);
 const free = rows.filter((_, i) => i % 3 !== 0);

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { folderPerTest } from "./support/folder.ts";
+import { inProcessFolder } from "./support/in-process.ts";
 
-const folder = folderPerTest();
+const folder = inProcessFolder();
 const key = (fill: number): string => Buffer.alloc(32, fill).toString("base64");
 
 it("a drain with the wrong key leaves the messages at the source, reports why and exits with 1", async () => {

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { folderPerTest } from "../support/folder.ts";
+import { inProcessFolder } from "../support/in-process.ts";
 import { linesOf } from "./rows.ts";
 
-const folder = folderPerTest();
+const folder = inProcessFolder();
 const ROW = '{"a": 1,"b":"x"}';
 const ID = "01890b7e-0000-7000-8000-000000000001";
 

@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import { folderPerTest } from "../support/folder.ts";
+import { inProcessFolder } from "../support/in-process.ts";
 import { asText, jsonRows, linesOf } from "./rows.ts";
 
-const folder = folderPerTest();
+const folder = inProcessFolder();
 
 it.each([
   ["1", "1"],
