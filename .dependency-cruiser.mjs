@@ -18,6 +18,20 @@ export default {
       to: { path: "^(plugins|templates|apps)/", pathNot: "^$1/" },
     },
     {
+      name: "app-imports-plugin",
+      comment: "Apps use plugins only through the discovery of @mqb/host.",
+      severity: "error",
+      from: { path: "^apps/[^/]+/src/" },
+      to: { path: "^plugins/" },
+    },
+    {
+      name: "host-or-cli-type-cycle",
+      comment: "These packages have no cycles, even through type-only or dynamic imports.",
+      severity: "error",
+      from: { path: "^(apps/cli|packages/host)/src/" },
+      to: { circular: true },
+    },
+    {
       name: "unresolved-workspace-import",
       comment: "An import that cannot be resolved would bypass the other rules. Declare it in package.json.",
       severity: "error",

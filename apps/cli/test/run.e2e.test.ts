@@ -79,7 +79,8 @@ describe("the process", () => {
   });
 
   it("holds an exclusive lock on its deduplication keys", async () => {
-    const middlewares = 'middlewares: [{ deduplication: { store: "file:state", ttl_seconds: 60, key: "${message:payload}" } }],';
+    const middlewares =
+      'middlewares: [{ deduplication: { store: "file:state", ttl_seconds: 60, key: "${message:payload}" } }],';
     folder.write("config.yml", configuration(follow("orders")).replace("input: {", `input: { ${middlewares}`));
     await running([], async ({ child }) => {
       await arrives("orders.txt", "one");

@@ -42,6 +42,8 @@ describe("mqb schema", () => {
 it("marks the structural endpoints", async () => {
   const { $defs } = JSON.parse((await run("schema")).stdout);
   for (const name of ["fanout", "switch", "request", "response", "reader", "static", "stream_buffer", "null", "ref"])
-    expect($defs[`endpoint.${name}`] ?? $defs[`endpoint.${name}.output`], name).toMatchObject({ format: "structural_endpoint" });
+    expect($defs[`endpoint.${name}`] ?? $defs[`endpoint.${name}.output`], name).toMatchObject({
+      format: "structural_endpoint",
+    });
   expect($defs["endpoint.file"]).not.toHaveProperty("format");
 });

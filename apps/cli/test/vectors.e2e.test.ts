@@ -51,7 +51,8 @@ async function finish(vector: Vector, cwd: string): Promise<{ code: unknown; std
     ...(vector.stdin === null ? {} : { stdin: readFileSync(join(vector.folder, vector.stdin)) }),
   };
   const args = vector.argv.slice(1).map((argument) => argument.replaceAll("${W}", cwd));
-  if (vector.signal === null && !vector.timed_out) return await (needsProcess(vector) ? runCli : runMain)(args, options);
+  if (vector.signal === null && !vector.timed_out)
+    return await (needsProcess(vector) ? runCli : runMain)(args, options);
   const running = startCli(args, options);
   if (vector.timed_out) await running.stderr(/nothing to run/);
   else await filesWritten(vector, cwd, running);
