@@ -95,7 +95,7 @@ const PACKAGES: Readonly<Record<string, Brings>> = {
   },
   "@mqb/websocket": { endpoints: ["websocket"], schemes: ["ws", "wss"] },
   "@mqb/grpc": { endpoints: ["grpc"], schemes: ["grpc", "grpcs"] },
-  "@mqb/transform": { middlewares: ["transform"] },
+  "@mqb/transform": { middlewares: ["transform", "edit", "split", "handler"] },
   "@mqb/lookup": { middlewares: ["lookup"] },
   "@mqb/dedup": { middlewares: ["deduplication"] },
   "@mqb/aggregate": { middlewares: ["aggregate"] },

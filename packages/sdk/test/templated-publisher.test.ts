@@ -55,9 +55,9 @@ it("blames only an invalid name on the message", async () => {
 
 it("limits the open destinations, even within one batch", async () => {
   const { publisher, written, state } = setUp();
-  await publisher.send(batch(...Array.from({ length: 300 }, (_, n) => n)), never);
+  await publisher.send(batch(...Array.from({ length: 600 }, (_, n) => n)), never);
   await publisher.close();
-  expect([written.size, state]).toEqual([300, { open: 0, peak: 128 }]);
+  expect([written.size, state]).toEqual([600, { open: 0, peak: 512 }]);
 });
 
 it.each([

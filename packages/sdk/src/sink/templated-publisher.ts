@@ -18,7 +18,7 @@ import { parseTemplate } from "../template/token.ts";
 import { Destination, type NameValidator } from "./destination.ts";
 
 const MESSAGE_TOKENS = /(?<!\$)\$\{\s*(?:payload|metadata|message|gen)\s*:[^}]*\}/g;
-const MAX_OPEN = 128;
+const MAX_OPEN = 512;
 
 /** Splits a template at the tokens that depend on the message. */
 export function literalsOf(template: string): string[] {
@@ -82,7 +82,7 @@ interface Entry {
 
 /**
  * Adds destination templates to a sink that writes to one name per instance. Groups each batch by name, keeps the order
- * within a name, and closes the least recently used of more than 128 instances. A sink that can address each record
+ * within a name, and closes the least recently used of more than 512 instances. A sink that can address each record
  * uses {@link Destination} directly.
  */
 export class TemplatedPublisher implements Publisher {
