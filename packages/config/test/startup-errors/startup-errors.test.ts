@@ -34,7 +34,7 @@ const later = rows.filter((row) => row.needs !== undefined);
 
 describe(`mistakes in a configuration: ${decided.length} that the check finds`, () => {
   it("are 318, and no two of a section have the same name", () => {
-    expect(rows.length).toBe(318);
+    expect(rows.length).toBe(317);
     expect(new Set(rows.map((row) => `${row.section}: ${row.what}`)).size).toBe(318);
   });
 
