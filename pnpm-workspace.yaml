@@ -14,15 +14,21 @@ packageExtensions:
   dependency-cruiser:
     dependencies:
       typescript: 5.9.3
+overrides:
+  # An optional peer that pnpm would otherwise install. Its install script downloads the IBM MQ client.
+  "@mqb/ibmmq>ibmmq": "-"
 allowBuilds:
   esbuild: true
   msgpackr-extract: false
   protobufjs: false
+  zeromq: false
   "@photostructure/sqlite": false
 catalog:
   "@arethetypeswrong/cli": 0.18.5
   "@aws-sdk/client-s3": 3.1169.0
   "@aws-sdk/credential-provider-node": 3.973.2
+  "@aws-sdk/client-sns": 3.1169.0
+  "@aws-sdk/client-sqs": 3.1169.0
   "@azure/identity": 4.13.0
   "@azure/storage-blob": 12.32.0
   "@biomejs/biome": 2.6.8
@@ -95,4 +101,5 @@ catalog:
   xxhash-wasm: 1.1.0
   yaml: 2.9.1
   yaml-language-server: 1.21.0
+  zeromq: 6.8.0
   zod: 4.6.7

@@ -47,7 +47,7 @@ const SCHEMES: Readonly<Record<string, SchemeDefinition>> = {
 };
 
 /** Connectors that the tests use with their real schemas. Like the stubs, they fail when they are opened or probed. */
-const REAL = ["@mqb/amqp", "@mqb/mongodb"];
+const REAL = ["@mqb/amqp", "@mqb/aws", "@mqb/ibmmq", "@mqb/mongodb"];
 
 const stubs = stubsPlugin({ opened });
 const endpoints: Record<string, EndpointDefinition> = { ...stubs.endpoints };

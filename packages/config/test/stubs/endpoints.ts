@@ -1,4 +1,3 @@
-import { LOGIN } from "./blocks.ts";
 import type { Shape } from "./shape.ts";
 
 /** An endpoint that has no package yet: what may be written, and what is known of its sides. */
@@ -21,25 +20,6 @@ export interface EndpointStub {
 }
 
 export const ENDPOINTS: Readonly<Record<string, EndpointStub>> = {
-  aws: {
-    from: "@mqb/aws",
-    sides: "both",
-    fields:
-      "queue_url topic_arn region endpoint_url access_key:secret secret_key:secret session_token:secret max_messages:int wait_time_seconds:int binary_payload_mode:flag",
-  },
-  zeromq: {
-    from: "@mqb/zeromq",
-    marks: { url: { listens: { when: "bind" } } },
-    sides: "both",
-    fields: `url! socket_type:push|pull|pub|sub|req|rep topic bind:flag internal_buffer_size:int
-      format:json|raw|raw_framed backend:zmq|omq|try_omq request_timeout_ms:int`,
-  },
-  ibmmq: {
-    from: "@mqb/ibmmq",
-    sides: "both",
-    fields: `url! queue topic queue_manager! channel! ${LOGIN} tls:mq_tls max_message_size:int wait_timeout_ms:int
-      internal_buffer_size:int disable_status_inq:flag`,
-  },
   grpc: {
     from: "@mqb/grpc",
     sides: "both",

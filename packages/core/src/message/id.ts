@@ -130,10 +130,10 @@ export function idFromText(text: string): MessageId {
   return value <= MAX ? idFromBigInt(value) : hashId(text);
 }
 
-/** Derives an id from the 128-bit FNV-1a hash of a UTF-8 string. */
-export function hashId(text: string): MessageId {
+/** Derives an id from the 128-bit FNV-1a hash of bytes or a UTF-8 string. */
+export function hashId(data: string | Uint8Array): MessageId {
   let hash = 0x6c62272e07bb014262b821756295c58dn;
-  for (const byte of Buffer.from(text)) hash = ((hash ^ BigInt(byte)) * 0x0000000001000000000000000000013bn) & MAX;
+  for (const byte of Buffer.from(data)) hash = ((hash ^ BigInt(byte)) * 0x0000000001000000000000000000013bn) & MAX;
   return idFromBigInt(hash);
 }
 

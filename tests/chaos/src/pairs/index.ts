@@ -1,4 +1,5 @@
 import { amqpToAmqp } from "./amqp.ts";
+import { sqsToSqs } from "./aws.ts";
 import { postgresCdcToFile, postgresCdcToKafka } from "./cdc.ts";
 import { clickhouseToClickhouse } from "./clickhouse.ts";
 import { sledToSled, spoolToSpool } from "./embedded.ts";
@@ -14,6 +15,7 @@ import { kafkaToS3 } from "./object-store.ts";
 import type { Pair } from "./pair.ts";
 import { redisToRedis } from "./redis.ts";
 import { fileToPostgres, postgresQueueToFile, postgresToKafka, sqliteToSqlite } from "./sql.ts";
+import { fileToZeromq } from "./zeromq.ts";
 
 export const pairs: readonly Pair[] = [
   ...[fileToFile, fileToFileOnce],
@@ -23,6 +25,8 @@ export const pairs: readonly Pair[] = [
   kafkaToS3,
   ...[spoolToSpool, sledToSled],
   amqpToAmqp,
+  sqsToSqs,
+  fileToZeromq,
   clickhouseToClickhouse,
   meilisearchToMeilisearch,
   ...mqttPairs,

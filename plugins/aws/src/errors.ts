@@ -1,0 +1,39 @@
+import { type ErrorCode, errors, type MqbError } from "@mqb/sdk";
+
+/** Matches the error names of both services, in their JSON and query protocols. */
+const NAMES: readonly (readonly [RegExp, ErrorCode])[] = [
+  [/^KMS\W?Throttl/i, "THROTTLED"],
+  [/^KMS/i, "UNAVAILABLE"],
+  [/Throttl|OverLimit/, "THROTTLED"],
+  [/AccessDenied|AuthorizationError/, "PERMISSION_DENIED"],
+  [/CredentialsProvider|InvalidClientTokenId|UnrecognizedClient|Signature|ExpiredToken|InvalidSecurity/, "AUTH_FAILED"],
+  [/QueueDoesNotExist|NonExistentQueue|^NotFound/, "NOT_FOUND"],
+  [/^TimeoutError$/, "TIMEOUT"],
+  [/MissingParameter|UnsupportedOperation/, "UNAVAILABLE"],
+  [/BatchRequestTooLong/, "MESSAGE_TOO_LARGE"],
+  [/InvalidMessageContents/, "REJECTED"],
+];
+
+export function codeFor(error: unknown): ErrorCode | undefined {
+  if (!(error instanceof Error)) return undefined;
+  // The SDK also names a reset connection TimeoutError.
+  if ("code" in error && error.code === "ECONNRESET") return "CONNECTION_LOST";
+  const code = NAMES.find(([pattern]) => pattern.test(error.name))?.[1];
+  if (code || !/InvalidParameter|ParameterValueInvalid/.test(error.name)) return code;
+  // The same names report an invalid queue or topic, which is not the message's fault.
+  if (/too long|shorter than/i.test(error.message)) return "MESSAGE_TOO_LARGE";
+  return /message (\(user\) )?attribute/i.test(error.message) ? "REJECTED" : undefined;
+}
+
+/** An entry of a batch request that failed while others may have succeeded. */
+export interface FailedEntry {
+  readonly Id: string | undefined;
+  readonly Code: string | undefined;
+  readonly Message?: string | undefined;
+  readonly SenderFault: boolean | undefined;
+}
+
+export function entryError({ Code = "Error", Message = "", SenderFault }: FailedEntry, target: string): MqbError {
+  const code = codeFor(Object.assign(new Error(Message), { name: Code })) ?? (SenderFault ? "REJECTED" : "THROTTLED");
+  return errors[code]({ target, reason: `${Code}: ${Message}` });
+}

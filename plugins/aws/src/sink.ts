@@ -1,0 +1,138 @@
+import { createHash } from "node:crypto";
+import {
+  ACCEPTED,
+  batchSink,
+  type ConnectorContext,
+  Destination,
+  errors,
+  failed,
+  type MessageBatch,
+  type Outcome,
+} from "@mqb/sdk";
+import { type Client, sumAttributes } from "./client.ts";
+import { type Config, isTemplate, MAX_ENTRIES, mayBeFifo, nameProblem, QUEUE_URL, TOPIC_ARN } from "./config.ts";
+import { type Content, GROUP_ID, TRACE_HEADER, toContent } from "./convert.ts";
+import { entryError, type FailedEntry } from "./errors.ts";
+
+type Context = ConnectorContext<Config, Client>;
+
+const MAX_ATTRIBUTES = 10;
+const MAX_REQUEST_BYTES = 256 * 1024;
+const MAX_MESSAGE_BYTES = 1024 * 1024;
+
+/** The queue or topic of one message, and the ids that apply there. */
+interface Address {
+  readonly name: string;
+  readonly ids: { MessageGroupId?: string; MessageDeduplicationId?: string };
+}
+
+interface Outgoing extends Content {
+  readonly queue: Address | undefined;
+  readonly topic: Address | undefined;
+  readonly traceHeader: string | undefined;
+}
+
+export const sink = batchSink<Config, Client, Outgoing>({
+  capabilities: ({ queue_url, topic_arn }) => ({
+    confirms: true,
+    ordered: [queue_url, topic_arn].some((name) => name && mayBeFifo(name)),
+  }),
+  open(context) {
+    const { client, config, log, target } = context;
+    const queue = config.queue_url ? addressResolver(config.queue_url, QUEUE_URL, context) : undefined;
+    const topic = config.topic_arn ? addressResolver(config.topic_arn, TOPIC_ARN, context) : undefined;
+    const warned = new Set<string>();
+    const warnOnce = (kind: string, text: string): void => {
+      if (!warned.has(kind)) log.warn(text);
+      warned.add(kind);
+    };
+    const onOmitted = (key: string): void =>
+      warnOnce(
+        "omitted",
+        `metadata with an empty value or an invalid name, such as ${JSON.stringify(key.slice(0, 80))}, is not sent to ${target}`,
+      );
+
+    return {
+      limits: { messages: MAX_ENTRIES, bytes: MAX_REQUEST_BYTES, messageBytes: MAX_MESSAGE_BYTES },
+      sizeOf: ({ bytes }) => bytes,
+      groupBy: (record) => `${record.queue?.name} ${record.topic?.name}`,
+      toRecord(batch, index) {
+        const message = batch.at(index);
+        const content = toContent(message, config.binary_payload_mode, target, onOmitted);
+        const count = Object.keys(content.attributes).length;
+        if (count > MAX_ATTRIBUTES) {
+          const reason = `it has ${count} attributes and SQS allows ${MAX_ATTRIBUTES}`;
+          if (queue) throw errors.REJECTED({ target, reason }, { hint: "remove metadata before this output" });
+          warnOnce("attributes", `${target} will not deliver a message to raw SQS subscriptions: ${reason}`);
+        }
+        return {
+          ...content,
+          queue: queue?.(batch, index, content),
+          topic: topic?.(batch, index, content),
+          traceHeader: message.metadata.get(TRACE_HEADER),
+        };
+      },
+      async write(records, abortSignal) {
+        const outcomes = new Array<Outcome>(records.length).fill(ACCEPTED);
+        const report = ({ Failed = [] }: { Failed?: FailedEntry[] | undefined }): void => {
+          for (const entry of Failed) outcomes[Number(entry.Id)] = failed(entryError(entry, target));
+        };
+        if (client.sqs) {
+          const Entries = records.map(toQueueEntry);
+          report(await client.sqs.sendMessageBatch({ QueueUrl: records[0]!.queue!.name, Entries }, { abortSignal }));
+        }
+        if (client.sns && outcomes.includes(ACCEPTED)) {
+          const PublishBatchRequestEntries = records.map(toTopicEntry).filter((_, i) => outcomes[i] === ACCEPTED);
+          const request = { TopicArn: records[0]!.topic!.name, PublishBatchRequestEntries };
+          report(await client.sns.publishBatch(request, { abortSignal }));
+        }
+        return outcomes;
+      },
+      ...(client.sqs &&
+        !isTemplate(config.queue_url!) && {
+          backlog: () => sumAttributes(client.sqs!, config.queue_url!, ["ApproximateNumberOfMessages"]),
+        }),
+    };
+  },
+});
+
+function toQueueEntry({ body, attributes, queue, traceHeader }: Outgoing, index: number) {
+  return {
+    Id: `${index}`,
+    MessageBody: body,
+    MessageAttributes: attributes,
+    ...queue!.ids,
+    ...(traceHeader && {
+      MessageSystemAttributes: { AWSTraceHeader: { DataType: "String", StringValue: traceHeader } },
+    }),
+  };
+}
+
+function toTopicEntry({ body, attributes, topic }: Outgoing, index: number) {
+  const hasAttributes = Object.keys(attributes).length > 0;
+  return { Id: `${index}`, Message: body, ...(hasAttributes && { MessageAttributes: attributes }), ...topic!.ids };
+}
+
+function idProblem(id: string): string | undefined {
+  return /^[!-~]{1,128}$/.test(id) ? undefined : "an id consists of 1 to 128 ASCII letters, digits and punctuation";
+}
+
+function addressResolver(text: string, pattern: RegExp, context: Context) {
+  const { message_group_id: groupTemplate, message_deduplication_id: deduplicationTemplate } = context.config;
+  const [, prefix, template] = pattern.exec(text)!;
+  const names = new Destination(template!, context, nameProblem);
+  const groups = groupTemplate ? new Destination(groupTemplate, context, idProblem) : undefined;
+  const keys = deduplicationTemplate ? new Destination(deduplicationTemplate, context, idProblem) : undefined;
+  return (batch: MessageBatch, index: number, { body, attributes }: Content): Address => {
+    const name = prefix! + names.resolve(batch, index);
+    const group = groups?.resolve(batch, index) ?? batch.metadata(index).get(GROUP_ID);
+    if (!name.endsWith(".fifo")) return { name, ids: groups ? { MessageGroupId: group! } : {} };
+    // The content is included because different messages can have the same id, for example when it derives from a key.
+    const MessageDeduplicationId =
+      keys?.resolve(batch, index) ??
+      createHash("sha256")
+        .update(JSON.stringify([batch.id(index), group, body, attributes]))
+        .digest("hex");
+    return { name, ids: { MessageGroupId: group ?? "default", MessageDeduplicationId } };
+  };
+}

@@ -1,0 +1,146 @@
+import type { SQS, Message as SqsMessage } from "@aws-sdk/client-sqs";
+import { type ConnectorContext, findMqbError, type Poller, pollSource } from "@mqb/sdk";
+import { type Client, sumAttributes } from "./client.ts";
+import { type Config, MAX_ENTRIES } from "./config.ts";
+import { toMessage } from "./convert.ts";
+import { entryError, type FailedEntry } from "./errors.ts";
+
+const PARALLEL_RECEIVES = 8;
+/** A batch is not filled further once its bodies have this many characters. */
+const MAX_BATCH_LENGTH = 8 * 1024 * 1024;
+const DEFAULT_VISIBILITY_SECONDS = 30;
+const MIN_VISIBILITY_SECONDS = 5;
+const HANDLER_FAILED = "MQB_CORE_HANDLER_FAILED";
+const EXPIRED_HANDLE = /ReceiptHandleIsInvalid|MessageNotInflight|InvalidParameterValue/;
+
+/** Has no `nack` handler: during an outage of the sink, each receive would count toward the queue's redrive policy. */
+export const source = pollSource<Config, Client, SqsMessage>({
+  capabilities: () => ({ redelivery: "durable", orderedCommit: false, stableIds: true, bounded: true }),
+  toMessage: (received, { log }) => toMessage(received, (text) => log.warn(text)),
+  open: async (context) => new QueuePoller(context),
+});
+
+const clamp = (value: number, min: number, max: number): number => Math.min(Math.max(value, min), max);
+
+class QueuePoller implements Poller<SqsMessage> {
+  readonly intervalMs: number;
+  readonly lease: Poller<SqsMessage>["lease"];
+  private readonly context: ConnectorContext<Config, Client>;
+  private readonly sqs: SQS;
+  private readonly queueUrl: string;
+  private readonly waitSeconds: number;
+  private readonly visibilitySeconds: number;
+  private expiredHandles = 0;
+
+  constructor(context: ConnectorContext<Config, Client>) {
+    const { client, config, draining } = context;
+    this.context = context;
+    this.sqs = client.sqs!;
+    this.queueUrl = config.queue_url!;
+    this.waitSeconds = clamp(config.wait_time_seconds, 0, draining ? 1 : 20);
+    this.intervalMs = this.waitSeconds > 0 ? 0 : 100;
+    this.visibilitySeconds =
+      config.visibility_timeout_seconds ??
+      Math.max(client.visibilityTimeout ?? DEFAULT_VISIBILITY_SECONDS, MIN_VISIBILITY_SECONDS);
+    this.lease = {
+      renewEveryMs: (this.visibilitySeconds * 1000) / 3,
+      renew: (messages) => this.setVisibility(messages, this.visibilitySeconds),
+    };
+  }
+
+  /** Waits for the first response, then fills the batch with parallel requests until one returns fewer messages. */
+  async poll(max: number, signal: AbortSignal): Promise<SqsMessage[]> {
+    const size = Math.min(max, clamp(this.context.config.max_messages, 1, MAX_ENTRIES));
+    // The server may still hand messages to an aborted request, so only a long poll is worth aborting.
+    const messages = await this.receive(size, this.waitSeconds, this.waitSeconds > 0 ? signal : undefined);
+    // The lease covers the messages only after this method returns.
+    const { clock } = this.context;
+    const deadline = clock.monotonic() + this.lease!.renewEveryMs / 2;
+    let hasMore = messages.length === size;
+    while (hasMore && messages.length < max && !signal.aborted && clock.monotonic() < deadline) {
+      if (messages.reduce((sum, { Body = "" }) => sum + Body.length, 0) >= MAX_BATCH_LENGTH) break;
+      const requests: Promise<void>[] = [];
+      for (let wanted = max - messages.length; wanted > 0 && requests.length < PARALLEL_RECEIVES; wanted -= size) {
+        const count = Math.min(size, wanted);
+        // A lasting error also fails the first request of the next poll. Until then, keep the messages received.
+        const receiving = this.receive(count, 0).catch(() => []);
+        requests.push(
+          receiving.then((more) => {
+            messages.push(...more);
+            hasMore &&= more.length === count;
+          }),
+        );
+      }
+      await Promise.all(requests);
+    }
+    return messages;
+  }
+
+  ack(messages: readonly SqsMessage[]): Promise<void> {
+    return this.inBatches(messages, (Entries) => this.sqs.deleteMessageBatch({ QueueUrl: this.queueUrl, Entries }));
+  }
+
+  /** Returns a message that the handler failed on to the queue, so that its redrive policy applies. */
+  release(message: SqsMessage, error: unknown): boolean {
+    if (!findMqbError(error, ({ code, kind }) => code === HANDLER_FAILED && kind !== "connection")) return false;
+    // If the request fails, the message reappears when its visibility timeout expires.
+    this.setVisibility([message], 0).catch(() => {});
+    return true;
+  }
+
+  close(unsettled: readonly SqsMessage[]): Promise<void> {
+    return this.setVisibility(unsettled, 0);
+  }
+
+  backlog(): Promise<number | undefined> {
+    return sumAttributes(this.sqs, this.queueUrl, ["ApproximateNumberOfMessages"]);
+  }
+
+  /** An empty response does not prove that the queue is empty. */
+  async isDrained(): Promise<boolean> {
+    return !(await this.backlog());
+  }
+
+  details(): Record<string, unknown> {
+    return { visibility_timeout_seconds: this.visibilitySeconds, expired_receipt_handles: this.expiredHandles };
+  }
+
+  private async receive(count: number, waitSeconds: number, abortSignal?: AbortSignal): Promise<SqsMessage[]> {
+    const { Messages = [] } = await this.sqs.receiveMessage(
+      {
+        QueueUrl: this.queueUrl,
+        MaxNumberOfMessages: count,
+        WaitTimeSeconds: waitSeconds,
+        VisibilityTimeout: this.visibilitySeconds,
+        MessageAttributeNames: ["All"],
+        MessageSystemAttributeNames: ["All"],
+      },
+      { ...(abortSignal && { abortSignal }) },
+    );
+    return Messages;
+  }
+
+  private setVisibility(messages: readonly SqsMessage[], VisibilityTimeout: number): Promise<void> {
+    return this.inBatches(messages, (entries) => {
+      const Entries = entries.map((entry) => ({ ...entry, VisibilityTimeout }));
+      return this.sqs.changeMessageVisibilityBatch({ QueueUrl: this.queueUrl, Entries });
+    });
+  }
+
+  private async inBatches(
+    messages: readonly SqsMessage[],
+    request: (entries: { Id: string; ReceiptHandle: string }[]) => Promise<{ Failed: FailedEntry[] | undefined }>,
+  ): Promise<void> {
+    const { log, target } = this.context;
+    const entries = messages.map(({ ReceiptHandle }, i) => ({ Id: `${i}`, ReceiptHandle: ReceiptHandle! }));
+    const requests = [];
+    for (let i = 0; i < entries.length; i += MAX_ENTRIES) requests.push(request(entries.slice(i, i + MAX_ENTRIES)));
+    const failures = (await Promise.all(requests)).flatMap(({ Failed = [] }) => Failed);
+    const unexpected = failures.find(({ Code = "" }) => !EXPIRED_HANDLE.test(Code));
+    // A permanent error would stop the route, although the queue will redeliver the message.
+    if (unexpected) throw entryError({ ...unexpected, SenderFault: false }, target);
+    if (failures.length === 0) return;
+    this.expiredHandles += failures.length;
+    log.warn(`the receipt handles of ${failures.length} messages from ${target} expired; they may be delivered twice`);
+  }
+}

@@ -1,0 +1,119 @@
+import { fork } from "node:child_process";
+import { delimiter, dirname, join, resolve } from "node:path";
+import { type ConnectContext, errors, orAborted } from "@mqb/sdk";
+import { type Config, connectionName, MAX_MESSAGE_BYTES } from "./config.ts";
+import { callError } from "./errors.ts";
+import type { Api, Request, Response } from "./protocol.ts";
+import type { Settings } from "./session.ts";
+
+/** Where the MQI calls of one endpoint are executed. */
+export interface Helper {
+  send(request: Request): void;
+  kill(): void;
+}
+
+export type StartHelper = (onResponse: (response: Response) => void, onExit: (error: Error) => void) => Helper;
+
+/** A process rather than a thread, because a thread cannot be stopped while it is blocked in the C client. */
+export const forkHelper: StartHelper = (onResponse, onExit) => {
+  const child = fork(new URL("../dist/helper.js", import.meta.url), {
+    serialization: "advanced",
+    stdio: ["ignore", "ignore", "ignore", "ipc"],
+    execArgv: [],
+    env: helperEnv(process.env),
+  });
+  child.on("message", onResponse).on("error", onExit);
+  child.on("exit", (code, signal) => onExit(new Error(`the IBM MQ helper process exited with ${signal ?? code}`)));
+  return { send: (request) => child.send(request), kill: () => child.kill("SIGKILL") };
+};
+
+function helperEnv(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  const { MQB_IBM_MQ_LIB: library, MQ_INSTALLATION_PATH: installation } = env;
+  const isWindows = process.platform === "win32";
+  const directory = library ? dirname(library) : installation && join(installation, isWindows ? "bin64" : "lib64");
+  if (!directory) return env;
+  const variable = isWindows ? "PATH" : process.platform === "darwin" ? "DYLD_LIBRARY_PATH" : "LD_LIBRARY_PATH";
+  const path = [directory, env[variable]].filter(Boolean).join(delimiter);
+  return { ...env, [variable]: path, MQIJS_PREFER_INSTALLED_LIBRARY: "1" };
+}
+
+/** The asynchronous interface to a session in a helper. */
+export class Client {
+  private readonly helper: Helper;
+  private readonly target: string;
+  private readonly pending: ((response: Response) => void)[] = [];
+  private lastResponse: Response | undefined;
+
+  private constructor(start: StartHelper, { target, fail }: ConnectContext) {
+    this.target = target;
+    this.helper = start(
+      (response) => this.pending.shift()?.(response),
+      (cause) => {
+        this.end(cause.message);
+        fail(errors.CONNECTION_LOST({ target }, { cause }));
+      },
+    );
+  }
+
+  static async connect(start: StartHelper, config: Config, context: ConnectContext): Promise<Client> {
+    const client = new Client(start, context);
+    try {
+      await orAborted(client.call("connect", settingsOf(config, context)), context.signal);
+      return client;
+    } catch (error) {
+      client.destroy();
+      throw error;
+    }
+  }
+
+  async call<M extends keyof Api>(method: M, ...args: Parameters<Api[M]>): Promise<ReturnType<Api[M]>> {
+    const { result, failure } =
+      this.lastResponse ??
+      (await new Promise<Response>((settle) => {
+        this.pending.push(settle);
+        this.helper.send({ method, args });
+      }));
+    if (failure) throw callError(failure, this.target);
+    return result as ReturnType<Api[M]>;
+  }
+
+  async close(): Promise<void> {
+    await this.call("close");
+    this.destroy();
+  }
+
+  /** The queue manager backs out the work of a process that ends without disconnecting. */
+  destroy(): void {
+    this.end("the connection is closed");
+    this.helper.kill();
+  }
+
+  private end(message: string): void {
+    this.lastResponse ??= { failure: { reason: "MQRC_CONNECTION_BROKEN", message } };
+    for (const settle of this.pending.splice(0)) settle(this.lastResponse);
+  }
+}
+
+function settingsOf(config: Config, { baseDir }: ConnectContext): Settings {
+  const { username, password, tls } = config;
+  const keyRepository = tls?.cert_file ?? tls?.key_repository;
+  return {
+    connectionName: connectionName(config.url)!,
+    queueManager: config.queue_manager,
+    channel: config.channel,
+    maxMessageBytes: MAX_MESSAGE_BYTES,
+    ...(username && { login: { user: username, password: password ?? "" } }),
+    ...(tls?.required && {
+      tls: {
+        cipherSpec: tls.cipher_spec!,
+        keyRepository: keyRepository ? resolve(baseDir, keyRepository) : undefined,
+        password: tls.cert_password ?? tls.key_repository_password ?? undefined,
+        verify: !tls.accept_invalid_certs,
+      },
+    }),
+    isTopic: Boolean(config.topic),
+    inquire: !config.disable_status_inq,
+    bufferBytes: config.max_message_size,
+    maxConnections: config.max_connections,
+  };
+}

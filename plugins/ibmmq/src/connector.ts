@@ -1,0 +1,42 @@
+import { API_VERSION, defineConnector, definePlugin, type Plugin } from "@mqb/sdk";
+import { Client, type StartHelper } from "./client.ts";
+import { type Config, check, connectionName, destinationOf, schema } from "./config.ts";
+import { sink } from "./sink.ts";
+import { source } from "./source.ts";
+
+export function createPlugin(startHelper: StartHelper): Plugin {
+  const connector = defineConnector<Config, Client>({
+    name: "ibmmq",
+    description: "Queues and topics of an IBM MQ queue manager (not verified against a server)",
+    schema,
+    check,
+    uri: {
+      schemes: ["ibmmq", "ibm-mq"],
+      config({ body }) {
+        const [, hosts, queue] = /^(?:\/\/)?([^/]*)\/?(.*)$/s.exec(body)!;
+        return { ...(hosts && { url: connectionName(hosts) ?? hosts }), ...(queue && { queue }) };
+      },
+      uri(config) {
+        const hosts = (config as Config).url.replace(/\((\d+)\)/g, ":$1");
+        return { scheme: "ibmmq", body: `//${hosts}`, params: [] };
+      },
+    },
+    target: (config, context) =>
+      `IBM MQ ${config.topic ? "topic" : "queue"} "${destinationOf(config, context)}" at ${connectionName(config.url)}`,
+    client: {
+      connect: (config, context) => Client.connect(startHelper, config, context),
+      close: (client) => client.close(),
+      destroy: (client) => client.destroy(),
+    },
+    async probe(context) {
+      const { client, config, side, target } = context;
+      const name = destinationOf(config, context);
+      if (name.includes("${")) return [];
+      await client.call(side === "input" ? "openInput" : "openOutput", name);
+      return [{ check: "exists", ok: true, detail: `opened ${target} for ${side}` }];
+    },
+    source,
+    sink,
+  });
+  return definePlugin({ name: "@mqb/ibmmq", apiVersion: API_VERSION, ...connector });
+}

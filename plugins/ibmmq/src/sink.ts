@@ -1,0 +1,42 @@
+import { ACCEPTED, batchSink, Destination, failed, outgoingMetadata } from "@mqb/sdk";
+import type { Client } from "./client.ts";
+import { type Config, destinationOf, MAX_MESSAGE_BYTES, queueProblem } from "./config.ts";
+import { toMqMessage } from "./convert.ts";
+import { putError } from "./errors.ts";
+import type { MqMessage } from "./session.ts";
+
+/** Half of a queue manager's default limit for one unit of work. */
+const MAX_UNCOMMITTED = 5000;
+const MAX_UNCOMMITTED_BYTES = 16 * 1024 * 1024;
+
+function topicProblem(topic: string): string | undefined {
+  return /^[^\0]{1,10240}$/.test(topic) ? undefined : "a topic string has 1 to 10,240 characters and no NUL";
+}
+
+export const sink = batchSink<Config, Client, MqMessage & { readonly name: string }>({
+  capabilities: () => ({ confirms: true }),
+  async open(context) {
+    const { client, config, log, target } = context;
+    const names = new Destination(destinationOf(config, context), context, config.topic ? topicProblem : queueProblem);
+    if (names.constant !== undefined) await client.call("openOutput", names.constant);
+    let warned = false;
+    return {
+      limits: { messages: MAX_UNCOMMITTED, bytes: MAX_UNCOMMITTED_BYTES, messageBytes: MAX_MESSAGE_BYTES },
+      groupBy: ({ name }) => name,
+      toRecord(batch, index) {
+        const metadata = batch.metadata(index);
+        if (!warned && outgoingMetadata(metadata).length > 0) {
+          warned = true;
+          log.warn(`only payloads are sent to ${target}; the metadata of the messages is omitted`);
+        }
+        return { name: names.resolve(batch, index), ...toMqMessage(batch.payload(index), metadata) };
+      },
+      async write(records) {
+        const failures = await client.call("put", records[0]!.name, records);
+        return failures.map((failure) => (failure ? failed(putError(failure, target)) : ACCEPTED));
+      },
+      capacity: (await client.call("depth"))?.max,
+      backlog: async () => (await client.call("depth"))?.current,
+    };
+  },
+});

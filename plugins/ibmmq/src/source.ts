@@ -1,0 +1,69 @@
+import { pollSource } from "@mqb/sdk";
+import type { Client } from "./client.ts";
+import { type Config, destinationOf } from "./config.ts";
+import { toMessage } from "./convert.ts";
+import type { MqMessage } from "./session.ts";
+
+/** A waiting get delays commits and closing, so the wait is split into slices. */
+const IDLE_WAIT_MS = 250;
+const BUSY_WAIT_MS = 10;
+
+/** The messages of one get. They are committed together, or backed out together if any of them is nacked. */
+interface Unit {
+  readonly id: number;
+  unsettled: number;
+  commit: boolean;
+}
+
+interface Item {
+  readonly message: MqMessage;
+  readonly unit: Unit;
+}
+
+export const source = pollSource<Config, Client, Item>({
+  capabilities: ({ topic }) => ({
+    redelivery: topic ? "in-process" : "durable",
+    orderedCommit: false,
+    stableIds: true,
+    bounded: !topic,
+  }),
+  hints: ({ topic }) => (topic ? { ephemeralSetting: "topic", durableSetting: "queue" } : {}),
+  toMessage: ({ message }, context) => toMessage(message, destinationOf(context.config, context)),
+  async open(context) {
+    const { client, config, clock } = context;
+    await client.call("openInput", destinationOf(config, context));
+    let openUnits = 0;
+
+    const settle = async (items: readonly Item[], commit: boolean): Promise<void> => {
+      for (const { unit } of items) {
+        unit.commit &&= commit;
+        if (--unit.unsettled > 0) continue;
+        await client.call("settle", unit.id, unit.commit);
+        openUnits--;
+      }
+    };
+
+    return {
+      intervalMs: BUSY_WAIT_MS,
+      async poll(max, signal) {
+        const deadline = clock.monotonic() + config.wait_timeout_ms;
+        do {
+          const waitMs = Math.min(openUnits > 0 ? BUSY_WAIT_MS : IDLE_WAIT_MS, config.wait_timeout_ms);
+          const result = await client.call("get", max, waitMs);
+          if (!result) break;
+          const { unit: id, messages } = result;
+          if (messages.length === 0) continue;
+          // A non-durable subscription ends with its connection, so an open unit of work would protect nothing.
+          if (config.topic) await client.call("settle", id, true);
+          else openUnits++;
+          const unit = { id, unsettled: messages.length, commit: true };
+          return messages.map((message) => ({ message, unit }));
+        } while (!signal.aborted && clock.monotonic() < deadline);
+        return [];
+      },
+      ...(!config.topic && { ack: (items) => settle(items, true), nack: (items) => settle(items, false) }),
+      capacity: (await client.call("depth"))?.max,
+      backlog: async () => (await client.call("depth"))?.current,
+    };
+  },
+});

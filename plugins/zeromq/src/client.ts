@@ -1,0 +1,55 @@
+import { once } from "node:events";
+import { connect } from "node:net";
+import { type ClientContext, errors, type MqbError, type ProbeContext, type ProbeResult } from "@mqb/sdk";
+import type * as zeromq from "zeromq";
+import { type Config, tcpAddress } from "./config.ts";
+
+/** Each source and sink creates its own socket, so the client is only the library. */
+export type Client = typeof zeromq;
+
+/** Binds or connects a socket, and closes it if that fails. Connecting succeeds even if there is no peer yet. */
+export async function attach(socket: zeromq.Socket, config: Config): Promise<void> {
+  const address = tcpAddress(config.url);
+  const url = address ? config.url.replace(/\/$/, "") : config.url;
+  try {
+    socket.ipv6 = address?.host.includes(":") ?? false;
+    socket.tcpKeepalive = 1;
+    // libzmq binds to interfaces and addresses, not to host names.
+    if (config.bind) await socket.bind(url.replace("tcp://localhost:", "tcp://127.0.0.1:"));
+    else socket.connect(url);
+  } catch (error) {
+    socket.close();
+    throw error;
+  }
+}
+
+/** Whether a send or receive timed out, or its socket was closed. */
+export function wouldBlock(error: unknown): boolean {
+  return (error as NodeJS.ErrnoException).code === "EAGAIN";
+}
+
+export function classify(cause: unknown, target: string): MqbError | undefined {
+  switch ((cause as NodeJS.ErrnoException | undefined)?.code) {
+    case "EADDRINUSE":
+      return errors.UNAVAILABLE({ target }, { cause, hint: "use another port; only one side can have bind: true" });
+    case "EINVAL":
+    case "ENODEV":
+    case "EPROTONOSUPPORT":
+      return errors.INVALID_URL({ target }, { cause, hint: "with bind: true, use * or a local IP address" });
+    default:
+      return undefined;
+  }
+}
+
+/** Opens a plain connection, because a peer would start to send messages to a ZeroMQ socket. */
+export async function probe(context: ProbeContext & ClientContext<Config, Client>): Promise<ProbeResult[]> {
+  const { url, bind } = context.config;
+  if (bind || url.startsWith("inproc:")) return [];
+  const socket = connect({ ...(tcpAddress(url) ?? { path: url.slice("ipc://".length) }), signal: context.signal });
+  try {
+    await once(socket, "connect");
+    return [{ check: "peer", ok: true, detail: `${url} accepts connections` }];
+  } finally {
+    socket.destroy();
+  }
+}

@@ -1,0 +1,74 @@
+import { type CheckContext, type Diagnostic, errors, field, integer, milliseconds, type Side } from "@mqb/sdk";
+import * as z from "zod";
+
+const SOCKET_TYPES = { input: ["pull", "sub", "rep"], output: ["push", "pub", "req"] } as const;
+
+export const schema = z.strictObject({
+  url: z.string().meta({
+    description: "The address: `tcp://host:port` or `ipc://path`.",
+    examples: ["tcp://127.0.0.1:5555"],
+    "x-mqb-listens": { when: "bind" },
+  }),
+  socket_type: z
+    .enum([...SOCKET_TYPES.input, ...SOCKET_TYPES.output])
+    .nullish()
+    .meta({ description: "Input: `pull` (default), `sub` or `rep`. Output: `push` (default), `pub` or `req`." }),
+  topic: z.string().nullish().meta({
+    description: "For `sub`, the prefix to subscribe to; default: everything. For `pub`, the topic or a template.",
+    "x-mqb-template": true,
+  }),
+  bind: field(z.boolean(), false, { description: "Listen on `url` instead of connecting to it." }),
+  format: field(z.enum(["raw_framed", "raw", "json"]), "raw_framed", {
+    description: "`raw_framed`: a metadata frame and a payload frame. `raw`: only the payload. `json`: an array per batch.",
+  }),
+  internal_buffer_size: field(integer(1, 2 ** 31 - 1), 128, {
+    description: "The high-water mark: the number of ZeroMQ messages queued per peer before the sender waits.",
+  }),
+  request_timeout_ms: field(milliseconds(1), 30_000, {
+    description: "How long `req` waits for a reply.",
+    "x-mqb-side": "output",
+  }),
+  linger_ms: field(integer(1, 86_400_000), 30_000, {
+    description: "How long to wait for queued messages to be sent on close, and in a drain for a peer to accept one.",
+    "x-mqb-side": "output",
+  }),
+  backend: z.enum(["try_omq", "try-omq", "omq", "zmq"]).nullish().meta({
+    description: "Selects a library in mq-bridge. mqb always uses libzmq, which interoperates with all of them.",
+  }),
+});
+
+/** The configuration of the `zeromq` endpoint. */
+export type ZeroMqConfig = z.input<typeof schema>;
+export type Config = z.output<typeof schema>;
+
+export function socketTypeOf(config: Config, side: Side): NonNullable<Config["socket_type"]> {
+  return config.socket_type ?? SOCKET_TYPES[side][0];
+}
+
+/** The host and port of a `tcp://` URL. */
+export function tcpAddress(url: string): { host: string; port: number } | undefined {
+  const [, ipv6, name, port] = /^tcp:\/\/(?:\[([\w:.%]+)\]|([\w.*-]+)):(\d{1,5})\/?$/.exec(url) ?? [];
+  return port && Number(port) <= 65_535 ? { host: (ipv6 ?? name)!, port: Number(port) } : undefined;
+}
+
+export function check(config: Config, { side }: CheckContext): Diagnostic[] {
+  const diagnostics: Diagnostic[] = [];
+  const report = (level: Diagnostic["level"], name: keyof Config, message: string, hint: string): void => {
+    diagnostics.push({ level, path: [name], code: errors.INVALID_CONFIG.code, message, hint });
+  };
+  const address = tcpAddress(config.url);
+  if (!address && !/^(ipc|inproc):\/\/./.test(config.url))
+    report("error", "url", "invalid ZeroMQ address", "use tcp://host:port or ipc://path");
+  if (address?.host === "*" && !config.bind) report("error", "url", "cannot connect to *", "set bind: true");
+  const type = socketTypeOf(config, side);
+  const allowed: readonly string[] = SOCKET_TYPES[side];
+  if (!allowed.includes(type))
+    report("error", "socket_type", `a ${type} socket cannot be an ${side}; use ${allowed.join(", ")}`, "change the type");
+  if (config.url.startsWith("ipc:") && type !== "req" && type !== "rep") {
+    const message = "over ipc://, libzmq loses messages if the sender closes while the receiver's queue is full";
+    report("warning", "url", message, "use tcp://127.0.0.1:PORT");
+  }
+  if (config.topic && type !== "pub" && type !== "sub")
+    report("warning", "topic", `topic has no effect on a ${type} socket`, "remove it, or use pub and sub");
+  return diagnostics;
+}

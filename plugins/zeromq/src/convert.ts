@@ -1,0 +1,100 @@
+import { isUtf8 } from "node:buffer";
+import { asBuffer, idFromText, isMap, Message, type Metadata, outgoingMetadata, SOURCE_PREFIX } from "@mqb/sdk";
+import * as z from "zod";
+import type { Config } from "./config.ts";
+
+type Format = Config["format"];
+export type Frame = Buffer | string;
+
+const TOPIC = `${SOURCE_PREFIX}zeromq_topic`;
+/** Metadata: frames before the payload that the format has no use for, as comma-separated Base64. */
+const EXTRA_FRAMES = `${SOURCE_PREFIX}zeromq_extra_frames`;
+
+/** Returns the frames of one message. They own their bytes, because libzmq reads them after `send` has resolved. */
+export function toFrames(message: Message, format: Format): Frame[] {
+  if (format === "json") return [toJsonArray([message])];
+  const payload = Buffer.from(message.payload);
+  if (format === "raw") return [payload];
+  const { metadata } = message;
+  return [metadata.size === 0 ? "{}" : JSON.stringify(Object.fromEntries(outgoingMetadata(metadata))), payload];
+}
+
+/** The frame of the `json` format, and of a reply in every format. */
+export function toJsonArray(messages: readonly Message[]): string {
+  return JSON.stringify(
+    messages.map((message) => {
+      const payload = asBuffer(message.payload);
+      const metadata = outgoingMetadata(message.metadata);
+      return {
+        message_id: message.id,
+        ...(isUtf8(payload) ? { payload: payload.toString() } : { payload_base64: payload.toString("base64") }),
+        ...(metadata.length > 0 && { metadata: Object.fromEntries(metadata) }),
+      };
+    }),
+  );
+}
+
+/**
+ * Converts one multipart ZeroMQ message.
+ * @param hasTopic The first of several frames is a topic.
+ * @param onExtraFrames Called if there are frames that the format does not define.
+ */
+export function fromFrames(frames: Buffer[], format: Format, hasTopic: boolean, onExtraFrames: () => void): Message[] {
+  const source: [string, string][] = [];
+  if (hasTopic && frames.length > 1) source.push([TOPIC, frames.shift()!.toString()]);
+  let messages: Message[];
+  if (format === "raw") {
+    messages = frames.map((frame) => new Message(frame));
+  } else {
+    const payload = frames.pop()!;
+    if (payload.length === 0 && frames.length === 0 && source.length === 0) return [];
+    const metadata = format === "raw_framed" && frames.length > 0 ? parseMetadata(frames.at(-1)!) : undefined;
+    if (metadata) frames.pop();
+    messages = (format === "json" ? fromJson(payload) : undefined) ?? [new Message(payload, metadata)];
+    if (frames.length > 0) {
+      source.push([EXTRA_FRAMES, frames.map((frame) => frame.toString("base64")).join(",")]);
+      onExtraFrames();
+    }
+  }
+  return source.length === 0 ? messages : messages.map((message) => message.with({ metadata: source }));
+}
+
+const stringMap = z.custom<Record<string, string>>(isStringMap);
+const common = { message_id: z.string(), metadata: stringMap.optional() };
+/** Strict, so that an application's JSON that resembles a message does not lose its other fields. */
+const envelopes = z.array(
+  z.union([
+    z.strictObject({ ...common, payload: z.union([z.string(), z.array(z.int().min(0).max(255))]) }),
+    z.strictObject({ ...common, payload_base64: z.base64() }),
+  ]),
+);
+
+/** Parses one message or an array of messages. Returns `undefined` for anything else. */
+export function fromJson(frame: Buffer): Message[] | undefined {
+  const json = parseJson(frame);
+  return envelopes.safeParse(Array.isArray(json) ? json : [json]).data?.map((envelope) => {
+    const payload = "payload" in envelope ? Buffer.from(envelope.payload) : Buffer.from(envelope.payload_base64, "base64");
+    return new Message(payload, toMetadata(envelope.metadata ?? {}), idFromText(envelope.message_id));
+  });
+}
+
+function parseMetadata(frame: Buffer): Metadata | undefined {
+  const json = frame.length === 0 ? {} : parseJson(frame);
+  return isStringMap(json) ? toMetadata(json) : undefined;
+}
+
+function toMetadata(json: Record<string, string>): Metadata {
+  return new Map(Object.entries(json).filter(([name]) => !name.startsWith(SOURCE_PREFIX)));
+}
+
+function isStringMap(json: unknown): json is Record<string, string> {
+  return isMap(json) && Object.values(json).every((value) => typeof value === "string");
+}
+
+function parseJson(frame: Buffer): unknown {
+  try {
+    return isUtf8(frame) ? JSON.parse(frame.toString()) : undefined;
+  } catch {
+    return undefined;
+  }
+}
