@@ -32,11 +32,9 @@
 - what: "aws source without queue_url"
   yaml: "{input: {aws: {region: eu-west-1}}}"
   error: ["aws.queue_url"]
-  needs: "@mqb/aws"
 - what: "zeromq with a socket type of the other side"
   yaml: '{input: {zeromq: {url: "tcp://127.0.0.1:5555", socket_type: push}}}'
   error: ["zeromq.socket_type", "pull", "sub", "rep"]
-  needs: "@mqb/zeromq"
 - what: "sqlx columns: auto with insert_query"
   yaml: '{output: {sqlx: {url: "postgres://localhost/d", table: t, columns: auto, insert_query: "INSERT INTO t (a) VALUES (${payload:a})"}}}'
   error: ["columns", "insert_query"]

@@ -48,11 +48,9 @@
 - what: "ibmmq with TLS and no tls.cipher_spec"
   yaml: '{input: {ibmmq: {url: "h(1414)", queue_manager: Q, channel: C, queue: A, tls: {required: true}}}}'
   error: ["ibmmq.tls.cipher_spec"]
-  needs: "@mqb/ibmmq"
 - what: "ibmmq.cipher_spec at the top level (old place)"
   yaml: '{input: {ibmmq: {url: "h(1414)", queue_manager: Q, channel: C, queue: A, cipher_spec: TLS_AES_256_GCM_SHA384}}}'
   error: ["ibmmq", "cipher_spec", "tls.cipher_spec"]
-  needs: "@mqb/ibmmq"
 - what: "tls.required with an http:// URL"
   yaml: '{output: {http: {url: "http://h/x", tls: {required: true}}}}'
   error: ["http", "tls.required"]
