@@ -12,6 +12,12 @@ catalogs:
     '@aws-sdk/client-s3':
       specifier: 3.1169.0
       version: 3.1169.0
+    '@aws-sdk/client-sns':
+      specifier: 3.1169.0
+      version: 3.1169.0
+    '@aws-sdk/client-sqs':
+      specifier: 3.1169.0
+      version: 3.1169.0
     '@aws-sdk/credential-provider-node':
       specifier: 3.973.2
       version: 3.973.2
@@ -231,9 +237,15 @@ catalogs:
     yaml-language-server:
       specifier: 1.21.0
       version: 1.21.0
+    zeromq:
+      specifier: 6.8.0
+      version: 6.8.0
     zod:
       specifier: 4.6.7
       version: 4.6.7
+
+overrides:
+  '@mqb/ibmmq>ibmmq': '-'
 
 packageExtensionsChecksum: sha256-mUove3XFfCNOkrGcIePXnwqP2MOFifJQNSPF+r8khS0=
 
@@ -753,6 +765,28 @@ importers:
         specifier: 'catalog:'
         version: 2.9.1
 
+  plugins/aws:
+    dependencies:
+      '@aws-sdk/client-sns':
+        specifier: 'catalog:'
+        version: 3.1169.0
+      '@aws-sdk/client-sqs':
+        specifier: 'catalog:'
+        version: 3.1169.0
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../../packages/sdk
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
+    devDependencies:
+      '@mqb/core':
+        specifier: workspace:*
+        version: link:../../packages/core
+      '@mqb/testkit':
+        specifier: workspace:*
+        version: link:../../packages/testkit
+
   plugins/clickhouse:
     dependencies:
       '@clickhouse/client':
@@ -1064,6 +1098,22 @@ importers:
       '@mqb/standard':
         specifier: workspace:*
         version: link:../standard
+      '@mqb/testkit':
+        specifier: workspace:*
+        version: link:../../packages/testkit
+
+  plugins/ibmmq:
+    dependencies:
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../../packages/sdk
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
+    devDependencies:
+      '@mqb/core':
+        specifier: workspace:*
+        version: link:../../packages/core
       '@mqb/testkit':
         specifier: workspace:*
         version: link:../../packages/testkit
@@ -1680,6 +1730,25 @@ importers:
         specifier: 'catalog:'
         version: 2.9.1
 
+  plugins/zeromq:
+    dependencies:
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../../packages/sdk
+      zeromq:
+        specifier: 'catalog:'
+        version: 6.8.0
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
+    devDependencies:
+      '@mqb/core':
+        specifier: workspace:*
+        version: link:../../packages/core
+      '@mqb/testkit':
+        specifier: workspace:*
+        version: link:../../packages/testkit
+
   scripts:
     dependencies:
       '@mqb/core':
@@ -1727,6 +1796,9 @@ importers:
       '@aws-sdk/client-s3':
         specifier: 'catalog:'
         version: 3.1169.0
+      '@aws-sdk/client-sqs':
+        specifier: 'catalog:'
+        version: 3.1169.0
       '@cloudamqp/amqp-client':
         specifier: 'catalog:'
         version: 4.1.1
@@ -1748,6 +1820,9 @@ importers:
       pg:
         specifier: 'catalog:'
         version: 8.23.1
+      zeromq:
+        specifier: 'catalog:'
+        version: 6.8.0
     devDependencies:
       '@types/pg':
         specifier: 'catalog:'
@@ -2068,6 +2143,14 @@ packages:
     resolution: {integrity: sha512-5IjQ2R1TM5lMuUvCvCfGNG9q6g3nxdputC9FY7YQJf1ygVUwsOruEYxQqpjik1nZdl8mNvV57Mhivtp2JbgBtg==}
     engines: {node: '>=20.0.0'}
 
+  '@aws-sdk/client-sns@3.1169.0':
+    resolution: {integrity: sha512-7cSOeXdbMsPHDl5gr/ingXmVAptFKg5VUo5Iw3SRXmioAQNGGFh8j26boGxM5pE3LURj6VOlxl4UE7umygO4pQ==}
+    engines: {node: '>=20.0.0'}
+
+  '@aws-sdk/client-sqs@3.1169.0':
+    resolution: {integrity: sha512-7bX9EB7CH/L/CuYv/4l3/LlBofBfyjZqFHbsLHJ/Wki08fMsq6g/RCsCKU29UmCINLdX13Un9YtWu5Gv8pHxCA==}
+    engines: {node: '>=20.0.0'}
+
   '@aws-sdk/core@3.982.2':
     resolution: {integrity: sha512-HfR8wRRXRAXC1/baKX3oLhTd9oky9ZRaDLSRFx8wufNH0eiOgLBbiaaJ6cInbNePQ5Udl4dlP8KqX7f4wScFQg==}
     engines: {node: '>=20.0.0'}
@@ -2106,6 +2189,10 @@ packages:
 
   '@aws-sdk/middleware-sdk-s3@3.972.98':
     resolution: {integrity: sha512-EQoNB4sJF5Wst/fPVLP3yct/p/DjpAi2VuqiNTT++XaXT+B1qRRnmx8xHvqaE7pWNnMe/mOnsVCxBhnBevJlZA==}
+    engines: {node: '>=20.0.0'}
+
+  '@aws-sdk/middleware-sdk-sqs@3.972.54':
+    resolution: {integrity: sha512-wv0gHkeZahGTa3dlWYk7Wx0f/POqEhJiBrTmsGz25BHrgZe0psQr7ycevVEr9SX18sHyPjlxtf7cRUr5uzOV4A==}
     engines: {node: '>=20.0.0'}
 
   '@aws-sdk/nested-clients@3.998.10':
@@ -4457,6 +4544,10 @@ packages:
     resolution: {integrity: sha512-rwHwUfXL40Chm1r08yrhU3qpUvdVlgkKNeyeGPOxnW8/SyVDvgRaed/Uz54AqWNaTCAThlj6QAs3TZcKI0xDEw==}
     engines: {node: '>=0.10.0'}
 
+  cmake-ts@1.0.2:
+    resolution: {integrity: sha512-5l++JHE7MxFuyV/OwJf3ek7ZZN1aGPFPM5oUz6AnK5inQAPe4TFXRMz5sA2qg2FRgByPWdqO+gSfIPo8GzoKNQ==}
+    hasBin: true
+
   color-convert@2.0.1:
     resolution: {integrity: sha512-RRECPsj7iu/xb5oKYcsFHSppFNnsj/52OVTRKb4zP5onXwVF3zVmmToNcOfGC+CRDpfK/U584fMg38ZHCaElKQ==}
     engines: {node: '>=7.0.0'}
@@ -6368,6 +6459,10 @@ packages:
     resolution: {integrity: sha512-rVksvsnNCdJ/ohGc6xgPwyN8eheCxsiLM8mxuE/t/mOVqJewPuO1miLpTHQiRgTKCLexL4MeAFVagts7HmNZ2Q==}
     engines: {node: '>=10'}
 
+  zeromq@6.8.0:
+    resolution: {integrity: sha512-0LBpwZKNn4e6YZRDuHVvzXsSHlCx6nTk2B0O9KWQ2vUe3lau7PYPcmnFpJfOwEUTNcKn39x4GgzVU+dQyIJnNg==}
+    engines: {node: '>= 12'}
+
   zod@4.6.7:
     resolution: {integrity: sha512-g8W2D2kU6a8untc053fX1uVBKzM7yqAxW/3zwk83+6RyF2+SKOuV+c0wBDhUwzV1PaGapmZH+rmcUzPf+3CGwg==}
 
@@ -6586,6 +6681,29 @@ snapshots:
       '@smithy/types': 4.21.0
       tslib: 2.9.1
 
+  '@aws-sdk/client-sns@3.1169.0':
+    dependencies:
+      '@aws-sdk/core': 3.982.2
+      '@aws-sdk/credential-provider-node': 3.973.2
+      '@aws-sdk/types': 3.975.2
+      '@smithy/core': 3.43.3
+      '@smithy/fetch-http-handler': 5.8.1
+      '@smithy/node-http-handler': 4.14.2
+      '@smithy/types': 4.21.0
+      tslib: 2.9.1
+
+  '@aws-sdk/client-sqs@3.1169.0':
+    dependencies:
+      '@aws-sdk/core': 3.982.2
+      '@aws-sdk/credential-provider-node': 3.973.2
+      '@aws-sdk/middleware-sdk-sqs': 3.972.54
+      '@aws-sdk/types': 3.975.2
+      '@smithy/core': 3.43.3
+      '@smithy/fetch-http-handler': 5.8.1
+      '@smithy/node-http-handler': 4.14.2
+      '@smithy/types': 4.21.0
+      tslib: 2.9.1
+
   '@aws-sdk/core@3.982.2':
     dependencies:
       '@aws-sdk/types': 3.975.2
@@ -6686,6 +6804,13 @@ snapshots:
     dependencies:
       '@aws-sdk/core': 3.982.2
       '@aws-sdk/signature-v4-multi-region': 3.996.53
+      '@aws-sdk/types': 3.975.2
+      '@smithy/core': 3.43.3
+      '@smithy/types': 4.21.0
+      tslib: 2.9.1
+
+  '@aws-sdk/middleware-sdk-sqs@3.972.54':
+    dependencies:
       '@aws-sdk/types': 3.975.2
       '@smithy/core': 3.43.3
       '@smithy/types': 4.21.0
@@ -8661,6 +8786,8 @@ snapshots:
       wrap-ansi: 7.0.0
 
   cluster-key-slot@1.1.1: {}
+
+  cmake-ts@1.0.2: {}
 
   color-convert@2.0.1:
     dependencies:
@@ -10700,6 +10827,11 @@ snapshots:
       yargs-parser: 20.2.9
 
   yocto-queue@0.1.0: {}
+
+  zeromq@6.8.0:
+    dependencies:
+      cmake-ts: 1.0.2
+      node-addon-api: 8.9.2
 
   zod@4.6.7: {}
 
