@@ -17,11 +17,11 @@ describe("a password with characters that end it in a URL", () => {
   it.each([RAW, "a/b", "a?b", "a#b", "a/b?c=d&e", "p@ss/w?rd#1"])("is refused in a configuration: %s", (password) => {
     const url = JSON.stringify(`amqp://svc:${password}@localhost/%2Fteam`);
     const lines = routeLines(
-      `input: {memory: {topic: a}}, output: {pulsar: {url: ${url}}}`,
+      `input: {memory: {topic: a}}, output: {my_broker: {url: ${url}}}`,
     );
     expect(lines).toContainEqual(
       expect.stringMatching(
-        /^error MQB_LINT_URL_PASSWORD .*the password in "url" of "pulsar".*percent-encode/,
+        /^error MQB_LINT_URL_PASSWORD .*the password in "url" of "my_broker".*percent-encode.*"password"/,
       ),
     );
     expect(lines.join()).not.toContain(password);
@@ -51,7 +51,7 @@ describe("a password with characters that end it in a URL", () => {
 
   it("is seen in what a variable gives, which nobody has encoded", () => {
     const lines = routeLines(
-      'input: {memory: {topic: a}}, output: {pulsar: {url: "amqp://u:${PW}@h"}}',
+      'input: {memory: {topic: a}}, output: {my_broker: {url: "amqp://u:${PW}@h"}}',
       { PW: "a/b" },
     );
     expect(lines).toContainEqual(expect.stringContaining("MQB_LINT_URL_PASSWORD"));

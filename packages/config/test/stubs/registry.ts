@@ -56,6 +56,7 @@ export function stubsPlugin({ without = [], opened = neverOpened }: StubsOptions
       ...Object.fromEntries(missing.map(([name, stub]) => [name, endpointOf(stub, opened)])),
       my_sink: foreign("both", opened),
       pulsar: foreign("both", opened),
+      my_broker: endpointOf({ from: "", sides: "both", fields: "url! username password:secret" }, opened),
     },
     middlewares: {
       my_enricher: foreignMiddleware(),
