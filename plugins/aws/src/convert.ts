@@ -55,7 +55,12 @@ export function toMessage(received: SqsMessage, warn: (text: string) => void): M
  * @param onOmitted Called with the key of metadata that cannot be an attribute.
  * @throws `REJECTED` if SQS and SNS cannot represent the payload or a metadata value.
  */
-export function toContent(message: Message, binary: boolean, target: string, onOmitted: (key: string) => void): Content {
+export function toContent(
+  message: Message,
+  binary: boolean,
+  target: string,
+  onOmitted: (key: string) => void,
+): Content {
   const reject = (reason: string, hint?: string) => errors.REJECTED({ target, reason }, { ...(hint && { hint }) });
   const payload = asBuffer(message.payload);
   if (payload.length === 0) throw reject("the payload is empty");

@@ -39,7 +39,11 @@ describe("output recorded from mq-bridge", () => {
     const topic = name.includes("sns") ? await subscribedTopic() : undefined;
     const queue = await elasticmq.queue();
     const batch = input.map(({ message_id, payload, payload_base64, metadata = {} }) => {
-      return new Message(payload ?? Buffer.from(payload_base64!, "base64"), new Map(Object.entries(metadata)), message_id);
+      return new Message(
+        payload ?? Buffer.from(payload_base64!, "base64"),
+        new Map(Object.entries(metadata)),
+        message_id,
+      );
     });
     const { errors } = await send({ ...(topic?.config ?? queue), binary_payload_mode: binary }, batch);
     expect([...errors.keys()].map((i) => batch[i]!.id)).toEqual(rejected);
@@ -55,7 +59,11 @@ describe("SQS input", () => {
   it("decodes a body only if it is marked and valid Base64, and uses the SQS message id", async () => {
     const queue = await elasticmq.queue();
     const ids: string[] = [];
-    for (const [MessageBody, marker] of [["/wAB", "true"], ["!not base64", "true"], ["/wAB", "false"]] as const) {
+    for (const [MessageBody, marker] of [
+      ["/wAB", "true"],
+      ["!not base64", "true"],
+      ["/wAB", "false"],
+    ] as const) {
       const MessageAttributes = { aws_binary_encoded: text(marker), "mqb.src.x": text("1") };
       ids.push((await sqs.sendMessage({ QueueUrl: queue.queue_url, MessageBody, MessageAttributes })).MessageId!);
     }

@@ -86,7 +86,10 @@ export function queueFixture(server: Server, attributes: Record<string, string> 
         output,
         via({ host, port }: Address) {
           const endpoint_url = `http://${host}:${port}`;
-          return { input: { ...input, endpoint_url, visibility_timeout_seconds: 2 }, output: { ...output, endpoint_url } };
+          return {
+            input: { ...input, endpoint_url, visibility_timeout_seconds: 2 },
+            output: { ...output, endpoint_url },
+          };
         },
         cleanup: async () => void (await server.sqs.deleteQueue({ QueueUrl: output.queue_url })),
       };
@@ -128,7 +131,11 @@ export function testBridge() {
   const bridge = createBridge({ registry, log });
   onTestFinished(async () => void (await bridge.stop({ graceMs: 0 })));
   const route = (aws: object, options: object = {}, run?: RouteRunOptions): Route =>
-    bridge.route(randomUUID(), { input: { aws }, output: { collect: {} }, reconnect_interval_ms: 20, ...options } as never, run);
+    bridge.route(
+      randomUUID(),
+      { input: { aws }, output: { collect: {} }, reconnect_interval_ms: 20, ...options } as never,
+      run,
+    );
   async function drain(aws: object, options: object = {}): Promise<readonly Message[]> {
     const draining = route({ wait_time_seconds: 0, ...aws }, { exit_on_empty: true, ...options });
     await draining.start();

@@ -80,8 +80,10 @@ export function check(config: Config, context: CheckContext): Diagnostic[] {
   if (problem) report("error", "queue", problem, "set queue to a name such as DEV.QUEUE.1");
   if (config.tls?.required && !config.tls.cipher_spec)
     report("error", "tls.cipher_spec", "TLS requires tls.cipher_spec", "use the CipherSpec of the channel");
-  if (config.password && !config.username) report("error", "password", "a password requires a user name", "set username");
+  if (config.password && !config.username)
+    report("error", "password", "a password requires a user name", "set username");
   if (config.topic && config.queue) report("warning", "queue", "queue has no effect with topic", "remove one of them");
-  if (config.internal_buffer_size) report("note", "internal_buffer_size", "internal_buffer_size has no effect", "remove it");
+  if (config.internal_buffer_size)
+    report("note", "internal_buffer_size", "internal_buffer_size has no effect", "remove it");
   return diagnostics;
 }

@@ -2,7 +2,11 @@ import { type ErrorCode, errors, type MqbError } from "@mqb/sdk";
 import { type Failure, INVALID_MESSAGE, NO_CAPACITY, TOO_LARGE } from "./reasons.ts";
 
 const REASONS: readonly (readonly [RegExp, ErrorCode, hint?: string])[] = [
-  [/^LOAD_FAILED$/, "INVALID_CONFIG", "run npm install ibmmq, and install the IBM MQ C client if that did not download it"],
+  [
+    /^LOAD_FAILED$/,
+    "INVALID_CONFIG",
+    "run npm install ibmmq, and install the IBM MQ C client if that did not download it",
+  ],
   [/HOST_NOT_AVAILABLE|Q_MGR_NOT_AVAILABLE|CHANNEL_NOT_AVAILABLE/, "CONNECT_FAILED"],
   [/Q_MGR_NAME_ERROR|UNKNOWN_CHANNEL_NAME|CHANNEL_CONFIG_ERROR/, "CONNECT_FAILED", "check queue_manager and channel"],
   [/_SSL_|KEY_REPOSITORY|CIPHER/, "CONNECT_FAILED", "check tls.cipher_spec and the key repository in tls.cert_file"],
@@ -16,7 +20,8 @@ const REASONS: readonly (readonly [RegExp, ErrorCode, hint?: string])[] = [
 
 /** Classifies the failure of a call. The result never blames a message. */
 export function callError({ reason, message }: Failure, target: string): MqbError {
-  if (reason === "MQRC_NOT_AUTHORIZED" && message.includes("CONNX")) return errors.AUTH_FAILED({ target, reason: message });
+  if (reason === "MQRC_NOT_AUTHORIZED" && message.includes("CONNX"))
+    return errors.AUTH_FAILED({ target, reason: message });
   const [, code = "UNAVAILABLE", hint] = REASONS.find(([pattern]) => pattern.test(reason)) ?? [];
   return errors[code]({ target, reason: message }, { ...(hint && { hint }) });
 }

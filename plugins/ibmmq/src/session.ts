@@ -223,7 +223,12 @@ export class Session {
     const options = new mq.MQPMO();
     options.Options = mq.MQC.MQPMO_SYNCPOINT | mq.MQC.MQPMO_FAIL_IF_QUIESCING;
     try {
-      mq.PutSync(output, Object.assign(new mq.MQMD(), { Persistence: mq.MQC.MQPER_PERSISTENT }, descriptor), options, data);
+      mq.PutSync(
+        output,
+        Object.assign(new mq.MQMD(), { Persistence: mq.MQC.MQPER_PERSISTENT }, descriptor),
+        options,
+        data,
+      );
       return undefined;
     } catch (error) {
       if ((error as MqError).mqcc === mq.MQC.MQCC_WARNING) return undefined;

@@ -142,7 +142,8 @@ export class QueueManager {
       },
       ConnxSync: (_name, options, callback) => {
         this.connectOptions.push(options);
-        if (options.SecurityParms?.Password === "wrong-password") return callback(mqError("CONNX", "NOT_AUTHORIZED"), {});
+        if (options.SecurityParms?.Password === "wrong-password")
+          return callback(mqError("CONNX", "NOT_AUTHORIZED"), {});
         const connection = new Connection();
         owned.push(connection);
         this.connections.add(connection);
@@ -156,13 +157,19 @@ export class QueueManager {
         const [connection, options] = [live(handle), Number(flags)];
         if (ObjectType === MQC.MQOT_TOPIC) {
           const queues = () =>
-            this.subscriptions.filter((one) => one.topic === ObjectString && !one.connection.broken).map(({ queue }) => queue);
+            this.subscriptions
+              .filter((one) => one.topic === ObjectString && !one.connection.broken)
+              .map(({ queue }) => queue);
           return callback(null, { connection, options, queues } satisfies Opened);
         }
         const queue = this.queues.get(ObjectName!);
         if (!queue) return callback(mqError("OPEN", "UNKNOWN_OBJECT_NAME"), {});
         const fault = options & MQC.MQOO_INQUIRE && !queue.allowsInquire ? "NOT_AUTHORIZED" : queue.faults.OPEN;
-        callback(fault ? mqError("OPEN", fault) : null, { connection, options, queues: () => [queue] } satisfies Opened);
+        callback(fault ? mqError("OPEN", fault) : null, {
+          connection,
+          options,
+          queues: () => [queue],
+        } satisfies Opened);
       },
       CloseSync() {},
       SubSync: (handle, _queue, { ObjectString: topic }, callback) => {
@@ -191,7 +198,10 @@ export class QueueManager {
           if (data.length > queue.maxLength) throw mqError("PUT", "MSG_TOO_BIG_FOR_Q");
           if (queue.messages.length + queue.uncommitted >= queue.maxDepth) throw mqError("PUT", "Q_FULL");
           queue.uncommitted++;
-          connection.put.push([queue, { descriptor: { ...descriptor, MsgId: descriptor.MsgId ?? randomBytes(24) }, data }]);
+          connection.put.push([
+            queue,
+            { descriptor: { ...descriptor, MsgId: descriptor.MsgId ?? randomBytes(24) }, data },
+          ]);
         }
         if (!(Number(Options) & MQC.MQPMO_SYNCPOINT)) connection.end(true);
       },

@@ -36,7 +36,12 @@ it("commits the messages that fit into the queue, and warns about omitted metada
   queue.maxDepth = 2;
   const { send, publisher, log } = await openSink(plugin, { queue: name });
   const full = { type: "failed", error: { code: "MQB_THROTTLED" } };
-  expect(await send(messages(4, { metadata: true }))).toMatchObject([{ type: "accepted" }, { type: "accepted" }, full, full]);
+  expect(await send(messages(4, { metadata: true }))).toMatchObject([
+    { type: "accepted" },
+    { type: "accepted" },
+    full,
+    full,
+  ]);
   expect(queue.messages).toHaveLength(2);
   expect(publisher.status!().capacity).toBe(2);
   expect(log.at("warn")).toHaveLength(1);
@@ -45,20 +50,30 @@ it("commits the messages that fit into the queue, and warns about omitted metada
 it.each([
   ["LE", 546],
   ["BE", 273],
-] as const)("separates %s properties from the payload, and restores them and the descriptor", async (order, Encoding) => {
-  const { manager, plugin, name, queue } = setup();
-  const header = Buffer.from(`RFH ${"\0".repeat(16)}MQSTR   ${"\0".repeat(12)}<usr><k>v</k></usr> `, "latin1");
-  header[`writeUInt32${order}`](header.length, 8);
-  const ids = { MsgId: Buffer.alloc(24, 0xfe), CorrelId: Buffer.alloc(24, 7) };
-  const descriptor = { ...ids, Format: "MQHRF2", Encoding, CodedCharSetId: 1208, ReplyToQ: "REPLIES", Persistence: 0 };
-  const original = { descriptor, data: Buffer.concat([header, Buffer.from("body")]) };
-  queue.messages.push(original);
-  const { batch } = await (await openSource(plugin, { queue: name })).receive();
-  expect([batch.at(0).text(), batch.id(0)]).toEqual(["body", hashId(ids.MsgId)]);
-  const copy = manager.define();
-  await (await openSink(plugin, { queue: copy.name })).send([...batch]);
-  expect(copy.queue.messages).toEqual([original]);
-});
+] as const)(
+  "separates %s properties from the payload, and restores them and the descriptor",
+  async (order, Encoding) => {
+    const { manager, plugin, name, queue } = setup();
+    const header = Buffer.from(`RFH ${"\0".repeat(16)}MQSTR   ${"\0".repeat(12)}<usr><k>v</k></usr> `, "latin1");
+    header[`writeUInt32${order}`](header.length, 8);
+    const ids = { MsgId: Buffer.alloc(24, 0xfe), CorrelId: Buffer.alloc(24, 7) };
+    const descriptor = {
+      ...ids,
+      Format: "MQHRF2",
+      Encoding,
+      CodedCharSetId: 1208,
+      ReplyToQ: "REPLIES",
+      Persistence: 0,
+    };
+    const original = { descriptor, data: Buffer.concat([header, Buffer.from("body")]) };
+    queue.messages.push(original);
+    const { batch } = await (await openSource(plugin, { queue: name })).receive();
+    expect([batch.at(0).text(), batch.id(0)]).toEqual(["body", hashId(ids.MsgId)]);
+    const copy = manager.define();
+    await (await openSink(plugin, { queue: copy.name })).send([...batch]);
+    expect(copy.queue.messages).toEqual([original]);
+  },
+);
 
 it("publishes to a templated topic, and redelivers a nacked publication", async () => {
   const { plugin } = setup();
@@ -79,14 +94,24 @@ it("works without the authority to inquire", async () => {
 
 it("passes the addresses, credentials and TLS settings to the client", async () => {
   const { manager, plugin, name } = setup();
-  const tls = { required: true, cipher_spec: "ANY", key_repository: "/keys/key", cert_password: "p", accept_invalid_certs: true };
+  const tls = {
+    required: true,
+    cipher_spec: "ANY",
+    key_repository: "/keys/key",
+    cert_password: "p",
+    accept_invalid_certs: true,
+  };
   const config = { url: "a:1414, b(1415)", queue: name, username: "app", password: "wrong-password", tls };
   await expect(openSink(plugin, config)).rejects.toMatchObject({ code: "MQB_AUTH_FAILED" });
   expect(manager.connectOptions).toMatchObject([
     {
       ClientConn: { ConnectionName: "a(1414),b(1415)", ChannelName: "APP.SVRCONN", SSLCipherSpec: "ANY" },
       SecurityParms: { UserId: "app" },
-      SSLConfig: { KeyRepository: "/keys/key", KeyRepoPassword: "p", CertificateValPolicy: MQC.MQ_CERT_VAL_POLICY_NONE },
+      SSLConfig: {
+        KeyRepository: "/keys/key",
+        KeyRepoPassword: "p",
+        CertificateValPolicy: MQC.MQ_CERT_VAL_POLICY_NONE,
+      },
     },
   ]);
 });

@@ -19,7 +19,8 @@ export const schema = z.strictObject({
   }),
   bind: field(z.boolean(), false, { description: "Listen on `url` instead of connecting to it." }),
   format: field(z.enum(["raw_framed", "raw", "json"]), "raw_framed", {
-    description: "`raw_framed`: a metadata frame and a payload frame. `raw`: only the payload. `json`: an array per batch.",
+    description:
+      "`raw_framed`: a metadata frame and a payload frame. `raw`: only the payload. `json`: an array per batch.",
   }),
   internal_buffer_size: field(integer(1, 2 ** 31 - 1), 128, {
     description: "The high-water mark: the number of ZeroMQ messages queued per peer before the sender waits.",
@@ -63,7 +64,12 @@ export function check(config: Config, { side }: CheckContext): Diagnostic[] {
   const type = socketTypeOf(config, side);
   const allowed: readonly string[] = SOCKET_TYPES[side];
   if (!allowed.includes(type))
-    report("error", "socket_type", `a ${type} socket cannot be an ${side}; use ${allowed.join(", ")}`, "change the type");
+    report(
+      "error",
+      "socket_type",
+      `a ${type} socket cannot be an ${side}; use ${allowed.join(", ")}`,
+      "change the type",
+    );
   if (config.url.startsWith("ipc:") && type !== "req" && type !== "rep") {
     const message = "over ipc://, libzmq loses messages if the sender closes while the receiver's queue is full";
     report("warning", "url", message, "use tcp://127.0.0.1:PORT");

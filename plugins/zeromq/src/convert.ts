@@ -73,7 +73,8 @@ const envelopes = z.array(
 export function fromJson(frame: Buffer): Message[] | undefined {
   const json = parseJson(frame);
   return envelopes.safeParse(Array.isArray(json) ? json : [json]).data?.map((envelope) => {
-    const payload = "payload" in envelope ? Buffer.from(envelope.payload) : Buffer.from(envelope.payload_base64, "base64");
+    const payload =
+      "payload" in envelope ? Buffer.from(envelope.payload) : Buffer.from(envelope.payload_base64, "base64");
     return new Message(payload, toMetadata(envelope.metadata ?? {}), idFromText(envelope.message_id));
   });
 }

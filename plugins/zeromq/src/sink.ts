@@ -89,7 +89,8 @@ class SocketWriter implements Writer<Outgoing> {
     this.subscriptions = 0;
     if (this.type === "push") {
       socket.events.on("disconnect", () => {
-        if (this.hasSent && this.socket === socket) log.warn(`a peer of ${target} disconnected; messages in transit to it are lost`);
+        if (this.hasSent && this.socket === socket)
+          log.warn(`a peer of ${target} disconnected; messages in transit to it are lost`);
       });
     }
     await attach(socket, config);

@@ -24,7 +24,11 @@ interface Item {
 }
 
 export const source = pollSource<Config, Client, Item>({
-  capabilities: ({ socket_type }) => ({ redelivery: "in-process", orderedCommit: false, replies: socket_type === "rep" }),
+  capabilities: ({ socket_type }) => ({
+    redelivery: "in-process",
+    orderedCommit: false,
+    replies: socket_type === "rep",
+  }),
   toMessage: ({ message }) => message,
   async open(context) {
     const { client, config, log, target } = context;
@@ -35,7 +39,8 @@ export const source = pollSource<Config, Client, Item>({
     let warned = false;
     const warnOnce = (): void => {
       const problem = `a message from ${target} has frames that are not part of the ${config.format} format`;
-      if (!warned) log.warn(`${problem}; they are only in mqb.src.zeromq_extra_frames. Use format: raw to forward them`);
+      if (!warned)
+        log.warn(`${problem}; they are only in mqb.src.zeromq_extra_frames. Use format: raw to forward them`);
       warned = true;
     };
     const decode = (frames: Buffer[]) => fromFrames(frames, config.format, config.socket_type === "sub", warnOnce);

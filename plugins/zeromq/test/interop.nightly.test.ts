@@ -50,7 +50,11 @@ function mqBridge(route: (file: object) => object, content: readonly Message[] =
     await eventually(() => read().length >= count, "the output of mq-bridge", 30_000);
     return read().map((line) => {
       const { message_id, payload, payload_base64, metadata = {} } = JSON.parse(line);
-      return new Message(payload ?? Buffer.from(payload_base64, "base64"), new Map(Object.entries(metadata)), message_id);
+      return new Message(
+        payload ?? Buffer.from(payload_base64, "base64"),
+        new Map(Object.entries(metadata)),
+        message_id,
+      );
     });
   };
 }
@@ -114,7 +118,9 @@ describe("pyzmq", { timeout: 60_000 }, () => {
     const url = freshUrl();
     void script(type, url, `frames = [b'{"k":"v"}', b'\\x00\\xff']\n${send}\ninput()`);
     const { take } = await openSource({ url, socket_type });
-    expect((await take(1)).map(carried("raw_framed"))).toEqual([{ payload: Buffer.from([0, 255]), metadata: [["k", "v"]] }]);
+    expect((await take(1)).map(carried("raw_framed"))).toEqual([
+      { payload: Buffer.from([0, 255]), metadata: [["k", "v"]] },
+    ]);
   });
 
   it("replies to our req socket", async () => {

@@ -40,7 +40,12 @@ describe("frames recorded from mq-bridge", () => {
     await peer.send(["notjson", "p2"]);
     await peer.send(['{"n":1}', Buffer.from([0, 255])]);
     const received = await take(4);
-    expect(contents(received)).toEqual([["pay", { k: "v", message_id: "x" }], ["single", {}], ["p2", {}], ["\x00\xff", {}]]);
+    expect(contents(received)).toEqual([
+      ["pay", { k: "v", message_id: "x" }],
+      ["single", {}],
+      ["p2", {}],
+      ["\x00\xff", {}],
+    ]);
     expect(received[2]!.metadata.get("mqb.src.zeromq_extra_frames")).toBe(btoa("notjson"));
     expect(log.at("warn")).toHaveLength(1);
   });
@@ -162,7 +167,9 @@ describe("req and rep", () => {
 
 it("reports a port that is in use", async () => {
   const { url } = await bound(new Pull());
-  await expect(openSource({ url, bind: true })).rejects.toMatchObject({ hint: expect.stringContaining("another port") });
+  await expect(openSource({ url, bind: true })).rejects.toMatchObject({
+    hint: expect.stringContaining("another port"),
+  });
 });
 
 it("probes whether a peer listens", async () => {

@@ -8,4 +8,3 @@ export const BLOCKS: Readonly<Record<string, Shape>> = {
   switch_case: "if! to!:out",
   position: "cursor_id checkpoint_store polling_interval_ms:int max_polling_interval_ms:int",
 };
-

@@ -50,7 +50,7 @@
   error: ["ibmmq.tls.cipher_spec"]
 - what: "ibmmq.cipher_spec at the top level (old place)"
   yaml: '{input: {ibmmq: {url: "h(1414)", queue_manager: Q, channel: C, queue: A, cipher_spec: TLS_AES_256_GCM_SHA384}}}'
-  error: ["ibmmq", "cipher_spec", "tls.cipher_spec"]
+  error: ["ibmmq", "cipher_spec", "tls: { cipher_spec"]
 - what: "tls.required with an http:// URL"
   yaml: '{output: {http: {url: "http://h/x", tls: {required: true}}}}'
   error: ["http", "tls.required"]
