@@ -16,9 +16,7 @@ const message = (uri: string): string => {
 describe("a password with characters that end it in a URL", () => {
   it.each([RAW, "a/b", "a?b", "a#b", "a/b?c=d&e", "p@ss/w?rd#1"])("is refused in a configuration: %s", (password) => {
     const url = JSON.stringify(`amqp://svc:${password}@localhost/%2Fteam`);
-    const lines = routeLines(
-      `input: {memory: {topic: a}}, output: {my_broker: {url: ${url}}}`,
-    );
+    const lines = routeLines(`input: {memory: {topic: a}}, output: {my_broker: {url: ${url}}}`);
     expect(lines).toContainEqual(
       expect.stringMatching(
         /^error MQB_LINT_URL_PASSWORD .*the password in "url" of "my_broker".*percent-encode.*"password"/,
@@ -50,10 +48,9 @@ describe("a password with characters that end it in a URL", () => {
   });
 
   it("is seen in what a variable gives, which nobody has encoded", () => {
-    const lines = routeLines(
-      'input: {memory: {topic: a}}, output: {my_broker: {url: "amqp://u:${PW}@h"}}',
-      { PW: "a/b" },
-    );
+    const lines = routeLines('input: {memory: {topic: a}}, output: {my_broker: {url: "amqp://u:${PW}@h"}}', {
+      PW: "a/b",
+    });
     expect(lines).toContainEqual(expect.stringContaining("MQB_LINT_URL_PASSWORD"));
   });
 

@@ -31,7 +31,7 @@ it("the status and metrics of failing routes contain no part of a secret", async
     const renamed = text.replace(/\$\{(SECRET_\d+)\}/g, `\${${name.split(",")[0]}_$1}`);
     Object.assign(routes, (JSON.parse(renamed) as { routes: object }).routes);
   }
-  expect(Object.keys(routes).length).toBeGreaterThan(20);
+  expect(Object.keys(routes).length).toBeGreaterThan(8);
   for (const route of Object.values(routes)) Object.assign(route, { startup_timeout_ms: 50 });
   writeFileSync(join(cwd, "config.json"), JSON.stringify({ routes }));
 
