@@ -136,7 +136,7 @@ it.each(["postgres", "mariadb", "mysql9"] as const)(
     writers.catch(() => stop.abort());
     let interruptedSnapshots = 0;
     for (let kill = 0; kill < KILLS; kill++) {
-      await using mirror = startCli(dir.path, "copy", ...uris, "--startup-timeout", "120");
+      await using mirror = startCli(dir.path, "copy", ...uris, "--verbose", "--startup-timeout", "120");
       if (kill === 0) await expect.poll(bulkRows, { timeout: 120_000, interval: 10 }).toBeGreaterThan(0);
       else if (kill < 3) await mirror.line(/copying/).then(() => sleep(randomInt(1500)));
       else {

@@ -33,9 +33,9 @@ const atStart = rows.filter((row) => row.start !== undefined);
 const later = rows.filter((row) => row.needs !== undefined);
 
 describe(`mistakes in a configuration: ${decided.length} that the check finds`, () => {
-  it("are 318, and no two of a section have the same name", () => {
+  it("are 317, and no two of a section have the same name", () => {
     expect(rows.length).toBe(317);
-    expect(new Set(rows.map((row) => `${row.section}: ${row.what}`)).size).toBe(318);
+    expect(new Set(rows.map((row) => `${row.section}: ${row.what}`)).size).toBe(317);
   });
 
   it.each(decided)("$section: $what", async (row) => {

@@ -190,10 +190,9 @@ export class MirrorConsumer implements Consumer {
     // A truncate event also makes the sink create a table that has no rows.
     const missing = await missingInTarget(context, pending);
     const scans = pending.map((table) => ({ ...table, truncate: state.wasStarted(table) || missing.includes(table) }));
-    const names = pending.map(
-      (table) => sourceTableName(table) + (state.wasStarted(table) ? " (replacing its rows)" : ""),
-    );
-    context.log.info(`copying ${names.join(", ")}`);
+    const replaced = pending.filter((table) => state.wasStarted(table)).map(sourceTableName);
+    if (replaced.length > 0) context.log.warn(`replacing all rows with a new copy of ${replaced.join(", ")}`);
+    context.log.info(`copying ${pending.map(sourceTableName).join(", ")}`);
     for (const table of pending) state.invalidate(table);
     await state.save();
     const reader = await source.beginSnapshot(pending);
