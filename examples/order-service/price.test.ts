@@ -3,12 +3,12 @@ import { test } from "node:test";
 import { Message } from "@mqb/core";
 import { price } from "./price.ts";
 
-test("computes the total and keeps the metadata", async () => {
+await test("computes the total and keeps the metadata", async () => {
   const result = await price(new Message('{"id":"a","quantity":3,"cents":250}', { tenant: "acme" }));
   assert.deepEqual(result?.json(), { id: "a", total: 750 });
   assert.equal(result?.metadata.get("tenant"), "acme");
 });
 
-test("rejects an invalid order permanently", async () => {
+await test("rejects an invalid order permanently", async () => {
   await assert.rejects(async () => await price(new Message('{"id":"a"}')), { kind: "permanent" });
 });
