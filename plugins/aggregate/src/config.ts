@@ -6,8 +6,7 @@ const keySchema = z.union([text("a template"), z.array(text("the path of a field
   error: "expected a template such as ${payload:id}, or a list of payload fields",
 });
 const KEY_META = {
-  description:
-    "Selects the state: a template, or a list of payload fields, whose values are never taken for those of another list",
+  description: "The grouping key: a template, or a list of payload fields that are compared individually",
   examples: ["${payload:sensor_id}", ["site", "sensor.id"]],
   "x-mqb-template": true,
 };
@@ -15,7 +14,7 @@ const KEY_META = {
 const expressionSchema = text("an expression");
 const EXPRESSION_META = {
   description:
-    "Computes the new state. Reads payload fields by name, metadata as `meta.<key>` and the state before as `state`, null at first. Needs @mqb/expression.",
+    "Computes the new state. Reads payload fields by name, metadata as `meta.<key>` and the previous state as `state` (initially null). Requires @mqb/expression.",
   examples: ["{ total: (state.total ?? 0) + reading, count: (state.count ?? 0) + 1 }"],
 };
 
@@ -28,7 +27,7 @@ const FIELDS_META = {
 
 const outputSchema = text("an expression");
 const OUTPUT_META = {
-  description: "Shapes what the message carries: an expression that runs after the update. Default: the state itself.",
+  description: "An expression that computes the result from the updated state. Default: the state itself.",
   examples: ["state.s / state.w"],
 };
 
@@ -41,7 +40,7 @@ const INTO_META = {
 const emitSchema = z.enum(["updated", "previous"]);
 const EMIT_META = {
   default: "updated",
-  description: "The state that the message carries: with it, or from before it (null for a new key)",
+  description: "Whether the result is the state after this message or before it (null for a new key)",
 };
 
 const entrySchema = z.strictObject({
@@ -53,7 +52,7 @@ const entrySchema = z.strictObject({
   emit: emitSchema.nullish().meta(EMIT_META),
 });
 
-/** What a user writes under `aggregate:`. Types, checks, defaults, the JSON Schema and the reference come from it. */
+/** The options of the `aggregate` middleware. */
 export const aggregateSchema = z
   .strictObject({
     store: text("a URL")
@@ -68,13 +67,13 @@ export const aggregateSchema = z
       .nullish()
       .meta({
         description:
-          "The name that the states lie under in a `file:` or `memory:` store, so that another route can read them. Default: `mqb_aggregate_<route>`. The URL of a database names its table itself.",
+          "The table name in a `file:` or `memory:` store, so that another route can read them. Default: `mqb_aggregate_<route>`. The URL of a database names its table itself.",
         examples: ["sensor_states"],
       }),
     consistency: z.enum(["shared", "single_writer"]).nullish().meta({
       default: "shared",
       description:
-        "`shared`: states are loaded and written with each batch, by any number of instances. `single_writer`: kept in memory and written behind, if there is a store; for exactly one instance",
+        "`shared`: states are loaded and written with each batch, by any number of instances. `single_writer`: kept in memory and written to the store, if any, in the background; for exactly one instance",
     }),
     max_keys: z
       .int({ error: "expected an integer of at least 0" })
@@ -83,7 +82,7 @@ export const aggregateSchema = z
       .meta({
         default: 1_000_000,
         description:
-          "States kept in memory per entry; 0 = no limit. Beyond it the half that was used least recently goes: without a store their keys begin anew, else they are loaded again",
+          "States kept in memory per entry; 0 means no limit. Beyond it, the least recently used half is evicted, and reloaded on demand if there is a store",
       }),
     key: keySchema.nullish().meta(KEY_META),
     expression: expressionSchema.nullish().meta(EXPRESSION_META),
@@ -99,13 +98,13 @@ export const aggregateSchema = z
       .nullish()
       .meta({
         description:
-          "The field of the payload that holds the message's time, for `fields`: epoch seconds, epoch milliseconds (above 1e11) or an RFC 3339 text. Default: the clock.",
+          "The field of the payload that holds the message's time, for `fields`: epoch seconds, epoch milliseconds (above 1e11) or an RFC 3339 string. Default: the clock.",
         examples: ["measured_at"],
       }),
     on_error: z.enum(["drop", "fail", "skip"]).nullish().meta({
       default: "drop",
       description:
-        "A message that cannot be folded. On an input `drop` acks and drops it, `fail` nacks it; on an output both fail it permanently. `skip` lets it pass without the entries that cannot be computed",
+        "What happens to a message that cannot be aggregated. On an input `drop` acks and drops it, `fail` nacks it; on an output both fail it permanently. `skip` lets it pass without the entries that cannot be computed",
     }),
     read_only: z.boolean().nullish().meta({
       default: false,
@@ -115,25 +114,25 @@ export const aggregateSchema = z
   .meta({
     "x-mqb-sets": ["mqb.aggregate.late", "mqb.aggregate.skipped"],
     "x-mqb-order": [
-      { side: "output", others: ["retry"], handles: "before", otherwise: "each further attempt counts again" },
+      { side: "output", others: ["retry"], handles: "before", otherwise: "each retry is aggregated again" },
       {
         side: "output",
         others: ["encryption", "compression", "pack"],
         handles: "before",
-        otherwise: "it reads JSON, and gets what that makes of it",
+        otherwise: "it needs JSON but would receive the encoded payload",
       },
       {
         side: "input",
         others: ["encryption", "compression", "unpack"],
         handles: "after",
-        otherwise: "it reads JSON, and gets what is not yet taken apart",
+        otherwise: "it needs JSON but would receive the payload before it is decoded",
       },
     ],
   });
 
 export type AggregateSettings = z.output<typeof aggregateSchema>;
 export type EntrySettings = z.output<typeof entrySchema>;
-/** An aggregate as written. */
+/** The options before validation. */
 export type AggregateConfig = z.input<typeof aggregateSchema>;
 
 declare module "@mqb/core/plugin" {

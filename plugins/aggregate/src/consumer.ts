@@ -14,58 +14,59 @@ import {
   sleep,
 } from "@mqb/core/plugin";
 import { errors } from "./errors.ts";
-import type { Mode, Ran } from "./modes/mode.ts";
-import { Remarks } from "./remarks.ts";
+import type { Mode, AggregatedBatch } from "./modes/mode.ts";
+import { Reporter } from "./reporter.ts";
 
 export type AggregateContext = Pick<
   MiddlewareContext<InputCapabilities>,
   "accounting" | "below" | "clock" | "draining" | "log" | "route"
 >;
 
-const LONGEST_PAUSE_MS = 1000;
-/** A drain in which so many deliveries in a row bring the source no further does not go on. */
-const MOST_IN_DRAIN = 10;
+const MAX_BACKOFF_MS = 1000;
+/** A drain fails after this many consecutive attempts without progress. */
+const MAX_DRAIN_ATTEMPTS = 10;
 const NOTHING = batchOf([]);
 
-/** Around a consumer: folds what it gives. What is given back to the source is not asked for again at once. */
+/** Aggregates the messages of a consumer, and backs off after a nack. */
 export class AggregateConsumer implements Consumer {
   private readonly inner: Consumer;
   private readonly mode: Mode;
   private readonly onError: "drop" | "fail" | "skip";
   private readonly context: AggregateContext;
-  private readonly remarks: Remarks;
+  private readonly reporter: Reporter;
   private readonly closing = new AbortController();
   readonly status?: () => EndpointStatus;
-  /** Tries in a row that did not bring the source forward. What was in flight when one failed belongs to the same try. */
-  private fruitless = 0;
+  /** Consecutive attempts without progress. Deliveries that were in flight together count as one attempt. */
+  private attemptsWithoutProgress = 0;
   private asked = 0;
-  /** Deliveries below this number were in flight, or asked for, when the last one went back. */
-  private askedAtReturn = 0;
-  /** Why the last one did not. */
-  private trouble = "";
+  /** Deliveries below this number were already requested at the time of the last nack. */
+  private requestedAtNack = 0;
+  /** The cause of the last nack. */
+  private lastError = "";
 
   constructor(inner: Consumer, mode: Mode, onError: "drop" | "fail" | "skip", context: AggregateContext) {
     this.inner = inner;
     this.mode = mode;
     this.onError = onError;
     this.context = context;
-    this.remarks = new Remarks(context.log, context.route);
+    this.reporter = new Reporter(context.log, context.route);
     if (inner.status) this.status = () => inner.status!();
   }
 
   async receive(max: number, signal: AbortSignal): Promise<Delivery> {
-    if (this.fruitless > 0 && !(await this.pause(signal))) return { batch: NOTHING, commit: async () => {} };
+    if (this.attemptsWithoutProgress > 0 && !(await this.pause(signal)))
+      return { batch: NOTHING, commit: async () => {} };
     const number = this.asked++;
     const delivery = await this.inner.receive(max, signal);
     if (delivery.batch.length === 0) return delivery;
-    let ran: Ran;
+    let aggregated: AggregatedBatch;
     try {
-      ran = await this.mode.run(delivery.batch);
+      aggregated = await this.mode.run(delivery.batch);
     } catch (error) {
       return this.returned(delivery, number, asError(error));
     }
-    this.remarks.of(ran);
-    return this.folded(delivery, number, ran);
+    this.reporter.of(aggregated);
+    return this.folded(delivery, number, aggregated);
   }
 
   async close(): Promise<void> {
@@ -77,10 +78,10 @@ export class AggregateConsumer implements Consumer {
     }
   }
 
-  private folded(delivery: Delivery, number: number, ran: Ran): Delivery {
-    const { batch, kept, rejected, stored } = ran;
+  private folded(delivery: Delivery, number: number, aggregated: AggregatedBatch): Delivery {
+    const { batch, kept, rejected, stored } = aggregated;
     const { length } = delivery.batch;
-    const given = rejected.length > 0 ? this.settleRejected(delivery, ran) : undefined;
+    const given = rejected.length > 0 ? this.settleRejected(delivery, aggregated) : undefined;
     const all = (own: readonly Disposition[] | undefined): readonly Disposition[] | undefined => {
       if (!kept || (!own && !given)) return own;
       const dispositions = scatter<Disposition>(length, kept, own, ACK, ACK);
@@ -92,88 +93,88 @@ export class AggregateConsumer implements Consumer {
       try {
         if (stored) await stored;
       } catch (error) {
-        this.remarks.failed(asError(error), length, this.wentBack(number, asError(error).message));
+        this.reporter.failed(asError(error), length, this.recordNoProgress(number, asError(error).message));
         return delivery.commit(new Array<Disposition>(length).fill(nack(error)));
       }
-      if (given) this.cameBack(dispositions!, number, rejected[0]!.reason);
-      else if (number >= this.askedAtReturn) this.fruitless = 0;
+      if (given) this.onNacked(dispositions!, number, rejected[0]!.reason);
+      else if (number >= this.requestedAtNack) this.attemptsWithoutProgress = 0;
       return delivery.commit(dispositions);
     };
     return { batch, commit };
   }
 
-  /** Counts what cannot be folded. Returns what the source is told of it; undefined = it is acked. */
-  private settleRejected(delivery: Delivery, ran: Ran): Disposition | undefined {
+  /** Counts the rejected messages and returns their disposition, or undefined to ack them. */
+  private settleRejected(delivery: Delivery, aggregated: AggregatedBatch): Disposition | undefined {
     const { accounting, below } = this.context;
-    const { length } = ran.rejected;
+    const { length } = aggregated.rejected;
     const redelivers = below.redelivery !== "none";
     if (this.onError !== "fail") {
-      const { index, reason } = ran.rejected[0]!;
+      const { index, reason } = aggregated.rejected[0]!;
       accounting.reject(length, delivery.batch.id(index), errors.CANNOT_FOLD({ reason }), { log: false });
-      this.remarks.rejected(ran, "they are acked and dropped");
+      this.reporter.rejected(aggregated, "they are acked and dropped");
       return undefined;
     }
     if (redelivers && below.bounded) {
-      // It would hand out the same records again for ever, and nothing behind them.
-      this.drop(delivery, ran);
-      this.remarks.rejected(ran, "what is read to its end has nobody who could be told: they are dropped");
+      // The source would redeliver the same records forever.
+      this.drop(delivery, aggregated);
+      this.reporter.rejected(aggregated, "a drain cannot nack them, so they are dropped");
       return undefined;
     }
     if (redelivers) accounting.settle("nacked", length);
-    else this.drop(delivery, ran);
-    this.remarks.rejected(ran, "they are nacked");
-    return nack(errors.CANNOT_FOLD({ reason: ran.rejected[0]!.reason }));
+    else this.drop(delivery, aggregated);
+    this.reporter.rejected(aggregated, "they are nacked");
+    return nack(errors.CANNOT_FOLD({ reason: aggregated.rejected[0]!.reason }));
   }
 
-  /** They are gone permanently, and the route ends as failed for it. */
-  private drop({ batch }: Delivery, { rejected }: Ran): void {
-    const [{ index, reason }] = rejected as readonly [Ran["rejected"][number]];
+  /** Counts them as dropped, which fails a drain. */
+  private drop({ batch }: Delivery, { rejected }: AggregatedBatch): void {
+    const [{ index, reason }] = rejected as readonly [AggregatedBatch["rejected"][number]];
     this.context.accounting.drop(rejected.length, batch.id(index), errors.CANNOT_FOLD({ reason }));
   }
 
-  /** Messages were nacked that come again. */
-  private cameBack(dispositions: readonly Disposition[], number: number, reason: string): void {
+  /** Backs off if messages were nacked and will be redelivered. */
+  private onNacked(dispositions: readonly Disposition[], number: number, reason: string): void {
     const { redelivery, orderedCommit } = this.context.below;
     const stays = orderedCommit
       ? dispositions[0]!.type === "nack"
       : dispositions.every((disposition) => disposition.type === "nack");
-    if (redelivery !== "none" && stays) this.wentBack(number, reason);
+    if (redelivery !== "none" && stays) this.recordNoProgress(number, reason);
     else {
-      this.trouble = reason;
-      this.fruitless = 0;
+      this.lastError = reason;
+      this.attemptsWithoutProgress = 0;
     }
   }
 
-  /** A delivery that did not bring the source forward; true when it is a try of its own. */
-  private wentBack(number: number, reason: string): boolean {
-    this.trouble = reason;
-    if (number < this.askedAtReturn) return false;
-    this.askedAtReturn = this.asked;
-    this.fruitless += 1;
+  /** Records a delivery without progress. Returns true if it counts as a new attempt. */
+  private recordNoProgress(number: number, reason: string): boolean {
+    this.lastError = reason;
+    if (number < this.requestedAtNack) return false;
+    this.requestedAtNack = this.asked;
+    this.attemptsWithoutProgress += 1;
     return true;
   }
 
-  /** The store has failed, and nothing of the batch may go on. */
+  /** Nacks the whole batch after a store failure. */
   private returned(delivery: Delivery, number: number, error: Error): Delivery {
     const { accounting, below, draining } = this.context;
     const { length } = delivery.batch;
-    // A drain that cannot go on is the route's to end; a state that cannot be read stays so.
+    // The route handles failed drains and unreadable states.
     if (kindOf(error, "permanent") !== "retryable") throw error;
     if (draining) throw errors.STORE_GONE({}, { cause: error });
-    const isNew = this.wentBack(number, error.message);
+    const isNew = this.recordNoProgress(number, error.message);
     const redelivers = below.redelivery !== "none";
     accounting.settle(redelivers ? "nacked" : "dropped", length);
-    this.remarks.failed(error, length, isNew);
+    this.reporter.failed(error, length, isNew);
     const dispositions = new Array<Disposition>(length).fill(nack(error));
     return { batch: NOTHING, commit: () => delivery.commit(dispositions) };
   }
 
-  /** Resolves false when it was broken off. */
+  /** Resolves with false if aborted. */
   private async pause(signal: AbortSignal): Promise<boolean> {
     const { clock, draining } = this.context;
-    if (draining && this.fruitless >= MOST_IN_DRAIN)
-      throw errors.CAME_BACK({ times: this.fruitless, reason: this.trouble });
-    const ms = Math.min(LONGEST_PAUSE_MS, 10 * 2 ** Math.min(this.fruitless - 1, 10));
+    if (draining && this.attemptsWithoutProgress >= MAX_DRAIN_ATTEMPTS)
+      throw errors.CAME_BACK({ times: this.attemptsWithoutProgress, reason: this.lastError });
+    const ms = Math.min(MAX_BACKOFF_MS, 10 * 2 ** Math.min(this.attemptsWithoutProgress - 1, 10));
     return sleep(clock, ms, AbortSignal.any([signal, this.closing.signal]));
   }
 }

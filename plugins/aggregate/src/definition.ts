@@ -11,7 +11,7 @@ import { type AggregateSettings, aggregateSchema } from "./config.ts";
 import { AggregateConsumer } from "./consumer.ts";
 import { compileEntries } from "./entries.ts";
 import { errors } from "./errors.ts";
-import { Folder } from "./folder.ts";
+import { Aggregator } from "./aggregator.ts";
 import { leaseKey } from "./key.ts";
 import { InMemory } from "./modes/in-memory.ts";
 import { Lease } from "./modes/lease.ts";
@@ -19,7 +19,7 @@ import type { Mode } from "./modes/mode.ts";
 import { Shared } from "./modes/shared.ts";
 import { WriteBehind } from "./modes/write-behind.ts";
 import { aggregateSent } from "./publisher.ts";
-import { Reading } from "./reading.ts";
+import { FieldReader } from "./field-reader.ts";
 import { Writer } from "./result.ts";
 import { Table } from "./states/table.ts";
 
@@ -39,14 +39,19 @@ export const aggregate = defineMiddleware({
 
 async function open(settings: AggregateSettings, context: OpenContext): Promise<Mode> {
   const { store, consistency, on_error, read_only, max_keys } = settings;
-  const [onError, readOnly, most] = [on_error ?? "drop", read_only ?? false, max_keys ?? MAX_KEYS];
+  const [onError, readOnly, max] = [on_error ?? "drop", read_only ?? false, max_keys ?? MAX_KEYS];
   const stop = (error: MqbError): never => {
     throw error;
   };
   const { entries, paths, timeSlot } = compileEntries(settings, context.clock, stop, () => context.expressions());
-  const folder = new Folder(entries, new Reading(paths), { onError, timeSlot, readOnly, clock: context.clock });
+  const aggregator = new Aggregator(entries, new FieldReader(paths), {
+    onError,
+    timeSlot,
+    readOnly,
+    clock: context.clock,
+  });
   const writer = new Writer(entries, onError);
-  if (store == null) return new InMemory(folder, writer, tablesOf(context, entries.length, most), context.log);
+  if (store == null) return new InMemory(aggregator, writer, tablesOf(context, entries.length, max), context.log);
   const table = settings.table ?? `mqb_aggregate_${context.route.replace(/[^A-Za-z0-9_]/g, "_")}`;
   const prefix = isLocalStore(store) ? `${table}/` : "";
   const opened = await context.openStore(store, { purpose: "aggregate", namespace: context.route });
@@ -56,12 +61,12 @@ async function open(settings: AggregateSettings, context: OpenContext): Promise<
       entries.map(({ into }) => leaseKey(prefix, into)),
       context,
     );
-    return new WriteBehind(folder, writer, opened, lease, prefix, most);
+    return new WriteBehind(aggregator, writer, opened, lease, prefix, max);
   }
-  return new Shared(folder, writer, opened, prefix, readOnly);
+  return new Shared(aggregator, writer, opened, prefix, readOnly);
 }
 
-/** What the route holds still, when it could not be given back before a reconnect, is its own. */
+/** Reuses the lease id across reconnects, in case the lease could not be released. */
 async function leaseOf(store: StateStore, keys: readonly string[], { clock, session }: OpenContext): Promise<Lease> {
   const before = session.get("lease") as string | undefined;
   try {
@@ -74,16 +79,16 @@ async function leaseOf(store: StateStore, keys: readonly string[], { clock, sess
   }
 }
 
-/** They stay from the start of the route to its end, across reconnects. */
-function tablesOf({ session }: OpenContext, count: number, most: number): readonly Table[] {
+/** The in-memory states, which survive reconnects. */
+function tablesOf({ session }: OpenContext, count: number, max: number): readonly Table[] {
   const known = session.get("states") as readonly Table[] | undefined;
   if (known) return known;
-  const tables = Array.from({ length: count }, () => new Table(most));
+  const tables = Array.from({ length: count }, () => new Table(max));
   session.set("states", tables);
   return tables;
 }
 
-/** Opens no store. */
+/** Validates without opening the store. */
 function check(settings: AggregateSettings, context: CheckContext): readonly Diagnostic[] {
   const findings: Diagnostic[] = [];
   const find = (error: MqbError, path: readonly (string | number)[]): void => {

@@ -4,7 +4,7 @@ import type { Builtin } from "./builtin/builtin.ts";
 import { parseBuiltin } from "./builtin/parse.ts";
 import type { AggregateSettings, EntrySettings } from "./config.ts";
 import { errors } from "./errors.ts";
-import type { Entry } from "./folder.ts";
+import type { Entry } from "./aggregator.ts";
 import { compileKey, type Key } from "./key.ts";
 import { ExpressionKind } from "./kinds/expression.ts";
 import { FieldsKind } from "./kinds/fields.ts";
@@ -14,21 +14,21 @@ import { Paths } from "./paths.ts";
 export interface Entries {
   readonly entries: readonly Entry[];
   readonly paths: Paths;
-  /** Of the field `time`; -1 = there is none. */
+  /** The slot of the `time` field, or -1. */
   readonly timeSlot: number;
 }
 
-/** Told of each fault and where it stands in the configuration. One that throws stops at the first. */
-type Refuse = (error: MqbError, path: readonly (string | number)[]) => void;
+/** Receives each error with its config path. Throw to stop at the first. */
+type ReportError = (error: MqbError, path: readonly (string | number)[]) => void;
 
-/** Compiles what is written, as far as it can be. */
+/** Compiles the valid entries and reports the others. */
 export function compileEntries(
   settings: AggregateSettings,
   clock: Clock,
-  refuse: Refuse,
+  invalid: ReportError,
   expressions: () => ExpressionCompiler,
 ): Entries {
-  const compiler = new EntryCompiler(settings, clock, refuse, expressions);
+  const compiler = new EntryCompiler(settings, clock, invalid, expressions);
   return compiler.all();
 }
 
@@ -37,15 +37,15 @@ type Written = { readonly [K in keyof EntrySettings]?: EntrySettings[K] | null |
 class EntryCompiler {
   private readonly settings: AggregateSettings;
   private readonly clock: Clock;
-  private readonly refuse: Refuse;
+  private readonly invalid: ReportError;
   private readonly expressions: () => ExpressionCompiler;
   private readonly paths = new Paths();
   private readonly entries: Entry[] = [];
 
-  constructor(settings: AggregateSettings, clock: Clock, refuse: Refuse, expressions: () => ExpressionCompiler) {
+  constructor(settings: AggregateSettings, clock: Clock, invalid: ReportError, expressions: () => ExpressionCompiler) {
     this.settings = settings;
     this.clock = clock;
-    this.refuse = refuse;
+    this.invalid = invalid;
     this.expressions = expressions;
   }
 
@@ -62,11 +62,11 @@ class EntryCompiler {
   private withoutKey(): void {
     const { entries } = this.settings;
     if ((entries ?? []).length === 0) {
-      this.refuse(errors.NO_ENTRY({}), []);
+      this.invalid(errors.NO_ENTRY({}), []);
       return;
     }
     for (const field of ["expression", "fields", "output", "into", "emit"] as const) {
-      if (this.settings[field] != null) this.refuse(errors.WITHOUT_KEY({ field }), [field]);
+      if (this.settings[field] != null) this.invalid(errors.WITHOUT_KEY({ field }), [field]);
     }
   }
 
@@ -74,7 +74,7 @@ class EntryCompiler {
     const { key, into, emit, fields, expression, output } = written;
     const previous = emit === "previous";
     if (into == null) {
-      this.refuse(errors.NO_INTO({}), at);
+      this.invalid(errors.NO_INTO({}), at);
       return;
     }
     const compiledKey = this.attempt<Key>([...at, "key"], () => compileKey(key!, this.paths, this.clock));
@@ -82,8 +82,8 @@ class EntryCompiler {
     const kind = this.kind(into, previous, { fields, expression, output }, at);
     if (!compiledKey || !path || !kind) return;
     const slot = this.paths.slot(path.slice(0, 1));
-    const way = path.slice(0, -1).map((_, steps) => this.paths.slot(path.slice(0, steps + 1)));
-    this.entries.push({ into, path, key: compiledKey, kind, previous, slot, way });
+    const parents = path.slice(0, -1).map((_, steps) => this.paths.slot(path.slice(0, steps + 1)));
+    this.entries.push({ into, path, key: compiledKey, kind, previous, slot, parents });
   }
 
   private kind(
@@ -123,11 +123,11 @@ class EntryCompiler {
 
   private intoPath(into: string): JsonPath {
     const path = parsePath(into);
-    const refuse = (reason: string): Error => errors.INTO({ into, reason });
-    if (path.some((step) => typeof step === "number")) throw refuse("names a position of a list; write a field");
+    const invalid = (reason: string): Error => errors.INTO({ into, reason });
+    if (path.some((step) => typeof step === "number")) throw invalid("must name a field, not an array index");
     const same = (other: Entry): boolean =>
       other.path.length === path.length && other.path.every((step, i) => step === path[i]);
-    if (this.entries.some(same)) throw refuse("is the field of another entry too");
+    if (this.entries.some(same)) throw invalid("is the field of another entry too");
     return path;
   }
 
@@ -141,7 +141,7 @@ class EntryCompiler {
   }
 
   private fault(error: MqbError, path: readonly (string | number)[]): undefined {
-    this.refuse(error, path);
+    this.invalid(error, path);
     return undefined;
   }
 }

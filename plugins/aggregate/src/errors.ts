@@ -2,17 +2,17 @@ import { defineErrors, errorRow } from "@mqb/core/plugin";
 
 type None = Record<string, never>;
 
-/** Every error of this package. Those of messages name fields, never a value. */
+/** The errors of this package. They name fields but never include values. */
 export const errors = defineErrors("MQB_AGGREGATE", {
   CANNOT_FOLD: errorRow<{ reason: string }>({
     kind: "permanent",
-    message: (p) => `aggregate cannot fold the message: ${p.reason}`,
+    message: (p) => `aggregate cannot process the message: ${p.reason}`,
     hint: "`on_error: skip` lets such messages pass without the entries that cannot be computed",
   }),
   CAME_BACK: errorRow<{ times: number; reason: string }>({
     kind: "permanent",
     message: (p) =>
-      `messages that aggregate cannot fold came back ${p.times} times in a row, and nothing else came forward: ${p.reason}`,
+      `messages that aggregate cannot process were redelivered ${p.times} times without progress: ${p.reason}`,
     hint: "`on_error: drop` or `skip` lets a drain end",
   }),
   STORE_READ: errorRow<None>({
@@ -29,26 +29,23 @@ export const errors = defineErrors("MQB_AGGREGATE", {
   }),
   REFUSED: errorRow<{ keys: number; writes: number }>({
     kind: "retryable",
-    message: (p) =>
-      `${p.keys} of ${p.writes} states of aggregate were changed by somebody else since they were read; they are read again`,
+    message: (p) => `${p.keys} of ${p.writes} states of aggregate were changed by another writer and will be reloaded`,
     hint: "with `consistency: single_writer` exactly one route may write these states; `shared` lets several do it",
   }),
   LEASED: errorRow<{ holder: string }>({
     kind: "connection",
     message: (p) => `another single writer has the states of aggregate: ${p.holder}`,
-    hint: "`consistency: shared` lets several write the same states; a route that goes on trying takes over when the other one ends",
+    hint: "`consistency: shared` allows several writers; otherwise this route takes over when the other one stops",
   }),
   LEASE_GONE: errorRow<None>({
     kind: "connection",
-    message: () =>
-      "what says that this route is the single writer of its states has run out, or somebody has taken it away",
-    hint: "it runs out when the process sleeps, or the store is out of reach, for 15 s; nothing else may write in the store of an aggregate with `consistency: single_writer`",
+    message: () => "the single-writer lease of this route has expired or was taken over",
+    hint: "the lease expires if the process is paused or the store is unreachable for 15 s; nothing else may write to the store of an aggregate with `consistency: single_writer`",
   }),
   CONTENDED: errorRow<{ keys: number; times: number }>({
     kind: "retryable",
-    message: (p) =>
-      `${p.keys} states of aggregate were changed by others each time, ${p.times} times in a row, before they could be written`,
-    hint: "a smaller `batch_size`, or fewer routes that write the same keys",
+    message: (p) => `${p.keys} states of aggregate conflicted with other writers ${p.times} times in a row`,
+    hint: "use a smaller `batch_size`, or fewer routes that write the same keys",
   }),
   CLOSED: errorRow<None>({
     kind: "connection",
@@ -57,7 +54,7 @@ export const errors = defineErrors("MQB_AGGREGATE", {
   STATE: errorRow<{ into: string; reason: string }>({
     kind: "config",
     message: (p) => `a stored state of the aggregate that writes into "${p.into}" cannot be read: ${p.reason}`,
-    hint: "after a change of `fields` begin with a new table or a new `into`",
+    hint: "after a change of `fields` use a new table or a new `into`",
   }),
   NO_STORE: errorRow<None>({
     kind: "config",
@@ -67,7 +64,7 @@ export const errors = defineErrors("MQB_AGGREGATE", {
   }),
   READ_ONLY: errorRow<None>({
     kind: "config",
-    message: () => "aggregate.read_only needs a store: there is nothing else to read states from",
+    message: () => "aggregate.read_only needs a store to read states from",
   }),
   TABLE: errorRow<None>({
     kind: "config",
@@ -81,7 +78,7 @@ export const errors = defineErrors("MQB_AGGREGATE", {
   }),
   NO_INTO: errorRow<None>({
     kind: "config",
-    message: () => "aggregate.key is set without aggregate.into: where is the result to be written?",
+    message: () => "aggregate.key is set without aggregate.into, the field for the result",
     hint: "`into` is a field of the payload, such as `sensor` or `features.sensor`",
   }),
   WITHOUT_KEY: errorRow<{ field: string }>({
@@ -90,26 +87,26 @@ export const errors = defineErrors("MQB_AGGREGATE", {
   }),
   NOTHING_TO_COMPUTE: errorRow<None>({
     kind: "config",
-    message: () => "neither expression nor fields says what to compute",
+    message: () => "either expression or fields is required",
     hint: "`fields: { n: count, total: sum(amount) }` or `expression: ...`",
   }),
   BOTH: errorRow<None>({
     kind: "config",
-    message: () => "expression and fields exclude each other",
+    message: () => "expression and fields cannot be combined",
     hint: "write two entries with the same key and different `into`",
   }),
   OUTPUT_OF_FIELDS: errorRow<None>({
     kind: "config",
-    message: () => "output shapes the state of an expression; fields cannot have an output",
-    hint: "leave `output` out, or compute the state with `expression`",
+    message: () => "output applies to an expression and cannot be combined with fields",
+    hint: "remove `output`, or compute the state with `expression`",
   }),
   FIELD: errorRow<{ field: string; written: string; reason: string }>({
     kind: "config",
-    message: (p) => `fields.${p.field}: "${p.written}" is no built-in aggregate: ${p.reason}`,
+    message: (p) => `fields.${p.field}: "${p.written}" is not a built-in aggregate: ${p.reason}`,
   }),
   KEY: errorRow<{ key: string }>({
     kind: "config",
-    message: (p) => `the key "${p.key}" reads nothing of the message: all messages would have one state`,
+    message: (p) => `the key "${p.key}" does not depend on the message, so all messages would share one state`,
     hint: "write for example ${payload:sensor_id}",
   }),
   INTO: errorRow<{ into: string; reason: string }>({

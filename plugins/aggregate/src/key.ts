@@ -4,10 +4,10 @@ import { parsePath } from "@mqb/json";
 import { parseTemplate, type Segment, Template } from "@mqb/sdk";
 import { errors } from "./errors.ts";
 import type { Paths } from "./paths.ts";
-import type { Reading } from "./reading.ts";
+import type { FieldReader } from "./field-reader.ts";
 
-/** Selects the state of a message; undefined = a value that it is made of is missing, null among them. */
-export type Key = (reading: Reading) => string | undefined;
+/** Returns a message's key, or undefined if one of its values is missing or null. */
+export type Key = (reading: FieldReader) => string | undefined;
 
 const READS = ["payload", "metadata", "id", "body"];
 
@@ -36,7 +36,7 @@ export function compileKey(written: string | readonly string[], paths: Paths, cl
   };
 }
 
-/** Of several values JSON is made, so that no two lists of values have the same key. */
+/** Encodes the values as JSON, so that different lists have different keys. */
 function listKey(written: readonly string[], paths: Paths): Key {
   const slots = written.map((path) => paths.slot(parsePath(path)));
   return (reading) => {
@@ -53,7 +53,7 @@ function listKey(written: readonly string[], paths: Paths): Key {
 function isSimple({ source, filter }: Exclude<Segment, string>): boolean {
   if (filter === "base64") return false;
   if (source.from === "metadata" || source.from === "id") return true;
-  // A step of digits may be a key of an object or a position of a list.
+  // A numeric segment can be an object key or an array index.
   return source.from === "payload" && source.path.length > 0 && !source.path.some((step) => /^\d+$/.test(step));
 }
 
@@ -68,17 +68,17 @@ function partOf(segment: Segment, paths: Paths): Key {
   return ({ batch, index }) => batch.id(index);
 }
 
-/** The most that every state store takes. */
-const LONGEST = 255;
+/** The maximum key length of state stores. */
+const MAX_LENGTH = 255;
 
-/** The key that says who writes the states of an entry. No field has an empty name, so it is no state's. */
+/** The key of an entry's lease. It cannot collide with a state, because no field name is empty. */
 export function leaseKey(prefix: string, into: string): string {
   return storedKey(prefix, "", `writer:${into}`);
 }
 
-/** The key that a state is stored under. One that is too long for a store is replaced by its hash. */
+/** The store key of a state. A key that is too long is hashed. */
 export function storedKey(prefix: string, into: string, key: string): string {
   const stored = `${prefix}${into}:${key}`;
-  if (stored.length <= LONGEST) return stored;
+  if (stored.length <= MAX_LENGTH) return stored;
   return `${prefix}${createHash("sha256").update(`${into}:${key}`).digest("base64url")}`;
 }

@@ -1,7 +1,7 @@
 const SHORT = 48;
 const LEAST = 1024;
 
-/** Bytes that are written one after another into a buffer that grows. */
+/** A growing output buffer. */
 export class Output {
   length = 0;
   #bytes: Buffer;
@@ -10,7 +10,7 @@ export class Output {
     this.#bytes = Buffer.allocUnsafeSlow(Math.max(capacity, LEAST));
   }
 
-  /** The buffer, of which the first `length` bytes were written; another one after it has grown. */
+  /** The current buffer, valid up to `length`. It is replaced when it grows. */
   get bytes(): Buffer {
     return this.#bytes;
   }
@@ -34,8 +34,8 @@ export class Output {
   }
 
   text(text: string): void {
-    const most = 3 * text.length;
-    if (this.length + most > this.#bytes.length) this.#grow(most);
+    const max = 3 * text.length;
+    if (this.length + max > this.#bytes.length) this.#grow(max);
     if (text.length > SHORT) {
       this.length += this.#bytes.write(text, this.length);
       return;
@@ -51,7 +51,7 @@ export class Output {
     }
   }
 
-  /** Appends a whole number of at least 0 and below 2^31. */
+  /** Appends an integer from 0 to 2^31 - 1. */
   whole(value: number): void {
     let digits = 1;
     for (let limit = 10; limit <= value; limit *= 10) digits++;

@@ -1,6 +1,6 @@
 import { formatPath, type JsonPath } from "@mqb/json";
 
-/** The payload fields that one aggregate reads, each once; all of them are found in one pass over the bytes. */
+/** The distinct payload fields that an aggregate reads, which are located in one pass. */
 export class Paths {
   readonly list: JsonPath[] = [];
 
@@ -12,7 +12,7 @@ export class Paths {
     return known >= 0 ? known : this.list.push(path) - 1;
   }
 
-  /** How the field of a slot is written. */
+  /** The path of a slot, for error messages. */
   name(slot: number): string {
     return formatPath(this.list[slot]!);
   }

@@ -10,25 +10,28 @@ import {
   scatter,
 } from "@mqb/core/plugin";
 import { errors } from "./errors.ts";
-import type { Mode, Ran } from "./modes/mode.ts";
-import { Remarks } from "./remarks.ts";
+import type { Mode, AggregatedBatch } from "./modes/mode.ts";
+import { Reporter } from "./reporter.ts";
 
-/** Around a publisher: folds what is sent. What cannot be folded fails permanently at its position, so that a `dlq` takes it. */
+/**
+ * Aggregates the messages sent to a publisher. Those that cannot be aggregated fail permanently, so that a `dlq`
+ * receives them.
+ */
 export function aggregateSent(inner: Publisher, mode: Mode, { log, route }: OpenContext): Publisher {
-  const remarks = new Remarks(log, route);
+  const reporter = new Reporter(log, route);
 
   const send = async (given: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> => {
-    let ran: Ran;
+    let aggregated: AggregatedBatch;
     try {
-      ran = await orAborted(mode.run(given), signal);
+      aggregated = await orAborted(mode.run(given), signal);
     } catch (error) {
-      // A state that cannot be read stays so.
+      // Retrying does not fix an unreadable state.
       if (signal.aborted || kindOf(error, "permanent") !== "retryable") throw error;
       return allFailed(given.length, error);
     }
-    remarks.of(ran);
-    const { batch, kept, rejected, stored } = ran;
-    // What the sink says counts, and what the store says: both are waited for.
+    reporter.of(aggregated);
+    const { batch, kept, rejected, stored } = aggregated;
+    // Wait for both the sink and the store.
     const [sent, saved] = await Promise.allSettled([
       batch.length > 0 ? inner.send(batch, signal) : undefined,
       stored && orAborted(stored, signal),
@@ -36,7 +39,7 @@ export function aggregateSent(inner: Publisher, mode: Mode, { log, route }: Open
     if (sent.status === "rejected") throw sent.reason;
     if (saved.status === "rejected") {
       if (signal.aborted) throw saved.reason;
-      remarks.failed(asError(saved.reason), given.length);
+      reporter.failed(asError(saved.reason), given.length);
       return allFailed(given.length, saved.reason);
     }
     if (!kept) return sent.value;
@@ -63,7 +66,7 @@ function allFailed(length: number, error: unknown): Outcome[] {
   return new Array<Outcome>(length).fill(failed(error));
 }
 
-/** Nobody waits any longer than the signal says; what goes on is not undone. */
+/** Stops waiting when the signal aborts, without canceling the work. */
 function orAborted<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
   if (signal.aborted) {
     promise.catch(() => {});

@@ -1,20 +1,20 @@
 import type { MessageBatch, Metadata } from "@mqb/core/plugin";
 import { fieldsFrom, type Slab, type SlabFields, slabBatch } from "@mqb/core/unstable";
 import { compileFields, type FieldFinder, FieldKind, type JsonPath, spliceFields } from "@mqb/json";
-import type { Entry, Folded } from "./folder.ts";
+import type { Entry, Folded } from "./aggregator.ts";
 import { Output } from "./output.ts";
 
-/** What a batch has become. */
+/** The output of a batch. */
 export interface Result {
   readonly batch: MessageBatch;
-  /** The positions that `batch` holds; undefined = all. */
+  /** The original indexes of the messages in `batch`, or undefined if it has all. */
   readonly kept: Uint32Array | undefined;
-  /** Those that it does not hold, in ascending order. */
+  /** The removed messages, in ascending order. */
   readonly rejected: readonly { readonly index: number; readonly reason: string }[];
-  /** The first messages that came late, and that left entries out, with their `into` paths. */
+  /** The `into` paths of the first late message and the first with skipped entries. */
   readonly late: string | undefined;
   readonly skipped: string | undefined;
-  /** Why entries were left out, for the log. */
+  /** Why entries were skipped, for the log. */
   readonly reasons: readonly string[];
 }
 
@@ -25,17 +25,17 @@ const COMMA = 0x2c;
 const LATE = "mqb.aggregate.late";
 const SKIPPED = "mqb.aggregate.skipped";
 
-/** Writes the results into the payloads of a batch; every other byte stays as it is. */
+/** Writes the results into the payloads and leaves all other bytes unchanged. */
 export class Writer {
   private readonly entries: readonly Entry[];
   private readonly skips: boolean;
-  /** When no `into` is there yet, what goes before the closing brace: texts, and between them the results. */
+  /** The JSON fragments between the results, for payloads that have none of the target fields yet. */
   private readonly members: readonly Buffer[];
   private readonly order: readonly number[];
   private readonly finders: readonly FieldFinder[];
   /** One entry writes into the result of another. */
   private readonly overlap: boolean;
-  /** Bytes that came out of the last batch for each that went in. */
+  /** The ratio of output to input bytes in the last batch. */
   private growth = 1.5;
 
   constructor(entries: readonly Entry[], onError: "drop" | "fail" | "skip") {
@@ -77,14 +77,14 @@ export class Writer {
       places[kept] = index;
       if (terminated) out.byte(LINE_BREAK);
       if (folded.late || reason !== undefined) {
-        const lateOnes = this.names(index, (at) => folded.late?.[at] === 1 && folded.to[at]! > 0);
-        const leftOut = this.names(index, (at) => folded.to[at] === 0);
-        if (lateOnes !== "") late ??= lateOnes;
-        if (leftOut !== "") skipped ??= leftOut;
+        const lateEntries = this.names(index, (at) => folded.late?.[at] === 1 && folded.to[at]! > 0);
+        const skippedEntries = this.names(index, (at) => folded.to[at] === 0);
+        if (lateEntries !== "") late ??= lateEntries;
+        if (skippedEntries !== "") skipped ??= skippedEntries;
         if (reason !== undefined) left.push(reason);
         const pairs: [string, string][] = [];
-        if (lateOnes !== "") pairs.push([LATE, lateOnes]);
-        if (leftOut !== "") pairs.push([SKIPPED, leftOut]);
+        if (lateEntries !== "") pairs.push([LATE, lateEntries]);
+        if (skippedEntries !== "") pairs.push([SKIPPED, skippedEntries]);
         if (pairs.length > 0) (marks ??= new Map()).set(kept, pairs);
       }
       kept++;
@@ -116,7 +116,7 @@ export class Writer {
       let last = close - 1;
       while (bytes[last]! <= 0x20) last--;
       out.copy(bytes, start, close);
-      // The brace before the last one can only be that of an object without members.
+      // An opening brace here means that the object is empty.
       if (bytes[last] !== OPEN) out.byte(COMMA);
       for (let i = 0; i < count; i++) {
         const at = first + this.order[i]!;
@@ -135,7 +135,7 @@ export class Writer {
     out.copy(payload, 0, payload.length);
   }
 
-  /** A field that is there moves to the end of the document, as the original has it. */
+  /** An existing field moves to the end of the document, as in mq-bridge. */
   private place(payload: Uint8Array, e: number, value: Buffer): Uint8Array {
     const { path } = this.entries[e]!;
     const finder = this.finders[e]!;
@@ -156,7 +156,7 @@ export class Writer {
   }
 }
 
-/** The results of all entries as members of objects. */
+/** A tree of the target fields of all entries. */
 class Branch {
   private readonly inside = new Map<string, Branch | number>();
 
@@ -170,7 +170,7 @@ class Branch {
     }
   }
 
-  /** Appends to the last text, and a further one behind each result. */
+  /** Appends to the last fragment, and starts a new one after each result. */
   write(texts: string[], order: number[]): void {
     let first = true;
     for (const [key, value] of this.inside) {

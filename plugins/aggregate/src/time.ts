@@ -1,21 +1,21 @@
-/** Above this a number counts milliseconds: as seconds it would be thousands of years ahead. */
-const MOST_SECONDS = 1e11;
-const LONGEST = 64;
+/** Larger numbers are milliseconds; as seconds they would be thousands of years ahead. */
+const MAX_SECONDS = 1e11;
+const MAX_LENGTH = 64;
 const RFC3339 = /^(\d{4})-(\d\d)-(\d\d)[Tt ](\d\d):(\d\d):(\d\d)(\.\d+)?(?:[Zz]|([+-])(\d\d):(\d\d))?$/;
 const DAYS = [31, 29, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31];
 
 /**
- * The Unix seconds that a text stands for: epoch seconds, epoch milliseconds, or a time of RFC 3339, which is in UTC
- * when it has no zone. Undefined = none.
+ * Parses epoch seconds, epoch milliseconds or RFC 3339 (UTC by default) to Unix seconds. Returns undefined if it is
+ * invalid.
  */
 export function readTime(text: string): number | undefined {
   const trimmed = text.trim();
-  // Longer ones are no times, and the patterns would look at them again and again.
-  if (trimmed.length > LONGEST) return undefined;
+  // Bounds the cost of the patterns.
+  if (trimmed.length > MAX_LENGTH) return undefined;
   if (/^[+-]?(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?$/.test(trimmed)) {
     const number = Number(trimmed);
     if (!Number.isFinite(number)) return undefined;
-    return number > MOST_SECONDS ? number / 1000 : number;
+    return number > MAX_SECONDS ? number / 1000 : number;
   }
   const parts = RFC3339.exec(trimmed);
   if (!parts) return undefined;
@@ -33,7 +33,7 @@ export function readTime(text: string): number | undefined {
   const [zoneHours, zoneMinutes] = [Number(parts[9] ?? 0), Number(parts[10] ?? 0)];
   if (zoneHours > 23 || zoneMinutes > 59) return undefined;
   const offset = (parts[8] === "-" ? -1 : 1) * (zoneHours * 60 + zoneMinutes);
-  // `Date.UTC` takes the years 0 to 99 for those of the last century.
+  // `Date.UTC` maps the years 0 to 99 to the 1900s.
   const at = new Date(0);
   at.setUTCFullYear(year, month - 1, day);
   at.setUTCHours(hour, minute - offset, second, 0);

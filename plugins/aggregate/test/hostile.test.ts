@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { byK, contextWith, folded, results } from "./folding.ts";
 
 const fields = { s: "sum(v)", l: "last(v)" };
-const CANNOT = expect.stringContaining("aggregate cannot fold the message") as string;
+const CANNOT = expect.stringContaining("aggregate cannot process the message") as string;
 
 describe("hostile messages", () => {
   it("reach no prototype, by their keys or by the path that is written to", async () => {

@@ -72,7 +72,7 @@ describe("keys of aggregates", () => {
 
   it("says which key has no value", async () => {
     expect(await folded({ ...byK, ...count }, ["{}"])).toEqual([
-      'aggregate cannot fold the message: its key for "a" has no value',
+      'aggregate cannot process the message: its key for "a" has no value',
     ]);
   });
 

@@ -53,10 +53,10 @@ describe.each(["shared", "single_writer"])("states on disk, %s, after a kill -9 
       const written = rowsOf(await dir.read("out.jsonl"));
       const states = JSON.parse(await dir.read("states.json")) as Record<string, string>;
       const state = (key: string): string => states[`mqb_aggregate_r/${key}`]!;
-      const most = killed * IN_FLIGHT;
+      const max = killed * IN_FLIGHT;
       // Nothing is lost: not a message, and not its count.
       expect(new Set(written.map(({ id }) => id)).size).toBe(COUNT);
-      expect(written.length).toBeLessThanOrEqual(COUNT + most);
+      expect(written.length).toBeLessThanOrEqual(COUNT + max);
       let counted = 0;
       for (let k = 0; k < KEYS; k++) {
         const [ids, n] = JSON.parse(state(`f:${k}`)) as [number, number];
@@ -68,7 +68,7 @@ describe.each(["shared", "single_writer"])("states on disk, %s, after a kill -9 
         expect(Math.max(...own.map((row) => row.f.n))).toBe(n);
         counted += n;
       }
-      expect(counted).toBeLessThanOrEqual(COUNT + most);
+      expect(counted).toBeLessThanOrEqual(COUNT + max);
       expect(Number(state("x:all"))).toBe(counted);
       expect(Math.max(...written.map((row) => row.x))).toBe(counted);
     },

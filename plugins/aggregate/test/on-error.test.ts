@@ -48,9 +48,9 @@ describe("a message that cannot be folded", () => {
     const secrets = ['{"k":1,"v":"hunter2"}', '{"k":"hunter2","w":1}', '"hunter2"'];
     const failures = await folded({ ...byK, fields: { s: "sum(v)" } }, secrets);
     expect(failures).toEqual([
-      "aggregate cannot fold the message: the field v is missing or no number",
-      "aggregate cannot fold the message: the field v is missing or no number",
-      "aggregate cannot fold the message: the payload is not a JSON object",
+      "aggregate cannot process the message: the field v is missing or not a number",
+      "aggregate cannot process the message: the field v is missing or not a number",
+      "aggregate cannot process the message: the payload is not a JSON object",
     ]);
   });
 

@@ -35,8 +35,8 @@ describe("what a message carries", () => {
       '{"k":1,"f":{"g":{"a":{"n":1}},"b":[1]}}',
       '{"k":1,"z":1,"f":{"x":2,"g":{"a":{"n":2}},"b":[1]}}',
       '{"k":1,"f":{"g":{"a":{"n":3},"y":3},"b":[1]}}',
-      expect.stringContaining('the field f is no object that "f.g.a" could be written into'),
-      expect.stringContaining('the field f.g is no object that "f.g.a" could be written into'),
+      expect.stringContaining('the field f is not an object that "f.g.a" could be written into'),
+      expect.stringContaining('the field f.g is not an object that "f.g.a" could be written into'),
     ]);
   });
 

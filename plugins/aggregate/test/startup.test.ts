@@ -82,7 +82,7 @@ describe("aggregate before the start", () => {
     ["ema(v, -1)", /0 < alpha <= 1/],
     ["ema(v, 5w)", /units ms, s, m, h, d/],
     ["ema(v, 0s)", /must be more than 0/],
-    ["ema(v, m)", /no half-life/],
+    ["ema(v, m)", /not a half-life/],
     ["decayed_count(10)", /half-life "10" needs one of the units/],
     ["decayed_sum(v)", /decayed_sum\(path, half-life\)/],
     ["sum(v", /a name, or name\(input/],

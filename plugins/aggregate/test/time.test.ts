@@ -42,7 +42,7 @@ describe("times of messages", () => {
 
 const row = (seconds: number | string, v = 1): string => `{"k":1,"t":${seconds},"v":${v}}`;
 const timed = { ...byK, time: "t" };
-const fading = { dc: "decayed_count(1m)", ds: "decayed_sum(v, 1m)", e: "ema(v, 1m)", es: "ema_variance(v, 1m)" };
+const decay = { dc: "decayed_count(1m)", ds: "decayed_sum(v, 1m)", e: "ema(v, 1m)", es: "ema_variance(v, 1m)" };
 
 describe("aggregates over time", () => {
   it("fade by the time between two messages", async () => {
@@ -59,7 +59,7 @@ describe("aggregates over time", () => {
       JSON.parse(
         (
           await results(
-            { ...timed, fields: fading },
+            { ...timed, fields: decay },
             order.map((i) => rows[i]!),
           )
         ).at(-1)!,
@@ -146,8 +146,8 @@ describe("aggregates over time", () => {
     const rows = [row(0), '{"k":1,"v":1}', row('"soon"'), row(1)];
     expect(await folded({ ...timed, fields: { n: "count" } }, rows)).toEqual([
       '{"k":1,"t":0,"v":1,"a":{"n":1}}',
-      "aggregate cannot fold the message: the field t is missing or no time",
-      "aggregate cannot fold the message: the field t is missing or no time",
+      "aggregate cannot process the message: the field t is missing or not a time",
+      "aggregate cannot process the message: the field t is missing or not a time",
       '{"k":1,"t":1,"v":1,"a":{"n":2}}',
     ]);
     // An expression does without.

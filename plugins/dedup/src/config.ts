@@ -1,9 +1,9 @@
 import * as z from "zod";
 
-const TTL = "expected a number of whole seconds, at least 1";
+const TTL = "expected an integer number of seconds, at least 1";
 const template = z.string().min(1, { error: "expected a template such as ${payload:order_id}" });
 
-/** What a user writes under `deduplication:`. Types, checks, the JSON Schema and the reference come from it. */
+/** The options of the `deduplication` middleware. */
 export const deduplicationSchema = z
   .strictObject({
     store: z
@@ -13,7 +13,7 @@ export const deduplicationSchema = z
       .meta({
         "x-mqb-store": { except: ["memory", "file", "sled"] },
         description:
-          "Where the keys are kept: `memory://[name][?max_keys=N]` in this process, `file:///folder[?durable=true]` (also `sled:///folder`, or a path) on disk, or the URL of any other installed state store, such as `postgres://host/db[/table]`, which several processes can share. Needed, unless there is a `sled_path`.",
+          "Where the keys are kept: `memory://[name][?max_keys=N]` in this process, `file:///folder[?durable=true]` (also `sled:///folder`, or a path) on disk, or the URL of any other installed state store, such as `postgres://host/db[/table]`, which several processes can share. Required unless `sled_path` is set.",
         examples: [
           "memory://orders?max_keys=5000000",
           "file:///var/lib/mqb/dedup?durable=true",
@@ -25,7 +25,7 @@ export const deduplicationSchema = z
       .min(1, { error: "expected a path" })
       .nullish()
       .meta({
-        description: "The older spelling of `store` with the path of a folder",
+        description: "An older alternative to `store`: the path of a directory",
         examples: ["/var/lib/mqb/dedup"],
       }),
     ttl_seconds: z
@@ -39,13 +39,13 @@ export const deduplicationSchema = z
       .nullish()
       .meta({
         description:
-          "What makes two messages the same: a template, or a list of templates whose values are compared one by one. A message that lacks one of the values, or has null there, goes by its id. Default: the message id, which most sources make anew at each reading.",
+          "The identity of a message: a template, or a list of templates that are compared individually. If a value is missing or null, the message id is used. Default: the message id, which most sources generate on each read.",
         examples: ["${payload:order_id}", ["${payload:tenant}", "${payload:order_id}"]],
         "x-mqb-template": true,
       }),
     replay_response: z.boolean().nullish().meta({
       default: false,
-      description: "Answer a duplicate request with the reply that the first one got, which is stored with the key",
+      description: "Store each reply with its key, and return it for duplicate requests",
     }),
   })
   .meta({
@@ -53,7 +53,7 @@ export const deduplicationSchema = z
     "x-mqb-identity": "key",
   });
 
-/** As written. */
+/** The options before validation. */
 export type DeduplicationConfig = z.input<typeof deduplicationSchema>;
 export type DeduplicationSettings = z.output<typeof deduplicationSchema>;
 

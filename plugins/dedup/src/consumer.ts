@@ -17,20 +17,20 @@ import { errors } from "./errors.ts";
 import type { Holder } from "./holder.ts";
 import type { KeyHash } from "./key/hash.ts";
 import type { KeyReader } from "./key/reader.ts";
-import type { Seen } from "./seen.ts";
+import type { KeyStore } from "./key-store.ts";
 import { Found } from "./table/table.ts";
 
-/** How long a duplicate waits for what becomes of the first one; it goes back to its source then. */
-const LONGEST_WAIT_MS = 5 * 60_000;
+/** How long a duplicate waits for the first message's result before it is nacked. */
+const MAX_WAIT_MS = 5 * 60_000;
 
 export interface DeduplicationOptions {
-  readonly seen: Seen;
+  readonly seen: KeyStore;
   readonly keys: KeyReader;
-  /** That `keys` writes to. */
+  /** Receives the hashes that `keys` computes. */
   readonly hash: KeyHash;
   readonly ttlMs: number;
   readonly replays: boolean;
-  /** Gives the keys back to the others who use them. */
+  /** Releases the shared key store. */
   readonly release: () => Promise<void>;
 }
 
@@ -39,29 +39,29 @@ export type DeduplicationContext = Pick<
   "accounting" | "below" | "clock" | "log" | "route" | "session"
 >;
 
-/** A message whose key is held by somebody: it ends like the one that holds it. */
+/** A duplicate of a message in flight. It gets that message's disposition. */
 interface Waiting {
   readonly at: number;
   readonly holder: Holder;
-  /** The entry of the key. */
+  /** The key's entry number. */
   readonly number: number;
 }
 
-/** What was taken out of a batch. */
-interface Sifted {
+/** The classification of a batch. */
+interface Classified {
   readonly delivery: Delivery;
   readonly holder: Holder;
-  /** Positions of the new messages; undefined = all. */
+  /** The indexes of the new messages, or undefined if all are new. */
   readonly kept: Uint32Array | undefined;
   readonly waiting: readonly Waiting[];
-  /** Positions of duplicates whose first one may have got a reply, with its entry. */
-  readonly answered: readonly (readonly [at: number, number: number])[];
+  /** The indexes and entries of duplicates that may have a stored reply. */
+  readonly replied: readonly (readonly [at: number, number: number])[];
 }
 
 /**
- * Around a consumer: hands on the messages whose key was not seen. A key is held from the receipt of its message to the
- * commit, and remembered once the sink has accepted, before the source is told. Duplicates are acked; one whose first is
- * still in flight ends as that does.
+ * Passes on messages whose key is new. A key is reserved from receipt to commit, and stored after the sink accepts the
+ * message and before the source is acked. Duplicates are acked, or share the result of a first message that is still in
+ * flight.
  */
 export class Deduplicator implements Consumer {
   readonly status?: () => EndpointStatus;
@@ -85,7 +85,7 @@ export class Deduplicator implements Consumer {
   async receive(max: number, signal: AbortSignal): Promise<Delivery> {
     const delivery = await this.inner.receive(max, signal);
     if (delivery.batch.length === 0) return delivery;
-    const sifted = this.sift(delivery);
+    const sifted = this.classify(delivery);
     const { batch } = delivery;
     const { kept } = sifted;
     const commit = (own?: readonly Disposition[]): Promise<void> => this.commit(sifted, own);
@@ -111,14 +111,14 @@ export class Deduplicator implements Consumer {
     }
   }
 
-  private sift(delivery: Delivery): Sifted {
+  private classify(delivery: Delivery): Classified {
     const { batch } = delivery;
     const { seen, replays } = this.o;
     const now = this.clock.now();
     const holder = seen.begin(batch.length, now);
     this.holding.add(holder);
     const waiting: Waiting[] = [];
-    const answered: [number, number][] = [];
+    const replied: [number, number][] = [];
     let kept: Uint32Array | undefined;
     const words = this.readKeys(batch);
     for (let at = 0; at < batch.length; at++) {
@@ -129,14 +129,14 @@ export class Deduplicator implements Consumer {
       }
       kept ??= firstOf(at, batch.length);
       if (found === Found.inFlight) waiting.push({ at, holder: seen.inFlightWith, number: seen.foundNumber });
-      else if (replays) answered.push([at, seen.foundNumber]);
+      else if (replays) replied.push([at, seen.foundNumber]);
     }
     const known = batch.length - holder.count - waiting.length;
     if (known > 0) this.context.accounting.settle("deduplicated", known);
-    return { delivery, holder, kept: kept?.subarray(0, holder.count), waiting, answered };
+    return { delivery, holder, kept: kept?.subarray(0, holder.count), waiting, replied };
   }
 
-  /** The hashes of a batch, four words each; before any is looked up, so that the looks do not wait for each other. */
+  /** Hashes the whole batch first (four words per key), so that the table lookups can overlap in the CPU. */
   private readKeys(batch: MessageBatch): Uint32Array {
     const { keys, hash } = this.o;
     if (this.words.length < 4 * batch.length) this.words = new Uint32Array(4 * batch.length);
@@ -151,29 +151,29 @@ export class Deduplicator implements Consumer {
     return words;
   }
 
-  private async commit(sifted: Sifted, own: readonly Disposition[] | undefined): Promise<void> {
-    const { delivery, holder, kept, waiting, answered } = sifted;
+  private async commit(sifted: Classified, own: readonly Disposition[] | undefined): Promise<void> {
+    const { delivery, holder, kept, waiting, replied } = sifted;
     if (this.closing.signal.aborted) throw errors.CLOSED({});
     const stored = this.o.seen.settle(holder, {
       failed: failedOf(own),
-      answers: this.o.replays ? answersOf(own) : undefined,
+      replies: this.o.replays ? repliesOf(own) : undefined,
       expiresAt: this.clock.now() + this.o.ttlMs,
     });
     if (stored) await stored;
     this.holding.delete(holder);
-    // The source is closed: what it does not learn of comes again, and is known then.
+    // The source is closed. It redelivers these messages, which are then recognized.
     if (this.closing.signal.aborted) throw errors.CLOSED({});
     if (!kept) return await delivery.commit(own);
-    if (waiting.length === 0 && answered.length === 0 && !own) return await delivery.commit();
+    if (waiting.length === 0 && replied.length === 0 && !own) return await delivery.commit();
     const dispositions = new Array<Disposition>(delivery.batch.length).fill(ACK);
     for (let i = 0; own && i < kept.length; i++) dispositions[kept[i]!] = own[i]!;
-    for (const [at, number] of answered) await this.replay(dispositions, at, number);
+    for (const [at, number] of replied) await this.replay(dispositions, at, number);
     if (waiting.length > 0) await this.decide(waiting, dispositions, delivery.batch);
     if (this.closing.signal.aborted) throw errors.CLOSED({});
     await delivery.commit(dispositions.every((one) => one === ACK) ? undefined : dispositions);
   }
 
-  /** Waits for those that hold the keys; a duplicate of what was not accepted goes back to its source. */
+  /** Waits for the first messages, and nacks the duplicates of those that failed. */
   private async decide(waiting: readonly Waiting[], dispositions: Disposition[], batch: MessageBatch): Promise<void> {
     await this.settled(waiting);
     let deduplicated = 0;
@@ -190,7 +190,7 @@ export class Deduplicator implements Consumer {
     if (!this.closing.signal.aborted) this.count(deduplicated, returned, batch);
   }
 
-  /** `returned`: positions of duplicates whose first one was not accepted. Where the source takes nothing back they are lost. */
+  /** `returned` lists the nacked duplicates, which are lost if the source does not redeliver. */
   private count(deduplicated: number, returned: readonly number[], batch: MessageBatch): void {
     const { accounting, below } = this.context;
     accounting.settle("deduplicated", deduplicated);
@@ -199,7 +199,7 @@ export class Deduplicator implements Consumer {
     else if (returned.length > 0) accounting.drop(returned.length, batch.id(returned[0]!), errors.FIRST_FAILED({}));
   }
 
-  /** Resolves when every holder is settled, when the time is over, or at the close. */
+  /** Resolves when all holders are settled, on timeout, or on close. */
   private settled(waiting: readonly Waiting[]): Promise<void> {
     const open = new Set(waiting.map((one) => one.holder).filter((holder) => !holder.isSettled));
     if (open.size === 0) return Promise.resolve();
@@ -217,7 +217,7 @@ export class Deduplicator implements Consumer {
         };
         forget.push(holder.onSettled(wake));
       }
-      forget.push(this.clock.timer(LONGEST_WAIT_MS, done));
+      forget.push(this.clock.timer(MAX_WAIT_MS, done));
       signal.addEventListener("abort", done, { once: true });
       forget.push(() => signal.removeEventListener("abort", done));
     });
@@ -228,17 +228,17 @@ export class Deduplicator implements Consumer {
     if (answer) dispositions[at] = reply(answer);
   }
 
-  /** Once in the life of the route, then for those who look closely. */
+  /** Warns once per route, then logs at debug level. */
   private warnOfKeyless(count: number, batch: MessageBatch): void {
     const { log, route, session } = this.context;
-    const text = `${count} of ${batch.length} messages lack a value of the deduplication key: they go by their message id`;
+    const text = `${count} of ${batch.length} messages lack a value of the deduplication key, so their message id is used`;
     if (session.get("keyless")) log.debug(text, { route });
     else log.warn(text, { route });
     session.set("keyless", true);
   }
 }
 
-/** Positions `0 .. count` of a batch, with room for the rest. */
+/** Returns the indexes `0..count` in an array of `length`. */
 function firstOf(count: number, length: number): Uint32Array {
   const positions = new Uint32Array(length);
   for (let i = 0; i < count; i++) positions[i] = i;
@@ -250,10 +250,10 @@ function failedOf(own: readonly Disposition[] | undefined): Uint8Array | undefin
   return Uint8Array.from(own, (one) => (one.type === "nack" ? 1 : 0));
 }
 
-function answersOf(own: readonly Disposition[] | undefined): ReadonlyMap<number, Message> | undefined {
-  const answers = new Map<number, Message>();
+function repliesOf(own: readonly Disposition[] | undefined): ReadonlyMap<number, Message> | undefined {
+  const replies = new Map<number, Message>();
   own?.forEach((one, at) => {
-    if (one.type === "reply") answers.set(at, one.message);
+    if (one.type === "reply") replies.set(at, one.message);
   });
-  return answers.size > 0 ? answers : undefined;
+  return replies.size > 0 ? replies : undefined;
 }

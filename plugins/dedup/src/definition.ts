@@ -17,21 +17,21 @@ import { errors } from "./errors.ts";
 import { KeyHash } from "./key/hash.ts";
 import { KeyReader } from "./key/reader.ts";
 import { asList, isJoined, parseKey } from "./key/template.ts";
-import type { StoredAnswer } from "./log/log.ts";
+import type { StoredReply } from "./log/log.ts";
 import { openFolder } from "./log/open.ts";
-import { type Place, placeOf } from "./place.ts";
-import { Seen } from "./seen.ts";
+import { type StoreLocation, parseLocation } from "./location.ts";
+import { KeyStore } from "./key-store.ts";
 import { Claims } from "./shared/claims.ts";
 import { SharedDeduplicator } from "./shared/consumer.ts";
 import { KeyTexts } from "./shared/key-texts.ts";
 import { Table } from "./table/table.ts";
 
-/** Keys in memory, when the URL does not say. */
+/** The default `max_keys` of a memory store. */
 const MAX_KEYS = 1_000_000;
-/** Set in a bridge that only shows what would happen: keys on disk are read, and none is written. */
+/** Set in a dry run, which reads stored keys but writes none. */
 const DRY_RUN = "mqb:dry-run";
-/** No key lives longer: a moment that a number still tells exactly. */
-const LONGEST_TTL_MS = 2 ** 52;
+/** Keeps expiry times exact as doubles. */
+const MAX_TTL_MS = 2 ** 52;
 
 export const deduplication = defineMiddleware({
   description: "Drops messages whose key was seen before, within a time",
@@ -48,62 +48,62 @@ async function open(
   context: MiddlewareContext<InputCapabilities>,
 ): Promise<Consumer> {
   const { key, ttl_seconds, replay_response } = settings;
-  // Before anything is opened.
+  // Validate the key before opening anything.
   if (key != null) parseKey(key, process.env);
-  const place = placeOf(settings, context.route, context.baseDir);
-  const ttlMs = Math.min(ttl_seconds * 1000, LONGEST_TTL_MS);
-  if (place.kind === "shared") {
+  const location = parseLocation(settings, context.route, context.baseDir);
+  const ttlMs = Math.min(ttl_seconds * 1000, MAX_TTL_MS);
+  if (location.kind === "shared") {
     const claims = new Claims(
-      await context.openStore(place.url, { purpose: "dedup", namespace: context.route }),
+      await context.openStore(location.url, { purpose: "dedup", namespace: context.route }),
       context.clock,
     );
     const keys = new KeyTexts(key ?? undefined, process.env);
     return new SharedDeduplicator(inner, { claims, keys, ttlMs }, context);
   }
-  const { seen, release } = await openPlace(place, context);
+  const { seen, release } = await openPlace(location, context);
   const hash = new KeyHash(seen.seed);
   const keys = new KeyReader(key ?? undefined, hash, process.env);
   return new Deduplicator(inner, { seen, keys, hash, ttlMs, replays: replay_response ?? false, release }, context);
 }
 
 interface Opened {
-  readonly seen: Seen;
+  readonly seen: KeyStore;
   release(): Promise<void>;
 }
 
-type OwnPlace = Exclude<Place, { kind: "shared" }>;
+type LocalStoreLocation = Exclude<StoreLocation, { kind: "shared" }>;
 
-async function openPlace(place: OwnPlace, context: MiddlewareContext<InputCapabilities>): Promise<Opened> {
-  if (place.kind === "memory") return openMemory(place, context);
+async function openPlace(location: LocalStoreLocation, context: MiddlewareContext<InputCapabilities>): Promise<Opened> {
+  if (location.kind === "memory") return openMemory(location, context);
   const { clock, log, local } = context;
   const readOnly = local(DRY_RUN, () => false);
-  const path = await realpath(place.path).catch(() => place.path);
+  const path = await realpath(location.path).catch(() => location.path);
   const folder = await context.share(
     `@mqb/dedup:folder:${path}`,
     async () => {
       const { seed, table, log: file } = await openFolder(path, { clock, log, readOnly });
-      return { seen: new Seen(seed, table as Table<StoredAnswer | Message>, file), file };
+      return { seen: new KeyStore(seed, table as Table<StoredReply | Message>, file), file };
     },
     async ({ seen }) => seen.close(),
   );
-  if (place.durable && folder.value.file) folder.value.file.durable = true;
+  if (location.durable && folder.value.file) folder.value.file.durable = true;
   return { seen: folder.value.seen, release: () => folder.release() };
 }
 
-/** Lives as long as the bridge: across reconnects, and for all routes that name it. */
+/** The table lives as long as the bridge, and is shared by all routes that name it. */
 function openMemory(
-  { name, maxKeys }: Extract<Place, { kind: "memory" }>,
+  { name, maxKeys }: Extract<StoreLocation, { kind: "memory" }>,
   { local, log }: MiddlewareContext<InputCapabilities>,
 ): Opened {
   const seen = local(`@mqb/dedup:memory:${name}`, () => {
-    const table = new Table<StoredAnswer | Message>(maxKeys ?? MAX_KEYS);
+    const table = new Table<StoredReply | Message>(maxKeys ?? MAX_KEYS);
     table.onEvicted = () => {
       table.onEvicted = undefined;
       log.warn(
-        `the deduplication store memory://${name} holds more than max_keys=${table.maxKeys} keys: the oldest ones are forgotten, and later copies of their messages pass`,
+        `the deduplication store memory://${name} holds more than max_keys=${table.maxKeys} keys: the oldest are evicted, so their duplicates will be delivered`,
       );
     };
-    return new Seen(randomBytes(16), table);
+    return new KeyStore(randomBytes(16), table);
   });
   if (maxKeys !== undefined) seen.table.maxKeys = maxKeys;
   return { seen, release: async () => {} };
@@ -115,26 +115,26 @@ function check(settings: DeduplicationSettings, context: CheckContext): readonly
     try {
       run();
     } catch (error) {
-      findings.push(findingOf(path, error));
+      findings.push(diagnosticOf(path, error));
     }
   };
   const { store, sled_path: sledPath, key, replay_response: replays } = settings;
   const isOne = (store == null) !== (sledPath == null);
   attempt(isOne ? [store == null ? "sled_path" : "store"] : [], () => {
-    const { kind } = placeOf(settings, context.route, ".");
-    if (replays && kind === "shared") findings.push(findingOf(["replay_response"], errors.REPLAY_STORE({})));
+    const { kind } = parseLocation(settings, context.route, ".");
+    if (replays && kind === "shared") findings.push(diagnosticOf(["replay_response"], errors.REPLAY_STORE({})));
   });
   if (key == null) return findings;
   attempt(["key"], () => {
     parseKey(key, process.env);
     if (typeof key !== "string" || !isJoined(key, process.env)) return;
     const joined = errors.KEY_JOINED({ key, list: asList(key) });
-    findings.push({ ...findingOf(["key"], joined), level: "note" });
+    findings.push({ ...diagnosticOf(["key"], joined), level: "note" });
   });
   return findings;
 }
 
-function findingOf(path: readonly string[], error: unknown): Diagnostic {
+function diagnosticOf(path: readonly string[], error: unknown): Diagnostic {
   if (!isMqbError(error)) throw error;
   const { code, message, hint } = error;
   return { level: "error", path, code, message, ...(hint === undefined ? {} : { hint }) };

@@ -2,16 +2,16 @@ import { defineErrors, errorRow } from "@mqb/core/plugin";
 
 type None = Record<string, never>;
 
-/** Every error of this package. */
+/** The errors of this package. */
 export const errors = defineErrors("MQB_DEDUP", {
   NO_STORE: errorRow<None>({
     kind: "config",
-    message: () => "deduplication needs a place for its keys: store, or sled_path",
+    message: () => "deduplication requires store or sled_path",
     hint: "write store: memory:// or store: file:///var/lib/mqb/dedup",
   }),
   TWO_STORES: errorRow<None>({
     kind: "config",
-    message: () => "store and sled_path exclude each other",
+    message: () => "store and sled_path cannot be combined",
     hint: "keep one of them",
   }),
   STORE_URL: errorRow<{ url: string; reason: string }>({
@@ -25,7 +25,7 @@ export const errors = defineErrors("MQB_DEDUP", {
   }),
   KEY_JOINED: errorRow<{ key: string; list: string }>({
     kind: "config",
-    message: (p) => `different values can give the same key: the parts of "${p.key}" are joined to one text`,
+    message: (p) => `different values can give the same key: the parts of "${p.key}" are concatenated`,
     hint: (p) => `write key: ${p.list} to compare the values one by one`,
   }),
   NOT_A_FOLDER: errorRow<{ path: string }>({
@@ -38,8 +38,8 @@ export const errors = defineErrors("MQB_DEDUP", {
     message: (p) => `the folder ${p.path} holds something else: ${p.found}`,
     hint: (p) =>
       /^(db|conf|blobs)$/.test(p.found)
-        ? "that is a sled database of mq-bridge, whose keys cannot be taken over: name a new folder, and expect what it knew to pass once more"
-        : "name a folder of its own",
+        ? "that is a sled database of mq-bridge, which cannot be imported: use a new folder; messages that it recorded can be delivered once more"
+        : "use a dedicated folder",
   }),
   LOCKED: errorRow<{ path: string; holder: string }>({
     kind: "config",
@@ -53,7 +53,7 @@ export const errors = defineErrors("MQB_DEDUP", {
   }),
   SEEDS: errorRow<{ file: string; path: string }>({
     kind: "config",
-    message: (p) => `${p.file} does not belong to the other files in ${p.path}: they were copied together`,
+    message: (p) => `${p.file} does not belong to the other files in ${p.path}: files of different stores were mixed`,
     hint: "keep the files of one folder, and move the others away",
   }),
   IO: errorRow<{ path: string; action: string }>({
@@ -67,14 +67,14 @@ export const errors = defineErrors("MQB_DEDUP", {
   }),
   STORE_GONE: errorRow<None>({
     kind: "connection",
-    message: () => "the store of the keys does not answer: what was received goes back to its source",
+    message: () => "the deduplication store is unavailable, so the received messages are nacked",
   }),
   FIRST_FAILED: errorRow<None>({
     kind: "retryable",
-    message: () => "another message with the same key was in flight and did not arrive",
+    message: () => "another message with the same key was in flight and failed",
   }),
   CLOSED: errorRow<None>({
     kind: "connection",
-    message: () => "the route has closed this source: what was in flight comes again",
+    message: () => "the source is closed; messages in flight will be redelivered",
   }),
 });

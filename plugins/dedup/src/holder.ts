@@ -1,14 +1,11 @@
-/**
- * The new messages of one delivery, from its receipt to its commit. Others with the same keys, of this delivery or of
- * another one, wait for what becomes of them.
- */
+/** The new messages of one delivery, from receipt to commit. Their duplicates wait for it to settle. */
 export class Holder {
   readonly id: number;
-  /** The number of the first entry; the others follow it. */
+  /** The number of its first entry. The others are consecutive. */
   readonly first: number;
   count = 0;
   isSettled = false;
-  /** By position among the new messages: 1 = not accepted. Undefined = all were accepted. */
+  /** 1 for each new message that failed. Undefined if all were accepted. */
   private failed: Uint8Array | undefined;
   private waiting: (() => void)[] | undefined;
 
@@ -20,17 +17,17 @@ export class Holder {
   settle(failed: Uint8Array | undefined): void {
     this.failed = failed;
     this.isSettled = true;
-    // Those who are woken take themselves off the list.
+    // Listeners remove themselves.
     for (const wake of [...(this.waiting ?? [])]) wake();
     this.waiting = undefined;
   }
 
-  /** Whether the message of this entry was accepted. Only once it is settled. */
+  /** Whether an entry's message was accepted. Valid once settled. */
   isAccepted(number: number): boolean {
     return this.failed?.[number - this.first] !== 1;
   }
 
-  /** Calls once it is settled, unless the returned function is called before. */
+  /** Registers a listener and returns a function that removes it. */
   onSettled(wake: () => void): () => void {
     const waiting = (this.waiting ??= []);
     waiting.push(wake);

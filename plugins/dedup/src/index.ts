@@ -7,7 +7,7 @@ export { errors } from "./errors.ts";
 export { type FileReport, inspectFolder, isDamaged } from "./log/inspect.ts";
 export { type Repaired, repairFolder } from "./log/repair.ts";
 export type { Range } from "./log/scan.ts";
-export { folderOf } from "./place.ts";
+export { folderOf } from "./location.ts";
 
 /** The middleware `deduplication`. */
 const plugin: Plugin = definePlugin({

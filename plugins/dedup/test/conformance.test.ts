@@ -3,7 +3,7 @@ import { FakeScope, TempDir, testMiddleware } from "@mqb/testkit";
 import { afterAll, beforeAll, describe, it } from "vitest";
 import plugin from "../src/index.ts";
 import { KeyHash, Origin } from "../src/key/hash.ts";
-import { Seen } from "../src/seen.ts";
+import { KeyStore } from "../src/key-store.ts";
 import { Table } from "../src/table/table.ts";
 
 let dir: TempDir;
@@ -55,7 +55,7 @@ describe("with keys that were seen before", () => {
 function seen(): FakeScope {
   const scope = new FakeScope();
   const seed = new Uint8Array(16);
-  const { table } = scope.local("@mqb/dedup:memory:test", () => new Seen(seed, new Table()));
+  const { table } = scope.local("@mqb/dedup:memory:test", () => new KeyStore(seed, new Table()));
   const hash = new KeyHash(seed);
   for (let n = 0; n < 5; n++) {
     const key = Buffer.from(`seen ${n}`);

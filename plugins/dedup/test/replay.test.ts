@@ -32,9 +32,9 @@ describe.each(["memory", "file"])("replay_response with %s:", (scheme) => {
     await (await consumer.receive(10, NEVER)).commit();
     const given = source.commits.flatMap(({ dispositions }) => dispositions ?? []);
     expect(given.filter((one) => one.type === "reply")).toHaveLength(1_101);
-    const [, answered, plain] = source.commits.at(-1)!.dispositions!;
+    const [, replied, plain] = source.commits.at(-1)!.dispositions!;
     expect(plain).toEqual(ACK);
-    const { message } = answered as { message: Message };
+    const { message } = replied as { message: Message };
     expect([message.id, [...message.metadata], [...message.payload]]).toEqual([
       ANSWER.id,
       [...ANSWER.metadata],

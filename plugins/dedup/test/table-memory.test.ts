@@ -31,7 +31,7 @@ it("takes no more than a gibibyte for ten million keys, however full it is: no o
     // What is there from the beginning counts once, not for each key.
     worst.push((bytesOf(table) - empty) / table.size);
   }
-  expect(table.answers.size).toBe(0);
+  expect(table.replies.size).toBe(0);
   expect(Math.max(...worst)).toBeLessThan(MOST_BYTES);
   expect(Math.min(...worst)).toBeGreaterThan(24);
 });

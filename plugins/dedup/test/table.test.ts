@@ -10,7 +10,7 @@ const FOREVER = 2 ** 52;
 
 /** Takes and accepts keys as one batch. */
 function accept(table: Table, numbers: readonly number[], expiresAt = FOREVER, now = 0): number[] {
-  table.tidy(now);
+  table.evict(now);
   const first = table.begin(numbers.length);
   let count = 0;
   const found = numbers.map((n) => {
@@ -63,7 +63,7 @@ describe("the table of keys", () => {
     let evicted = 0;
     table.onEvicted = () => evicted++;
     accept(table, [1, 2, 3, 4]);
-    table.tidy(0);
+    table.evict(0);
     expect([table.size, evicted]).toEqual([3, 1]);
     expect(accept(table, [2, 3, 4])).toEqual([Found.accepted, Found.accepted, Found.accepted]);
     expect(accept(table, [1])).toEqual([Found.nothing]);
@@ -73,7 +73,7 @@ describe("the table of keys", () => {
     const table = new Table(2);
     table.onEvicted = () => expect.unreachable();
     accept(table, [1, 2, 3], 10);
-    table.tidy(10);
+    table.evict(10);
     expect(table.size).toBe(0);
   });
 
@@ -81,7 +81,7 @@ describe("the table of keys", () => {
     const table = new Table(1);
     table.begin(3);
     for (const n of [1, 2, 3]) table.reserve(key(n), 0, 1);
-    table.tidy(0);
+    table.evict(0);
     expect(table.size).toBe(3);
     expect(table.reserve(key(1), 0, 2)).toBe(Found.inFlight);
   });
@@ -91,10 +91,10 @@ describe("the table of keys", () => {
     const first = table.begin(1);
     table.reserve(key(1), 0, 1);
     table.accept(first, FOREVER);
-    table.answers.set(first, "yes");
+    table.replies.set(first, "yes");
     accept(table, [2]);
-    table.tidy(0);
-    expect(table.answers.size).toBe(0);
+    table.evict(0);
+    expect(table.replies.size).toBe(0);
   });
 
   it("goes on when the numbers begin anew", () => {
@@ -104,7 +104,7 @@ describe("the table of keys", () => {
     inside.next = 2 ** 32 - 20;
     for (let n = 0; n < 40; n += 2) expect(accept(table, [n, n + 1])).toEqual([Found.nothing, Found.nothing]);
     expect(accept(table, [39, 38, 37])).toEqual([Found.accepted, Found.accepted, Found.accepted]);
-    table.tidy(0);
+    table.evict(0);
     expect(table.size).toBe(5);
     expect(accept(table, [0])).toEqual([Found.nothing]);
   });
@@ -165,7 +165,7 @@ it.each([1, 2, 3, 4])("does what a map does, over many batches in any order of t
   let now = 0;
   for (let step = 0; step < 4_000; step++) {
     now += below(3);
-    table.tidy(now);
+    table.evict(now);
     if (open.length < 6 && below(2) === 0) {
       const size = 1 + below(40);
       const first = table.begin(size);

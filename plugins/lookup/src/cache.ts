@@ -1,22 +1,22 @@
-import type { Answer } from "./answer.ts";
+import type { LookupResult } from "./result.ts";
 import type { CacheSettings } from "./config.ts";
 
 interface Kept {
-  readonly answer: Answer;
+  readonly answer: LookupResult;
   /** On the monotonic clock. */
   readonly until: number;
   readonly size: number;
 }
 
-/** What an entry takes beside its bytes, roughly. */
+/** The approximate memory of an entry in addition to its bytes. */
 const OVERHEAD = 150;
 
-/** Answers by key, for a time, within bounds; what was not used for longest goes first. */
-export class AnswerCache {
+/** A bounded LRU cache of lookup results with expiry. */
+export class ResultCache {
   hits = 0;
   misses = 0;
   private readonly settings: CacheSettings;
-  /** From the one that was not used for longest. */
+  /** Least recently used first. */
   private readonly kept = new Map<string, Kept>();
   private bytes = 0;
 
@@ -28,8 +28,8 @@ export class AnswerCache {
     return this.kept.size;
   }
 
-  /** `now`: milliseconds that never go back. */
-  get(key: string, now: number): Answer | undefined {
+  /** `now` is monotonic, in milliseconds. */
+  get(key: string, now: number): LookupResult | undefined {
     const kept = this.kept.get(key);
     if (!kept || kept.until <= now) {
       if (kept) this.drop(key, kept);
@@ -42,14 +42,14 @@ export class AnswerCache {
     return kept.answer;
   }
 
-  put(key: string, answer: Answer, now: number): void {
+  put(key: string, answer: LookupResult, now: number): void {
     const { ttl_ms, missing_ttl_ms, max_entries, max_bytes } = this.settings;
     const ttl = answer.found ? ttl_ms : (missing_ttl_ms ?? ttl_ms);
     const before = this.kept.get(key);
     if (before) this.drop(key, before);
     const size = OVERHEAD + 2 * key.length + answer.json.length;
     if (ttl === 0 || size > max_bytes) return;
-    // A copy: the answer may lie in a large response.
+    // Copy, so that the entry does not retain a large response.
     const own = { found: answer.found, json: Uint8Array.from(answer.json) };
     this.kept.set(key, { answer: own, until: now + ttl, size });
     this.bytes += size;

@@ -4,25 +4,25 @@ import type { LookupSettings } from "./config.ts";
 import { errors } from "./errors.ts";
 import { overlap, parseInto } from "./into.ts";
 import { Keys } from "./key.ts";
-import { type Placed, pathOf, placed } from "./placed.ts";
+import { type ConfiguredLookup, pathOf, configuredLookups } from "./configured-lookups.ts";
 import { compiler } from "./templates.ts";
 
 const OF_FROM = ["into", "metadata", "payload", "cache"] as const;
 
-/** What is wrong with the configuration of a lookup beyond its shape. */
+/** Reports invalid combinations of options. */
 export function check(settings: LookupSettings, { children }: CheckContext): readonly Diagnostic[] {
-  const lookups = placed(settings);
+  const lookups = configuredLookups(settings);
   if (lookups.length === 0) return [finding([], errors.NO_FROM({}))];
   const stray = settings.from == null ? OF_FROM.filter((field) => settings[field] != null) : [];
   return [
     ...stray.map((field) => finding([field], errors.WITHOUT_FROM({ field }))),
     ...lookups.flatMap(checkTemplates),
-    ...checkPlaces(lookups, settings.into == null),
+    ...checkTargets(lookups, settings.into == null),
     ...checkReplies(lookups, children),
   ];
 }
 
-function checkTemplates({ settings, at }: Placed): readonly Diagnostic[] {
+function checkTemplates({ settings, at }: ConfiguredLookup): readonly Diagnostic[] {
   const { metadata, payload, cache } = settings;
   const compile = compiler({ clock: systemClock, session: new Map() }, "");
   return [
@@ -32,7 +32,7 @@ function checkTemplates({ settings, at }: Placed): readonly Diagnostic[] {
   ];
 }
 
-function checkPlaces(lookups: readonly Placed[], noInto: boolean): readonly Diagnostic[] {
+function checkTargets(lookups: readonly ConfiguredLookup[], noInto: boolean): readonly Diagnostic[] {
   const findings: Diagnostic[] = [];
   const taken: { readonly into: string; readonly path: JsonPath }[] = [];
   for (const { settings, at } of lookups) {
@@ -52,8 +52,8 @@ function checkPlaces(lookups: readonly Placed[], noInto: boolean): readonly Diag
   return findings;
 }
 
-/** Such a lookup fails for every message; mq-bridge starts it all the same. */
-function checkReplies(lookups: readonly Placed[], children: CheckContext["children"]): readonly Diagnostic[] {
+/** Such a lookup fails for every message. mq-bridge does not check this. */
+function checkReplies(lookups: readonly ConfiguredLookup[], children: CheckContext["children"]): readonly Diagnostic[] {
   return children.flatMap(({ path, type, output }) => {
     const own = lookups.find((one) => pathOf(one) === path);
     if (!own || !output || output.replies) return [];

@@ -2,12 +2,11 @@ const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
 
 /**
- * A JSON document without the blanks between its tokens, every other byte as it is: a message must stay one line. The
- * same bytes when it has none.
+ * Removes the whitespace between JSON tokens, so that a message stays on one line. Returns the input if it has none.
  */
-export function withoutBlanks(json: Uint8Array): Uint8Array {
+export function compactJson(json: Uint8Array): Uint8Array {
   let from = 0;
-  while (from < json.length && !isBlank(json[from]!)) from = behindToken(json, from);
+  while (from < json.length && !isBlank(json[from]!)) from = afterToken(json, from);
   if (from >= json.length) return json;
   const out = new Uint8Array(json.length);
   out.set(json.subarray(0, from));
@@ -17,14 +16,14 @@ export function withoutBlanks(json: Uint8Array): Uint8Array {
       at++;
       continue;
     }
-    const end = behindToken(json, at);
+    const end = afterToken(json, at);
     while (at < end) out[to++] = json[at++]!;
   }
   return out.subarray(0, to);
 }
 
-/** The position behind a string, or behind one byte of anything else. */
-function behindToken(json: Uint8Array, at: number): number {
+/** Returns the offset after a string, or after one byte of any other token. */
+function afterToken(json: Uint8Array, at: number): number {
   if (json[at] !== QUOTE) return at + 1;
   let end = at + 1;
   while (json[end] !== QUOTE) end += json[end] === BACKSLASH ? 2 : 1;

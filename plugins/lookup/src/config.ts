@@ -6,13 +6,13 @@ const from = z
   .unknown()
   .refine((value) => value !== undefined, { error: "expected an endpoint" })
   .meta({
-    description: "The endpoint that is asked with each message, and answers",
+    description: "The endpoint that receives a request for each message",
     examples: [{ http: { url: "http://users:8080" } }],
     "x-mqb-endpoint": "output",
   });
 
 const INTO = {
-  description: "The field of the payload that gets the answer, dots nest; `$` makes the answer the payload",
+  description: "The payload field for the result, with dots for nesting. `$` replaces the payload",
   examples: ["user", "features.card", "$"],
 };
 const into = z.string({ error: "expected a path such as user or a.b, or $" }).meta(INTO);
@@ -31,7 +31,7 @@ const payload = z
   .string()
   .nullish()
   .meta({
-    description: "The payload of requests, a template; without it, that of the message",
+    description: "A template for the request payload. Default: the message's payload",
     examples: ['{"id":"${payload:user_id | raw}"}'],
     "x-mqb-template": true,
   });
@@ -42,31 +42,31 @@ const cache = z
   .strictObject({
     key: z.union([keyPart, z.array(keyPart).min(1)]).meta({
       description:
-        "What an answer depends on: a template, or a list of them, no two lists of values of which are taken for the same. Numbers are equal by value and differ from texts. A message that lacks one of the values is always asked for.",
+        "The cache key: a template, or a list of templates that are compared individually. Numbers are compared by value and differ from strings. A message that lacks a value bypasses the cache.",
       examples: ["${payload:user_id}", ["${payload:shop}", "${metadata:region}"]],
       "x-mqb-template": true,
     }),
     ttl_ms: field(integer(0, MAX_TIMER_MS), 60_000, {
-      description: "How long an answer is used; 0 = only by those who ask while it is on its way",
+      description: "How long a result is cached. With 0, only concurrent requests share it",
     }),
     missing_ttl_ms: integer(0, MAX_TIMER_MS).nullish().meta({
-      description: "How long it is remembered that there was nothing to be found [as ttl_ms]; 0 = not at all",
+      description: "How long a not-found result is cached. Default: `ttl_ms`",
     }),
     max_entries: field(integer(1), 10_000, {
-      description: "Answers that are kept at most; what was not used for longest goes first",
+      description: "Maximum cached results. The least recently used are evicted first",
     }),
     max_bytes: field(integer(1), 64 * 1024 * 1024, {
-      description: "Bytes of the answers and keys that are kept at most",
+      description: "Maximum bytes of cached results and keys",
     }),
   })
   .nullish()
   .meta({
-    description: "Asks once for equal keys, also of messages that come at the same time. Failures are not kept.",
+    description: "Caches results and merges concurrent requests with equal keys. Failures are not cached.",
   });
 
 const entrySchema = z.strictObject({ from, into, metadata, payload, cache });
 
-/** What a user writes under `lookup:`. Types, checks, defaults, the JSON Schema and the reference come from it. */
+/** The options of the `lookup` middleware. */
 export const lookupSchema = z
   .strictObject({
     from: from.optional(),
@@ -77,24 +77,23 @@ export const lookupSchema = z
     entries: z
       .array(entrySchema)
       .nullish()
-      .meta({ description: "Further lookups, which are made at the same time", default: [] }),
+      .meta({ description: "Further lookups, which run concurrently", default: [] }),
     concurrency: field(integer(1), 16, {
-      description:
-        "Requests that are under way at the same time for each lookup, where its endpoint does not answer a whole batch at once",
+      description: "Maximum concurrent requests per lookup, unless its endpoint handles a whole batch in one request",
     }),
     timeout_ms: integer(1, MAX_TIMER_MS)
       .nullish()
       .meta({
-        description: "How long an answer is waited for; without it, as long as the endpoint waits",
+        description: "The request timeout. Default: that of the endpoint",
         examples: [2000],
       }),
     on_missing: field(z.enum(["write_null", "leave_out", "drop", "fail"]), "write_null", {
       description:
-        "When nothing was found: write null, leave the field out, drop the message, or fail it permanently (a dlq takes it)",
+        "When nothing was found: write null, omit the field, drop the message, or fail it permanently (a dlq receives it)",
     }),
     on_error: field(z.enum(["fail", "write_null", "leave_out", "drop"]), "fail", {
       description:
-        "When a lookup failed: fail the message, go on with null or without the field and the reason in the metadata key `lookup.error`, or drop it (only if the failure is permanent). Payloads that cannot hold an answer always fail",
+        "When a lookup failed: fail the message, continue with null or without the field and the reason in the metadata key `lookup.error`, or drop it (only if the failure is permanent). Payloads that cannot hold a result always fail",
     }),
   })
   .meta({
@@ -104,14 +103,14 @@ export const lookupSchema = z
         side: "output",
         others: ["encryption", "compression", "pack"],
         handles: "before",
-        otherwise: "it reads JSON, and gets what that makes of it",
+        otherwise: "it needs JSON but would receive the encoded payload",
         level: "note",
       },
       {
         side: "input",
         others: ["encryption", "compression", "unpack"],
         handles: "after",
-        otherwise: "it reads JSON, and gets what is not yet taken apart",
+        otherwise: "it needs JSON but would receive the payload before it is decoded",
         level: "note",
       },
     ],
@@ -120,13 +119,13 @@ export const lookupSchema = z
 export type LookupSettings = z.output<typeof lookupSchema>;
 export type CacheSettings = NonNullable<LookupSettings["cache"]>;
 
-/** One lookup: of the middleware's own fields, or of `entries`. */
+/** One lookup, from the top-level options or from `entries`. */
 export type EntrySettings = z.output<typeof entrySchema>;
 
 type Written = z.input<typeof lookupSchema>;
 type WrittenEntry = Omit<z.input<typeof entrySchema>, "from"> & { readonly from: EndpointConfig<"output"> };
 
-/** A lookup as written. */
+/** The options before validation. */
 export type LookupConfig = Omit<Written, "from" | "entries"> & {
   readonly from?: EndpointConfig<"output">;
   readonly entries?: readonly WrittenEntry[] | null;

@@ -9,28 +9,28 @@ import {
   type MiddlewareContext,
   scatter,
 } from "@mqb/core/plugin";
-import { closeAll, statusOf } from "./ends.ts";
+import { closeAll, statusOf } from "./endpoints.ts";
 import type { Enriched } from "./enriched.ts";
 import type { Enricher, Lookup } from "./enricher.ts";
 import { errors } from "./errors.ts";
-import { Stops } from "./stops.ts";
+import { AbortScope } from "./abort-scope.ts";
 
 export type LookupContext = Pick<MiddlewareContext<unknown>, "accounting" | "clock">;
 
-/** What was received, and what its lookups made of it. */
+/** A delivery and its enriched batch. */
 interface LookedUp {
   readonly delivery: Delivery;
   readonly enriched: Enriched;
 }
 
-/** How long lookups are waited for behind the signal to stop; shorter than a route waits. */
+/** The grace period for lookups after a stop signal. It is shorter than the route's. */
 const STOP_MS = 500;
-/** Something was received, but it is not ready. */
+/** Returned while a received batch is still being enriched. */
 const NOT_YET: Delivery = { batch: batchOf([]), commit: async () => {} };
 
 /**
- * Around a consumer: what fails permanently is acked and dropped. When a lookup failed for now, the route connects anew,
- * and the whole batch, which is not committed, is its source's again.
+ * Enriches the messages of a consumer. Permanent failures are acked and dropped. After a transient failure the route
+ * reconnects, and the source redelivers the whole batch.
  */
 export function lookupReceived(
   inner: Consumer,
@@ -38,8 +38,8 @@ export function lookupReceived(
   lookups: readonly Lookup[],
   context: LookupContext,
 ): Consumer {
-  const stops = new Stops();
-  /** Received, and not given on yet. */
+  const stops = new AbortScope();
+  /** A batch that was received and not yet returned. */
   let pending: Promise<LookedUp> | undefined;
   return {
     async receive(max, signal) {
@@ -49,7 +49,7 @@ export function lookupReceived(
         pending = lookUp(delivery, enricher, stops);
       }
       const ready = await unlessStopped(pending, signal, context.clock);
-      // Silence must not be taken for the end of a drain: the next call gives it.
+      // An empty delivery keeps a drain from ending; the next call returns the batch.
       if (!ready) return NOT_YET;
       pending = undefined;
       return settled(ready, context);
@@ -62,21 +62,21 @@ export function lookupReceived(
   };
 }
 
-async function lookUp(delivery: Delivery, enricher: Enricher, stops: Stops): Promise<LookedUp> {
-  const asking = stops.begin();
-  const enriched = await enricher.run(delivery.batch, asking.signal);
-  asking.end();
+async function lookUp(delivery: Delivery, enricher: Enricher, stops: AbortScope): Promise<LookedUp> {
+  const pendingRequests = stops.begin();
+  const enriched = await enricher.run(delivery.batch, pendingRequests.signal);
+  pendingRequests.end();
   return { delivery, enriched };
 }
 
 function settled({ delivery, enriched }: LookedUp, { accounting }: LookupContext): Delivery {
   const { batch, kept, failed, rejected, dropped } = enriched;
   const { length } = delivery.batch;
-  const forNow = failed.filter(({ error }) => kindOf(error, "retryable") !== "permanent");
-  if (forNow.length > 0) {
-    const config = forNow.find(({ error }) => kindOf(error, "retryable") === "config");
+  const transient = failed.filter(({ error }) => kindOf(error, "retryable") !== "permanent");
+  if (transient.length > 0) {
+    const config = transient.find(({ error }) => kindOf(error, "retryable") === "config");
     if (config) throw errors.MISCONFIGURED({}, { cause: config.error });
-    throw errors.UNAVAILABLE({ failed: forNow.length, length }, { cause: forNow[0]!.error });
+    throw errors.UNAVAILABLE({ failed: transient.length, length }, { cause: transient[0]!.error });
   }
   if (!kept) return { batch, commit: (dispositions) => delivery.commit(dispositions) };
   for (const { index, error } of failed) accounting.drop(1, delivery.batch.id(index), error);
@@ -88,7 +88,7 @@ function settled({ delivery, enriched }: LookedUp, { accounting }: LookupContext
   };
 }
 
-/** Undefined when the signal has aborted and the work is not done a moment later. */
+/** Resolves with undefined if the work is still pending shortly after the signal aborts. */
 function unlessStopped<T>(work: Promise<T>, signal: AbortSignal, clock: Clock): Promise<T | undefined> {
   return new Promise((resolve, reject) => {
     let cancel = (): void => {};

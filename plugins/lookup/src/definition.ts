@@ -1,21 +1,21 @@
 import { defineMiddleware, isMap, type MiddlewareContext } from "@mqb/core/plugin";
 import { ReconnectingPublisher } from "@mqb/sdk";
-import { AnswerCache } from "./cache.ts";
+import { ResultCache } from "./cache.ts";
 import { check } from "./check.ts";
 import { type CacheSettings, type LookupSettings, lookupSchema } from "./config.ts";
 import { lookupReceived } from "./consumer.ts";
-import { openAll } from "./ends.ts";
+import { openAll } from "./endpoints.ts";
 import { Enricher, type Lookup } from "./enricher.ts";
 import { parseInto } from "./into.ts";
 import { Keys } from "./key.ts";
-import { type Placed, pathOf, placed } from "./placed.ts";
+import { type ConfiguredLookup, pathOf, configuredLookups } from "./configured-lookups.ts";
 import { lookupSent } from "./publisher.ts";
 import { Requests } from "./request.ts";
 import { Source } from "./source.ts";
 import { compiler } from "./templates.ts";
 
 export const lookup = defineMiddleware({
-  description: "Asks other endpoints with each message and writes their answers into the payload",
+  description: "Queries other endpoints for each message and writes the results into the payload",
   schema: lookupSchema,
   async input(inner, settings, context) {
     const lookups = await openLookups(settings, context);
@@ -26,18 +26,18 @@ export const lookup = defineMiddleware({
     return lookupSent(inner, new Enricher(lookups, settings), lookups);
   },
   children: (settings) =>
-    placed(settings).map((one) => ({ path: pathOf(one), side: "output", endpoint: one.settings.from })),
+    configuredLookups(settings).map((one) => ({ path: pathOf(one), side: "output", endpoint: one.settings.from })),
   check,
 });
 
 type Context = MiddlewareContext<unknown>;
 
-/** Set by a host that shows what would happen, where endpoints take note of what they are sent and answer nothing. */
+/** Set in a dry run, in which endpoints record requests but do not respond. */
 const DRY_RUN = "mqb:dry-run";
 
 function openLookups(settings: LookupSettings, context: Context): Promise<readonly Lookup[]> {
   return openAll(
-    placed(settings).map((one, i) => {
+    configuredLookups(settings).map((one, i) => {
       const batchedReplies = context.children[i]?.hints?.batchedReplies ?? false;
       return openLookup(one, settings, context, batchedReplies);
     }),
@@ -45,7 +45,7 @@ function openLookups(settings: LookupSettings, context: Context): Promise<readon
 }
 
 async function openLookup(
-  one: Placed,
+  one: ConfiguredLookup,
   { on_error, concurrency, timeout_ms }: LookupSettings,
   context: Context,
   batchedReplies: boolean,
@@ -61,29 +61,29 @@ async function openLookup(
   const open = () => context.openPublisher(endpoint, relative);
   const first = await open();
   const source = new Source({
-    // The route does not connect anew for a failure that it does not see.
+    // The route does not see tolerated failures, so the endpoint must reconnect itself.
     publisher: on_error === "fail" ? first : new ReconnectingPublisher({ open, path, route, clock, log }, first),
     path,
     requests,
     batchedReplies,
     concurrency,
     timeoutMs: timeout_ms ?? undefined,
-    onTrial: context.local(DRY_RUN, () => false),
-    cache: cache && keys && { answers: kept(session, relative, cache), keys },
+    isDryRun: context.local(DRY_RUN, () => false),
+    cache: cache && keys && { results: kept(session, relative, cache), keys },
     clock,
   });
   return { into: parseInto(into), source };
 }
 
-/** Outlives reconnects. */
-function kept(session: Map<string, unknown>, relative: string, settings: CacheSettings): AnswerCache {
+/** Survives reconnects. */
+function kept(session: Map<string, unknown>, relative: string, settings: CacheSettings): ResultCache {
   const key = `answers of ${relative}`;
-  const cache = (session.get(key) as AnswerCache | undefined) ?? new AnswerCache(settings);
+  const cache = (session.get(key) as ResultCache | undefined) ?? new ResultCache(settings);
   session.set(key, cache);
   return cache;
 }
 
-/** An http endpoint hands its status over, so that "not found" is an answer and no failure. */
+/** Makes an http endpoint pass its status through, so that 404 is a result and not a failure. */
 function withStatus(endpoint: unknown): unknown {
   if (!isMap(endpoint) || !isMap(endpoint["http"])) return endpoint;
   return { ...endpoint, http: { ...endpoint["http"], pass_through_status: true } };

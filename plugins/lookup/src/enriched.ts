@@ -2,11 +2,11 @@ import type { MessageBatch, Metadata } from "@mqb/core/plugin";
 import { fieldsFrom, type Slab, type SlabFields, slabBatch } from "@mqb/core/unstable";
 import { Output } from "./output.ts";
 
-/** What became of a batch. */
+/** The result of enriching a batch. */
 export interface Enriched {
-  /** The messages that go on. */
+  /** The messages that continue. */
   readonly batch: MessageBatch;
-  /** Their positions in the whole; undefined = all. */
+  /** Their original indexes, or undefined if all continue. */
   readonly kept: Uint32Array | undefined;
   /** In ascending order. */
   readonly failed: readonly { readonly index: number; readonly error: unknown }[];
@@ -20,51 +20,50 @@ const FOUND = "lookup.found";
 const ERROR = "lookup.error";
 const LINE_BREAK = 10;
 
-/** Puts a batch together again, message by message in ascending order; no message object is made. */
+/** Builds the output batch in order, without creating message objects. */
 export class EnrichedBatch {
   private readonly whole: MessageBatch;
   private readonly names: readonly string[];
   private readonly width: number;
-  private readonly places: Uint32Array;
-  /** By kept message and lookup. */
+  private readonly targets: Uint32Array;
+  /** Indexed by kept message and lookup. */
   private readonly found: Uint8Array;
-  /** The payloads that go on, one behind another. */
+  /** The concatenated output payloads. */
   readonly out: Output;
   private readonly starts: Uint32Array;
   private readonly ends: Uint32Array;
   private readonly terminator: Uint8Array | undefined;
   private count = 0;
-  /** Of what was kept last, in `out`. */
+  /** The end of the last kept payload in `out`. */
   private end = 0;
   private readonly failed: { readonly index: number; readonly error: unknown }[] = [];
   private readonly rejected: { readonly index: number; readonly error: unknown }[] = [];
   private reasons: Map<number, string> | undefined;
   private dropped = 0;
 
-  /** `names`: of the fields that get an answer; none where the answer is the payload. `growth`: of payloads, expected. */
+  /** `names` are the target fields; empty if the result replaces the payload. `growth` is the expected size ratio. */
   constructor(whole: MessageBatch, names: readonly string[], growth: number) {
     const { length, unsafeSlab: slab } = whole;
     this.whole = whole;
     this.names = names.map((name) => `lookup.${name}.found`);
     this.width = Math.max(1, names.length);
-    this.places = new Uint32Array(length);
+    this.targets = new Uint32Array(length);
     this.found = new Uint8Array(length * this.width);
     this.starts = new Uint32Array(length);
     this.ends = new Uint32Array(length);
-    // An answer is written without line breaks, and a payload of lines has none: each is a line again.
+    // Results contain no line breaks, so line-delimited payloads stay line-delimited.
     const { terminator } = slab ?? {};
     if (terminator?.length === 1 && terminator[0] === LINE_BREAK) this.terminator = terminator;
     this.out = new Output(Math.ceil(whole.byteLength * growth) + length);
   }
 
   /**
-   * The payload at `index` was written to `out`. `found`: one for each lookup. `reason`: why a lookup failed, where the
-   * message goes on all the same.
+   * Keeps the payload just written to `out`. `found` has one flag per lookup; `reason` describes a tolerated failure.
    */
   keep(index: number, found: readonly boolean[], reason?: string): void {
     const { out } = this;
     const count = this.count++;
-    this.places[count] = index;
+    this.targets[count] = index;
     this.starts[count] = this.end;
     this.ends[count] = out.length;
     if (this.terminator) out.byte(LINE_BREAK);
@@ -87,7 +86,7 @@ export class EnrichedBatch {
 
   finish(): Enriched {
     const { whole, failed, rejected, dropped, count, terminator } = this;
-    const kept = count < whole.length ? this.places.slice(0, count) : undefined;
+    const kept = count < whole.length ? this.targets.slice(0, count) : undefined;
     failed.sort((a, b) => a.index - b.index);
     const slab: Slab = {
       bytes: this.out.bytes,
@@ -99,12 +98,12 @@ export class EnrichedBatch {
   }
 
   private fields(): SlabFields {
-    return { ...fieldsFrom(this.whole, this.places), metadata: (index) => this.metadata(index) };
+    return { ...fieldsFrom(this.whole, this.targets), metadata: (index) => this.metadata(index) };
   }
 
   private metadata(index: number): Metadata {
     const { names, width } = this;
-    const metadata = new Map(this.whole.metadata(this.places[index]!));
+    const metadata = new Map(this.whole.metadata(this.targets[index]!));
     let all = true;
     for (let i = 0; i < width; i++) {
       const found = this.found[index * width + i] === 1;

@@ -2,7 +2,7 @@ import type { MessageBatch } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
 import { compileFields, type FieldFinder, type JsonPath } from "@mqb/json";
 
-/** Fields that are looked for in the payloads of batches: all of them in one pass over each payload. */
+/** Locates a set of fields in one pass over each payload. */
 export class Fields {
   private readonly finder: FieldFinder;
   private readonly width: number;
@@ -17,12 +17,12 @@ export class Fields {
   }
 }
 
-/** The fields of the payloads of one batch: field `f` of message `i` at `i * width + f`. None is there in what is no JSON. */
+/** The located fields of a batch: field `f` of message `i` is at `i * width + f`. All are absent in invalid JSON. */
 export class FoundFields {
   readonly batch: MessageBatch;
   readonly width: number;
   readonly kinds: Uint8Array;
-  /** In `bytesOf` the message. */
+  /** Offsets into `bytesOf(index)`. */
   readonly starts: Uint32Array;
   readonly ends: Uint32Array;
 
@@ -45,7 +45,7 @@ export class FoundFields {
     }
   }
 
-  /** The bytes that the payload lies in. */
+  /** The buffer that contains a payload. */
   bytesOf(index: number): Uint8Array {
     return this.batch.unsafeSlab?.bytes ?? this.batch.payload(index);
   }

@@ -5,22 +5,22 @@ import { errors } from "./errors.ts";
 import type { FoundFields } from "./fields.ts";
 import type { Compile } from "./templates.ts";
 
-/** A part of a key: a field of the payload with its type, or the text of a template. */
+/** A key part: a typed payload field or a template. */
 type Part = { readonly fields: readonly number[] } | { readonly template: Template };
 
 const ONLY_A_FIELD = /^\$\{\s*payload\s*:([^|{}]+)\}$/;
 const SMALL_INTEGER = /^(?:0|[1-9]\d*|-[1-9]\d*)$/;
 
 /**
- * Makes one text of the values that an answer depends on, so that two messages have the same one exactly when all their
- * values are equal. A number equals another writing of it and no text.
+ * Computes cache keys that are equal exactly when all values are. Numbers are compared by value and differ from
+ * strings.
  */
 export class Keys {
-  /** The fields of payloads that it is made of; `of` is told where they are found. */
+  /** The payload fields that `of` needs. */
   readonly paths: readonly JsonPath[];
   private readonly parts: readonly Part[];
 
-  /** Throws a `config` error for a malformed template, and for one that depends on more than the message. */
+  /** Throws a `config` error for a template that is malformed or depends on more than the message. */
   constructor(key: string | readonly string[], compile: Compile) {
     const paths: JsonPath[] = [];
     this.parts = [key].flat().map((text): Part => {
@@ -33,7 +33,7 @@ export class Keys {
     this.paths = paths;
   }
 
-  /** Undefined when the message lacks one of the values. `first`: where its own fields begin among those that were found. */
+  /** Returns undefined if a value is missing. `first` is the index of this key's first field in `found`. */
   of(found: FoundFields, first: number, index: number): string | undefined {
     const { parts } = this;
     let key = "";
@@ -71,20 +71,20 @@ function fieldOf(fields: readonly number[], found: FoundFields, base: number, in
   }
 }
 
-/** Undefined for bytes that are not UTF-8: different ones would become the same text. */
+/** Returns undefined for invalid UTF-8, because different bytes would decode to the same string. */
 function stringKey(bytes: Uint8Array, start: number, end: number): string | undefined {
   const text = readString(bytes, start, end);
   return text.includes("\ufffd") && !isUtf8(bytes.subarray(start, end)) ? undefined : `"${text}`;
 }
 
-/** A key that no second message can have would only fill the cache. */
+/** A key that never repeats would only fill the cache. */
 function repeatable(text: string, compile: Compile): Template {
   const template = compile(text);
   if (!template.repeatable) throw errors.KEY({ key: text });
   return template;
 }
 
-/** Undefined for what no equal value can be told of, such as bytes that are not UTF-8. */
+/** Returns undefined for a value without a canonical form, such as invalid UTF-8. */
 function canonical(json: Uint8Array): string | undefined {
   try {
     return canonicalJson(parseJson(json)).toString();
@@ -93,7 +93,7 @@ function canonical(json: Uint8Array): string | undefined {
   }
 }
 
-/** A step of digits is a key of an object or a position in an array. */
+/** A numeric segment can be an object key or an array index. */
 function readings(steps: readonly string[]): JsonPath[] {
   const positions = steps.map((step) => (/^\d{1,9}$/.test(step) ? Number(step) : step));
   return positions.some((step) => typeof step === "number") ? [positions, steps] : [steps];

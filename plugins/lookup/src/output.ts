@@ -1,6 +1,6 @@
 const SHORT = 40;
 
-/** Bytes that are written one after another into a buffer that grows. */
+/** A growing output buffer. */
 export class Output {
   length = 0;
   private buffer: Buffer;
@@ -9,7 +9,7 @@ export class Output {
     this.buffer = Buffer.allocUnsafeSlow(Math.max(capacity, 1024));
   }
 
-  /** Everything that was written; valid until the next write. */
+  /** The written bytes, valid until the next write. */
   get bytes(): Buffer {
     return this.buffer.subarray(0, this.length);
   }

@@ -1,16 +1,16 @@
 import { ACCEPTED, FILTERED, failed, type Outcome, type Publisher, scatter } from "@mqb/core/plugin";
-import { closeAll, flushAll, statusOf } from "./ends.ts";
+import { closeAll, flushAll, statusOf } from "./endpoints.ts";
 import type { Enricher, Lookup } from "./enricher.ts";
-import { Stops } from "./stops.ts";
+import { AbortScope } from "./abort-scope.ts";
 
-/** Around a publisher: a message whose lookup failed fails at its position, the others are sent. */
+/** Enriches the messages sent to a publisher. A failed lookup fails only its message. */
 export function lookupSent(inner: Publisher, enricher: Enricher, lookups: readonly Lookup[]): Publisher {
-  const stops = new Stops();
+  const stops = new AbortScope();
   return {
     async send(batch, signal) {
-      const asking = stops.begin(signal);
-      const { batch: enriched, kept, failed: failures, rejected } = await enricher.run(batch, asking.signal);
-      asking.end();
+      const pendingRequests = stops.begin(signal);
+      const { batch: enriched, kept, failed: failures, rejected } = await enricher.run(batch, pendingRequests.signal);
+      pendingRequests.end();
       if (!kept) return inner.send(enriched, signal);
       const sent = kept.length > 0 ? await inner.send(enriched, signal) : undefined;
       const outcomes = scatter<Outcome>(batch.length, kept, sent, ACCEPTED, FILTERED);

@@ -1,19 +1,19 @@
 import { asBuffer, batchOf, Message, type MessageBatch, type Metadata } from "@mqb/core/plugin";
 import { type SlabFields, slabBatch } from "@mqb/core/unstable";
 import type { Template } from "@mqb/sdk";
-import { HTTP_STATUS } from "./answer.ts";
+import { HTTP_STATUS } from "./result.ts";
 import type { EntrySettings } from "./config.ts";
 import { compileHttpQuery, HttpPathTemplate } from "./http-target.ts";
 import type { Compile } from "./templates.ts";
 
 /**
- * What requests do not take over from their message. The first three would steer the request, a status of before would be
- * taken for that of the answer, and the last two say who waits for the answer to the message itself.
+ * Metadata that a request does not inherit: it would redirect the request, be mistaken for the response status, or
+ * misroute the reply.
  */
-const OF_THE_MESSAGE = ["http_method", "http_path", "http_query", HTTP_STATUS, "correlation_id", "reply_to"];
+const NOT_INHERITED = ["http_method", "http_path", "http_query", HTTP_STATUS, "correlation_id", "reply_to"];
 const CONTENT_TYPE = "content-type";
 
-/** Makes the requests of one lookup out of messages. */
+/** Builds the requests of one lookup. */
 export class Requests {
   private readonly metadata: readonly (readonly [string, Pick<Template, "render"> | HttpPathTemplate])[];
   private readonly path: HttpPathTemplate | undefined;
@@ -36,7 +36,7 @@ export class Requests {
     return path ? positions.filter((at) => path.resolves(batch, at)) : positions;
   }
 
-  /** One request for each of these positions, in their order. No payload is copied, unless there is a template for it. */
+  /** Builds one request per index. Payloads are copied only if there is a payload template. */
   make(batch: MessageBatch, positions: Uint32Array): MessageBatch {
     // Templates are rendered now, because rendering can fail.
     if (this.payload || this.metadata.length > 0 || !batch.unsafeSlab) {
@@ -63,9 +63,9 @@ export class Requests {
 
   private metadataOf(batch: MessageBatch, at: number): Metadata {
     const own = batch.metadata(at);
-    if (this.metadata.length === 0 && !OF_THE_MESSAGE.some((key) => own.has(key))) return own;
+    if (this.metadata.length === 0 && !NOT_INHERITED.some((key) => own.has(key))) return own;
     const metadata = new Map(own);
-    for (const key of OF_THE_MESSAGE) metadata.delete(key);
+    for (const key of NOT_INHERITED) metadata.delete(key);
     for (const [key, template] of this.metadata) metadata.set(key, template.render(batch, at));
     return metadata;
   }

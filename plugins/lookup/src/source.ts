@@ -1,126 +1,127 @@
 import { ACCEPTED, type Clock, type EndpointStatus, type MessageBatch, type Publisher } from "@mqb/core/plugin";
 import type { JsonPath } from "@mqb/json";
-import { type Answered, isFailure, NOTHING, Outcomes } from "./answer.ts";
-import type { AnswerCache } from "./cache.ts";
+import { type ResultOrFailure, isFailure, NOTHING, Outcomes } from "./result.ts";
+import type { ResultCache } from "./cache.ts";
 import { errors } from "./errors.ts";
 import type { FoundFields } from "./fields.ts";
 import type { Keys } from "./key.ts";
 import type { Requests } from "./request.ts";
-import { sendInTime } from "./send-in-time.ts";
-import { Slots } from "./slots.ts";
+import { sendWithTimeout } from "./send-with-timeout.ts";
+import { Semaphore } from "./semaphore.ts";
 
 export interface SourceSetup {
   readonly publisher: Publisher;
-  /** Where it stands in the configuration, for errors. */
+  /** The config path, for errors. */
   readonly path: string;
   readonly requests: Requests;
-  /** It answers a whole batch at once: it is not asked for one message after another. */
+  /** The endpoint handles a whole batch in one request. */
   readonly batchedReplies: boolean;
   readonly concurrency: number;
   readonly timeoutMs: number | undefined;
-  readonly cache: { readonly answers: AnswerCache; readonly keys: Keys } | null | undefined;
-  /** As of `Outcomes`. */
-  readonly onTrial: boolean;
+  readonly cache: { readonly results: ResultCache; readonly keys: Keys } | null | undefined;
+  readonly isDryRun: boolean;
   readonly clock: Clock;
 }
 
-/** Messages of a batch that are asked for. */
-export interface Asked {
+/** The messages of a batch to look up. */
+export interface LookupBatch {
   readonly batch: MessageBatch;
   readonly positions: Uint32Array;
-  /** What was found in the payloads of the batch, the fields of the key from `keysFrom` on. */
+  /** The located payload fields. The key's fields start at `keysFrom`. */
   readonly found: FoundFields;
   readonly keysFrom: number;
 }
 
-/** Answers that are on their way. */
-interface Asking {
+/** Requests in flight. */
+interface PendingRequests {
   readonly done: Promise<void>;
-  /** There when `done` has resolved. */
-  answers: readonly Answered[];
+  /** Set when `done` has resolved. */
+  results: readonly ResultOrFailure[];
 }
 
-/** The endpoint that one lookup asks. */
+/** The endpoint of one lookup. */
 export class Source {
   readonly setup: SourceSetup;
-  private readonly slots: Slots;
+  private readonly slots: Semaphore;
   private readonly outcomes: Outcomes;
-  /** By key: who asks for it, and which of its answers it will be. */
-  private readonly onTheirWay = new Map<string, { readonly asking: Asking; readonly at: number }>();
+  /** The pending request and result index of each key. */
+  private readonly inFlight = new Map<string, { readonly pendingRequests: PendingRequests; readonly at: number }>();
 
   constructor(setup: SourceSetup) {
     this.setup = setup;
-    this.slots = new Slots(setup.concurrency);
-    this.outcomes = new Outcomes(setup.path, setup.onTrial);
+    this.slots = new Semaphore(setup.concurrency);
+    this.outcomes = new Outcomes(setup.path, setup.isDryRun);
   }
 
-  /** The fields of payloads that answers are kept by. */
+  /** The payload fields of the cache key. */
   get keyPaths(): readonly JsonPath[] {
     return this.setup.cache?.keys.paths ?? [];
   }
 
-  /** One answer for each of these positions, in their order. Never rejects. */
-  async ask(asked: Asked, signal: AbortSignal): Promise<readonly Answered[]> {
+  /** Returns one result per index, in order. Never rejects. */
+  async query(lookupBatch: LookupBatch, signal: AbortSignal): Promise<readonly ResultOrFailure[]> {
     const { cache } = this.setup;
-    return cache ? this.askOnce(asked, cache, signal) : this.request(asked.batch, asked.positions, signal);
+    return cache
+      ? this.queryCached(lookupBatch, cache, signal)
+      : this.request(lookupBatch.batch, lookupBatch.positions, signal);
   }
 
   status(): EndpointStatus {
     const { publisher, path, cache } = this.setup;
     const status = publisher.status?.() ?? { healthy: true, target: path };
     if (!cache) return status;
-    const { size, hits, misses } = cache.answers;
+    const { size, hits, misses } = cache.results;
     return { ...status, details: { ...status.details, cache: { entries: size, hits, misses } } };
   }
 
-  /** Asks only for keys that nobody has asked for lately, or asks for now. */
-  private async askOnce(
-    { batch, positions, found, keysFrom }: Asked,
-    { answers: cache, keys }: NonNullable<SourceSetup["cache"]>,
+  /** Sends requests only for keys that are neither cached nor pending. */
+  private async queryCached(
+    { batch, positions, found, keysFrom }: LookupBatch,
+    { results: cache, keys }: NonNullable<SourceSetup["cache"]>,
     signal: AbortSignal,
-  ): Promise<readonly Answered[]> {
+  ): Promise<readonly ResultOrFailure[]> {
     const { clock } = this.setup;
-    const answers = new Array<Answered>(positions.length);
-    const asked: number[] = [];
-    const askedKeys: (string | undefined)[] = [];
-    const joined: { readonly into: number; readonly asking: Asking; readonly at: number }[] = [];
-    const { asking, finish } = startAsking();
+    const results = new Array<ResultOrFailure>(positions.length);
+    const lookupBatch: number[] = [];
+    const requestedKeys: (string | undefined)[] = [];
+    const joined: { readonly into: number; readonly pendingRequests: PendingRequests; readonly at: number }[] = [];
+    const { pendingRequests, finish } = startRequests();
     const now = clock.monotonic();
     for (let i = 0; i < positions.length; i++) {
       const key = keys.of(found, keysFrom, positions[i]!);
       const known = key === undefined ? undefined : cache.get(key, now);
       if (known) {
-        answers[i] = known;
+        results[i] = known;
         continue;
       }
-      const other = key === undefined ? undefined : this.onTheirWay.get(key);
+      const other = key === undefined ? undefined : this.inFlight.get(key);
       if (other) {
         joined.push({ into: i, ...other });
         continue;
       }
-      if (key !== undefined) this.onTheirWay.set(key, { asking, at: asked.length });
-      asked.push(i);
-      askedKeys.push(key);
+      if (key !== undefined) this.inFlight.set(key, { pendingRequests, at: lookupBatch.length });
+      lookupBatch.push(i);
+      requestedKeys.push(key);
     }
     const got = await this.request(
       batch,
-      Uint32Array.from(asked, (i) => positions[i]!),
+      Uint32Array.from(lookupBatch, (i) => positions[i]!),
       signal,
     );
     const then = clock.monotonic();
     got.forEach((answer, at) => {
-      answers[asked[at]!] = answer;
-      const key = askedKeys[at];
+      results[lookupBatch[at]!] = answer;
+      const key = requestedKeys[at];
       if (key === undefined) return;
-      this.onTheirWay.delete(key);
+      this.inFlight.delete(key);
       if (!isFailure(answer)) cache.put(key, answer, then);
     });
     finish(got);
-    for (const { into, asking: other, at } of joined) {
-      if (other !== asking) await other.done;
-      answers[into] = other.answers[at]!;
+    for (const { into, pendingRequests: other, at } of joined) {
+      if (other !== pendingRequests) await other.done;
+      results[into] = other.results[at]!;
     }
-    return answers;
+    return results;
   }
 
   /** A message that lacks a value for the request path finds nothing, without a request. */
@@ -128,19 +129,19 @@ export class Source {
     batch: MessageBatch,
     positions: Uint32Array,
     signal: AbortSignal,
-  ): Promise<readonly Answered[]> {
+  ): Promise<readonly ResultOrFailure[]> {
     const addressable = this.setup.requests.addressable(batch, positions);
-    const answers = await this.requestAll(batch, addressable, signal);
-    if (addressable.length === positions.length) return answers;
+    const results = await this.requestAll(batch, addressable, signal);
+    if (addressable.length === positions.length) return results;
     let next = 0;
-    return Array.from(positions, (at) => (addressable[next] === at ? answers[next++]! : NOTHING));
+    return Array.from(positions, (at) => (addressable[next] === at ? results[next++]! : NOTHING));
   }
 
   private async requestAll(
     batch: MessageBatch,
     positions: Uint32Array,
     signal: AbortSignal,
-  ): Promise<readonly Answered[]> {
+  ): Promise<readonly ResultOrFailure[]> {
     if (positions.length === 0) return [];
     let requests: MessageBatch;
     try {
@@ -155,9 +156,9 @@ export class Source {
     return this.setup.batchedReplies ? this.send(requests, signal) : this.sendEach(requests, signal);
   }
 
-  /** One by one, so many at the same time as there are places. */
-  private async sendEach(requests: MessageBatch, signal: AbortSignal): Promise<readonly Answered[]> {
-    const answers = new Array<Answered>(requests.length);
+  /** Sends one request per message, up to the concurrency limit. */
+  private async sendEach(requests: MessageBatch, signal: AbortSignal): Promise<readonly ResultOrFailure[]> {
+    const results = new Array<ResultOrFailure>(requests.length);
     let next = 0;
     const work = async (): Promise<void> => {
       while (next < requests.length) {
@@ -165,41 +166,44 @@ export class Source {
         await this.slots.take();
         const [answer] = await this.send(requests.select(Uint32Array.of(at)), signal);
         this.slots.give();
-        answers[at] = answer!;
+        results[at] = answer!;
       }
     };
     await Promise.all(Array.from({ length: Math.min(this.setup.concurrency, requests.length) }, work));
-    return answers;
+    return results;
   }
 
-  private async send(requests: MessageBatch, signal: AbortSignal): Promise<readonly Answered[]> {
+  private async send(requests: MessageBatch, signal: AbortSignal): Promise<readonly ResultOrFailure[]> {
     const { publisher, path, clock, timeoutMs: ms } = this.setup;
-    const sent = await sendInTime(publisher, requests, {
+    const sent = await sendWithTimeout(publisher, requests, {
       clock,
       ms,
       signal,
       late: () => errors.TIMEOUT({ path, ms: ms! }),
-      givenUp: () => errors.GIVEN_UP({ path }),
+      aborted: () => errors.GIVEN_UP({ path }),
     });
     const { length } = requests;
-    const all = (error: unknown): Answered[] => new Array<Answered>(length).fill({ error });
+    const all = (error: unknown): ResultOrFailure[] => new Array<ResultOrFailure>(length).fill({ error });
     if ("error" in sent) return all(sent.error);
     const { outcomes } = sent;
-    if (!outcomes) return new Array<Answered>(length).fill(this.outcomes.read(ACCEPTED));
-    if (outcomes.length !== length) return all(errors.OUTCOMES({ path, asked: length, got: outcomes.length }));
+    if (!outcomes) return new Array<ResultOrFailure>(length).fill(this.outcomes.read(ACCEPTED));
+    if (outcomes.length !== length) return all(errors.OUTCOMES({ path, lookupBatch: length, got: outcomes.length }));
     return outcomes.map((outcome) => this.outcomes.read(outcome));
   }
 }
 
-function startAsking(): { readonly asking: Asking; readonly finish: (answers: readonly Answered[]) => void } {
+function startRequests(): {
+  readonly pendingRequests: PendingRequests;
+  readonly finish: (results: readonly ResultOrFailure[]) => void;
+} {
   let resolve = (): void => {};
   const done = new Promise<void>((done) => {
     resolve = done;
   });
-  const asking: Asking = { done, answers: [] };
-  const finish = (answers: readonly Answered[]): void => {
-    asking.answers = answers;
+  const pendingRequests: PendingRequests = { done, results: [] };
+  const finish = (results: readonly ResultOrFailure[]): void => {
+    pendingRequests.results = results;
     resolve();
   };
-  return { asking, finish };
+  return { pendingRequests, finish };
 }

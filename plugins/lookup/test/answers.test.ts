@@ -10,12 +10,12 @@ import {
   type Outcome,
 } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
-import { ASKED, Asked, batch, contextWith, enriched, never, openOutput, type Reply } from "./looking.ts";
+import { ASKED, LookupBatch, batch, contextWith, enriched, never, openOutput, type Reply } from "./looking.ts";
 
 const HUGE = "123456789012345678901234567890.10";
 
 async function outcomesFor(answer: Reply): Promise<readonly Outcome[] | undefined> {
-  const { publisher } = await openOutput(ASKED, { asked: new Asked(() => answer) });
+  const { publisher } = await openOutput(ASKED, { asked: new LookupBatch(() => answer) });
   return publisher.send(batch("{}"), never);
 }
 
@@ -38,7 +38,7 @@ describe("an answer", () => {
     ["nothing as null", "", "null"],
     ["null", " null ", "null"],
   ])("is written: %s", async (_, answer, written) => {
-    expect(await enriched(ASKED, new Asked(() => answer), '{"id":1}')).toEqual([`{"id":1,"user":${written}}`]);
+    expect(await enriched(ASKED, new LookupBatch(() => answer), '{"id":1}')).toEqual([`{"id":1,"user":${written}}`]);
   });
 
   it.each([
@@ -50,7 +50,7 @@ describe("an answer", () => {
     ["", "false"],
     ["null", "false"],
   ])("%j is found: %s", async (answer, found) => {
-    const { publisher, sink } = await openOutput(ASKED, { asked: new Asked(() => answer) });
+    const { publisher, sink } = await openOutput(ASKED, { asked: new LookupBatch(() => answer) });
     await publisher.send(batch(new Message("{}", new Map([["k", "v"]]))), never);
     expect([...sink.messages[0]!.metadata]).toEqual([
       ["k", "v"],
@@ -62,11 +62,11 @@ describe("an answer", () => {
 
 describe("the HTTP status of an answer", () => {
   it.each([200, 204, 299, "abc", ""])("%s: the answer counts", async (code) => {
-    expect(await enriched(ASKED, new Asked(() => status(code)), "{}")).toEqual(['{"user":{"a":1}}']);
+    expect(await enriched(ASKED, new LookupBatch(() => status(code)), "{}")).toEqual(['{"user":{"a":1}}']);
   });
 
   it("404: there is none", async () => {
-    expect(await enriched(ASKED, new Asked(() => status(404)), "{}")).toEqual(['{"user":null}']);
+    expect(await enriched(ASKED, new LookupBatch(() => status(404)), "{}")).toEqual(['{"user":null}']);
   });
 
   it.each([
@@ -103,7 +103,7 @@ describe("an endpoint that gives no answer", () => {
   });
 
   it("only takes note of the request in a dry run: nothing was found", async () => {
-    const asked = new Asked(() => undefined);
+    const asked = new LookupBatch(() => undefined);
     const context = contextWith({ asked });
     context.local("mqb:dry-run", () => true);
     const { publisher, sink } = await openOutput(ASKED, { asked }, context);
@@ -112,7 +112,7 @@ describe("an endpoint that gives no answer", () => {
   });
 
   it("filters the request out: nothing was found", async () => {
-    expect(await enriched(ASKED, new Asked(() => FILTERED), "{}")).toEqual(['{"user":null}']);
+    expect(await enriched(ASKED, new LookupBatch(() => FILTERED), "{}")).toEqual(['{"user":null}']);
   });
 
   it.each(["retryable", "permanent", "connection", "config"] as const)(
@@ -125,7 +125,7 @@ describe("an endpoint that gives no answer", () => {
   );
 
   it("throws: every message of its batch fails with that, the others do not", async () => {
-    const asked = new Asked((request) => {
+    const asked = new LookupBatch((request) => {
       if (request.text() === "{}") throw new MqbError("MQB_TEST", "connection", "gone");
       return "1";
     });
@@ -135,7 +135,7 @@ describe("an endpoint that gives no answer", () => {
   });
 
   it("gives more outcomes than it was asked for: its connection counts as broken", async () => {
-    const asked = new Asked(() => "1");
+    const asked = new LookupBatch(() => "1");
     asked.send = async () => [ACCEPTED, ACCEPTED];
     const { publisher } = await openOutput(ASKED, { asked });
     expect(codesOf(await publisher.send(batch("{}"), never))).toEqual(["MQB_LOOKUP_OUTCOMES"]);

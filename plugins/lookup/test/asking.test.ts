@@ -1,6 +1,6 @@
 import { codeOf, kindOf, type Outcome } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
-import { ASKED, Asked, batch, contextWith, never, openOutput } from "./looking.ts";
+import { ASKED, LookupBatch, batch, contextWith, never, openOutput } from "./looking.ts";
 
 const many = (count: number) => batch(...Array.from({ length: count }, (_, n) => `{"n":${n}}`));
 
@@ -8,7 +8,7 @@ describe("asking", () => {
   it.each([1, 4, 16])(
     "has %i requests under way at most, also for several batches, in their order",
     async (concurrency) => {
-      const asked = new Asked(() => "1");
+      const asked = new LookupBatch(() => "1");
       const { publisher } = await openOutput({ ...ASKED, concurrency }, { asked });
       asked.hold();
       const sending = [publisher.send(many(20), never), publisher.send(many(20), never)];
@@ -24,7 +24,7 @@ describe("asking", () => {
   );
 
   it("sends a whole batch to an endpoint that answers it at once", async () => {
-    const asked = new Asked((request) => request.text());
+    const asked = new LookupBatch((request) => request.text());
     const context = { ...contextWith({ asked }), children: [{ type: "asked", hints: { batchedReplies: true } }] };
     const { publisher, sink } = await openOutput({ ...ASKED, concurrency: 1 }, { asked }, context);
     await publisher.send(many(20), never);
@@ -33,7 +33,7 @@ describe("asking", () => {
   });
 
   it("keeps answers with their messages, whatever the order in which they come", async () => {
-    const asked = new Asked((request) => request.text());
+    const asked = new LookupBatch((request) => request.text());
     const { publisher, sink } = await openOutput(ASKED, { asked });
     await publisher.send(many(50), never);
     expect(sink.messages.map((message) => message.text())).toEqual(
@@ -42,14 +42,14 @@ describe("asking", () => {
   });
 
   it("does not touch the sink when every lookup has failed", async () => {
-    const { publisher, sink } = await openOutput(ASKED, { asked: new Asked(() => undefined) });
+    const { publisher, sink } = await openOutput(ASKED, { asked: new LookupBatch(() => undefined) });
     const outcomes = await publisher.send(many(3), never);
     expect(outcomes!.map(({ type }) => type)).toEqual(["failed", "failed", "failed"]);
     expect(sink.sends).toEqual([]);
   });
 
   it("gives up an answer that does not come in time, which may be asked for again", async () => {
-    const asked = new Asked(() => "1");
+    const asked = new LookupBatch(() => "1");
     asked.hold();
     const context = contextWith({ asked });
     const { publisher, sink } = await openOutput({ ...ASKED, timeout_ms: 100 }, { asked }, context);
@@ -65,7 +65,7 @@ describe("asking", () => {
   });
 
   it.each(["the signal", "close"])("is given up by %s, also when the endpoint does not heed that", async (by) => {
-    const asked = new Asked(() => "1");
+    const asked = new LookupBatch(() => "1");
     asked.hold();
     const { publisher, sink } = await openOutput({ ...ASKED, concurrency: 2 }, { asked });
     const stop = new AbortController();
@@ -83,7 +83,7 @@ describe("asking", () => {
   });
 
   it("flushes and closes the endpoints with the sink", async () => {
-    const asked = new Asked(() => "1");
+    const asked = new LookupBatch(() => "1");
     const { publisher, sink } = await openOutput(ASKED, { asked });
     await publisher.flush!();
     await publisher.close();
@@ -91,14 +91,14 @@ describe("asking", () => {
   });
 
   it("closes the endpoints that are open when another one cannot be opened", async () => {
-    const asked = new Asked(() => "1");
+    const asked = new LookupBatch(() => "1");
     const entries = [{ from: { nobody: {} }, into: "b" }];
     await expect(openOutput({ ...ASKED, entries }, { asked })).rejects.toThrow("nobody");
     expect(asked.closes).toBe(1);
   });
 
   it("is unhealthy when one of the endpoints is", async () => {
-    const asked = new Asked(() => "1");
+    const asked = new LookupBatch(() => "1");
     Object.assign(asked, { status: () => ({ healthy: false, target: "users", error: "down" }) });
     const { publisher } = await openOutput(ASKED, { asked });
     expect(publisher.status!()).toMatchObject({

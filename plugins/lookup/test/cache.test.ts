@@ -1,11 +1,11 @@
 import { failed, Message, MqbError, replied } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
-import { ASKED, Asked, batch, contextWith, lines, never, openOutput } from "./looking.ts";
+import { ASKED, LookupBatch, batch, contextWith, lines, never, openOutput } from "./looking.ts";
 
 type Settings = Readonly<Record<string, unknown>>;
 
 async function opened(cache: Settings, answer: (id: string) => string = (id) => `"${id}"`) {
-  const asked = new Asked((request) => answer(String((request.json() as { id?: unknown }).id)));
+  const asked = new LookupBatch((request) => answer(String((request.json() as { id?: unknown }).id)));
   const context = contextWith({ asked });
   const config = { ...ASKED, cache: { key: "${payload:id}", ...cache } as never };
   const { publisher, sink } = await openOutput(config, { asked }, context);
@@ -171,7 +171,7 @@ describe("a key", () => {
   });
 
   it("of an object that is not UTF-8 is none: the message is asked for, and nobody waits for ever", async () => {
-    const asked = new Asked(() => "1");
+    const asked = new LookupBatch(() => "1");
     const { publisher, sink } = await openOutput({ ...ASKED, cache: { key: "${payload:id}" } }, { asked });
     const odd = () => new Message(Buffer.from('{"id":{"a":"\xff"}}', "latin1"));
     for (let i = 0; i < 2; i++) await publisher.send(batch('{"id":7}', odd(), odd()), never);
@@ -180,7 +180,7 @@ describe("a key", () => {
   });
 
   it("of a text that is not UTF-8 is none: different bytes would become the same text", async () => {
-    const asked = new Asked(() => "1");
+    const asked = new LookupBatch(() => "1");
     const { publisher } = await openOutput({ ...ASKED, cache: { key: "${payload:id}" } }, { asked });
     const odd = (byte: number) =>
       new Message(Buffer.concat([Buffer.from('{"id":"'), Buffer.of(byte), Buffer.from('"}')]));

@@ -4,9 +4,9 @@ import { isPending, ScriptedConsumer, texts, turns } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { lookupSchema } from "../src/config.ts";
 import plugin from "../src/index.ts";
-import { ASKED, Asked, batch, contextWith, lines, never, type Written } from "./looking.ts";
+import { ASKED, LookupBatch, batch, contextWith, lines, never, type Written } from "./looking.ts";
 
-async function opened(asked: Asked, config: Partial<Written> = {}) {
+async function opened(asked: LookupBatch, config: Partial<Written> = {}) {
   const context = contextWith({ asked });
   const source = new ScriptedConsumer();
   const settings = lookupSchema.parse({ ...ASKED, ...config });
@@ -23,14 +23,14 @@ async function opened(asked: Asked, config: Partial<Written> = {}) {
 }
 
 const bad = (kind: "permanent" | "retryable" | "config") =>
-  new Asked((request) => {
+  new LookupBatch((request) => {
     if (!request.text().includes('"bad"')) return '"x"';
     return failed(new MqbError("MQB_TEST", kind, "the query cannot be run"));
   });
 
 describe("a lookup on an input", () => {
   it("enriches what is received, and passes dispositions on by position", async () => {
-    const { source, consumer } = await opened(new Asked((request) => request.text()));
+    const { source, consumer } = await opened(new LookupBatch((request) => request.text()));
     source.push(lines('{"n":0}', '{"n":1}'));
     const delivery = await consumer.receive(10, never);
     expect(texts(delivery.batch)).toEqual(['{"n":0,"user":{"n":0}}', '{"n":1,"user":{"n":1}}']);
@@ -59,7 +59,7 @@ describe("a lookup on an input", () => {
   });
 
   it("counts what on_missing takes out as filtered", async () => {
-    const { context, source, consumer } = await opened(new Asked(() => ""), { on_missing: "drop" });
+    const { context, source, consumer } = await opened(new LookupBatch(() => ""), { on_missing: "drop" });
     source.push(batch("{}", "{}"));
     await consumer.receive(10, never);
     expect(context.accounting.snapshot()).toMatchObject({ received: 2, filtered: 2, inFlight: 0 });
@@ -80,7 +80,7 @@ describe("a lookup on an input", () => {
   );
 
   it("that is told to stop waiting gives what was received as soon as it is ready", async () => {
-    const asked = new Asked(() => "1");
+    const asked = new LookupBatch(() => "1");
     asked.hold();
     const { source, consumer } = await opened(asked);
     source.push(batch("{}"));
@@ -94,7 +94,7 @@ describe("a lookup on an input", () => {
   });
 
   it("is not taken for silence while it waits for answers: the next receive gives what was received", async () => {
-    const asked = new Asked(() => "1");
+    const asked = new LookupBatch(() => "1");
     asked.hold();
     const { context, source, consumer } = await opened(asked);
     source.push(batch("{}"));
@@ -116,7 +116,7 @@ describe("a lookup on an input", () => {
   });
 
   it("ends its waiting when it is closed, and closes the endpoint", async () => {
-    const asked = new Asked(() => "1");
+    const asked = new LookupBatch(() => "1");
     asked.hold();
     const { source, consumer } = await opened(asked);
     source.push(batch("{}"));

@@ -10,7 +10,7 @@ export const never = new AbortController().signal;
 export type Reply = string | Message | Outcome | undefined;
 
 /** An endpoint that is asked. Answers at once, unless it is held. */
-export class Asked implements Publisher {
+export class LookupBatch implements Publisher {
   /** Every batch of requests, in order. */
   readonly sends: MessageBatch[] = [];
   inFlight = 0;

@@ -4,7 +4,7 @@ import { randomFrom, slabOf } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { Fields } from "../src/fields.ts";
 import { Output } from "../src/output.ts";
-import { Places } from "../src/places.ts";
+import { TargetFields } from "../src/target-fields.ts";
 
 const KEYS = ["a", "b", "c", "__proto__", 'q"', "ä"];
 const BLANKS = ["", "", "", " ", "\n\t"];
@@ -47,8 +47,8 @@ it("answers are written as by a slow reference that looks at one document after 
     const into = inOrder(paths());
     const payloads = Array.from({ length: 10 }, object);
     const list = payloads.map((payload) => new Message(payload));
-    const places = new Places(into);
-    const found = places.of(new Fields(places.paths).look(round % 2 ? batchOf(list) : slabOf(list)));
+    const targets = new TargetFields(into);
+    const found = targets.of(new Fields(targets.paths).look(round % 2 ? batchOf(list) : slabOf(list)));
     const got: string[] = [];
     const expected: string[] = [];
     for (const [index, payload] of payloads.entries()) {

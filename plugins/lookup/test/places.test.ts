@@ -1,10 +1,10 @@
 import { codeOf, type Outcome } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
 import { errors } from "../src/index.ts";
-import { Asked, batch, enriched, lines, never, openOutput } from "./looking.ts";
+import { LookupBatch, batch, enriched, lines, never, openOutput } from "./looking.ts";
 
 const at = (into: string) => ({ from: { asked: {} }, into });
-const one = () => new Asked(() => "1");
+const one = () => new LookupBatch(() => "1");
 
 describe("the place of an answer", () => {
   it.each([
@@ -55,7 +55,9 @@ describe("the place of an answer", () => {
 
 describe("into: $", () => {
   it("replaces a payload of any kind, and keeps id and metadata", async () => {
-    const { publisher, sink } = await openOutput(at("$"), { asked: new Asked((request) => `${request.text()}!`) });
+    const { publisher, sink } = await openOutput(at("$"), {
+      asked: new LookupBatch((request) => `${request.text()}!`),
+    });
     const sent = lines("plain", "{}");
     await publisher.send(sent, never);
     expect(sink.messages.map((message) => message.text())).toEqual(['"plain!"', '"{}!"']);
@@ -64,11 +66,13 @@ describe("into: $", () => {
   });
 
   it("writes null where nothing is found", async () => {
-    expect(await enriched(at("$"), new Asked(() => ""), "plain")).toEqual(["null"]);
+    expect(await enriched(at("$"), new LookupBatch(() => ""), "plain")).toEqual(["null"]);
   });
 
   it("leaves the payload as it is with on_missing: leave_out", async () => {
-    expect(await enriched({ ...at("$"), on_missing: "leave_out" }, new Asked(() => ""), "plain")).toEqual(["plain"]);
+    expect(await enriched({ ...at("$"), on_missing: "leave_out" }, new LookupBatch(() => ""), "plain")).toEqual([
+      "plain",
+    ]);
   });
 });
 
@@ -80,7 +84,7 @@ describe("several lookups", () => {
   });
 
   it("write side by side, also into objects that are not there yet", async () => {
-    const endpoints = { asked: one(), asked0: new Asked(() => "2"), asked1: new Asked(() => "") };
+    const endpoints = { asked: one(), asked0: new LookupBatch(() => "2"), asked1: new LookupBatch(() => "") };
     const { publisher, sink } = await openOutput(config("f.a", "f.b", "c"), endpoints);
     await publisher.send(batch('{"n":1}'), never);
     expect(sink.messages[0]!.text()).toBe('{"n":1,"f":{"a":1,"b":2},"c":null}');
@@ -93,7 +97,7 @@ describe("several lookups", () => {
   });
 
   it("are made at the same time, and each sees the payload as it came", async () => {
-    const [asked, asked0] = [one(), new Asked((request) => JSON.stringify(request.text()))];
+    const [asked, asked0] = [one(), new LookupBatch((request) => JSON.stringify(request.text()))];
     asked.hold();
     const { publisher, sink } = await openOutput(config("a", "b"), { asked, asked0 });
     const sending = publisher.send(batch("{}"), never);

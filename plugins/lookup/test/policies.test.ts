@@ -3,12 +3,12 @@ import { CollectingPublisher, fakeContext, fakePlugin } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { lookupSchema } from "../src/config.ts";
 import plugin from "../src/index.ts";
-import { ASKED, Asked, batch, never, openOutput, type Written } from "./looking.ts";
+import { ASKED, LookupBatch, batch, never, openOutput, type Written } from "./looking.ts";
 
 const ERROR = new MqbError("MQB_TEST", "retryable", "the users are busy");
 const PAYLOADS = ['{"n":0}', '{"n":1,"user":9}', '{"n":2}'];
 
-async function settle(config: Partial<Written>, asked: Asked) {
+async function settle(config: Partial<Written>, asked: LookupBatch) {
   const { publisher, sink } = await openOutput({ ...ASKED, ...config }, { asked });
   const outcomes = await publisher.send(batch(...PAYLOADS), never);
   return {
@@ -19,7 +19,7 @@ async function settle(config: Partial<Written>, asked: Asked) {
 }
 
 const second = (outcome: () => Outcome | string) =>
-  new Asked((request) => (request.text().includes('"n":1') ? outcome() : '"x"'));
+  new LookupBatch((request) => (request.text().includes('"n":1') ? outcome() : '"x"'));
 
 describe("on_missing", () => {
   const missing = () => second(() => "");
@@ -64,14 +64,17 @@ describe("on_error", () => {
   });
 
   it("fails only the message whose request cannot be rendered", async () => {
-    const { publisher } = await openOutput({ ...ASKED, payload: "${payload:n}" }, { asked: new Asked(() => '"x"') });
+    const { publisher } = await openOutput(
+      { ...ASKED, payload: "${payload:n}" },
+      { asked: new LookupBatch(() => '"x"') },
+    );
     const messages = ['{"n":0}', '{"n":"\xff"}', '{"n":2}'].map((text) => new Message(Buffer.from(text, "latin1")));
     const outcomes = await publisher.send(batchOf(messages), never);
     expect(outcomes).toMatchObject([{ type: "accepted" }, { error: { kind: "permanent" } }, { type: "accepted" }]);
   });
 
   it("fails a message whose response is not UTF-8", async () => {
-    const { publisher } = await openOutput(ASKED, { asked: new Asked(() => new Message(Buffer.of(0xff))) });
+    const { publisher } = await openOutput(ASKED, { asked: new LookupBatch(() => new Message(Buffer.of(0xff))) });
     expect(await publisher.send(batch("{}"), never)).toMatchObject([{ error: { code: "MQB_LOOKUP_BINARY_RESPONSE" } }]);
   });
 
@@ -82,7 +85,7 @@ describe("on_error", () => {
       { "lookup.user.found": "false", "lookup.found": "false", "lookup.error": "the users are busy" },
       { "lookup.user.found": "true", "lookup.found": "true" },
     ]);
-    const { publisher, sink } = await openOutput(ASKED, { asked: new Asked(() => "1") });
+    const { publisher, sink } = await openOutput(ASKED, { asked: new LookupBatch(() => "1") });
     await publisher.send(batch(new Message("{}", new Map([["lookup.error", "of before"]]))), never);
     expect(sink.messages[0]!.metadata.has("lookup.error")).toBe(false);
   });
@@ -97,13 +100,13 @@ describe("on_error", () => {
   });
 
   it("does not hide a payload that cannot hold an answer", async () => {
-    const { publisher } = await openOutput({ ...ASKED, on_error: "write_null" }, { asked: new Asked(() => "1") });
+    const { publisher } = await openOutput({ ...ASKED, on_error: "write_null" }, { asked: new LookupBatch(() => "1") });
     expect((await publisher.send(batch("plain"), never))!.map(({ type }) => type)).toEqual(["failed"]);
   });
 
   it("opens an endpoint again whose connection was lost, because the route does not", async () => {
     const gone = new MqbError("MQB_TEST", "connection", "gone");
-    const [first, then] = [new Asked(() => failed(gone)), new Asked(() => "1")];
+    const [first, then] = [new LookupBatch(() => failed(gone)), new LookupBatch(() => "1")];
     const publishers = [first, then];
     const context = fakeContext({ plugins: [fakePlugin({ asked: { publisher: () => publishers.shift()! } })] });
     const sink = new CollectingPublisher();
@@ -117,7 +120,7 @@ describe("on_error", () => {
 
   it("leaves connection errors to the route with `fail`", async () => {
     const gone = new MqbError("MQB_TEST", "connection", "gone");
-    const { publisher } = await openOutput(ASKED, { asked: new Asked(() => failed(gone)) });
+    const { publisher } = await openOutput(ASKED, { asked: new LookupBatch(() => failed(gone)) });
     expect(await publisher.send(batch("{}"), never)).toEqual([failed(gone)]);
   });
 });

@@ -3,7 +3,7 @@ import { CollectingPublisher, fakeContext, fakePlugin, slabOf } from "@mqb/testk
 import { describe, expect, it, vi } from "vitest";
 import { lookupSchema } from "../src/config.ts";
 import plugin from "../src/index.ts";
-import { ASKED, Asked, batch, enriched, never, openOutput, type Written } from "./looking.ts";
+import { ASKED, LookupBatch, batch, enriched, never, openOutput, type Written } from "./looking.ts";
 
 const INHERITED = new Map([
   ["kept", "1"],
@@ -16,7 +16,7 @@ const INHERITED = new Map([
 ]);
 
 async function requestFor(config: Partial<Written>, message: Message): Promise<Message> {
-  const asked = new Asked(() => "1");
+  const asked = new LookupBatch(() => "1");
   const { publisher } = await openOutput({ ...ASKED, ...config }, { asked });
   await publisher.send(batch(message), never);
   return asked.requests[0]!;
@@ -27,7 +27,7 @@ describe("a request", () => {
     ["a list of messages", (message: Message) => batch(message)],
     ["lines", (message: Message) => slabOf([message])],
   ])("is the message, without what would steer it or lead its answer astray: %s", async (_, made) => {
-    const asked = new Asked(() => "1");
+    const asked = new LookupBatch(() => "1");
     const { publisher } = await openOutput(ASKED, { asked });
     const message = new Message('{"a":1}', INHERITED);
     await publisher.send(made(message), never);
@@ -51,7 +51,7 @@ describe("a request", () => {
   });
 
   it("is not sent if a value in its path is missing or empty", async () => {
-    const asked = new Asked((request) => JSON.stringify(request.metadata.get("http_path")));
+    const asked = new LookupBatch((request) => JSON.stringify(request.metadata.get("http_path")));
     const config = { ...ASKED, metadata: { http_path: "/users/${payload:id}" } };
     const results = await enriched(config, asked, "{}", '{"id":1}', '{"id":""}', '{"id":null}', '{"id":2}');
     expect(results.map((text) => JSON.parse(text).user)).toEqual([null, "/users/1", null, null, "/users/2"]);
@@ -93,7 +93,7 @@ describe("a request", () => {
 
   it("takes variables from the environment, and counts", async () => {
     vi.stubEnv("LOOKUP_TEST", "here");
-    const asked = new Asked(() => "1");
+    const asked = new LookupBatch(() => "1");
     const { publisher } = await openOutput(
       { ...ASKED, payload: "${env:LOOKUP_TEST} ${gen:counter}", concurrency: 1 },
       { asked },
@@ -108,7 +108,7 @@ describe("a request", () => {
     const http = {
       publisher(config: unknown) {
         opened.push(config);
-        return new Asked(() => "1");
+        return new LookupBatch(() => "1");
       },
     };
     const from = { http: { url: "http://h", pass_through_status: false }, middlewares: [] };

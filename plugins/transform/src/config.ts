@@ -8,13 +8,13 @@ export const NEEDS_JSON = [
     side: "output",
     others: ["encryption", "compression", "pack"],
     handles: "before",
-    otherwise: "it reads JSON, and gets what that makes of it",
+    otherwise: "it needs JSON but would receive the encoded payload",
   },
   {
     side: "input",
     others: ["encryption", "compression", "unpack"],
     handles: "after",
-    otherwise: "it reads JSON, and gets what is not yet taken apart",
+    otherwise: "it needs JSON but would receive the payload before it is decoded",
   },
 ];
 

@@ -2,30 +2,30 @@ import type { JsonPath } from "@mqb/json";
 import type { Exact } from "../number/exact.ts";
 import type { Output } from "../output.ts";
 
-/** The numbers that a state is made of, those of all its fields one after another. */
+/** The numeric state of all fields of an entry, concatenated. */
 export type Slots = Exact[];
 
-/** What one message brings to the fields of a state. */
+/** The timing of one message relative to its key's state. */
 export interface Step {
-  /** The first message of its key: the slots are zeros. */
+  /** This is the key's first message, and the slots are zero. */
   first: boolean;
   /** Older than the newest message of the key. */
   late: boolean;
-  /** Seconds since the newest message, or before it when late; 0 without a clock. */
+  /** Seconds between this message and the newest one, or 0 without a clock. */
   distance: number;
 }
 
-/** One built-in aggregate. Its slots begin at `at`, and it changes no others. */
+/** A built-in aggregate. It owns `size` slots starting at `at`. */
 export interface Builtin {
   readonly slots: number;
-  /** The field that it reads a number from; undefined = none. */
+  /** The payload field that it reads, if any. */
   readonly path: JsonPath | undefined;
-  /** Its slots are decimals of exact value, not doubles. */
+  /** Its slots are exact decimals, not doubles. */
   readonly exact: boolean;
   /** Its result depends on the time between messages. */
   readonly timed: boolean;
-  /** Takes a message in. `value` is the number at `path`, else 0. */
+  /** Updates the state. `value` is the number at `path`, or 0. */
   fold(slots: Slots, at: number, value: Exact, step: Step): void;
-  /** Writes the result as JSON, faded by so many seconds. */
+  /** Writes the result as JSON, decayed by `seconds`. */
   show(slots: Slots, at: number, seconds: number, out: Output): void;
 }

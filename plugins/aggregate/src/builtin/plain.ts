@@ -4,7 +4,7 @@ import { writeDouble, writeExact } from "../number/text.ts";
 import type { Output } from "../output.ts";
 import type { Builtin, Slots, Step } from "./builtin.ts";
 
-const LARGEST = 2 ** 31 - 1;
+const MAX_STATE_LENGTH = 2 ** 31 - 1;
 
 /** The number of messages. */
 export class Count implements Builtin {
@@ -19,13 +19,13 @@ export class Count implements Builtin {
 
   show(slots: Slots, at: number, _seconds: number, out: Output): void {
     const count = slots[at] as number;
-    if (count <= LARGEST) out.whole(count);
+    if (count <= MAX_STATE_LENGTH) out.whole(count);
     else out.text(String(count));
   }
 }
 
-/** One value that the next one is combined with: the least, the greatest, the last. No digit is lost. */
-export class Chosen implements Builtin {
+/** Keeps one exact value: the minimum, the maximum or the last. */
+export class Selected implements Builtin {
   readonly slots = 1;
   readonly path: JsonPath;
   readonly exact = true;
@@ -46,7 +46,7 @@ export class Chosen implements Builtin {
   }
 }
 
-/** The sum, exact. */
+/** An exact sum. */
 export class Sum implements Builtin {
   readonly slots = 1;
   readonly path: JsonPath;
@@ -70,7 +70,7 @@ export const least = (before: Exact, value: Exact): Exact => (compare(value, bef
 export const greatest = (before: Exact, value: Exact): Exact => (compare(value, before) > 0 ? value : before);
 export const newest = (before: Exact, value: Exact, step: Step): Exact => (step.late ? before : value);
 
-/** The arithmetic mean, of an exact sum. */
+/** The arithmetic mean of an exact sum. */
 export class Mean implements Builtin {
   readonly slots = 2;
   readonly path: JsonPath;

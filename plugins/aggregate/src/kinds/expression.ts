@@ -1,16 +1,16 @@
 import { type Computation, describeError, type ExpressionCompiler } from "@mqb/core/plugin";
 import { errors } from "../errors.ts";
 import type { Output } from "../output.ts";
-import type { Reading } from "../reading.ts";
+import type { FieldReader } from "../field-reader.ts";
 import type { Kind } from "./kind.ts";
 
-/** A state of so many characters is one that grows with each message; it would fill the memory. */
-const LARGEST = 1024 * 1024;
+/** Stops a state that grows with every message before it exhausts memory. */
+const MAX_STATE_LENGTH = 1024 * 1024;
 
-/** A state that nests deeper could be stored, and not read again. */
-const DEEPEST = 500;
+/** A deeper state could be stored but not parsed again. */
+const MAX_STATE_DEPTH = 500;
 
-/** A state that an expression computes. Its values are the compiler's; null is a state too. */
+/** A state computed by an expression. Null is a valid state. */
 export class ExpressionKind implements Kind {
   readonly timed = false;
   readonly late = false;
@@ -21,7 +21,7 @@ export class ExpressionKind implements Kind {
   private readonly hidden: boolean;
   private readonly given: unknown[] = [null];
 
-  /** `hidden`: messages do not carry the new state itself. Throws what the compiler throws. */
+  /** With `hidden`, messages do not carry the new state. Throws compilation errors. */
   constructor(
     expression: string,
     output: string | undefined,
@@ -35,13 +35,13 @@ export class ExpressionKind implements Kind {
     this.output = output === undefined ? undefined : compiler.computation(output, STATE);
   }
 
-  fold(reading: Reading, before: unknown): unknown {
+  fold(reading: FieldReader, before: unknown): unknown {
     const state = this.compute(this.update, reading, before ?? null);
     if (state === undefined || !this.hidden) return state;
     return this.bounded(this.update.write(state, true)) === undefined ? undefined : state;
   }
 
-  show(reading: Reading, state: unknown, _time: number | undefined, out: Output): boolean {
+  show(reading: FieldReader, state: unknown, _time: number | undefined, out: Output): boolean {
     const shown = this.output ? this.compute(this.output, reading, state) : state;
     const text = shown === undefined ? undefined : this.bounded(this.update.write(shown));
     if (text === undefined) return false;
@@ -61,7 +61,7 @@ export class ExpressionKind implements Kind {
     return this.update.write(state, true);
   }
 
-  private compute(computation: Computation, { batch, index }: Reading, state: unknown): unknown {
+  private compute(computation: Computation, { batch, index }: FieldReader, state: unknown): unknown {
     this.given[0] = state;
     try {
       return computation.compute(batch, index, this.given) ?? null;
@@ -71,8 +71,10 @@ export class ExpressionKind implements Kind {
   }
 
   private bounded(text: string): string | undefined {
-    if (text.length > LARGEST) return this.cannot("the state has grown too large");
-    return text.length > DEEPEST && depthOf(text) > DEEPEST ? this.cannot("the state nests too deep") : text;
+    if (text.length > MAX_STATE_LENGTH) return this.cannot("the state has grown too large");
+    return text.length > MAX_STATE_DEPTH && depthOf(text) > MAX_STATE_DEPTH
+      ? this.cannot("the state nests too deep")
+      : text;
   }
 
   private cannot(reason: string): undefined {
@@ -83,7 +85,7 @@ export class ExpressionKind implements Kind {
 
 const STATE = ["state"];
 
-/** Levels of lists and objects in JSON. */
+/** The nesting depth of a JSON document. */
 function depthOf(json: string): number {
   let [depth, deepest, inText] = [0, 0, false];
   for (let at = 0; at < json.length; at++) {

@@ -5,28 +5,28 @@ import { type Exact, isBounded, readExact, toDouble } from "../number/exact.ts";
 import { exactText } from "../number/text.ts";
 import type { Output } from "../output.ts";
 import type { Paths } from "../paths.ts";
-import type { Reading } from "../reading.ts";
+import type { FieldReader } from "../field-reader.ts";
 import type { Kind } from "./kind.ts";
 
 interface Field {
   readonly builtin: Builtin;
-  /** Where its slots begin. */
+  /** The index of its first state slot. */
   readonly at: number;
-  /** Of its number in the payload; -1 = it reads none. */
+  /** The slot of its payload field, or -1. */
   readonly slot: number;
-  /** What stands before its result. */
+  /** The JSON that precedes its result. */
   readonly opening: Buffer;
 }
 
 const CLOSE = 0x7d;
 
-/** Built-in aggregates by name. Their state is one list of numbers, in the order of the names; the newest time is the last. */
+/** Named built-in aggregates. The state is one array of numbers in field order, followed by the newest time. */
 export class FieldsKind implements Kind<Slots> {
   readonly timed: boolean;
   reason = "";
   late = false;
   private readonly into: string;
-  /** Times come from the messages, not from the clock. */
+  /** Times come from the messages instead of the clock. */
   private readonly ordered: boolean;
   private readonly fields: readonly Field[];
   private readonly size: number;
@@ -50,13 +50,13 @@ export class FieldsKind implements Kind<Slots> {
     this.values = new Array<Exact>(this.fields.length).fill(0);
   }
 
-  fold(reading: Reading, before: Slots | undefined, time: number): Slots | undefined {
+  fold(reading: FieldReader, before: Slots | undefined, time: number): Slots | undefined {
     const { fields, values, size, step } = this;
     for (let i = 0; i < fields.length; i++) {
       const { slot } = fields[i]!;
       if (slot < 0) continue;
       const value = reading.number(slot);
-      if (value === undefined) return this.cannot(`the field ${reading.name(slot)} is missing or no number`);
+      if (value === undefined) return this.cannot(`the field ${reading.name(slot)} is missing or not a number`);
       values[i] = value;
     }
     const slots = before ? before.slice() : new Array<Exact>(size).fill(0);
@@ -75,7 +75,7 @@ export class FieldsKind implements Kind<Slots> {
     return slots;
   }
 
-  show(_reading: Reading, slots: Slots, time: number | undefined, out: Output): boolean {
+  show(_reading: FieldReader, slots: Slots, time: number | undefined, out: Output): boolean {
     const newest = this.timed ? (slots[this.size] as number | undefined) : undefined;
     const seconds = time === undefined || newest === undefined ? 0 : time - newest;
     const { fields } = this;
@@ -89,28 +89,28 @@ export class FieldsKind implements Kind<Slots> {
   }
 
   load(json: Uint8Array): Slots {
-    const refuse = (reason: string, cause?: unknown): Error =>
+    const invalid = (reason: string, cause?: unknown): Error =>
       errors.STATE({ into: this.into, reason }, cause === undefined ? {} : { cause });
     let stored: ReturnType<typeof parseJson>;
     try {
       stored = parseJson(json);
     } catch (cause) {
-      throw refuse("it is not JSON", cause);
+      throw invalid("it is not JSON", cause);
     }
     if (!isJsonArray(stored) || !stored.every((slot) => slot instanceof JsonNumber)) {
-      throw refuse("it is not a list of numbers, as `fields` have it");
+      throw invalid("it is not the array of numbers that `fields` stores");
     }
     // A state that was stored before `time` was set has no newest time yet.
     const { size } = this;
     if (stored.length !== size && !(this.timed && stored.length === size + 1)) {
-      throw refuse(`it has ${stored.length} numbers, and these \`fields\` have ${size + (this.timed ? 1 : 0)}`);
+      throw invalid(`it has ${stored.length} numbers, and these \`fields\` have ${size + (this.timed ? 1 : 0)}`);
     }
     const slots: Slots = stored.map(({ text }) => readExact(text) ?? Number.NaN);
     for (const { builtin, at } of this.fields) {
       if (!builtin.exact) for (let i = at; i < at + builtin.slots; i++) slots[i] = toDouble(slots[i]!);
     }
     if (slots.length > size) slots[size] = toDouble(slots[size]!);
-    if (slots.some((slot) => Number.isNaN(slot))) throw refuse("a number is beyond all doubles");
+    if (slots.some((slot) => Number.isNaN(slot))) throw invalid("a number is out of range");
     return slots;
   }
 
@@ -118,15 +118,15 @@ export class FieldsKind implements Kind<Slots> {
     return `[${slots.map(exactText).join(",")}]`;
   }
 
-  /** Where the message stands among those of its key; returns the newest time. */
-  private turn(reading: Reading, newest: number | undefined, time: number): number {
+  /** Updates `step` for the message and returns the newest time. */
+  private turn(reading: FieldReader, newest: number | undefined, time: number): number {
     if (newest === undefined) return time;
     const { step } = this;
     if (time >= newest) {
       step.distance = time - newest;
       return time;
     }
-    // A clock that was set back makes no message late.
+    // Setting the clock back must not make messages late.
     if (!this.ordered) return newest;
     if (reading.overwrites()) return time;
     step.late = true;

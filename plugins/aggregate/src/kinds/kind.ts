@@ -1,22 +1,22 @@
 import type { Output } from "../output.ts";
-import type { Reading } from "../reading.ts";
+import type { FieldReader } from "../field-reader.ts";
 
-/** How the states of one entry are computed, shown and stored. */
+/** How the states of one entry are computed, serialized and stored. */
 export interface Kind<State = unknown> {
-  /** It fades or orders by time. */
+  /** The result depends on time. */
   readonly timed: boolean;
-  /** Why the last `fold` gave undefined, or `show` false. Holds no value of the message. */
+  /** Why the last `fold` or `show` failed. Never contains message values. */
   readonly reason: string;
-  /** The last message that was folded was older than the newest of its key. */
+  /** The last message was older than the newest of its key. */
   readonly late: boolean;
   /**
-   * The state after the message that `reading` has turned to; `before` is undefined for a new key and is not changed.
-   * Undefined = it cannot be computed. `time` is that of the message.
+   * Returns the state after the current message, or undefined on failure. `before` is undefined for a new key, and is
+   * not modified.
    */
-  fold(reading: Reading, before: State | undefined, time: number): State | undefined;
-  /** Writes what the message carries of a state, as JSON; false = it cannot be computed. `time` fades it to then. */
-  show(reading: Reading, state: State, time: number | undefined, out: Output): boolean;
-  /** Throws a STATE error, of kind `config`, for what `save` does not give. */
+  fold(reading: FieldReader, before: State | undefined, time: number): State | undefined;
+  /** Writes a state's result as JSON, decayed to `time`. Returns false on failure. */
+  show(reading: FieldReader, state: State, time: number | undefined, out: Output): boolean;
+  /** Throws a `config` error for anything that `save` does not produce. */
   load(json: Uint8Array): State;
   save(state: State): string;
 }

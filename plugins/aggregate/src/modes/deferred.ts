@@ -1,11 +1,11 @@
-/** A promise that somebody else settles. */
+/** A promise that is settled from outside. */
 export interface Deferred {
   readonly promise: Promise<void>;
   resolve(): void;
   reject(error: unknown): void;
 }
 
-/** Its rejection is no fault of the process when nobody waits for it any more. */
+/** A rejection without a waiter is not reported as unhandled. */
 export function deferred(): Deferred {
   let resolve!: () => void;
   let reject!: (error: unknown) => void;

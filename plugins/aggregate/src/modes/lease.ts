@@ -3,11 +3,11 @@ import type { Clock, StateStore, WriteResult } from "@mqb/core/plugin";
 import { currentProcess, hasExited, type ProcessIdentity } from "@mqb/sdk";
 import { errors } from "../errors.ts";
 
-/** How long a lease is good for when its holder says nothing more; on another host nobody can tell that it has ended. */
-const LIFE_MS = 15_000;
+/** The lease duration. A holder on another host is only known to have exited when its lease expires. */
+const LEASE_MS = 15_000;
 const RENEW_MS = 5_000;
 
-/** What stands in the store. */
+/** The stored lease. */
 interface Holder extends ProcessIdentity {
   readonly id: string;
   /** Unix milliseconds. */
@@ -16,23 +16,22 @@ interface Holder extends ProcessIdentity {
 
 export interface LeaseSetup {
   readonly store: StateStore;
-  /** Where it is kept: one entry for each aggregate. */
+  /** One store key per entry. */
   readonly keys: readonly string[];
   readonly clock: Clock;
-  /** Of the same route after a reconnect: what it holds still is its own. */
+  /** The id used before a reconnect, whose lease can be taken over. */
   readonly id?: string;
 }
 
 /**
- * Says in the store who writes its states, so that a second single writer is refused at its start. It only keeps apart who
- * keeps to it: what a write is based on is still told by the versions of the states.
+ * Rejects a second single writer at startup. The lease is advisory: the versions of the states still guard each write.
  */
 export class Lease {
   readonly id: string;
   private readonly setup: LeaseSetup;
   private readonly mark: ProcessIdentity;
   private versions: (string | null)[];
-  /** Until when nobody else takes it. */
+  /** When the lease expires. */
   private until = 0;
   private cancel: () => void = () => {};
   private renewing: Promise<void> | undefined;
@@ -46,7 +45,7 @@ export class Lease {
     this.versions = versions;
   }
 
-  /** Rejects with LEASED while somebody else has it, and with what the store says. */
+  /** Rejects with LEASED if another process holds it, or with the store's error. */
   static async take(setup: LeaseSetup): Promise<Lease> {
     const { store, keys, clock, id = randomUUID() } = setup;
     const found = await store.getMany(keys);
@@ -67,15 +66,15 @@ export class Lease {
     return lease;
   }
 
-  /** Throws when somebody else has it by now, or may have it: a process that was asleep has not renewed it. */
+  /** Throws if the lease was lost or may have expired, for example while the process was paused. */
   check(): void {
     if (this.lost) throw this.lost;
     if (this.until <= this.setup.clock.now()) throw errors.LEASE_GONE({});
   }
 
   /**
-   * Gives it back, unless somebody else has it by now. Never rejects: what stays in the store is over soon. Its entry stays, so
-   * that its versions never come again.
+   * Releases the lease if it is still held. Never rejects, because it expires anyway. The entry is kept, so that its
+   * versions never repeat.
    */
   async release(): Promise<void> {
     if (this.closed) return;
@@ -87,7 +86,7 @@ export class Lease {
 
   private renewLater(): void {
     this.cancel = this.setup.clock.timer(RENEW_MS, () => {
-      // A store that is out of reach for now is asked again; the writes of states tell of it.
+      // An unreachable store is retried. State writes report the outage.
       this.renewing = this.write()
         .catch(() => {})
         .finally(() => {
@@ -97,7 +96,7 @@ export class Lease {
   }
 
   private async write(): Promise<void> {
-    const until = this.setup.clock.now() + LIFE_MS;
+    const until = this.setup.clock.now() + LEASE_MS;
     const results = await this.put(until);
     this.versions = results.map((result, i) => {
       if (result.type === "written") return result.version;
@@ -120,7 +119,7 @@ function leasedBy({ pid, host }: ProcessIdentity): Error {
   return errors.LEASED({ holder: `process ${pid} on ${host}` });
 }
 
-/** Undefined for what is no lease: whoever wrote that does not keep to it. */
+/** Returns undefined for a value that is not a lease. */
 function parse(value: Uint8Array): Holder | undefined {
   try {
     const holder = JSON.parse(Buffer.from(value).toString()) as Partial<Holder> | null;

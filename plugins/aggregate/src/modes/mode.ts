@@ -1,16 +1,16 @@
 import type { MessageBatch } from "@mqb/core/plugin";
 import type { Result } from "../result.ts";
 
-/** A batch that was folded. */
-export interface Ran extends Result {
-  /** Resolves when the store has every state that the batch has changed, rejects when it will not; undefined = it has. */
+/** An aggregated batch. */
+export interface AggregatedBatch extends Result {
+  /** Settles when the batch's states are stored. Undefined if they already are. */
   readonly stored?: Promise<void> | undefined;
 }
 
-/** Where states live between batches, and when they are stored. */
+/** Where states are kept between batches, and when they are stored. */
 export interface Mode {
-  /** Folds a batch. Rejects with a retryable error when the store fails, and then nothing of the batch may go on. */
-  run(batch: MessageBatch): Promise<Ran>;
-  /** Idempotent. Waits for a write that runs. */
+  /** Aggregates a batch. Rejects with a retryable error if the store fails; no message may be delivered then. */
+  run(batch: MessageBatch): Promise<AggregatedBatch>;
+  /** Waits for a write in progress. Idempotent. */
   close(): Promise<void>;
 }

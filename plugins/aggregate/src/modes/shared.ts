@@ -1,61 +1,61 @@
 import type { MessageBatch, StateStore } from "@mqb/core/plugin";
 import { errors } from "../errors.ts";
-import type { Folded, Folder } from "../folder.ts";
+import type { Folded, Aggregator } from "../aggregator.ts";
 import { storedKey } from "../key.ts";
 import type { Writer } from "../result.ts";
-import { type Held, hold } from "../states/held.ts";
+import { type CachedState, hold } from "../states/cached-state.ts";
 import { loadStates } from "../states/load.ts";
 import type { States } from "../states/states.ts";
-import type { Mode, Ran } from "./mode.ts";
-import { Turns } from "./turns.ts";
+import type { Mode, AggregatedBatch } from "./mode.ts";
+import { Mutex } from "./mutex.ts";
 
-/** How often states that others have changed meanwhile are read and computed again. */
-const MOST_TIMES = 32;
+/** Maximum attempts when other writers change the same states. */
+const MAX_ATTEMPTS = 32;
 
-/** States that live in the store: each batch loads those of its keys and writes them back before it goes on. */
+/** Loads the states of each batch from the store, and writes them back before the batch is delivered. */
 export class Shared implements Mode {
-  private readonly folder: Folder;
+  private readonly aggregator: Aggregator;
   private readonly writer: Writer;
   private readonly store: StateStore;
   private readonly prefix: string;
   private readonly readOnly: boolean;
-  private readonly turns = new Turns();
+  private readonly mutex = new Mutex();
 
-  /** `readOnly`: nothing is written, and each message sees what is stored. */
-  constructor(folder: Folder, writer: Writer, store: StateStore, prefix: string, readOnly: boolean) {
-    this.folder = folder;
+  /** With `readOnly`, nothing is written and each message sees the stored state. */
+  constructor(aggregator: Aggregator, writer: Writer, store: StateStore, prefix: string, readOnly: boolean) {
+    this.aggregator = aggregator;
     this.writer = writer;
     this.store = store;
     this.prefix = prefix;
     this.readOnly = readOnly;
   }
 
-  /** One batch after another: two of them would only refuse each other's states. */
-  run(batch: MessageBatch): Promise<Ran> {
-    return this.turns.take(async () => {
-      const { folder, store } = this;
-      const keys = folder.keys(batch);
-      const loaded = this.placesOf(keys);
+  /** Batches run one at a time, because concurrent ones would conflict. */
+  run(batch: MessageBatch): Promise<AggregatedBatch> {
+    return this.mutex.take(async () => {
+      const { aggregator, store } = this;
+      const keys = aggregator.keys(batch);
+      const loaded = this.emptyStates(keys);
       await loadStates(
         store,
-        folder.entries,
+        aggregator.entries,
         loaded.flatMap((table, entry) => [...table.values()].map((held) => ({ entry, held }))),
       );
       const states = new BatchStates(loaded);
-      const folded = folder.fold(batch, states, keys);
+      const folded = aggregator.fold(batch, states, keys);
       if (!this.readOnly) await this.write(folded, states, keys);
       return this.writer.run(folded);
     });
   }
 
   async close(): Promise<void> {
-    await this.turns.take(() => this.store.close());
+    await this.mutex.take(() => this.store.close());
   }
 
-  /** By entry, a place for the state of each key. */
-  private placesOf(keys: readonly (string | undefined)[]): Map<string, Held>[] {
-    const { entries } = this.folder;
-    const loaded = entries.map(() => new Map<string, Held>());
+  /** Creates an empty state for each key, by entry. */
+  private emptyStates(keys: readonly (string | undefined)[]): Map<string, CachedState>[] {
+    const { entries } = this.aggregator;
+    const loaded = entries.map(() => new Map<string, CachedState>());
     for (let at = 0; at < keys.length; at++) {
       const key = keys[at];
       if (key === undefined) continue;
@@ -67,7 +67,7 @@ export class Shared implements Mode {
   }
 
   private async write(folded: Folded, states: BatchStates, keys: readonly (string | undefined)[]): Promise<void> {
-    const { entries } = this.folder;
+    const { entries } = this.aggregator;
     for (let times = 0; ; times++) {
       const changed = states.takeChanged();
       if (changed.length === 0) return;
@@ -95,9 +95,9 @@ export class Shared implements Mode {
       }
       const refused = again.reduce((sum, some) => sum + some.size, 0);
       if (refused === 0) return;
-      if (times + 1 >= MOST_TIMES) throw errors.CONTENDED({ keys: refused, times: MOST_TIMES });
+      if (times + 1 >= MAX_ATTEMPTS) throw errors.CONTENDED({ keys: refused, times: MAX_ATTEMPTS });
       for (const [e, some] of again.entries()) {
-        if (some.size > 0) this.folder.refold(folded, e, some, states, keys);
+        if (some.size > 0) this.aggregator.refold(folded, e, some, states, keys);
       }
     }
   }
@@ -106,28 +106,28 @@ export class Shared implements Mode {
 interface Changed {
   readonly entry: number;
   readonly key: string;
-  readonly held: Held;
+  readonly held: CachedState;
 }
 
 /** The states of the keys of one batch. */
 class BatchStates implements States {
-  private readonly loaded: readonly Map<string, Held>[];
-  private changed = new Map<Held, Changed>();
+  private readonly loaded: readonly Map<string, CachedState>[];
+  private changed = new Map<CachedState, Changed>();
 
-  constructor(loaded: readonly Map<string, Held>[]) {
+  constructor(loaded: readonly Map<string, CachedState>[]) {
     this.loaded = loaded;
   }
 
-  find(entry: number, key: string): Held | undefined {
+  find(entry: number, key: string): CachedState | undefined {
     return this.loaded[entry]!.get(key);
   }
 
-  set(entry: number, key: string, held: Held | undefined, state: unknown): void {
+  set(entry: number, key: string, held: CachedState | undefined, state: unknown): void {
     held!.state = state;
     this.changed.set(held!, { entry, key, held: held! });
   }
 
-  /** What has changed since the last call. */
+  /** Returns the changes since the last call. */
   takeChanged(): Changed[] {
     const changed = [...this.changed.values()];
     this.changed = new Map();

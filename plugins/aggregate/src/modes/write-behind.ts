@@ -1,72 +1,78 @@
 import type { MessageBatch, StateStore } from "@mqb/core/plugin";
 import { errors } from "../errors.ts";
-import type { Folder } from "../folder.ts";
+import type { Aggregator } from "../aggregator.ts";
 import { storedKey } from "../key.ts";
 import type { Writer } from "../result.ts";
-import { type Held, hold } from "../states/held.ts";
+import { type CachedState, hold } from "../states/cached-state.ts";
 import { loadStates } from "../states/load.ts";
 import type { States } from "../states/states.ts";
 import { Table } from "../states/table.ts";
 import { type Deferred, deferred } from "./deferred.ts";
 import type { Lease } from "./lease.ts";
-import type { Mode, Ran } from "./mode.ts";
-import { Turns } from "./turns.ts";
+import type { Mode, AggregatedBatch } from "./mode.ts";
+import { Mutex } from "./mutex.ts";
 
 /**
- * States that live in memory and are written behind. A write covers everything that has changed until it begins, and the
- * next one begins as soon as it has returned. When one fails, the states in memory are dropped, and what is not stored is
- * not acked.
+ * Keeps states in memory and writes them in the background, one write at a time. If a write fails, the cached states
+ * are discarded and the affected messages are not acked.
  */
 export class WriteBehind implements Mode, States {
-  private readonly folder: Folder;
+  private readonly aggregator: Aggregator;
   private readonly writer: Writer;
   private readonly store: StateStore;
   private readonly prefix: string;
   private readonly lease: Lease;
   private readonly tables: readonly Table[];
-  private readonly turns = new Turns();
-  /** Changed since the last write began, with the number of its entry. */
-  private changed = new Map<Held, number>();
-  /** Settled by the write that covers them. */
+  private readonly mutex = new Mutex();
+  /** States changed since the last write began, with their entry index. */
+  private changed = new Map<CachedState, number>();
+  /** Settled by the next write. */
   private waiting: Deferred | undefined;
   private writing: Promise<void> | undefined;
-  /** Raised when the states in memory are dropped. */
+  /** Incremented when the cached states are discarded. */
   private generation = 0;
   private closed = false;
 
-  /** Gives `lease` back when it is closed, as it closes the store. */
-  constructor(folder: Folder, writer: Writer, store: StateStore, lease: Lease, prefix: string, maxKeys: number) {
-    this.folder = folder;
+  /** Closing releases `lease` and closes the store. */
+  constructor(
+    aggregator: Aggregator,
+    writer: Writer,
+    store: StateStore,
+    lease: Lease,
+    prefix: string,
+    maxKeys: number,
+  ) {
+    this.aggregator = aggregator;
     this.writer = writer;
     this.store = store;
     this.lease = lease;
     this.prefix = prefix;
-    this.tables = folder.entries.map(() => new Table(maxKeys));
+    this.tables = aggregator.entries.map(() => new Table(maxKeys));
   }
 
-  run(batch: MessageBatch): Promise<Ran> {
-    return this.turns.take(async () => {
+  run(batch: MessageBatch): Promise<AggregatedBatch> {
+    return this.mutex.take(async () => {
       if (this.closed) throw errors.CLOSED({});
       this.lease.check();
-      const keys = this.folder.keys(batch);
-      // Dropped while they were being read: begin again with the stored ones.
+      const keys = this.aggregator.keys(batch);
+      // Start again if the cache was discarded during the load.
       for (let from = -1; from !== this.generation; ) {
         from = this.generation;
         await this.load(keys);
       }
-      const ran = this.writer.run(this.folder.fold(batch, this, keys));
-      // What is being written belongs to older batches.
+      const aggregated = this.writer.run(this.aggregator.fold(batch, this, keys));
+      // The write in progress covers only older batches.
       const stored = this.changed.size > 0 ? this.covered() : undefined;
       for (const table of this.tables) table.shrink();
-      return { ...ran, stored };
+      return { ...aggregated, stored };
     });
   }
 
-  find(entry: number, key: string): Held | undefined {
+  find(entry: number, key: string): CachedState | undefined {
     return this.tables[entry]!.find(key);
   }
 
-  set(entry: number, _key: string, held: Held | undefined, state: unknown): void {
+  set(entry: number, _key: string, held: CachedState | undefined, state: unknown): void {
     held!.state = state;
     if (this.changed.has(held!)) return;
     this.changed.set(held!, entry);
@@ -79,15 +85,15 @@ export class WriteBehind implements Mode, States {
       this.drop(errors.CLOSED({}));
     }
     await this.writing;
-    await this.turns.take(async () => {
+    await this.mutex.take(async () => {
       await this.lease.release();
       await this.store.close();
     });
   }
 
   private async load(keys: readonly (string | undefined)[]): Promise<void> {
-    const { entries } = this.folder;
-    const wanted = entries.map(() => new Map<string, Held>());
+    const { entries } = this.aggregator;
+    const wanted = entries.map(() => new Map<string, CachedState>());
     for (let at = 0; at < keys.length; at++) {
       const key = keys[at];
       const e = at % entries.length;
@@ -101,7 +107,7 @@ export class WriteBehind implements Mode, States {
     for (const [e, some] of wanted.entries()) for (const [key, held] of some) this.tables[e]!.add(key, held);
   }
 
-  /** Resolves when everything that has changed until now is stored. */
+  /** Resolves when all changes so far are stored. */
   private covered(): Promise<void> {
     this.waiting ??= deferred();
     const { promise } = this.waiting;
@@ -126,8 +132,8 @@ export class WriteBehind implements Mode, States {
     }
   }
 
-  private async put(changed: ReadonlyMap<Held, number>): Promise<void> {
-    const { entries } = this.folder;
+  private async put(changed: ReadonlyMap<CachedState, number>): Promise<void> {
+    const { entries } = this.aggregator;
     const writes = Array.from(changed, ([held, entry]) => ({
       key: held.stored,
       value: Buffer.from(entries[entry]!.kind.save(held.state)),
@@ -150,7 +156,7 @@ export class WriteBehind implements Mode, States {
     if (refused > 0) throw errors.REFUSED({ keys: refused, writes: writes.length });
   }
 
-  /** The states in memory are not those of the store: they are read again. Whoever waits is told why. */
+  /** Discards the cache after a failed write, and rejects the waiting batches. */
   private drop(error: unknown): void {
     this.generation += 1;
     for (const table of this.tables) table.clear();

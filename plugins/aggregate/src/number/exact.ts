@@ -1,12 +1,12 @@
 /**
- * A decimal of exact value. A number stands for the decimal that its shortest text names, which holds for up to 15 digits;
- * everything longer is a `Decimal`. So `0.1 + 0.2` is `0.3`, and no digit of an int64 changes.
+ * An exact decimal. A `number` represents the decimal of its shortest string form, for up to 15 digits; longer values
+ * are a `Decimal`. So `0.1 + 0.2` is `0.3`, and 64-bit integers keep every digit.
  */
 export type Exact = number | Decimal;
 
 export class Decimal {
   readonly coefficient: bigint;
-  /** Digits behind the point. */
+  /** The number of fractional digits. */
   readonly scale: number;
 
   constructor(coefficient: bigint, scale: number) {
@@ -16,31 +16,31 @@ export class Decimal {
 }
 
 const SHORT = 15;
-/** Longer numbers, and those beyond all doubles, are not taken: their sums could grow without a bound. */
+/** Longer numbers are rejected, so that sums stay bounded. */
 const LONG = 400;
 const PARTS = /^([+-]?)(\d*)(?:\.(\d*))?(?:[eE]([+-]?\d+))?$/;
-/** Below this, whole millionths are exact as doubles, and so are their sums. */
+/** Below this, integer counts of millionths and their sums are exact doubles. */
 const SMALL = 1_000_000_000_000_000;
 const MICRO = 1_000_000;
 
-/** The number that a text stands for, in JSON's form or a looser one (`+5`, `.5`, `5.`); undefined = none. */
+/** Parses a JSON number, also in the forms `+5`, `.5` and `5.`. Returns undefined if it is invalid. */
 export function readExact(text: string): Exact | undefined {
   if (text.length > LONG) return undefined;
   const parts = PARTS.exec(text);
   if (!parts || (parts[2] === "" && !parts[3])) return undefined;
   const double = Number(text);
   if (!Number.isFinite(double)) return undefined;
-  if (text.length <= SHORT && isUsual(double)) return double;
+  if (text.length <= SHORT && hasFullPrecision(double)) return double;
   const [, sign, whole = "", fraction = "", exponent = "0"] = parts;
   const coefficient = BigInt(`${whole}${fraction}`);
   const scale = fraction.length - Number(exponent);
-  // Nothing that a double can tell from zero.
+  // Underflow.
   if (coefficient === 0n || scale > 2 * LONG) return 0;
   const signed = sign === "-" ? -coefficient : coefficient;
-  return scale < 0 ? plainest(signed * 10n ** BigInt(-scale), 0) : plainest(signed, scale);
+  return scale < 0 ? normalize(signed * 10n ** BigInt(-scale), 0) : normalize(signed, scale);
 }
 
-/** Whether it is a number that `readExact` takes, so that it can be stored and read again. */
+/** Whether `readExact` can parse the value again after it was stored. */
 export function isBounded(value: Exact): boolean {
   if (typeof value === "number") return Number.isFinite(value);
   const digits = digitsOf(value);
@@ -58,10 +58,10 @@ export function add(a: Exact, b: Exact): Exact {
   }
   const [x, y] = [partsOf(a), partsOf(b)];
   const scale = Math.max(x.scale, y.scale);
-  return plainest(raised(x, scale) + raised(y, scale), scale);
+  return normalize(raised(x, scale) + raised(y, scale), scale);
 }
 
-/** Less than, equal to or greater than 0. */
+/** Returns a negative number, zero or a positive number. */
 export function compare(a: Exact, b: Exact): number {
   if (typeof a === "number" && typeof b === "number") return a - b;
   const [x, y] = [partsOf(a), partsOf(b)];
@@ -75,7 +75,7 @@ export function toDouble(value: Exact): number {
   return typeof value === "number" ? value : Number(digitsOf(value));
 }
 
-/** All digits, with a point and at least one digit behind it. */
+/** Formats all digits, with at least one fractional digit. */
 export function digitsOf({ coefficient, scale }: Decimal): string {
   const negative = coefficient < 0n;
   const digits = String(negative ? -coefficient : coefficient).padStart(scale + 1, "0");
@@ -83,13 +83,13 @@ export function digitsOf({ coefficient, scale }: Decimal): string {
   return `${negative ? "-" : ""}${digits.slice(0, point)}.${digits.slice(point) || "0"}`;
 }
 
-/** Without zeros at the end; as a number where that names the same decimal. */
-function plainest(coefficient: bigint, scale: number): Exact {
+/** Removes trailing zeros, and returns a `number` if that is exact. */
+function normalize(coefficient: bigint, scale: number): Exact {
   let [value, places] = [coefficient, scale];
   while (places > 0 && value % 10n === 0n) [value, places] = [value / 10n, places - 1];
   const digits = String(value).replace("-", "").replace(/0+$/, "");
   const double = Number(`${value}e${-places}`);
-  return digits.length <= SHORT && isUsual(double) ? double + 0 : new Decimal(value, places);
+  return digits.length <= SHORT && hasFullPrecision(double) ? double + 0 : new Decimal(value, places);
 }
 
 function partsOf(value: Exact): Decimal {
@@ -106,7 +106,7 @@ function raised({ coefficient, scale }: Decimal, to: number): bigint {
   return scale === to ? coefficient : coefficient * 10n ** BigInt(to - scale);
 }
 
-/** Neither none, nor beyond all doubles, nor so near to zero that a double has fewer digits than usual. */
-function isUsual(double: number): boolean {
+/** Whether a double is finite and has full precision. */
+function hasFullPrecision(double: number): boolean {
   return Number.isFinite(double) && (double === 0 || Math.abs(double) > 1e-290);
 }

@@ -1,13 +1,13 @@
 /**
- * 0.5 to the power of `times`, which is at least 0. `Math.pow` is off by one in the last place for one argument in ten, and
- * states would not be those that mq-bridge computes from the same messages.
+ * Returns 0.5 ** `times`, for `times` ≥ 0. `Math.pow` is off by one ulp for a tenth of its arguments, which would make
+ * states differ from those of mq-bridge.
  */
 export function halved(times: number): number {
   const whole = Math.floor(times);
   if (whole >= HALVES.length) return 0;
   const part = times - whole;
   const step = Math.floor(part * STEPS);
-  // Exact: both have few enough digits.
+  // This subtraction is exact.
   const rest = part - step / STEPS;
   const z = -rest * Math.LN2;
   const grown = z * (1 + (z / 2) * (1 + (z / 3) * (1 + (z / 4) * (1 + z / 5))));
@@ -16,16 +16,16 @@ export function halved(times: number): number {
 }
 
 const STEPS = 256;
-/** 0.5 to the power of 0, 1, 2, … down to the least number there is. */
+/** 0.5 ** n for every integer n down to the smallest double. */
 const HALVES = Float64Array.from({ length: 1075 }, (_, n) => (n < 1000 ? 2 ** -n : 2 ** -1000 * 2 ** (1000 - n)));
-/** 0.5 to the power of 0/256, 1/256, …: the nearest doubles, and what they lack. */
+/** 0.5 ** (n / 256), as the nearest double and its error. */
 const HIGH = new Float64Array(STEPS);
 const LOW = new Float64Array(STEPS);
 fillTable();
 
 function fillTable(): void {
   const bits = 160n;
-  // The root of a half, taken eight times.
+  // The 256th root of 0.5, by eight square roots.
   let root = 1n << (bits - 1n);
   for (let steps = 1; steps < STEPS; steps *= 2) root = squareRoot(root << bits);
   let power = 1n << bits;

@@ -2,7 +2,7 @@ import { doubleText } from "@mqb/json";
 import type { Output } from "../output.ts";
 import { compare, Decimal, digitsOf, type Exact } from "./exact.ts";
 
-/** A number as JSON, in the form of mq-bridge (`20.0`, `1e+16`) where that has the same value, else with all its digits. */
+/** Formats a number as mq-bridge does (`20.0`, `1e+16`) if that is exact, otherwise with all digits. */
 export function exactText(value: Exact): string {
   if (!(value instanceof Decimal)) return doubleText(value);
   const digits = digitsOf(value);
@@ -16,16 +16,16 @@ export function writeExact(value: Exact, out: Output): void {
   else out.text(exactText(value));
 }
 
-const LARGEST = 2 ** 31 - 1;
+const MAX_STATE_LENGTH = 2 ** 31 - 1;
 const MINUS = 45;
 const POINT = 46;
 const ZERO = 48;
 
-/** Writes a double as JSON, null for what JSON has no number for. Numbers of few digits, the usual ones, make no text. */
+/** Writes a double as JSON, or null if it is not finite. Short numbers are written without creating a string. */
 export function writeDouble(value: number, out: Output): void {
   const hundredths = Math.round(value * 100);
   const size = Math.abs(hundredths);
-  if (hundredths / 100 !== value || size > LARGEST || (size === 0 && Object.is(value, -0))) {
+  if (hundredths / 100 !== value || size > MAX_STATE_LENGTH || (size === 0 && Object.is(value, -0))) {
     out.text(Number.isFinite(value) ? doubleText(value) : "null");
     return;
   }

@@ -1,13 +1,13 @@
 import type { StateEntry, StateStore } from "@mqb/core/plugin";
 import { errors } from "../errors.ts";
-import type { Entry } from "../folder.ts";
-import type { Held } from "./held.ts";
+import type { Entry } from "../aggregator.ts";
+import type { CachedState } from "./cached-state.ts";
 
-/** Fills in the states that the store has. Rejects with STORE_READ, or STATE for a state that cannot be read. */
+/** Loads states from the store. Rejects with STORE_READ, or with STATE if one cannot be parsed. */
 export async function loadStates(
   store: StateStore,
   entries: readonly Entry[],
-  wanted: readonly { readonly entry: number; readonly held: Held }[],
+  wanted: readonly { readonly entry: number; readonly held: CachedState }[],
 ): Promise<void> {
   if (wanted.length === 0) return;
   let found: readonly (StateEntry | undefined)[];

@@ -1,8 +1,8 @@
-import type { Held } from "./held.ts";
+import type { CachedState } from "./cached-state.ts";
 
-/** Where a batch finds the states that it needs, and leaves the new ones. Keys are those of one entry. */
+/** The states that a batch reads and updates, by entry and key. */
 export interface States {
-  find(entry: number, key: string): Held | undefined;
-  /** `held` is what `find` gave. */
-  set(entry: number, key: string, held: Held | undefined, state: unknown): void;
+  find(entry: number, key: string): CachedState | undefined;
+  /** `held` is the result of `find`. */
+  set(entry: number, key: string, held: CachedState | undefined, state: unknown): void;
 }

@@ -1,23 +1,23 @@
-import type { Held } from "./held.ts";
+import type { CachedState } from "./cached-state.ts";
 
-/** The states of one entry that are in memory, bounded in number. */
+/** A bounded cache of one entry's states. */
 export class Table {
-  private readonly held = new Map<string, Held>();
-  private readonly most: number;
+  private readonly held = new Map<string, CachedState>();
+  private readonly max: number;
   private uses = 0;
 
-  /** `most` 0 = without a limit. */
-  constructor(most: number) {
-    this.most = most === 0 ? Number.POSITIVE_INFINITY : most;
+  /** A `max` of 0 means no limit. */
+  constructor(max: number) {
+    this.max = max === 0 ? Number.POSITIVE_INFINITY : max;
   }
 
-  find(key: string): Held | undefined {
+  find(key: string): CachedState | undefined {
     const found = this.held.get(key);
     if (found) found.used = ++this.uses;
     return found;
   }
 
-  add(key: string, held: Held): void {
+  add(key: string, held: CachedState): void {
     held.used = ++this.uses;
     this.held.set(key, held);
   }
@@ -27,18 +27,18 @@ export class Table {
   }
 
   /**
-   * Called between batches. When there are too many, drops the half that was used least recently, but none that is not
-   * saved. Returns how many went.
+   * If the table is over its limit, evicts the least recently used half, except unsaved states. Call it between
+   * batches. Returns the number evicted.
    */
   shrink(): number {
     const { size } = this.held;
-    if (size <= this.most) return 0;
+    if (size <= this.max) return 0;
     const uses = new Float64Array(size);
     let count = 0;
     for (const { used } of this.held.values()) uses[count++] = used;
     uses.sort();
-    // Each use has its own number. At most `most` are left, also when one batch brought many more.
-    const last = uses[Math.max(size >> 1, size - this.most) - 1]!;
+    // Use counters are unique. At most `max` states remain, even after a batch with many new keys.
+    const last = uses[Math.max(size >> 1, size - this.max) - 1]!;
     for (const [key, { used, unsaved }] of this.held) if (used <= last && unsaved === 0) this.held.delete(key);
     return size - this.held.size;
   }

@@ -1,9 +1,9 @@
-/** What a key was made from: equal bytes of different origin are different keys. */
+/** The kind of a key. Equal bytes of different kinds are different keys. */
 export const Origin = { text: 0, id: 1, list: 2 } as const;
 
 /**
- * HalfSipHash-2-4 with 64 bits of result, twice with two keys: 128 bits that nobody can aim at who does not know the
- * seed. Of ten million keys two meet with a probability below 10^-24.
+ * A 128-bit keyed hash: HalfSipHash-2-4 with 64-bit output, under two keys. Collisions cannot be constructed without
+ * the seed, and their probability among ten million keys is below 10^-24.
  */
 export class KeyHash {
   /** The four words of the last hash. */
@@ -15,7 +15,7 @@ export class KeyHash {
     this.seed = new Uint32Array(Uint8Array.from(seed).buffer);
   }
 
-  /** Both halves run side by side: each step waits for the one before it, and the processor has room for two. */
+  /** The two halves are interleaved for instruction-level parallelism. */
   hash(bytes: Uint8Array, start: number, end: number, origin: number): void {
     const { seed, words } = this;
     let a0 = seed[0]! ^ origin;
@@ -27,7 +27,7 @@ export class KeyHash {
     let b2 = 0x6c796765 ^ seed[2]!;
     let b3 = 0x74656462 ^ seed[3]!;
     const whole = start + ((end - start) & ~3);
-    // Each word, then the rest with the length in its highest byte; four rounds for each half of the result.
+    // Each word, then the remainder with the length in its top byte; four finalization rounds per output word.
     let rounds = 2;
     for (let at = start; rounds > 0; at += 4) {
       let word = 0;

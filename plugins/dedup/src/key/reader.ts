@@ -8,26 +8,23 @@ import { type Env, type KeyText, parseKey } from "./template.ts";
 const BACKSLASH = 0x5c;
 const ID_LENGTH = 36;
 
-/** Where a part of a key comes from. */
+/** The source of a key part. */
 type Part =
   | { readonly from: "literal"; readonly bytes: Uint8Array }
-  /** `fields`: the paths that the token may mean, of which at most one is there. */
+  /** `fields` are the alternative interpretations of the path; at most one exists in a payload. */
   | { readonly from: "payload"; readonly fields: readonly number[]; readonly base64: boolean }
   | { readonly from: "metadata"; readonly key: string; readonly base64: boolean }
   | { readonly from: "id" | "body"; readonly base64: boolean };
 
-/** Takes a key: `bytes[start .. end)`, and what it was made from. */
+/** Receives a key as `bytes[start..end)` with its kind. */
 interface KeyTaker {
   hash(bytes: Uint8Array, start: number, end: number, origin: number): void;
 }
 
-/**
- * Hashes the keys of messages from their bytes; makes no message and no text where the key is a field of the payload.
- * One per place that uses it.
- */
+/** Hashes message keys directly from the payload bytes, without creating messages or strings. Not reentrant. */
 export class KeyReader {
   private readonly hash: KeyTaker;
-  /** The parts of each template; undefined = the key is the message id. */
+  /** The parts of each template, or undefined to use the message id. */
   private readonly templates: readonly (readonly Part[])[] | undefined;
   private readonly origin: number;
   private readonly found: BatchFields | undefined;
@@ -44,13 +41,13 @@ export class KeyReader {
     this.only = onlyField(this.templates, this.origin);
   }
 
-  /** The batch that `read` reads from. */
+  /** Selects the batch for `read`. */
   begin(batch: MessageBatch): void {
     this.batch = batch;
     this.found?.begin(batch);
   }
 
-  /** Hashes the key of one message. False when it lacks a value of the template: the hash is that of its id. */
+  /** Hashes one message's key. If a value is missing, hashes its id and returns false. */
   read(index: number): boolean {
     const { found, scratch } = this;
     const batch = this.batch!;
@@ -73,7 +70,7 @@ export class KeyReader {
     return false;
   }
 
-  /** The usual case: the key is one field, whose bytes need not be copied. */
+  /** Fast path for a single field, without copying. */
   private hashField(bytes: Uint8Array, field: number): boolean {
     const { kinds, starts, ends, base } = this.found!;
     const kind = kinds[base + field]!;
@@ -89,13 +86,13 @@ export class KeyReader {
     return true;
   }
 
-  /** Adds one template's value; in a list with its length before it, so that no two lists look the same. */
+  /** Appends one template's value. In a list it is length-prefixed, to keep lists distinct. */
   private add(parts: readonly Part[], bytes: Uint8Array | undefined, batch: MessageBatch, index: number): boolean {
     const { scratch, origin } = this;
     const isListed = origin === Origin.list;
     const before = scratch.length;
     if (isListed) {
-      scratch.room(4);
+      scratch.reserveBytes(4);
       scratch.length += 4;
     }
     for (const part of parts) if (!this.addPart(part, bytes, batch, index)) return false;
@@ -159,7 +156,7 @@ export class KeyReader {
       scratch.text(batch.id(index));
       return;
     }
-    scratch.room(ID_LENGTH);
+    scratch.reserveBytes(ID_LENGTH);
     batch.writeId(index, scratch.bytes, scratch.length);
     scratch.length += ID_LENGTH;
   }
@@ -181,11 +178,11 @@ function partsOf(segments: readonly Segment[], paths: JsonPath[]): readonly Part
   });
 }
 
-/** A step of digits is a key of an object or a position in an array, whatever is there. */
+/** A numeric segment can be an object key or an array index. */
 function pathsOf(steps: readonly string[]): JsonPath[] {
   let paths: JsonPath[] = [[]];
   for (const [depth, step] of steps.entries()) {
-    const position = /^\d{1,9}$/.test(step) && depth < MOST_POSITIONS;
+    const position = /^\d{1,9}$/.test(step) && depth < MAX_POSITIONS;
     paths = paths.flatMap((path) =>
       position
         ? [
@@ -198,7 +195,7 @@ function pathsOf(steps: readonly string[]): JsonPath[] {
   return paths;
 }
 
-const MOST_POSITIONS = 6;
+const MAX_POSITIONS = 6;
 
 /** The field that is the whole key, or -1. */
 function onlyField(templates: readonly (readonly Part[])[] | undefined, origin: number): number {

@@ -5,22 +5,22 @@ import { errors } from "../errors.ts";
 const NAME = /^keys-(\d{10})\.log$/;
 const LEFT = /^keys-\d{10}\.log\.tmp$/;
 const OWN = /^(keys-\d{10}\.log(\.tmp|\.damaged(-\d+)?)?|dedup\.lock(\..*)?)$/;
-/** What a sled database is made of. */
+/** The files of a sled database. */
 const SLED = ["conf", "db", "blobs"];
 
 export function fileName(number: number): string {
   return `keys-${String(number).padStart(10, "0")}.log`;
 }
 
-/** The number of a file of keys; undefined for other names. */
+/** Returns the segment number of a file name, or undefined. */
 export function numberOf(name: string): number | undefined {
   const digits = NAME.exec(name)?.[1];
   return digits === undefined ? undefined : Number(digits);
 }
 
 /**
- * The numbers of the files of keys in a folder, ascending; undefined when the folder is not there. Throws a `config` error
- * when it is no folder, or one of somebody else.
+ * Returns the segment numbers in ascending order, or undefined if the folder is missing. Throws a `config` error if the
+ * path is not a key folder.
  */
 export async function listFiles(folder: string): Promise<number[] | undefined> {
   let names: string[];
@@ -39,7 +39,7 @@ export async function listFiles(folder: string): Promise<number[] | undefined> {
   return numbers.sort((a, b) => a - b);
 }
 
-/** What a compaction that was killed has left. */
+/** Removes the temporary files of an interrupted compaction. */
 export async function removeLeftovers(folder: string): Promise<void> {
   for (const name of await readdir(folder)) if (LEFT.test(name)) await rm(join(folder, name), { force: true });
 }
@@ -58,7 +58,7 @@ export async function makeFolder(folder: string): Promise<void> {
   }
 }
 
-/** Makes new names in a folder durable. Windows cannot sync a folder and needs no such thing. */
+/** Makes directory entries durable. Windows cannot sync a directory and does not need to. */
 export async function syncFolder(folder: string): Promise<void> {
   if (process.platform === "win32") return;
   const handle = await open(folder, "r");
@@ -69,7 +69,7 @@ export async function syncFolder(folder: string): Promise<void> {
   }
 }
 
-/** Writes all of these from a position on; a short write is continued. */
+/** Writes all buffers at a position, continuing after short writes. */
 export async function writeAll(file: FileHandle, buffers: readonly Buffer[], position: number): Promise<void> {
   const bytes = buffers.length === 1 ? buffers[0]! : Buffer.concat(buffers);
   for (let at = 0; at < bytes.length; ) {

@@ -2,13 +2,13 @@ import { crc32 } from "node:zlib";
 import { idFromBytes, idToBytes, Message } from "@mqb/core/plugin";
 
 /**
- * A file of keys is a header of 64 bytes and frames behind it. Numbers are little-endian, and everything begins at a
+ * A segment is a 64-byte header followed by frames. Numbers are little-endian, and everything begins at a
  * multiple of 8.
  *
  *     header: "MQBDEDUP", u32 version, u32 0, 16 bytes seed, 28 bytes 0, u32 CRC-32 of all that
  *     frame:  "MQBf", u32 kind, u32 length of the body, u32 CRC-32 of kind, length and body; the body
  *     kind 1: keys, of 24 bytes each: 16 bytes hash, f64 expiry in Unix milliseconds
- *     kind 2: an answer: one key as above; u32 length of what follows as JSON, [key, value] pairs of metadata; u32 length
+ *     kind 2: a reply: one key as above; u32 length of what follows as JSON, [key, value] pairs of metadata; u32 length
  *             of the payload; 16 bytes id; the JSON; the payload; 0 to 7 bytes 0
  */
 export const HEADER_SIZE = 64;
@@ -32,7 +32,7 @@ export function headerOf(seed: Uint8Array): Buffer {
   return header;
 }
 
-/** What a file begins with: `version` of a header whose sum is right, and its seed. */
+/** Parses a segment header. Returns undefined if its checksum is wrong. */
 export function readHeader(bytes: Buffer): { readonly version: number; readonly seed: Buffer } | undefined {
   if (bytes.length < HEADER_SIZE || !bytes.subarray(0, FILE_MAGIC.length).equals(FILE_MAGIC)) return undefined;
   if (bytes.readUInt32LE(HEADER_CRC_AT) !== crc32(bytes.subarray(0, HEADER_CRC_AT))) return undefined;
@@ -40,12 +40,12 @@ export function readHeader(bytes: Buffer): { readonly version: number; readonly 
   return { version: bytes.readUInt32LE(FILE_MAGIC.length), seed };
 }
 
-/** A frame of keys that is filled in place: `words` and `expiries` see its body. Sealed with `seal`. */
+/** A key frame that is filled in place through `words` and `doubles`, then completed with `seal`. */
 export interface KeysFrame {
   readonly bytes: Buffer;
-  /** Six words a key: the hash, and two of the expiry. */
+  /** Six words per key: four of the hash and two of the expiry. */
   readonly words: Uint32Array;
-  /** Three numbers a key, of which the last one is the expiry. */
+  /** Three doubles per key; the last is the expiry. */
   readonly doubles: Float64Array;
 }
 
@@ -58,7 +58,7 @@ export function keysFrame(count: number): KeysFrame {
   };
 }
 
-/** Writes the header of a frame whose body is there. */
+/** Writes the header of a filled frame. */
 export function seal(frame: Buffer, kind: number): Buffer {
   FRAME_MAGIC.copy(frame);
   frame.writeUInt32LE(kind, 4);
@@ -67,7 +67,7 @@ export function seal(frame: Buffer, kind: number): Buffer {
   return frame;
 }
 
-/** The end of the frame that begins at `at`, or -1 when none does. */
+/** Returns the end of the valid frame at `at`, or -1. */
 export function frameEnd(bytes: Buffer, at: number): number {
   if (at + FRAME_HEADER_SIZE > bytes.length) return -1;
   for (let i = 0; i < FRAME_MAGIC.length; i++) if (bytes[at + i] !== FRAME_MAGIC[i]) return -1;
@@ -85,8 +85,8 @@ const LENGTHS_AT = KEY_SIZE;
 const ID_AT = LENGTHS_AT + 8;
 const TEXT_AT = ID_AT + 16;
 
-/** The frame of an answer to the message with this key. */
-export function answerFrame(words: Uint32Array, expiresAt: number, answer: Message): Buffer {
+/** Encodes the reply for a key. */
+export function replyFrame(words: Uint32Array, expiresAt: number, answer: Message): Buffer {
   const metadata = Buffer.from(JSON.stringify([...answer.metadata]));
   const { payload } = answer;
   const length = (TEXT_AT + metadata.length + payload.length + 7) & ~7;
@@ -102,8 +102,8 @@ export function answerFrame(words: Uint32Array, expiresAt: number, answer: Messa
   return seal(frame, Kind.answer);
 }
 
-/** The answer in the body of such a frame. */
-export function readAnswer(body: Buffer): Message {
+/** Decodes the body of a reply frame. */
+export function readReply(body: Buffer): Message {
   const size = body.readUInt32LE(LENGTHS_AT);
   const metadata = JSON.parse(body.toString("utf8", TEXT_AT, TEXT_AT + size)) as [string, string][];
   const from = TEXT_AT + size;

@@ -2,25 +2,25 @@ import { join } from "node:path";
 import { fileName, listFiles } from "./folder.ts";
 import { HEADER_SIZE } from "./frame.ts";
 import { readFileOf } from "./log.ts";
-import { refuseForeign } from "./open.ts";
+import { rejectForeign } from "./open.ts";
 import { eachKey, type Range, type Scan, scan } from "./scan.ts";
 
-/** What one file of keys holds, for people. */
+/** The result of checking one segment. */
 export interface FileReport {
   readonly file: string;
   readonly bytes: number;
   /** Keys that have not expired. */
   readonly keys: number;
   readonly expired: number;
-  /** Bytes that cannot be read, with whole frames behind them. */
+  /** Corrupt ranges that are followed by valid frames. */
   readonly damaged: readonly Range[];
-  /** A write at the end that did not finish, as a crash leaves it; no harm. */
+  /** An incomplete last write, which a crash leaves and is harmless. */
   readonly unfinished: Range | undefined;
-  /** The file cannot be read from its beginning on. */
+  /** The header is unreadable. */
   readonly headless: boolean;
 }
 
-/** Looks at every byte of the keys in a folder; changes nothing, and may be called while they are in use. */
+/** Checks every segment of a folder. Read-only, and safe while the folder is in use. */
 export async function inspectFolder(folder: string, now: number): Promise<readonly FileReport[] | undefined> {
   const numbers = await listFiles(folder);
   if (!numbers) return undefined;
@@ -30,7 +30,7 @@ export async function inspectFolder(folder: string, now: number): Promise<readon
     const bytes = await readFileOf(folder, number);
     const found = scan(bytes);
     const file = join(folder, fileName(number));
-    refuseForeign(found, seed, file, folder);
+    rejectForeign(found, seed, file, folder);
     seed ??= found.header?.seed;
     reports.push(reportOf(file, bytes, found, now));
   }
@@ -47,12 +47,12 @@ function reportOf(file: string, bytes: Buffer, { frames, damaged, unfinished, he
   });
   const headless = header === undefined && bytes.length >= HEADER_SIZE;
   const report = { file, bytes: bytes.length, keys, expired, damaged, headless };
-  // A crash may come between making a file and writing into it.
+  // A crash can occur between creating a file and writing its header.
   if (bytes.length < HEADER_SIZE) return { ...report, unfinished: { from: 0, to: bytes.length } };
   return { ...report, unfinished };
 }
 
-/** Whether a file has lost something that was stored. */
+/** Whether a segment has lost stored keys. */
 export function isDamaged({ damaged, headless }: FileReport): boolean {
   return headless || damaged.length > 0;
 }

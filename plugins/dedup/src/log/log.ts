@@ -4,23 +4,23 @@ import type { Clock, Logger, Message } from "@mqb/core/plugin";
 import { describeError } from "@mqb/core/plugin";
 import { errors } from "../errors.ts";
 import { fileName, syncFolder, writeAll } from "./folder.ts";
-import { FRAME_HEADER_SIZE, frameEnd, headerOf, readAnswer } from "./frame.ts";
+import { FRAME_HEADER_SIZE, frameEnd, headerOf, readReply } from "./frame.ts";
 
-/** A file that is full is followed by a new one: what has expired goes file by file. */
-const FULL = 16 * 1024 * 1024;
-/** So long after a write it is on the disk, also without `durable`. */
+/** The segment size. Expired keys are deleted one segment at a time. */
+const SEGMENT_BYTES = 16 * 1024 * 1024;
+/** The maximum delay before an fsync without `durable`. */
 const SYNC_MS = 500;
 
-/** One file of keys. */
+/** One log file. */
 export interface Segment {
   readonly number: number;
   size: number;
-  /** When the last key of it expires, Unix milliseconds. */
+  /** When its last key expires, in Unix milliseconds. */
   expiresAt: number;
 }
 
-/** Where an answer is stored. */
-export interface StoredAnswer {
+/** The location of a stored reply. */
+export interface StoredReply {
   readonly segment: number;
   readonly from: number;
   readonly to: number;
@@ -33,29 +33,28 @@ export interface LogOptions {
   readonly log: Logger;
   /** Oldest first. */
   readonly segments: Segment[];
-  /** Whether the last one can be written on. */
-  readonly goesOn: boolean;
+  /** Whether the last segment can be appended to. */
+  readonly isAppendable: boolean;
   readonly release: () => Promise<void>;
 }
 
 interface Job {
   readonly frames: readonly Buffer[];
   readonly expiresAt: number;
-  done(written: StoredAnswer): void;
+  done(written: StoredReply): void;
   fail(error: unknown): void;
 }
 
 /**
- * Keys on disk: files that are only appended to, and removed when everything in them has expired. What was appended
- * survives the end of the process, however it comes; with `durable` that of the machine too. Appends that arrive during a
- * write are written together by the next one.
+ * An append-only log of keys, whose segments are deleted when they have expired. An append survives a process crash,
+ * and with `durable` a power failure. Concurrent appends are written together.
  */
 export class Log {
-  /** Every append waits for the disk. */
+  /** Every append waits for an fsync. */
   durable = false;
   private readonly o: LogOptions;
   private active: { readonly segment: Segment; readonly file: FileHandle } | undefined;
-  private goesOn: boolean;
+  private isAppendable: boolean;
   private jobs: Job[] = [];
   private working: Promise<void> | undefined;
   private cancelSync: (() => void) | undefined;
@@ -65,11 +64,11 @@ export class Log {
 
   constructor(options: LogOptions) {
     this.o = options;
-    this.goesOn = options.goesOn;
+    this.isAppendable = options.isAppendable;
   }
 
-  /** Appends frames of which no key lives longer than `expiresAt`. Resolves with where the first one begins. */
-  append(frames: readonly Buffer[], expiresAt: number): Promise<StoredAnswer> {
+  /** Appends frames whose keys expire by `expiresAt`, and resolves with the position of the first. */
+  append(frames: readonly Buffer[], expiresAt: number): Promise<StoredReply> {
     if (this.closed) return Promise.reject(errors.CLOSED({}));
     return new Promise((done, fail) => {
       this.jobs.push({ frames, expiresAt, done, fail });
@@ -77,8 +76,8 @@ export class Log {
     });
   }
 
-  /** The stored answer; undefined when its file has gone meanwhile. */
-  async answer({ segment, from, to }: StoredAnswer): Promise<Message | undefined> {
+  /** Reads a stored reply, or returns undefined if its segment was deleted. */
+  async answer({ segment, from, to }: StoredReply): Promise<Message | undefined> {
     let bytes: Buffer;
     try {
       const file = await open(this.path(segment), "r");
@@ -92,10 +91,10 @@ export class Log {
       if ((cause as NodeJS.ErrnoException).code === "ENOENT") return undefined;
       throw errors.IO({ path: this.o.folder, action: "read" }, { cause });
     }
-    return frameEnd(bytes, 0) < 0 ? undefined : readAnswer(bytes.subarray(FRAME_HEADER_SIZE));
+    return frameEnd(bytes, 0) < 0 ? undefined : readReply(bytes.subarray(FRAME_HEADER_SIZE));
   }
 
-  /** Idempotent. Waits for what was appended, and for the disk. */
+  /** Waits for pending appends and an fsync. Idempotent. */
   async close(): Promise<void> {
     if (this.closed) return;
     this.closed = true;
@@ -135,7 +134,7 @@ export class Log {
     try {
       await writeAll(file, frames, segment.size);
     } catch (error) {
-      // A part that was written must not look like something that counts.
+      // Remove a partial write.
       await file.truncate(segment.size).catch(() => {});
       throw error;
     }
@@ -150,12 +149,12 @@ export class Log {
     }
   }
 
-  /** The last file, or a new one when that is full. */
+  /** Returns the last segment, or a new one if it is full. */
   private async writable(): Promise<{ readonly segment: Segment; readonly file: FileHandle }> {
     const { segments } = this.o;
     const last = segments.at(-1);
-    if (this.active && this.active.segment.size < FULL) return this.active;
-    if (!this.active && this.goesOn && last && last.size < FULL) {
+    if (this.active && this.active.segment.size < SEGMENT_BYTES) return this.active;
+    if (!this.active && this.isAppendable && last && last.size < SEGMENT_BYTES) {
       return (this.active = { segment: last, file: await open(this.path(last.number), "r+") });
     }
     if (this.active) {
@@ -165,7 +164,7 @@ export class Log {
       await file.datasync();
       await file.close();
     }
-    this.goesOn = true;
+    this.isAppendable = true;
     const header = headerOf(this.o.seed);
     const segment: Segment = { number: (last?.number ?? 0) + 1, size: header.length, expiresAt: 0 };
     const file = await open(this.path(segment.number), "wx", 0o600);
@@ -199,7 +198,7 @@ export class Log {
     try {
       await file.datasync();
     } catch (error) {
-      // What the system has dropped it will not write later: nothing more counts as stored.
+      // After a failed fsync the kernel may have discarded the data, so no later write can be trusted.
       this.failure = error;
       this.o.log.error(`the keys in ${this.o.folder} cannot be written to the disk: ${describeError(error)}`);
     }
@@ -210,7 +209,7 @@ export class Log {
   }
 }
 
-/** All bytes of a file of keys. */
+/** Reads a whole segment. */
 export async function readFileOf(folder: string, number: number): Promise<Buffer> {
   try {
     return await readFile(join(folder, fileName(number)));

@@ -5,22 +5,22 @@ import { errors } from "../errors.ts";
 import { fileName, listFiles, syncFolder, writeAll } from "./folder.ts";
 import { HEADER_SIZE, headerOf } from "./frame.ts";
 import { readFileOf } from "./log.ts";
-import { lockFolder, refuseForeign } from "./open.ts";
+import { lockFolder, rejectForeign } from "./open.ts";
 import { type Range, type Scan, scan } from "./scan.ts";
 
-/** What was done to one file of keys. */
+/** The result of repairing one segment. */
 export interface Repaired {
   readonly file: string;
-  /** Where the file is now, as it was. */
+  /** The path of the backup. */
   readonly kept: string;
-  /** Bytes that could not be read, and bytes that the repaired file has; 0 = there is none any more. */
+  /** The unreadable bytes, and the size of the repaired file (0 if it was removed). */
   readonly lost: number;
   readonly bytes: number;
 }
 
 /**
- * Writes the whole frames of every file that is damaged, or ends in a write that did not finish, to a new one in its
- * place, and keeps the old one beside it. Throws a `config` error while another process has the folder.
+ * Replaces each corrupt or incomplete segment with its valid frames and keeps a backup. Throws a `config` error if
+ * another process holds the folder.
  */
 export async function repairFolder(folder: string, lockWaitMs?: number): Promise<readonly Repaired[]> {
   const numbers = (await listFiles(folder)) ?? [];
@@ -31,7 +31,7 @@ export async function repairFolder(folder: string, lockWaitMs?: number): Promise
     let seed: Buffer | undefined;
     for (const number of numbers) {
       const found = scan(await readFileOf(folder, number));
-      refuseForeign(found, seed, join(folder, fileName(number)), folder);
+      rejectForeign(found, seed, join(folder, fileName(number)), folder);
       seed ??= found.header?.seed;
       scans.push({ number, found });
     }
@@ -54,13 +54,13 @@ async function repairFile(folder: string, number: number, found: Scan, seed: Buf
   const file = join(folder, fileName(number));
   const kept = await unusedName(`${file}.damaged`);
   const whole = sizeOf(found.frames);
-  // Without the seed, which every file holds, nobody can tell what the hashes are of.
+  // The hashes are useless without the seed.
   const usable = seed !== undefined && whole > 0;
   const bytes = usable ? HEADER_SIZE + whole : 0;
   if (!usable) await rename(file, kept);
   else {
     await write(`${file}.tmp`, headerOf(seed), await readFileOf(folder, number), found.frames);
-    // The old one keeps its name until the new one takes it.
+    // Link instead of renaming, so that the segment never disappears.
     await link(file, kept).catch(() => copyFile(file, kept, constants.COPYFILE_EXCL));
     await rename(`${file}.tmp`, file);
   }

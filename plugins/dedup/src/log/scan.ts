@@ -1,25 +1,25 @@
 import { FRAME_HEADER_SIZE, FRAME_MAGIC, frameEnd, HEADER_SIZE, KEY_SIZE, Kind, readHeader } from "./frame.ts";
 
-/** Bytes `from .. to` of a file. */
+/** A byte range. */
 export interface Range {
   readonly from: number;
   readonly to: number;
 }
 
-/** What one file of keys holds. */
+/** The structure of one segment. */
 export interface Scan {
   readonly size: number;
-  /** Undefined: the header cannot be read. */
+  /** Undefined if the header is unreadable. */
   readonly header: { readonly version: number; readonly seed: Buffer } | undefined;
-  /** The frames that are whole, in order. */
+  /** The valid frames, in order. */
   readonly frames: readonly Range[];
-  /** What lies between them and is none. */
+  /** Corrupt ranges between valid frames. */
   readonly damaged: readonly Range[];
-  /** What lies behind the last one: a write that did not finish, as a crash leaves it. */
+  /** An incomplete write after the last frame. */
   readonly unfinished: Range | undefined;
 }
 
-/** Looks at every byte of a file. Behind something damaged it goes on with the next whole frame. */
+/** Scans a segment, resuming at the next valid frame after corruption. */
 export function scan(bytes: Buffer): Scan {
   const header = readHeader(bytes);
   const frames: Range[] = [];
@@ -50,7 +50,7 @@ function nextFrame(bytes: Buffer, from: number): number {
   return -1;
 }
 
-/** Every key of whole frames. `words` are valid during the call; `answer` is the frame that holds one. */
+/** Visits every key of the valid frames. `words` is valid only during the call. */
 export function eachKey(
   bytes: Buffer,
   frames: readonly Range[],

@@ -1,25 +1,25 @@
 import type { Clock, StateEntry, StateStore, StateWrite } from "@mqb/core/plugin";
 
-/** How long a key stays with a process that says nothing any more. */
+/** How long a key stays reserved without renewal. */
 export const CLAIM_MS = 5000;
 const CLAIMED = Buffer.from("claimed");
 const SEEN = new Uint8Array(0);
 
-/** Keys that one delivery holds, with the versions that they have in the store. */
+/** The keys that one delivery has reserved, with their store versions. */
 export interface Claim {
   readonly keys: readonly string[];
-  /** By position; undefined = somebody else has the key meanwhile. */
+  /** Undefined for a key that another process has taken over. */
   versions: (string | undefined)[];
-  /** Until when the store keeps them for us. */
+  /** When the reservation expires. */
   until: number;
-  /** What is being done about it; one thing after another. */
+  /** Serializes the operations on this claim. */
   turn: Promise<unknown>;
 }
 
-/** What the store knows of a key. */
+/** The state of a key in the store. */
 type Known = "seen" | "claimed" | "nothing";
 
-/** Keys in a store that other processes use as well: held while their message is on its way, then remembered. */
+/** Keys in a store shared with other processes: reserved while a message is in flight, then stored. */
 export class Claims {
   private readonly store: StateStore;
   private readonly clock: Clock;
@@ -29,7 +29,7 @@ export class Claims {
     this.clock = clock;
   }
 
-  /** Holds those that are free. The others are told of, by key. */
+  /** Reserves the free keys and returns the state of the others. */
   async take(keys: readonly string[]): Promise<{ claim: Claim; others: ReadonlyMap<string, Known> }> {
     const until = this.clock.now() + CLAIM_MS;
     const results = await this.store.putMany(
@@ -53,7 +53,7 @@ export class Claims {
     return new Map(keys.map((key, i) => [key, knownOf(found[i])]));
   }
 
-  /** Holds them for longer. Gives how many somebody else has taken. */
+  /** Extends a reservation. Returns how many keys were taken over. */
   renew(claim: Claim): Promise<number> {
     return this.inTurn(claim, async () => {
       const until = this.clock.now() + CLAIM_MS;
@@ -70,7 +70,7 @@ export class Claims {
     });
   }
 
-  /** Remembers the keys of what was accepted and frees the others. Gives how many somebody else has taken. */
+  /** Stores the accepted keys and releases the others. Returns how many were taken over. */
   settle(claim: Claim, failed: Uint8Array | undefined, expiresAt: number): Promise<number> {
     return this.inTurn(claim, async () => {
       const held = heldOf(claim);
@@ -100,7 +100,7 @@ function heldOf({ versions }: Claim): number[] {
   return held;
 }
 
-/** Takes effect only while the key is still ours: a process that was asleep cannot write over others. */
+/** A compare-and-set, so that a paused process cannot overwrite a newer claim. */
 function write(claim: Claim, at: number, value: Uint8Array, expiresAt: number): StateWrite {
   return { key: claim.keys[at]!, value, expectedVersion: claim.versions[at]!, expiresAt };
 }

@@ -14,11 +14,11 @@ import { CLAIM_MS, type Claim, type Claims } from "./claims.ts";
 import type { KeyTexts } from "./key-texts.ts";
 
 const RENEW_MS = 1500;
-const LOOK_MS = 100;
-/** How long the end waits for keys to be freed. */
+const POLL_MS = 100;
+/** The timeout for releasing keys on close. */
 const FREE_MS = 500;
-/** How long a duplicate waits for what becomes of the first one; it goes back to its source then. */
-const LONGEST_WAIT_MS = 5 * 60_000;
+/** How long a duplicate waits for the first message's result before it is nacked. */
+const MAX_WAIT_MS = 5 * 60_000;
 
 interface SharedOptions {
   readonly claims: Claims;
@@ -26,11 +26,11 @@ interface SharedOptions {
   readonly ttlMs: number;
 }
 
-/** A delivery of this process, by whose fate others go that have the same keys. */
+/** A delivery in flight in this process, whose duplicates wait for it. */
 interface Flight {
   readonly claim: Claim;
   readonly places: ReadonlyMap<string, number>;
-  /** Settled once its keys are; by position of the claim, 1 = not accepted. */
+  /** Resolves when its keys are settled, with 1 for each message that failed. */
   readonly settled: Promise<Uint8Array | undefined>;
   readonly settle: (failed: Uint8Array | undefined) => void;
 }
@@ -38,13 +38,13 @@ interface Flight {
 interface Waiting {
   readonly at: number;
   readonly key: string;
-  /** Undefined = another process has the key. */
+  /** Undefined if another process holds the key. */
   readonly flight: Flight | undefined;
 }
 
 /**
- * Around a consumer: hands on the messages whose key nobody has seen who uses the same store. A key is held in the store
- * from the receipt of its message to the commit, and longer than five seconds only while its process lives.
+ * Passes on messages whose key is new in a shared store. A key is reserved from receipt to commit, with a five-second
+ * lease that the process renews.
  */
 export class SharedDeduplicator implements Consumer {
   readonly status?: () => EndpointStatus;
@@ -55,8 +55,8 @@ export class SharedDeduplicator implements Consumer {
   private readonly closing = new AbortController();
   private cancelRenewal: (() => void) | undefined;
   private closed: Promise<void> | undefined;
-  /** Why the store could not be asked. */
-  private trouble: unknown;
+  /** The last store error. */
+  private lastError: unknown;
 
   constructor(inner: Consumer, options: SharedOptions, context: DeduplicationContext) {
     this.inner = inner;
@@ -66,7 +66,7 @@ export class SharedDeduplicator implements Consumer {
   }
 
   async receive(max: number, signal: AbortSignal): Promise<Delivery> {
-    if (this.trouble !== undefined) throw errors.STORE_GONE({}, { cause: this.trouble });
+    if (this.lastError !== undefined) throw errors.STORE_GONE({}, { cause: this.lastError });
     const delivery = await this.inner.receive(max, signal);
     if (delivery.batch.length === 0) return delivery;
     try {
@@ -92,7 +92,7 @@ export class SharedDeduplicator implements Consumer {
     }
   }
 
-  /** What cannot be freed is free in five seconds: the source does not wait for a store that says nothing. */
+  /** Best effort, because unreleased keys expire after five seconds. */
   private async free(flights: readonly Flight[]): Promise<void> {
     const freed = new AbortController();
     const all = flights.map(async (flight) => {
@@ -105,12 +105,12 @@ export class SharedDeduplicator implements Consumer {
     for (const flight of this.flights) this.land(flight, new Uint8Array(flight.claim.keys.length).fill(1));
   }
 
-  /** Nothing of it goes on: in its turn it goes back to the source, and then the route opens both ends anew. */
+  /** Nacks the whole delivery in commit order, then makes the route reconnect. */
   private returned(delivery: Delivery, error: unknown): Delivery {
-    this.trouble = error;
+    this.lastError = error;
     const { length } = delivery.batch;
     this.count("nacked", length);
-    // No failure of the messages, for which a source might give them up.
+    // Not a failure of the messages, which a source might count toward a delivery limit.
     const dispositions = new Array<Disposition>(length).fill(nack(errors.STORE_GONE({}, { cause: error })));
     return {
       batch: delivery.batch.select(new Uint32Array(0)),
@@ -124,7 +124,7 @@ export class SharedDeduplicator implements Consumer {
     const texts = keys.of(batch);
     if (keys.keyless > 0) this.warnOfKeyless(keys.keyless, batch.length);
     const firsts = new Map<string, number>();
-    // Those that were in flight before; they may have landed when the store has answered.
+    // Snapshot the deliveries in flight, because they can settle during the store request.
     const before = new Map<string, Flight>();
     for (const [at, key] of texts.entries()) {
       if (firsts.has(key) || before.has(key)) continue;
@@ -140,7 +140,7 @@ export class SharedDeduplicator implements Consumer {
       const isFirst = firsts.get(key) === at;
       if (isFirst && flight.places.has(key)) kept.push(at);
       else if (!others.has(key)) waiting.push({ at, key, flight: before.get(key) ?? flight });
-      // One that was given up in this moment is waited for as well: it comes back.
+      // Also wait for a key that was just released: its message will be redelivered.
       else if (others.get(key) !== "seen") waiting.push({ at, key, flight: undefined });
     }
     this.count("deduplicated", batch.length - kept.length - waiting.length);
@@ -160,7 +160,7 @@ export class SharedDeduplicator implements Consumer {
   ): Promise<void> {
     if (this.closing.signal.aborted) throw errors.CLOSED({});
     const failed = own?.some(isNack) ? Uint8Array.from(own, (one) => (isNack(one) ? 1 : 0)) : undefined;
-    // The keys of a claim stand in the order of the messages that were kept.
+    // The claim's keys are in the order of the kept messages.
     const expiresAt = this.context.clock.now() + this.o.ttlMs;
     try {
       const taken = flight.claim.keys.length > 0 ? await this.o.claims.settle(flight.claim, failed, expiresAt) : 0;
@@ -200,7 +200,7 @@ export class SharedDeduplicator implements Consumer {
     return undefined;
   }
 
-  /** Waits for those that hold the keys; a duplicate of what was not accepted goes back to its source. */
+  /** Waits for the first messages, and nacks the duplicates of those that failed. */
   private async decide(waiting: readonly Waiting[], dispositions: Disposition[]): Promise<void> {
     const elsewhere = new Set(waiting.filter(({ flight }) => !flight).map(({ key }) => key));
     const seen = elsewhere.size > 0 ? await this.seenElsewhere(elsewhere) : elsewhere;
@@ -215,22 +215,22 @@ export class SharedDeduplicator implements Consumer {
     this.count("nacked", waiting.length - deduplicated);
   }
 
-  /** Those of the keys that another process has brought to their end. */
+  /** Returns the keys that another process has completed. */
   private async seenElsewhere(keys: ReadonlySet<string>): Promise<Set<string>> {
     const { clock } = this.context;
-    const end = clock.monotonic() + LONGEST_WAIT_MS;
+    const end = clock.monotonic() + MAX_WAIT_MS;
     const seen = new Set<string>();
     let open = [...keys];
     while (open.length > 0 && clock.monotonic() < end) {
       const known = await this.o.claims.look(open);
       for (const key of open) if (known.get(key) === "seen") seen.add(key);
       open = open.filter((key) => known.get(key) === "claimed");
-      if (open.length > 0 && !(await sleep(clock, LOOK_MS, this.closing.signal))) break;
+      if (open.length > 0 && !(await sleep(clock, POLL_MS, this.closing.signal))) break;
     }
     return seen;
   }
 
-  /** While something is on its way, its keys stay held. */
+  /** Renews the reservations while deliveries are in flight. */
   private schedule(): void {
     this.cancelRenewal ??= this.context.clock.timer(RENEW_MS, () => {
       this.cancelRenewal = undefined;
@@ -243,7 +243,7 @@ export class SharedDeduplicator implements Consumer {
     if (claim.keys.length === 0 || claim.until - this.context.clock.now() > CLAIM_MS - RENEW_MS / 2) return;
     this.o.claims.renew(claim).then(
       (taken) => taken > 0 && this.warnOfTaken(taken),
-      (error: unknown) => this.context.log.warn("keys of deduplication could not be held for longer", { error }),
+      (error: unknown) => this.context.log.warn("failed to renew deduplication key leases", { error }),
     );
   }
 
@@ -256,21 +256,21 @@ export class SharedDeduplicator implements Consumer {
     }
     const redelivers = below.redelivery !== "none";
     accounting.settle(redelivers ? "nacked" : "dropped", messages);
-    if (!redelivers) log.warn(`${messages} message(s) are lost: the source takes nothing back`, { route });
+    if (!redelivers) log.warn(`${messages} message(s) are lost: the source does not redeliver`, { route });
   }
 
   private warnOfTaken(count: number): void {
     const { log, route } = this.context;
     log.warn(
-      `${count} key(s) were held for longer than ${CLAIM_MS / 1000} s without a sign of life, and others have them now: their messages may be delivered twice`,
+      `${count} key(s) were not renewed for ${CLAIM_MS / 1000} s and were taken over: their messages may be delivered twice`,
       { route },
     );
   }
 
-  /** Once in the life of the route, then for those who look closely. */
+  /** Warns once per route, then logs at debug level. */
   private warnOfKeyless(count: number, of: number): void {
     const { log, route, session } = this.context;
-    const text = `${count} of ${of} messages lack a value of the deduplication key: they go by their message id`;
+    const text = `${count} of ${of} messages lack a value of the deduplication key, so their message id is used`;
     if (session.get("keyless")) log.debug(text, { route });
     else log.warn(text, { route });
     session.set("keyless", true);

@@ -4,12 +4,12 @@ import { Origin } from "../key/hash.ts";
 import { KeyReader } from "../key/reader.ts";
 import type { Env, KeyText as WrittenKey } from "../key/template.ts";
 
-/** Of the column that the original keeps keys in. */
-const LONGEST = 255;
+/** The width of mq-bridge's key column. */
+const MAX_LENGTH = 255;
 
-/** Reads keys as the texts under which the original keeps them in a database: the bytes of the key in hex. */
+/** Computes keys in mq-bridge's database format: the key's bytes in hex. */
 export class KeyTexts {
-  /** How many of the last batch go by their id, for they lack a value. */
+  /** How many messages of the last batch lacked a value and used their id. */
   keyless = 0;
   private readonly reader: KeyReader;
   private last = "";
@@ -33,9 +33,9 @@ export class KeyTexts {
 
 function textOf(bytes: Buffer, origin: number): string {
   if (origin === Origin.id) return bytes.toString("latin1").replaceAll("-", "");
-  // Neither is hex, so that neither can be the key of another kind.
+  // The prefixes are not hex, so these cannot collide with other keys.
   if (origin === Origin.list) return `list:${hashOf(bytes)}`;
-  return 2 * bytes.length <= LONGEST ? bytes.toString("hex") : `long:${hashOf(bytes)}`;
+  return 2 * bytes.length <= MAX_LENGTH ? bytes.toString("hex") : `long:${hashOf(bytes)}`;
 }
 
 function hashOf(bytes: Buffer): string {

@@ -1,18 +1,18 @@
 export const CHUNK_BITS = 16;
 export const CHUNK_SIZE: number = 1 << CHUNK_BITS;
 export const CHUNK_MASK: number = CHUNK_SIZE - 1;
-/** Of one entry: 16 bytes of hash and the expiry, as in the log. */
+/** Bytes per entry: a 16-byte hash and the expiry, as in the log. */
 export const ENTRY_SIZE = 24;
 export const ENTRY_WORDS: number = ENTRY_SIZE / 4;
 export const ENTRY_DOUBLES: number = ENTRY_SIZE / 8;
-/** Where the expiry of an entry stands among its doubles. */
+/** The index of the expiry among an entry's doubles. */
 export const EXPIRY = 2;
 
-/** Entries with consecutive numbers. Its pages are the system's until they are written to. */
+/** Consecutive entries. Untouched pages use no physical memory. */
 export class Chunk {
-  /** The hash of an entry begins at `ENTRY_WORDS` times its place. */
+  /** An entry's hash starts at its index times `ENTRY_WORDS`. */
   readonly words: Uint32Array;
-  /** The expiry: positive = accepted, Unix milliseconds; negative = in flight, -(holder + 1); 0 = nothing. */
+  /** The expiry: Unix milliseconds if accepted, -(holder + 1) if in flight, or 0 if unused. */
   readonly doubles: Float64Array;
 
   constructor() {

@@ -2,29 +2,29 @@ import { CHUNK_MASK, type Chunk, ENTRY_WORDS } from "./chunk.ts";
 
 const SHARD_BITS = 6;
 const SHARDS = 1 << SHARD_BITS;
-const SMALLEST = 64;
-/** A slot that was never used, and one whose key is gone; no entry has these numbers. */
+const MIN_SLOTS = 64;
+/** Markers for an unused slot and a deleted key. No entry has these numbers. */
 const EMPTY = 0;
 const GONE = 2 ** 32 - 1;
 
 /**
- * Hash tables from keys to the numbers of entries, small enough that making one larger is no pause that anybody sees. A
- * slot holds the number and the second word of the key, so that most looks end without the entry.
+ * Sharded hash tables from keys to entry numbers; sharding keeps each resize short. A slot also holds the key's second
+ * word, so most probes need not read the entry.
  */
 export class Index {
   private readonly chunkOf: (number: number) => Chunk | undefined;
   private readonly shards: Shard[] = [];
-  /** Where the last `find` ended. */
+  /** The slot of the last `find`. */
   private shard: Shard;
   private slot = 0;
 
   constructor(chunkOf: (number: number) => Chunk | undefined) {
     this.chunkOf = chunkOf;
-    for (let i = 0; i < SHARDS; i++) this.shards.push({ slots: new Uint32Array(2 * SMALLEST), used: 0 });
+    for (let i = 0; i < SHARDS; i++) this.shards.push({ slots: new Uint32Array(2 * MIN_SLOTS), used: 0 });
     this.shard = this.shards[0]!;
   }
 
-  /** The number of the entry with the key whose four words begin at `from`; 0 = there is none. */
+  /** Returns the entry number of the key at word offset `from`, or 0. */
   find(words: Uint32Array, from: number): number {
     const shard = this.shards[words[from]! >>> (32 - SHARD_BITS)]!;
     const { slots } = shard;
@@ -48,7 +48,7 @@ export class Index {
     }
   }
 
-  /** Lets the key of the last `find` lead to this entry. */
+  /** Maps the key of the last `find` to an entry. */
   set(words: Uint32Array, from: number, number: number): void {
     const { shard, slot } = this;
     const { slots } = shard;
@@ -58,12 +58,12 @@ export class Index {
     if (shard.used * 20 > slots.length * 7) this.rebuild(shard);
   }
 
-  /** Forgets the key that the last `find` has found. */
+  /** Removes the key of the last `find`. */
   remove(): void {
     this.shard.slots[this.slot] = GONE;
   }
 
-  /** Makes room: without the entries that are gone, in a table that the others fill by less than half. */
+  /** Rehashes a shard without its deleted keys, to a load factor below one half. */
   private rebuild(shard: Shard): void {
     const old = shard.slots;
     let count = 0;
@@ -72,7 +72,7 @@ export class Index {
       if (number === EMPTY || number === GONE || !this.chunkOf(number)) old[at] = EMPTY;
       else count++;
     }
-    let size = SMALLEST;
+    let size = MIN_SLOTS;
     while (size * 4 < count * 10) size *= 2;
     const slots = new Uint32Array(2 * size);
     const mask = slots.length - 1;
@@ -89,9 +89,9 @@ export class Index {
 }
 
 interface Shard {
-  /** Pairs of an entry's number and the second word of its key. */
+  /** Pairs of an entry number and the second word of its key. */
   slots: Uint32Array;
-  /** Pairs that are not empty. */
+  /** The number of occupied pairs. */
   used: number;
 }
 

@@ -1,28 +1,27 @@
 import { CHUNK_BITS, CHUNK_MASK, CHUNK_SIZE, Chunk, ENTRY_DOUBLES, ENTRY_WORDS, EXPIRY } from "./chunk.ts";
 import { Index } from "./index.ts";
 
-/** What `reserve` found. */
+/** The result of `reserve`. */
 export const Found = { nothing: 0, accepted: 1, inFlight: 2 } as const;
 
-/** Entries have numbers from 1 to below this; then they begin anew. */
+/** Entry numbers run from 1 to below this value, then wrap around. */
 const NUMBERS = 2 ** 32 - 1;
 
 /**
- * Which keys were seen: those of messages that were accepted, until they expire, and those of messages in flight, with
- * who holds them. Keys are hashes of 128 bits. About 40 bytes a key, no object and no text for any of them. Entries
- * have consecutive numbers in the order in which they were made, and go in that order.
+ * The 128-bit hashes of accepted and in-flight keys, in about 40 bytes per key and without per-key objects. Entries are
+ * numbered consecutively and evicted in that order.
  */
-export class Table<Answer = unknown> {
-  /** Beyond this many the entries that were made longest ago go first. */
+export class Table<Reply = unknown> {
+  /** Beyond this, the oldest entries are evicted. */
   maxKeys: number;
-  /** Keys that are known, expired ones that are not found yet included. */
+  /** The number of keys, including expired ones that were not removed yet. */
   size = 0;
-  /** The number of what the last `reserve` found, and of an entry in flight its holder. */
+  /** The entry that the last `reserve` found, and its holder if it is in flight. */
   foundNumber = 0;
   foundHolder = 0;
-  /** What was answered to the message of an entry, by its number; goes with the entry. */
-  readonly answers = new Map<number, Answer>();
-  /** Called when an entry had to go before it has expired. */
+  /** Replies by entry number, removed with their entry. */
+  readonly replies = new Map<number, Reply>();
+  /** Called when an entry is evicted before it expires. */
   onEvicted: (() => void) | undefined;
   private readonly chunks = new Array<Chunk | undefined>(2 ** 32 / CHUNK_SIZE);
   private readonly index = new Index((number) => this.chunks[number >>> CHUNK_BITS]);
@@ -34,15 +33,15 @@ export class Table<Answer = unknown> {
     this.maxKeys = maxKeys;
   }
 
-  /** The number that the next new entry gets; those of `count` entries made in a row follow each other. */
+  /** Returns the next entry number, and guarantees that the next `count` are consecutive. */
   begin(count: number): number {
     if (this.next + count >= NUMBERS) this.next = 1;
     return this.next;
   }
 
   /**
-   * Takes a key, whose four words begin at `from`, for a holder (a number from 0) unless it is known. Returns one of
-   * `Found`; with `nothing` a new entry in flight was made.
+   * Reserves the key at word offset `from` for a holder unless it is known. Returns a `Found` value; `nothing` means
+   * that an entry was created.
    */
   reserve(words: Uint32Array, now: number, holder: number, from = 0): number {
     const number = this.index.find(words, from);
@@ -64,22 +63,22 @@ export class Table<Answer = unknown> {
     return Found.nothing;
   }
 
-  /** The message of the entry was accepted: its key counts as seen until then (Unix milliseconds). */
+  /** Marks an entry as accepted until `expiresAt`, in Unix milliseconds. */
   accept(number: number, expiresAt: number): void {
     this.chunks[number >>> CHUNK_BITS]!.doubles[expiryAt(number)] = expiresAt;
   }
 
-  /** The message of the entry was not accepted: its key is free. */
+  /** Releases an entry whose message failed. */
   release(number: number): void {
     const { index, key } = this;
     this.copyKey(number, key, 0);
     if (index.find(key, 0) === number) index.remove();
     this.end(this.chunks[number >>> CHUNK_BITS]!, number);
-    // What is released again and again must not pile up behind a key that lives long.
+    // Reclaim released entries, so that they do not accumulate after a long-lived key.
     while (this.next !== this.head && this.next > 1 && this.expiryOf(this.next - 1) === 0) this.next--;
   }
 
-  /** A key from elsewhere, accepted already. A key that is known lives until the later end. Returns its entry. */
+  /** Adds an accepted key, or extends its expiry. Returns its entry number. */
   load(words: Uint32Array, expiresAt: number): number {
     const known = this.index.find(words, 0);
     if (known > 0) {
@@ -96,26 +95,26 @@ export class Table<Answer = unknown> {
     return number;
   }
 
-  /** The four words of an entry's key, written to `into` from `at` on. */
+  /** Copies an entry's four key words to `into` at `at`. */
   copyKey(number: number, into: Uint32Array, at: number): void {
     const { words } = this.chunks[number >>> CHUNK_BITS]!;
     const from = ENTRY_WORDS * (number & CHUNK_MASK);
     for (let i = 0; i < 4; i++) into[at + i] = words[from + i]!;
   }
 
-  /** `count` entries in a row from `number` on, as in the log, written to `into` from `at` (of words) on. */
+  /** Copies `count` consecutive entries in log format to `into` at word offset `at`. */
   copyEntries(number: number, count: number, into: Uint32Array, at: number): void {
     for (let done = 0; done < count; ) {
-      const place = (number + done) & CHUNK_MASK;
-      const some = Math.min(count - done, CHUNK_SIZE - place);
+      const location = (number + done) & CHUNK_MASK;
+      const some = Math.min(count - done, CHUNK_SIZE - location);
       const { words } = this.chunks[(number + done) >>> CHUNK_BITS]!;
-      into.set(words.subarray(ENTRY_WORDS * place, ENTRY_WORDS * (place + some)), at + ENTRY_WORDS * done);
+      into.set(words.subarray(ENTRY_WORDS * location, ENTRY_WORDS * (location + some)), at + ENTRY_WORDS * done);
       done += some;
     }
   }
 
-  /** Lets go of the oldest entries: those that have expired, and as many as there are too many. Called once a batch. */
-  tidy(now: number): void {
+  /** Removes expired and excess entries. Called once per batch. */
+  evict(now: number): void {
     while (this.head !== this.next) {
       const number = this.head;
       const chunk = this.chunks[number >>> CHUNK_BITS];
@@ -145,7 +144,7 @@ export class Table<Answer = unknown> {
   private end(chunk: Chunk, number: number): void {
     chunk.doubles[expiryAt(number)] = 0;
     this.size--;
-    if (this.answers.size > 0) this.answers.delete(number);
+    if (this.replies.size > 0) this.replies.delete(number);
   }
 
   private expiryOf(number: number): number {

@@ -1,14 +1,14 @@
 import { setMaxListeners } from "node:events";
 
-/** Signals for what is under way: each aborts with one of its own, and all of them, now and later, by `end`. */
-export class Stops {
+/** Creates abort signals for work in flight. `end` aborts all current and future ones. */
+export class AbortScope {
   private readonly open = new Set<AbortController>();
   private ended = false;
 
-  /** `end` must be called when it is done: the given signal may live much longer. */
+  /** Call the returned `end` when the work is done, because the given signal may live much longer. */
   begin(signal?: AbortSignal): { readonly signal: AbortSignal; end(): void } {
     const stop = new AbortController();
-    // Every request that is under way listens to it.
+    // Every request in flight adds a listener.
     setMaxListeners(0, stop.signal);
     const abort = (): void => stop.abort(signal?.reason);
     if (this.ended || signal?.aborted) abort();

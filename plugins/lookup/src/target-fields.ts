@@ -4,15 +4,15 @@ import { errors } from "./errors.ts";
 import type { FoundFields } from "./fields.ts";
 import type { Output } from "./output.ts";
 
-/** One step on the way to an answer, or its end. */
-interface Place {
+/** A node in the tree of target fields. */
+interface TargetField {
   readonly path: JsonPath;
-  /** Its key as JSON, with the colon. */
+  /** Its JSON key, including the colon. */
   readonly key: Buffer;
-  /** Which lookup's answer goes here; -1 = none, it is on the way. */
+  /** The lookup whose result is written here, or -1 for a parent object. */
   readonly lookup: number;
-  readonly inside: readonly Place[];
-  /** Which of the fields that are looked for it is. */
+  readonly inside: readonly TargetField[];
+  /** Its index among the located fields. */
   readonly field: number;
 }
 
@@ -20,41 +20,41 @@ const COMMA = 0x2c;
 const CLOSE_OBJECT = 0x7d;
 const OPEN_OBJECT = 0x7b;
 
-/** Where the answers of some lookups go in payloads; nothing of a payload changes but these places. */
-export class Places {
-  /** The fields to look for: the first ones of those that a batch is asked for. */
+/** The target fields of several lookups. All other bytes of a payload are preserved. */
+export class TargetFields {
+  /** The fields to locate. They come first in a batch's field list. */
   readonly paths: readonly JsonPath[];
-  private readonly root: Place;
-  private readonly all: readonly Place[];
+  private readonly root: TargetField;
+  private readonly all: readonly TargetField[];
 
-  /** None of the paths is another one, or inside of it. */
+  /** The paths must not overlap. */
   constructor(paths: readonly JsonPath[]) {
-    const all: Place[] = [];
-    this.root = placeAt([], paths, all);
+    const all: TargetField[] = [];
+    this.root = buildTarget([], paths, all);
     this.all = all;
     this.paths = all.map(({ path }) => path);
   }
 
-  of(found: FoundFields): FoundPlaces {
-    return new FoundPlaces(found, this.root, this.all);
+  of(found: FoundFields): LocatedTargets {
+    return new LocatedTargets(found, this.root, this.all);
   }
 }
 
-/** The places in the payloads of one batch. */
-export class FoundPlaces {
+/** The target fields in one batch. */
+export class LocatedTargets {
   private readonly found: FoundFields;
-  private readonly root: Place;
-  private readonly all: readonly Place[];
+  private readonly root: TargetField;
+  private readonly all: readonly TargetField[];
   private readonly kinds: Uint8Array;
   private readonly starts: Uint32Array;
   private readonly ends: Uint32Array;
-  /** While one payload is written. */
+  /** The payload being written. */
   private bytes: Uint8Array = EMPTY;
   private base = 0;
   private copied = 0;
   private values: readonly (Uint8Array | undefined)[] = [];
 
-  constructor(found: FoundFields, root: Place, all: readonly Place[]) {
+  constructor(found: FoundFields, root: TargetField, all: readonly TargetField[]) {
     this.found = found;
     this.root = root;
     this.all = all;
@@ -63,7 +63,7 @@ export class FoundPlaces {
     this.ends = found.ends;
   }
 
-  /** Why a payload has no room for the answers: everything on the way is an object, or not there yet. */
+  /** Returns an error if a parent of a target field is not an object. */
   fault(index: number): MqbError | undefined {
     const base = index * this.found.width;
     for (let i = 0; i < this.all.length; i++) {
@@ -76,7 +76,7 @@ export class FoundPlaces {
     return undefined;
   }
 
-  /** Writes a payload that has room, with these answers: by lookup, `undefined` = nothing is written there. */
+  /** Writes a payload with one value per lookup; `undefined` omits the field. */
   write(index: number, values: readonly (Uint8Array | undefined)[], out: Output): void {
     const { found } = this;
     this.bytes = found.bytesOf(index);
@@ -87,12 +87,12 @@ export class FoundPlaces {
     out.copy(this.bytes, this.copied, found.endOf(index, this.bytes));
   }
 
-  /** Of an object that is there. */
-  private object(place: Place, out: Output): void {
+  /** Rewrites an existing object. */
+  private object(place: TargetField, out: Output): void {
     const { inside } = place;
     let missing = false;
     let last = -1;
-    // In the order in which they stand in the payload.
+    // In payload order.
     for (let n = 0; n < inside.length; n++) {
       const next = this.nextInside(inside, last);
       if (!next) break;
@@ -104,8 +104,8 @@ export class FoundPlaces {
     if (missing) this.add(place, out);
   }
 
-  private nextInside(inside: readonly Place[], behind: number): Place | undefined {
-    let next: Place | undefined;
+  private nextInside(inside: readonly TargetField[], behind: number): TargetField | undefined {
+    let next: TargetField | undefined;
     let nearest = Number.POSITIVE_INFINITY;
     for (const one of inside) {
       if (this.isMissing(one)) continue;
@@ -117,7 +117,7 @@ export class FoundPlaces {
     return next;
   }
 
-  private replace({ field, lookup }: Place, out: Output): void {
+  private replace({ field, lookup }: TargetField, out: Output): void {
     const value = this.values[lookup];
     if (!value) return;
     out.copy(this.bytes, this.copied, this.starts[this.base + field]!);
@@ -125,8 +125,8 @@ export class FoundPlaces {
     this.copied = this.ends[this.base + field]!;
   }
 
-  /** Adds what is missing behind the last member of an object. */
-  private add(place: Place, out: Output): void {
+  /** Appends the missing members to an object. */
+  private add(place: TargetField, out: Output): void {
     const { bytes } = this;
     let end = this.ends[this.base + place.field]! - 1;
     while (isBlank(bytes[end - 1]!)) end--;
@@ -141,8 +141,8 @@ export class FoundPlaces {
     }
   }
 
-  /** A member that was not there. */
-  private fresh({ key, lookup, inside }: Place, out: Output): void {
+  /** Writes a new member. */
+  private fresh({ key, lookup, inside }: TargetField, out: Output): void {
     out.put(key);
     if (lookup >= 0) {
       out.put(this.values[lookup]!);
@@ -158,11 +158,11 @@ export class FoundPlaces {
     out.byte(CLOSE_OBJECT);
   }
 
-  private isMissing({ field }: Place): boolean {
+  private isMissing({ field }: TargetField): boolean {
     return this.kinds[this.base + field] === FieldKind.absent;
   }
 
-  private hasValue({ lookup, inside }: Place): boolean {
+  private hasValue({ lookup, inside }: TargetField): boolean {
     return lookup >= 0 ? this.values[lookup] !== undefined : inside.some((one) => this.hasValue(one));
   }
 }
@@ -173,20 +173,20 @@ function isBlank(byte: number): boolean {
   return byte === 32 || byte === 10 || byte === 13 || byte === 9;
 }
 
-function firstEnd(place: Place): Place {
+function firstEnd(place: TargetField): TargetField {
   return place.lookup >= 0 ? place : firstEnd(place.inside[0]!);
 }
 
-/** The place at a path and those inside of it, which are added to `all`: what holds others before these. */
-function placeAt(path: JsonPath, paths: readonly JsonPath[], all: Place[]): Place {
+/** Builds the subtree at a path, and adds its nodes to `all` in preorder. */
+function buildTarget(path: JsonPath, paths: readonly JsonPath[], all: TargetField[]): TargetField {
   const depth = path.length;
   const own = paths.findIndex((one) => one.length === depth && startsWith(one, path));
   const keys = new Set(paths.filter((one) => one.length > depth && startsWith(one, path)).map((one) => one[depth]!));
-  const inside: Place[] = [];
+  const inside: TargetField[] = [];
   const key = Buffer.from(depth === 0 ? "" : `${JSON.stringify(path[depth - 1])}:`);
-  const place: Place = { path, key, lookup: own, inside, field: all.length };
+  const place: TargetField = { path, key, lookup: own, inside, field: all.length };
   all.push(place);
-  for (const step of keys) inside.push(placeAt([...path, step], paths, all));
+  for (const step of keys) inside.push(buildTarget([...path, step], paths, all));
   return place;
 }
 

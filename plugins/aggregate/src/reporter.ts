@@ -1,12 +1,12 @@
 import type { Logger } from "@mqb/core/plugin";
 import type { Result } from "./result.ts";
 
-/** Says what became of messages that could not be folded, or came late: once as a warning what may come with every message. */
-export class Remarks {
+/** Logs late, skipped and rejected messages. Conditions that can affect every message are warned about once. */
+export class Reporter {
   private readonly log: Logger;
   private readonly route: string;
-  private lateSaid = false;
-  private skippedSaid = false;
+  private warnedLate = false;
+  private warnedSkipped = false;
 
   constructor(log: Logger, route: string) {
     this.log = log;
@@ -15,32 +15,35 @@ export class Remarks {
 
   of({ late, skipped, reasons }: Result): void {
     const { log, route } = this;
-    if (late !== undefined && !this.lateSaid) {
-      this.lateSaid = true;
+    if (late !== undefined && !this.warnedLate) {
+      this.warnedLate = true;
       log.warn(
         `messages come later than newer ones of their keys; aggregate weighs them by their lateness and marks them with mqb.aggregate.late, first for ${late}`,
         { route },
       );
     }
-    if (skipped !== undefined && !this.skippedSaid) {
-      this.skippedSaid = true;
+    if (skipped !== undefined && !this.warnedSkipped) {
+      this.warnedSkipped = true;
       log.warn(
         `messages pass without entries that aggregate cannot compute, marked with mqb.aggregate.skipped, first without ${skipped}: ${reasons[0]}`,
         { route },
       );
     }
-    for (const reason of reasons) log.debug(`aggregate left entries of a message out: ${reason}`, { route });
+    for (const reason of reasons) log.debug(`aggregate skipped entries of a message: ${reason}`, { route });
   }
 
   rejected({ rejected }: Result, became: string): void {
     if (rejected.length === 0) return;
     const [first] = rejected;
-    this.log.warn(`aggregate cannot fold ${rejected.length} message(s); ${became}. The first one: ${first!.reason}`, {
-      route: this.route,
-    });
+    this.log.warn(
+      `aggregate cannot process ${rejected.length} message(s); ${became}. The first one: ${first!.reason}`,
+      {
+        route: this.route,
+      },
+    );
   }
 
-  /** `isNew`: not one of several batches that the same failure gives back. */
+  /** `isNew` is false for further batches that the same failure nacks. */
   failed(error: Error, length: number, isNew = true): void {
     this.log[isNew ? "warn" : "debug"](`aggregate gives ${length} message(s) back: ${error.message}`, {
       route: this.route,

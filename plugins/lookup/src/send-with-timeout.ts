@@ -1,22 +1,22 @@
 import type { Clock, MessageBatch, MqbError, Outcome, Publisher } from "@mqb/core/plugin";
 
-export interface Patience {
+export interface SendLimits {
   readonly clock: Clock;
-  /** Undefined = as long as it takes. */
+  /** Undefined means no timeout. */
   readonly ms: number | undefined;
-  /** Nobody waits any longer when it aborts, whether the endpoint heeds it or not. */
+  /** Ends the wait even if the endpoint ignores it. */
   readonly signal: AbortSignal;
   readonly late: () => MqbError;
-  readonly givenUp: () => MqbError;
+  readonly aborted: () => MqbError;
 }
 
-/** What was answered, or one error for all requests. */
+/** The outcomes, or one error for all requests. */
 export type Sent = { readonly outcomes: readonly Outcome[] | undefined } | { readonly error: unknown };
 
-/** Sends within a time. Never rejects. */
-export function sendInTime(publisher: Publisher, batch: MessageBatch, patience: Patience): Promise<Sent> {
-  const { clock, ms, signal, late, givenUp } = patience;
-  if (signal.aborted) return Promise.resolve({ error: givenUp() });
+/** Sends with a timeout. Never rejects. */
+export function sendWithTimeout(publisher: Publisher, batch: MessageBatch, limits: SendLimits): Promise<Sent> {
+  const { clock, ms, signal, late, aborted } = limits;
+  if (signal.aborted) return Promise.resolve({ error: aborted() });
   return new Promise((resolve) => {
     const sending = ms === undefined ? undefined : new AbortController();
     let cancel = (): void => {};
@@ -29,7 +29,7 @@ export function sendInTime(publisher: Publisher, batch: MessageBatch, patience: 
       sending?.abort(error);
       settle({ error });
     };
-    const stop = (): void => end(givenUp());
+    const stop = (): void => end(aborted());
     if (ms !== undefined) cancel = clock.timer(ms, () => end(late()));
     signal.addEventListener("abort", stop, { once: true });
     const send = async () => publisher.send(batch, sending?.signal ?? signal);

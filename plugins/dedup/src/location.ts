@@ -3,15 +3,19 @@ import { storeScheme } from "@mqb/core/plugin";
 import type { DeduplicationSettings } from "./config.ts";
 import { errors } from "./errors.ts";
 
-/** Where keys are kept, as the configuration says. */
-export type Place =
+/** The configured key store. */
+export type StoreLocation =
   | { readonly kind: "memory"; readonly name: string; readonly maxKeys: number | undefined }
   | { readonly kind: "folder"; readonly path: string; readonly durable: boolean }
   /** A state store that other processes use as well. */
   | { readonly kind: "shared"; readonly url: string };
 
-/** Takes `store` or `sled_path` apart; throws a `config` error for what cannot be meant. */
-export function placeOf({ store, sled_path: sledPath }: DeduplicationSettings, route: string, baseDir: string): Place {
+/** Parses `store` or `sled_path`. Throws a `config` error if it is invalid. */
+export function parseLocation(
+  { store, sled_path: sledPath }: DeduplicationSettings,
+  route: string,
+  baseDir: string,
+): StoreLocation {
   if (store != null && sledPath != null) throw errors.TWO_STORES({});
   if (sledPath != null) return { kind: "folder", path: resolve(baseDir, sledPath), durable: false };
   if (store == null) throw errors.NO_STORE({});
@@ -28,7 +32,7 @@ export function placeOf({ store, sled_path: sledPath }: DeduplicationSettings, r
   }
 }
 
-function memory(url: string, route: string): Place {
+function memory(url: string, route: string): StoreLocation {
   const { body, params } = parse(url, ["max_keys"]);
   const given = params.get("max_keys");
   if (given !== undefined && !/^[1-9][0-9]{0,9}$/.test(given)) {
@@ -38,7 +42,7 @@ function memory(url: string, route: string): Place {
   return { kind: "memory", name: name === "" ? route : name, maxKeys: given === undefined ? undefined : Number(given) };
 }
 
-function folder(url: string, scheme: string | undefined, baseDir: string): Place {
+function folder(url: string, scheme: string | undefined, baseDir: string): StoreLocation {
   const { body, params } = parse(url, ["durable"]);
   const durable = params.get("durable") ?? "false";
   if (durable !== "true" && durable !== "false") {
@@ -72,13 +76,13 @@ function decode(text: string): string {
   try {
     return decodeURIComponent(text);
   } catch {
-    // A % that encodes nothing is part of the name.
+    // A % that starts no escape is literal.
     return text;
   }
 }
 
-/** The folder on disk that a checked configuration keeps its keys in; undefined when it keeps them elsewhere. */
+/** Returns the key folder of a valid configuration, or undefined for other stores. */
 export function folderOf(settings: DeduplicationSettings, route: string, baseDir: string): string | undefined {
-  const place = placeOf(settings, route, baseDir);
-  return place.kind === "folder" ? place.path : undefined;
+  const location = parseLocation(settings, route, baseDir);
+  return location.kind === "folder" ? location.path : undefined;
 }

@@ -2,7 +2,7 @@ import type { EndpointStatus, Publisher } from "@mqb/core/plugin";
 import { formatPath } from "@mqb/json";
 import type { Lookup } from "./enricher.ts";
 
-/** Opens all of them at the same time. When one cannot be opened, the others are closed again and its error is thrown. */
+/** Opens the endpoints concurrently. If one fails, closes the others and throws its error. */
 export async function openAll(openings: readonly Promise<Lookup>[]): Promise<readonly Lookup[]> {
   const settled = await Promise.allSettled(openings);
   const opened = settled.flatMap((one) => (one.status === "fulfilled" ? [one.value] : []));
@@ -12,7 +12,7 @@ export async function openAll(openings: readonly Promise<Lookup>[]): Promise<rea
   throw refused.reason;
 }
 
-/** Closes an end and all endpoints that lookups ask, also when one of them fails; then throws the first error. */
+/** Closes the wrapped endpoint and all lookup endpoints, then throws the first error. */
 export async function closeAll(inner: { close(): Promise<void> }, lookups: readonly Lookup[]): Promise<void> {
   await eachOne([
     () => inner.close(),
@@ -24,7 +24,7 @@ export async function closeAll(inner: { close(): Promise<void> }, lookups: reado
   ]);
 }
 
-/** Writing lookups are as durable as what they are for. */
+/** Flushes the lookup endpoints too, because a lookup can write. */
 export async function flushAll(inner: Publisher, lookups: readonly Lookup[]): Promise<void> {
   await eachOne([
     async () => inner.flush?.(),
@@ -36,16 +36,16 @@ export async function flushAll(inner: Publisher, lookups: readonly Lookup[]): Pr
   ]);
 }
 
-/** The state of an end, and of all endpoints that lookups ask. */
+/** Combines the status of the wrapped endpoint and all lookup endpoints. */
 export function statusOf(inner: EndpointStatus | undefined, lookups: readonly Lookup[]): EndpointStatus {
   const own = inner ?? { healthy: true, target: "" };
-  const asked = lookups.map(({ into, source }) => [formatPath(into), source.status()] as const);
-  const error = own.error ?? asked.find(([, status]) => status.error !== undefined)?.[1].error;
+  const lookupBatch = lookups.map(({ into, source }) => [formatPath(into), source.status()] as const);
+  const error = own.error ?? lookupBatch.find(([, status]) => status.error !== undefined)?.[1].error;
   return {
     ...own,
-    healthy: own.healthy && asked.every(([, status]) => status.healthy),
+    healthy: own.healthy && lookupBatch.every(([, status]) => status.healthy),
     ...(error === undefined ? {} : { error }),
-    details: { ...own.details, lookup: Object.fromEntries(asked) },
+    details: { ...own.details, lookup: Object.fromEntries(lookupBatch) },
   };
 }
 

@@ -1,82 +1,82 @@
 import { isUtf8 } from "node:buffer";
 import { asBuffer, type Message, type Outcome } from "@mqb/core/plugin";
 import { MAX_JSON_DEPTH, scanJsonValue, skipJsonBlank } from "@mqb/kernel";
-import { withoutBlanks } from "./compact-json.ts";
+import { compactJson } from "./compact-json.ts";
 import { errors } from "./errors.ts";
 
-/** What a lookup has found, as JSON without blanks; `null` when that is nothing. */
-export interface Answer {
+/** A lookup result as compact JSON; `null` if nothing was found. */
+export interface LookupResult {
   readonly found: boolean;
   readonly json: Uint8Array;
 }
 
-/** An answer, or why there is none. */
-export type Answered = Answer | Failure;
+/** A lookup result or its failure. */
+export type ResultOrFailure = LookupResult | Failure;
 
 export interface Failure {
   readonly error: unknown;
 }
 
-export function isFailure(answer: Answered): answer is Failure {
+export function isFailure(answer: ResultOrFailure): answer is Failure {
   return "error" in answer;
 }
 
 export const NULL: Uint8Array = Buffer.from("null");
-export const NOTHING: Answer = { found: false, json: NULL };
+export const NOTHING: LookupResult = { found: false, json: NULL };
 
-/** Set by endpoints that hand the status of a response over. */
+/** The metadata entry with the HTTP status of a response. */
 export const HTTP_STATUS = "http_status_code";
-/** Not the message's fault: whoever asks may be let in, or be answered, later. */
-const FOR_NOW: readonly number[] = [401, 403, 405, 407, 408, 429];
+/** Statuses that are not caused by the message and can succeed later. */
+const TRANSIENT_STATUSES: readonly number[] = [401, 403, 405, 407, 408, 429];
 
-/** What the outcomes of requests say. One for each place that asks. */
+/** Converts the outcomes of one endpoint's requests to lookup results. */
 export class Outcomes {
   private readonly path: string;
-  private readonly onTrial: boolean;
+  private readonly isDryRun: boolean;
   private readonly stack = new Uint8Array(MAX_JSON_DEPTH);
 
-  /** `path`: who is asked, for errors. `onTrial`: endpoints only take note of what they are sent. */
-  constructor(path: string, onTrial: boolean) {
+  /** `path` names the endpoint in errors. In a dry run, endpoints do not respond. */
+  constructor(path: string, isDryRun: boolean) {
     this.path = path;
-    this.onTrial = onTrial;
+    this.isDryRun = isDryRun;
   }
 
-  read(outcome: Outcome): Answered {
+  read(outcome: Outcome): ResultOrFailure {
     switch (outcome.type) {
       case "replied":
         return this.reply(outcome.message);
       case "filtered":
-        // A filter of the endpoint says that there is nothing to ask for.
+        // The endpoint's filter removed the request.
         return NOTHING;
       case "failed":
         return { error: outcome.error };
       case "dead_lettered":
         return { error: errors.DEAD_LETTERED({ path: this.path }) };
       default:
-        return this.onTrial ? NOTHING : { error: errors.NO_ANSWER({ path: this.path }) };
+        return this.isDryRun ? NOTHING : { error: errors.NO_ANSWER({ path: this.path }) };
     }
   }
 
-  private reply({ payload, metadata }: Message): Answered {
+  private reply({ payload, metadata }: Message): ResultOrFailure {
     const { path } = this;
     const written = metadata.get(HTTP_STATUS);
     const status = written !== undefined && /^\d{3}$/.test(written) ? Number(written) : undefined;
     if (status === 404) return NOTHING;
     if (status !== undefined && (status < 200 || status > 299)) {
-      const row = status < 400 || status >= 500 || FOR_NOW.includes(status) ? errors.BUSY : errors.REFUSED;
+      const row = status < 400 || status >= 500 || TRANSIENT_STATUSES.includes(status) ? errors.BUSY : errors.REFUSED;
       return { error: row({ path, status }) };
     }
     return this.payload(payload);
   }
 
-  /** JSON stays JSON, everything else becomes a JSON string; nothing, and null, is nothing. */
-  private payload(payload: Uint8Array): Answered {
+  /** JSON is kept and other payloads become a JSON string. An empty payload or null means not found. */
+  private payload(payload: Uint8Array): ResultOrFailure {
     if (payload.length === 0) return NOTHING;
     if (!isUtf8(payload)) return { error: errors.BINARY_RESPONSE({ path: this.path }) };
     if (!this.isJson(payload)) {
       return { found: true, json: Buffer.from(JSON.stringify(asBuffer(payload).toString("utf8"))) };
     }
-    const json = withoutBlanks(payload);
+    const json = compactJson(payload);
     return json.length === NULL.length && NULL.every((byte, i) => json[i] === byte) ? NOTHING : { found: true, json };
   }
 

@@ -15,7 +15,7 @@ import { type Exact, readExact } from "./number/exact.ts";
 import type { Paths } from "./paths.ts";
 import { readTime } from "./time.ts";
 
-/** As deep as the search for fields goes. */
+/** The depth limit of the field search. */
 const MAX_DEPTH = 1024;
 const OVERWRITE = "mqb.aggregate.overwrite";
 const MINUS = 45;
@@ -23,8 +23,8 @@ const POINT = 46;
 const ZERO = 48;
 const NINE = 57;
 
-/** One message of a batch at a time: the fields that the aggregate needs, found in its bytes. */
-export class Reading {
+/** Reads the required fields of one message at a time from the payload bytes. */
+export class FieldReader {
   batch!: MessageBatch;
   index = 0;
   /** The payload is a JSON object. */
@@ -35,12 +35,12 @@ export class Reading {
   readonly #found: BatchFields;
   readonly #paths: Paths;
   readonly #numbers: (Exact | undefined)[];
-  /** The turn in which a number was read: several fields may ask for the same one. */
+  /** Caches each parsed number per message, because several fields may read it. */
   readonly #read: Uint32Array;
   #turn = 0;
   #readable = false;
 
-  /** All slots must have been given out. */
+  /** All slots must already be allocated. */
   constructor(paths: Paths) {
     this.#paths = paths;
     this.#found = compileBatchFields(paths.list);
@@ -48,14 +48,14 @@ export class Reading {
     this.#read = new Uint32Array(paths.list.length);
   }
 
-  /** Before the first `turnTo` of a batch. */
+  /** Call before the first `moveTo` of a batch. */
   begin(batch: MessageBatch): void {
     this.batch = batch;
     this.#readable = batch.unsafeSlab !== undefined && isReadable(batch.unsafeSlab);
     this.#found.begin(batch);
   }
 
-  turnTo(index: number): void {
+  moveTo(index: number): void {
     const { unsafeSlab: slab } = this.batch;
     this.#turn = (this.#turn + 1) >>> 0 || 1;
     this.index = index;
@@ -80,7 +80,7 @@ export class Reading {
     return this.#found.ends[this.#found.base + slot]!;
   }
 
-  /** The number at a field, also one that is written as a text; undefined = none. */
+  /** Returns the number or numeric string at a slot, or undefined. */
   number(slot: number): Exact | undefined {
     if (this.#read[slot] === this.#turn) return this.#numbers[slot];
     const number = this.#number(slot);
@@ -104,7 +104,7 @@ export class Reading {
     }
   }
 
-  /** Unix seconds of the time at a field; undefined = none. */
+  /** Returns the time at a slot in Unix seconds, or undefined. */
   time(slot: number): number | undefined {
     const kind = this.kind(slot);
     if (kind !== FieldKind.number && kind !== FieldKind.string) return undefined;
@@ -115,7 +115,7 @@ export class Reading {
     );
   }
 
-  /** A value as a part of a key: equal numbers have one text; null is no value. */
+  /** Returns a value as a key part. Equal numbers give equal strings, and null gives undefined. */
   keyText(slot: number): string | undefined {
     const start = this.#start(slot);
     const end = this.#end(slot);
@@ -132,7 +132,7 @@ export class Reading {
     }
   }
 
-  /** As `keyText`, as JSON: a text is never taken for a number, and null is a value. */
+  /** Like `keyText`, but as JSON, so that strings, numbers and null are distinct. */
   keyJson(slot: number): string | undefined {
     const kind = this.kind(slot);
     if (kind === FieldKind.null) return "null";
@@ -140,12 +140,12 @@ export class Reading {
     return kind === FieldKind.string ? JSON.stringify(text) : text;
   }
 
-  /** The message is to be taken for the newest one of its key. */
+  /** Whether the message is marked to count as the newest of its key. */
   overwrites(): boolean {
     return this.batch.metadata(this.index).get(OVERWRITE) === "true";
   }
 
-  /** What a field is called in errors. */
+  /** The path of a slot, for error messages. */
   name(slot: number): string {
     return this.#paths.name(slot);
   }
@@ -154,7 +154,7 @@ export class Reading {
 /** Powers of ten that are exact as doubles. */
 const POWERS = Float64Array.from({ length: 16 }, (_, power) => 10 ** power);
 
-/** A number of up to 15 digits, with a sign and a point perhaps, without an exponent; NaN for another one. */
+/** Parses a number of up to 15 digits without an exponent. Returns NaN for any other. */
 function plainNumber(bytes: Uint8Array, start: number, end: number): number {
   const negative = bytes[start] === MINUS;
   const first = negative ? start + 1 : start;
@@ -167,12 +167,12 @@ function plainNumber(bytes: Uint8Array, start: number, end: number): number {
     else if (byte >= ZERO && byte <= NINE) digits = digits * 10 + (byte - ZERO);
     else return Number.NaN;
   }
-  // Both are exact, so that the quotient is the nearest double.
+  // Both operands are exact, so the quotient is correctly rounded.
   const size = point < 0 ? digits : digits / POWERS[end - 1 - point]!;
   return negative ? -size : size;
 }
 
-/** Whole numbers stay as they are; `7.0`, `7e0` and `-0` are `7` and `0`. */
+/** Normalizes a number: `7.0` and `7e0` become `7`, and `-0` becomes `0`. */
 function keyNumber(text: string): string {
   for (let at = 0; at < text.length; at++) {
     const code = text.charCodeAt(at);
@@ -181,7 +181,7 @@ function keyNumber(text: string): string {
   return text;
 }
 
-/** Whether all payloads are UTF-8, looked at in one piece. */
+/** Validates all payloads as UTF-8 in one call. */
 function isReadable({ bytes, starts, ends }: Slab): boolean {
   if (starts.length === 0) return true;
   let first = starts[0]!;

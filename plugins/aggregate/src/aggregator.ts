@@ -4,92 +4,92 @@ import { FieldKind, type JsonPath } from "@mqb/json";
 import type { Key } from "./key.ts";
 import type { Kind } from "./kinds/kind.ts";
 import { Output } from "./output.ts";
-import type { Reading } from "./reading.ts";
-import type { Held } from "./states/held.ts";
+import type { FieldReader } from "./field-reader.ts";
+import type { CachedState } from "./states/cached-state.ts";
 import type { States } from "./states/states.ts";
 
-/** One aggregate: its key, how its states are computed, and where the result goes. */
+/** One aggregate: its key, its computation and its target field. */
 export interface Entry {
   readonly into: string;
   readonly path: JsonPath;
   readonly key: Key;
   readonly kind: Kind;
   readonly previous: boolean;
-  /** Of the first step of `into` in the payload. */
+  /** The slot of the first segment of `into`. */
   readonly slot: number;
-  /** Of the objects on the way to `into`: a payload that has something else there cannot be folded. */
-  readonly way: readonly number[];
+  /** The slots of the parents of `into`, which must be objects or absent. */
+  readonly parents: readonly number[];
 }
 
 export interface FoldRules {
   readonly onError: "drop" | "fail" | "skip";
-  /** Of the field that holds the message's time; -1 = the clock gives it. */
+  /** The slot of the time field, or -1 to use the clock. */
   readonly timeSlot: number;
   readonly readOnly: boolean;
   readonly clock: Clock;
 }
 
 /**
- * What became of each message and entry of a batch. Lists of entries begin at `index * entries`. A message with a reason
- * has changed no state, unless entries may be left out (`skip`).
+ * The results of a batch. Per-entry arrays are indexed by `index * entries + entry`. A message with a reason has
+ * changed no state, except with `on_error: skip`.
  */
 export interface Folded {
   readonly batch: MessageBatch;
-  /** Results as JSON, in no order. */
+  /** The results as JSON, unordered. */
   readonly shown: Output;
-  /** Where each result lies; an end of 0 = the entry is left out. */
+  /** The byte range of each result. An end of 0 marks a skipped entry. */
   readonly from: Uint32Array;
   readonly to: Uint32Array;
-  /** 1 = older than the newest message of its key; undefined = none is. */
+  /** 1 for a message older than the newest of its key. Undefined if there are none. */
   late: Uint8Array | undefined;
-  /** Why a message, or an entry of it, could not be folded; of several entries the first. */
+  /** The first reason why each message could not be aggregated. */
   readonly reasons: (string | undefined)[];
-  /** What the payload holds at the first step of each `into`: a `FieldKind`. */
+  /** The `FieldKind` of the first segment of each `into`. */
   readonly kinds: Uint8Array;
 }
 
-/** Longer keys are hashed: the number of states in memory is bounded, and so must be their keys. */
-const LONGEST_KEY = 255;
+/** Longer keys are hashed, to bound memory. */
+const MAX_KEY_LENGTH = 255;
 
-/** Folds batches into states, message by message and in their order. */
-export class Folder {
+/** Applies the messages of a batch to their states, in order. */
+export class Aggregator {
   readonly entries: readonly Entry[];
-  private readonly reading: Reading;
+  private readonly reading: FieldReader;
   private readonly rules: FoldRules;
   private readonly timed: boolean;
-  /** Of the message that is being folded, by entry. */
+  /** The current message's new state, by entry. */
   private readonly next: unknown[];
-  private readonly held: (Held | undefined)[];
+  private readonly held: (CachedState | undefined)[];
   private readonly own: (string | undefined)[];
-  /** Of one batch at a time. */
+  /** Reused for each batch. */
   private readonly shown = new Output(0);
   private now = 0;
   private reason = "";
 
-  constructor(entries: readonly Entry[], reading: Reading, rules: FoldRules) {
+  constructor(entries: readonly Entry[], reading: FieldReader, rules: FoldRules) {
     this.entries = entries;
     this.reading = reading;
     this.rules = rules;
     this.timed = entries.some(({ kind }) => kind.timed);
     this.next = new Array<unknown>(entries.length);
-    this.held = new Array<Held | undefined>(entries.length);
+    this.held = new Array<CachedState | undefined>(entries.length);
     this.own = new Array<string | undefined>(entries.length);
   }
 
-  /** The keys of all messages and entries; undefined = it has none, and cannot be folded. */
+  /** Returns the key of each message and entry, or undefined where a value is missing. */
   keys(batch: MessageBatch): (string | undefined)[] {
     const { entries, reading } = this;
     const count = entries.length;
     const keys = new Array<string | undefined>(batch.length * count);
     reading.begin(batch);
     for (let index = 0; index < batch.length; index++) {
-      reading.turnTo(index);
+      reading.moveTo(index);
       for (let e = 0; e < count; e++) keys[index * count + e] = reading.isObject ? this.key(e) : undefined;
     }
     return keys;
   }
 
-  /** `keys` are those of `keys`, when they have been read already. */
+  /** Pass `keys` if they were already computed. */
   fold(batch: MessageBatch, states: States, keys?: readonly (string | undefined)[]): Folded {
     const size = batch.length * this.entries.length;
     this.shown.length = 0;
@@ -107,7 +107,7 @@ export class Folder {
     return folded;
   }
 
-  /** Folds again those messages into one entry whose keys are in `again`, after their states have been read again. */
+  /** Reapplies the messages of one entry whose keys are in `again`, after their states were reloaded. */
   refold(
     folded: Folded,
     e: number,
@@ -120,10 +120,10 @@ export class Folder {
     for (let index = 0; index < folded.batch.length; index++) {
       const at = index * entries.length + e;
       const key = keys[at];
-      // What was left out, or rejected, has changed no state.
+      // Skipped and rejected messages changed no state.
       if (key === undefined || !again.has(key) || folded.to[at] === 0) continue;
       if (folded.reasons[index] !== undefined && rules.onError !== "skip") continue;
-      reading.turnTo(index);
+      reading.moveTo(index);
       const held = states.find(e, key);
       if (this.compute(e, held?.state, folded, at)) states.set(e, key, held, this.next[e]);
       else folded.reasons[index] ??= this.reason;
@@ -139,7 +139,7 @@ export class Folder {
     const { reading, entries, rules } = this;
     const count = entries.length;
     const from = index * count;
-    reading.turnTo(index);
+    reading.moveTo(index);
     if (!reading.isObject) {
       folded.reasons[index] = "the payload is not a JSON object";
       return;
@@ -166,7 +166,7 @@ export class Folder {
     }
   }
 
-  /** Computes `next[e]` and writes what the message carries. False = it cannot be, and `reason` says why. */
+  /** Computes `next[e]` and writes the result. Returns false and sets `reason` on failure. */
   private compute(e: number, before: unknown, folded: Folded, at: number): boolean {
     const { kind, previous } = this.entries[e]!;
     const { reading, now } = this;
@@ -176,10 +176,10 @@ export class Folder {
     const mark = shown.length;
     folded.to[at] = 0;
     if (time === undefined) {
-      this.reason = `the field ${reading.name(timeSlot)} is missing or no time`;
+      this.reason = `the field ${reading.name(timeSlot)} is missing or not a time`;
       return false;
     }
-    if (!this.hasRoom(e)) return false;
+    if (!this.hasValidParents(e)) return false;
     const after = kind.fold(reading, before, time);
     const newKey = previous && before === undefined;
     if (after !== undefined) {
@@ -197,14 +197,14 @@ export class Folder {
     return false;
   }
 
-  /** Whether the objects on the way to `into` are some. */
-  private hasRoom(e: number): boolean {
-    const { way, into } = this.entries[e]!;
+  /** Whether all parents of `into` are objects or absent. */
+  private hasValidParents(e: number): boolean {
+    const { parents, into } = this.entries[e]!;
     const { reading } = this;
-    for (let i = 0; i < way.length; i++) {
-      const found = reading.kind(way[i]!);
+    for (let i = 0; i < parents.length; i++) {
+      const found = reading.kind(parents[i]!);
       if (found === FieldKind.absent || found === FieldKind.object) continue;
-      this.reason = `the field ${reading.name(way[i]!)} is no object that "${into}" could be written into`;
+      this.reason = `the field ${reading.name(parents[i]!)} is not an object that "${into}" could be written into`;
       return false;
     }
     return true;
@@ -213,7 +213,7 @@ export class Folder {
   private key(e: number): string | undefined {
     const key = this.entries[e]!.key(this.reading);
     if (key === undefined || key === "") return undefined;
-    if (key.length <= LONGEST_KEY) return key;
+    if (key.length <= MAX_KEY_LENGTH) return key;
     return `#${createHash("sha256").update(key).digest("base64url")}`;
   }
 }

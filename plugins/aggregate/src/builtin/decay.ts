@@ -5,46 +5,46 @@ import { writeDouble } from "../number/text.ts";
 import type { Output } from "../output.ts";
 import type { Builtin, Slots, Step } from "./builtin.ts";
 
-/** How old values fade: by what each new one takes, or by time, in seconds. */
-export type Fading = { readonly alpha: number } | { readonly halfLife: number };
+/** How old values decay: by a smoothing factor per message, or by a half-life in seconds. */
+export type Decay = { readonly alpha: number } | { readonly halfLife: number };
 
-/** What is left of the weight of something after so many seconds. */
-function faded(halfLife: number, seconds: number): number {
+/** The weight that remains after `seconds`. */
+function decayFactor(halfLife: number, seconds: number): number {
   return halved(seconds / halfLife);
 }
 
-const NEXT_TO_NOTHING = 1e-9;
+const EPSILON = 1e-9;
 
-/** How much the old weights shrink, and what the new value weighs. */
+/** Computes the decay of the old weights and the weight of a new value. */
 abstract class Weighted {
   readonly timed: boolean;
-  /** Of the old weights this much stays; with a half-life it depends on the time. */
+  /** The retained share of the old weights, without a half-life. */
   private readonly kept: number;
   private readonly halfLife: number;
 
-  constructor(fading: Fading) {
-    this.timed = "halfLife" in fading;
-    this.kept = "alpha" in fading ? 1 - fading.alpha : 1;
-    this.halfLife = "halfLife" in fading ? fading.halfLife : 0;
+  constructor(decay: Decay) {
+    this.timed = "halfLife" in decay;
+    this.kept = "alpha" in decay ? 1 - decay.alpha : 1;
+    this.halfLife = "halfLife" in decay ? decay.halfLife : 0;
   }
 
   protected keep(step: Step): number {
-    return !this.timed || step.late ? this.kept : faded(this.halfLife, step.distance);
+    return !this.timed || step.late ? this.kept : decayFactor(this.halfLife, step.distance);
   }
 
   protected weight(step: Step): number {
-    return this.timed && step.late ? faded(this.halfLife, step.distance) : 1;
+    return this.timed && step.late ? decayFactor(this.halfLife, step.distance) : 1;
   }
 }
 
-/** A moving average: the weighted sum and the weight, so that the first value does not skew it. */
+/** An exponential moving average. It stores the weighted sum and the weight, to avoid a bias toward the first value. */
 export class Ema extends Weighted implements Builtin {
   readonly slots = 2;
   readonly path: JsonPath;
   readonly exact = false;
 
-  constructor(path: JsonPath, fading: Fading) {
-    super(fading);
+  constructor(path: JsonPath, decay: Decay) {
+    super(decay);
     this.path = path;
   }
 
@@ -60,15 +60,18 @@ export class Ema extends Weighted implements Builtin {
   }
 }
 
-/** The variance of values that may fade: the weight, the mean, the squared distances from it, and the squared weights. */
-export class Spread extends Weighted implements Builtin {
+/**
+ * A weighted variance. The slots are the weight, the mean, the sum of squared deviations and the sum of squared
+ * weights.
+ */
+export class Variance extends Weighted implements Builtin {
   readonly slots = 4;
   readonly path: JsonPath;
   readonly exact = false;
   private readonly root: boolean;
 
-  constructor(path: JsonPath, fading: Fading, shown: "variance" | "stddev") {
-    super(fading);
+  constructor(path: JsonPath, decay: Decay, shown: "variance" | "stddev") {
+    super(decay);
     this.path = path;
     this.root = shown === "stddev";
   }
@@ -89,13 +92,13 @@ export class Spread extends Weighted implements Builtin {
   show(slots: Slots, at: number, _seconds: number, out: Output): void {
     const total = slots[at] as number;
     const free = total - (slots[at + 3] as number) / total;
-    // One value, or one beside which the others weigh next to nothing.
-    const variance = free > NEXT_TO_NOTHING ? Math.max(0, (slots[at + 2] as number) / free) : Number.NaN;
+    // The variance is undefined if one value has nearly all the weight.
+    const variance = free > EPSILON ? Math.max(0, (slots[at + 2] as number) / free) : Number.NaN;
     writeDouble(this.root ? Math.sqrt(variance) : variance, out);
   }
 }
 
-/** A count or a sum of which each part counts half after the half-life. */
+/** A count or sum with exponential decay. */
 export class Decayed implements Builtin {
   readonly slots = 1;
   readonly path: JsonPath | undefined;
@@ -103,7 +106,7 @@ export class Decayed implements Builtin {
   readonly timed = true;
   private readonly halfLife: number;
 
-  /** Without a path it counts. */
+  /** Counts if there is no path. */
   constructor(path: JsonPath | undefined, halfLife: number) {
     this.path = path;
     this.halfLife = halfLife;
@@ -111,12 +114,12 @@ export class Decayed implements Builtin {
 
   fold(slots: Slots, at: number, value: Exact, { late, distance }: Step): void {
     const part = this.path ? toDouble(value) : 1;
-    const fade = faded(this.halfLife, distance);
+    const fade = decayFactor(this.halfLife, distance);
     const before = slots[at] as number;
     slots[at] = late ? before + part * fade : before * fade + part;
   }
 
   show(slots: Slots, at: number, seconds: number, out: Output): void {
-    writeDouble((slots[at] as number) * (seconds > 0 ? faded(this.halfLife, seconds) : 1), out);
+    writeDouble((slots[at] as number) * (seconds > 0 ? decayFactor(this.halfLife, seconds) : 1), out);
   }
 }

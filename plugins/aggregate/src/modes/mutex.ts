@@ -1,5 +1,5 @@
-/** Runs one piece of work after another, in the order of the calls. */
-export class Turns {
+/** Runs tasks one at a time, in call order. */
+export class Mutex {
   private last: Promise<unknown> = Promise.resolve();
 
   take<T>(work: () => Promise<T>): Promise<T> {

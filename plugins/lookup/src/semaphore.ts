@@ -1,5 +1,5 @@
-/** So many at the same time, the others in the order in which they came. */
-export class Slots {
+/** A FIFO semaphore. */
+export class Semaphore {
   private free: number;
   private readonly waiting: (() => void)[] = [];
 
@@ -7,7 +7,7 @@ export class Slots {
     this.free = count;
   }
 
-  /** Resolves when there is a place; undefined = there is one now. */
+  /** Resolves when a permit is free. Returns undefined if one is free now. */
   take(): Promise<void> | undefined {
     if (this.free > 0) {
       this.free--;
