@@ -1,8 +1,8 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { runMain } from "./support/main.ts";
 import { inProcessFolder } from "./support/in-process.ts";
+import { runMain } from "./support/main.ts";
 
 const scratch = inProcessFolder();
 

@@ -1,3 +1,4 @@
+import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
 import { inProcessFolder } from "./support/in-process.ts";
 
@@ -18,7 +19,7 @@ it("a copy warns if its filter reads a field that no message has", async () => {
 
 it("a filter on CSV compares booleans, and warns about an unknown field although rows match", async () => {
   folder.write("in.csv", "customer,paid\nx,true\ny,false\n");
-  const { stdout, stderr } = await folder.mqb(["copy", "in.csv", "-", "--filter", 'custmer != "x" and paid == true']);
-  expect(stdout).toBe('{"customer":"x","paid":"true"}\n');
+  const { stderr } = await folder.mqb(["copy", "in.csv", "out.jsonl", "--filter", 'custmer != "x" and paid == true']);
+  expect(readFileSync(`${folder.path}/out.jsonl`, "utf8")).toBe('{"customer":"x","paid":"true"}\n');
   expect(stderr).toContain("the filter reads custmer, which none of 2 sampled message(s) has");
 });

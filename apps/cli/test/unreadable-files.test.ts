@@ -2,8 +2,8 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
-import { runMain } from "./support/main.ts";
 import { inProcessFolder } from "./support/in-process.ts";
+import { runMain } from "./support/main.ts";
 
 const scratch = inProcessFolder();
 

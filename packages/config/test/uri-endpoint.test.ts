@@ -60,6 +60,10 @@ describe("parameters become fields by the type in the schema", () => {
     expect(failure(() => output('file:x?columns={"a":1}')).code).toBe("MQB_CONFIG_URI_JSON");
   });
 
+  it("accepts a single value for a list", () => {
+    expect(output("file:x?columns=a")).toMatchObject({ file: { columns: ["a"] } });
+  });
+
   it("refuses a parameter given twice", () => {
     expect(failure(() => output("file:x?format=raw&format=csv")).code).toBe("MQB_CONFIG_URI_REPEATED");
   });

@@ -14,12 +14,12 @@ export { decimal, type FieldMeta, field, integer, MAX_TIMER_MS, milliseconds } f
 export { outgoingMetadata, SOURCE_PREFIX } from "./metadata.ts";
 export { METRICS, MetricsRegistry, type SideMetrics } from "./metrics.ts";
 export * from "./middleware.ts";
+export { currentProcess, hasExited, type ProcessIdentity } from "./process-identity.ts";
 export { ReconnectingPublisher, type ReconnectingPublisherOptions } from "./reconnecting-publisher.ts";
 export { type BatchSinkOptions, batchSink, type WriteLimits, type Writer } from "./sink/batch-sink.ts";
 export { Destination, type NameValidator } from "./sink/destination.ts";
 export * from "./sink/templated-publisher.ts";
 export type { AckHandlers } from "./source/buffered-source.ts";
-export { currentProcess, hasExited, type ProcessIdentity } from "./process-identity.ts";
 export { Checkpointer } from "./source/checkpointer.ts";
 export { type CursorReader, type CursorSourceOptions, cursorSource, type Page } from "./source/cursor.ts";
 export { type Poller, type PollInterval, type PollSourceOptions, pollSource } from "./source/poll.ts";

@@ -2,8 +2,8 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, expect, it } from "vitest";
-import { runMain } from "../support/main.ts";
 import { scratchFolder } from "../support/cli.ts";
+import { runMain } from "../support/main.ts";
 
 const STUBS = fileURLToPath(new URL("../secrets/failing-stubs.ts", import.meta.url));
 const scratch = scratchFolder();

@@ -19,7 +19,7 @@ it("the status and metrics of failing routes contain no part of a secret", async
   const env = { XDG_RUNTIME_DIR: cwd, MQB_STATUS_SHOW_ERRORS: "1", RUST_LOG: "trace" } as Record<string, string>;
   const routes: Record<string, object> = {
     // Keeps the process running.
-    lasting: { input: { memory: { topic: "t" } }, output: { memory: { topic: "u" } } },
+    idle: { input: { memory: { topic: "t" } }, output: { memory: { topic: "u" } } },
   };
   for (const { name, text, env: variables } of secretDocuments(await registryWithStubs())) {
     if (!name.startsWith("from_") && !name.startsWith("to_")) continue;
@@ -61,8 +61,9 @@ it("the status and metrics of failing routes contain no part of a secret", async
   try {
     await Promise.race([isStarted, done.then(() => Promise.reject(new Error(`it ended:\n${text}`)))]);
     const folder = join(cwd, "mq-bridge-app", "instances");
-    const records = readdirSync(folder).map((name) => readFileSync(join(folder, name), "utf8"));
-    expect(records.join()).toContain("cannot connect");
+    const readRecords = (): string[] => readdirSync(folder).map((name) => readFileSync(join(folder, name), "utf8"));
+    await expect.poll(() => readRecords().join()).toContain("cannot connect");
+    const records = readRecords();
     const status = await runMain(["status", "--json"], { cwd, env });
     expect(status.stdout).toContain("cannot connect");
     const table = await runMain(["status", "--no-watch"], { cwd, env });

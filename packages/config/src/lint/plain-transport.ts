@@ -1,6 +1,6 @@
 import type { Problem } from "@mqb/core";
-import { isLoopback } from "@mqb/net";
 import { isMap } from "@mqb/core/plugin";
+import { isLoopback } from "@mqb/net";
 import { credentialsOf } from "./credentials.ts";
 import { problem } from "./lint.ts";
 import { type Part, type Subject, settingOf } from "./subject.ts";

@@ -33,7 +33,7 @@ export function convertParam(value: string, field: UriField): Converted {
   if (takes("null") && value === "null") return { value: null };
   if (field.choices.length > 0) return { choices: field.choices };
   const isScalar = ["string", "boolean", "integer", "number"].some(takes);
-  // A single value stands for a list of one.
-  if (takes("array") && !takes("object") && !isScalar && /^[^\s[{]/.test(value)) return { value: [value] };
+  // A single value stands for a list of one. With a comma it would be ambiguous.
+  if (takes("array") && !takes("object") && !isScalar && /^[^\s[{,][^,]*$/.test(value)) return { value: [value] };
   return isStructured && !isScalar ? { json: takes("object") ? "an object" : "a list" } : { value };
 }
