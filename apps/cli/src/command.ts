@@ -35,7 +35,7 @@ export interface CommandDefinition<Options = never> {
   readonly options: readonly Option[];
   readonly examples: readonly string[];
   /** @returns The exit code. Default: 0. */
-  readonly run: (invocation: Invocation<Options>) => Promise<number | void>;
+  readonly run: (invocation: Invocation<Options>) => Promise<number | undefined> | Promise<void>;
 }
 
 /** Declares a command. Add it to `COMMANDS` in `commands/index.ts`. */

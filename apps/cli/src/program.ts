@@ -74,8 +74,8 @@ export function parseCommandLine(
   for (const definition of commands) {
     const command = addCommand(program, definition);
     command.action(() => {
-      const options = Object.entries(command.opts()).map(([key, value]) => [key, unescape(value)] as const);
-      parsed = { definition, args: command.args.map(unescape), options: Object.fromEntries(options) };
+      const options = Object.entries(command.opts()).map(([key, value]) => [key, removeEscape(value)] as const);
+      parsed = { definition, args: command.args.map(removeEscape), options: Object.fromEntries(options) };
     });
   }
   const line = commandFirst(argv, program).map((argument) => (/^-[?|]/.test(argument) ? ESCAPE + argument : argument));
@@ -155,7 +155,7 @@ function usageError({ code, message }: CommanderError, line: readonly string[]):
   return cliErrors.USAGE({ message: text, hint });
 }
 
-function unescape<T>(value: T): T {
+function removeEscape<T>(value: T): T {
   return typeof value === "string" ? (value.replace(ESCAPE, "") as T) : value;
 }
 

@@ -173,3 +173,10 @@ describe("mqb check", () => {
     }
   });
 });
+
+it("suggests sqlx for the name of a database", async () => {
+  folder.write("config.yml", ROUTE.replace("file: { path: out.jsonl }", "postgres: { url: x }"));
+  expect((await folder.mqb(["check"])).stdout).toContain(
+    'unknown endpoint "postgres"; SQL databases use the endpoint "sqlx"',
+  );
+});

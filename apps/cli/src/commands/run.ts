@@ -51,7 +51,10 @@ SIGHUP (without a terminal) and --watch reload the configuration and restart onl
   ],
   async run(invocation) {
     const { options, host, output, runtime } = invocation;
-    if (options.schema !== undefined) return await writeSchema(options.schema, invocation);
+    if (options.schema !== undefined) {
+      await writeSchema(options.schema, invocation);
+      return EXIT.ok;
+    }
     if (options.dryRun) {
       const reports = await host.execute(operations.dryRun, { limit: options.limit }, { signal: runtime.stop });
       output.print(reports, () => reports.flatMap(renderDryRun));
@@ -60,7 +63,7 @@ SIGHUP (without a terminal) and --watch reload the configuration and restart onl
     if (options.limit !== undefined) throw cliErrors.USAGE({ message: "--limit requires --dry-run" });
     const unsubscribe = runtime.onHangup?.(() => host.supervisor.requestReload());
     try {
-      return await host.supervisor.run({
+      await host.supervisor.run({
         signal: runtime.stop,
         drain: options.drain,
         watch: options.watch,
@@ -71,6 +74,7 @@ SIGHUP (without a terminal) and --watch reload the configuration and restart onl
             log.warn(`"ui_addr" is not available yet: nothing is served at ${address}`);
         },
       });
+      return EXIT.ok;
     } finally {
       unsubscribe?.();
     }
