@@ -140,15 +140,11 @@ function checkOutput(config: SqlxConfig, driver: SqlDriver | undefined, report: 
 }
 
 function checkCopyStatement(statement: Statement | undefined, report: Report): void {
-  if (!statement) return report.needs("bulk_copy", "columns: auto, or an insert_query with tokens");
-  const clause = /\bon\s+conflict\b|\breturning\b/i.exec(tailOf(statement))?.[0];
-  if (clause !== undefined)
-    return report.conflict(
-      "bulk_copy",
-      `insert_query with ${clause.toUpperCase().replace(/\s+/g, " ")}`,
-      "COPY only appends rows",
-    );
-  if (report.attempt("bulk_copy", () => plainColumns(statement) === undefined))
+  const clause = statement && /\bon\s+conflict\b|\breturning\b/i.exec(tailOf(statement))?.[0].toUpperCase();
+  if (!statement) report.needs("bulk_copy", "columns: auto, or an insert_query with tokens");
+  else if (clause)
+    report.conflict("bulk_copy", `insert_query with ${clause.replace(/\s+/g, " ")}`, "COPY only appends rows");
+  else if (report.attempt("bulk_copy", () => plainColumns(statement) === undefined))
     report.needs("bulk_copy", "an insert_query of the form INSERT INTO table (column, …) VALUES (${…}, …)");
 }
 
@@ -156,8 +152,11 @@ function checkInput(config: SqlxConfig, driver: SqlDriver | undefined, report: R
   const { table, query, publication } = config;
   if ((table == null) === (query == null)) report.needs("table", "either table or query", "an input");
   else if (table != null) report.attempt("table", () => parseTableName(table, "table"));
-  if (publication != null) return checkChanges(config, publication, driver, report);
+  if (publication == null) checkTableInput(config, driver, report, draining);
+  else checkChanges(config, publication, driver, report);
+}
 
+function checkTableInput(config: SqlxConfig, driver: SqlDriver | undefined, report: Report, draining: boolean): void {
   for (const option of report.given(["slot_name", "create_publication"])) report.needs(option, "publication");
   report.attempt("select_query", () => checkSelect(config, driver));
   report.attempt("query", () => checkedQuery(config));
@@ -167,8 +166,8 @@ function checkInput(config: SqlxConfig, driver: SqlDriver | undefined, report: R
     else if (driver && driver.dialect !== "postgres")
       report.unsupported("timestamps", `${driver.dialect} has no type for times with a zone`);
   }
-  if (isCursor) return checkCursor(config, driver, report, draining);
-  for (const option of report.given([...CURSOR_OPTIONS, "source_metadata"])) report.needs(option, "cursor_column");
+  if (isCursor) checkCursor(config, driver, report, draining);
+  else for (const option of report.given([...CURSOR_OPTIONS, "source_metadata"])) report.needs(option, "cursor_column");
 }
 
 function checkCursor(config: SqlxConfig, driver: SqlDriver | undefined, report: Report, draining: boolean): void {

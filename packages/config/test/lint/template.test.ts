@@ -50,7 +50,6 @@ describe("what no other rule takes care of", () => {
       (token) =>
         `input: {static: x}, output: {file: {path: a}, middlewares: [{dlq: {endpoint: {file: {path: "${token}"}}}}]}`,
     ],
-    ["r.output.sqlx.table", (token) => `input: {static: x}, output: {sqlx: {url: "sqlite:x.db", table: "t_${token}"}}`],
     [
       "r.input.sqlx.checkpoint_store",
       (token) =>

@@ -83,7 +83,7 @@ export function prepareColumns(pool: Connections, { table, columns, key, copy }:
   const tail = key.length > 0 ? ` ON CONFLICT (${list(key)}) ${updateOf(table, columns, key)}` : "";
   const into = `INSERT INTO ${table} (${list(names)}) OVERRIDING SYSTEM VALUE SELECT`;
   const sql = `${into} ${elements.join(", ")} FROM ${from}${tail}`;
-  const insert = explainIdentityConflict(byArrays(pool, sql, values), columns, key);
+  const insert = explainIdentityConflict(byArrays(pool, sql, values, names), columns, key);
   // The server takes arrays of plain values apart sooner than records.
   if (types.every(isElement) && !values.readings.includes("encoded")) return insert;
   // json_populate_recordset does not decode hex, and reports an invalid regclass value like a missing table.
@@ -120,14 +120,19 @@ function byCopy(pool: Connections, sql: string, values: Values): PreparedInsert 
   return { ...ofText(statement), executeWhile: (next, signal) => copy(new TextRows(statement).parts(next), signal) };
 }
 
-function byArrays(pool: Connections, sql: string, values: Values): PreparedInsert {
+/** @param columns The column of each parameter, for errors. */
+function byArrays(pool: Connections, sql: string, values: Values, columns: readonly string[] = []): PreparedInsert {
   const name = statementName(sql);
+  const nameColumn = (error: { where?: string; column?: string | undefined }): never => {
+    error.column ??= columns[Number(/portal .*parameter \$(\d+)/.exec(error.where ?? "")?.[1]) - 1];
+    throw error;
+  };
   return ofText({
     ...values,
     form: "arrays",
     async run(texts, signal) {
       const arrays = texts.map((elements) => `{${elements.toString("utf8", 0, elements.length - 1)}}`);
-      await pool.use((client) => raw(client, sql, arrays, name), signal);
+      await pool.use((client) => raw(client, sql, arrays, name).catch(nameColumn), signal);
     },
   });
 }
