@@ -32,12 +32,14 @@ catalog:
   "@azure/identity": 4.13.0
   "@azure/storage-blob": 12.32.0
   "@biomejs/biome": 2.6.8
+  "@bufbuild/protobuf": 2.17.0
   "@changesets/cli": 2.31.1
   "@clickhouse/client": 1.23.1
   "@cloudamqp/amqp-client": 4.1.1
   "@foxglove/wasm-zstd": 1.0.1
   "@google-cloud/storage": 7.22.0
   "@gorules/zen-engine": 0.52.1
+  "@grpc/grpc-js": 1.14.7
   "@noble/ciphers": 2.4.0
   "@opentelemetry/api": 1.9.0 # the newest minor that the 2.x SDK accepts; the 3.x SDK needs Node 22
   "@opentelemetry/exporter-trace-otlp-proto": 0.223.2
@@ -50,10 +52,13 @@ catalog:
   "@types/pg-copy-streams": 1.2.5
   "@types/node": 20.19.43
   "@types/ws": 8.18.2
+  ajv: 8.20.0
+  ajv-formats: 3.0.1
   amqplib: 2.3.1
   assemblyscript: 0.28.20
   autocannon: 9.0.0
   aws4: 1.13.2
+  avsc: 5.7.9
   dependency-cruiser: 17.3.9
   eventsource-parser: 3.0.6
   fs-native-extensions: 1.5.0 # 1.6.0 crashes on Node 20

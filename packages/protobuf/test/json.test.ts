@@ -1,0 +1,81 @@
+import { describe, expect, it, vi } from "vitest";
+import { JsonCodec, linkFiles, loadFiles, parseProto } from "../src/index.ts";
+
+const ORDER = `// A comment precedes the syntax.
+syntax = "proto3";
+package shop.v1;
+import "google/api/annotations.proto";
+import "google/protobuf/timestamp.proto";
+import "google/protobuf/struct.proto";
+import "google/protobuf/wrappers.proto";
+import "common.proto";
+message Order {
+  enum State { NEW = 0; PAID = 1; }
+  int64 order_id = 1;
+  uint64 big = 2;
+  optional int32 count = 3;
+  oneof payment { string card = 4; common.Money cash = 5; }
+  map<string, int32> item_counts = 6;
+  google.protobuf.Timestamp at = 7;
+  google.protobuf.Struct extra = 8;
+  google.protobuf.StringValue note = 9 [json_name = "remark"];
+  repeated State states = 10;
+  bytes blob = 11;
+  double ratio = 12;
+}`;
+const COMMON = 'syntax = "proto3"; package shop.common; message Money { sint64 cents = 1; }';
+
+async function codecOf(source: string, type: string, onUnknownField = vi.fn()) {
+  const load = async (name: string) => (name === "common.proto" ? parseProto(name, COMMON) : undefined);
+  const registry = linkFiles(await loadFiles([parseProto("main.proto", source)], load));
+  return new JsonCodec(registry.getMessage(type)!, registry, { onUnknownField });
+}
+
+const order = await codecOf(ORDER, "shop.v1.Order");
+const roundTrip = (json: string) => order.toJson(order.fromJson(Buffer.from(json))).toString();
+
+describe("canonical JSON", () => {
+  it.each([
+    '{"orderId":"-9223372036854775808","big":"18446744073709551615"}',
+    '{"count":0,"cash":{"cents":"-5"},"itemCounts":{"a":1}}',
+    '{"at":"2024-02-29T12:00:00.000000001Z","extra":{"a":[null,1e+300]},"remark":""}',
+    '{"states":["PAID","NEW",7],"blob":"AP8=","ratio":"NaN"}',
+    '{"itemCounts":{"__proto__":1},"extra":{"__proto__":{"a":1}}}',
+  ])("preserves %s", (json) => expect(roundTrip(json)).toBe(json));
+
+  it("reads 64-bit integers that are written as numbers exactly", () => {
+    expect(roundTrip('{"order_id":9007199254740993,"big":1.8446744073709551615e19}')).toBe(
+      '{"orderId":"9007199254740993","big":"18446744073709551615"}',
+    );
+  });
+
+  it.each([
+    ['{"nope":1}', /nope/],
+    ['{"count":2147483648}', /count/],
+    ['{"orderId":9223372036854775808}', /order_id/],
+    ['{"orderId":1.5}', /order_id/],
+    ['{"ratio":1e999}', /ratio/],
+  ])("rejects %s", (json, message) => expect(() => roundTrip(json)).toThrow(message));
+
+  it("reports an unknown field of a nested message", async () => {
+    const onUnknownField = vi.fn();
+    (await codecOf(ORDER, "shop.v1.Order", onUnknownField)).toJson(Buffer.from("2a021001", "hex"));
+    expect(onUnknownField).toHaveBeenCalledWith("shop.common.Money", 2);
+  });
+});
+
+describe("source files", () => {
+  it("follow the proto2 rules without a syntax statement", async () => {
+    const source = "message M { required int32 a = 1; repeated int32 b = 2; repeated int32 c = 3 [packed = true]; }";
+    const codec = await codecOf(source, "M");
+    expect(Buffer.from(codec.fromValue({ a: 0, b: [1, 2], c: [1, 2] })).toString("hex")).toBe("0800100110021a020102");
+    expect(() => codec.fromValue({})).toThrow(/required/);
+  });
+
+  it("name the missing import of an undefined type", async () => {
+    const source = 'syntax = "proto3"; import "gone.proto"; message M { Gone a = 1; }';
+    await expect(codecOf(source, "M")).rejects.toThrow(/type Gone, used in M.*gone\.proto/);
+  });
+
+  it("cannot use editions", () => expect(() => parseProto("a.proto", 'edition = "2023";')).toThrow(/editions/));
+});

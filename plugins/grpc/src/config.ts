@@ -1,0 +1,181 @@
+import { type Address, checkTls, formatAddress, maskLogin, parseAddress, tlsSchema } from "@mqb/net";
+import { type CheckContext, type Diagnostic, errors, field, integer, milliseconds } from "@mqb/sdk";
+import * as z from "zod";
+
+export const DEFAULT_MAX_MESSAGE_BYTES = 4 * 1024 * 1024;
+
+const INPUT = { "x-mqb-side": "input" } as const;
+const name = z.string().min(1).nullish();
+const bytes = z.array(integer(0, 255));
+const size = integer(1, 2 ** 31 - 1);
+const duration = milliseconds(1).nullish();
+
+export const schema = z.strictObject({
+  url: z.string().meta({
+    description: "`http://host:port` or `https://host:port` (also `grpc://` and `grpcs://`), or the listen address.",
+    examples: ["http://localhost:50051"],
+    "x-mqb-listens": { side: "input", when: "server_mode", apart: ["topic"] },
+  }),
+  topic: field(z.string(), "default", {
+    description: "The topic of the Bridge service. An output accepts a template.",
+    "x-mqb-template": true,
+  }).transform((topic) => (topic.trim() === "" ? "default" : topic)),
+  server_mode: field(z.boolean(), false, { ...INPUT, description: "Listen on `url` and host the Bridge service." }),
+  consumer_id: name.meta({
+    ...INPUT,
+    description: "Identifies a subscription, so that the server redelivers after a restart. Default: generated.",
+  }),
+  tls: tlsSchema.nullish().meta({ description: "TLS settings. On a server, `ca_file` requires client certificates." }),
+  descriptor_set_bytes: bytes.nullish().meta({ description: "Dynamic mode: a compiled descriptor set, inline." }),
+  descriptor_set_path: name.meta({
+    description: "Dynamic mode: a file written by `protoc --descriptor_set_out --include_imports`.",
+  }),
+  proto_path: name.meta({ description: "Dynamic mode: a `.proto` source file." }),
+  import_paths: field(z.array(z.string().min(1)), [], {
+    description: "Directories that are searched for the imports of `proto_path`, before the file's own directory.",
+  }),
+  reflection: field(z.boolean(), false, { description: "Dynamic mode: request the descriptors from the server." }),
+  service_name: name.meta({ description: "Dynamic mode: the full name of the service.", examples: ["shop.Orders"] }),
+  method_name: name.meta({ description: "Dynamic mode: the name of the method." }),
+  request: z.unknown().optional().meta({ description: "The request of a dynamic input, as JSON. Default: `{}`." }),
+  metadata: field(z.record(z.string(), z.string().meta({ secret: true })), {}, {
+    description: "Dynamic mode: metadata that is sent with every call.",
+  }),
+  binary_metadata: field(z.record(z.string(), bytes.meta({ secret: true })), {}, {
+    description: "Dynamic mode: binary call metadata as lists of bytes. The keys end in `-bin`.",
+  }),
+  bearer_token: name.meta({ secret: true, description: "Dynamic mode: sent as `authorization`. Requires TLS." }),
+  api_key: name.meta({ secret: true, description: "Dynamic mode: sent as `api_key_name`. Requires TLS." }),
+  api_key_name: field(z.string().min(1), "x-api-key", { description: "The metadata key for `api_key`." }),
+  connect_timeout_ms: duration.meta({ description: "The timeout for connecting. Default: 10,000." }),
+  request_timeout_ms: duration.meta({
+    description:
+      "The deadline of a unary call, and the timeout for subscribing. Default: 30,000. On a server: how long a message waits for the route before it is nacked. Default: unlimited.",
+  }),
+  idle_stream_timeout_ms: duration.meta({
+    ...INPUT,
+    description: "Call a server-streaming method again after this long without a response. A drain ends instead.",
+  }),
+  overall_timeout_ms: duration.meta({
+    description: "The deadline for sending one batch. On a dynamic input: the deadline of the call, which fails the route.",
+  }),
+  http2_keepalive_interval_ms: field(milliseconds(), 360_000, {
+    description: "The interval of HTTP/2 pings that detect a dead peer; 0 disables them.",
+  }),
+  http2_keepalive_timeout_ms: field(milliseconds(1), 20_000, { description: "The timeout for the reply to a ping." }),
+  max_decoding_message_size: field(size, DEFAULT_MAX_MESSAGE_BYTES, {
+    description: "The largest message that is received, in bytes.",
+  }),
+  max_encoding_message_size: size
+    .nullish()
+    .meta({ description: "The largest message that is sent, in bytes. Default: unlimited." }),
+  initial_stream_window_size: size.nullish().meta({
+    description: "A client's HTTP/2 receive window in bytes. The larger of the two window options applies to both.",
+  }),
+  initial_connection_window_size: size.nullish().meta({ description: "See `initial_stream_window_size`." }),
+  concurrency_limit_per_connection: size
+    .nullish()
+    .meta({ ...INPUT, description: "Server: the maximum number of concurrent calls on one connection." }),
+  shared: field(z.boolean(), true, {
+    "x-mqb-side": "output",
+    description: "Share the connection with other outputs that have the same settings.",
+  }),
+  timeout_ms: duration.meta({ description: "Deprecated. The default of `connect_timeout_ms` and `request_timeout_ms`." }),
+  server_streaming: z
+    .boolean()
+    .nullish()
+    .meta({ ...INPUT, description: "Deprecated and ignored. The descriptor determines the type of the call." }),
+});
+
+/** The configuration of `grpc` as a user writes it. */
+export type GrpcConfig = z.input<typeof schema>;
+export type Config = z.output<typeof schema>;
+
+export function isDynamic(config: Config): boolean {
+  return hasLocalDescriptor(config) || config.reflection;
+}
+
+export function hasLocalDescriptor(config: Config): boolean {
+  return Boolean(config.descriptor_set_bytes ?? config.descriptor_set_path ?? config.proto_path);
+}
+
+export function requestTimeoutMs(config: Config): number {
+  return config.request_timeout_ms ?? config.timeout_ms ?? 30_000;
+}
+
+/** @throws `INVALID_URL` */
+export function parseUrl({ url, tls }: Config): Address & { readonly secure: boolean } {
+  const [, scheme, authority = ""] = /^(?:(https?|grpcs?):\/\/)?([^/@?#]+)\/?$/i.exec(url) ?? [];
+  const secure = scheme ? /s$/i.test(scheme) : tls?.required === true;
+  const address = parseAddress(authority) ?? (scheme ? parseAddress(`${authority}:${secure ? 443 : 80}`) : undefined);
+  if (address) return { ...address, secure: secure || tls?.required === true };
+  throw errors.INVALID_URL(
+    { target: `gRPC (${maskLogin(url).replace(/[?#].*/s, "")})` },
+    { hint: "use http://host:port, https://host:port or host:port, without a path or credentials" },
+  );
+}
+
+export function targetOf(config: Config): string {
+  const what = isDynamic(config) ? `method ${config.service_name}/${config.method_name}` : `topic "${config.topic}"`;
+  return `gRPC ${what} at ${formatAddress(parseUrl(config))}`;
+}
+
+const CALL_METADATA = ["metadata", "binary_metadata", "bearer_token", "api_key"] as const;
+const CREDENTIAL = /key|token|auth|secret|password|cookie/i;
+
+export function check(config: Config, { side }: CheckContext): Diagnostic[] {
+  const { secure } = parseUrl(config);
+  const isServer = config.server_mode;
+  const dynamic = isDynamic(config);
+  const tls = { ...config.tls, required: secure };
+  const diagnostics = [...checkTls(tls, ["tls"], isServer ? "listener" : "client")];
+  const report = (level: Diagnostic["level"], option: string, message: string, hint: string) =>
+    diagnostics.push({ level, path: option.split("."), code: errors.INVALID_CONFIG.code, message, hint });
+  const isSet = (option: keyof Config): boolean => {
+    const value = config[option];
+    return typeof value === "object" ? Object.keys(value ?? {}).length > 0 : Boolean(value);
+  };
+  const forbid = (level: Diagnostic["level"], options: readonly (keyof Config)[], why: string, hint = "remove it") => {
+    for (const option of options.filter(isSet)) report(level, option, `grpc.${option} ${why}`, hint);
+  };
+
+  if (config.tls?.required && /^http:/i.test(config.url) && !isServer) {
+    report("error", "url", "tls.required contradicts the http:// URL", "use https://");
+  }
+  if (tls.accept_invalid_certs && !isServer) {
+    const message = "a grpc client does not support tls.accept_invalid_certs";
+    report("error", "tls.accept_invalid_certs", message, "set tls.ca_file to the server's CA");
+  }
+  if (side === "output") {
+    forbid("error", ["server_mode"], "applies only to an input");
+    if (config.request !== undefined && config.request !== null) {
+      const message = "grpc.request is invalid on an output, where the published messages are the requests";
+      report("error", "request", message, "remove it");
+    }
+  } else if (/\$\{(?:metadata|payload):/.test(config.topic)) {
+    report("error", "topic", "the topic of an input cannot be a template", "name one topic");
+  }
+  if (dynamic) {
+    for (const option of ["service_name", "method_name"] as const) {
+      if (!config[option]) report("error", option, `grpc.${option} is required in dynamic mode`, "name the method to call");
+    }
+  } else {
+    const hint = "set descriptor_set_path, proto_path or reflection";
+    forbid("error", ["service_name", "method_name", ...(isServer ? [] : CALL_METADATA)], "requires dynamic mode", hint);
+    forbid("warning", ["idle_stream_timeout_ms", "request"], "has no effect outside dynamic mode");
+  }
+  if (isServer) {
+    forbid("error", CALL_METADATA, "is not verified by a server", "require client certificates with tls.ca_file");
+    if (!hasLocalDescriptor(config)) forbid("error", ["reflection"], "cannot describe the method of a server");
+    const unused = ["initial_stream_window_size", "initial_connection_window_size", "consumer_id"] as const;
+    forbid("warning", unused, "has no effect on a server");
+  } else if (dynamic) {
+    const keys = Object.keys({ ...config.metadata, ...config.binary_metadata });
+    if (!secure && (config.bearer_token || config.api_key || keys.some((key) => CREDENTIAL.test(key)))) {
+      report("error", "url", "grpc sends credentials only over TLS", "use an https:// URL");
+    }
+  }
+  forbid("warning", ["timeout_ms"], "is deprecated", "use connect_timeout_ms and request_timeout_ms");
+  forbid("warning", ["server_streaming"], "is deprecated and ignored");
+  return diagnostics;
+}

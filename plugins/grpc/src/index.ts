@@ -1,0 +1,117 @@
+import {
+  API_VERSION,
+  batchSink,
+  type ClientDefinition,
+  type ConnectorContext,
+  defineConnector,
+  definePlugin,
+  type EndpointDefinition,
+  type Inbox,
+  type Message,
+  type Plugin,
+  probeClient,
+  pushSource,
+  type Subscription,
+} from "@mqb/sdk";
+import type { Channel } from "./client.ts";
+import { type Config, check, type GrpcConfig, isDynamic, schema, targetOf } from "./config.ts";
+import { classify } from "./errors.ts";
+import type { Listener } from "./server/listener.ts";
+import type { Request } from "./sink.ts";
+
+export type { GrpcConfig };
+
+declare module "@mqb/core/plugin" {
+  interface EndpointConfigs {
+    grpc: GrpcConfig;
+  }
+}
+
+/** A listener if `server_mode` is set, and otherwise a channel. */
+type Client = Channel | Listener;
+type Item = { readonly message: Message };
+
+const TRANSPORT_OPTIONS = [
+  ...["url", "tls", "server_mode", "max_decoding_message_size", "max_encoding_message_size"],
+  ...["http2_keepalive_interval_ms", "http2_keepalive_timeout_ms", "concurrency_limit_per_connection"],
+  ...["initial_stream_window_size", "initial_connection_window_size"],
+] as (keyof Config)[];
+
+// The modules that use the gRPC and Protobuf libraries are imported when an endpoint opens.
+const definition: ClientDefinition<Config, Client> = {
+  name: "grpc",
+  target: targetOf,
+  classify,
+  client: {
+    shareBy(config, { side }) {
+      if (config.server_mode) return TRANSPORT_OPTIONS;
+      return side === "output" && config.shared ? [...TRANSPORT_OPTIONS, "connect_timeout_ms", "timeout_ms"] : undefined;
+    },
+    async connect(config, context) {
+      if (config.server_mode) return (await import("./server/listener.ts")).Listener.create(config, context);
+      return (await import("./client.ts")).Channel.create(config, context);
+    },
+    close: (client) => client.close(),
+    destroy: (client) => "destroy" in client && client.destroy(),
+  },
+};
+
+const source = pushSource<Config, Client, Item>({
+  capabilities(config) {
+    if (config.server_mode) return { redelivery: "durable", orderedCommit: false, replies: true };
+    if (isDynamic(config)) return { redelivery: "in-process", orderedCommit: false, bounded: true };
+    return { redelivery: config.consumer_id ? "durable" : "in-process", orderedCommit: false, stableIds: true };
+  },
+  hints: (config) => (config.server_mode || isDynamic(config) ? {} : { durableSetting: "consumer_id" }),
+  toMessage: ({ message }) => message,
+  async subscribe(context, inbox: Inbox<Item>): Promise<Subscription<Item>> {
+    if (context.config.server_mode) {
+      return (await import("./server/source.ts")).serve(context as ConnectorContext<Config, Listener>, inbox);
+    }
+    const { callMethod, subscribe } = await import("./source.ts");
+    return (isDynamic(context.config) ? callMethod : subscribe)(context as ConnectorContext<Config, Channel>, inbox);
+  },
+});
+
+const sink = batchSink<Config, Client, Request>({
+  capabilities: () => ({ confirms: true, ordered: false, replies: true }),
+  hints: (config) => ({ batchedReplies: !isDynamic(config) }),
+  open: async (context) => (await import("./sink.ts")).openWriter(context as ConnectorContext<Config, Channel>),
+});
+
+const probe: NonNullable<EndpointDefinition<Config>["probe"]> = async (config, context) => {
+  const connect = config.server_mode ? definition.client.connect : (await import("./probe.ts")).connectNow;
+  return probeClient<Config, Client>(
+    {
+      ...definition,
+      client: { ...definition.client, connect },
+      async probe(connected) {
+        if (!isDynamic(config)) return [];
+        const { path } = await (await import("./method.ts")).loadMethod(connected);
+        return [{ check: "exists", ok: true, detail: `the descriptors define ${path}` }];
+      },
+    },
+    config,
+    context,
+  );
+};
+
+const { endpoints, schemes } = defineConnector<Config, Client>({
+  ...definition,
+  description: "gRPC: the Bridge service as a client or server, or any method described by Protobuf descriptors",
+  schema,
+  check,
+  uri: { schemes: ["grpc", "grpcs"], path: "topic" },
+  source,
+  sink,
+});
+
+/** The `grpc` endpoint. */
+const plugin: Plugin = definePlugin({
+  name: "@mqb/grpc",
+  apiVersion: API_VERSION,
+  // The default probe would report success for a channel that has not connected yet.
+  endpoints: { grpc: { ...endpoints["grpc"]!, probe } },
+  schemes,
+});
+export default plugin;

@@ -1,0 +1,235 @@
+import { createPrivateKey } from "node:crypto";
+import { once } from "node:events";
+import { type AddressInfo, createServer, type Socket } from "node:net";
+import * as grpc from "@grpc/grpc-js";
+import { formatAddress, readTls } from "@mqb/net";
+import { type ConnectContext, describeError, errors } from "@mqb/sdk";
+import { transportOptions } from "../client.ts";
+import { type Config, parseUrl } from "../config.ts";
+import type { Method } from "../method.ts";
+import {
+  type Ack,
+  BRIDGE_FILES,
+  type BridgeMessage,
+  bridgePath,
+  type Codec,
+  CONSUMER_KEY,
+  NACKED,
+  type PublishResponse,
+  REFLECTION_PATHS,
+  type ReflectionRequest,
+  type ReflectionResponse,
+  TOPIC_KEY,
+  valueOf,
+  wire,
+} from "../protocol.ts";
+import { reflect } from "../reflection.ts";
+import type { SubscribeCall, Subscribers } from "./subscribers.ts";
+
+/** A stream is not read while its client leaves this many responses unread. */
+const MAX_UNREAD_RESPONSES = 65_536;
+const BUSY = { code: grpc.status.RESOURCE_EXHAUSTED, details: "the route's queue is full" };
+
+export type Respond = (response: PublishResponse) => void;
+
+/** The route that receives the messages of one topic. */
+export interface Topic {
+  readonly name: string;
+  readonly method: Method | undefined;
+  readonly subscribers: Subscribers;
+  /** Streams that wait for `isBlocked` to become false. */
+  readonly waiting: Set<() => void>;
+  isBlocked(): boolean;
+  receive(message: BridgeMessage, respond: Respond): void;
+}
+
+export function nacked(id: string, reason: string): PublishResponse {
+  return { result: { case: "ack", value: { id, status: NACKED, reason } } };
+}
+
+/** A gRPC server that the routes on one address share. */
+export class Listener {
+  private readonly server: grpc.Server;
+  private readonly tcp = createServer({ noDelay: true });
+  private readonly sockets = new Set<Socket>();
+  private readonly topics = new Map<string, Topic>();
+  private readonly streams = new Set<grpc.ServerDuplexStream<BridgeMessage, PublishResponse>>();
+
+  static async create(config: Config, context: ConnectContext): Promise<Listener> {
+    const { host, port } = parseUrl(config);
+    const listener = new Listener(config, await credentialsOf(config, context));
+    try {
+      await once(listener.tcp.listen(port, host), "listening");
+    } catch (error) {
+      listener.destroy();
+      const hint = "use a free address of this machine; routes that share an address need the same server settings";
+      throw errors.INVALID_CONFIG({ target: context.target, reason: describeError(error) }, { hint });
+    }
+    listener.tcp.on("error", context.fail);
+    return listener;
+  }
+
+  private constructor(config: Config, credentials: grpc.ServerCredentials) {
+    const limit = config.concurrency_limit_per_connection;
+    this.server = new grpc.Server({ ...transportOptions(config), ...(limit && { "grpc.max_concurrent_streams": limit }) });
+    // The library does not close connections that never complete the handshake, so the sockets are tracked here.
+    const injector = this.server.createConnectionInjector(credentials);
+    this.tcp.on("connection", (socket) => {
+      this.sockets.add(socket.on("close", () => this.sockets.delete(socket)));
+      injector.injectConnection(socket);
+    });
+    this.register(bridgePath("Publish"), "unary", wire.message, wire.response, this.publish);
+    this.register(bridgePath("PublishBatch"), "bidi", wire.message, wire.response, this.publishBatch);
+    this.register(bridgePath("Subscribe"), "serverStream", wire.subscribe, wire.raw, this.subscribe);
+    this.register(bridgePath("Acknowledge"), "unary", wire.ack, wire.ackResponse, this.acknowledge);
+    for (const path of REFLECTION_PATHS) {
+      this.register(path, "bidi", wire.reflectionRequest, wire.reflectionResponse, this.reflect);
+    }
+  }
+
+  get address(): string {
+    const bound = this.tcp.address() as AddressInfo | null;
+    return bound ? formatAddress({ host: bound.address, port: bound.port }) : "";
+  }
+
+  /** Returns the function that removes the topic. */
+  mount(topic: Topic, target: string): () => void {
+    const { name, method } = topic;
+    const conflict = (what: string) =>
+      errors.INVALID_CONFIG(
+        { target, reason: `another route on this address serves ${what}` },
+        { hint: "give each route its own topic and method" },
+      );
+    if (this.topics.has(name)) throw conflict(`the topic "${name}"`);
+    if (method && !this.register(method.path, "unary", wire.raw, wire.raw, unaryHandler(topic, method))) {
+      throw conflict("this method");
+    }
+    this.topics.set(name, topic);
+    return () => {
+      this.topics.delete(name);
+      if (method) this.server.unregister(method.path);
+    };
+  }
+
+  /** Sends the responses that are already written, then disconnects. */
+  async close(): Promise<void> {
+    this.tcp.close();
+    for (const call of this.streams) call.emit("error", { code: grpc.status.UNAVAILABLE, details: "the route has stopped" });
+    await new Promise((resolve) => this.server.tryShutdown(resolve));
+    this.destroy();
+  }
+
+  destroy(): void {
+    this.tcp.close();
+    this.server.forceShutdown();
+    for (const socket of this.sockets) socket.destroy();
+  }
+
+  private register<In, Out>(path: string, type: string, input: Codec<In>, output: Codec<Out>, handler: unknown): boolean {
+    return this.server.register(path, handler as grpc.handleUnaryCall<In, Out>, output.encode, input.decode, type);
+  }
+
+  private topicOf(message: BridgeMessage, respond: Respond): Topic | undefined {
+    const name = topicName(valueOf(message.metadata, TOPIC_KEY));
+    const topic = this.topics.get(name);
+    if (!topic) respond(nacked(message.id, `No route for topic '${name}'`));
+    return topic;
+  }
+
+  private readonly publish: grpc.handleUnaryCall<BridgeMessage, PublishResponse> = ({ request }, done) => {
+    const respond: Respond = (response) => done(null, response);
+    const topic = this.topicOf(request, respond);
+    if (topic?.isBlocked()) done(BUSY);
+    else topic?.receive(request, respond);
+  };
+
+  private readonly publishBatch: grpc.handleBidiStreamingCall<BridgeMessage, PublishResponse> = (call) => {
+    let unanswered = 0;
+    let topic: Topic | undefined;
+    const updateFlow = (): void => {
+      const blocked = topic?.isBlocked();
+      if (blocked) topic!.waiting.add(updateFlow);
+      if (blocked || call.writableLength >= MAX_UNREAD_RESPONSES) call.pause();
+      else call.resume();
+    };
+    const endIfDone = (): void => {
+      if (unanswered === 0 && call.readableEnded && call.writable) call.end();
+    };
+    const respond: Respond = (response) => {
+      if (call.writable) call.write(response);
+      unanswered -= 1;
+      endIfDone();
+    };
+    this.streams.add(call);
+    call.on("data", (message: BridgeMessage) => {
+      unanswered += 1;
+      topic = this.topicOf(message, respond);
+      topic?.receive(message, respond);
+      updateFlow();
+    });
+    call.on("drain", updateFlow).on("end", endIfDone);
+    call.on("close", () => {
+      this.streams.delete(call);
+      topic?.waiting.delete(updateFlow);
+    });
+  };
+
+  private readonly subscribe = (call: SubscribeCall): void => {
+    const name = topicName(call.request.topic);
+    const topic = this.topics.get(name);
+    if (topic) topic.subscribers.add(call, name);
+    else call.emit("error", { code: grpc.status.NOT_FOUND, details: `No active gRPC topic '${name}'` });
+  };
+
+  private readonly acknowledge: grpc.handleUnaryCall<Ack, { success: boolean; error?: string }> = ({ request }, done) => {
+    const consumerId = valueOf(request.metadata, CONSUMER_KEY) ?? "";
+    const success = [...this.topics.values()].some(({ subscribers }) => subscribers.acknowledge(consumerId, request));
+    done(null, success ? { success } : { success, error: "Unknown consumer or message" });
+  };
+
+  private readonly reflect: grpc.handleBidiStreamingCall<ReflectionRequest, ReflectionResponse> = (call) => {
+    const services = new Map([["mqbridge.Bridge", BRIDGE_FILES]]);
+    for (const { method } of this.topics.values()) if (method) services.set(method.service, method.registry);
+    call.on("data", (request: ReflectionRequest) => call.write(reflect(request, services)) || call.pause());
+    call.on("drain", () => call.resume()).on("end", () => call.end());
+  };
+}
+
+function topicName(name: string | undefined): string {
+  return name?.trim() ? name : "default";
+}
+
+/** Serves the method of a server in dynamic mode. */
+function unaryHandler(topic: Topic, method: Method): grpc.handleUnaryCall<Buffer, Uint8Array> {
+  return ({ request }, done) => {
+    if (topic.isBlocked()) return done(BUSY);
+    let payload: Buffer;
+    try {
+      payload = method.request.toJson(request);
+    } catch (error) {
+      return done({ code: grpc.status.INVALID_ARGUMENT, details: describeError(error) });
+    }
+    topic.receive({ payload, id: "", metadata: [{ key: TOPIC_KEY, value: method.path }] }, ({ result }) => {
+      if (result.case === "ack" && result.value.status === NACKED) {
+        return done({ code: grpc.status.INTERNAL, details: result.value.reason! });
+      }
+      try {
+        done(null, result.case === "reply" ? method.response.fromJson(result.value.payload) : Buffer.alloc(0));
+      } catch (error) {
+        const details = `the reply is not a valid ${method.response.type.typeName}: ${describeError(error)}`;
+        done({ code: grpc.status.INTERNAL, details });
+      }
+    });
+  };
+}
+
+async function credentialsOf(config: Config, context: ConnectContext): Promise<grpc.ServerCredentials> {
+  const place = { baseDir: context.baseDir, path: `${context.path}.tls`, role: "listener" } as const;
+  const tls = await readTls({ ...config.tls, required: parseUrl(config).secure }, place);
+  if (!tls) return grpc.ServerCredentials.createInsecure();
+  // The library cannot decrypt a key.
+  const key = createPrivateKey({ key: tls.key!, ...(tls.passphrase && { passphrase: tls.passphrase }) });
+  const pem = key.export({ type: "pkcs8", format: "pem" });
+  const identity = { private_key: Buffer.from(pem), cert_chain: Buffer.from(tls.cert!) };
+  return grpc.ServerCredentials.createSsl(tls.ca ? Buffer.from(tls.ca as string) : null, [identity], tls.requestCert);
+}

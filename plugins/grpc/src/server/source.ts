@@ -1,0 +1,77 @@
+import type { ConnectorContext, Inbox, Message, Subscription } from "@mqb/sdk";
+import { type Config, isDynamic } from "../config.ts";
+import { loadMethod } from "../method.ts";
+import { ACKED, fromMessage, toMessage } from "../protocol.ts";
+import { type Listener, nacked, type Respond, type Topic } from "./listener.ts";
+import { Subscribers } from "./subscribers.ts";
+
+export interface Published {
+  readonly message: Message;
+  /** The id as the client wrote it. */
+  readonly id: string;
+  /** Only the first call has an effect. */
+  readonly respond: Respond;
+}
+
+/** Serves one topic, and in dynamic mode one unary method. A client receives its response when the route commits. */
+export async function serve(
+  context: ConnectorContext<Config, Listener>,
+  inbox: Inbox<Published>,
+): Promise<Subscription<Published>> {
+  const { client: listener, config, target, clock, session } = context;
+  const timeoutMs = config.request_timeout_ms ?? config.timeout_ms;
+  const subscribers = (session.get("subscribers") as Subscribers | undefined) ?? new Subscribers(context, target);
+  session.set("subscribers", subscribers);
+  const unanswered = new Set<Published>();
+  let paused = false;
+  const topic: Topic = {
+    name: config.topic,
+    method: isDynamic(config) ? await loadMethod(context) : undefined,
+    subscribers,
+    waiting: new Set(),
+    isBlocked: () => paused || subscribers.blocked,
+    receive(received, respond) {
+      const { id } = received;
+      const item: Published = {
+        id,
+        message: toMessage(received),
+        respond(response) {
+          cancelTimer?.();
+          if (unanswered.delete(item)) respond(response);
+        },
+      };
+      const cancelTimer = timeoutMs
+        ? clock.timer(timeoutMs, () => item.respond(nacked(id, "Timed out waiting for the route")))
+        : undefined;
+      unanswered.add(item);
+      subscribers.publish(() => (id === "" ? { ...received, id: item.message.id } : received));
+      inbox.push(item);
+    },
+  };
+  const setPaused = (value: boolean): void => {
+    paused = value;
+    const waiting = [...topic.waiting];
+    topic.waiting.clear();
+    for (const update of waiting) update();
+  };
+  const unmount = listener.mount(topic, target);
+  subscribers.onProgress = () => setPaused(paused);
+  return {
+    flow: { pause: () => setPaused(true), resume: () => setPaused(false) },
+    details: () => ({ mode: "server", bound_addr: listener.address }),
+    backlog: async () => unanswered.size,
+    reply: ({ id, respond }, reply) => respond({ result: { case: "reply", value: { ...fromMessage(reply), id } } }),
+    ack(items) {
+      for (const { id, respond } of items) respond({ result: { case: "ack", value: { id, status: ACKED } } });
+    },
+    nack(items) {
+      for (const { id, respond } of items) respond(nacked(id, "Downstream processing failed"));
+    },
+    close() {
+      unmount();
+      for (const { id, respond } of unanswered) respond(nacked(id, "Internal queue closed"));
+      subscribers.disconnectAll();
+      setPaused(false);
+    },
+  };
+}

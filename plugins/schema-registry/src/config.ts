@@ -1,0 +1,71 @@
+import { checkTls, maskLogin, tlsSchema } from "@mqb/net";
+import { type CheckContext, type Diagnostic, errors, field, integer, milliseconds, type Side } from "@mqb/sdk";
+import * as z from "zod";
+
+const name = z.string().min(1).nullish();
+const positive = integer(1, 2 ** 31 - 1).nullish();
+
+export const schema = z.strictObject({
+  url: z.string().meta({
+    description: "The base URL of a Confluent-compatible registry API.",
+    examples: ["http://localhost:8081", "http://localhost:8080/apis/ccompat/v6"],
+  }),
+  mode: z.enum(["decode", "encode"]).nullish().meta({ description: "Default: `decode` on an input, `encode` on an output." }),
+  username: name.meta({ description: "The user or API key for basic authentication." }),
+  password: name.meta({ secret: true, description: "The password or API secret for basic authentication." }),
+  bearer_token: name.meta({ secret: true, description: "A bearer token, instead of basic authentication." }),
+  tls: tlsSchema.nullish().meta({ description: "TLS settings for an `https://` URL." }),
+  request_timeout_ms: field(milliseconds(1), 10_000, { description: "The timeout of one request to the registry." }),
+  on_unknown_schema: field(z.enum(["retry", "reject"]), "retry", {
+    description:
+      "Decoding: what happens if the registry does not know a schema id. `retry` keeps the message at the source, because the registry may be the wrong one.",
+  }),
+  subject: name.meta({
+    description: "Encoding: the subject of the schema, usually `TOPIC-value`. Accepts a template.",
+    "x-mqb-template": true,
+  }),
+  version: positive.meta({ description: "Encoding: the version of the subject. Default: the latest." }),
+  schema_id: positive.meta({ description: "Encoding: the id of the schema, instead of `subject`." }),
+  message_name: name.meta({
+    description: "Encoding Protobuf: the full name of the message type. Default: the first one in the schema.",
+  }),
+  refresh_interval_ms: field(milliseconds(1), 300_000, {
+    description: "Encoding: how long the latest version of a subject is cached.",
+  }),
+});
+
+/** The configuration of `schema_registry` as a user writes it. */
+export type SchemaRegistryConfig = z.input<typeof schema>;
+export type Config = z.output<typeof schema>;
+
+export function modeOf(config: Config, side: Side): "decode" | "encode" {
+  return config.mode ?? (side === "input" ? "decode" : "encode");
+}
+
+/** @throws `INVALID_URL` */
+export function parseUrl(config: Config): URL {
+  const url = URL.canParse(config.url) ? new URL(config.url) : undefined;
+  if (url && /^https?:$/.test(url.protocol) && !url.search) return url;
+  const target = `the schema registry (${maskLogin(config.url).replace(/[?#].*/s, "")})`;
+  throw errors.INVALID_URL({ target }, { hint: "use http://host:port/path or https://host:port/path" });
+}
+
+export function check(config: Config, { side }: CheckContext): Diagnostic[] {
+  const url = parseUrl(config);
+  const diagnostics = [...checkTls(config.tls, ["tls"], "client")];
+  const report = (option: keyof Config, message: string, hint: string) =>
+    diagnostics.push({ level: "error", path: [option], code: errors.INVALID_CONFIG.code, message, hint });
+  if (config.tls?.required && url.protocol === "http:") report("url", "tls.required contradicts the URL", "use https://");
+  if (config.password && !config.username) report("password", "password requires username", "set username");
+  if (config.bearer_token && (config.username || url.username)) {
+    report("bearer_token", "bearer_token cannot be combined with a user", "remove one of them");
+  }
+  if (modeOf(config, side) === "decode") {
+    for (const option of ["subject", "version", "schema_id", "message_name"] as const) {
+      if (config[option]) report(option, `${option} applies only to encoding`, "remove it, or set mode: encode");
+    }
+  } else if (Boolean(config.subject) === Boolean(config.schema_id)) {
+    report("subject", "encoding requires either subject or schema_id", "set subject, usually to TOPIC-value");
+  } else if (config.version && !config.subject) report("version", "version requires subject", "remove it");
+  return diagnostics;
+}

@@ -1,0 +1,60 @@
+import { parseJson } from "@mqb/json";
+import { asBuffer } from "@mqb/sdk";
+import { Ajv, type AnySchemaObject, type Options } from "ajv";
+import { Ajv2019 } from "ajv/dist/2019.js";
+import { Ajv2020 } from "ajv/dist/2020.js";
+import formats from "ajv-formats";
+import { RE2JS } from "re2js";
+import type { RegisteredSchema } from "../client.ts";
+import type { Codec } from "./codec.ts";
+
+/** The payload is never rewritten, so its numbers stay exact. Only encoding validates it against the schema. */
+export async function jsonSchemaCodec(schema: RegisteredSchema, encodes: boolean): Promise<Codec> {
+  const validate = encodes ? await compile(schema) : undefined;
+  return {
+    decode(body) {
+      parseJson(body);
+      return body;
+    },
+    encode(json) {
+      parseJson(json);
+      if (validate!(JSON.parse(asBuffer(json).toString()))) return json;
+      const { instancePath, message, params } = validate!.errors![0]!;
+      const extra = typeof params["additionalProperty"] === "string" ? ` (${params["additionalProperty"]})` : "";
+      throw new Error(`${instancePath || "the payload"} ${message}${extra}`);
+    },
+  };
+}
+
+function compile({ text, references }: RegisteredSchema) {
+  const root = JSON.parse(text) as AnySchemaObject;
+  const draft = root.$schema ?? "";
+  const options: Options = {
+    strict: false,
+    logger: false,
+    validateSchema: false,
+    ownProperties: true,
+    multipleOfPrecision: 9,
+    code: { regExp: Object.assign(linearRegExp, { code: "linearRegExp" }) },
+    async loadSchema(uri) {
+      // With an `$id`, a relative name arrives as an absolute URI. Nothing is fetched from that URI.
+      const name = references.has(uri) ? uri : [...references.keys()].find((one) => uri.endsWith(`/${one}`));
+      if (name === undefined) throw new Error(`${uri} is not among the references of the schema`);
+      return JSON.parse(references.get(name)!) as AnySchemaObject;
+    },
+  };
+  const ajv = new (draft.includes("2020-12") ? Ajv2020 : draft.includes("2019-09") ? Ajv2019 : Ajv)(options);
+  formats.default(ajv);
+  // Draft 4 schemas name themselves with `id`, which Ajv rejects.
+  return ajv.removeKeyword("id").compileAsync(root);
+}
+
+/** Matches in linear time, unless the pattern needs lookaround or backreferences. */
+function linearRegExp(pattern: string, flags: string): { test(text: string): boolean; toString(): string } {
+  try {
+    const compiled = RE2JS.compile(RE2JS.translateRegExp(pattern));
+    return { test: (text) => compiled.matcher(text).find(), toString: () => pattern };
+  } catch {
+    return new RegExp(pattern, flags);
+  }
+}
