@@ -101,6 +101,7 @@ const PACKAGES: Readonly<Record<string, Brings>> = {
   "@mqb/aggregate": { middlewares: ["aggregate"] },
   "@mqb/encryption": { middlewares: ["encryption"] },
   "@mqb/compression": { middlewares: ["compression"] },
+  "@mqb/schema-registry": { middlewares: ["schema_registry"] },
   "@mqb/otel": { middlewares: ["otel"] },
 };
 

@@ -10,6 +10,12 @@ export const jsonErrors = defineErrors("MQB_JSON", {
     kind: "permanent",
     message: () => "not JSON: the bytes are not UTF-8",
   }),
+  SCHEMA_REGISTRY_FRAMING: errorRow<{ id: number }>({
+    kind: "permanent",
+    message: (p) =>
+      `the payload is not JSON: it appears to have Confluent schema registry framing (schema id ${p.id}), which the schema_registry middleware decodes`,
+    hint: "install @mqb/schema-registry and add schema_registry, with the registry's url, as the input's last middleware",
+  }),
   TOO_DEEP: errorRow<{ offset: number; limit: number }>({
     kind: "permanent",
     message: (p) => `the JSON nests deeper than ${p.limit} levels at byte ${p.offset}`,

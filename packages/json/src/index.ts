@@ -6,6 +6,7 @@ export { type BatchFields, type BatchFieldsOptions, compileBatchFields } from ".
 export { doubleText } from "./double.ts";
 export { jsonErrors } from "./errors.ts";
 export { compileFields, type FieldFinder, FieldKind } from "./fields.ts";
+export { framingError } from "./framing.ts";
 export { JsonNumber } from "./number.ts";
 export { type ParseOptions, parseJson } from "./parse.ts";
 export { formatPath, type JsonPath, parsePath } from "./path.ts";

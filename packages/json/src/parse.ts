@@ -1,6 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import { scanJsonString, skipJsonBlank } from "@mqb/kernel";
 import { jsonErrors } from "./errors.ts";
+import { framingError } from "./framing.ts";
 import { JsonNumber } from "./number.ts";
 import { readNumberText, readString } from "./read.ts";
 import type { JsonValue } from "./value.ts";
@@ -30,6 +31,8 @@ const CLOSE_OBJECT = 0x7d;
 export function parseJson(bytes: Uint8Array, options: ParseOptions = {}): JsonValue {
   const { maxBytes = Number.POSITIVE_INFINITY } = options;
   if (bytes.length > maxBytes) throw jsonErrors.TOO_LARGE({ size: bytes.length, limit: maxBytes });
+  const framed = framingError(bytes);
+  if (framed) throw framed;
   if (!isUtf8(bytes)) throw jsonErrors.ILL_FORMED_UTF8({});
   return new Parser(bytes, options).document();
 }

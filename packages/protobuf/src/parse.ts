@@ -64,7 +64,8 @@ function messagesOf(scope: protobuf.Namespace): MessageInit[] {
 }
 
 function describeMessage(type: protobuf.Type): MessageInit {
-  const isSynthetic = (oneof: protobuf.OneOf) => Number(oneof.fieldsArray.some((one) => one.options?.["proto3_optional"]));
+  const isSynthetic = (oneof: protobuf.OneOf) =>
+    Number(oneof.fieldsArray.some((one) => one.options?.["proto3_optional"]));
   const oneofs = type.oneofsArray.toSorted((a, b) => isSynthetic(a) - isSynthetic(b));
   const nestedType = messagesOf(type);
   const field = type.fieldsArray

@@ -5,6 +5,7 @@ import {
   type BatchFields,
   compileBatchFields,
   FieldKind,
+  framingError,
   isJsonObject,
   type JsonObject,
   numberText,
@@ -67,7 +68,9 @@ export class MessageSource implements Source {
     this.#root = undefined;
     if (this.#parsed.length > 0) this.#parsed.length = 0;
     if (!this.#reads) return;
-    if (this.found.root(index) !== FieldKind.object) throw expressionErrors.NOT_AN_OBJECT({});
+    if (this.found.root(index) !== FieldKind.object) {
+      throw framingError(this.#batch.payload(index)) ?? expressionErrors.NOT_AN_OBJECT({});
+    }
     this.found.at(index);
   }
 
@@ -166,7 +169,7 @@ function checkUtf8(bytes: Uint8Array): Uint8Array {
 function parseObject(payload: Uint8Array): JsonObject {
   const value = isUtf8(payload) ? parseJson(payload) : undefined;
   if (isJsonObject(value)) return value;
-  throw expressionErrors.NOT_AN_OBJECT({});
+  throw framingError(payload) ?? expressionErrors.NOT_AN_OBJECT({});
 }
 
 /** In one piece: what lies between the payloads of a batch is little, and is text where they are. */

@@ -85,6 +85,13 @@ describe("a test of messages", () => {
     },
   );
 
+  test("names the schema registry framing of a payload", () => {
+    for (const batch of bothForms(['\0\0\0\0\x07{"amount":1}'])) {
+      const { error } = predicate("amount > 20").test(batch).failed![0]!;
+      expect(String(error)).toMatch(/schema registry framing \(schema id 7\).*schema_registry middleware/);
+    }
+  });
+
   test("fails where it gives no boolean, and where a text is no number", () => {
     const [batch] = bothForms(['{"amount":1}', '{"amount":"abc"}']);
     expect(predicate("amount + 1").test(batch!).failed).toHaveLength(2);

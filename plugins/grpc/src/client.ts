@@ -137,7 +137,10 @@ export function onEnd(call: grpc.ClientReadableStream<Buffer>, listener: (error?
 }
 
 /** Runs one call per item, in order, with bounded concurrency. */
-export async function inParallel<T>(items: readonly T[], call: (item: T, index: number) => Promise<void>): Promise<void> {
+export async function inParallel<T>(
+  items: readonly T[],
+  call: (item: T, index: number) => Promise<void>,
+): Promise<void> {
   const queue = items.entries();
   const work = async (): Promise<void> => {
     for (const [index, item] of queue) await call(item, index);

@@ -2,6 +2,7 @@ import { type Address, checkTls, formatAddress, maskLogin, parseAddress, tlsSche
 import { type CheckContext, type Diagnostic, errors, field, integer, milliseconds } from "@mqb/sdk";
 import * as z from "zod";
 
+export const DEFAULT_TOPIC = "default";
 export const DEFAULT_MAX_MESSAGE_BYTES = 4 * 1024 * 1024;
 
 const INPUT = { "x-mqb-side": "input" } as const;
@@ -16,10 +17,11 @@ export const schema = z.strictObject({
     examples: ["http://localhost:50051"],
     "x-mqb-listens": { side: "input", when: "server_mode", apart: ["topic"] },
   }),
-  topic: field(z.string(), "default", {
-    description: "The topic of the Bridge service. An output accepts a template.",
+  topic: z.string().nullish().meta({
+    description:
+      "The topic of the Bridge service. An output accepts a template and defaults to `default`. An input defaults to the route name, and falls back to `default`.",
     "x-mqb-template": true,
-  }).transform((topic) => (topic.trim() === "" ? "default" : topic)),
+  }),
   server_mode: field(z.boolean(), false, { ...INPUT, description: "Listen on `url` and host the Bridge service." }),
   consumer_id: name.meta({
     ...INPUT,
@@ -38,12 +40,20 @@ export const schema = z.strictObject({
   service_name: name.meta({ description: "Dynamic mode: the full name of the service.", examples: ["shop.Orders"] }),
   method_name: name.meta({ description: "Dynamic mode: the name of the method." }),
   request: z.unknown().optional().meta({ description: "The request of a dynamic input, as JSON. Default: `{}`." }),
-  metadata: field(z.record(z.string(), z.string().meta({ secret: true })), {}, {
-    description: "Dynamic mode: metadata that is sent with every call.",
-  }),
-  binary_metadata: field(z.record(z.string(), bytes.meta({ secret: true })), {}, {
-    description: "Dynamic mode: binary call metadata as lists of bytes. The keys end in `-bin`.",
-  }),
+  metadata: field(
+    z.record(z.string(), z.string().meta({ secret: true })),
+    {},
+    {
+      description: "Dynamic mode: metadata that is sent with every call.",
+    },
+  ),
+  binary_metadata: field(
+    z.record(z.string(), bytes.meta({ secret: true })),
+    {},
+    {
+      description: "Dynamic mode: binary call metadata as lists of bytes. The keys end in `-bin`.",
+    },
+  ),
   bearer_token: name.meta({ secret: true, description: "Dynamic mode: sent as `authorization`. Requires TLS." }),
   api_key: name.meta({ secret: true, description: "Dynamic mode: sent as `api_key_name`. Requires TLS." }),
   api_key_name: field(z.string().min(1), "x-api-key", { description: "The metadata key for `api_key`." }),
@@ -57,7 +67,8 @@ export const schema = z.strictObject({
     description: "Call a server-streaming method again after this long without a response. A drain ends instead.",
   }),
   overall_timeout_ms: duration.meta({
-    description: "The deadline for sending one batch. On a dynamic input: the deadline of the call, which fails the route.",
+    description:
+      "The deadline for sending one batch. On a dynamic input: the deadline of the call, which fails the route.",
   }),
   http2_keepalive_interval_ms: field(milliseconds(), 360_000, {
     description: "The interval of HTTP/2 pings that detect a dead peer; 0 disables them.",
@@ -80,7 +91,9 @@ export const schema = z.strictObject({
     "x-mqb-side": "output",
     description: "Share the connection with other outputs that have the same settings.",
   }),
-  timeout_ms: duration.meta({ description: "Deprecated. The default of `connect_timeout_ms` and `request_timeout_ms`." }),
+  timeout_ms: duration.meta({
+    description: "Deprecated. The default of `connect_timeout_ms` and `request_timeout_ms`.",
+  }),
   server_streaming: z
     .boolean()
     .nullish()
@@ -97,6 +110,11 @@ export function isDynamic(config: Config): boolean {
 
 export function hasLocalDescriptor(config: Config): boolean {
   return Boolean(config.descriptor_set_bytes ?? config.descriptor_set_path ?? config.proto_path);
+}
+
+/** A blank topic is the default topic. */
+export function topicName(name: string | null | undefined): string {
+  return name?.trim() ? name : DEFAULT_TOPIC;
 }
 
 export function requestTimeoutMs(config: Config): number {
@@ -116,7 +134,9 @@ export function parseUrl({ url, tls }: Config): Address & { readonly secure: boo
 }
 
 export function targetOf(config: Config): string {
-  const what = isDynamic(config) ? `method ${config.service_name}/${config.method_name}` : `topic "${config.topic}"`;
+  const what = isDynamic(config)
+    ? `method ${config.service_name}/${config.method_name}`
+    : `topic "${topicName(config.topic)}"`;
   return `gRPC ${what} at ${formatAddress(parseUrl(config))}`;
 }
 
@@ -152,12 +172,13 @@ export function check(config: Config, { side }: CheckContext): Diagnostic[] {
       const message = "grpc.request is invalid on an output, where the published messages are the requests";
       report("error", "request", message, "remove it");
     }
-  } else if (/\$\{(?:metadata|payload):/.test(config.topic)) {
+  } else if (/\$\{(?:metadata|payload):/.test(config.topic ?? "")) {
     report("error", "topic", "the topic of an input cannot be a template", "name one topic");
   }
   if (dynamic) {
     for (const option of ["service_name", "method_name"] as const) {
-      if (!config[option]) report("error", option, `grpc.${option} is required in dynamic mode`, "name the method to call");
+      if (!config[option])
+        report("error", option, `grpc.${option} is required in dynamic mode`, "name the method to call");
     }
   } else {
     const hint = "set descriptor_set_path, proto_path or reflection";

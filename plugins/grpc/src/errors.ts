@@ -42,7 +42,9 @@ export function classify(error: unknown, target: string): MqbError | undefined {
   switch (status) {
     case "UNAVAILABLE":
       if (/certificate|SSL|TLS/.test(reason)) return errors.CONNECT_FAILED(failure, { hint: "check the tls settings" });
-      return /No connection|resolution/i.test(reason) ? errors.CONNECT_FAILED(failure) : errors.CONNECTION_LOST(failure);
+      return /No connection|resolution/i.test(reason)
+        ? errors.CONNECT_FAILED(failure)
+        : errors.CONNECTION_LOST(failure);
     case "DEADLINE_EXCEEDED":
       return errors.TIMEOUT(failure);
     case "UNAUTHENTICATED":
@@ -71,7 +73,13 @@ export function tooLarge(error: unknown, requests: readonly Uint8Array[], target
   return errors.MESSAGE_TOO_LARGE({ target, reason: reasonOf(error) }, { hint });
 }
 
-const INVALID_REQUEST = new Set(["INVALID_ARGUMENT", "NOT_FOUND", "ALREADY_EXISTS", "FAILED_PRECONDITION", "OUT_OF_RANGE"]);
+const INVALID_REQUEST = new Set([
+  "INVALID_ARGUMENT",
+  "NOT_FOUND",
+  "ALREADY_EXISTS",
+  "FAILED_PRECONDITION",
+  "OUT_OF_RANGE",
+]);
 
 /** Returns `REJECTED` if the status of a dynamic call blames its request. */
 export function rejection(error: unknown, target: string): MqbError | undefined {

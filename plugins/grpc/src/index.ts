@@ -45,7 +45,9 @@ const definition: ClientDefinition<Config, Client> = {
   client: {
     shareBy(config, { side }) {
       if (config.server_mode) return TRANSPORT_OPTIONS;
-      return side === "output" && config.shared ? [...TRANSPORT_OPTIONS, "connect_timeout_ms", "timeout_ms"] : undefined;
+      return side === "output" && config.shared
+        ? [...TRANSPORT_OPTIONS, "connect_timeout_ms", "timeout_ms"]
+        : undefined;
     },
     async connect(config, context) {
       if (config.server_mode) return (await import("./server/listener.ts")).Listener.create(config, context);

@@ -36,7 +36,11 @@ export async function loadMethod(context: Context): Promise<Method> {
   const invalid = (reason: string) => errors.INVALID_CONFIG({ target, reason });
   let files: FileDescriptorProto[] | undefined;
   if (!hasLocalDescriptor(config) && client instanceof Channel) {
-    const options = { metadata: callMetadata(config, target), timeoutMs: requestTimeoutMs(config), signal: context.signal };
+    const options = {
+      metadata: callMetadata(config, target),
+      timeoutMs: requestTimeoutMs(config),
+      signal: context.signal,
+    };
     await client.connect(context.signal);
     files = await requestFiles(client, service, options, target);
   }
@@ -58,11 +62,14 @@ export async function loadMethod(context: Context): Promise<Method> {
   if (!supported.includes(method.methodKind)) {
     const label = (kind: string) => kind.replace("bidi", "bidirectional").replace("_", " ");
     const role = config.server_mode ? "a server" : `an ${context.side}`;
-    throw invalid(`${label(method.methodKind)} is not supported by ${role}, only ${supported.map(label).join(" and ")}`);
+    throw invalid(
+      `${label(method.methodKind)} is not supported by ${role}, only ${supported.map(label).join(" and ")}`,
+    );
   }
   let warned = false;
   const onUnknownField = (type: string, number: number): void => {
-    if (!warned) context.log.warn(`${target}: field ${number} of ${type} is omitted from the JSON; update the descriptors`);
+    if (!warned)
+      context.log.warn(`${target}: field ${number} of ${type} is omitted from the JSON; update the descriptors`);
     warned = true;
   };
   return {
@@ -78,7 +85,8 @@ export async function loadMethod(context: Context): Promise<Method> {
 
 async function readFiles(config: Config, baseDir: string): Promise<FileDescriptorProto[]> {
   if (config.descriptor_set_bytes) return decodeDescriptorSet(Uint8Array.from(config.descriptor_set_bytes));
-  if (config.descriptor_set_path) return decodeDescriptorSet(await readFile(resolve(baseDir, config.descriptor_set_path)));
+  if (config.descriptor_set_path)
+    return decodeDescriptorSet(await readFile(resolve(baseDir, config.descriptor_set_path)));
   const main = resolve(baseDir, config.proto_path!);
   const directories = [...config.import_paths.map((path) => resolve(baseDir, path)), dirname(main)];
   return loadFiles([parseProto(basename(main), await readFile(main, "utf8"))], async (name) => {

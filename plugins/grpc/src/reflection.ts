@@ -41,7 +41,10 @@ export async function requestFiles(
 export function reflect(request: ReflectionRequest, services: ReadonlyMap<string, FileRegistry>): ReflectionResponse {
   const { query } = request;
   if (query.case === "listServices") {
-    return { request, result: { case: "services", value: { services: [...services.keys()].map((name) => ({ name })) } } };
+    return {
+      request,
+      result: { case: "services", value: { services: [...services.keys()].map((name) => ({ name })) } },
+    };
   }
   for (const registry of services.values()) {
     const file = findFile(query, registry);

@@ -14,12 +14,16 @@ import {
   type Writer,
 } from "@mqb/sdk";
 import { type Channel, callMetadata, inParallel } from "./client.ts";
-import { type Config, DEFAULT_MAX_MESSAGE_BYTES, isDynamic, requestTimeoutMs } from "./config.ts";
+import { type Config, DEFAULT_MAX_MESSAGE_BYTES, isDynamic, requestTimeoutMs, topicName } from "./config.ts";
 import { grpcErrors, rejection, tooLarge } from "./errors.ts";
 import { loadMethod } from "./method.ts";
 import { ACKED, bridgePath, fromMessage, toMessage, wire } from "./protocol.ts";
 
 type Context = ConnectorContext<Config, Channel>;
+
+/** This is also how mq-bridge responds to a message above its size limit. */
+const NO_RESPONSE =
+  "the call ended without an ack; if the message exceeds the server's size limit, set max_encoding_message_size to that limit";
 
 export interface Request {
   readonly id: MessageId;
@@ -37,7 +41,9 @@ export async function openWriter(context: Context): Promise<Writer<Request>> {
 
 function bridgeWriter(context: Context): Writer<Request> {
   const { client, config, target } = context;
-  const topic = new Destination(config.topic, context, (name) => (name.trim() === "" ? "it is empty" : undefined));
+  const topic = new Destination(topicName(config.topic), context, (name) =>
+    name.trim() === "" ? "it is empty" : undefined,
+  );
   const notAccepted = (reason: string): Outcome => {
     const isUnrouted = /^No route for topic/.test(reason);
     return failed((isUnrouted ? errors.NOT_FOUND : grpcErrors.NOT_ACCEPTED)({ target, reason }));
@@ -60,7 +66,7 @@ function bridgeWriter(context: Context): Writer<Request> {
         outcomes.set(idFromText(id), status === ACKED ? ACCEPTED : notAccepted(reason || "it was nacked"));
       }
     }
-    return records.map(({ id }) => outcomes.get(id) ?? (unanswered ??= notAccepted("the call ended without an ack")));
+    return records.map(({ id }) => outcomes.get(id) ?? (unanswered ??= notAccepted(NO_RESPONSE)));
   }
 
   return {
@@ -133,7 +139,8 @@ async function dynamicWriter(context: Context): Promise<Writer<Request>> {
       const timeoutMs = Math.max(1, Math.min(requestTimeoutMs(config), Math.ceil(deadline - clock.monotonic())));
       try {
         outcomes[index] =
-          transient ?? toOutcomes([record], await client.unary(method.path, record.bytes, { metadata, signal, timeoutMs }))[0]!;
+          transient ??
+          toOutcomes([record], await client.unary(method.path, record.bytes, { metadata, signal, timeoutMs }))[0]!;
       } catch (error) {
         const permanent = blame(error, [record.bytes]);
         outcomes[index] = permanent ? failed(permanent) : (transient = failed(error));
@@ -148,7 +155,10 @@ async function dynamicWriter(context: Context): Promise<Writer<Request>> {
       try {
         return { id: batch.id(index), bytes: method.request.fromJson(batch.payload(index)) };
       } catch (cause) {
-        throw errors.REJECTED({ target, reason: `the payload is not a valid ${method.request.type.typeName}` }, { cause });
+        throw errors.REJECTED(
+          { target, reason: `the payload is not a valid ${method.request.type.typeName}` },
+          { cause },
+        );
       }
     },
     async write(records, signal) {

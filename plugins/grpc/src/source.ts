@@ -13,7 +13,7 @@ import {
   withTimeout,
 } from "@mqb/sdk";
 import { type Channel, callMetadata, inParallel, onEnd } from "./client.ts";
-import { type Config, requestTimeoutMs } from "./config.ts";
+import { type Config, DEFAULT_TOPIC, requestTimeoutMs, topicName } from "./config.ts";
 import { grpcErrors, rejection, statusOf } from "./errors.ts";
 import { loadMethod, type Method } from "./method.ts";
 import { ACKED, bridgePath, CONSUMER_KEY, toMessage, wire } from "./protocol.ts";
@@ -30,13 +30,29 @@ export interface Received {
 
 /** Subscribes to a topic of a Bridge server. */
 export async function subscribe(context: Context, inbox: Inbox<Received>): Promise<Subscription<Received>> {
+  const { topic } = context.config;
+  if (typeof topic === "string") return subscribeTo(topicName(topic), context, inbox);
+  return subscribeTo(context.route, context, inbox).catch((error: unknown) => {
+    if (statusOf(error) !== "NOT_FOUND") throw error;
+    return subscribeTo(DEFAULT_TOPIC, context, inbox);
+  });
+}
+
+async function subscribeTo(topic: string, context: Context, inbox: Inbox<Received>): Promise<Subscription<Received>> {
   const { client, config, target, session } = context;
   const consumerId = config.consumer_id ?? (session.get("consumer id") as string | undefined) ?? randomUUID();
   session.set("consumer id", consumerId);
   const timeoutMs = requestTimeoutMs(config);
   await client.connect(context.signal);
-  const call = client.serverStream(bridgePath("Subscribe"), wire.subscribe.encode({ topic: config.topic, consumerId }), {});
-  onEnd(call, (error) => inbox.fail(error ?? errors.CONNECTION_LOST({ target, reason: "the server closed the stream" })));
+  const call = client.serverStream(bridgePath("Subscribe"), wire.subscribe.encode({ topic, consumerId }), {});
+  let subscribed = false;
+  // Set in the event itself, because the stream can end before the promise below resolves.
+  call.once("metadata", () => (subscribed = true));
+  onEnd(
+    call,
+    (error) =>
+      subscribed && inbox.fail(error ?? errors.CONNECTION_LOST({ target, reason: "the server closed the stream" })),
+  );
   call.on("data", (bytes: Buffer) => {
     try {
       const received = wire.message.decode(bytes);

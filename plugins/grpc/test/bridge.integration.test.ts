@@ -73,7 +73,9 @@ describe("calls recorded from mq-bridge", () => {
   it("an output sends the same bytes", async () => {
     const requests: Buffer[] = [];
     const url = await serve({
-      [bridgePath("PublishBatch")]: { bidi: (call) => call.on("data", (one) => requests.push(one)).on("end", () => call.end()) },
+      [bridgePath("PublishBatch")]: {
+        bidi: (call) => call.on("data", (one) => requests.push(one)).on("end", () => call.end()),
+      },
     });
     const payloads = ['{"n":1}', "two", Buffer.from([0, 255]), ""];
     const sent = payloads.map((one, i) => new Message(one, new Map(i === 0 ? [["kind", "a"]] : []), uuid(i + 1)));
@@ -118,7 +120,11 @@ describe("publishing", () => {
   it("returns the ack, nack or reply of each message, also if ids repeat", async () => {
     const { consumer, url } = await listen();
     consume(consumer, (one) => ({ ack: ACK, nack: NACK })[one.text()] ?? reply(new Message("pong")));
-    const sent = [new Message("ack"), new Message("ping"), ...["nack", "ack"].map((one) => new Message(one, undefined, uuid(1)))];
+    const sent = [
+      new Message("ack"),
+      new Message("ping"),
+      ...["nack", "ack"].map((one) => new Message(one, undefined, uuid(1))),
+    ];
     const nacked = expect.stringMatching(/^retryable.*Downstream processing failed/);
     expect(await send(await openOutput({ url }), sent)).toEqual(["accepted", "pong", nacked, nacked]);
   });
@@ -131,10 +137,31 @@ describe("publishing", () => {
     const b = consume((await listen({ url, topic: "b" }, shared)).consumer);
     await expect(listen({ url, topic: "a" }, shared)).rejects.toThrow('serves the topic "a"');
     await expect(listen({ url, topic: "c", max_decoding_message_size: 9 }, shared)).rejects.toThrow("EADDRINUSE");
-    const sent = ["a", "b", "c"].map((to) => new Message(to, new Map([["to", to], ["__proto__", "x"]])));
+    const sent = ["a", "b", "c"].map(
+      (to) =>
+        new Message(
+          to,
+          new Map([
+            ["to", to],
+            ["__proto__", "x"],
+          ]),
+        ),
+    );
     const outcomes = await send(await openOutput({ url, topic: "${metadata:to}" }), sent);
     expect(outcomes).toEqual(["accepted", "accepted", expect.stringMatching(/^connection.*No route for topic 'c'/)]);
-    expect([a, b].map((list) => list.map((one) => [one.text(), one.metadata.get("__proto__")]))).toEqual([[["a", "x"]], [["b", "x"]]]);
+    expect([a, b].map((list) => list.map((one) => [one.text(), one.metadata.get("__proto__")]))).toEqual([
+      [["a", "x"]],
+      [["b", "x"]],
+    ]);
+  });
+
+  it("serves the route name and the default topic if no topic is configured", async () => {
+    const { consumer, url } = await listen({}, { route: "orders" });
+    consume(consumer);
+    const subscribers = [await openInput({ url }, { route: "orders" }), await openInput({ url }, { route: "other" })];
+    for (const topic of ["orders", undefined])
+      expect(await send(await openOutput({ url, topic }), messages(1))).toEqual(["accepted"]);
+    for (const subscriber of subscribers) expect(await take(subscriber, 2)).toHaveLength(2);
   });
 
   it("fails only the message that exceeds the server's limit", async () => {
@@ -154,7 +181,9 @@ describe("publishing", () => {
     await once(server.listen(0, "127.0.0.1"), "listening");
     onTestFinished(() => void server.close());
     const url = `127.0.0.1:${(server.address() as AddressInfo).port}`;
-    expect(await send(await openOutput({ url }), messages(1))).toEqual([expect.stringMatching(/^connection.*404.*not gRPC/)]);
+    expect(await send(await openOutput({ url }), messages(1))).toEqual([
+      expect.stringMatching(/^connection.*404.*not gRPC/),
+    ]);
     expect(await endpoint.probe!(schema.parse({ url }), contextOf("output"))).toMatchObject([{ ok: false }]);
   });
 
@@ -202,7 +231,11 @@ describe("subscribers", () => {
     const replayed = await resubscribe(client, "c");
     await eventually(() => replayed.length === 1024, "the replay", 30_000);
     expect(replayed.map((bytes) => wire.message.decode(bytes).id)).toEqual(sent.slice(6).map(({ id }) => id));
-    const ack = wire.ack.encode({ id: sent[6]!.id, status: ACKED, metadata: [{ key: "mq_bridge.consumer_id", value: "c" }] });
+    const ack = wire.ack.encode({
+      id: sent[6]!.id,
+      status: ACKED,
+      metadata: [{ key: "mq_bridge.consumer_id", value: "c" }],
+    });
     expect(wire.ackResponse.decode(await client.unary(bridgePath("Acknowledge"), ack, {})).success).toBe(true);
   });
 
@@ -229,6 +262,8 @@ describe("TLS", () => {
   ])("with %s", async (_, serverTls, tls, expected) => {
     const { consumer, url } = await listen({ tls: serverTls });
     consume(consumer);
-    expect(await send(await openOutput({ url: `https://${url}`, tls }), messages(1))).toEqual([expect.stringMatching(expected)]);
+    expect(await send(await openOutput({ url: `https://${url}`, tls }), messages(1))).toEqual([
+      expect.stringMatching(expected),
+    ]);
   });
 });

@@ -43,7 +43,8 @@ interface Queue {
 
 const queues = new Map<string, Queue>();
 const server = await rawServer({
-  [bridgePath("PublishBatch")]: { bidi: (call) => {
+  [bridgePath("PublishBatch")]: {
+    bidi: (call) => {
       call.on("end", () => call.end());
       call.on("data", (bytes: Buffer) => {
         const { id, metadata } = wire.message.decode(bytes);
@@ -55,22 +56,24 @@ const server = await rawServer({
         call.write(wire.response.encode({ result: { case: "ack", value: { id, status: ACKED } } }));
       });
     },
-   },
-  [bridgePath("Subscribe")]: { serverStream: (call) => {
+  },
+  [bridgePath("Subscribe")]: {
+    serverStream: (call) => {
       const queue = queues.get(wire.subscribe.decode(call.request).topic)!;
       queue.subscriber = call;
       call.sendMetadata(new Metadata());
       for (const { bytes } of queue.messages) call.write(bytes);
     },
-   },
-  [bridgePath("Acknowledge")]: { unary: ({ request }, done) => {
+  },
+  [bridgePath("Acknowledge")]: {
+    unary: ({ request }, done) => {
       const { id, metadata } = wire.ack.decode(request);
       const { messages } = queues.get(valueOf(metadata, CONSUMER_KEY)!)!;
       const index = messages.findIndex((message) => message.id === id);
       if (index >= 0) messages.splice(index, 1);
       done(null, wire.ackResponse.encode({ success: index >= 0 }));
     },
-   },
+  },
 });
 afterAll(server.stop);
 

@@ -9,9 +9,26 @@ import { FakeClock, recordingLogger, testCertificates } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { schema } from "../src/config.ts";
 import type { GrpcConfig } from "../src/index.ts";
-import { consume, contextOf, endpoint, listen, NEVER, openInput, openOutput, PROTO, send, serve, take } from "./support.ts";
+import {
+  consume,
+  contextOf,
+  endpoint,
+  listen,
+  NEVER,
+  openInput,
+  openOutput,
+  PROTO,
+  send,
+  serve,
+  take,
+} from "./support.ts";
 
-const method = (name: string, url = "127.0.0.1:1") => ({ url, proto_path: PROTO, service_name: "e.S", method_name: name });
+const method = (name: string, url = "127.0.0.1:1") => ({
+  url,
+  proto_path: PROTO,
+  service_name: "e.S",
+  method_name: name,
+});
 /** An encoded event with an id from 1 to 127. */
 const event = (id: number) => Buffer.from([8, id]);
 const json = (...texts: string[]) => texts.map((text) => new Message(text));
@@ -46,11 +63,12 @@ describe("a dynamic input", () => {
 
   it("delivers every response that precedes an error, and counts an undecodable one", async () => {
     const url = await serve({
-      "/e.S/Tail": { serverStream: (call) => {
+      "/e.S/Tail": {
+        serverStream: (call) => {
           for (let i = 0; i < 5000; i++) call.write(i === 7 ? Buffer.from([0xff]) : event(1));
           call.emit("error", { code: status.UNAVAILABLE, details: "restarting" });
         },
-       },
+      },
     });
     const { accounting } = contextOf("input");
     const consumer = await openInput(method("Tail", url), { accounting });
@@ -68,7 +86,9 @@ describe("a dynamic input", () => {
   });
 
   it("ends a drain at the end of the stream, and warns about unknown fields", async () => {
-    const url = await serve({ "/e.S/Tail": { serverStream: (call) => call.write(Buffer.from("08017801", "hex"), () => call.end()) } });
+    const url = await serve({
+      "/e.S/Tail": { serverStream: (call) => call.write(Buffer.from("08017801", "hex"), () => call.end()) },
+    });
     const log = recordingLogger();
     const consumer = await openInput(method("Tail", url), { draining: true, log });
     await take(consumer, 1);
@@ -93,21 +113,26 @@ describe("a dynamic output", () => {
     ["retryable", [2, 8, 10, 13]],
     ["connection", [1, 4, 7, 12, 14, 15, 16]],
   ])("classifies as %s the statuses %j", async (kind, codes) => {
-    const url = await serve({ "/e.S/Get": { unary: ({ request }, done) => done({ code: request[1]!, details: "no" }) } });
+    const url = await serve({
+      "/e.S/Get": { unary: ({ request }, done) => done({ code: request[1]!, details: "no" }) },
+    });
     const publisher = await openOutput(method("Get", url));
     for (const code of codes) {
-      expect(await send(publisher, json(`{"eventId":${code}}`))).toEqual([expect.stringMatching(`^${kind}.*${status[code]}`)]);
+      expect(await send(publisher, json(`{"eventId":${code}}`))).toEqual([
+        expect.stringMatching(`^${kind}.*${status[code]}`),
+      ]);
     }
   });
 
   it("sends a batch in one client stream and isolates the message that the server rejects", async () => {
     const url = await serve({
-      "/e.S/Upload": { clientStream: (call, done) => {
+      "/e.S/Upload": {
+        clientStream: (call, done) => {
           const ids: number[] = [];
           call.on("data", (bytes: Buffer) => ids.push(bytes[1]!));
           call.on("end", () => done(ids.includes(9) ? { code: status.INVALID_ARGUMENT } : null, event(ids.length)));
         },
-       },
+      },
     });
     const publisher = await openOutput(method("Upload", url));
     expect(await send(publisher, json('{"eventId":1}', '{"eventId":2}'))).toEqual(Array(2).fill('{"eventId":"2"}'));
@@ -123,33 +148,58 @@ describe("a dynamic output", () => {
     let seen: Metadata | undefined;
     const url = await serve(
       {
-        "/e.S/Get": { unary: ({ metadata }, done) => {
+        "/e.S/Get": {
+          unary: ({ metadata }, done) => {
             seen = metadata;
             done(null, event(1));
           },
-         },
+        },
       },
       ServerCredentials.createSsl(null, [identity]),
     );
-    const credentials = { bearer_token: "t", api_key: "k", metadata: { tenant: "a" }, binary_metadata: { "x-bin": [255] } };
-    await send(await openOutput({ ...method("Get", `https://${url}`), tls: { ca_file: ca }, ...credentials }), json("{}"));
-    expect(seen!.getMap()).toMatchObject({ authorization: "Bearer t", "x-api-key": "k", tenant: "a", "x-bin": Buffer.from([255]) });
+    const credentials = {
+      bearer_token: "t",
+      api_key: "k",
+      metadata: { tenant: "a" },
+      binary_metadata: { "x-bin": [255] },
+    };
+    await send(
+      await openOutput({ ...method("Get", `https://${url}`), tls: { ca_file: ca }, ...credentials }),
+      json("{}"),
+    );
+    expect(seen!.getMap()).toMatchObject({
+      authorization: "Bearer t",
+      "x-api-key": "k",
+      tenant: "a",
+      "x-bin": Buffer.from([255]),
+    });
   });
 
   it("calls the method of a dynamic server, which it finds by reflection", async () => {
     const { consumer, url } = await listen(method("Get", "127.0.0.1:0"));
-    const received = consume(consumer, (one) => ({ '{"note":"ack"}': ACK, '{"note":"nack"}': NACK })[one.text()] ?? reply(one));
+    const received = consume(
+      consumer,
+      (one) => ({ '{"note":"ack"}': ACK, '{"note":"nack"}': NACK })[one.text()] ?? reply(one),
+    );
     const config = { url, reflection: true, service_name: "e.S", method_name: "Get" };
     const publisher = await openOutput(config);
     const many = Array.from({ length: 200 }, (_, i) => `{"note":"${i}"}`);
     expect(await send(publisher, json(...many))).toEqual(many);
-    expect(await send(publisher, json('{"counts":{"a":18446744073709551615}}', '{"x":1}', '{"note":"ack"}', '{"note":"nack"}'))).toEqual([
+    expect(
+      await send(
+        publisher,
+        json('{"counts":{"a":18446744073709551615}}', '{"x":1}', '{"note":"ack"}', '{"note":"nack"}'),
+      ),
+    ).toEqual([
       '{"counts":{"a":"18446744073709551615"}}',
       expect.stringMatching(/^permanent.*not a valid e\.Event.*"x"/),
       "{}",
       expect.stringMatching(/^retryable.*INTERNAL/),
     ]);
     expect(received[0]!.metadata.get("mq_bridge.topic")).toBe("/e.S/Get");
-    expect(await endpoint.probe!(schema.parse(config), contextOf("output"))).toMatchObject([{ ok: true }, { ok: true }]);
+    expect(await endpoint.probe!(schema.parse(config), contextOf("output"))).toMatchObject([
+      { ok: true },
+      { ok: true },
+    ]);
   });
 });

@@ -99,7 +99,10 @@ interface Handler {
 }
 
 /** Starts a plain grpc-js server whose handlers exchange encoded messages. */
-export async function rawServer(handlers: Record<string, Handler>, credentials = grpc.ServerCredentials.createInsecure()) {
+export async function rawServer(
+  handlers: Record<string, Handler>,
+  credentials = grpc.ServerCredentials.createInsecure(),
+) {
   const server = new grpc.Server({ "grpc.enable_channelz": 0 });
   for (const [path, byType] of Object.entries(handlers)) {
     const [type, handler] = Object.entries(byType)[0]!;

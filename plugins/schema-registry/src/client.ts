@@ -1,11 +1,8 @@
-import { unescape as percentDecode } from "node:querystring";
-import { tlsFailure } from "@mqb/net";
-import { openPool } from "@mqb/net/http-client";
-import { classifyError, errors, type MqbError, type OpenContext } from "@mqb/sdk";
+import { HttpClient, type HttpResponse } from "@mqb/net/http-client";
+import { asBuffer, errors, type OpenContext } from "@mqb/sdk";
 import * as z from "zod";
 import { type Config, parseUrl } from "./config.ts";
 
-const MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
 const MAX_REFERENCES = 1000;
 const SCHEMA_NOT_FOUND = 40_403;
 
@@ -36,61 +33,42 @@ export interface RegistryClient {
 
 export async function openClient(config: Config, context: OpenContext): Promise<RegistryClient> {
   const url = parseUrl(config);
-  const base = url.pathname.replace(/\/+$/, "");
-  const target = `the schema registry at ${url.origin}${base}`;
-  const timeoutMs = config.request_timeout_ms;
-  const headers = { accept: "application/vnd.schemaregistry.v1+json, application/json", ...authorization(config, url) };
-  const pool = await openPool(
-    {
-      origin: url.origin,
-      path: context.path,
-      tls: config.tls,
-      keepAliveMs: 0,
-      idleTimeoutMs: 4000,
-      connectTimeoutMs: timeoutMs,
-      shared: false,
-    },
+  const target = `the schema registry at ${url.origin}${url.pathname.replace(/\/+$/, "")}`;
+  const { tls, proxy, auth, request_timeout_ms: timeoutMs } = config;
+  const headers = { accept: "application/vnd.schemaregistry.v1+json, application/json", ...authorization(config) };
+  const http = await HttpClient.open(
+    { url: url.href, target, path: context.path, tls, proxy, auth, headers, timeoutMs },
     context,
   );
 
-  async function get(path: string, signal: AbortSignal): Promise<{ status: number; body: unknown }> {
-    const timeout = AbortSignal.timeout(timeoutMs);
-    try {
-      const request = { origin: url.origin, path: base + path, method: "GET", headers } as const;
-      const response = await pool.value.request({ ...request, signal: AbortSignal.any([signal, timeout]) });
-      const chunks: Buffer[] = [];
-      let size = 0;
-      for await (const chunk of response.body as AsyncIterable<Buffer>) {
-        size += chunk.length;
-        if (size > MAX_RESPONSE_BYTES) throw errors.UNAVAILABLE({ target, reason: "the response is too large" });
-        chunks.push(chunk);
-      }
-      return { status: response.statusCode, body: parseOrIgnore(Buffer.concat(chunks).toString()) };
-    } catch (error) {
-      if (timeout.aborted) throw errors.TIMEOUT({ target });
-      const tls = tlsFailure(error, url.host, config.tls);
-      // A config error would stop the route permanently.
-      throw tls ? errors.CONNECT_FAILED({ target, reason: tls.message }, { hint: tls.hint! }) : classifyError(error, target);
-    }
-  }
-
-  function toSchema(what: string, { status, body }: { status: number; body: unknown }): SchemaResponse {
-    const parsed = schemaResponse.safeParse(body);
-    if (status === 200 && parsed.success) return parsed.data;
-    throw failure(status, `${what} in ${target}`);
+  function toSchema(what: string, response: HttpResponse): SchemaResponse {
+    const parsed = schemaResponse.safeParse(bodyOf(response));
+    if (response.status === 200 && parsed.success) return parsed.data;
+    const failure = { target: `${what} in ${target}`, reason: `HTTP ${response.status}` };
+    if (response.status === 401) throw errors.AUTH_FAILED({ ...failure, target });
+    if (response.status === 403) throw errors.PERMISSION_DENIED(failure);
+    if (response.status === 404) throw errors.NOT_FOUND(failure, { hint: "register the schema, or check the URL" });
+    if (response.status !== 200) throw errors.UNAVAILABLE(failure);
+    throw errors.UNAVAILABLE(
+      { target, reason: "the response is not a schema" },
+      { hint: "check the URL and its path" },
+    );
   }
 
   async function version(subject: string, number: number | "latest", signal: AbortSignal): Promise<SchemaResponse> {
     // A schema can reference a version that was soft-deleted later.
     const path = `/subjects/${encodeURIComponent(subject)}/versions/${number}${number === "latest" ? "" : "?deleted=true"}`;
-    return toSchema(`version ${number} of the subject ${JSON.stringify(subject)}`, await get(path, signal));
+    return toSchema(
+      `version ${number} of the subject ${JSON.stringify(subject)}`,
+      await http.request({ path, signal }),
+    );
   }
 
   return {
     target,
     async schema(id, signal) {
-      const response = await get(`/schemas/ids/${id}`, signal);
-      if ((response.body as { error_code?: unknown } | null)?.error_code === SCHEMA_NOT_FOUND) return undefined;
+      const response = await http.request({ path: `/schemas/ids/${id}`, signal });
+      if (bodyOf(response)?.error_code === SCHEMA_NOT_FOUND) return undefined;
       const root = toSchema(`schema ${id}`, response);
       const references = new Map<string, string>();
       const visited = new Set<string>();
@@ -110,33 +88,22 @@ export async function openClient(config: Config, context: OpenContext): Promise<
     },
     async idOf(subject, number, signal) {
       const { id } = await version(subject, number, signal);
-      if (typeof id !== "number") throw failure(200, target);
+      if (typeof id !== "number") throw errors.UNAVAILABLE({ target, reason: "the response has no schema id" });
       return id;
     },
-    close: () => pool.release(),
+    close: () => http.close(),
   };
 }
 
-function authorization(config: Config, url: URL): { authorization?: string } {
-  if (config.bearer_token) return { authorization: `Bearer ${config.bearer_token}` };
-  const user = config.username ?? percentDecode(url.username);
-  const login = Buffer.from(`${user}:${config.password ?? percentDecode(url.password)}`);
-  return user ? { authorization: `Basic ${login.toString("base64")}` } : {};
+function authorization({ bearer_token, username, password }: Config): { authorization?: string } {
+  if (bearer_token) return { authorization: `Bearer ${bearer_token}` };
+  return username ? { authorization: `Basic ${Buffer.from(`${username}:${password ?? ""}`).toString("base64")}` } : {};
 }
 
-function failure(status: number, target: string): MqbError {
-  const reason = `HTTP ${status}`;
-  if (status === 401) return errors.AUTH_FAILED({ target, reason });
-  if (status === 403) return errors.PERMISSION_DENIED({ target, reason });
-  if (status === 404) return errors.NOT_FOUND({ target, reason }, { hint: "register the schema, or check the URL" });
-  if (status !== 200) return errors.UNAVAILABLE({ target, reason });
-  return errors.UNAVAILABLE({ target, reason: "the response is not a schema" }, { hint: "check the URL and its path" });
-}
-
-function parseOrIgnore(text: string): unknown {
+function bodyOf({ body }: HttpResponse): { error_code?: unknown } | null {
   try {
-    return JSON.parse(text);
+    return JSON.parse(asBuffer(body).toString()) as { error_code?: unknown } | null;
   } catch {
-    return undefined;
+    return null;
   }
 }

@@ -1,4 +1,5 @@
 import { checkTls, maskLogin, tlsSchema } from "@mqb/net";
+import { authSchema, proxySchema } from "@mqb/net/http-client";
 import { type CheckContext, type Diagnostic, errors, field, integer, milliseconds, type Side } from "@mqb/sdk";
 import * as z from "zod";
 
@@ -10,10 +11,15 @@ export const schema = z.strictObject({
     description: "The base URL of a Confluent-compatible registry API.",
     examples: ["http://localhost:8081", "http://localhost:8080/apis/ccompat/v6"],
   }),
-  mode: z.enum(["decode", "encode"]).nullish().meta({ description: "Default: `decode` on an input, `encode` on an output." }),
+  mode: z
+    .enum(["decode", "encode"])
+    .nullish()
+    .meta({ description: "Default: `decode` on an input, `encode` on an output." }),
   username: name.meta({ description: "The user or API key for basic authentication." }),
   password: name.meta({ secret: true, description: "The password or API secret for basic authentication." }),
   bearer_token: name.meta({ secret: true, description: "A bearer token, instead of basic authentication." }),
+  auth: authSchema.nullish().meta({ description: "OAuth2 or another token-based authentication." }),
+  proxy: proxySchema,
   tls: tlsSchema.nullish().meta({ description: "TLS settings for an `https://` URL." }),
   request_timeout_ms: field(milliseconds(1), 10_000, { description: "The timeout of one request to the registry." }),
   on_unknown_schema: field(z.enum(["retry", "reject"]), "retry", {
@@ -55,10 +61,11 @@ export function check(config: Config, { side }: CheckContext): Diagnostic[] {
   const diagnostics = [...checkTls(config.tls, ["tls"], "client")];
   const report = (option: keyof Config, message: string, hint: string) =>
     diagnostics.push({ level: "error", path: [option], code: errors.INVALID_CONFIG.code, message, hint });
-  if (config.tls?.required && url.protocol === "http:") report("url", "tls.required contradicts the URL", "use https://");
+  if (config.tls?.required && url.protocol === "http:")
+    report("url", "tls.required contradicts the URL", "use https://");
   if (config.password && !config.username) report("password", "password requires username", "set username");
-  if (config.bearer_token && (config.username || url.username)) {
-    report("bearer_token", "bearer_token cannot be combined with a user", "remove one of them");
+  if ([config.bearer_token, config.auth, config.username ?? url.username].filter(Boolean).length > 1) {
+    report(config.auth ? "auth" : "bearer_token", "only one kind of authentication can be used", "remove the others");
   }
   if (modeOf(config, side) === "decode") {
     for (const option of ["subject", "version", "schema_id", "message_name"] as const) {

@@ -1,9 +1,7 @@
 import {
   asBuffer,
   Destination,
-  defineErrors,
   describeError,
-  errorRow,
   errors,
   isMqbError,
   type MessageBatch,
@@ -11,28 +9,13 @@ import {
   type OpenContext,
 } from "@mqb/sdk";
 import type { Config } from "./config.ts";
+import { conversionErrors } from "./errors.ts";
 import type { Schemas } from "./schemas.ts";
 
 /** A zero byte, and the schema id as a big-endian 32-bit integer. */
 const HEADER_BYTES = 5;
 /** A message that does not fit the cached latest version is retried with a newer one, at most this often. */
 const RELOAD_INTERVAL_MS = 1000;
-
-const conversionErrors = defineErrors("MQB_SCHEMA_REGISTRY", {
-  NOT_FRAMED: errorRow<object>({
-    kind: "permanent",
-    message: () => "the payload does not start with a zero byte and a schema id",
-    hint: "remove the schema_registry middleware if the producer does not use a registry serializer",
-  }),
-  UNKNOWN_SCHEMA: errorRow<{ id: number; target: string }>({
-    kind: "permanent",
-    message: ({ id, target }) => `schema ${id} does not exist in ${target}`,
-  }),
-  INVALID: errorRow<{ action: string; id: number; reason: string }>({
-    kind: "permanent",
-    message: ({ action, id, reason }) => `cannot ${action} the payload with schema ${id}: ${reason}`,
-  }),
-});
 
 /** A new payload, or the permanent error of its message. */
 export type Converted = Uint8Array | MqbError;
@@ -70,7 +53,9 @@ export function decoder(schemas: Schemas, config: Config, target: string): Conve
 
 export function encoder(schemas: Schemas, config: Config, context: OpenContext, target: string): Convert {
   const validate = (name: string) => (/^\.{0,2}$/.test(name) ? "it is not a subject name" : undefined);
-  const subject = config.subject ? new Destination(config.subject, { clock: context.clock, target }, validate) : undefined;
+  const subject = config.subject
+    ? new Destination(config.subject, { clock: context.clock, target }, validate)
+    : undefined;
   return async (batch) => {
     const results = payloadsOf(batch);
     const encode = async (id: number, indices: readonly number[]): Promise<void> => {

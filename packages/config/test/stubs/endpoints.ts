@@ -19,16 +19,4 @@ export interface EndpointStub {
   readonly facts?: Readonly<Record<string, unknown>>;
 }
 
-export const ENDPOINTS: Readonly<Record<string, EndpointStub>> = {
-  grpc: {
-    from: "@mqb/grpc",
-    sides: "both",
-    replies: true,
-    fields: `url! topic consumer_id timeout_ms:int connect_timeout_ms:int request_timeout_ms:int idle_stream_timeout_ms:int
-      overall_timeout_ms:int tls:tls server_mode:flag initial_stream_window_size:int initial_connection_window_size:int
-      concurrency_limit_per_connection:int http2_keepalive_interval_ms:int http2_keepalive_timeout_ms:int
-      max_decoding_message_size:int max_encoding_message_size:int descriptor_set_path descriptor_set_bytes:[int]
-      reflection:flag service_name method_name request:any server_streaming:flag metadata:{secret} binary_metadata:any
-      bearer_token:secret api_key:secret api_key_name shared:flag`,
-  },
-};
+export const ENDPOINTS: Readonly<Record<string, EndpointStub>> = {};

@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import { FieldKind } from "@mqb/json";
+import { FieldKind, framingError } from "@mqb/json";
 import type { MessageBatch } from "@mqb/sdk";
 import type { ColumnInfo } from "../contract.ts";
 import { errors } from "../errors.ts";
@@ -132,7 +132,9 @@ export class RecordReader {
 
   private parse(batch: MessageBatch, index: number, isText: boolean, json?: Buffer): Mapping {
     const { bytes, start, end } = json ? { bytes: json, start: 0, end: json.length } : payloadAt(batch, index);
-    if (!this.members.read(bytes, start, end)) throw errors.NOT_AN_OBJECT({ what: "not a JSON object" });
+    if (!this.members.read(bytes, start, end)) {
+      throw framingError(bytes.subarray(start, end)) ?? errors.NOT_AN_OBJECT({ what: "not a JSON object" });
+    }
     if (!isText && !isUtf8(bytes.subarray(start, end))) throw errors.NOT_AN_OBJECT({ what: "not UTF-8" });
     this.bytes = bytes;
     return this.map.of(this.members.shape);

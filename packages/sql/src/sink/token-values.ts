@@ -1,6 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import type { MessageBatch } from "@mqb/core/plugin";
-import { FieldKind } from "@mqb/json";
+import { FieldKind, framingError } from "@mqb/json";
 import { PayloadFields } from "@mqb/sdk";
 import type { Bound, ColumnInfo, Encoder, Kind } from "../contract.ts";
 import { errors } from "../errors.ts";
@@ -90,7 +90,7 @@ export class TokenValues {
     const { json, spans } = this.fields;
     if (!json && this.warnings) {
       this.warnings.warn("messages whose payload is not JSON are rejected, because the statement binds payload fields");
-      throw errors.NOT_AN_OBJECT({ what: "not JSON" });
+      throw framingError(batch.payload(index)) ?? errors.NOT_AN_OBJECT({ what: "not JSON" });
     }
     const at = json ? this.fields.spanIndex(this.numbers[token]!) : -1;
     if (at < 0) return false;

@@ -5,15 +5,15 @@ import * as grpc from "@grpc/grpc-js";
 import { formatAddress, readTls } from "@mqb/net";
 import { type ConnectContext, describeError, errors } from "@mqb/sdk";
 import { transportOptions } from "../client.ts";
-import { type Config, parseUrl } from "../config.ts";
+import { type Config, DEFAULT_TOPIC, parseUrl, topicName } from "../config.ts";
 import type { Method } from "../method.ts";
 import {
   type Ack,
   BRIDGE_FILES,
   type BridgeMessage,
   bridgePath,
-  type Codec,
   CONSUMER_KEY,
+  type Codec,
   NACKED,
   type PublishResponse,
   REFLECTION_PATHS,
@@ -35,6 +35,8 @@ export type Respond = (response: PublishResponse) => void;
 /** The route that receives the messages of one topic. */
 export interface Topic {
   readonly name: string;
+  /** The name is that of the route. If only one topic is implicit, it also serves the default topic. */
+  readonly isImplicit: boolean;
   readonly method: Method | undefined;
   readonly subscribers: Subscribers;
   /** Streams that wait for `isBlocked` to become false. */
@@ -71,7 +73,10 @@ export class Listener {
 
   private constructor(config: Config, credentials: grpc.ServerCredentials) {
     const limit = config.concurrency_limit_per_connection;
-    this.server = new grpc.Server({ ...transportOptions(config), ...(limit && { "grpc.max_concurrent_streams": limit }) });
+    this.server = new grpc.Server({
+      ...transportOptions(config),
+      ...(limit && { "grpc.max_concurrent_streams": limit }),
+    });
     // The library does not close connections that never complete the handshake, so the sockets are tracked here.
     const injector = this.server.createConnectionInjector(credentials);
     this.tcp.on("connection", (socket) => {
@@ -114,7 +119,8 @@ export class Listener {
   /** Sends the responses that are already written, then disconnects. */
   async close(): Promise<void> {
     this.tcp.close();
-    for (const call of this.streams) call.emit("error", { code: grpc.status.UNAVAILABLE, details: "the route has stopped" });
+    for (const call of this.streams)
+      call.emit("error", { code: grpc.status.UNAVAILABLE, details: "the route has stopped" });
     await new Promise((resolve) => this.server.tryShutdown(resolve));
     this.destroy();
   }
@@ -125,13 +131,26 @@ export class Listener {
     for (const socket of this.sockets) socket.destroy();
   }
 
-  private register<In, Out>(path: string, type: string, input: Codec<In>, output: Codec<Out>, handler: unknown): boolean {
+  private register<In, Out>(
+    path: string,
+    type: string,
+    input: Codec<In>,
+    output: Codec<Out>,
+    handler: unknown,
+  ): boolean {
     return this.server.register(path, handler as grpc.handleUnaryCall<In, Out>, output.encode, input.decode, type);
+  }
+
+  private find(name: string): Topic | undefined {
+    const topic = this.topics.get(name);
+    if (topic || name !== DEFAULT_TOPIC) return topic;
+    const candidates = [...this.topics.values()].filter(({ isImplicit }) => isImplicit);
+    return candidates.length === 1 ? candidates[0] : undefined;
   }
 
   private topicOf(message: BridgeMessage, respond: Respond): Topic | undefined {
     const name = topicName(valueOf(message.metadata, TOPIC_KEY));
-    const topic = this.topics.get(name);
+    const topic = this.find(name);
     if (!topic) respond(nacked(message.id, `No route for topic '${name}'`));
     return topic;
   }
@@ -176,12 +195,15 @@ export class Listener {
 
   private readonly subscribe = (call: SubscribeCall): void => {
     const name = topicName(call.request.topic);
-    const topic = this.topics.get(name);
+    const topic = this.find(name);
     if (topic) topic.subscribers.add(call, name);
     else call.emit("error", { code: grpc.status.NOT_FOUND, details: `No active gRPC topic '${name}'` });
   };
 
-  private readonly acknowledge: grpc.handleUnaryCall<Ack, { success: boolean; error?: string }> = ({ request }, done) => {
+  private readonly acknowledge: grpc.handleUnaryCall<Ack, { success: boolean; error?: string }> = (
+    { request },
+    done,
+  ) => {
     const consumerId = valueOf(request.metadata, CONSUMER_KEY) ?? "";
     const success = [...this.topics.values()].some(({ subscribers }) => subscribers.acknowledge(consumerId, request));
     done(null, success ? { success } : { success, error: "Unknown consumer or message" });
@@ -193,10 +215,6 @@ export class Listener {
     call.on("data", (request: ReflectionRequest) => call.write(reflect(request, services)) || call.pause());
     call.on("drain", () => call.resume()).on("end", () => call.end());
   };
-}
-
-function topicName(name: string | undefined): string {
-  return name?.trim() ? name : "default";
 }
 
 /** Serves the method of a server in dynamic mode. */

@@ -1,5 +1,5 @@
 import type { ConnectorContext, Inbox, Message, Subscription } from "@mqb/sdk";
-import { type Config, isDynamic } from "../config.ts";
+import { type Config, isDynamic, topicName } from "../config.ts";
 import { loadMethod } from "../method.ts";
 import { ACKED, fromMessage, toMessage } from "../protocol.ts";
 import { type Listener, nacked, type Respond, type Topic } from "./listener.ts";
@@ -25,7 +25,8 @@ export async function serve(
   const unanswered = new Set<Published>();
   let paused = false;
   const topic: Topic = {
-    name: config.topic,
+    name: topicName(config.topic ?? context.route),
+    isImplicit: typeof config.topic !== "string",
     method: isDynamic(config) ? await loadMethod(context) : undefined,
     subscribers,
     waiting: new Set(),

@@ -47,7 +47,10 @@ export class Subscribers {
       return void call.emit("error", { code: status.ALREADY_EXISTS, details });
     }
     if (!known && this.all.size >= MAX_CONSUMERS && !this.evict()) {
-      return void call.emit("error", { code: status.RESOURCE_EXHAUSTED, details: "the topic has too many subscribers" });
+      return void call.emit("error", {
+        code: status.RESOURCE_EXHAUSTED,
+        details: "the topic has too many subscribers",
+      });
     }
     const subscriber = known ?? { id, pending: [], bytes: 0 };
     this.all.add(subscriber);

@@ -26,7 +26,11 @@ export function scalarConverter(type: string, attributes: JsonObject): Converter
     case "null":
       return { expected: "null", read: () => null, write: (json) => (json === null ? null : undefined) };
     case "boolean":
-      return { expected: "a boolean", read: (value) => value, write: (json) => (typeof json === "boolean" ? json : undefined) };
+      return {
+        expected: "a boolean",
+        read: (value) => value,
+        write: (json) => (typeof json === "boolean" ? json : undefined),
+      };
     case "string":
       return STRING;
     case "float":
@@ -39,7 +43,8 @@ export function scalarConverter(type: string, attributes: JsonObject): Converter
     case "fixed": {
       const size = type === "fixed" ? number("size") : undefined;
       const [precision = 0, scale = 0] = [number("precision"), number("scale")];
-      if (logical === "decimal" && precision > 0 && scale >= 0 && scale <= precision) return decimal(precision, scale, size);
+      if (logical === "decimal" && precision > 0 && scale >= 0 && scale <= precision)
+        return decimal(precision, scale, size);
       return logical === "uuid" && size === 16 ? UUID : bytes(size);
     }
     default:
@@ -83,7 +88,9 @@ function bytes(size: number | undefined): Converter<Buffer> {
 /** Numbers may be strings, as in CSV files and in the JSON form of Protobuf. */
 function numberOf(json: JsonValue): JsonNumber | undefined {
   if (json instanceof JsonNumber) return json;
-  return typeof json === "string" && /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/.test(json) ? new JsonNumber(json) : undefined;
+  return typeof json === "string" && /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/.test(json)
+    ? new JsonNumber(json)
+    : undefined;
 }
 
 function fit(type: "int" | "long", value: bigint | undefined): bigint | number | undefined {
@@ -142,19 +149,28 @@ function decimal(precision: number, scale: number, size: number | undefined): Co
       let length = size ?? 1;
       while (BigInt.asIntN(length * 8, unscaled) !== unscaled) length += 1;
       if (length > (size ?? length)) return undefined;
-      return Buffer.from(BigInt.asUintN(length * 8, unscaled).toString(16).padStart(length * 2, "0"), "hex");
+      return Buffer.from(
+        BigInt.asUintN(length * 8, unscaled)
+          .toString(16)
+          .padStart(length * 2, "0"),
+        "hex",
+      );
     },
   };
 }
 
 /** Dates, times and timestamps are ISO 8601 strings. A value that this form cannot represent remains an integer. */
 function temporal(type: "int" | "long", logical: JsonValue | undefined): Converter<number | bigint> | undefined {
-  const [, kind, unit] = /^(date|time|timestamp|local-timestamp)(?:-(millis|micros|nanos))?$/.exec(typeof logical === "string" ? logical : "") ?? [];
+  const [, kind, unit] =
+    /^(date|time|timestamp|local-timestamp)(?:-(millis|micros|nanos))?$/.exec(
+      typeof logical === "string" ? logical : "",
+    ) ?? [];
   if (!kind || (kind === "date") === (unit !== undefined)) return undefined;
   const digits = { millis: 3, micros: 6, nanos: 9 }[unit ?? ""] ?? 0;
   const nanosPerUnit = kind === "date" ? SECONDS_PER_DAY * NANOS_PER_SECOND : 10n ** BigInt(9 - digits);
   const plain = integer(type);
-  const example = { date: "2024-01-31", time: "12:00:00", timestamp: "2024-01-31T12:00:00Z" }[kind] ?? "2024-01-31T12:00:00";
+  const example =
+    { date: "2024-01-31", time: "12:00:00", timestamp: "2024-01-31T12:00:00Z" }[kind] ?? "2024-01-31T12:00:00";
   return {
     expected: `a ${logical as string} such as "${example}"${digits > 0 ? ` with at most ${digits} decimal places` : ""}`,
     read(value) {

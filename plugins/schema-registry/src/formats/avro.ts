@@ -1,7 +1,16 @@
-import { isJsonArray, isJsonObject, type JsonNumber, type JsonObject, type JsonValue, parseJson, writeJson } from "@mqb/json";
+import {
+  isJsonArray,
+  isJsonObject,
+  type JsonNumber,
+  type JsonObject,
+  type JsonValue,
+  parseJson,
+  writeJson,
+} from "@mqb/json";
 import { asBuffer } from "@mqb/sdk";
 import avro from "avsc";
 import type { RegisteredSchema } from "../client.ts";
+import { limitItems } from "./avro-limits.ts";
 import { type Converter, STRING, scalarConverter } from "./avro-scalars.ts";
 import type { Codec } from "./codec.ts";
 
@@ -40,16 +49,22 @@ class Mismatch extends Error {
 
 export function avroCodec(schema: RegisteredSchema): Codec {
   const compiler = new Compiler();
-  const registry = {};
+  let remainingItems = 0;
+  const typeHook = limitItems((count) => {
+    remainingItems -= count;
+    // Negated, so that NaN fails too.
+    if (!(remainingItems >= 0)) throw new Error("an array or map has more items than the message can hold");
+  });
+  const options = { registry: {}, wrapUnions: true, typeHook };
   const compile = (text: string) => {
     const node = compiler.compile(parseJson(Buffer.from(text)), "");
-    return { node, type: avro.Type.forSchema(node.wire as avro.Schema, { registry, wrapUnions: true }) };
+    return { node, type: avro.Type.forSchema(node.wire as avro.Schema, options) };
   };
   for (const text of schema.references.values()) compile(text);
   const { node, type } = compile(schema.text);
   return {
     decode(body) {
-      compiler.remainingItems = body.length + MAX_EMPTY_ITEMS;
+      remainingItems = body.length + MAX_EMPTY_ITEMS;
       return writeJson(node.read(type.fromBuffer(asBuffer(body)) as never));
     },
     encode(json) {
@@ -85,30 +100,14 @@ function mismatchAt(key: string, message: string): Mismatch {
  * lists of entries instead of maps, because avsc would lose keys such as `__proto__` and reorder numeric ones.
  */
 class Compiler {
-  /** Stops avsc from looping over a corrupt item count. */
-  remainingItems = 0;
   private readonly named = new Map<string, Node>();
   private names = 0;
-  /** Occupies no bytes; counts the item that contains it. */
-  private readonly counter: avro.Type;
-
-  constructor() {
-    const count = (): null => {
-      if (this.remainingItems-- <= 0) throw new Error("an array or map has more items than the message can hold");
-      return null;
-    };
-    class Counter extends avro.types.LogicalType {
-      override _fromValue = count;
-      override _toValue = () => null;
-    }
-    this.counter = avro.Type.forSchema({ type: "null", logicalType: "counter" } as avro.Schema, { logicalTypes: { counter: Counter } });
-  }
 
   compile(schema: JsonValue | undefined, namespace: string): Node {
     if (isJsonArray(schema)) return this.union(schema.map((branch) => this.compile(branch, namespace)));
     const attributes = isJsonObject(schema) ? schema : NO_ATTRIBUTES;
     const type = isJsonObject(schema) ? schema.get("type") : schema;
-    if (type === undefined || type === schema && typeof type !== "string") throw new Error("a type is missing");
+    if (type === undefined || (type === schema && typeof type !== "string")) throw new Error("a type is missing");
     if (typeof type !== "string") return this.compile(type, namespace);
     if (type === "array") return this.array(this.compile(attributes.get("items"), namespace));
     if (type === "map") return this.map(this.compile(attributes.get("values"), namespace));
@@ -121,7 +120,10 @@ class Compiler {
   }
 
   private define(type: string, attributes: JsonObject, enclosing: string): Node {
-    const [name, declared] = [attributes.get("name") as string, attributes.get("namespace") as string | null | undefined];
+    const [name, declared] = [
+      attributes.get("name") as string,
+      attributes.get("namespace") as string | null | undefined,
+    ];
     const prefix = name.includes(".") ? "" : (declared ?? enclosing);
     const fullName = prefix ? `${prefix}.${name}` : name;
     const wireName = this.nextName();
@@ -142,7 +144,11 @@ class Compiler {
     const namespace = fullName.slice(0, Math.max(0, fullName.lastIndexOf(".")));
     for (const field of attributes.get("fields") as JsonObject[]) {
       const compiled = this.compile(field.get("type"), namespace);
-      fields.set(field.get("name") as string, { key: `f${fields.size}`, node: compiled, fallback: field.get("default") });
+      fields.set(field.get("name") as string, {
+        key: `f${fields.size}`,
+        node: compiled,
+        fallback: field.get("default"),
+      });
     }
     const wireFields = [...fields.values()].map(({ key, node: { wire } }) => ({ name: key, type: wire }));
     return { ...node, wire: { type: "record", name: wireName, fields: wireFields } };
@@ -151,24 +157,24 @@ class Compiler {
   private array(items: Node): Node {
     return {
       type: "array",
-      wire: { type: "array", items: this.wrap({ counter: this.counter, value: items.wire }) },
+      wire: { type: "array", items: this.wrap({ value: items.wire }) },
       expected: "an array",
       read: (list: Wrapped[]) => list.map((item) => items.read(item["value"]!)),
       write: (json, isDefault) =>
-        isJsonArray(json) ? json.map((item, i) => ({ counter: null, value: write(items, item, isDefault, String(i)) })) : undefined,
+        isJsonArray(json) ? json.map((item, i) => ({ value: write(items, item, isDefault, String(i)) })) : undefined,
     };
   }
 
   private map(values: Node): Node {
     return {
       type: "map",
-      wire: { type: "array", items: this.wrap({ counter: this.counter, key: "bytes", value: values.wire }) },
+      wire: { type: "array", items: this.wrap({ key: "bytes", value: values.wire }) },
       expected: "an object",
-      read: (list: Wrapped[]) => new Map(list.map((one) => [STRING.read(one["key"]!) as string, values.read(one["value"]!)])),
+      read: (list: Wrapped[]) =>
+        new Map(list.map((one) => [STRING.read(one["key"]!) as string, values.read(one["value"]!)])),
       write(json, isDefault) {
         if (!isJsonObject(json)) return undefined;
         return Array.from(json, ([key, value]) => ({
-          counter: null,
           key: write(STRING, key, false),
           value: write(values, value, isDefault, key),
         }));
@@ -208,7 +214,11 @@ class Compiler {
 
   /** A record adds no bytes to its fields. */
   private wrap(fields: Record<string, unknown>) {
-    return { type: "record", name: this.nextName(), fields: Object.entries(fields).map(([name, type]) => ({ name, type })) };
+    return {
+      type: "record",
+      name: this.nextName(),
+      fields: Object.entries(fields).map(([name, type]) => ({ name, type })),
+    };
   }
 
   private nextName(): string {

@@ -9,11 +9,20 @@ const MAX_NESTING = 100;
 
 /** Imports that Confluent's clients provide themselves, so that schemas do not list them as references. */
 const BUILT_IN = new Map([
-  ["confluent/type/decimal.proto", "package confluent.type; message Decimal { bytes value = 1; uint32 precision = 2; int32 scale = 3; }"],
+  [
+    "confluent/type/decimal.proto",
+    "package confluent.type; message Decimal { bytes value = 1; uint32 precision = 2; int32 scale = 3; }",
+  ],
   ["google/type/date.proto", "package google.type; message Date { int32 year = 1; int32 month = 2; int32 day = 3; }"],
   ["google/type/latlng.proto", "package google.type; message LatLng { double latitude = 1; double longitude = 2; }"],
-  ["google/type/money.proto", "package google.type; message Money { string currency_code = 1; int64 units = 2; int32 nanos = 3; }"],
-  ["google/type/timeofday.proto", "package google.type; message TimeOfDay { int32 hours = 1; int32 minutes = 2; int32 seconds = 3; int32 nanos = 4; }"],
+  [
+    "google/type/money.proto",
+    "package google.type; message Money { string currency_code = 1; int64 units = 2; int32 nanos = 3; }",
+  ],
+  [
+    "google/type/timeofday.proto",
+    "package google.type; message TimeOfDay { int32 hours = 1; int32 minutes = 2; int32 seconds = 3; int32 nanos = 4; }",
+  ],
 ]);
 
 /** Message indexes are zigzag varints, like Avro's int. */
@@ -30,7 +39,8 @@ const JSON_OPTIONS = {
 
 export async function protobufCodec(schema: RegisteredSchema, messageName: string | undefined): Promise<Codec> {
   const files = await loadFiles([parse(MAIN_FILE, schema.text)], async (name) => {
-    const text = schema.references.get(name) ?? (BUILT_IN.has(name) ? `syntax = "proto3"; ${BUILT_IN.get(name)}` : undefined);
+    const text =
+      schema.references.get(name) ?? (BUILT_IN.has(name) ? `syntax = "proto3"; ${BUILT_IN.get(name)}` : undefined);
     return text === undefined ? undefined : parse(name, text);
   });
   const registry = linkFiles(files);

@@ -4,6 +4,7 @@ import { postgresCdcToFile, postgresCdcToKafka } from "./cdc.ts";
 import { clickhouseToClickhouse } from "./clickhouse.ts";
 import { sledToSled, spoolToSpool } from "./embedded.ts";
 import { fileToFile, fileToFileOnce } from "./file-to-file.ts";
+import { grpcToGrpc } from "./grpc.ts";
 import { httpToKafka, kafkaToHttp } from "./http.ts";
 import { meilisearchToMeilisearch } from "./http-bulk.ts";
 import { fileToKafka, kafkaToKafka, kafkaToKafkaOnce } from "./kafka.ts";
@@ -29,6 +30,7 @@ export const pairs: readonly Pair[] = [
   fileToZeromq,
   clickhouseToClickhouse,
   meilisearchToMeilisearch,
+  grpcToGrpc,
   ...mqttPairs,
   ...mongodbPairs,
   ...[httpToKafka, kafkaToHttp],

@@ -1,28 +1,25 @@
 - what: "dynamic source on a client-streaming method (given: M is one)"
   yaml: '{input: {grpc: {url: "https://h:443", descriptor_set_path: proto/events.bin, service_name: e.S, method_name: M}}}'
   error: ["e.S/M", "client streaming"]
-  needs: "@mqb/grpc"
+  start: plugins/grpc/test/dynamic.integration.test.ts
 - what: "dynamic source on a bidirectional method (given: M is one)"
   yaml: '{input: {grpc: {url: "https://h:443", descriptor_set_path: proto/events.bin, service_name: e.S, method_name: M}}}'
   error: ["e.S/M", "bidirectional"]
-  needs: "@mqb/grpc"
+  start: plugins/grpc/test/dynamic.integration.test.ts
 - what: "request on an output"
   yaml: '{output: {grpc: {url: "https://h:443", descriptor_set_path: proto/events.bin, service_name: e.S, method_name: M, request: {topic: x}}}}'
   error: ["grpc.request", "the published messages are the requests"]
-  needs: "@mqb/grpc"
 - what: "dynamic output on a server-streaming method (given: M is one)"
   yaml: '{output: {grpc: {url: "https://h:443", descriptor_set_path: proto/events.bin, service_name: e.S, method_name: M}}}'
   error: ["e.S/M", "server streaming"]
-  needs: "@mqb/grpc"
+  start: plugins/grpc/test/dynamic.integration.test.ts
 - what: "descriptor without method_name"
   yaml: '{input: {grpc: {url: "https://h:443", descriptor_set_path: proto/events.bin, service_name: e.S}}}'
   error: ["grpc.method_name"]
-  needs: "@mqb/grpc"
 - what: "descriptor file missing, or without the service or method"
   yaml: '{input: {grpc: {url: "https://h:443", descriptor_set_path: nowhere.bin, service_name: e.S, method_name: M}}}'
-  error: []
-  needs: "@mqb/grpc"
+  error: ["nowhere.bin"]
+  start: plugins/grpc/test/dynamic.integration.test.ts
 - what: "bearer_token without a descriptor"
   yaml: '{output: {grpc: {url: "https://h:443", bearer_token: t}}}'
   error: ["grpc.bearer_token", "dynamic mode"]
-  needs: "@mqb/grpc"

@@ -44,7 +44,6 @@
 - what: "tls.accept_invalid_certs: true on a grpc client"
   yaml: '{output: {grpc: {url: "https://h:443", tls: {required: true, accept_invalid_certs: true}}}}'
   error: ["grpc", "tls.accept_invalid_certs"]
-  needs: "@mqb/grpc"
 - what: "ibmmq with TLS and no tls.cipher_spec"
   yaml: '{input: {ibmmq: {url: "h(1414)", queue_manager: Q, channel: C, queue: A, tls: {required: true}}}}'
   error: ["ibmmq.tls.cipher_spec"]
