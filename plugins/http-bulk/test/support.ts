@@ -1,4 +1,4 @@
-import { batchOf, Message, type Outcome, type Side, systemClock, writeChangeEvent, type ChangeEvent } from "@mqb/sdk";
+import { batchOf, type ChangeEvent, Message, type Outcome, type Side, systemClock, writeChangeEvent } from "@mqb/sdk";
 import standard from "@mqb/standard";
 import { fakeContext } from "@mqb/testkit";
 import { onTestFinished } from "vitest";

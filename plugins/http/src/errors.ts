@@ -1,26 +1,7 @@
-import { defineErrors, errorRow } from "@mqb/core/plugin";
+import { defineErrors, errorRow, type Failure } from "@mqb/sdk";
 
-interface Answered {
-  readonly method: string;
-  /** Without credentials and query. */
-  readonly target: string;
-  readonly status: number;
-  /** The first part of the body. */
-  readonly body: string;
-}
-
-const answered = (p: Answered): string =>
-  `${p.method} ${p.target} was answered with ${p.status}${p.body === "" ? "" : `: ${p.body}`}`;
-
-const CONTENT_TYPE_HINT = "set content-type in custom_headers to a type that the server accepts";
-
-/** Every error of the http endpoint. */
+/** Errors that the SDK does not provide. As in mq-bridge, the transport errors of an output are retryable. */
 export const errors = defineErrors("MQB_HTTP", {
-  URL: errorRow<{ url: string; reason: string }>({
-    kind: "config",
-    message: (p) => `"${p.url}" cannot be sent to: ${p.reason}`,
-    hint: "write http://host:port/path, or https:// for TLS",
-  }),
   STREAMED: errorRow<{ field: string; reason: string }>({
     kind: "config",
     message: (p) => `"${p.field}" cannot be combined with receive_streamable: ${p.reason}`,
@@ -38,61 +19,37 @@ export const errors = defineErrors("MQB_HTTP", {
     kind: "connection",
     message: (p) => `the requests of this batch were already rejected when ${p.target} closed`,
   }),
-  UNREACHABLE: errorRow<{ target: string; reason: string }>({
+  UNREACHABLE: errorRow<Failure>({
     kind: "retryable",
     message: (p) => `${p.target} could not be reached: ${p.reason}`,
   }),
-  BROKEN_OFF: errorRow<{ target: string; reason: string }>({
+  INTERRUPTED: errorRow<Failure>({
     kind: "retryable",
-    message: (p) => `the answer of ${p.target} broke off: ${p.reason}`,
-    hint: "the request may have had its effect",
+    message: (p) => `the response from ${p.target} was interrupted: ${p.reason}`,
+    hint: "the server may have processed the request",
   }),
   TIMEOUT: errorRow<{ target: string; ms: number }>({
     kind: "retryable",
-    message: (p) => `${p.target} did not answer within ${p.ms} ms`,
-    hint: "raise request_timeout_ms, or look why the server is slow",
+    message: (p) => `${p.target} did not respond within ${p.ms} ms`,
+    hint: "raise request_timeout_ms, or check the server's load",
   }),
-  GIVEN_UP: errorRow<{ target: string }>({
+  NOT_FORWARDED: errorRow<Failure>({
     kind: "retryable",
-    message: (p) => `the request to ${p.target} was aborted`,
-  }),
-  BUSY: errorRow<Answered>({ kind: "retryable", message: answered }),
-  REFUSED: errorRow<Answered>({
-    kind: "permanent",
-    message: answered,
-    hint: (p) => (p.status === 415 ? CONTENT_TYPE_HINT : undefined),
-  }),
-  WRONG_TARGET: errorRow<Answered>({
-    kind: "connection",
-    message: answered,
-    hint: (p) => (p.status === 415 ? CONTENT_TYPE_HINT : "check the url and method of the output"),
-  }),
-  NOT_FORWARDED: errorRow<Answered>({
-    kind: "retryable",
-    message: answered,
+    message: (p) => `cannot forward the request to ${p.target}: ${p.reason}`,
     hint: "the path and method of the incoming request replace those of the output; set pass_through_status to return the status to the caller",
   }),
-  CREDENTIALS: errorRow<Answered>({
-    kind: "connection",
-    message: (p) => `the server rejected the credentials: ${answered(p)}`,
-    hint: "check basic_auth and custom_headers",
-  }),
-  FORBIDDEN: errorRow<Answered>({
+  FORBIDDEN: errorRow<Failure>({
     kind: "retryable",
-    message: (p) => `the server denied the request: ${answered(p)}`,
-    hint: "check basic_auth and custom_headers, and the message's http_path and http_method",
+    message: (p) => `${p.target} denied the request: ${p.reason}`,
+    hint: "check basic_auth, oauth2 and custom_headers, and the message's http_path and http_method",
   }),
-  BAD_RESPONSE: errorRow<{ target: string; reason: string }>({
+  INVALID_RESPONSE: errorRow<Failure>({
     kind: "permanent",
-    message: (p) => `the answer of ${p.target} cannot be used: ${p.reason}`,
-  }),
-  BAD_REQUEST: errorRow<{ target: string; reason: string }>({
-    kind: "permanent",
-    message: (p) => `no request to ${p.target} can be made of the message: ${p.reason}`,
+    message: (p) => `invalid response from ${p.target}: ${p.reason}`,
   }),
 });
 
-/** What an error of the system or of a library says, in short. */
+/** Returns a short description of a system or library error. */
 export function reasonOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   const { code } = error as { code?: unknown };

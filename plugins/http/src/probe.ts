@@ -42,13 +42,13 @@ function listenError({ host, port }: Address): Promise<string | undefined> {
   });
 }
 
-/** `OPTIONS` is the one request that every server answers somehow and none acts on. */
+/** Sends `OPTIONS`, which has no side effects. */
 async function probeServer(config: HttpConfig, context: ProbeContext): Promise<ProbeResult[]> {
   const target = parseTarget(config.url);
   const identity = `http ${target.origin}${target.path}`;
   const options = {
     url: target.origin + target.path,
-    target: target.shown,
+    target: target.display,
     path: `${context.path}.http`,
     tls: config.tls,
     proxy: config.proxy,
@@ -61,7 +61,7 @@ async function probeServer(config: HttpConfig, context: ProbeContext): Promise<P
   try {
     client = await HttpClient.open(options, context);
     const { status, headers } = await client.stream({ method: "OPTIONS", signal: context.signal });
-    return answered(target, status, headers["date"], identity);
+    return toResults(target, status, headers["date"], identity);
   } catch (error) {
     context.signal.throwIfAborted();
     const check = codeOf(error) === errors.AUTH_FAILED.code ? "credentials" : "reachable";
@@ -71,13 +71,13 @@ async function probeServer(config: HttpConfig, context: ProbeContext): Promise<P
   }
 }
 
-function answered(target: Target, status: number, date: unknown, identity: string): ProbeResult[] {
+function toResults(target: Target, status: number, date: unknown, identity: string): ProbeResult[] {
   const time = typeof date === "string" ? Date.parse(date) : Number.NaN;
   const serverTime = Number.isNaN(time) ? {} : { serverTime: time };
-  const reachable = { check: "reachable", ok: true, detail: `${target.shown} answers`, identity, ...serverTime };
+  const reachable = { check: "reachable", ok: true, detail: `${target.display} responded`, identity, ...serverTime };
   if (status !== 401 && status !== 403) return [reachable];
   const hint = "check basic_auth, oauth2 and custom_headers";
-  return [reachable, { check: "credentials", ok: false, detail: `the server answers with ${status}`, hint }];
+  return [reachable, { check: "credentials", ok: false, detail: `the server responded with ${status}`, hint }];
 }
 
 function credentials(config: HttpConfig, { login }: Target): Record<string, string> {

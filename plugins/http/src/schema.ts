@@ -86,25 +86,25 @@ export const httpSchema = z.strictObject({
     .unknown()
     .optional()
     .meta({
-      description: "Where the items of an answer go while it arrives, with a last one that says how it ended.",
-      examples: [{ stream_buffer: { topic: "answers" } }],
+      description: "Receives the items of a response as they arrive, followed by an end marker.",
+      examples: [{ stream_buffer: { topic: "responses" } }],
       "x-mqb-endpoint": "output",
       ...output,
     }),
   batch_concurrency: field(integer(1), 20, {
-    description: "Requests of one batch at a time. With more than 1 they arrive in any order.",
+    description: "Concurrent requests per batch. Above 1, their order is not preserved.",
     ...output,
   }),
   tcp_keepalive_ms: field(milliseconds(), 60_000, {
-    description: "Quiet time before a connection is probed; 0 = never.",
+    description: "TCP keep-alive delay; 0 disables it.",
     ...output,
   }),
   pool_idle_timeout_ms: field(milliseconds(1), 90_000, {
-    description: "How long an unused connection is kept, unless the server asks for less.",
+    description: "Idle timeout of a connection, unless the server requests a shorter one.",
     ...output,
   }),
   compression: field(z.enum(CODEC_NAMES), "none", {
-    description: "Codec of the request bodies; wins over `compression_enabled`.",
+    description: "Codec of the request bodies; overrides `compression_enabled`.",
     ...output,
   }),
   compression_enabled: z.boolean().nullish().meta({
@@ -143,11 +143,11 @@ export const httpSchema = z.strictObject({
     .nullish()
     .meta({
       default: {},
-      description: "Headers to add to requests or answers. They win over metadata of the same name.",
+      description: "Headers to add to requests or responses. They override metadata of the same name.",
       examples: [{ "x-api-key": "${KEY}" }],
     }),
   shared: field(z.boolean(), true, {
-    description: "Use the connections together with other outputs to the same server.",
+    description: "Share connections with other outputs to the same server.",
     ...output,
   }),
 });

@@ -142,7 +142,7 @@ describe("a sink", () => {
       const [outcome] = (await opened.end.send(batchOf([new Message("x")]), forever()))!;
       expect(outcome, path).toMatchObject({
         type: "failed",
-        error: { code: "MQB_HTTP_BAD_RESPONSE", kind: "permanent" },
+        error: { code: "MQB_HTTP_INVALID_RESPONSE", kind: "permanent" },
       });
     }
   });

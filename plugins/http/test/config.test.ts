@@ -53,9 +53,9 @@ describe("a configuration", () => {
       { url: "h:80", custom_headers: { "Content-Length": "1" } },
       "error MQB_HTTP_HEADER input.http.custom_headers.Content-Length",
     ],
-    ["output", { url: "example.com" }, "error MQB_HTTP_URL output.http.url"],
-    ["output", { url: "ftp://example.com" }, "error MQB_HTTP_URL output.http.url"],
-    ["output", { url: "http://h/#part" }, "error MQB_HTTP_URL output.http.url"],
+    ["output", { url: "example.com" }, "error MQB_INVALID_URL output.http.url"],
+    ["output", { url: "ftp://example.com" }, "error MQB_INVALID_URL output.http.url"],
+    ["output", { url: "http://h/#part" }, "error MQB_INVALID_URL output.http.url"],
     ["output", { url: "http://h", method: "CONNECT" }, "error MQB_HTTP_METHOD output.http.method"],
     ["output", { url: "https://h", tls: { key_file: "k" } }, "error MQB_TLS_IDENTITY output.http.tls.key_file"],
     [
@@ -102,7 +102,7 @@ describe("a configuration", () => {
     "u:geheim@h",
   ])("shows no credentials when its URL is wrong: %s", (url) => {
     const { problems } = bridge.check("r", { input: { memory: { topic: "t" } }, output: { http: { url } } });
-    expect(problems.map(({ code }) => code)).toEqual(["MQB_HTTP_URL"]);
+    expect(problems.map(({ code }) => code)).toEqual(["MQB_INVALID_URL"]);
     expect(JSON.stringify(problems)).not.toContain("geheim");
   });
 

@@ -12,7 +12,7 @@ import { answering, forever, sink } from "./support.ts";
 
 const one = batchOf([new Message("x")]);
 
-/** A server that does what it wants with each connection. */
+/** A TCP server with a custom connection handler. */
 async function tcp(serve: (socket: Socket, n: number) => void) {
   const sockets: Socket[] = [];
   const server = createServer((socket) => {
@@ -34,7 +34,7 @@ async function tcp(serve: (socket: Socket, n: number) => void) {
 const OK = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok";
 
 describe("a connection", () => {
-  it("is kept and used again", async () => {
+  it("is reused", async () => {
     const sockets = new Set<Socket>();
     await using server = await answering((request, _, response) => {
       sockets.add(request.socket);
@@ -42,11 +42,11 @@ describe("a connection", () => {
     });
     await using opened = await sink({ url: `${server.url}/a`, batch_concurrency: 1 });
     for (let i = 0; i < 10; i++) await opened.end.send(batchOf([new Message("x"), new Message("y")]), forever());
-    // The driver uses a connection again in the next turn, so that two take turns.
+    // undici reuses a connection only in the next event loop iteration, so two alternate.
     expect(sockets.size).toBeLessThanOrEqual(2);
   });
 
-  it("is closed when nobody has used it for as long as pool_idle_timeout_ms says", async () => {
+  it("is closed after pool_idle_timeout_ms", async () => {
     let closed: Promise<unknown> | undefined;
     await using server = await answering((request, _, response) => {
       closed = once(request.socket, "close");
@@ -58,7 +58,7 @@ describe("a connection", () => {
     await closed;
   });
 
-  it("is probed while it is quiet as tcp_keepalive_ms says, or never", async () => {
+  it("uses tcp_keepalive_ms", async () => {
     await using server = await answering((_, __, response) => response.end());
     const probes = vi.spyOn(Socket.prototype, "setKeepAlive");
     for (const [tcp_keepalive_ms, wanted] of [
@@ -73,7 +73,7 @@ describe("a connection", () => {
     probes.mockRestore();
   });
 
-  it("belongs to all outputs with the same settings, unless one of them wants its own", async () => {
+  it("is shared by outputs with equal settings unless shared is false", async () => {
     const seen = new Set<unknown>();
     await using server = await answering((request, _, response) => {
       seen.add(request.socket);
@@ -92,7 +92,7 @@ describe("a connection", () => {
     expect(seen.size).toBeGreaterThanOrEqual(2);
   });
 
-  it("is opened for as many requests of a batch as batch_concurrency says, and no more", async () => {
+  it("is opened for at most batch_concurrency requests", async () => {
     let open = 0;
     let most = 0;
     const waiting: (() => void)[] = [];
@@ -110,7 +110,7 @@ describe("a connection", () => {
     expect(most).toBe(4);
   });
 
-  it("that the server closes under a request is replaced where the request may be sent twice, and only once", async () => {
+  it("that closes during an idempotent request is replaced once", async () => {
     const serve = (socket: Socket, n: number): void => {
       socket.once("data", () => {
         if (n === 1) socket.destroy();
@@ -137,7 +137,7 @@ describe("a connection", () => {
     expect(always.sockets).toHaveLength(2);
   });
 
-  it("that nobody takes is a retryable error that names the server", async () => {
+  it("that is refused is a retryable error that names the server", async () => {
     const closed = await tcp(() => {});
     await closed[Symbol.asyncDispose]();
     await using opened = await sink({ url: `${closed.url}/x` });
@@ -147,12 +147,12 @@ describe("a connection", () => {
     expect(opened.end.status!()).toMatchObject({ healthy: false });
   });
 
-  it("that breaks within the answer is told from one that never answered", async () => {
+  it("that closes during the response is reported as interrupted", async () => {
     await using server = await tcp((socket) => {
       socket.once("data", () => socket.end("HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\nhalf"));
     });
     await using opened = await sink({ url: server.url });
-    expect((await opened.end.send(one, forever()))![0]).toMatchObject({ error: { code: "MQB_HTTP_BROKEN_OFF" } });
+    expect((await opened.end.send(one, forever()))![0]).toMatchObject({ error: { code: "MQB_HTTP_INTERRUPTED" } });
   });
 
   it.each([
@@ -174,7 +174,7 @@ describe("a connection", () => {
     });
   });
 
-  it("is given up with the signal and with close, and what is not answered has failed", async () => {
+  it("fails pending requests on abort and on close", async () => {
     await using server = await tcp(() => {});
     await using opened = await sink({ url: server.url, batch_concurrency: 2 });
     const many = batchOf([new Message("a"), new Message("b"), new Message("c")]);
@@ -186,12 +186,12 @@ describe("a connection", () => {
     await opened.end.close();
     expect((await second)!.map(({ type }) => type)).toEqual(["failed", "failed", "failed"]);
     await expect(opened.end.send(one, forever())).rejects.toMatchObject({
-      code: "MQB_HTTP_CLOSED",
+      code: "MQB_CLOSED",
       kind: "connection",
     });
   });
 
-  it("answers with nonsense, which harms nothing but its own message", async () => {
+  it("that returns a malformed response fails only its message", async () => {
     const answers = [
       "HTTP/9.9 what\r\n\r\n",
       "SMTP ready\r\n",
@@ -228,7 +228,7 @@ describe("a server with TLS", () => {
     };
   }
 
-  it("is spoken to when its certificate is of the authority", async () => {
+  it("is accepted with a trusted certificate", async () => {
     await using server = await secure(pem.server);
     await using opened = await sink({ url: server.url, tls: { ca_file: pem.ca } });
     expect((await opened.end.send(one, forever()))![0]!.type).toBe("replied");
@@ -239,7 +239,7 @@ describe("a server with TLS", () => {
     ["another name", pem.otherName, { ca_file: pem.ca }, "MQB_TLS_WRONG_NAME"],
     ["another authority", pem.server, { ca_file: pem.otherCa }, "MQB_TLS_UNTRUSTED", pem.otherCa],
     ["a time that is over", pem.expired, { ca_file: pem.ca }, "MQB_TLS_NOT_VALID_NOW"],
-  ])("is refused permanently with %s", async (_, identity, tls, code, named = "localhost") => {
+  ])("is rejected with %s", async (_, identity, tls, code, named = "localhost") => {
     await using server = await secure(identity);
     await using opened = await sink({ url: server.url, tls });
     const [outcome] = (await opened.end.send(one, forever()))!;
@@ -247,13 +247,13 @@ describe("a server with TLS", () => {
     expect(error).toMatchObject({ code, kind: "connection", message: expect.stringContaining(named) });
   });
 
-  it("is spoken to whatever its certificate says, where that is asked for", async () => {
+  it("is accepted with any certificate if accept_invalid_certs is set", async () => {
     await using server = await secure(pem.expired);
     await using opened = await sink({ url: server.url, tls: { accept_invalid_certs: true } });
     expect((await opened.end.send(one, forever()))![0]!.type).toBe("replied");
   });
 
-  it("is never replaced by plain text: a server that speaks no TLS is refused, and sees no request", async () => {
+  it("receives no plain-text request if it does not support TLS", async () => {
     const asked: string[] = [];
     await using server = await answering((request, _, response) => {
       asked.push(request.url!);
@@ -265,7 +265,7 @@ describe("a server with TLS", () => {
     expect(asked).toEqual([]);
   });
 
-  it("is shown a certificate where it asks for one", async () => {
+  it("receives the client certificate", async () => {
     await using server = await secure(pem.server, pem.ca);
     const identity = { cert_file: pem.client.cert, key_file: pem.encryptedKey, cert_password: pem.keyPassword };
     await using opened = await sink({ url: server.url, tls: { ca_file: pem.ca, ...identity } });

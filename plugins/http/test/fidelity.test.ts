@@ -12,7 +12,7 @@ describe("the HTTP sink", () => {
     await using opened = await sink({ url: server.url });
     for (const path of ["/a/../b", "/a/..", "/a/.?x", "/a/..%2F..%2Fb", "/a/%2E%2e/b", "/a\\..\\b", "/a/..;/b"]) {
       const outcomes = await opened.end.send(message("x", { http_path: path }), forever());
-      expect(outcomes, path).toMatchObject([{ error: { code: "MQB_HTTP_BAD_REQUEST" } }]);
+      expect(outcomes, path).toMatchObject([{ error: { code: "MQB_REJECTED" } }]);
     }
     await opened.end.send(message("x", { http_path: "/.well-known/a..b?next=/../" }), forever());
     expect(seen).toEqual(["/.well-known/a..b?next=/../"]);

@@ -127,7 +127,7 @@ describe("a sink that throttles or refuses", () => {
     const dispositions = source.commits[0]!.dispositions!;
     expect(dispositions.map(({ type }) => type)).toEqual(["reply", "nack", "reply"]);
     expect(route.status()).toMatchObject({ accounting: { dropped: 0, nacked: 1 } });
-    expect(route.status().error).toContain("rejected the credentials");
+    expect(route.status().error).toContain("authentication failed");
     await route.stop();
   });
 

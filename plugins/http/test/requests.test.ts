@@ -10,7 +10,7 @@ interface Seen {
   readonly body: string;
 }
 
-/** What a server sees of a batch. */
+/** Sends a batch and returns the requests that the server received. */
 async function seen(batch: MessageBatch, options: Partial<HttpOptions> = {}, base = "") {
   const requests: Seen[] = [];
   await using server = await answering((request, body, response) => {
@@ -62,13 +62,13 @@ describe("the target of a request", () => {
       const { requests, outcomes } = await seen(batch);
       expect(requests).toHaveLength(2);
       expect(outcomes.map(({ type }) => type)).toEqual(["replied", "failed", "replied"]);
-      expect(outcomes[1]).toMatchObject({ error: { code: "MQB_HTTP_BAD_REQUEST", kind: "permanent" } });
+      expect(outcomes[1]).toMatchObject({ error: { code: "MQB_REJECTED", kind: "permanent" } });
     },
   );
 });
 
 describe("the headers of a request", () => {
-  it("are the metadata, as far as it can be headers, and nothing that frames a message", async () => {
+  it("include valid metadata but no framing headers", async () => {
     const metadata = {
       "x-k": "v",
       "X-Upper": "u",
@@ -115,14 +115,14 @@ describe("the headers of a request", () => {
     expect(status.details).toEqual({ dropped_headers: 10 });
   });
 
-  it("are those of the configuration first", async () => {
+  it("prefer configured values", async () => {
     const custom = { "X-Api-Key": "configured" };
     const batch = batchOf([message({ "x-api-key": "from outside", authorization: "Bearer outside" })]);
     const { requests } = await seen(batch, { custom_headers: custom, basic_auth: ["u", "p"] });
     expect(requests[0]!.headers).toMatchObject({ "x-api-key": "configured", authorization: "Basic dTpw" });
   });
 
-  it("hold the id, where the server shall recognise a repetition", async () => {
+  it("include the id as the idempotency key", async () => {
     const one = message({});
     const two = message({ "idempotency-key": "given" });
     const three = message({ "Idempotency-Key": "given" });
@@ -130,25 +130,25 @@ describe("the headers of a request", () => {
     expect(requests.map(({ headers }) => headers["idempotency-key"])).toEqual([one.id, "given", "given"]);
   });
 
-  it("have configured headers in every script", async () => {
+  it("support non-ASCII configured values", async () => {
     const { requests } = await seen(batchOf([message({})]), { custom_headers: { "X-City": "日本" } });
     expect(requests[0]!.headers["x-city"]).toBe("日本");
   });
 
-  it("that cannot be made fail alone, by the thousand too", async () => {
+  it("fail only their own message if invalid, also in large batches", async () => {
     await using opened = await sink({ url: "http://127.0.0.1:9" });
     const many = Array.from({ length: 20_000 }, () => message({ http_method: "TRACE" }));
     const outcomes = await opened.end.send(batchOf(many), forever());
     expect(outcomes!.every((outcome) => outcome.type === "failed")).toBe(true);
   });
 
-  it("that the driver does not take fail permanently, instead of being tried again and again", async () => {
+  it("fail permanently if undici rejects them", async () => {
     await using opened = await sink({ url: "http://127.0.0.1:9", custom_headers: { expect: "what" } });
     const [outcome] = (await opened.end.send(batchOf([new Message("x")]), forever()))!;
-    expect(outcome).toMatchObject({ type: "failed", error: { code: "MQB_HTTP_BAD_REQUEST", kind: "permanent" } });
+    expect(outcome).toMatchObject({ type: "failed", error: { code: "MQB_REJECTED", kind: "permanent" } });
   });
 
-  it("have a password without a user, where the URL has", async () => {
+  it("include a URL password without a user", async () => {
     await using server = await answering((request, _, response) => response.end(request.headers.authorization));
     await using opened = await sink({ url: server.url.replace("//", "//:token@") });
     const [outcome] = (await opened.end.send(batchOf([new Message("x")]), forever()))!;
@@ -156,7 +156,7 @@ describe("the headers of a request", () => {
     expect(text).toBe(`Basic ${Buffer.from(":token").toString("base64")}`);
   });
 
-  it("have the credentials of the URL, which no status shows", async () => {
+  it("include the URL credentials, which the status omits", async () => {
     const requests: string[] = [];
     await using server = await answering((request, _, response) => {
       requests.push(request.headers.authorization ?? "");

@@ -8,8 +8,8 @@ function errorOf(outcome: Outcome | undefined): MqbError {
   return outcome.error as MqbError;
 }
 
-describe("an answer", () => {
-  it("says by its status whether the message is delivered, may be later, or never", async () => {
+describe("a response", () => {
+  it("is classified by its status", async () => {
     await using server = await answering((_, body, response) => {
       response.writeHead(Number(body.toString()), { location: "http://u:p@elsewhere/x" });
       response.end("said the server");
@@ -62,10 +62,10 @@ describe("an answer", () => {
     await using server = await answering((_, __, response) => response.writeHead(503, headers).end(body));
     await using opened = await sink({ url: server.url, max_body_bytes: 100, compression: "gzip" });
     const [outcome] = (await opened.end.send(batchOf([new Message("x")]), forever()))!;
-    expect(errorOf(outcome)).toMatchObject({ code: "MQB_HTTP_BUSY", kind: "retryable" });
+    expect(errorOf(outcome)).toMatchObject({ code: "MQB_THROTTLED", kind: "retryable" });
   });
 
-  it("that redirects is not followed, and the error says where to", async () => {
+  it("that redirects is not followed, and the error names the location", async () => {
     let requests = 0;
     await using server = await answering((_, __, response) => {
       requests += 1;
@@ -77,14 +77,14 @@ describe("an answer", () => {
     expect(requests).toBe(1);
   });
 
-  it("is shown by at most 2048 bytes of its body", async () => {
+  it("contributes at most 2048 bytes to an error", async () => {
     await using server = await answering((_, __, response) => response.writeHead(400).end("é".repeat(5000)));
     await using opened = await sink({ url: server.url });
     const [outcome] = (await opened.end.send(batchOf([new Message("x")]), forever()))!;
     expect(errorOf(outcome).message.length).toBeLessThan(1200);
   });
 
-  it("is an answer whatever its status with pass_through_status", async () => {
+  it("is a reply for every status with pass_through_status", async () => {
     await using server = await answering((_, __, response) => {
       response.writeHead(422, { "x-reason": "no stock", "content-type": "application/json" }).end('{"ok":false}');
     });
@@ -98,10 +98,10 @@ describe("an answer", () => {
     });
   });
 
-  it("stands at the position of its message, and only its own one", async () => {
+  it("is matched to its message by position", async () => {
     let left = 50;
     const waiting: (() => void)[] = [];
-    // Answers come in the reverse order of their requests.
+    // Responses arrive in reverse order.
     await using server = await answering((_, body, response) => {
       const n = Number(body.toString());
       waiting.unshift(() => response.writeHead(n % 3 === 0 ? 422 : 200).end(`answer ${n}`));
@@ -141,10 +141,10 @@ describe("Retry-After", () => {
     expect(retryAfterMs(header, now)).toBe(wanted);
   });
 
-  it("reaches whoever sends again", async () => {
+  it("is attached to the error", async () => {
     await using server = await answering((_, __, response) => response.writeHead(429, { "retry-after": "7" }).end());
     await using opened = await sink({ url: server.url });
     const [outcome] = (await opened.end.send(batchOf([new Message("x")]), forever()))!;
-    expect(errorOf(outcome)).toMatchObject({ code: "MQB_HTTP_BUSY", retryAfterMs: 7000 });
+    expect(errorOf(outcome)).toMatchObject({ code: "MQB_THROTTLED", retryAfterMs: 7000 });
   });
 });

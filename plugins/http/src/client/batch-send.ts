@@ -8,35 +8,35 @@ import {
   ResponseTooLarge,
   type TokenSource,
 } from "@mqb/net/http-client";
+import { errors as common } from "@mqb/sdk";
 import { codeOfSystem, errors, reasonOf } from "../errors.ts";
 import { markBadGateway } from "../wire/bad-gateway.ts";
 import { classifyStatus, type Overrides } from "./classify.ts";
 import type { HttpPublisher } from "./publisher.ts";
 import { ReplySource } from "./response.ts";
-import { StreamedAnswer } from "./streamed-answer.ts";
+import { StreamedResponse } from "./streamed-response.ts";
 import { methodOf, pathOf } from "./target.ts";
 
-/** Methods that have the same effect when they are sent twice. */
-const SAFE_AGAIN: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS", "PUT", "DELETE"]);
-/** The server closed a connection that was kept, while a request was on its way. */
-const CUT: ReadonlySet<string> = new Set(["ECONNRESET", "EPIPE", "UND_ERR_SOCKET"]);
+const IDEMPOTENT_METHODS: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS", "PUT", "DELETE"]);
+/** Error codes for a connection that the server closed during a request. */
+const DISCONNECTS: ReadonlySet<string> = new Set(["ECONNRESET", "EPIPE", "UND_ERR_SOCKET"]);
 
 const NO_BODY = new Uint8Array(0);
-const ARGUMENT: ReadonlySet<string> = new Set(["UND_ERR_INVALID_ARG", "UND_ERR_NOT_SUPPORTED"]);
+const INVALID_REQUEST: ReadonlySet<string> = new Set(["UND_ERR_INVALID_ARG", "UND_ERR_NOT_SUPPORTED"]);
 
-/** The requests of one batch. One promise for all of them. */
+/** Sends the requests of one batch, without a promise per message. */
 export class BatchSend implements ExchangeEvents {
   private readonly batch: MessageBatch;
   private readonly signal: AbortSignal;
   private readonly publisher: HttpPublisher;
   private readonly outcomes: Outcome[];
-  private readonly flights = new Set<ClientExchange>();
+  private readonly inFlight = new Set<ClientExchange>();
   private next = 0;
   private filling = false;
   private hasRenewedToken = false;
-  private open: number;
-  private stop: Error | undefined;
-  private trouble: string | undefined;
+  private unsettled: number;
+  private cancellation: Error | undefined;
+  private lastError: string | undefined;
   private resolve!: (outcomes: readonly Outcome[]) => void;
 
   constructor(batch: MessageBatch, signal: AbortSignal, publisher: HttpPublisher) {
@@ -44,7 +44,7 @@ export class BatchSend implements ExchangeEvents {
     this.signal = signal;
     this.publisher = publisher;
     this.outcomes = new Array<Outcome>(batch.length);
-    this.open = batch.length;
+    this.unsettled = batch.length;
   }
 
   run(): Promise<readonly Outcome[]> {
@@ -56,38 +56,38 @@ export class BatchSend implements ExchangeEvents {
     });
   }
 
-  /** Fails what is not answered yet. */
-  giveUp(error: Error): void {
-    this.stop = error;
-    for (const flight of [...this.flights]) {
-      flight.abort(error);
-      // Its answer may be whole, and its items not taken yet.
-      if (flight.sink instanceof StreamedAnswer) flight.sink.giveUp(error);
+  /** Fails the messages that have no outcome yet. */
+  cancel(error: Error): void {
+    this.cancellation = error;
+    for (const exchange of [...this.inFlight]) {
+      exchange.abort(error);
+      // The response may be complete while its items are still being forwarded.
+      if (exchange.sink instanceof StreamedResponse) exchange.sink.cancel(error);
     }
     while (this.next < this.batch.length) this.settle(this.next++, failed(error));
   }
 
   started(exchange: ClientExchange): BodySink | undefined {
-    const { stream, maxAnswerBytes, passThroughStatus, target } = this.publisher.settings;
-    const isGood = exchange.status < 300 || passThroughStatus;
-    if (!stream || !isGood || needsNewToken(exchange)) return undefined;
-    const done = (outcome: Outcome): void => this.landed(exchange, outcome);
+    const { stream, maxResponseBytes, passThroughStatus, target } = this.publisher.settings;
+    const isSuccess = exchange.status < 300 || passThroughStatus;
+    if (!stream || !isSuccess || needsNewToken(exchange)) return undefined;
+    const done = (outcome: Outcome): void => this.finish(exchange, outcome);
     const { batch, signal } = this;
     const { clock, dropped } = this.publisher;
-    return new StreamedAnswer(exchange, {
+    return new StreamedResponse(exchange, {
       batch,
       stream,
-      limit: maxAnswerBytes,
+      limit: maxResponseBytes,
       signal,
       clock,
       dropped,
-      shown: target.shown,
+      display: target.display,
       done,
     });
   }
 
   ended(exchange: ClientExchange): void {
-    if (exchange.sink instanceof StreamedAnswer) {
+    if (exchange.sink instanceof StreamedResponse) {
       exchange.sink.end();
       return;
     }
@@ -95,7 +95,7 @@ export class BatchSend implements ExchangeEvents {
       // At most one renewal per batch, in case the server rejects every token.
       if (!this.hasRenewedToken) this.publisher.settings.tokens?.invalidate(exchange.authorization!);
       this.hasRenewedToken = true;
-      this.drop(exchange);
+      this.untrack(exchange);
       this.start(exchange.index, true);
       return;
     }
@@ -103,48 +103,49 @@ export class BatchSend implements ExchangeEvents {
     const encoding = headers["content-encoding"];
     const codings = encoding === undefined || !this.publisher.settings.compress ? [] : codingsOf(encoding);
     if (codings.length === 0 || body.length === 0 || codings.some((one) => !CODINGS.has(one))) {
-      this.answered(exchange, body, false);
+      this.complete(exchange, body, false);
       return;
     }
-    const { codings: codecs, maxAnswerBytes, target } = this.publisher.settings;
-    codecs.decode(body, codings, maxAnswerBytes).then(
-      (plain) => this.answered(exchange, plain, true),
+    const { codings: codecs, maxResponseBytes, target } = this.publisher.settings;
+    codecs.decode(body, codings, maxResponseBytes).then(
+      (plain) => this.complete(exchange, plain, true),
       (error: unknown) => {
         const reason = error instanceof TooLarge ? error.message : `it cannot be decompressed: ${reasonOf(error)}`;
         const failure = this.statusError(exchange, NO_BODY);
-        this.landed(
+        this.finish(
           exchange,
-          failed(failure ?? errors.BAD_RESPONSE({ target: target.shown, reason }, { cause: error })),
+          failed(failure ?? errors.INVALID_RESPONSE({ target: target.display, reason }, { cause: error })),
         );
       },
     );
   }
 
   failed(exchange: ClientExchange, error: unknown): void {
-    if (exchange.sink instanceof StreamedAnswer) {
-      if (error === this.stop) exchange.sink.giveUp(error);
-      else exchange.sink.fail(this.coded(exchange, error));
+    if (exchange.sink instanceof StreamedResponse) {
+      if (error === this.cancellation) exchange.sink.cancel(error);
+      else exchange.sink.fail(this.classify(exchange, error));
       return;
     }
     const { settings } = this.publisher;
-    const mayRepeat = settings.repeatable || SAFE_AGAIN.has(exchange.method);
-    const isCut = exchange.status === 0 && CUT.has(codeOfSystem(error) ?? "");
-    if (isCut && mayRepeat && !exchange.retried && !this.stop) {
-      this.drop(exchange);
+    const mayRepeat = settings.repeatable || IDEMPOTENT_METHODS.has(exchange.method);
+    const isDisconnect = exchange.status === 0 && DISCONNECTS.has(codeOfSystem(error) ?? "");
+    if (isDisconnect && mayRepeat && !exchange.retried && !this.cancellation) {
+      this.untrack(exchange);
       this.start(exchange.index, true);
       return;
     }
-    this.landed(exchange, failed(this.coded(exchange, error)));
+    this.finish(exchange, failed(this.classify(exchange, error)));
   }
 
-  /** Starts as many requests as there may be at a time. */
+  /** Starts requests up to the concurrency limit. */
   private fill(): void {
-    // One that fails at once is settled within this loop, which goes on by itself.
+    // A request that fails synchronously calls this method again.
     if (this.filling) return;
     this.filling = true;
     const { length } = this.batch;
     const { concurrency } = this.publisher.settings;
-    while (this.next < length && !this.stop && this.next - (length - this.open) < concurrency) this.start(this.next++);
+    while (this.next < length && !this.cancellation && this.next - (length - this.unsettled) < concurrency)
+      this.start(this.next++);
     this.filling = false;
   }
 
@@ -171,16 +172,16 @@ export class BatchSend implements ExchangeEvents {
     try {
       return await orAborted(tokens.authorization(), this.signal);
     } catch (cause) {
-      const error = this.stop ?? cause;
-      this.trouble = reasonOf(error);
+      const error = this.cancellation ?? cause;
+      this.lastError = reasonOf(error);
       while (this.next < this.batch.length) this.settle(this.next++, failed(error));
       throw error;
     }
   }
 
   private request(index: number, body: Uint8Array, extra: [string, string][], isRetry: boolean): void {
-    if (this.stop) {
-      this.settle(index, failed(this.stop));
+    if (this.cancellation) {
+      this.settle(index, failed(this.cancellation));
       return;
     }
     const { settings, clock } = this.publisher;
@@ -191,42 +192,42 @@ export class BatchSend implements ExchangeEvents {
       const signed = settings.sign?.(body, this.batch.id(index), clock.now()) ?? [];
       const headers = settings.headers.of(this.batch, index, [...extra, ...signed]);
       const request = { index, method, path: pathOf(metadata, settings.target), since: clock.monotonic() };
-      exchange = new ClientExchange(request, settings.maxAnswerBytes, this);
+      exchange = new ClientExchange(request, settings.maxResponseBytes, this);
       exchange.retried = isRetry;
       exchange.authorization = extra.find(([name]) => name === "authorization")?.[1];
-      this.flights.add(exchange);
+      this.inFlight.add(exchange);
       this.publisher.dispatch(exchange, headers, body);
     } catch (error) {
       const reason = reasonOf(error);
-      const { shown } = settings.target;
-      const thrown = isArgument(error) ? errors.BAD_REQUEST({ target: shown, reason }, { cause: error }) : error;
-      if (exchange) this.landed(exchange, failed(thrown));
+      const { display } = settings.target;
+      const thrown = isInvalidRequest(error) ? common.REJECTED({ target: display, reason }, { cause: error }) : error;
+      if (exchange) this.finish(exchange, failed(thrown));
       else this.settle(index, failed(thrown));
     }
   }
 
-  private answered(exchange: ClientExchange, body: Uint8Array, wasDecoded: boolean): void {
+  private complete(exchange: ClientExchange, body: Uint8Array, wasDecoded: boolean): void {
     const { status, headers, index } = exchange;
     const { stream } = this.publisher.settings;
     const error = this.statusError(exchange, body);
     if (error) {
-      this.landed(exchange, failed(error));
+      this.finish(exchange, failed(error));
       return;
     }
     if (stream) {
-      this.landed(exchange, ACCEPTED);
+      this.finish(exchange, ACCEPTED);
       return;
     }
     const request = { batch: this.batch, index, dropped: this.publisher.dropped };
-    this.landed(exchange, replied(new ReplySource(request, status, headers, body, wasDecoded).message()));
+    this.finish(exchange, replied(new ReplySource(request, status, headers, body, wasDecoded).message()));
   }
 
   private statusError(exchange: ClientExchange, body: Uint8Array): MqbError | undefined {
     const { status, headers, method } = exchange;
     const { passThroughStatus, target, hasWaitingCallers } = this.publisher.settings;
     if (status < 300 || passThroughStatus) return undefined;
-    this.trouble = `${target.shown} responded with ${status}`;
-    const response = { method, target: this.shown(exchange), status, headers, body };
+    this.lastError = `${target.display} responded with ${status}`;
+    const response = { method, target: this.urlOf(exchange), status, headers, body };
     return classifyStatus(response, this.overrides(exchange), hasWaitingCallers(), this.publisher.clock.now());
   }
 
@@ -241,60 +242,62 @@ export class BatchSend implements ExchangeEvents {
     };
   }
 
-  private coded(exchange: ClientExchange, error: unknown): unknown {
+  private classify(exchange: ClientExchange, error: unknown): unknown {
     const { target, tls } = this.publisher.settings;
-    if (error === this.stop || codeOfSystem(error)?.startsWith("MQB_")) return error;
-    const shown = target.shown;
+    if (error === this.cancellation || codeOfSystem(error)?.startsWith("MQB_")) return error;
+    const display = target.display;
     const reason = reasonOf(error);
     if (error instanceof ResponseTooLarge) {
-      return this.statusError(exchange, NO_BODY) ?? errors.BAD_RESPONSE({ target: shown, reason }, { cause: error });
+      return (
+        this.statusError(exchange, NO_BODY) ?? errors.INVALID_RESPONSE({ target: display, reason }, { cause: error })
+      );
     }
-    if (isArgument(error)) return errors.BAD_REQUEST({ target: shown, reason }, { cause: error });
-    this.trouble = `${shown}: ${reason}`;
-    const wrong = target.secure ? tlsFailure(error, new URL(target.origin).host, tls) : undefined;
+    if (isInvalidRequest(error)) return common.REJECTED({ target: display, reason }, { cause: error });
+    this.lastError = `${display}: ${reason}`;
+    const tlsError = target.secure ? tlsFailure(error, new URL(target.origin).host, tls) : undefined;
     // A certificate can expire or be replaced while the route runs, so the route retries instead of failing.
-    if (wrong)
-      return new MqbError(wrong.code, "connection", wrong.message, {
+    if (tlsError)
+      return new MqbError(tlsError.code, "connection", tlsError.message, {
         cause: error,
-        ...(wrong.hint ? { hint: wrong.hint } : {}),
+        ...(tlsError.hint ? { hint: tlsError.hint } : {}),
       });
-    const row = exchange.status === 0 ? errors.UNREACHABLE : errors.BROKEN_OFF;
-    return row({ target: shown, reason }, { cause: error });
+    const row = exchange.status === 0 ? errors.UNREACHABLE : errors.INTERRUPTED;
+    return row({ target: display, reason }, { cause: error });
   }
 
-  private shown({ path }: ClientExchange): string {
+  private urlOf({ path }: ClientExchange): string {
     return this.publisher.settings.target.origin + path.replace(/\?.*$/s, "");
   }
 
-  private drop(exchange: ClientExchange): void {
-    this.flights.delete(exchange);
-    this.publisher.landed(exchange);
+  private untrack(exchange: ClientExchange): void {
+    this.inFlight.delete(exchange);
+    this.publisher.untrack(exchange);
   }
 
-  private landed(exchange: ClientExchange, outcome: Outcome): void {
-    this.drop(exchange);
+  private finish(exchange: ClientExchange, outcome: Outcome): void {
+    this.untrack(exchange);
     this.settle(exchange.index, outcome);
   }
 
   private settle(index: number, outcome: Outcome): void {
     if (outcome.type === "failed" && this.publisher.settings.passThroughStatus) markBadGateway(outcome.error);
     this.outcomes[index] = outcome;
-    this.open -= 1;
-    if (this.open === 0) {
+    this.unsettled -= 1;
+    if (this.unsettled === 0) {
       this.signal.removeEventListener("abort", this.aborted);
-      this.publisher.finished(this, this.trouble);
+      this.publisher.finished(this, this.lastError);
       this.resolve(this.outcomes);
     } else this.fill();
   }
 
   private readonly aborted = (): void => {
-    this.giveUp(errors.GIVEN_UP({ target: this.publisher.settings.target.shown }, { cause: this.signal.reason }));
+    this.cancel(common.ABORTED({ target: this.publisher.settings.target.display }, { cause: this.signal.reason }));
   };
 }
 
-/** The driver cannot make a request of it, now or later. */
-function isArgument(error: unknown): boolean {
-  return ARGUMENT.has(codeOfSystem(error) ?? "");
+/** Whether undici rejected the request itself, so that a retry cannot succeed. */
+function isInvalidRequest(error: unknown): boolean {
+  return INVALID_REQUEST.has(codeOfSystem(error) ?? "");
 }
 
 function needsNewToken({ status, authorization, retried }: ClientExchange): boolean {

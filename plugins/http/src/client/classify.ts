@@ -1,11 +1,12 @@
 import type { IncomingHttpHeaders } from "node:http";
 import type { MqbError } from "@mqb/core/plugin";
 import { maskLogin } from "@mqb/net";
-import { retryAfterMs } from "@mqb/net/http-client";
+import { errorForStatus, retryAfterMs } from "@mqb/net/http-client";
+import { errors as common } from "@mqb/sdk";
 import { errors } from "../errors.ts";
 
-/** Bytes of a body that an error shows. */
-const SHOWN_BYTES = 2048;
+/** Maximum number of body bytes in an error. */
+const MAX_SUMMARY_BYTES = 2048;
 /** The server may accept the same request later. */
 const TRANSIENT: ReadonlySet<number> = new Set([408, 425, 429]);
 const UNAUTHORIZED: ReadonlySet<number> = new Set([401, 402, 403, 407]);
@@ -52,26 +53,35 @@ export function classifyStatus(
   now: number,
 ): MqbError {
   const { status, headers } = response;
-  const params = { ...response, body: shown(response) };
+  const text = summarize(response);
+  const failure = {
+    target: response.target,
+    reason: `${response.method} returned HTTP ${status}${text && `: ${text}`}`,
+  };
   if (UNAUTHORIZED.has(status)) {
     // One forbidden path must not make the route reconnect, but the credentials may still be at fault: nack.
-    const row = overrides.path || overrides.method ? errors.FORBIDDEN : errors.CREDENTIALS;
-    return row(params, { exhausted: true });
+    if (overrides.path || overrides.method) return errors.FORBIDDEN(failure, { exhausted: true });
+    const error = status === 401 || status === 407 ? common.AUTH_FAILED : common.PERMISSION_DENIED;
+    return error(failure, { exhausted: true, hint: "check basic_auth, oauth2 and custom_headers" });
   }
+  const hint = status === 415 && { hint: "set content-type in custom_headers to a type that the server accepts" };
   // 304 is the response to a conditional header, not a redirect.
   const causes = status < 400 && status !== 304 ? (["path"] as const) : OVERRIDES.get(status);
-  if (causes && !causes.some((part) => overrides[part])) return errors.WRONG_TARGET(params, { exhausted: true });
-  if (causes && isCallerWaiting) return errors.NOT_FORWARDED(params, { exhausted: true });
-  if (causes || (status < 500 && !TRANSIENT.has(status))) return errors.REFUSED(params);
-  const wait = retryAfterMs(headers["retry-after"], now);
-  return errors.BUSY(params, wait === undefined ? {} : { retryAfterMs: wait });
+  if (causes && !causes.some((part) => overrides[part])) {
+    const error = status === 404 || status === 410 ? common.NOT_FOUND : common.UNAVAILABLE;
+    return error(failure, { exhausted: true, hint: "check the url and method of the output", ...hint });
+  }
+  if (causes && isCallerWaiting) return errors.NOT_FORWARDED(failure, { exhausted: true });
+  if (causes || (status < 500 && !TRANSIENT.has(status))) return common.REJECTED(failure, { ...hint });
+  const delay = retryAfterMs(headers["retry-after"], now);
+  return errorForStatus(status, failure, delay === undefined ? {} : { retryAfterMs: delay });
 }
 
-function shown({ status, headers, body }: HttpResponse): string {
+function summarize({ status, headers, body }: HttpResponse): string {
   const location = headers["location"];
   if (status >= 300 && status < 400 && typeof location === "string") {
     return `it redirects to ${maskLogin(location).slice(0, 200)}, which is not followed`;
   }
-  const part = body.subarray(0, SHOWN_BYTES);
+  const part = body.subarray(0, MAX_SUMMARY_BYTES);
   return Buffer.from(part.buffer, part.byteOffset, part.length).toString("utf8").trim();
 }

@@ -1,7 +1,6 @@
 import { Codings } from "@mqb/codecs/content-encoding";
 import type { OpenContext, Publisher } from "@mqb/core/plugin";
 import { createPool, openTokenSource, sharePool } from "@mqb/net/http-client";
-import { errors } from "../errors.ts";
 import type { HttpConfig } from "../schema.ts";
 import { signer } from "../webhook/check.ts";
 import { customHeaders, type HeaderPair } from "../wire/custom-headers.ts";
@@ -10,14 +9,13 @@ import { hasWaitingCallers } from "../wire/waiting-callers.ts";
 import { HttpPublisher } from "./publisher.ts";
 import { RequestHeaders } from "./request-headers.ts";
 import type { SinkSettings } from "./settings.ts";
-import { parseTarget, type Target } from "./target.ts";
+import { invalidUrl, parseTarget, type Target } from "./target.ts";
 
-/** Opens the connections to a server. None is made before the first request. */
+/** Opens the sink. It connects on the first request. */
 export async function openSink(config: HttpConfig, context: OpenContext): Promise<Publisher> {
   const target = parseTarget(config.url);
-  // Said by the linter too, where there is one.
   if (config.tls?.required === true && !target.secure) {
-    throw errors.URL({ url: target.shown, reason: "tls.required is true, and http:// is plain text" });
+    throw invalidUrl(target.display, "tls.required needs an https:// URL");
   }
   const dropped = new DroppedHeaders("a request", context);
   const compress = compressionOf(config);
@@ -40,7 +38,7 @@ export async function openSink(config: HttpConfig, context: OpenContext): Promis
     hasWaitingCallers: () => hasWaitingCallers(context),
     compress,
     codings: new Codings(),
-    maxAnswerBytes: config.max_body_bytes,
+    maxResponseBytes: config.max_body_bytes,
     sign: config.webhook_signature ? signer(config.webhook_signature) : undefined,
     repeatable: config.idempotency_key_header != null,
     stream,
@@ -72,7 +70,7 @@ function fixedHeaders(config: HttpConfig, { login }: Target): HeaderPair[] {
   const headers: HeaderPair[] = [];
   const custom = customHeaders(config);
   const credentials = config.basic_auth ?? login;
-  // Those of custom_headers win over what the URL has.
+  // custom_headers take precedence over credentials in the URL.
   if (credentials && !config.oauth2 && !custom.some(([name]) => name === "authorization")) {
     headers.push(["authorization", `Basic ${Buffer.from(credentials.join(":"), "utf8").toString("base64")}`]);
   }

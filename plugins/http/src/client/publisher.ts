@@ -1,24 +1,25 @@
 import type { Clock, EndpointStatus, MessageBatch, Outcome, Publisher, Shared } from "@mqb/core/plugin";
 import type { ClientExchange } from "@mqb/net/http-client";
+import { errors as common } from "@mqb/sdk";
 import type { Dispatcher } from "undici";
 import { errors } from "../errors.ts";
 import type { DroppedHeaders } from "../wire/dropped-headers.ts";
 import { BatchSend } from "./batch-send.ts";
 import type { SinkSettings } from "./settings.ts";
 
-const LOOK_MS = 500;
+const TIMEOUT_CHECK_MS = 500;
 
-/** Sends each message as a request, several at a time, and gives the answers back by position. */
+/** Sends one request per message, concurrently, and replies with the responses. */
 export class HttpPublisher implements Publisher {
   readonly settings: SinkSettings;
   readonly clock: Clock;
   private readonly pool: Shared<Dispatcher>;
   readonly dropped: DroppedHeaders;
-  private readonly flights = new Set<ClientExchange>();
+  private readonly inFlight = new Set<ClientExchange>();
   private readonly sends = new Set<BatchSend>();
-  private readonly lookMs: number;
-  private cancelLook: (() => void) | undefined;
-  private trouble: string | undefined;
+  private readonly checkIntervalMs: number;
+  private cancelCheck: (() => void) | undefined;
+  private lastError: string | undefined;
   private closing: Promise<void> | undefined;
 
   constructor(settings: SinkSettings, pool: Shared<Dispatcher>, dropped: DroppedHeaders, clock: Clock) {
@@ -26,11 +27,11 @@ export class HttpPublisher implements Publisher {
     this.pool = pool;
     this.dropped = dropped;
     this.clock = clock;
-    this.lookMs = Math.max(5, Math.min(LOOK_MS, settings.timeoutMs / 10));
+    this.checkIntervalMs = Math.max(5, Math.min(TIMEOUT_CHECK_MS, settings.timeoutMs / 10));
   }
 
   send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
-    if (this.closing) return Promise.reject(errors.CLOSED({ target: this.settings.target.shown }));
+    if (this.closing) return Promise.reject(common.CLOSED({ target: this.settings.target.display }));
     if (batch.length === 0) return Promise.resolve(undefined);
     const send = new BatchSend(batch, signal, this);
     this.sends.add(send);
@@ -38,60 +39,61 @@ export class HttpPublisher implements Publisher {
   }
 
   close(): Promise<void> {
-    return (this.closing ??= this.shut());
+    return (this.closing ??= this.shutDown());
   }
 
   status(): EndpointStatus {
-    const { trouble } = this;
+    const { lastError } = this;
     const { details } = this.dropped;
     return {
-      healthy: !this.closing && trouble === undefined,
-      target: this.settings.target.shown,
-      pending: this.flights.size,
-      ...(trouble === undefined ? {} : { error: trouble }),
+      healthy: !this.closing && lastError === undefined,
+      target: this.settings.target.display,
+      pending: this.inFlight.size,
+      ...(lastError === undefined ? {} : { error: lastError }),
       ...(details.dropped_headers ? { details } : {}),
     };
   }
 
-  /** Sends a request; `exchange` is told what becomes of it. Throws for what cannot be a request. */
+  /** Sends a request and reports its progress to `exchange`. Throws if undici rejects the arguments. */
   dispatch(exchange: ClientExchange, headers: string[], body: Uint8Array): void {
-    this.flights.add(exchange);
-    this.cancelLook ??= this.clock.timer(this.lookMs, this.looked);
+    this.inFlight.add(exchange);
+    this.cancelCheck ??= this.clock.timer(this.checkIntervalMs, this.checkTimeouts);
     const { method, path } = exchange;
     const request = { method: method as Dispatcher.HttpMethod, path, headers, body: body.length > 0 ? body : null };
     this.pool.value.dispatch(request, exchange);
   }
 
-  landed(exchange: ClientExchange): void {
-    this.flights.delete(exchange);
+  untrack(exchange: ClientExchange): void {
+    this.inFlight.delete(exchange);
   }
 
-  finished(send: BatchSend, trouble: string | undefined): void {
+  finished(send: BatchSend, lastError: string | undefined): void {
     this.sends.delete(send);
-    this.trouble = trouble;
+    this.lastError = lastError;
     if (this.sends.size > 0) return;
-    this.cancelLook?.();
-    this.cancelLook = undefined;
+    this.cancelCheck?.();
+    this.cancelCheck = undefined;
   }
 
-  private async shut(): Promise<void> {
-    const { shown } = this.settings.target;
-    for (const send of [...this.sends]) send.giveUp(errors.CLOSED({ target: shown }));
-    this.cancelLook?.();
-    this.cancelLook = undefined;
+  private async shutDown(): Promise<void> {
+    const { display } = this.settings.target;
+    for (const send of [...this.sends]) send.cancel(common.CLOSED({ target: display }));
+    this.cancelCheck?.();
+    this.cancelCheck = undefined;
     await this.settings.stream?.close();
     await this.settings.tokens?.close();
     await this.pool.release();
   }
 
-  private readonly looked = (): void => {
-    this.cancelLook = undefined;
+  private readonly checkTimeouts = (): void => {
+    this.cancelCheck = undefined;
     const { timeoutMs, target } = this.settings;
     const now = this.clock.monotonic();
-    for (const one of [...this.flights]) {
+    for (const one of [...this.inFlight]) {
       if (now - one.since > timeoutMs && !one.sink?.isBusy)
-        one.abort(errors.TIMEOUT({ target: target.shown, ms: timeoutMs }));
+        one.abort(errors.TIMEOUT({ target: target.display, ms: timeoutMs }));
     }
-    if (this.flights.size > 0 || this.sends.size > 0) this.cancelLook ??= this.clock.timer(this.lookMs, this.looked);
+    if (this.inFlight.size > 0 || this.sends.size > 0)
+      this.cancelCheck ??= this.clock.timer(this.checkIntervalMs, this.checkTimeouts);
   };
 }

@@ -14,8 +14,8 @@ import {
   VERSION,
 } from "../wire/headers.ts";
 
-/** What is not the business of the server that is asked, or would change how the request is read. */
-const LEFT_OUT: ReadonlySet<string> = new Set([
+/** Metadata that is internal or would change how the server reads the request. */
+const EXCLUDED: ReadonlySet<string> = new Set([
   ...FRAMING,
   METHOD,
   PATH,
@@ -29,12 +29,12 @@ const LEFT_OUT: ReadonlySet<string> = new Set([
 ]);
 
 export interface HeaderSettings {
-  /** Of every request; names in lower case. They win over metadata. */
+  /** Sent with every request, overriding metadata. Names are in lower case. */
   readonly fixed: readonly (readonly [string, string])[];
   readonly idempotencyHeader: string | undefined;
 }
 
-/** Makes the headers of requests: names and values in turn. */
+/** Builds request headers as a flat list of names and values. */
 export class RequestHeaders {
   private readonly fixed: readonly string[];
   private readonly names: ReadonlySet<string>;
@@ -77,7 +77,7 @@ export class RequestHeaders {
   private addMetadata(headers: string[], metadata: Metadata, more: readonly (readonly [string, string])[]): void {
     for (const [key, text] of metadata) {
       const name = key.toLowerCase();
-      if (name.startsWith(SOURCE_PREFIX) || LEFT_OUT.has(name) || this.names.has(name)) continue;
+      if (name.startsWith(SOURCE_PREFIX) || EXCLUDED.has(name) || this.names.has(name)) continue;
       if (more.some(([given]) => given === name)) continue;
       const value = name.startsWith(TRAILER_PREFIX) || !isHeaderName(key) ? undefined : encodeValue(text);
       if (value === undefined) this.dropped.add(key);
@@ -94,7 +94,6 @@ function isJsonDocument(payload: Uint8Array, stack: Uint8Array): boolean {
   return end >= 0 && skipJsonBlank(payload, end, payload.length) === payload.length;
 }
 
-/** `headers` = names and values in turn. */
 function hasName(headers: readonly string[], name: string): boolean {
   for (let i = 0; i < headers.length; i += 2) if (headers[i] === name) return true;
   return false;

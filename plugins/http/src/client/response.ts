@@ -3,7 +3,7 @@ import { Message, type MessageBatch, type MessageId, type MessageSource, type Me
 import type { DroppedHeaders } from "../wire/dropped-headers.ts";
 import { decodeValue, SOURCE_PREFIX, STATUS, VERSION } from "../wire/headers.ts";
 
-/** An answer as a message with the id of its request. Its metadata is made when somebody asks for it. */
+/** A response as a message with the id of its request. The metadata is created on first access. */
 export class ReplySource implements MessageSource {
   private readonly batch: MessageBatch;
   private readonly index: number;
@@ -51,7 +51,7 @@ export class ReplySource implements MessageSource {
   }
 }
 
-/** The headers of an answer, a repeated one by its last value, but every cookie in a line of its own. */
+/** Converts response headers. A repeated header keeps its last value, except that cookies are joined by line breaks. */
 export function responseMetadata(
   status: number,
   headers: IncomingHttpHeaders,

@@ -7,7 +7,7 @@ import type { Signer } from "../webhook/check.ts";
 import type { RequestHeaders } from "./request-headers.ts";
 import type { Target } from "./target.ts";
 
-/** What a sink needs while it runs, made once of its configuration. */
+/** Sink settings derived from the configuration. */
 export interface SinkSettings {
   readonly target: Target;
   readonly tls: TlsConfig | null | undefined;
@@ -18,14 +18,14 @@ export interface SinkSettings {
   readonly passThroughStatus: boolean;
   /** The route reads from an HTTP input whose callers wait for the outcome. */
   readonly hasWaitingCallers: () => boolean;
-  /** Codec of the bodies, and the smallest one that is compressed. */
+  /** The codec of request bodies, and the minimum size to compress. */
   readonly compress: { readonly codec: CodecName; readonly from: number } | undefined;
   readonly codings: Codings;
-  readonly maxAnswerBytes: number;
+  readonly maxResponseBytes: number;
   readonly tokens: TokenSource | undefined;
   readonly sign: Signer | undefined;
-  /** Requests carry what lets the server recognise a repetition. */
+  /** Requests have an idempotency key, so they can be repeated safely. */
   readonly repeatable: boolean;
-  /** Where the items of answers go. */
+  /** Receives the items of streamed responses. */
   readonly stream: Publisher | undefined;
 }

@@ -1,81 +1,83 @@
 import type { Metadata } from "@mqb/core/plugin";
 import { maskLogin } from "@mqb/net";
-import { errors } from "../errors.ts";
+import { errors } from "@mqb/sdk";
 import { METHOD, PATH, QUERY } from "../wire/headers.ts";
 
-/** Where a sink sends to. Scheme, host and port are those of the configuration, whatever a message says. */
+/** The URL of a sink. A message cannot change its scheme, host or port. */
 export interface Target {
   readonly origin: string;
   readonly secure: boolean;
   /** Path and query. */
   readonly path: string;
-  /** User and password of the URL. */
+  /** The user and password in the URL. */
   readonly login: readonly [string, string] | undefined;
-  /** For messages: without credentials and query. */
-  readonly shown: string;
+  /** The URL without credentials and query, for errors and status. */
+  readonly display: string;
 }
 
-/** Throws a `config` error. */
+/** @throws A `config` error if the URL is invalid. */
 export function parseTarget(url: string): Target {
   let parsed: URL;
   try {
     parsed = new URL(url);
   } catch {
-    // Not as its cause: that has the whole of it.
-    throw errors.URL({ url: maskLogin(url).replace(/\?.*$/s, ""), reason: "it is no URL" });
+    // The cause is omitted because it contains the credentials.
+    throw invalidUrl(maskLogin(url).replace(/\?.*$/s, ""), "it cannot be parsed");
   }
   const { protocol, username, password, host, pathname, search, hash, origin } = parsed;
   const isHidden = username !== "" || password !== "" || hash.includes("@");
-  const shown = host === "" ? maskLogin(url) : `${protocol}//${isHidden ? "***@" : ""}${host}${pathname}`;
+  const display = host === "" ? maskLogin(url) : `${protocol}//${isHidden ? "***@" : ""}${host}${pathname}`;
   if (protocol !== "http:" && protocol !== "https:") {
-    throw errors.URL({ url: shown, reason: `the scheme is ${protocol}//, not http:// or https://` });
+    throw invalidUrl(display, `the scheme is ${protocol}//, not http:// or https://`);
   }
-  if (hash !== "") throw errors.URL({ url: shown, reason: "a fragment is not sent" });
+  if (hash !== "") throw invalidUrl(display, "it must not have a fragment");
   return {
     origin,
     secure: protocol === "https:",
     path: pathname + search,
-    login: username === "" && password === "" ? undefined : [decoded(username, shown), decoded(password, shown)],
-    shown: origin + pathname,
+    login: username === "" && password === "" ? undefined : [decoded(username, display), decoded(password, display)],
+    display: origin + pathname,
   };
 }
 
-function decoded(text: string, shown: string): string {
+function decoded(text: string, display: string): string {
   try {
     return decodeURIComponent(text);
   } catch {
-    throw errors.URL({ url: shown, reason: "its user or password has a % without two hex digits; write %25 for it" });
+    throw invalidUrl(display, "its user or password has a % without two hex digits; write %25 for it");
   }
 }
 
 const METHOD_FORM = /^[A-Za-z][A-Za-z-]{0,31}$/;
 const NEEDS_ENCODING = /[^\u0021\u0024-\u005b\u005d\u005f\u0061-\u007a\u007e]/;
 
-/** The method that a message asks for. Throws a `permanent` error for what is none, and for those that open a tunnel. */
+/**
+ * Returns the method of a message.
+ * @throws A `permanent` error for an invalid method, CONNECT and TRACE.
+ */
 export function methodOf(metadata: Metadata, configured: string, target: Target): string {
-  const asked = metadata.get(METHOD);
-  if (asked === undefined || asked === "") return configured;
-  const method = asked.toUpperCase();
+  const requested = metadata.get(METHOD);
+  if (requested === undefined || requested === "") return configured;
+  const method = requested.toUpperCase();
   if (!METHOD_FORM.test(method) || method === "CONNECT" || method === "TRACE") {
-    const reason = `http_method ${JSON.stringify(asked.slice(0, 40))} is not sent`;
-    throw errors.BAD_REQUEST({ target: target.shown, reason });
+    const reason = `http_method ${JSON.stringify(requested.slice(0, 40))} is not allowed`;
+    throw errors.REJECTED({ target: target.display, reason });
   }
   return method;
 }
 
 /**
- * Path and query that a message asks for, in a form that every server reads as those: nothing in it can name another
- * host. `http_path` replaces the path and query of the URL, `http_query` the query.
+ * Returns the encoded path and query of a message. `http_path` replaces those of the URL, and `http_query` the query.
  * @throws A `permanent` error for a `.` or `..` segment, with which a message could leave a path prefix.
  */
-export function pathOf(metadata: Metadata, { path: configured, shown }: Target): string {
+export function pathOf(metadata: Metadata, { path: configured, display }: Target): string {
   const path = metadata.get(PATH);
   const query = metadata.get(QUERY);
   if (path === undefined && query === undefined) return configured;
   const given = path === undefined || path === "" ? configured.replace(/\?.*$/s, "") : `/${path.replace(/^\/+/, "")}`;
   if (path !== undefined && hasDotSegment(given)) {
     const reason = `http_path ${JSON.stringify(path.replace(/\?.*$/s, "").slice(0, 80))} contains a "." or ".." segment`;
-    throw errors.BAD_REQUEST({ target: shown, reason });
+    throw errors.REJECTED({ target: display, reason });
   }
   const whole = query === undefined || query === "" ? given : `${given}${given.includes("?") ? "&" : "?"}${query}`;
   return NEEDS_ENCODING.test(whole) ? encode(whole) : whole;
@@ -87,7 +89,7 @@ function hasDotSegment(target: string): boolean {
   return /[/\\]\.\.?(?:[/\\;]|$)/.test(path);
 }
 
-/** Percent signs are left alone: they are taken as encoded already. */
+/** Percent signs are assumed to be encoded already. */
 function encode(text: string): string {
   let out = "";
   for (const byte of Buffer.from(text, "utf8")) {
@@ -96,4 +98,8 @@ function encode(text: string): string {
     out += isPlain ? char : `%${byte.toString(16).toUpperCase().padStart(2, "0")}`;
   }
   return out;
+}
+
+export function invalidUrl(target: string, reason: string): Error {
+  return errors.INVALID_URL({ target, reason }, { hint: "use http://host:port/path, or https:// for TLS" });
 }

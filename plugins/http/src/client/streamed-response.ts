@@ -23,56 +23,55 @@ import {
 import type { DroppedHeaders } from "../wire/dropped-headers.ts";
 import { responseMetadata } from "./response.ts";
 
-export interface StreamSetup {
+export interface StreamOptions {
   readonly batch: MessageBatch;
-  /** Where the items go. */
+  /** Receives the items. */
   readonly stream: Publisher;
-  /** Bytes of one item. */
+  /** Maximum size of an item in bytes. */
   readonly limit: number;
   readonly signal: AbortSignal;
   readonly clock: Clock;
   readonly dropped: DroppedHeaders;
-  /** The server, as errors name it. */
-  readonly shown: string;
+  /** The URL for errors. */
+  readonly display: string;
   readonly done: (outcome: Outcome) => void;
 }
 
 /**
- * Passes the items of an answer on while it arrives, and then one more that says how it ended. The answer is not read on
- * while its items are being taken. When it breaks before the first item, nothing is written and the request has failed. So
- * it has when we do not go on, with or without items: the server is not to blame, and is asked again.
+ * Forwards the items of a response as they arrive, with backpressure, and then an end marker. The request fails if the
+ * response is interrupted before its first item, or if mqb cancels it.
  */
-export class StreamedAnswer implements BodySink {
+export class StreamedResponse implements BodySink {
   private readonly exchange: ClientExchange;
-  private readonly setup: StreamSetup;
+  private readonly options: StreamOptions;
   private readonly splitter: Splitter;
   private readonly shared: Metadata;
   private readonly id: string;
   private count = 0;
   private sending: Promise<void> = Promise.resolve();
-  /** Batches of items that are not taken yet. */
+  /** The number of batches being forwarded. */
   private pending = 0;
-  /** Nothing of the answer is passed on any more, but what was. */
+  /** No further items are read. */
   private ended = false;
   private unusable = false;
-  private over = false;
+  private settled = false;
 
-  constructor(exchange: ClientExchange, setup: StreamSetup) {
+  constructor(exchange: ClientExchange, options: StreamOptions) {
     this.exchange = exchange;
-    this.setup = setup;
+    this.options = options;
     const { headers, status, index } = exchange;
     const type = headers["content-type"];
     const format: StreamFormat = formatOfStream(type);
-    this.splitter = createSplitter(format, setup.limit);
-    const asked = setup.batch.metadata(index);
-    this.id = setup.batch.id(index).replaceAll("-", "");
-    const metadata = responseMetadata(status, headers, setup.dropped);
-    metadata.set("correlation_id", asked.get("correlation_id") ?? this.id);
+    this.splitter = createSplitter(format, options.limit);
+    const request = options.batch.metadata(index);
+    this.id = options.batch.id(index).replaceAll("-", "");
+    const metadata = responseMetadata(status, headers, options.dropped);
+    metadata.set("correlation_id", request.get("correlation_id") ?? this.id);
     metadata.set("http_stream_id", this.id);
     metadata.set("http_stream_format", format);
     this.shared = metadata;
     if (headers["content-encoding"] !== undefined && headers["content-encoding"] !== "identity") {
-      this.cannotUse("a streamed answer cannot be compressed", undefined);
+      this.reject("a streamed response must not be compressed", undefined);
     }
   }
 
@@ -83,43 +82,43 @@ export class StreamedAnswer implements BodySink {
   data(chunk: Buffer): void {
     if (this.ended || this.unusable) return;
     try {
-      this.pass(this.splitter.push(chunk));
+      this.forward(this.splitter.push(chunk));
     } catch (error) {
-      if (error instanceof ItemTooLarge) this.pass(error.before);
-      this.cannotUse((error as Error).message, error);
+      if (error instanceof ItemTooLarge) this.forward(error.before);
+      this.reject((error as Error).message, error);
     }
   }
 
   end(): void {
     if (this.ended || this.unusable) return;
-    this.pass(this.splitter.end());
+    this.forward(this.splitter.end());
     this.finish({ http_stream_end: "true" });
   }
 
-  /** The answer broke off, or is none. */
+  /** Reports an interrupted or invalid response. */
   fail(error: unknown): void {
     if (this.ended) return;
-    if (this.count === 0) this.giveUp(error);
+    if (this.count === 0) this.cancel(error);
     else this.finish({ http_stream_end: "true", http_stream_error: describeError(error) });
   }
 
-  /** We do not go on with it. */
-  giveUp(error: unknown): void {
+  /** Fails the request without an end marker. */
+  cancel(error: unknown): void {
     this.ended = true;
     this.done(failed(error));
   }
 
-  private cannotUse(reason: string, cause: unknown): void {
+  private reject(reason: string, cause: unknown): void {
     this.unusable = true;
-    const error = errors.BAD_RESPONSE({ target: this.setup.shown, reason }, { cause });
-    // In a turn of its own: the answer has just begun, or is being read.
+    const error = errors.INVALID_RESPONSE({ target: this.options.display, reason }, { cause });
+    // Deferred, because undici is still calling the handler.
     queueMicrotask(() => {
       this.fail(error);
       this.exchange.abort(error);
     });
   }
 
-  private pass(items: readonly StreamItem[]): void {
+  private forward(items: readonly StreamItem[]): void {
     if (items.length === 0) return;
     const { controller } = this.exchange;
     controller?.pause();
@@ -128,7 +127,7 @@ export class StreamedAnswer implements BodySink {
     this.sending = this.sending.then(async () => {
       await this.send(messages);
       this.pending -= 1;
-      this.exchange.since = this.setup.clock.monotonic();
+      this.exchange.since = this.options.clock.monotonic();
       controller?.resume();
     });
   }
@@ -143,26 +142,26 @@ export class StreamedAnswer implements BodySink {
   }
 
   private async send(messages: readonly Message[]): Promise<void> {
-    if (this.over) return;
+    if (this.settled) return;
     try {
-      const outcomes = await this.setup.stream.send(batchOf(messages), this.setup.signal);
-      const refused = outcomes?.find((one) => one.type === "failed");
-      if (refused) this.notTaken(refused.error);
+      const outcomes = await this.options.stream.send(batchOf(messages), this.options.signal);
+      const failure = outcomes?.find((one) => one.type === "failed");
+      if (failure) this.forwardingFailed(failure.error);
     } catch (error) {
-      this.notTaken(error);
+      this.forwardingFailed(error);
     }
   }
 
-  private notTaken(error: unknown): void {
-    const reason = error ?? new Error("an item was not taken");
-    this.giveUp(reason);
+  private forwardingFailed(error: unknown): void {
+    const reason = error ?? new Error("an item was not accepted");
+    this.cancel(reason);
     this.exchange.abort(reason as Error);
   }
 
   private done(outcome: Outcome): void {
-    if (this.over) return;
-    this.over = true;
-    this.setup.done(outcome);
+    if (this.settled) return;
+    this.settled = true;
+    this.options.done(outcome);
   }
 
   private message({ payload, event, id }: StreamItem): Message {
@@ -170,7 +169,7 @@ export class StreamedAnswer implements BodySink {
     metadata.set("http_stream_index", String(this.count++));
     if (event !== undefined) metadata.set("sse_event", event);
     if (id !== undefined) metadata.set("sse_id", id);
-    // The driver's buffer belongs to the next chunk soon.
+    // Copied because undici reuses its buffer.
     return new Message(Buffer.from(payload), metadata);
   }
 }

@@ -31,8 +31,8 @@ async function streaming(answer: (response: ServerResponse) => void, clock?: Fak
 const request = new Message("ask", new Map([["correlation_id", "c-1"]]));
 const texts = (items: CollectingPublisher): string[] => items.messages.map((message) => message.text());
 
-describe("the items of an answer", () => {
-  it("are passed on before it has ended, with a last one that says so", async () => {
+describe("the items of a streamed response", () => {
+  it("are forwarded as they arrive, followed by an end marker", async () => {
     const open: ServerResponse[] = [];
     await using set = await streaming((response) => {
       response.writeHead(200, { "content-type": "text/event-stream" });
@@ -75,18 +75,18 @@ describe("the items of an answer", () => {
     expect(set.items.messages[0]!.metadata.get("correlation_id")).toBe(plain.id.replaceAll("-", ""));
   });
 
-  it("are none when the answer breaks before the first one: the request has failed", async () => {
+  it("are omitted and the request fails if the response is interrupted before the first", async () => {
     await using set = await streaming((response) => {
       response.writeHead(200, { "content-type": "application/x-ndjson" });
       response.write("hal");
       setImmediate(() => response.destroy());
     });
     const [outcome] = (await set.end.send(batchOf([request]), forever()))!;
-    expect(outcome).toMatchObject({ type: "failed", error: { code: "MQB_HTTP_BROKEN_OFF", kind: "retryable" } });
+    expect(outcome).toMatchObject({ type: "failed", error: { code: "MQB_HTTP_INTERRUPTED", kind: "retryable" } });
     expect(set.items.messages).toEqual([]);
   });
 
-  it("end with one that says what went wrong when the answer breaks later, and the request is accepted", async () => {
+  it("end with an error marker if the response is interrupted later", async () => {
     const open: ServerResponse[] = [];
     await using set = await streaming((response) => {
       response.writeHead(200, { "content-type": "application/x-ndjson" });
@@ -100,10 +100,10 @@ describe("the items of an answer", () => {
     expect(texts(set.items)).toEqual(["1", ""]);
     const { metadata } = set.items.messages[1]!;
     expect(metadata.get("http_stream_end")).toBe("true");
-    expect(metadata.get("http_stream_error")).toMatch(/broke off/);
+    expect(metadata.get("http_stream_error")).toMatch(/was interrupted/);
   });
 
-  it("are not read faster than they are taken", async () => {
+  it("apply backpressure", async () => {
     let written = 0;
     await using set = await streaming((response) => {
       response.writeHead(200, { "content-type": "application/x-ndjson" });
@@ -125,7 +125,7 @@ describe("the items of an answer", () => {
     expect(set.items.messages.length).toBe(401);
   });
 
-  it("may be taken more slowly than a request may take", async () => {
+  it("do not time out under backpressure", async () => {
     const open: ServerResponse[] = [];
     const clock = new FakeClock();
     await using set = await streaming((response) => {
@@ -146,7 +146,7 @@ describe("the items of an answer", () => {
   it.each([
     ["with the signal", true],
     ["with close", false],
-  ])("that are given up %s fail their request: it is not the server that broke off", async (_, bySignal) => {
+  ])("fail their request if canceled %s", async (_, bySignal) => {
     await using set = await streaming((response) => {
       response.writeHead(200, { "content-type": "application/jsonl" }).write("1\n");
     });
@@ -155,12 +155,12 @@ describe("the items of an answer", () => {
     await set.items.collected(1);
     if (bySignal) stop.abort(new Error("grace period"));
     else await set.end.close();
-    const code = bySignal ? "MQB_HTTP_GIVEN_UP" : "MQB_HTTP_CLOSED";
+    const code = bySignal ? "MQB_ABORTED" : "MQB_CLOSED";
     expect(await sending).toMatchObject([{ type: "failed", error: { code } }]);
     expect(texts(set.items)).toEqual(["1"]);
   });
 
-  it("end with one that says so where a later one is too large, without what the URL keeps secret", async () => {
+  it("end with an error marker without URL secrets if one is too large", async () => {
     const open: ServerResponse[] = [];
     const serve = (response: ServerResponse): void => {
       open.push(response.writeHead(200, { "content-type": "application/jsonl" }));
@@ -178,7 +178,7 @@ describe("the items of an answer", () => {
     expect(metadata.get("http_stream_error")).not.toContain("geheim");
   });
 
-  it("fail their request with the error of whoever does not take them", async () => {
+  it("fail their request with the error of their output", async () => {
     await using set = await streaming((response) =>
       response.writeHead(200, { "content-type": "application/jsonl" }).end("1\n2\n3\n"),
     );
@@ -187,18 +187,21 @@ describe("the items of an answer", () => {
     expect(outcome?.type === "failed" && codeOf(outcome.error)).toBe("FULL");
   });
 
-  it("are not made of a compressed answer, nor of one with a bad status", async () => {
+  it("are not created from a compressed or failed response", async () => {
     await using set = await streaming((response) => {
       response.writeHead(200, { "content-encoding": "gzip", "content-type": "application/jsonl" }).end(gzipSync("1\n"));
     });
     const [compressed] = (await set.end.send(batchOf([request]), forever()))!;
-    expect(compressed).toMatchObject({ type: "failed", error: { code: "MQB_HTTP_BAD_RESPONSE", kind: "permanent" } });
+    expect(compressed).toMatchObject({
+      type: "failed",
+      error: { code: "MQB_HTTP_INVALID_RESPONSE", kind: "permanent" },
+    });
     await using bad = await streaming((response) => response.writeHead(503).end("busy"));
-    expect((await bad.end.send(batchOf([request]), forever()))![0]).toMatchObject({ error: { code: "MQB_HTTP_BUSY" } });
+    expect((await bad.end.send(batchOf([request]), forever()))![0]).toMatchObject({ error: { code: "MQB_THROTTLED" } });
     expect([set.items.messages, bad.items.messages]).toEqual([[], []]);
   });
 
-  it("may come for longer than a request may take, as long as they come", async () => {
+  it("reset the timeout", async () => {
     const open: ServerResponse[] = [];
     const clock = new FakeClock();
     await using set = await streaming((response) => {
@@ -217,7 +220,7 @@ describe("the items of an answer", () => {
     await turns(5);
     await clock.advance(1600);
     expect(await sending).toEqual([{ type: "accepted" }]);
-    expect(set.items.messages.at(-1)!.metadata.get("http_stream_error")).toMatch(/did not answer within 1000 ms/);
+    expect(set.items.messages.at(-1)!.metadata.get("http_stream_error")).toMatch(/did not respond within 1000 ms/);
   });
 
   it("reach a stream_buffer, where they are read by their correlation id", async () => {
