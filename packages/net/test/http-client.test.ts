@@ -68,7 +68,7 @@ describe("proxies", () => {
     const get = async (login: string, host = "localhost") => {
       const options = { url: `https://${host}`, tls: { ca_file: files.ca } };
       const client = await open({ ...options, proxy: proxy.url.replace("//", `//${login}`) });
-      return client.request({}).finally(() => client.close());
+      return client.request({});
     };
     expect((await get("u:p@")).body.toString()).not.toContain("proxy-authorization");
     expect(tunnels).toEqual(["localhost:443"]);
