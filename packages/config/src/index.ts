@@ -26,6 +26,7 @@ export type { AppSettings } from "./document/settings.ts";
 export { withSchemasOnce } from "./fields/schemas.ts";
 export type { Install } from "./missing-packages.ts";
 export { namesInRoutes } from "./named.ts";
+export { isSecretName } from "./redact/secret-names.ts";
 export { type RenderOptions, renderProblem } from "./render.ts";
 export { configurationSchema } from "./schema/configuration.ts";
 export { listValues, type ShownValue } from "./show.ts";

@@ -46,6 +46,8 @@ export interface PumpSettings {
   readonly remaining: () => number;
   /** While this returns `true`, no further batch is requested. Call `wake` when it changes. */
   readonly isPaused?: () => boolean;
+  /** Called with each non-empty batch that the input delivers. Must not throw. */
+  readonly onBatch?: (batch: MessageBatch) => void;
   /** Called after a commit advances the source. */
   readonly onProgress: () => void;
   readonly accounting: Accounting;
@@ -211,8 +213,9 @@ export class Pump {
     this.inFlight.batches += 1;
     // With middlewares, `countingConsumer` has already counted them.
     if (plan.input.middlewares.length === 0) accounting.receive(batch.length);
-    if (batch.length === 0) void this.commit(delivery, sequence, undefined);
-    else this.process(delivery, sequence, allowed).catch((error: unknown) => this.stop(toPumpEnd(error)));
+    if (batch.length === 0) return void this.commit(delivery, sequence, undefined);
+    this.settings.onBatch?.(batch);
+    this.process(delivery, sequence, allowed).catch((error: unknown) => this.stop(toPumpEnd(error)));
   }
 
   private async process(delivery: Delivery, sequence: number, allowed: number): Promise<void> {

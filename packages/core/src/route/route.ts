@@ -4,6 +4,7 @@ import type { RoutePlan } from "../config/check-route.ts";
 import { sleep } from "../contract/clock.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { describeError } from "../errors/mqb-error.ts";
+import type { MessageBatch } from "../message/batch.ts";
 import { Accounting } from "./accounting.ts";
 import { createBackoff } from "./backoff.ts";
 import { Connection, type ConnectionSettings, NO_LOAD } from "./connection.ts";
@@ -54,6 +55,7 @@ export class Route {
   private readonly stopping = new AbortController();
   private readonly backoff: ReturnType<typeof createBackoff>;
   private readonly settings: ConnectionSettings;
+  private readonly observers = new Set<(batch: MessageBatch) => void>();
   private resolveDone: (result: RouteResult) => void = () => {};
   private current: RouteState = "idle";
   private connection: Connection | undefined;
@@ -88,6 +90,7 @@ export class Route {
       health,
       remaining,
       isPaused: () => this.isPaused,
+      onBatch: (batch) => this.notifyObservers(batch),
       onProgress,
     };
     this.done = new Promise((resolve) => void (this.resolveDone = resolve));
@@ -153,6 +156,16 @@ export class Route {
   resume(): void {
     this.isPaused = false;
     this.connection?.wake();
+  }
+
+  /**
+   * Calls `observer` synchronously with each batch after the input middlewares and before the handler. The observer must
+   * copy what it retains, because buffers are recycled. An observer that throws is removed.
+   * @returns A function that removes the observer.
+   */
+  observe(observer: (batch: MessageBatch) => void): () => void {
+    this.observers.add(observer);
+    return () => void this.observers.delete(observer);
   }
 
   status(): RouteStatus {
@@ -272,6 +285,18 @@ export class Route {
     this.resolveDone({ outcome, ...(error === undefined ? {} : { error }), accounting, drops });
     if (outcome === "failed") reportStart({ error });
     else reportStart(outcome === "completed" ? "running" : { error: coreErrors.STOPPED({ route: this.name }) });
+  }
+
+  private notifyObservers(batch: MessageBatch): void {
+    if (this.observers.size === 0) return;
+    for (const observer of this.observers) {
+      try {
+        observer(batch);
+      } catch (error) {
+        this.observers.delete(observer);
+        this.bridge.log.warn(`route ${this.name}: an observer failed and was removed: ${describeError(error)}`);
+      }
+    }
   }
 
   private delivered(): number {

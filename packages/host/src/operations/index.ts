@@ -22,4 +22,5 @@ export {
   routesList,
 } from "./routes.ts";
 export { stateCheck, stateRepair } from "./state/state.ts";
+export { routeTap } from "./tap.ts";
 export { verify } from "./verify.ts";

@@ -11,6 +11,7 @@ import { announceRoutes } from "../instances/announce.ts";
 import type { Measurements } from "../metrics/exposition.ts";
 import { startMetricsServer } from "../metrics/server.ts";
 import { type Changes, RouteSet, type SupervisedRoute } from "./route-set.ts";
+import { Tap } from "./tap.ts";
 import { watchForChanges } from "./watch.ts";
 
 const STOP_TIMEOUT_MS = 10_000;
@@ -41,6 +42,7 @@ interface Session {
 /** Runs the routes of the host's configuration and changes them at runtime. Changes are applied one at a time. */
 export class Supervisor {
   private readonly context: HostContext;
+  private readonly taps = new Map<string, Tap>();
   private session: Session | undefined;
   private queue: Promise<unknown> = Promise.resolve();
   private pending = 0;
@@ -82,6 +84,7 @@ export class Supervisor {
       });
     } finally {
       this.session = undefined;
+      for (const tap of this.taps.values()) tap.close();
       for (const cleanup of cleanups) await cleanup();
     }
   }
@@ -120,6 +123,15 @@ export class Supervisor {
     if (!route || route.hasEnded) throw hostErrors.NOT_RUNNING({ what: `route ${name}` });
     if (paused) route.pause();
     else route.resume();
+  }
+
+  /** Starts or continues sampling a route's messages. The tap's cursor survives a restart of the route. */
+  tap(name: string): Tap {
+    const { route } = this.get(name);
+    const tap = this.taps.get(name) ?? new Tap(this.context.clock);
+    this.taps.set(name, tap);
+    tap.attach(route);
+    return tap;
   }
 
   /**

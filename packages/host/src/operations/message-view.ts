@@ -1,0 +1,49 @@
+import { isUtf8 } from "node:buffer";
+import { isSecretName, type Redactor } from "@mqb/config";
+import type { Metadata } from "@mqb/core/plugin";
+import * as z from "zod";
+import { verbatim } from "../operation.ts";
+import { MAX_PAYLOAD_BYTES, REDACTION_MARGIN } from "../supervisor/tap.ts";
+
+export const messageViewSchema = z.object({
+  payload: verbatim(z.string()),
+  encoding: z.enum(["utf8", "base64"]),
+  size: z.number().describe("The length of the complete payload in bytes"),
+  truncated: z.boolean(),
+  metadata: z.record(z.string(), z.string()),
+});
+
+/**
+ * Prepares a message for display: truncated, and with known secrets and credential headers redacted.
+ * @param size The length of the payload, if `payload` is only its start.
+ */
+export function toMessageView(
+  payload: Uint8Array,
+  metadata: Metadata,
+  redactor: Redactor,
+  size = payload.length,
+): z.input<typeof messageViewSchema> {
+  const truncated = size > MAX_PAYLOAD_BYTES + REDACTION_MARGIN;
+  let bytes = Buffer.from(payload.subarray(0, MAX_PAYLOAD_BYTES + REDACTION_MARGIN));
+  const text = bytes.toString();
+  const redacted = redactor.text(text);
+  // A binary payload that contains a secret is shown as text, because the secret was found in its decoded form.
+  if (redacted !== text) bytes = Buffer.from(redacted);
+  if (truncated) bytes = bytes.subarray(0, characterStart(bytes, Math.max(0, bytes.length - REDACTION_MARGIN)));
+  const encoding = isUtf8(bytes) ? "utf8" : "base64";
+  const entries = [...metadata].filter(([key]) => key !== "__proto__");
+  return {
+    payload: bytes.toString(encoding),
+    encoding,
+    size,
+    truncated,
+    metadata: Object.fromEntries(entries.map(([key, value]) => [key, isSecretName(key) ? "***" : value])),
+  };
+}
+
+/** Moves `offset` back over UTF-8 continuation bytes. */
+function characterStart(bytes: Uint8Array, offset: number): number {
+  let start = offset;
+  while (start > 0 && offset - start < 3 && (bytes[start]! & 0xc0) === 0x80) start -= 1;
+  return start;
+}
