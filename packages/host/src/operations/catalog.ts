@@ -14,7 +14,18 @@ const ENDPOINTS_BY_CATEGORY: Readonly<Record<string, readonly string[]>> = {
   broker: ["amqp", "aws", "ibmmq", "kafka", "memory", "mqtt", "nats", "redis_streams", "zeromq"],
   database: ["clickhouse", "mongodb", "mysql_cdc", "postgres_cdc", "sled", "sqlx"],
   storage: ["dir_spool", "file", "object_store"],
-  http: ["grpc", "http", "http_bulk", "websocket"],
+  http: [
+    "elasticsearch",
+    "grpc",
+    "http",
+    "http_bulk",
+    "meilisearch",
+    "openai_chat",
+    "openai_embeddings",
+    "qdrant",
+    "typesense",
+    "websocket",
+  ],
   structural: ["null", "response", "static", "stream_buffer"],
 };
 
