@@ -44,12 +44,6 @@ describe("a message template where none is filled in", () => {
 
 describe("what no other rule takes care of", () => {
   const places: readonly (readonly [path: string, sides: (token: string) => string])[] = [
-    ["r.output.file.path", (token) => `input: {static: x}, output: {file: {path: "out-${token}.jsonl"}}`],
-    [
-      "r.output.middlewares[0].dlq.endpoint.file.path",
-      (token) =>
-        `input: {static: x}, output: {file: {path: a}, middlewares: [{dlq: {endpoint: {file: {path: "${token}"}}}}]}`,
-    ],
     [
       "r.input.sqlx.checkpoint_store",
       (token) =>

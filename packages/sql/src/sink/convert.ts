@@ -81,3 +81,10 @@ export function jsonStringsOf(field: string, types: FieldTypes): "parse" | "keep
   if (type?.kind === "json") return type.serialized ? "parse" : "keep";
   return type?.kind === "array" ? "keep" : undefined;
 }
+
+/** Whether a timestamp that fits its inferred type needs no further check, which saves parsing it twice. */
+export function isFullyChecked(field: string, { coercion }: ColumnInfo, types: FieldTypes): boolean {
+  const type = types.inferred.get(field);
+  if (type?.kind !== "timestamp" || coercion?.type !== "time") return false;
+  return coercion.scale >= type.precision && !coercion.dropsDate && !(type.utc && coercion.dropsZone);
+}

@@ -5,7 +5,7 @@ import type { ColumnInfo } from "../contract.ts";
 import { errors } from "../errors.ts";
 import { isJsonNull } from "../json-nulls.ts";
 import { ColumnMap, type Mapping } from "./column-map.ts";
-import { type Converter, converterFor, type FieldTypes, jsonStringsOf } from "./convert.ts";
+import { type Converter, converterFor, type FieldTypes, isFullyChecked, jsonStringsOf } from "./convert.ts";
 import type { ValueTaker } from "./encoded-row.ts";
 import { kindAt, Members } from "./members.ts";
 import { payloadAt } from "./rows.ts";
@@ -31,6 +31,7 @@ interface Check {
   readonly index: number;
   readonly field: string;
   readonly convert: Converter | undefined;
+  readonly isCoerced: boolean;
 }
 
 /** Maps the fields of a JSON object to columns. Holds one record at a time: call `read` again after an `await`. */
@@ -148,7 +149,8 @@ export class RecordReader {
       const field = this.members.shape.names[mapping.members[index]!];
       if (field === undefined) return [];
       const convert = types && converterFor(field, column, types);
-      return convert || column.coercion ? { index, field, convert } : [];
+      const isCoerced = column.coercion !== undefined && !(types && isFullyChecked(field, column, types));
+      return convert || isCoerced ? { index, field, convert, isCoerced } : [];
     });
     this.checks.set(mapping, checks);
     return checks;
@@ -157,7 +159,7 @@ export class RecordReader {
   private adapt({ columns, members }: Mapping, checks: readonly Check[], batch: MessageBatch, index: number): void {
     const { bytes } = this;
     const context = this.contextOf(batch, index);
-    for (const { index: i, field, convert } of checks) {
+    for (const { index: i, field, convert, isCoerced } of checks) {
       const start = this.members.starts[members[i]!]!;
       const end = this.members.ends[members[i]!]!;
       const kind = kindAt(bytes, start);
@@ -170,7 +172,9 @@ export class RecordReader {
         const converted = convert?.(kind, bytes, start, end);
         replacement = converted
           ? (adaptValue(column, converted.kind, converted.bytes, 0, converted.bytes.length, context) ?? converted)
-          : column.coercion && adaptValue(column, kind, bytes, start, end, context);
+          : isCoerced
+            ? adaptValue(column, kind, bytes, start, end, context)
+            : undefined;
       }
       if (replacement) (this.replacements ??= new Map()).set(i, replacement);
     }
