@@ -38,6 +38,8 @@ export interface MirrorSetup {
 }
 
 const DEFAULT_REFRESH_INTERVAL_MS = 10_000;
+/** Half of the events that the journal of a SQL sink retains to recognize a replay. */
+const MAX_REPLAYED_EVENTS = 50_000;
 
 /**
  * `consume: mirror`. Alternates between copying the tables that need it and streaming changes.
@@ -140,6 +142,8 @@ export class MirrorConsumer implements Consumer {
           if (this.nacks === nacksBefore) this.nacks += dispositions?.some(isNack) ? 1 : 0;
           else if (!dispositions?.every(isNack)) await this.invalidateKeylessTables();
           await delivery.commit(dispositions);
+          if (this.streaming) this.setup.state.confirm(this.streaming.confirmed);
+          await this.setup.state.save();
         } finally {
           this.inFlight--;
           this.changed.notify();
@@ -214,7 +218,18 @@ export class MirrorConsumer implements Consumer {
 
   private async stream(): Promise<void> {
     const { source, state } = this.setup;
-    const stream = await source.openStream((table, position) => state.includes(table, position));
+    const transaction = { position: -1n, keylessEvents: new Map<string, number>() };
+    const stream = await source.openStream((table, position) => {
+      if (state.includes(table, position)) return true;
+      if (table.keyColumns.length > 0) return false;
+      // A restart replays a transaction from its start, which duplicates keyless rows unless the sink recognizes them.
+      if (transaction.position !== position) transaction.keylessEvents.clear();
+      transaction.position = position;
+      const count = (transaction.keylessEvents.get(sourceTableName(table)) ?? 0) + 1;
+      transaction.keylessEvents.set(sourceTableName(table), count);
+      if (count === MAX_REPLAYED_EVENTS) state.forbidReplay(table, position);
+      return false;
+    });
     this.phase = this.streaming = stream;
     this.scheduleRefresh(stream);
   }

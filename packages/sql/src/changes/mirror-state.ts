@@ -32,6 +32,8 @@ export class MirrorState {
   /** No state was stored, as on the first start. */
   readonly isNew: boolean;
   private readonly entries = new Map<string, Entry>();
+  /** Tables that are stored as incomplete until the stream confirms this position. */
+  private readonly unreplayable = new Map<string, bigint>();
   private readonly checkpoint: ChangeCheckpoint | undefined;
   private readonly session: Map<string, unknown>;
   private readonly server: string;
@@ -96,6 +98,17 @@ export class MirrorState {
     this.set(sourceTableName(table), { position, parts: table.parts.map(digest) });
   }
 
+  /** Makes a restart copy the table again, unless the transaction at `position` is confirmed first. */
+  forbidReplay(table: SourceTable, position: bigint): void {
+    this.unreplayable.set(sourceTableName(table), position);
+    this.isDirty = true;
+  }
+
+  confirm(confirmed: bigint): void {
+    for (const [name, position] of this.unreplayable)
+      if (position <= confirmed) this.isDirty = this.unreplayable.delete(name);
+  }
+
   /** Compares the catalog with the state, and returns the tables that need a copy. */
   reconcile(tables: readonly MirrorTable[]): MirrorTable[] {
     const listed = new Set(tables.map(sourceTableName));
@@ -120,7 +133,7 @@ export class MirrorState {
       const tables = Array.from(this.entries, ([name, { position, parts }]) => ({
         name,
         parts,
-        ...(position !== undefined && { position: String(position) }),
+        ...(position !== undefined && !this.unreplayable.has(name) && { position: String(position) }),
       }));
       const document: Document = { server: this.server, tables };
       this.session.set(SESSION_KEY, document);

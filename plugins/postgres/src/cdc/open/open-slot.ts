@@ -44,7 +44,8 @@ function logCreation({ config, context, slot, target }: Resources, lsn: bigint, 
   const created = `created the replication slot "${slot}" of ${target} at ${formatLsn(lsn)}`;
   if (config.tables != null && !config.temporary_slot) {
     const drop = `SELECT pg_drop_replication_slot('${slot}'); DROP PUBLICATION "${publicationsOf(config).join('", "')}";`;
-    return context.log.warn(`${created}. The server retains its log for this slot until you run: ${drop}`);
+    context.log.warn(`${created}. The server retains its log for this slot until you run: ${drop}`);
+    return;
   }
   const gap = `${created}; earlier changes are not captured`;
   const advice = "set create_slot: false so that a lost slot is an error";
