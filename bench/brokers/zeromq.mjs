@@ -1,8 +1,8 @@
 import { createRequire } from "node:module";
 
 const zmq = createRequire(new URL("../../plugins/zeromq/package.json", import.meta.url))("zeromq");
-const FRONT = "tcp://127.0.0.1:29332";
-const BACK = "tcp://127.0.0.1:29333";
+/** Holds the addresses of the proxy, so that the plain loop inherits them. */
+const { env } = process;
 /** The connector's default `internal_buffer_size`. */
 const HIGH_WATER_MARK = 128;
 let proxy;
@@ -16,15 +16,17 @@ export default {
   messages: 300_000,
   async create() {
     proxy = new zmq.Proxy(new zmq.Pull({ receiveHighWaterMark: 0 }), new zmq.Push({ linger: 0 }));
-    await proxy.frontEnd.bind(FRONT);
-    await proxy.backEnd.bind(BACK);
+    await proxy.frontEnd.bind("tcp://127.0.0.1:*");
+    await proxy.backEnd.bind("tcp://127.0.0.1:*");
+    env.MQB_BENCH_FRONT = proxy.frontEnd.lastEndpoint;
+    env.MQB_BENCH_BACK = proxy.backEnd.lastEndpoint;
     running = proxy.run();
-    return { input: { zeromq: { url: BACK } }, output: { zeromq: { url: FRONT } } };
+    return { input: { zeromq: { url: env.MQB_BENCH_BACK } }, output: { zeromq: { url: env.MQB_BENCH_FRONT } } };
   },
   async remove() {
     // The proxy handles the termination only while it is not blocked in a send.
     const discard = new zmq.Pull({ receiveHighWaterMark: 0 });
-    discard.connect(BACK);
+    discard.connect(env.MQB_BENCH_BACK);
     proxy.terminate();
     await running;
     discard.close();
@@ -32,14 +34,14 @@ export default {
   async write(_name, batches) {
     const socket = new zmq.Push({ immediate: true, sendHighWaterMark: HIGH_WATER_MARK });
     const destroyed = new Promise((resolve) => socket.events.on("end", resolve));
-    socket.connect(FRONT);
+    socket.connect(env.MQB_BENCH_FRONT);
     for (const batch of batches) for (const payload of batch) await socket.send(["{}", payload]);
     socket.close();
     await destroyed;
   },
   async read(_name, store) {
     const socket = new zmq.Pull({ receiveHighWaterMark: HIGH_WATER_MARK });
-    socket.connect(BACK);
+    socket.connect(env.MQB_BENCH_BACK);
     for (;;) {
       const payloads = [];
       do payloads.push((await socket.receive())[1]);

@@ -1,7 +1,7 @@
 // Responses that no emulator produces, from a scripted HTTP server.
 import { createHash } from "node:crypto";
 import { once } from "node:events";
-import { createServer } from "node:http";
+import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { json } from "node:stream/consumers";
 import { FakeClock, fakeContext, messages } from "@mqb/testkit";
@@ -15,12 +15,13 @@ const denied = { __type: "com.amazonaws.sqs#AccessDenied", message: "denied" };
 
 async function scripted(responses: Record<string, object>) {
   const requests: { action: string; body: unknown; authorization: string }[] = [];
-  const server = createServer(async (request, response) => {
+  const respond = async (request: IncomingMessage, response: ServerResponse) => {
     const action = String(request.headers["x-amz-target"]).replace("AmazonSQS.", "");
     requests.push({ action, body: await json(request), authorization: request.headers.authorization! });
     const body = responses[action] ?? {};
     response.writeHead("__type" in body ? 403 : 200).end(JSON.stringify(body));
-  });
+  };
+  const server = createServer((request, response) => void respond(request, response));
   await once(server.listen(0, "127.0.0.1"), "listening");
   onTestFinished(() => void server.close());
   const endpoint_url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
