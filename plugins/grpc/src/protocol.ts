@@ -113,7 +113,7 @@ export function bridgePath(method: "Publish" | "PublishBatch" | "Subscribe" | "A
   return `/mqbridge.Bridge/${method}`;
 }
 
-export function valueOf(entries: Entries | undefined, key: string): string | undefined {
+export function entryValue(entries: Entries | undefined, key: string): string | undefined {
   return entries?.findLast((entry) => entry.key === key)?.value;
 }
 

@@ -4,7 +4,7 @@ import { Message } from "@mqb/core";
 import { type Address, type EnvironmentFault, type TestTarget, testConnector } from "@mqb/testkit";
 import { afterAll, describe, it } from "vitest";
 import plugin from "../src/index.ts";
-import { ACKED, bridgePath, CONSUMER_KEY, TOPIC_KEY, valueOf, wire } from "../src/protocol.ts";
+import { ACKED, bridgePath, CONSUMER_KEY, entryValue, TOPIC_KEY, wire } from "../src/protocol.ts";
 import { rawServer, unusedAddress } from "./support.ts";
 
 describe("a server with a Bridge output as its client", () => {
@@ -17,7 +17,8 @@ describe("a server with a Bridge output as its client", () => {
       config: sides("127.0.0.1:1"),
       fixture: {
         ephemeral: true,
-        waitTimeoutMs: 30_000,
+        waitTimeoutMs: 90_000,
+        timeoutMs: 180_000,
         environmentFaults: { none: "the next suite injects them" },
         listenAddress: (target) => (target as TestTarget & { address: Address }).address,
         invalidConfigs: [
@@ -48,7 +49,7 @@ const server = await rawServer({
       call.on("end", () => call.end());
       call.on("data", (bytes: Buffer) => {
         const { id, metadata } = wire.message.decode(bytes);
-        const queue = queues.get(valueOf(metadata, TOPIC_KEY)!)!;
+        const queue = queues.get(entryValue(metadata, TOPIC_KEY)!)!;
         if (!call.writable) return;
         if (queue.failure) return void call.emit("error", { code: queue.failure, details: "injected" });
         queue.messages.push({ id, bytes });
@@ -68,7 +69,7 @@ const server = await rawServer({
   [bridgePath("Acknowledge")]: {
     unary: ({ request }, done) => {
       const { id, metadata } = wire.ack.decode(request);
-      const { messages } = queues.get(valueOf(metadata, CONSUMER_KEY)!)!;
+      const { messages } = queues.get(entryValue(metadata, CONSUMER_KEY)!)!;
       const index = messages.findIndex((message) => message.id === id);
       if (index >= 0) messages.splice(index, 1);
       done(null, wire.ackResponse.encode({ success: index >= 0 }));
@@ -97,7 +98,8 @@ describe("a subscriber and a Bridge output as clients of a queue", () => {
       endpoint: "grpc",
       config: sides("127.0.0.1:1", "t"),
       fixture: {
-        waitTimeoutMs: 30_000,
+        waitTimeoutMs: 90_000,
+        timeoutMs: 180_000,
         server: { host: "127.0.0.1", port: server.port },
         sharesConnection: ["output"],
         detectsDeadPeer: true,

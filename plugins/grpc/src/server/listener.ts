@@ -14,13 +14,13 @@ import {
   bridgePath,
   CONSUMER_KEY,
   type Codec,
+  entryValue,
   NACKED,
   type PublishResponse,
   REFLECTION_PATHS,
   type ReflectionRequest,
   type ReflectionResponse,
   TOPIC_KEY,
-  valueOf,
   wire,
 } from "../protocol.ts";
 import { reflect } from "../reflection.ts";
@@ -149,7 +149,7 @@ export class Listener {
   }
 
   private topicOf(message: BridgeMessage, respond: Respond): Topic | undefined {
-    const name = topicName(valueOf(message.metadata, TOPIC_KEY));
+    const name = topicName(entryValue(message.metadata, TOPIC_KEY));
     const topic = this.find(name);
     if (!topic) respond(nacked(message.id, `No route for topic '${name}'`));
     return topic;
@@ -204,7 +204,7 @@ export class Listener {
     { request },
     done,
   ) => {
-    const consumerId = valueOf(request.metadata, CONSUMER_KEY) ?? "";
+    const consumerId = entryValue(request.metadata, CONSUMER_KEY) ?? "";
     const success = [...this.topics.values()].some(({ subscribers }) => subscribers.acknowledge(consumerId, request));
     done(null, success ? { success } : { success, error: "Unknown consumer or message" });
   };

@@ -115,7 +115,10 @@ export class Subscribers {
     if (blocks === (cancelLagTimer !== undefined) && !(blocks && progressed)) return;
     cancelLagTimer?.();
     subscriber.cancelLagTimer = undefined;
-    if (!blocks) return this.onProgress?.();
+    if (!blocks) {
+      this.onProgress?.();
+      return;
+    }
     subscriber.cancelLagTimer = this.context.clock.timer(LAG_TIMEOUT_MS, () => {
       const details = `subscriber ${JSON.stringify(subscriber.id)} made no progress for ${LAG_TIMEOUT_MS} ms`;
       this.context.log.warn(`${this.target}: ${details} and was disconnected`);

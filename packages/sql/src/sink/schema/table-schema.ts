@@ -1,3 +1,4 @@
+import { framingError } from "@mqb/json";
 import {
   CHANGE_METADATA,
   type ColumnDescription,
@@ -130,7 +131,9 @@ export class TableSchema {
     if (columns.length === 0) {
       // A truncate event has no fields, and an absent table has no rows to remove.
       if (!batch || hasOnlyTruncates(batch)) return;
-      throw errors.DEFINITION({ target, reason: "the messages are not JSON objects with at least one field" });
+      const framed = batch.length > 0 ? framingError(batch.payload(0)) : undefined;
+      const reason = framed?.message ?? "the messages are not JSON objects with at least one field";
+      throw errors.DEFINITION({ target, reason });
     }
     const { extra_column: extra } = config;
     if (extra != null && !columns.some(({ name }) => name === extra))
