@@ -16,8 +16,6 @@ export interface Row {
   readonly never: readonly string[];
   /** Packages that are not installed. */
   readonly without: readonly string[];
-  /** What must be there for it to be found: `@mqb/x`, or `@mqb/x name`. */
-  readonly needs?: string;
   /** It is found when the route starts; the test that shows it. */
   readonly start?: string;
 }
@@ -29,7 +27,6 @@ interface Written extends Readonly<Partial<Record<Level, readonly string[]>>> {
   readonly whole?: "route" | "document";
   readonly never?: readonly string[];
   readonly without?: readonly string[];
-  readonly needs?: string;
   readonly start?: string;
 }
 
@@ -46,7 +43,7 @@ export function readRows(): Row[] {
 }
 
 function readRow(row: Written, section: string): Row {
-  const { what, never = [], without = [], needs, start } = row;
+  const { what, never = [], without = [], start } = row;
   const level = LEVELS.find((one) => row[one])!;
   const names = row[level]!;
   const document = documentOf(row);
@@ -58,7 +55,6 @@ function readRow(row: Written, section: string): Row {
     names,
     never,
     without,
-    ...(needs === undefined ? {} : { needs }),
     ...(start === undefined ? {} : { start }),
   };
 }

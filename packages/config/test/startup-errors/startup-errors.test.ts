@@ -3,13 +3,11 @@ import type { Registry } from "@mqb/core";
 import { describe, expect, it } from "vitest";
 import { checkConfiguration, loadConfiguration, renderProblem } from "../../src/index.ts";
 import { registryWithStubs } from "../stubs/registry.ts";
-import { isHere, workspacePlugins } from "../stubs/workspace.ts";
 import { type Row, readRows } from "./row.ts";
 
 const DEFAULTS = { concurrency: 1, batch_size: 1024 };
 
 const rows = readRows();
-const plugins = workspacePlugins();
 // To load every plugin takes its time, which is not that of the first test.
 const registries = new Map<string, Promise<Registry>>([["", Promise.resolve(await registryWithStubs())]]);
 
@@ -28,9 +26,8 @@ function namesAll(line: string, names: readonly string[]): boolean {
   return names.every((name) => lower.includes(name.toLowerCase()));
 }
 
-const decided = rows.filter((row) => row.needs === undefined && row.start === undefined);
+const decided = rows.filter((row) => row.start === undefined);
 const atStart = rows.filter((row) => row.start !== undefined);
-const later = rows.filter((row) => row.needs !== undefined);
 
 describe(`mistakes in a configuration: ${decided.length} that the check finds`, () => {
   it("are 317, and no two of a section have the same name", () => {
@@ -53,12 +50,5 @@ describe(`${atStart.length} mistakes that only the start of a route can find`, (
   it.each(atStart)("$what: shown by $start", ({ start, names }) => {
     const test = readFileSync(new URL(`../../../../${start}`, import.meta.url), "utf8");
     for (const name of names) expect(test).toContain(name);
-  });
-});
-
-describe(`${later.length} mistakes that nothing here can find yet`, () => {
-  const waiting = [...new Set(later.map((row) => row.needs!))].sort();
-  it.each(waiting)("wait for %s: take `needs` off their rows when that is here", (needs) => {
-    expect(isHere(needs, plugins)).toBe(false);
   });
 });

@@ -35,12 +35,3 @@ export function workspacePlugins(): WorkspacePlugin[] {
     return manifest ? [{ name, folder, manifest }] : [];
   });
 }
-
-/** Whether the workspace has what `@mqb/x` or `@mqb/x name` stands for: a plugin, or one of the names that it brings. */
-export function isHere(what: string, plugins: readonly WorkspacePlugin[]): boolean {
-  const [packageName, name] = what.split(" ");
-  const found = plugins.find((one) => one.name === packageName);
-  if (!found || name === undefined) return found !== undefined;
-  const { endpoints, middlewares, stores } = found.manifest;
-  return [...endpoints, ...middlewares, ...stores].includes(name);
-}
