@@ -1,15 +1,13 @@
 // node bench/brokers.mjs NAME [--messages N] [--runs N] [--stall-seconds N]
-// Measures a broker connector through the adapter bench/brokers/NAME.mjs. See "Brokers" in README.md.
+// Measures a broker connector through the adapter bench/brokers/NAME.mjs.
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
-import { cacheFolder } from "./harness/cache.mjs";
-import { CLI } from "./harness/contenders.mjs";
+import { CLI, here, PYTHON } from "./paths.mjs";
 
 /**
  * The default export of an adapter. `name` is a unique queue, topic or stream name.
@@ -26,10 +24,8 @@ import { CLI } from "./harness/contenders.mjs";
 
 const BATCH_SIZE = 1024;
 const LINE_BYTES = 200;
-const TRANSFER_TIMEOUT_MS = 120_000;
+const TRANSFER_TIMEOUT_MS = 60_000;
 const NEWLINE = Buffer.from("\n");
-const PYTHON = join(cacheFolder(), "peers", "bin", "python");
-const here = (path) => fileURLToPath(new URL(path, import.meta.url));
 
 const { values: flags, positionals } = parseArgs({
   allowPositionals: true,
@@ -37,6 +33,7 @@ const { values: flags, positionals } = parseArgs({
     messages: { type: "string" },
     runs: { type: "string", default: "3" },
     "stall-seconds": { type: "string", default: "8" },
+    json: { type: "boolean" },
     // Internal: runs the plain loop in a child process, so that every contender pays for its startup.
     loop: { type: "string" },
   },
@@ -73,16 +70,17 @@ async function main() {
     if (!peerFailure) await measure("mq-bridge").catch((error) => (peerFailure = error.message));
   }
 
-  console.log(`${broker}: ${total} messages of ${LINE_BYTES - 1} bytes, messages/s, median of ${flags.runs}\n`);
-  console.log(`| | mqb | plain loop | mq-bridge | mqb ÷ loop | mqb ÷ mq-bridge |\n${"| --- ".repeat(6)}|`);
-  for (const direction of ["write", "read"]) {
-    const rates = Object.values(samples).map((list) => median(list.map((sample) => sample[direction])));
-    const ratios = rates.slice(1).map((rate) => (rate ? (rates[0] / rate).toFixed(2) : "-"));
-    console.log(`| ${[direction, ...rates.map((rate) => rate?.toFixed(0) ?? "-"), ...ratios].join(" | ")} |`);
-  }
-  if (peerFailure) console.log(`\nmq-bridge: ${peerFailure}`);
-  const { peakMiB, published } = await withDestination((to) => stall(to, source, join(folder, "stalled.pipe")));
-  console.log(`\nStalled sink: peak RSS ${peakMiB} MiB while ${published} messages were published`);
+  const rates = (direction) =>
+    Object.fromEntries(
+      Object.entries(samples).map(([name, list]) => [name, median(list.map((one) => Math.round(one[direction])))]),
+    );
+  const { peakMiB: stalledMiB } = await withDestination((to) => stall(to, source, join(folder, "stalled.pipe")));
+  const result = { write: rates("write"), read: rates("read") };
+  if (peerFailure) console.error(`mq-bridge: ${peerFailure}`);
+  if (flags.json) return console.log(JSON.stringify({ ...result, stalledMiB }));
+  console.log(`${broker}: ${total} messages of ${LINE_BYTES - 1} bytes, messages/s, median of ${flags.runs}`);
+  console.table(result);
+  console.log(`Peak memory with a stalled sink: ${stalledMiB} MiB`);
 }
 
 async function withDestination(use) {
@@ -122,15 +120,14 @@ async function stall(destination, source, pipe) {
   const held = fs.openSync(pipe, "r+");
   const reader = start("mqb", "read", destination, pipe);
   const [batch] = batchesOf(source);
-  let published = 0;
   function* live() {
-    for (; reader.seconds() < Number(flags["stall-seconds"]); published += batch.length) yield batch;
+    while (reader.seconds() < Number(flags["stall-seconds"])) yield batch;
   }
   try {
     await adapter.write(destination.name, live());
     if (!reader.running()) throw reader.failure();
     const status = fs.readFileSync(`/proc/${reader.pid}/status`, "utf8");
-    return { peakMiB: Math.round(Number(/^VmHWM:\s+(\d+) kB/m.exec(status)[1]) / 1024), published };
+    return { peakMiB: Math.round(Number(/^VmHWM:\s+(\d+) kB/m.exec(status)[1]) / 1024) };
   } finally {
     await reader.kill();
     fs.closeSync(held);
@@ -165,8 +162,8 @@ function commandLine(contender, direction, { name, input, output }, path) {
   const config = `${path}.yaml`;
   fs.writeFileSync(config, JSON.stringify(contender === "mqb" ? { routes: { [name]: route } } : { [name]: route }));
   return contender === "mqb"
-    ? [process.execPath, CLI, "--config", config, "--plugin", here(`../plugins/${broker}`), "--no-ui", "--no-metrics"]
-    : [PYTHON, here("peers/original.py"), config, name];
+    ? [process.execPath, CLI, "--config", config, "--no-ui", "--no-metrics"]
+    : [PYTHON, here("peers/mq_bridge_route.py"), config, name];
 }
 
 function runLoop(direction, name, path) {

@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import s3, { client } from "./brokers/object-store.mjs";
-import { CLI } from "./harness/contenders.mjs";
+import { CLI } from "./paths.mjs";
 
 const LIMIT_MIB = 200;
 const PART_MIB = 32;

@@ -1,4 +1,4 @@
-"""measure.py COMMAND ARG...: runs a command once and prints what the system says of it, as one JSON object.
+"""measure.py COMMAND ARG...: runs a command once and prints its resource usage, as one JSON object.
 
 wall, user and sys in seconds, rss (the peak, of the largest single process) in bytes, the exit code, and what the
 command printed. The numbers come from wait4, so they are those of this one command and of what it waited for. Python
@@ -12,13 +12,13 @@ import sys
 import tempfile
 import time
 
-with tempfile.TemporaryFile() as said:
+with tempfile.TemporaryFile() as output:
     began = time.perf_counter()
-    child = subprocess.Popen(sys.argv[1:], stdin=subprocess.DEVNULL, stdout=said, stderr=subprocess.STDOUT)
+    child = subprocess.Popen(sys.argv[1:], stdin=subprocess.DEVNULL, stdout=output, stderr=subprocess.STDOUT)
     _, status, usage = os.wait4(child.pid, 0)
     wall = time.perf_counter() - began
-    said.seek(0)
-    text = said.read().decode(errors="replace")
+    output.seek(0)
+    text = output.read().decode(errors="replace")
 
 print(
     json.dumps(

@@ -1,84 +1,194 @@
-// node bench/run.mjs: runs the cases and prints a Markdown table. README.md says what the figures mean.
-import { writeFileSync } from "node:fs";
-import { cpus, loadavg, totalmem } from "node:os";
+// `pnpm bench [--rows N] [--runs N] [--brokers NAME,…]` measures the packed CLI and writes RESULTS.md and results.svg.
+import { execFileSync } from "node:child_process";
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { availableParallelism, cpus } from "node:os";
+import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { cases } from "./cases.mjs";
-import { inputs } from "./harness/cache.mjs";
-import { versions } from "./harness/contenders.mjs";
-import { selfMeasured, selfMeasuredHead, selfMeasuredRows } from "./harness/in-process.mjs";
-import { compete } from "./harness/measure.mjs";
-import { tableHead, tableRows } from "./harness/report.mjs";
-import { stalled, stalledHead, stalledRows } from "./harness/stalled.mjs";
+import { bootstrap } from "../scripts/bootstrap.mjs";
+import { withServices } from "../scripts/testing/services.mjs";
+import { CACHE, here, PYTHON } from "./paths.mjs";
+import { chart, page } from "./report.mjs";
 
-const KINDS = { ours: "ours", floors: "floor", peers: "peer" };
-const USAGE = `usage: node bench/run.mjs [--rows 1000000] [--runs 5] [--only NAME,…] [--json FILE]
-
-  --only  names of cases and of kinds: ${Object.keys(KINDS).join(", ")}; a kind alone means every case
-  cases   ${cases.map(({ name }) => name).join(" ")}`;
-
-const options = readArguments();
-const versionsOfAll = versions();
-const results = [];
-const named = Object.entries(versionsOfAll).map(([name, version]) => `${name} ${version.replace(/^mqb /, "")}`);
-console.log(`${named.join(", ")}; ${cpus().length} × ${cpus()[0]?.model}, ${Math.round(totalmem() / 2 ** 30)} GiB`);
-
-const MEASURES = {
-  process: { head: tableHead, measure: compete, rows: tableRows },
-  self: { head: selfMeasuredHead, measure: selfMeasured, rows: selfMeasuredRows },
-  stalled: { head: stalledHead, measure: stalled, rows: stalledRows },
+/** The server that each adapter in brokers/ needs, if any. */
+const BROKERS = {
+  amqp: "rabbitmq",
+  aws: "elasticmq",
+  clickhouse: "clickhouse",
+  "dir-spool": undefined,
+  grpc: undefined,
+  "http-bulk": "meilisearch",
+  kafka: "kafka",
+  mongodb: "mongodb",
+  mqtt: "mosquitto",
+  nats: "nats",
+  "object-store": "minio",
+  redis: "redis",
+  sled: undefined,
+  zeromq: undefined,
 };
-for (const [kind, { head, measure, rows }] of Object.entries(MEASURES)) {
-  const chosen = cases.filter((one) => (one.measure ?? "process") === kind && options.wants(one.name));
-  if (chosen.length > 0) console.log(`\n${head}`);
-  for (const one of chosen) {
-    const data = await inputs(one.rows ?? options.rows * (one.times ?? 1));
-    const contenders = one.contenders(data).filter((contender) => options.kinds.includes(contender.kind));
-    const load = loadavg()[0];
-    const found = await measure(contenders, options.runs, data);
-    if (found.length > 0) console.log(rows(one.name, found));
-    for (const { contender, samples, verdict } of found) {
-      results.push({ case: one.name, rows: data.rows, who: contender.name, verdict, load, samples });
-    }
-  }
-}
-if (options.json) writeFileSync(options.json, `${JSON.stringify({ versions: versionsOfAll, results }, null, 2)}\n`);
-if (results.some(({ verdict }) => /^(WRONG|FAILED)/.test(verdict))) process.exitCode = 1;
 
-function readArguments() {
-  const text = { type: "string" };
-  let values;
+const { values: options } = parseArgs({
+  options: {
+    rows: { type: "string", default: "1000000" },
+    runs: { type: "string", default: "3" },
+    brokers: { type: "string", default: Object.keys(BROKERS).join() },
+  },
+});
+const [rows, runs] = [Number(options.rows), Number(options.runs)];
+const scratch = join(CACHE, "run");
+const [csv, jsonl, out] = ["in.csv", "in.jsonl", "out"].map((name) => join(scratch, name));
+const cli = join(scratch, "node_modules/.bin/mqb");
+const env = { ...bootstrap(), MQB_BENCH_CLI: cli, SLING_DISABLE_TELEMETRY: "true", SLING_HOME_DIR: scratch };
+const exec = (command, ...args) => execFileSync(command, args, { env, encoding: "utf8", maxBuffer: 2 ** 26 }).trim();
+
+rmSync(scratch, { recursive: true, force: true });
+mkdirSync(scratch, { recursive: true });
+exec(here("peers/install.sh"));
+exec("node", here("../scripts/pack.mjs"), join(scratch, "tarballs"), "@mqb/all");
+exec("sh", "-c", 'cd "$0" && npm init --yes && npm install --omit=peer --no-audit --no-fund tarballs/*.tgz', scratch);
+exec("node", here("generate.mjs"), `${rows}`, "1", csv);
+exec("node", here("generate.mjs"), `${rows}`, "1", jsonl, "--jsonl");
+
+const results = { date: new Date().toISOString().slice(0, 10), rows, runs, jobs: [], brokers: [] };
+results.machine = `${availableParallelism()} cores (${cpus()[0].model}), Node.js ${process.versions.node}`;
+withServices(["postgres"], env, ({ MQB_TEST_POSTGRES_URL: server }) => {
+  const database = `mqb_bench_${process.pid}`;
+  psql(server, `CREATE DATABASE ${database}`);
   try {
-    ({ values } = parseArgs({
-      options: { rows: text, runs: text, only: text, json: text, help: { type: "boolean" } },
-    }));
-  } catch (cause) {
-    refuse(cause.message);
+    for (const job of jobs(`${new URL(`/${database}`, server).href}?sslmode=disable`)) results.jobs.push(measure(job));
+  } finally {
+    psql(server, `DROP DATABASE ${database} WITH (FORCE)`);
   }
-  if (values.help) {
-    console.log(USAGE);
-    process.exit();
-  }
-  const words = values.only?.split(",") ?? [];
-  const names = words.filter((word) => !(word in KINDS));
-  const unknown = names.filter((word) => !cases.some(({ name }) => name === word));
-  if (unknown.length > 0) refuse(`no such case: ${unknown.join(", ")}`);
-  const kinds = words.filter((word) => word in KINDS).map((word) => KINDS[word]);
-  return {
-    rows: positive("rows", values.rows ?? "1000000"),
-    runs: positive("runs", values.runs ?? "5"),
-    json: values.json,
-    kinds: kinds.length > 0 ? kinds : Object.values(KINDS),
-    wants: (name) => names.length === 0 || names.includes(name),
+});
+for (const name of options.brokers.split(",").filter(Boolean)) {
+  withServices(BROKERS[name] ? [BROKERS[name]] : [], env, (serviceEnv) => {
+    const args = [here("brokers.mjs"), name, "--json", "--runs=1", "--stall-seconds=4"];
+    try {
+      results.brokers.push({ name, ...JSON.parse(execFileSync("node", args, { env: serviceEnv, encoding: "utf8" })) });
+    } catch {
+      results.brokers.push({ name, failed: true });
+      process.exitCode = 1;
+    }
+  });
+}
+writeFileSync(here("RESULTS.md"), page(results));
+writeFileSync(here("results.svg"), chart(results));
+rmSync(scratch, { recursive: true });
+
+function psql(url, ...statements) {
+  return exec(...psqlCommand(url, ...statements));
+}
+
+function psqlCommand(url, ...statements) {
+  return ["psql", "-XqAt", "-vON_ERROR_STOP=1", url, ...statements.flatMap((sql) => ["-c", sql])];
+}
+
+/** Each job has command lines by tool, and a `count` that reads the result independently. */
+function* jobs(url) {
+  const mqb = (from, to) => ({
+    mqb: [cli, "copy", from, to, "--drain"],
+    "mqb, concurrency 1": [cli, "copy", from, to, "--drain", "--concurrency=1", "--batch-size=1024"],
+  });
+  const bridge = (input) => {
+    const output = { file: { path: out, format: "raw" } };
+    const route = { input, output, exit_on_empty: true, concurrency: 1, batch_size: 1024 };
+    writeFileSync(join(scratch, "route.yaml"), JSON.stringify({ job: route }));
+    return { "mq-bridge": [PYTHON, here("peers/mq_bridge_route.py"), join(scratch, "route.yaml"), "job"] };
+  };
+  const slingBinary = exec("find", join(CACHE, "peers"), "-name", "sling-linux-amd64", "-type", "f");
+  const sling = (...args) => (existsSync(slingBinary) ? { Sling: [slingBinary, "run", ...args] } : {});
+  const raw = `file:${out}?format=raw`;
+  const toFile = { reset: () => rmSync(out, { force: true }) };
+  const identical = { ...toFile, count: () => (readFileSync(out).equals(readFileSync(jsonl)) ? rows : Number.NaN) };
+  const rowsOf = (format) => () => JSON.parse(exec("python3", here("reference.py"), format, out)).rows;
+
+  const select = `SELECT * FROM read_csv('${csv}', all_varchar = true, header = true, nullstr = '\\N')`;
+  yield {
+    title: "CSV → JSON Lines",
+    ...identical,
+    tools: {
+      ...mqb(`file:${csv}?format=csv`, raw),
+      ...bridge({ file: { path: csv, format: "csv" } }),
+      DuckDB: [PYTHON, here("peers/duck.py"), `COPY (${select}) TO '${out}' (FORMAT json)`],
+    },
+  };
+  yield {
+    title: "Lines → lines",
+    ...identical,
+    tools: { ...mqb(`file:${jsonl}?format=raw`, raw), ...bridge({ file: { path: jsonl, format: "raw" } }) },
+  };
+
+  const columns =
+    "id bigint, amount numeric, created_at timestamptz, customer text, note text, status text, email text";
+  const load = [`CREATE TABLE t (${columns})`, `\\copy t FROM '${csv}' CSV HEADER`];
+  const drop = () => psql(url, "SET client_min_messages = warning", "DROP TABLE IF EXISTS t");
+  yield {
+    title: "CSV → new PostgreSQL table",
+    reset: drop,
+    count: () => Number(psql(url, "SELECT count(*) FROM t")),
+    tools: {
+      ...mqb(csv, `${url}&table=t`),
+      psql: psqlCommand(url, ...load),
+      ...sling(
+        "--src-stream",
+        `file://${csv}`,
+        "--tgt-conn",
+        url,
+        "--tgt-object",
+        "public.t",
+        "--mode",
+        "full-refresh",
+      ),
+    },
+  };
+
+  drop();
+  psql(url, ...load, "ALTER TABLE t ADD PRIMARY KEY (id)", "VACUUM ANALYZE t");
+  yield {
+    title: "PostgreSQL → CSV",
+    ...toFile,
+    count: rowsOf("csv"),
+    tools: {
+      ...mqb(`${url}&table=t`, `file:${out}?format=csv`),
+      psql: psqlCommand(url, `\\copy t TO '${out}' CSV HEADER`),
+      ...sling(
+        "--src-conn",
+        url,
+        "--src-stream",
+        "public.t",
+        "--tgt-object",
+        `file://${out}`,
+        "--tgt-options",
+        "{format: csv}",
+      ),
+    },
+  };
+  yield {
+    title: "PostgreSQL → JSON Lines",
+    ...toFile,
+    count: () => Number(exec("sh", "-c", 'wc -l < "$0"', out)),
+    tools: {
+      ...mqb(`${url}&table=t&cursor_column=id`, raw),
+      ...bridge({ sqlx: { url, table: "t", cursor_column: "id" } }),
+    },
   };
 }
 
-function positive(name, text) {
-  const value = Number(text.replaceAll("_", ""));
-  if (!Number.isInteger(value) || value < 1) refuse(`--${name} ${text}: a whole number is needed`);
-  return value;
-}
-
-function refuse(fault) {
-  console.error(`${fault}\n\n${USAGE}`);
-  process.exit(2);
+/** Runs the tools in turn, checks each one's first result, and keeps the run with the median duration. */
+function measure({ title, tools, reset, count }) {
+  const samples = Object.entries(tools).map(([tool, argv]) => ({ tool, argv, list: [] }));
+  for (let run = 0; run < runs; run++) {
+    for (const { tool, argv, list } of samples) {
+      reset();
+      const { code, text, ...sample } = JSON.parse(exec("python3", here("measure.py"), ...argv));
+      if (code !== 0) throw new Error(`${title}: ${tool} exited with ${code}\n${text}`);
+      if (run === 0 && count() !== rows) throw new Error(`${title}: the output of ${tool} is wrong`);
+      process.stderr.write(`${title}: ${tool} took ${sample.wall.toFixed(2)} s\n`);
+      list.push(sample);
+    }
+  }
+  return {
+    title,
+    tools: samples.map(({ tool, list }) => ({ tool, ...list.sort((a, b) => a.wall - b.wall)[runs >> 1] })),
+  };
 }

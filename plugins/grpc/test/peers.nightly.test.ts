@@ -91,7 +91,7 @@ describe("mq-bridge", { timeout: 120_000 }, () => {
   function start(input: object, output: object): void {
     const path = join(mkdtempSync(join(directory, "route-")), "route.yaml");
     writeFileSync(path, JSON.stringify({ default: { input, output, concurrency: 1 } }));
-    const child = spawn(python, [join(peers, "original.py"), path, "default"], { stdio: "inherit" });
+    const child = spawn(python, [join(peers, "mq_bridge_route.py"), path, "default"], { stdio: "inherit" });
     onTestFinished(() => void child.kill("SIGKILL"));
   }
 

@@ -44,7 +44,7 @@ function mqBridge(route: (file: object) => object, content: readonly Message[] =
   });
   writeFileSync(path, lines.join(""));
   writeFileSync(config, JSON.stringify({ r: { concurrency: 1, ...route({ file: { path } }) } }));
-  void python(join(PEERS, "original.py"), config, "r");
+  void python(join(PEERS, "mq_bridge_route.py"), config, "r");
   return async (count: number): Promise<Message[]> => {
     const read = () => readFileSync(path, "utf8").split("\n").slice(0, -1);
     await eventually(() => read().length >= count, "the output of mq-bridge", 30_000);

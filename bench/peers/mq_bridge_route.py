@@ -1,4 +1,4 @@
-"""original.py CONFIG NAME: runs one route of a configuration file in the original to its end."""
+"""mq_bridge_route.py CONFIG NAME: runs one route of a configuration file in mq-bridge to its end."""
 
 import sys
 

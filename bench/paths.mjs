@@ -1,0 +1,13 @@
+import { homedir } from "node:os";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+
+/** Resolves a path relative to this directory. */
+export const here = (path) => fileURLToPath(new URL(path, import.meta.url));
+
+/** Inputs, outputs and the other tools, outside the repository. */
+export const CACHE = process.env.MQB_BENCH_CACHE || join(homedir(), ".cache", "mqb-bench");
+export const PYTHON = join(CACHE, "peers/bin/python");
+
+/** The CLI to measure. run.mjs points it at the packed and installed one. */
+export const CLI = process.env.MQB_BENCH_CLI ?? here("../mqb");
