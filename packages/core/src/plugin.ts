@@ -6,6 +6,7 @@ export type * from "./contract/checkpoint.ts";
 export * from "./contract/clock.ts";
 export * from "./contract/config-types.ts";
 export * from "./contract/context.ts";
+export * from "./contract/dead-letter.ts";
 export * from "./contract/definition.ts";
 export * from "./contract/disposition.ts";
 export * from "./contract/end-of-input.ts";

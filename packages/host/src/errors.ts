@@ -66,6 +66,25 @@ export const hostErrors = defineErrors("MQB_HOST", {
     message: (p) => `${p.source} has no enabled route "${p.route}"`,
     hint: (p) => p.hint,
   }),
+  NO_DEAD_LETTERS: errorRow<{ route: string }>({
+    kind: "config",
+    message: (p) => `route ${p.route} does not keep dead letters`,
+    hint: "add `- dlq: { endpoint: { file: { path: dead.jsonl } } }` to the middlewares of its output",
+  }),
+  DEAD_LETTERS_UNREADABLE: errorRow<{ route: string; type: string; reason: string }>({
+    kind: "config",
+    message: (p) => `cannot read the dead letters of route ${p.route} from "${p.type}": ${p.reason}`,
+    hint: "use a file with the default format, a Kafka topic or a Redis stream, or move the messages with mqb copy",
+  }),
+  NO_DEAD_LETTER: errorRow<{ route: string; ids: readonly string[] }>({
+    kind: "config",
+    message: (p) => `route ${p.route} has no dead letter ${p.ids.join(", ")}`,
+    hint: (p) => `it may have been replayed; see mqb dlq list ${p.route}`,
+  }),
+  CANNOT_REPLAY: errorRow<{ route: string; reason: string }>({
+    kind: "config",
+    message: (p) => `cannot replay the dead letters of route ${p.route}: ${p.reason}`,
+  }),
   NO_COPY: errorRow<{ reason: string }>({
     kind: "config",
     message: (p) => `this configuration cannot be written as \`mqb copy\`: ${p.reason}`,

@@ -153,10 +153,10 @@ function renameKeys(object: object, rename: (key: string) => string): Record<str
 
 function describeMessage({ exchange, routingKey, redelivered, properties, body }: AMQPMessage): object {
   const { headers = {}, ...others } = properties;
-  const fields = Object.entries(headers).map(([name, value]) => [
-    name,
-    { type: typeof value === "string" ? "S" : "?", value },
-  ]);
+  // mq-bridge does not write the `mqb.dlq.*` details.
+  const fields = Object.entries(headers)
+    .filter(([name]) => !name.startsWith("mqb.dlq."))
+    .map(([name, value]) => [name, { type: typeof value === "string" ? "S" : "?", value }]);
   const bytes = Buffer.from((body as Uint8Array | null) ?? []);
   return {
     exchange,

@@ -4,6 +4,7 @@ import { formatOf, isEnvelope } from "@mqb/formats";
 import { checkFile } from "./check.ts";
 import { deletes, type FileConfig, type FileOptions, fileConfig, modeOf, writesParts } from "./config.ts";
 import { probeFile } from "./probe.ts";
+import { retainedLog } from "./retained-log.ts";
 import { openSink } from "./sink/open.ts";
 import { isStdout } from "./sink/stream-publisher.ts";
 import { groupCheckpoint } from "./source/checkpoint.ts";
@@ -26,6 +27,7 @@ export const file = defineEndpoint<FileConfig>({
   check: checkFile,
   probe: probeFile,
   checkpoint: groupCheckpoint,
+  retainedLog,
   input: {
     capabilities: (config) => ({
       // What a subscription has not settled when the process dies, and what a pipe has given away, is not read again.

@@ -215,7 +215,7 @@ function lines(text: string): unknown[] {
   return text.split("\n").map((line) => {
     if (line === "") return "";
     const shown = line.replace(/"[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{12}"/g, '"<UUID7>"');
-    const value = JSON.parse(shown) as Line;
+    const value = JSON.parse(shown.replace(/,"mqb\.dlq\.\w+":"(?:[^"\\]|\\.)*"/g, "")) as Line;
     for (const key of ["mq_bridge.dlq.error", "mq_bridge.dlq.timestamp_ms", "mq_bridge.dlq.route"]) {
       if (value.metadata && key in value.metadata) value.metadata[key] = "<OURS>";
     }

@@ -7,6 +7,7 @@ import { producerOptions } from "./options/producer.ts";
 import { probeKafka } from "./probe.ts";
 import { openPublisher } from "./publisher/open.ts";
 import { type KafkaConfig, kafkaSchema } from "./config.ts";
+import { retainedLog } from "./retained-log.ts";
 
 const OPENED = "kafka opened";
 
@@ -16,6 +17,7 @@ export const kafka = defineEndpoint<KafkaConfig>({
   nameField: "topic",
   check: checkKafka,
   probe: probeKafka,
+  retainedLog,
   resume(written, id) {
     if (id === undefined || written["group_id"] != null) return written;
     return { ...written, group_id: id };

@@ -202,7 +202,10 @@ class Run {
           offset: Number(offset),
           key: shown(key),
           value: shown(value),
-          headers: headerPairs(headers).map(([name, text]) => [name, mask(name, text)]),
+          headers: headerPairs(headers)
+            // mq-bridge does not write these dead-letter details.
+            .filter(([name]) => !name.startsWith("mqb.dlq."))
+            .map(([name, text]) => [name, mask(name, text)]),
           first_header: Object.keys(headers ?? {})[0] ?? null,
         }));
       case "kafka.topic":

@@ -113,11 +113,14 @@ async function publish(client: MqttClient, { topic, payload, qos = 1, retain = f
 
 function describePacket({ topic, qos, retain, payload, properties = {} }: IPublishPacket): unknown {
   const { userProperties = {}, responseTopic, correlationData } = properties;
-  const pairs = Object.entries(userProperties).flatMap(([name, values]) =>
-    [values]
-      .flat()
-      .map((value) => [name, MASKS[name] ?? value.replace(/^(?!0190aaaa|f{32})[0-9a-f]{32}$/, "<HEX-UUID7>")]),
-  );
+  // mq-bridge does not write the `mqb.dlq.*` details.
+  const pairs = Object.entries(userProperties)
+    .filter(([name]) => !name.startsWith("mqb.dlq."))
+    .flatMap(([name, values]) =>
+      [values]
+        .flat()
+        .map((value) => [name, MASKS[name] ?? value.replace(/^(?!0190aaaa|f{32})[0-9a-f]{32}$/, "<HEX-UUID7>")]),
+    );
   const correlation = correlationData && { b64: correlationData.toString("base64") };
   const user = pairs.map((pair) => pair.join("=")).sort();
   return { topic, qos, retain, payload: describePayload(payload as Buffer), responseTopic, correlation, user };

@@ -62,7 +62,8 @@ export function shownHeaders(block: Buffer | undefined): unknown {
   const [line, ...lines] = block.toString("utf8").split("\r\n");
   const pairs = lines.flatMap((one) => {
     const colon = one.indexOf(":");
-    return colon < 0 ? [] : [[one.slice(0, colon), one.slice(colon + 1)]];
+    // mq-bridge does not write the `mqb.dlq.*` details.
+    return colon < 0 || one.startsWith("mqb.dlq.") ? [] : [[one.slice(0, colon), one.slice(colon + 1)]];
   });
   return { line, pairs: pairs.sort(([a = ""], [b = ""]) => (a < b ? -1 : a > b ? 1 : 0)) };
 }

@@ -72,12 +72,16 @@ function checkpointFiles(dir: TempDir): string {
     .join("");
 }
 
+/** Dead-letter metadata that mq-bridge does not write. */
+const ADDED_BY_MQB = /,"mqb\.dlq\.\w+":"(?:[^"\\]|\\.)*"/g;
+
 /** What differs in each run: ids, times, and the texts of errors. */
 function masked(text: string): string {
   return text
     .replace(/[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{12}/g, (id) =>
       id.startsWith("01900000") ? id : "<UUID7>",
     )
+    .replace(ADDED_BY_MQB, "")
     .replace(/("mq_bridge\.dlq\.timestamp_ms":)"\d+"/g, '$1"<MS>"')
     .replace(/("updated_at_ms\\?":)\d+/g, "$1<MS>")
     .replace(/("mq_bridge\.dlq\.error":)"(?:[^"\\]|\\.)*"/g, '$1"<ERROR>"');

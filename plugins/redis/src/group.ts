@@ -18,7 +18,7 @@ interface Session {
 const SESSION_KEY = "redis group";
 const START = "0-0";
 const MIN_CLAIM_INTERVAL_MS = 1000;
-const DRAIN_POLL_MS = 100;
+export const DRAIN_POLL_MS = 100;
 const PAGE_SIZE = 1000;
 /** Ten years. Only released entries, whose delivery time is set to 1970, are idle for this long. */
 const RELEASED_IDLE_MS = 10 * 365 * 86_400_000;

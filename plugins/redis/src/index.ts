@@ -1,4 +1,4 @@
-import { API_VERSION, defineConnector, definePlugin, type Plugin } from "@mqb/sdk";
+import { API_VERSION, defineConnector, definePlugin, isTemplate, type Plugin } from "@mqb/sdk";
 import type { Redis } from "ioredis";
 import { close, connect } from "./client.ts";
 import { type Config, check, type RedisStreamsConfig, schema, streamOf } from "./config.ts";
@@ -28,6 +28,11 @@ const plugin: Plugin = definePlugin({
     schema,
     nameField: "stream",
     check,
+    retainedLog({ url, stream, username, password, tls }, suffix) {
+      if (!stream || isTemplate(stream)) return "it writes to more than one stream";
+      const output = { url, stream: stream + suffix, username, password, tls };
+      return { input: { ...output, subscriber_mode: true, read_from_start: true }, output };
+    },
     uri: {
       schemes: ["redis", "rediss", "redis_streams", "redis+unix", "valkey", "valkeys", "valkey+unix"],
       driverParams: "url",

@@ -2,18 +2,18 @@ import { type ConnectorContext, errors, type Poller, pollSource, type Source } f
 import type { Redis } from "ioredis";
 import { type Config, streamOf } from "./config.ts";
 import { type Entry, toMessage } from "./convert.ts";
-import { openGroup } from "./group.ts";
+import { DRAIN_POLL_MS, openGroup } from "./group.ts";
 import { Readers, read } from "./reader.ts";
 
 const POSITION_KEY = "redis position";
 
 export const source: Source<Config, Redis> = {
   ...pollSource<Config, Redis, Entry>({
-    capabilities: ({ subscriber_mode }) => ({
+    capabilities: ({ subscriber_mode, read_from_start }) => ({
       redelivery: subscriber_mode ? "in-process" : "durable",
       orderedCommit: false,
       stableIds: true,
-      bounded: !subscriber_mode,
+      bounded: !subscriber_mode || read_from_start,
     }),
     hints: ({ subscriber_mode }) =>
       subscriber_mode ? { durableSetting: "subscriber_mode: false", ephemeralSetting: "subscriber_mode: true" } : {},
@@ -34,12 +34,15 @@ async function openSubscriber(context: ConnectorContext<Config, Redis>): Promise
   const [newest] = await client.xrevrange(stream, "+", "-", "COUNT", 1);
   if (!session.has(POSITION_KEY)) session.set(POSITION_KEY, newest && !config.read_from_start ? newest[0] : "0-0");
   const readers = await Readers.open(context, 1);
+  // A drain of the whole stream ends after an empty read, which must not block.
+  const isBounded = context.draining && config.read_from_start;
+  const block = isBounded ? [] : ["BLOCK", readers.blockMs];
   return {
-    intervalMs: 0,
+    intervalMs: isBounded ? DRAIN_POLL_MS : 0,
     async poll(max, signal) {
       readers.interruptOn(signal);
       const position = session.get(POSITION_KEY) as string;
-      const args = ["COUNT", readers.count(max), "BLOCK", readers.blockMs, "STREAMS", stream, position];
+      const args = ["COUNT", readers.count(max), ...block, "STREAMS", stream, position];
       const entries = readers.toEntries(await read(readers.clients[0]!, "xread", args));
       if (entries.length > 0) session.set(POSITION_KEY, entries.at(-1)!.id);
       return entries;

@@ -62,7 +62,11 @@ function comparable(text: string): unknown[] {
     .filter((line) => line !== "")
     .map((line) => {
       if (!line.startsWith('{"message_id":')) return line;
-      const { message_id: id, payload, metadata = {} } = JSON.parse(line) as Envelope;
+      const {
+        message_id: id,
+        payload,
+        metadata = {},
+      } = JSON.parse(line.replace(/,"mqb\.dlq\.\w+":"(?:[^"\\]|\\.)*"/g, "")) as Envelope;
       const { "mq_bridge.dlq.timestamp_ms": _time, "mq_bridge.dlq.route": _route, ...rest } = metadata;
       return { id: /^.{14}7|UUID7/.test(id) ? "fresh" : id, payload, metadata: rest };
     });

@@ -49,7 +49,11 @@ function comparable(text: string): unknown[] {
 }
 
 function letter(line: string): unknown {
-  const { message_id: id, payload, metadata } = JSON.parse(line) as Letter;
+  const {
+    message_id: id,
+    payload,
+    metadata,
+  } = JSON.parse(line.replace(/,"mqb\.dlq\.\w+":"(?:[^"\\]|\\.)*"/g, "")) as Letter;
   const { "mq_bridge.dlq.timestamp_ms": _time, "mq_bridge.dlq.route": _route, ...rest } = metadata ?? {};
   const said = Object.fromEntries(Object.entries(rest).map(([key, value]) => [key, withoutWording(value)]));
   return { id: /^.{14}7/.test(id) ? "fresh" : id, payload, metadata: said };

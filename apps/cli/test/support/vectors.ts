@@ -130,6 +130,8 @@ function maskIds(text: string): string {
     text
       .replace(/[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}/g, "<UUID7>")
       .replace(/"mq_bridge\.dlq\.timestamp_ms":"\d+"/g, '"mq_bridge.dlq.timestamp_ms":"<MS>"')
+      // mq-bridge does not write these dead-letter details.
+      .replace(/,"mqb\.dlq\.\w+":"(?:[^"\\]|\\.)*"/g, "")
       // mq-bridge generates a route name for each copy, while mqb uses a fixed one.
       .replace('"mq_bridge.dlq.route":"copy-<UUID4>"', '"mq_bridge.dlq.route":"copy"')
   );

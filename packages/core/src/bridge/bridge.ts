@@ -1,4 +1,5 @@
 import { type CheckedRoute, checkRoute } from "../config/check-route.ts";
+import type { ResolvedEndpoint } from "../config/resolve.ts";
 import { type Clock, systemClock } from "../contract/clock.ts";
 import type { RouteArgument } from "../contract/config-types.ts";
 import type { References } from "../contract/definition.ts";
@@ -55,7 +56,10 @@ export interface Bridge {
   endpoint(name: string, config: unknown): void;
   /** Opens a sink or a source directly, without a route. The caller closes it. */
   openPublisher(config: unknown): Promise<Publisher>;
-  openConsumer(config: unknown): Promise<Consumer>;
+  /** @param options With `draining`, `receive` rejects with `endOfInput()` when the source is empty. */
+  openConsumer(config: unknown, options?: { readonly draining?: boolean }): Promise<Consumer>;
+  /** Like `openPublisher`, for an output from the plan of a route. */
+  openPlanned(route: string, output: ResolvedEndpoint): Promise<Publisher>;
   openStore(url: string, options?: StoreOptions): Promise<StateStore>;
   /** Accesses the values that components share through `OpenContext.local`. */
   local<T>(key: string, create: () => T): T;
@@ -130,18 +134,14 @@ export function createBridge(options: BridgeOptions): Bridge {
         throw coreErrors.DUPLICATE_NAME({ what: "endpoint name", name, first: "an earlier call", second: "this one" });
       endpoints.set(name, config);
     },
-    async openPublisher(config) {
-      const opening = (own: OpenScope) => openPublisher(resolveToOpen(config, "output", ["output"], own), own);
-      const { end, close } = await openDirect(scope, opening);
-      return {
-        send: (batch, signal) => end.send(batch, signal),
-        close,
-        ...(end.flush && { flush: () => end.flush!() }),
-        ...(end.status && { status: () => end.status!() }),
+    openPublisher: (config) =>
+      openDirectPublisher(scope, (own) => openPublisher(resolveToOpen(config, "output", ["output"], own), own)),
+    openPlanned: (route, output) => openDirectPublisher(scope, (own) => openPublisher(output, { ...own, route })),
+    async openConsumer(config, { draining = false } = {}) {
+      const opening = (direct: OpenScope) => {
+        const own = { ...direct, draining };
+        return openConsumer(resolveToOpen(config, "input", ["input"], own), own);
       };
-    },
-    async openConsumer(config) {
-      const opening = (own: OpenScope) => openConsumer(resolveToOpen(config, "input", ["input"], own), own);
       const { end, close } = await openDirect(scope, opening);
       return {
         receive: (max, signal) => end.receive(max, signal),
@@ -161,6 +161,19 @@ export function createBridge(options: BridgeOptions): Bridge {
 function startOne(route: Route): Promise<StartResult> {
   const failed = (error: unknown): StartResult => ({ route: route.name, state: "failed", error });
   return route.start().then((state) => ({ route: route.name, state }), failed);
+}
+
+async function openDirectPublisher(
+  bridge: BridgeScope,
+  opening: (scope: OpenScope) => Promise<Publisher>,
+): Promise<Publisher> {
+  const { end, close } = await openDirect(bridge, opening);
+  return {
+    send: (batch, signal) => end.send(batch, signal),
+    close,
+    ...(end.flush && { flush: () => end.flush!() }),
+    ...(end.status && { status: () => end.status!() }),
+  };
 }
 
 /** Opens an endpoint outside a route. Its session is disposed when it closes. */

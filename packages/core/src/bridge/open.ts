@@ -13,10 +13,12 @@ import { coreErrors } from "../errors/errors.ts";
 import type { Registry } from "../plugin/registry.ts";
 import { type Accounting, NestedAccounting, sideInputAccounting } from "../route/accounting.ts";
 import { countingConsumer } from "../route/counting-consumer.ts";
+import type { Injector } from "../route/injector.ts";
 import { untilIdle } from "../route/until-idle.ts";
 import { orAborted } from "../route/within.ts";
 import { type Closable, closeEndpoint } from "./close.ts";
 import { getOrCreate } from "./get-or-create.ts";
+import { type Reentry, shareForReplay } from "./reentry.ts";
 import type { SharedResources } from "./shared.ts";
 
 /** State shared by all endpoints of a bridge. */
@@ -48,18 +50,25 @@ export interface OpenScope
   readonly sessions: Map<string, Map<string, unknown>>;
   /** Absent where payloads may differ from those that the route's input produced. */
   readonly describeInput?: OpenContext["describeInput"] | undefined;
+  /** The open publishers that dead-letter middlewares wrap, by the middleware's path. */
+  readonly reentries?: Map<string, Reentry> | undefined;
 }
 
 /**
  * Opens a source with its middlewares: the last entry of the list is next to the transport. Rejects if `scope.signal`
  * aborts.
  */
-export async function openConsumer(resolved: ResolvedEndpoint, scope: OpenScope): Promise<Consumer> {
+export async function openConsumer(
+  resolved: ResolvedEndpoint,
+  scope: OpenScope,
+  injector?: Injector,
+): Promise<Consumer> {
   const { definition, config, middlewares } = resolved;
   const opened = await openUnlessAborted(scope, () =>
     definition.input!.open(config, contextFor(resolved, "input", scope)),
   );
-  const source = scope.draining && needsIdleTimeout(resolved) ? untilIdle(opened, resolved.type, scope) : opened;
+  const drainable = scope.draining && needsIdleTimeout(resolved) ? untilIdle(opened, resolved.type, scope) : opened;
+  const source = injector?.wrap(drainable) ?? drainable;
   const transport = middlewares.length > 0 ? countingConsumer(source, scope.accounting) : source;
   const wrap: Wrap<Consumer, InputCapabilities> = (one, inner, around) =>
     one.definition.input!(inner, one.config, around);
@@ -88,8 +97,12 @@ export async function openPublisher(resolved: ResolvedEndpoint, outer: OpenScope
   const scope = preservePayload(middlewares) ? outer : { ...outer, describeInput: undefined };
   const context = { ...contextFor(resolved, "output", scope), declared: resolved.output! };
   const transport = await openUnlessAborted(scope, () => definition.output!.open(config, context));
-  const wrap: Wrap<Publisher, OutputCapabilities> = (one, inner, around) =>
-    one.definition.output!(inner, one.config, around);
+  const wrap: Wrap<Publisher, OutputCapabilities> = (one, inner, around) => {
+    const { reentries } = scope;
+    const isShared = reentries && one.definition.deadLetters;
+    const below = isShared ? shareForReplay(inner, around.below.ordered, around.path, reentries) : inner;
+    return one.definition.output!(below, one.config, around);
+  };
   return await wrapped(transport, middlewares, "output", scope, wrap);
 }
 
@@ -156,7 +169,7 @@ export function resolveToOpen(endpoint: unknown, side: Side, path: Path, scope: 
 
 /** Creates the context for an endpoint or middleware. */
 function contextFor(of: ResolvedEndpoint | ResolvedMiddleware, side: Side, scope: OpenScope): OpenContext {
-  const { bridge, sessions, ...own } = scope;
+  const { bridge, sessions, reentries: _reentries, ...own } = scope;
   const [name, configPath] = "type" in of ? [of.type, of.configPath] : [of.name, of.path];
   const at = formatPath(of.path);
   const child = (endpoint: unknown, childSide: Side, relative: string | Path): ResolvedEndpoint =>

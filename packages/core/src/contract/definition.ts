@@ -1,6 +1,7 @@
 import type { EndpointHints, InputCapabilities, OutputCapabilities } from "./capabilities.ts";
 import type { Checkpoint, CheckpointContext } from "./checkpoint.ts";
 import type { MiddlewareContext, OpenContext, Side } from "./context.ts";
+import type { RetainedLog } from "./dead-letter.ts";
 import type { Consumer, Publisher } from "./endpoint.ts";
 import type { MaybePromise } from "./maybe-promise.ts";
 import type { ConfigSchema } from "./schema.ts";
@@ -135,6 +136,12 @@ export interface EndpointDefinition<C = unknown> {
   resumesByDefault?(written: Readonly<Record<string, unknown>>): boolean;
   /** For an output: the URL of a state store in the same system, so that a source's position stays with the data. */
   stateStore?(written: Readonly<Record<string, unknown>>): string | undefined;
+  /**
+   * For an output whose messages can be read again without consuming them, which `mqb dlq` requires. Does no I/O.
+   * @param suffix Appended to the name of the file, topic or stream, to address a separate log in the same system.
+   * @returns The reason instead, if this configuration does not retain ids and metadata in one readable log.
+   */
+  retainedLog?(config: C, suffix: string): RetainedLog | string;
   /** Returns the externally stored position, or `undefined` if this configuration has none. Does no I/O. */
   checkpoint?(config: C, context: CheckpointContext): Checkpoint | undefined;
   /**
@@ -171,6 +178,11 @@ export interface MiddlewareDefinition<C = unknown> {
   readonly counterpart?: string;
   /** Never changes a payload, so the input's description remains valid. See `OpenContext.describeInput`. */
   readonly preservesPayload?: boolean;
+  /**
+   * Writes the messages that the wrapped publisher rejects to its first child, with the `DEAD_LETTER` metadata. A replay
+   * sends them to the wrapped publisher again.
+   */
+  readonly deadLetters?: boolean;
   input?(inner: Consumer, config: C, context: MiddlewareContext<InputCapabilities>): MaybePromise<Consumer>;
   output?(inner: Publisher, config: C, context: MiddlewareContext<OutputCapabilities>): MaybePromise<Publisher>;
   /** Returns the capabilities of the wrapped consumer. Default: unchanged. */

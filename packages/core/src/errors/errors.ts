@@ -54,6 +54,9 @@ export const coreErrors = defineErrors("MQB_CORE", {
   NO_ROUTE: config<{ route: string; known: readonly string[] }>(
     (p) => `no route named "${p.route}"; there are: ${p.known.join(", ") || "none"}`,
   ),
+  CANNOT_INJECT: config<{ route: string; reason: string }>(
+    (p) => `cannot send a message into route "${p.route}": ${p.reason}`,
+  ),
   ALREADY_STARTED: config<{ route: string }>(
     (p) => `route "${p.route}" has already been started`,
     "create a new route to run it again",

@@ -7,11 +7,13 @@ import {
   reserveInput,
   resolveToOpen,
 } from "../bridge/open.ts";
+import type { Reentry } from "../bridge/reentry.ts";
 import type { Consumer, EndpointStatus, Publisher } from "../contract/endpoint.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { describeError } from "../errors/mqb-error.ts";
 import { Accounting } from "./accounting.ts";
 import { type Handler, type HandlerErrorPolicy, HandlerRunner } from "./handler.ts";
+import { Injector } from "./injector.ts";
 import { isFailure, Pump, type PumpEnd, type PumpSettings } from "./pump.ts";
 import type { RouteStatus } from "./status.ts";
 import { orAborted } from "./within.ts";
@@ -23,12 +25,16 @@ export interface ConnectionSettings extends Omit<PumpSettings, "recycleBuffers" 
   readonly bridge: BridgeScope;
   readonly handler: Handler | undefined;
   readonly onHandlerError: HandlerErrorPolicy | undefined;
+  /** See `RouteRunOptions.interactive`. */
+  readonly interactive: boolean;
   /** By path; outlives the connection. */
   readonly sessions: Map<string, Map<string, unknown>>;
 }
 
 /** A single connection attempt: opens the endpoints, runs a pump and closes the endpoints. */
 export class Connection {
+  readonly injector: Injector | undefined;
+  readonly reentries: Map<string, Reentry> | undefined;
   private readonly settings: ConnectionSettings;
   private readonly scope: OpenScope;
   /** Aborted when opening is canceled, and after the endpoints are closed. */
@@ -51,7 +57,10 @@ export class Connection {
     const { exitOnEmpty: draining, allowFaultInjection } = plan.options;
     const positions = plan.output.output!.requiresPositions !== undefined;
     const { signal } = this.lifetime;
+    this.injector = settings.interactive ? new Injector() : undefined;
+    this.reentries = settings.interactive ? new Map() : undefined;
     this.scope = {
+      reentries: this.reentries,
       bridge,
       route: plan.name,
       signal,
@@ -112,7 +121,7 @@ export class Connection {
         this.deadLetter = await openPublisher(endpoint, this.scope);
       }
       waitingFor = "the input";
-      this.consumer = await openConsumer(plan.input, this.scope);
+      this.consumer = await openConsumer(plan.input, this.scope, this.injector);
     } finally {
       this.standby = undefined;
       cancel();
@@ -163,6 +172,7 @@ export class Connection {
   /** Closes each endpoint with a timeout and settles the remaining messages. Never rejects. */
   async close(willReconnect: () => boolean): Promise<void> {
     this.willReconnect = willReconnect;
+    this.reentries?.clear();
     if (this.consumer) await closeEndpoint(this.consumer, "input", this.scope);
     if (this.publisher) await closeEndpoint(this.publisher, "output", this.scope);
     if (this.deadLetter) await closeEndpoint(this.deadLetter, "dead-letter endpoint", this.scope);
@@ -172,7 +182,9 @@ export class Connection {
     const lost = `route ${route}: ${left} messages were read and not delivered; the input "${input.type}" cannot redeliver`;
     if (left > 0 && !redelivers) this.settings.bridge.log.error(lost, { route });
     this.scope.accounting.close(redelivers);
-    this.lifetime.abort(coreErrors.STOPPED({ route: this.scope.route }));
+    const stopped = coreErrors.STOPPED({ route: this.scope.route });
+    this.injector?.close(this.lastError ?? stopped);
+    this.lifetime.abort(stopped);
   }
 }
 

@@ -1,10 +1,13 @@
 import { disposeSessions } from "../bridge/close.ts";
 import type { BridgeScope } from "../bridge/open.ts";
+import type { Reentry } from "../bridge/reentry.ts";
 import type { RoutePlan } from "../config/check-route.ts";
 import { sleep } from "../contract/clock.ts";
+import type { Disposition } from "../contract/disposition.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { describeError } from "../errors/mqb-error.ts";
 import type { MessageBatch } from "../message/batch.ts";
+import type { Message } from "../message/message.ts";
 import { Accounting } from "./accounting.ts";
 import { createBackoff } from "./backoff.ts";
 import { Connection, type ConnectionSettings, NO_LOAD } from "./connection.ts";
@@ -25,6 +28,8 @@ export interface RouteRunOptions {
    * connect in the background. Configuration errors always fail.
    */
   readonly unreachable?: "fail" | "keep";
+  /** Enables `Route.inject` and `Route.reentry`. */
+  readonly interactive?: boolean;
 }
 
 export interface StopOptions {
@@ -85,6 +90,7 @@ export class Route {
       bridge,
       accounting,
       sessions: new Map(),
+      interactive: run.interactive ?? false,
       handler,
       onHandlerError,
       health,
@@ -166,6 +172,30 @@ export class Route {
   observe(observer: (batch: MessageBatch) => void): () => void {
     this.observers.add(observer);
     return () => void this.observers.delete(observer);
+  }
+
+  /**
+   * Processes a message as if the source had delivered it. Requires the `interactive` option.
+   * @returns The disposition that the source would have received. A nacked message is not redelivered.
+   * @throws A `config` error unless the route is connected and reading.
+   */
+  async inject(message: Message): Promise<Disposition> {
+    const injector = this.connection?.injector;
+    const reject = (reason: string) => coreErrors.CANNOT_INJECT({ route: this.name, reason });
+    if (!this.settings.interactive) throw reject("it was not created with the interactive option");
+    if (!injector || this.current !== "running") throw reject(`its state is ${this.current}`);
+    if (this.isPaused) throw reject("it is paused");
+    const setting = this.plan.output.output!.requiresPositions;
+    if (setting !== undefined) throw reject(`${setting} requires a source position`);
+    return await injector.send(message);
+  }
+
+  /**
+   * Returns the open publisher that the dead-letter middleware at `path` wraps, or `undefined` if it is not open.
+   * Requires the `interactive` option. Use the result for one `send`, because a reconnect replaces it.
+   */
+  reentry(path: string): Reentry | undefined {
+    return this.connection?.reentries?.get(path);
   }
 
   status(): RouteStatus {

@@ -4,6 +4,7 @@ export { check } from "./check.ts";
 export { checkpointReset, checkpointSet, checkpointShow } from "./checkpoint.ts";
 export { configSchema, configShow, toCli } from "./config.ts";
 export { copy } from "./copy/copy.ts";
+export { dlqList, dlqReplay } from "./dlq/dlq.ts";
 export { doctor } from "./doctor.ts";
 export { dryRun } from "./dry-run/dry-run.ts";
 export { explain } from "./explain.ts";
@@ -21,6 +22,7 @@ export {
   routeStop,
   routesList,
 } from "./routes.ts";
+export { routeSend } from "./send.ts";
 export { stateCheck, stateRepair } from "./state/state.ts";
 export { routeTap } from "./tap.ts";
 export { verify } from "./verify.ts";

@@ -22,9 +22,10 @@ export function toMessageView(
   metadata: Metadata,
   redactor: Redactor,
   size = payload.length,
+  maxBytes = MAX_PAYLOAD_BYTES,
 ): z.input<typeof messageViewSchema> {
-  const truncated = size > MAX_PAYLOAD_BYTES + REDACTION_MARGIN;
-  let bytes = Buffer.from(payload.subarray(0, MAX_PAYLOAD_BYTES + REDACTION_MARGIN));
+  const truncated = size > maxBytes + REDACTION_MARGIN;
+  let bytes = Buffer.from(payload.subarray(0, maxBytes + REDACTION_MARGIN));
   const text = bytes.toString();
   const redacted = redactor.text(text);
   // A binary payload that contains a secret is shown as text, because the secret was found in its decoded form.

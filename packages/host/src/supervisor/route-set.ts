@@ -179,7 +179,10 @@ export class RouteSet {
     } else {
       this.registry = registry;
       // A continuous route waits for an unreachable server, but a drain fails promptly.
-      const route = this.bridge.route(name, config, { unreachable: plan.options.exitOnEmpty ? "fail" : "keep" });
+      const route = this.bridge.route(name, config, {
+        unreachable: plan.options.exitOnEmpty ? "fail" : "keep",
+        interactive: true,
+      });
       const ended = Promise.all([route.done, startReported]).then(([result]) => this.reportEnd(entry, result));
       entry = { configured, registry, route, ended };
     }

@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { type AppSettings, parseFilter, renderProblem } from "@mqb/config";
-import type { Route } from "@mqb/core";
+import type { Bridge, Route } from "@mqb/core";
 import { describeError, type Logger } from "@mqb/core/plugin";
 import { METRICS, MetricsRegistry } from "@mqb/sdk";
 import { fingerprint } from "../configuration/fingerprint.ts";
@@ -87,6 +87,11 @@ export class Supervisor {
       for (const tap of this.taps.values()) tap.close();
       for (const cleanup of cleanups) await cleanup();
     }
+  }
+
+  /** The bridge of the routes, while `run` is active. */
+  get bridge(): Bridge | undefined {
+    return this.session?.routes.bridge;
   }
 
   /** All routes, including those that have ended or could not start. */

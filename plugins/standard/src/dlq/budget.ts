@@ -1,25 +1,25 @@
-/** How many messages may be dead-lettered; infinite and undefined limit nothing. */
+/** Limits on dead letters. An infinite or undefined value means no limit. */
 export interface BudgetLimits {
-  /** Since the start of the route. */
+  /** The maximum since the route started. */
   readonly after: number;
-  /** More than `threshold` of the last `window` messages. */
+  /** At most `threshold` of the last `window` messages. */
   readonly window?: number;
   readonly threshold?: number;
 }
 
-/** Counts the messages that were delivered and those that are in the dead letters. */
+/** Counts delivered and dead-lettered messages against the limits. */
 export class Budget {
   private readonly limits: BudgetLimits;
   private letters = 0;
   private seen = 0;
-  /** Numbers of the dead-lettered messages within the window. */
+  /** Sequence numbers of the dead-lettered messages within the window. */
   private recent: number[] = [];
 
   constructor(limits: BudgetLimits) {
     this.limits = limits;
   }
 
-  /** Another one that has counted as much: for what is not certain yet. */
+  /** Returns a copy for counting letters that have not been written yet. */
   copy(): Budget {
     const copy = new Budget(this.limits);
     copy.letters = this.letters;
@@ -40,7 +40,7 @@ export class Budget {
     while (this.recent[0]! <= this.seen - window) this.recent.shift();
   }
 
-  /** The limit that the last letter went beyond. */
+  /** The limit that has been exceeded, if any. */
   exceeded(): "threshold" | "after" | undefined {
     const { threshold, after } = this.limits;
     if (threshold !== undefined && this.recent.length > threshold) return "threshold";

@@ -9,25 +9,28 @@ const fields = z.strictObject({
     .unknown()
     .refine((value) => value !== undefined, { error: "expected an endpoint" })
     .meta({
-      description: "Where the messages go that failed permanently: an endpoint with middlewares of its own.",
+      description: "The output that receives permanently failed messages. It can have its own middlewares.",
       examples: [{ file: { path: "dead-letters.jsonl" } }],
       "x-mqb-endpoint": "output",
     }),
   stop_window: integer(1)
     .nullish()
-    .meta({ description: "How many of the last messages `stop_threshold` looks at.", examples: [100] }),
+    .meta({ description: "The number of recent messages that `stop_threshold` applies to.", examples: [100] }),
   stop_threshold: z
-    .union([integer(0), z.string().regex(PERCENT, { error: "expected a number of messages, or a share such as 20%" })])
+    .union([
+      integer(0),
+      z.string().regex(PERCENT, { error: "expected a number of messages, or a percentage such as 20%" }),
+    ])
     .nullish()
     .meta({
       description:
-        "The route stops as failed when more than this many, or this share, of the last `stop_window` messages were dead-lettered.",
+        "Fail the route when more than this number or percentage of the last `stop_window` messages were dead-lettered.",
       examples: [20, "20%"],
     }),
   stop_after: integer(0)
     .nullish()
     .meta({
-      description: "The route stops as failed when more than this many messages were dead-lettered since its start.",
+      description: "Fail the route when more than this number of messages were dead-lettered since it started.",
       examples: [1000],
     }),
 });
@@ -36,11 +39,11 @@ export const dlqSchema = fields
   .superRefine((config, context) => {
     const { stop_window: window } = config;
     const threshold = thresholdOf(config);
-    const refuse = (at: string, message: string) => context.addIssue({ code: "custom", path: [at], message });
-    if (window == null && threshold != null) refuse("stop_window", "`stop_threshold` needs `stop_window` beside it");
-    if (window != null && threshold == null) refuse("stop_threshold", "`stop_window` needs `stop_threshold` beside it");
+    const reject = (at: string, message: string) => context.addIssue({ code: "custom", path: [at], message });
+    if (window == null && threshold != null) reject("stop_window", "`stop_threshold` requires `stop_window`");
+    if (window != null && threshold == null) reject("stop_threshold", "`stop_window` requires `stop_threshold`");
     if (window != null && threshold != null && threshold >= window) {
-      refuse(
+      reject(
         "stop_threshold",
         `${threshold} of ${window} messages can never be exceeded; it must be below \`stop_window\``,
       );
@@ -52,7 +55,7 @@ export const dlqSchema = fields
         side: "output",
         others: ["transform", "lookup", "aggregate", "timeout", "encryption", "compression", "pack"],
         handles: "before",
-        otherwise: "what that refuses does not reach the dead letters",
+        otherwise: "the messages that it rejects are not dead-lettered",
       },
     ],
   });
@@ -66,7 +69,7 @@ export interface DlqConfig {
 
 export type DlqSettings = z.output<typeof dlqSchema>;
 
-/** `stop_threshold` as a number of messages; undefined when none is set. */
+/** `stop_threshold` as a number of messages, or `undefined` if it is not set. */
 export function thresholdOf({
   stop_window: window,
   stop_threshold: threshold,

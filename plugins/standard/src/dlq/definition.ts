@@ -1,22 +1,24 @@
 import { type CheckContext, type Diagnostic, defineMiddleware, type OpenContext } from "@mqb/core/plugin";
 import { Budget, type BudgetLimits } from "./budget.ts";
 import { type DlqSettings, dlqSchema, thresholdOf } from "./config.ts";
-import { type DlqMemory, DlqPublisher } from "./publisher.ts";
-import { Remembered } from "./remembered.ts";
+import { type DlqState, DlqPublisher } from "./publisher.ts";
+import { RecentLetters } from "./recent-letters.ts";
 
 export const dlq = defineMiddleware({
   description: "Sends messages that failed permanently to another endpoint",
   schema: dlqSchema,
   preservesPayload: true,
+  deadLetters: true,
   async output(inner, settings, context) {
-    const { route, clock, log } = context;
+    const { route, path, clock, log } = context;
     const limits = limitsOf(settings);
     return new DlqPublisher({
       inner,
       letters: await context.openPublisher(settings.endpoint, "endpoint"),
-      memory: memoryOf(limits, context),
+      state: stateOf(limits, context),
       limits,
       route,
+      path,
       clock,
       log,
     });
@@ -25,7 +27,7 @@ export const dlq = defineMiddleware({
   check: (_, context) => checkOrder(context),
 });
 
-/** The last entry of the list is the outermost: a `retry` behind the `dlq` keeps what it gives up on from it. */
+/** The last entry is the outermost, so a `dlq` never sees the failures of a `retry` that is listed after it. */
 function checkOrder({ middlewares }: CheckContext): Diagnostic[] {
   if (middlewares.lastIndexOf("retry") < middlewares.lastIndexOf("dlq")) return [];
   return [
@@ -49,10 +51,10 @@ function limitsOf(settings: DlqSettings): BudgetLimits {
   };
 }
 
-function memoryOf(limits: BudgetLimits, { session }: OpenContext): DlqMemory {
-  const before = session.get("dlq") as DlqMemory | undefined;
-  if (before) return before;
-  const memory: DlqMemory = { remembered: new Remembered(), budget: new Budget(limits) };
-  session.set("dlq", memory);
-  return memory;
+function stateOf(limits: BudgetLimits, { session }: OpenContext): DlqState {
+  const existing = session.get("dlq") as DlqState | undefined;
+  if (existing) return existing;
+  const state: DlqState = { recent: new RecentLetters(), budget: new Budget(limits) };
+  session.set("dlq", state);
+  return state;
 }

@@ -13,63 +13,66 @@ import {
   type Publisher,
 } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
+import { attemptCounts } from "../attempts.ts";
 import { errors } from "../errors.ts";
 import { Summed } from "../summed.ts";
 import type { Budget, BudgetLimits } from "./budget.ts";
-import { failureText } from "./failure-text.ts";
-import { type Remembered, redeliveryKey } from "./remembered.ts";
+import { deadLetterMetadata } from "./metadata.ts";
+import { type RecentLetters, redeliveryKey } from "./recent-letters.ts";
 
-/** What a dlq keeps for its place in the route, across reconnects. */
-export interface DlqMemory {
-  readonly remembered: Remembered;
+/** The state of one dlq middleware that survives reconnects. */
+export interface DlqState {
+  readonly recent: RecentLetters;
   readonly budget: Budget;
-  /** Set when there were too many: nothing is sent any more. */
+  /** Set once a limit is exceeded. Every later send fails with it. */
   stopped?: MqbError;
 }
 
 export interface DlqSetup {
   readonly inner: Publisher;
   readonly letters: Publisher;
-  readonly memory: DlqMemory;
+  readonly state: DlqState;
   readonly limits: BudgetLimits;
   readonly route: string;
+  /** The config path of the middleware. */
+  readonly path: string;
   readonly clock: Clock;
   readonly log: Logger;
 }
 
-/** Sends what failed permanently to the dead-letter endpoint. What may still go through is none of its business. */
+/** Sends messages that failed permanently to the dead-letter endpoint. Other failures pass through. */
 export class DlqPublisher implements Publisher {
   private readonly setup: DlqSetup;
-  private readonly told: Summed<unknown>;
+  private readonly warnings: Summed<unknown>;
   private count = 0;
-  /** Dead letters are sent one batch after another, so that any endpoint can take them. */
-  private turn: Promise<unknown> = Promise.resolve();
+  /** Serializes dead-letter writes, because the endpoint may not support concurrent sends. */
+  private lastWrite: Promise<unknown> = Promise.resolve();
 
   constructor(setup: DlqSetup) {
     this.setup = setup;
-    this.told = new Summed(setup.clock, (count, first) => {
+    this.warnings = new Summed(setup.clock, (count, first) => {
       const text = `${count} message(s) failed permanently; the first one with: ${describeError(first)}`;
       setup.log.warn(text, { route: setup.route });
     });
   }
 
   async send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
-    const { inner, memory } = this.setup;
-    if (memory.stopped) throw memory.stopped;
+    const { inner, state } = this.setup;
+    if (state.stopped) throw state.stopped;
     let outcomes: readonly Outcome[] | undefined;
     try {
       outcomes = await inner.send(batch, signal);
     } catch (error) {
-      if (!isForGood(error)) throw error;
+      if (!isFinal(error)) throw error;
       outcomes = new Array<Outcome>(batch.length).fill(failed(error));
     }
     if (outcomes?.some(needsLetter)) return this.capture(batch, outcomes, signal);
-    memory.budget.delivered(outcomes ? outcomes.filter(({ type }) => type !== "failed").length : batch.length);
+    state.budget.delivered(outcomes ? outcomes.filter(({ type }) => type !== "failed").length : batch.length);
     return outcomes;
   }
 
   unsafePrepareSend(batch: MessageBatch): void {
-    if (!this.setup.memory.stopped) this.setup.inner.unsafePrepareSend?.(batch);
+    if (!this.setup.state.stopped) this.setup.inner.unsafePrepareSend?.(batch);
   }
 
   async flush(): Promise<void> {
@@ -78,7 +81,7 @@ export class DlqPublisher implements Publisher {
   }
 
   async close(): Promise<void> {
-    this.told.flush();
+    this.warnings.flush();
     try {
       await this.setup.inner.close();
     } finally {
@@ -98,14 +101,14 @@ export class DlqPublisher implements Publisher {
     outcomes: readonly Outcome[],
     signal: AbortSignal,
   ): Promise<readonly Outcome[]> {
-    const settled = this.turn.then(() => this.settle(batch, outcomes, signal));
-    this.turn = settled;
+    const settled = this.lastWrite.then(() => this.settle(batch, outcomes, signal));
+    this.lastWrite = settled;
     return settled;
   }
 
   /**
-   * Sends no more letters than the budget has room for, until it is used up: only then is it known which were taken, and
-   * only those count. Never rejects.
+   * Writes the dead letters in rounds that each fit the remaining budget, because only accepted letters count toward it.
+   * Never rejects.
    */
   private async settle(
     batch: MessageBatch,
@@ -114,73 +117,69 @@ export class DlqPublisher implements Publisher {
   ): Promise<readonly Outcome[]> {
     const result = outcomes.slice();
     const sent: Letter[] = [];
-    let refusal: Failed | undefined;
+    let rejection: Failed | undefined;
     for (let from = 0; from < outcomes.length; ) {
-      const { letters, to } = this.choose(batch, result, from, refusal);
-      const answers = await this.sendLetters(batch, letters, signal);
+      const { letters, to } = this.choose(batch, result, from, rejection);
+      const failures = await this.sendLetters(batch, letters, signal);
       letters.forEach((letter, i) => {
-        const answer = answers[i];
-        result[letter.index] = answer ? notTaken(letter.error, answer.error) : DEAD_LETTERED;
-        if (!answer) this.setup.memory.remembered.add(letter.key);
+        const failure = failures[i];
+        result[letter.index] = failure ? notWritten(letter.error, failure.error) : DEAD_LETTERED;
+        if (!failure) this.setup.state.recent.add(letter.key);
       });
       this.charge(outcomes, result, letters, from, to);
-      // An endpoint that took none of them is not asked again for the rest.
-      if (letters.length > 0 && answers.every((answer) => answer !== undefined)) refusal = answers[0];
+      // If the endpoint rejected the whole round, the remaining letters are not attempted.
+      if (letters.length > 0 && failures.every((failure) => failure !== undefined)) rejection = failures[0];
       sent.push(...letters);
       from = to;
     }
-    if (sent.length > 0) this.told.add(sent.length, sent[0]!.error);
+    if (sent.length > 0) this.warnings.add(sent.length, sent[0]!.error);
     return result;
   }
 
-  /** The letters from a position on, up to the one that would be too many; settles what needs no letter. */
+  /** Selects letters from index `from` until one exceeds the budget, and settles failures that need no write. */
   private choose(
     batch: MessageBatch,
     result: Outcome[],
     from: number,
-    refusal: Failed | undefined,
+    rejection: Failed | undefined,
   ): { readonly letters: readonly Letter[]; readonly to: number } {
-    const { memory } = this.setup;
-    const budget = memory.budget.copy();
+    const { state } = this.setup;
+    const budget = state.budget.copy();
     const letters: Letter[] = [];
     let to = from;
-    for (; to < result.length && (memory.stopped || !budget.exceeded()); to++) {
+    for (; to < result.length && (state.stopped || !budget.exceeded()); to++) {
       const outcome = result[to]!;
       if (outcome.type !== "failed") budget.delivered(1);
       if (!needsLetter(outcome)) continue;
       const key = redeliveryKey(batch, to);
-      if (memory.remembered.has(key)) result[to] = DEAD_LETTERED;
-      else if (memory.stopped) result[to] = failed(memory.stopped);
-      else if (refusal) result[to] = notTaken(outcome.error, refusal.error);
+      if (state.recent.has(key)) result[to] = DEAD_LETTERED;
+      else if (state.stopped) result[to] = failed(state.stopped);
+      else if (rejection) result[to] = notWritten(outcome.error, rejection.error);
       else {
-        letters.push({ index: to, key, error: outcome.error });
+        letters.push({ index: to, key, error: outcome.error, attempts: attemptCounts.get(outcome) ?? 1 });
         budget.deadLettered();
       }
     }
     return { letters, to };
   }
 
-  /** What the dead-letter endpoint said of each letter that it did not take; undefined of the others. Never rejects. */
+  /** Returns the failure of each rejected letter, and `undefined` for each accepted one. Never rejects. */
   private async sendLetters(
     batch: MessageBatch,
     letters: readonly Letter[],
     signal: AbortSignal,
   ): Promise<readonly (Failed | undefined)[]> {
     if (letters.length === 0) return [];
-    const { clock, route } = this.setup;
-    const stamped = letters.map(({ index, error }) =>
+    const { clock, route, path } = this.setup;
+    const stamped = letters.map(({ index, error, attempts }) =>
       batch.at(index).with({
-        metadata: {
-          "mq_bridge.dlq.error": failureText(error),
-          "mq_bridge.dlq.route": route,
-          "mq_bridge.dlq.timestamp_ms": String(clock.now()),
-        },
+        metadata: deadLetterMetadata(batch.metadata(index), { error, attempts, route, path, time: clock.now() }),
       }),
     );
     try {
-      const taken = await this.setup.letters.send(batchOf(stamped), signal);
+      const outcomes = await this.setup.letters.send(batchOf(stamped), signal);
       return letters.map((_, i) => {
-        const outcome = taken?.[i];
+        const outcome = outcomes?.[i];
         return outcome?.type === "failed" ? outcome : undefined;
       });
     } catch (error) {
@@ -188,7 +187,7 @@ export class DlqPublisher implements Publisher {
     }
   }
 
-  /** Counts what was delivered and the letters that were taken, in the order of the messages. */
+  /** Counts delivered messages and accepted letters in message order. */
   private charge(
     outcomes: readonly Outcome[],
     result: readonly Outcome[],
@@ -196,21 +195,21 @@ export class DlqPublisher implements Publisher {
     from: number,
     to: number,
   ): void {
-    const { memory, limits } = this.setup;
-    if (memory.stopped) return;
+    const { state, limits } = this.setup;
+    if (state.stopped) return;
     let next = 0;
     for (let index = from; index < to; index++) {
-      if (outcomes[index]!.type !== "failed") memory.budget.delivered(1);
+      if (outcomes[index]!.type !== "failed") state.budget.delivered(1);
       if (letters[next]?.index !== index) continue;
       const { error } = letters[next++]!;
       if (result[index]!.type === "failed") continue;
       this.count += 1;
-      memory.budget.deadLettered();
-      const exceeded = memory.budget.exceeded();
+      state.budget.deadLettered();
+      const exceeded = state.budget.exceeded();
       if (!exceeded) continue;
       const last = describeError(error);
       const { after, window = 0, threshold = 0 } = limits;
-      memory.stopped =
+      state.stopped =
         exceeded === "threshold"
           ? errors.DLQ_THRESHOLD({ window, threshold, last })
           : errors.DLQ_BUDGET({ limit: after, last });
@@ -224,23 +223,24 @@ interface Letter {
   readonly index: number;
   readonly key: string;
   readonly error: unknown;
+  readonly attempts: number;
 }
 
 function needsLetter(outcome: Outcome): outcome is Failed {
-  return outcome.type === "failed" && isForGood(outcome.error);
+  return outcome.type === "failed" && isFinal(outcome.error);
 }
 
-function isForGood(error: unknown): boolean {
+function isFinal(error: unknown): boolean {
   const kind = kindOf(error, "retryable");
   return kind === "permanent" || ((kind === "retryable" || kind === "connection") && isExhausted(error));
 }
 
-/** The message stays with its source: it is nacked, whatever the dead-letter endpoint said about it. */
-function notTaken(failure: unknown, error: unknown): Outcome {
+/** Nacks a message whose dead letter was not written, regardless of the kind of that failure. */
+function notWritten(failure: unknown, error: unknown): Outcome {
   const original = describeError(failure);
   if (kindOf(error, "retryable") === "connection")
     return failed(errors.DLQ_UNREACHABLE({ original }, { cause: error }));
-  // As a cause, an error whose own retries are exhausted would pass that on.
+  // An exhausted cause would mark the wrapping error as exhausted too.
   const cause = isExhausted(error) ? {} : { cause: error };
   return failed(errors.DLQ_FAILED({ original, dlq: describeError(error) }, cause));
 }

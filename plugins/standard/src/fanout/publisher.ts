@@ -7,7 +7,7 @@ import {
   type Outcome,
   type Publisher,
 } from "@mqb/core/plugin";
-import { redeliveryKey } from "../dlq/remembered.ts";
+import { redeliveryKey } from "../dlq/recent-letters.ts";
 import { closeAll, flushAll, statusOf } from "../structural/ends.ts";
 import { type Part, sendParts } from "../structural/send-parts.ts";
 import { combine, mayComeAgain } from "./combine.ts";

@@ -4,7 +4,7 @@ import { retrySchema } from "./config.ts";
 import { retryPublisher } from "./publisher.ts";
 
 export const retry = defineMiddleware({
-  description: "Sends messages again that failed for a time, after growing pauses",
+  description: "Retries transient failures with exponential backoff",
   schema: retrySchema,
   preservesPayload: true,
   output(inner, settings, { clock, local, route }) {

@@ -10,16 +10,17 @@ import {
   type Publisher,
 } from "@mqb/core/plugin";
 import { wrapPublisher } from "@mqb/sdk";
+import { attemptCounts } from "../attempts.ts";
 import { errors } from "../errors.ts";
 import { Pauses } from "../pause.ts";
 import type { RetrySettings } from "./config.ts";
-import { askedWait, pauseBefore } from "./pause-length.ts";
+import { requestedDelay, backoffBefore } from "./backoff.ts";
 
 const ATTEMPT = "mq_bridge.retry.attempt";
 
 /**
- * Sends what failed as retryable again, after growing pauses. Everything else passes: connection errors are for the
- * route, which reconnects. What an earlier attempt delivered stays delivered whatever happens to a later one.
+ * Resends messages with a retryable failure, with exponential backoff. Other failures pass through: the route handles a
+ * connection error by reconnecting. A later attempt never changes the outcome of a delivered message.
  */
 export function retryPublisher(
   inner: Publisher,
@@ -47,7 +48,7 @@ export function retryPublisher(
   });
 }
 
-/** The attempts after the first one, of a batch of which something failed. */
+/** The retries of a batch with at least one failed message. */
 class Attempts {
   private readonly batch: MessageBatch;
   private readonly outcomes: Outcome[];
@@ -55,9 +56,11 @@ class Attempts {
   private readonly settings: RetrySettings;
   private readonly pauses: Pauses;
   private readonly retried: (count: number) => void;
-  /** Positions that can be sent again. */
-  private open: number[] = [];
-  private broken = false;
+  /** The indices of the messages to retry. */
+  private pending: number[] = [];
+  /** Set after a failure that the route must handle, such as a lost connection. */
+  private interrupted = false;
+  private attempts = 1;
 
   constructor(
     batch: MessageBatch,
@@ -73,37 +76,43 @@ class Attempts {
     this.settings = settings;
     this.pauses = pauses;
     this.retried = retried;
-    this.lookAt(outcomes.map((_, i) => i));
+    this.selectRetries(outcomes.map((_, i) => i));
   }
 
   async finish(signal: AbortSignal): Promise<readonly Outcome[]> {
     const { max_attempts } = this.settings;
-    for (let attempt = 2; attempt <= max_attempts && !this.broken; attempt++) {
-      const askedMs = this.giveUpLongWaits();
-      if (this.open.length === 0) return this.outcomes;
-      if (!(await this.pauses.wait(pauseBefore(attempt, this.settings, askedMs), signal))) return this.outcomes;
+    for (let attempt = 2; attempt <= max_attempts && !this.interrupted; attempt++) {
+      const requestedMs = this.exhaustLongDelays();
+      if (this.pending.length === 0) return this.outcomes;
+      if (!(await this.pauses.wait(backoffBefore(attempt, this.settings, requestedMs), signal))) return this.outcomes;
       await this.send(attempt, signal);
     }
-    if (this.broken) return this.outcomes;
-    for (const index of this.open) {
-      const why = { cause: this.errorAt(index), exhausted: true };
-      this.outcomes[index] = failed(errors.RETRIES_EXHAUSTED({ attempts: max_attempts }, why));
+    if (this.interrupted) return this.outcomes;
+    for (const index of this.pending) {
+      const options = { cause: this.errorAt(index), exhausted: true };
+      this.fail(index, errors.RETRIES_EXHAUSTED({ attempts: max_attempts }, options));
     }
     return this.outcomes;
   }
 
-  /** Those that are asked to wait longer than they may are exhausted. Gives the longest wait of the others. */
-  private giveUpLongWaits(): number {
+  /** Exhausts the messages whose requested delay exceeds the limit. Returns the longest delay of the others. */
+  private exhaustLongDelays(): number {
     const most = this.settings.max_asked_wait_ms;
     let longest = 0;
-    this.open = this.open.filter((index) => {
+    this.pending = this.pending.filter((index) => {
       const cause = this.errorAt(index);
-      const ms = askedWait(cause);
+      const ms = requestedDelay(cause);
       if (ms <= most) longest = Math.max(longest, ms);
-      else this.outcomes[index] = failed(errors.ASKED_TO_WAIT({ ms, most }, { cause, exhausted: true }));
+      else this.fail(index, errors.ASKED_TO_WAIT({ ms, most }, { cause, exhausted: true }));
       return ms <= most;
     });
     return longest;
+  }
+
+  private fail(index: number, error: unknown): void {
+    const outcome = failed(error);
+    attemptCounts.set(outcome, this.attempts);
+    this.outcomes[index] = outcome;
   }
 
   private errorAt(index: number): unknown {
@@ -111,35 +120,38 @@ class Attempts {
   }
 
   private async send(attempt: number, signal: AbortSignal): Promise<void> {
-    const positions = this.open;
-    this.retried(positions.length);
+    const indices = this.pending;
+    this.attempts = attempt;
+    this.retried(indices.length);
     const metadata = { [ATTEMPT]: String(attempt) };
-    const again = batchOf(positions.map((index) => this.batch.at(index).with({ metadata })));
+    const resent = batchOf(indices.map((index) => this.batch.at(index).with({ metadata })));
     let results: readonly Outcome[] | undefined;
     try {
-      results = await this.inner.send(again, signal);
+      results = await this.inner.send(resent, signal);
     } catch (error) {
-      // The others were delivered by an earlier attempt, so this may not become a failure of the whole batch.
-      results = allFailed(again, error);
+      // Earlier attempts delivered the other messages, so this must not fail the whole batch.
+      results = allFailed(resent, error);
     }
-    positions.forEach((index, i) => {
-      this.outcomes[index] = results ? results[i]! : ACCEPTED;
+    indices.forEach((index, i) => {
+      const outcome = results ? results[i]! : ACCEPTED;
+      if (outcome.type === "failed") this.fail(index, outcome.error);
+      else this.outcomes[index] = outcome;
     });
-    this.lookAt(positions);
+    this.selectRetries(indices);
   }
 
-  private lookAt(positions: readonly number[]): void {
-    this.open = [];
-    for (const index of positions) {
+  private selectRetries(indices: readonly number[]): void {
+    this.pending = [];
+    for (const index of indices) {
       const outcome = this.outcomes[index]!;
       if (outcome.type !== "failed") continue;
-      if (isRetryable(outcome.error)) this.open.push(index);
-      else if (kindOf(outcome.error, "retryable") !== "permanent") this.broken = true;
+      if (isRetryable(outcome.error)) this.pending.push(index);
+      else if (kindOf(outcome.error, "retryable") !== "permanent") this.interrupted = true;
     }
   }
 }
 
-/** Exhausted by an inner `retry`, it is not tried again by an outer one. */
+/** An outer `retry` does not repeat the attempts that an inner one has exhausted. */
 function isRetryable(error: unknown): boolean {
   return kindOf(error, "retryable") === "retryable" && !isExhausted(error);
 }

@@ -41,6 +41,9 @@ it("adds why, from which route and when, and keeps the rest of the message", asy
       "mq_bridge.dlq.error": "non-retryable error: the sink rejects the message",
       "mq_bridge.dlq.route": "orders",
       "mq_bridge.dlq.timestamp_ms": String(clock.now()),
+      "mqb.dlq.code": rejected.code,
+      "mqb.dlq.attempts": "1",
+      "mqb.dlq.path": expect.any(String),
     },
     expect.objectContaining({
       "mq_bridge.dlq.error": "retryable error: Retries exhausted after 2 attempts: retryable error: the sink is busy",

@@ -1,15 +1,8 @@
-import { isUtf8 } from "node:buffer";
-import type { AccountingSnapshot, Message, MessageBatch } from "@mqb/core/plugin";
+import type { AccountingSnapshot, MessageBatch } from "@mqb/core/plugin";
 import * as z from "zod";
 import { verbatim } from "../../operation.ts";
+import { messageSchema, toData } from "../message.ts";
 import type { DryRunObserver } from "./registry.ts";
-
-const messageSchema = z.object({
-  id: z.string(),
-  metadata: z.record(z.string(), z.string()),
-  payload: z.string(),
-  encoding: z.enum(["utf8", "base64"]),
-});
 
 export const traceSchema = z.object({
   before: messageSchema,
@@ -78,14 +71,4 @@ export class Tracer implements DryRunObserver {
     }
     return this.traces;
   }
-}
-
-function toData({ id, metadata, payload }: Message): z.output<typeof messageSchema> {
-  const encoding = isUtf8(payload) ? "utf8" : "base64";
-  return {
-    id,
-    metadata: Object.fromEntries([...metadata].filter(([key]) => key !== "__proto__")),
-    payload: Buffer.from(payload).toString(encoding),
-    encoding,
-  };
 }

@@ -1,0 +1,24 @@
+/** The metadata keys of a dead letter. The `mq_bridge.*` keys are shared with mq-bridge. */
+export const DEAD_LETTER = {
+  error: "mq_bridge.dlq.error",
+  route: "mq_bridge.dlq.route",
+  /** Unix milliseconds. */
+  time: "mq_bridge.dlq.timestamp_ms",
+  /** The code of the root cause, if it has one. */
+  code: "mqb.dlq.code",
+  attempts: "mqb.dlq.attempts",
+  /** The `mqb.src.*` metadata without its prefix, such as `kafka_partition=0 kafka_offset=7`. */
+  position: "mqb.dlq.position",
+  /** The config path of the middleware that captured the message. */
+  path: "mqb.dlq.path",
+} as const;
+
+/** How to read and append to the file, topic or stream of an output. See `EndpointDefinition.retainedLog`. */
+export interface RetainedLog {
+  /** The options of a source of the same type that reads from the oldest message, and stores and removes nothing. */
+  readonly input: Readonly<Record<string, unknown>>;
+  /** The options of a sink of the same type that appends with confirmation. */
+  readonly output: Readonly<Record<string, unknown>>;
+  /** Whether an error from the source means that the log has not been created yet. */
+  isMissing?(error: unknown): boolean;
+}

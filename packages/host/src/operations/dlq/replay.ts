@@ -1,0 +1,138 @@
+import { createHash } from "node:crypto";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { Bridge, Route } from "@mqb/core";
+import {
+  batchOf,
+  DEAD_LETTER,
+  describeError,
+  failed,
+  kindOf,
+  type Message,
+  type MessageBatch,
+  type Outcome,
+  type Publisher,
+} from "@mqb/core/plugin";
+import { acquireFileLock } from "@mqb/state";
+import { hostErrors } from "../../errors.ts";
+import type { Capture, DeadLetterQueue, Journal, Letter } from "./queue.ts";
+
+const MAX_ERRORS = 100;
+const WITHOUT_FAILURE = Object.values(DEAD_LETTER).map((key) => [key, undefined] as const);
+
+export interface ReplayTarget {
+  readonly name: string;
+  readonly bridge: Bridge;
+  /** The directory that relative paths are resolved against. */
+  readonly baseDir: string;
+  /** The route's latest run in this process. */
+  readonly route?: Route | undefined;
+}
+
+/** Sends dead letters to the publishers that rejected them. A letter is journaled only after it was accepted. */
+export class Replay {
+  readonly result = { replayed: 0, failed: 0, errors: [] as { id: string; error: string }[] };
+  private readonly target: ReplayTarget;
+  private readonly signal: AbortSignal;
+  /** The outputs that this replay opened itself, by capture path. */
+  private readonly opened = new Map<string, Publisher>();
+
+  constructor(target: ReplayTarget, signal: AbortSignal) {
+    this.target = target;
+    this.signal = signal;
+  }
+
+  async run(queue: DeadLetterQueue, isSelected: (letter: Letter) => boolean): Promise<void> {
+    const lock = await this.lock(queue);
+    let journal: Journal | undefined;
+    try {
+      for await (const pending of queue.pending(this.signal)) {
+        const groups = new Map<Capture, Letter[]>(queue.captures.map((capture) => [capture, []]));
+        for (const letter of pending.filter(isSelected)) {
+          const capture = captureOf(letter.message, queue.captures);
+          if (capture) groups.get(capture)!.push(letter);
+          else this.fail(letter, "several outputs share the dead-letter endpoint, and none matches this letter");
+        }
+        for (const [capture, letters] of groups) {
+          if (letters.length === 0) continue;
+          // Opened first, so that nothing is sent that could not be recorded.
+          journal ??= await queue.openJournal();
+          await this.replay(letters, capture, journal);
+        }
+      }
+    } finally {
+      const closing = [journal, ...this.opened.values()].map(async (sink) => await sink?.close());
+      this.opened.clear();
+      await Promise.allSettled(closing);
+      await lock.release();
+    }
+  }
+
+  private async replay(letters: readonly Letter[], capture: Capture, journal: Journal): Promise<void> {
+    const batch = batchOf(letters.map(({ message }) => message.with({ metadata: WITHOUT_FAILURE })));
+    const outcomes = await this.send(batch, capture);
+    const settled: string[] = [];
+    let fault: unknown;
+    letters.forEach((letter, index) => {
+      const outcome = outcomes?.[index];
+      const error = outcome && "error" in outcome ? outcome.error : undefined;
+      if (outcome?.type === "failed" || error !== undefined) {
+        if (!["permanent", "retryable"].includes(kindOf(error, "retryable"))) fault ??= error;
+        return this.fail(letter, describeError(error));
+      }
+      settled.push(letter.id);
+      // An inner dead-letter middleware has written a new letter, which replaces this one.
+      if (outcome?.type === "dead_lettered") this.fail(letter, "it was dead-lettered again");
+      else this.result.replayed += 1;
+    });
+    if (settled.length > 0) await journal.record(settled);
+    if (fault === undefined) return;
+    const reason = `the output failed after ${this.result.replayed} were replayed, and the others remain`;
+    throw hostErrors.CANNOT_REPLAY({ route: this.target.name, reason }, { cause: fault });
+  }
+
+  private async send(batch: MessageBatch, { path, below }: Capture): Promise<readonly Outcome[] | undefined> {
+    const { name, bridge, route } = this.target;
+    const reject = (reason: string) => hostErrors.CANNOT_REPLAY({ route: name, reason });
+    const allFailed = (error: unknown): Outcome[] => new Array<Outcome>(batch.length).fill(failed(error));
+    // Such a sink would skip the letters as duplicates, or overwrite data, because it has passed their positions.
+    const setting = below.output!.requiresPositions;
+    if (setting !== undefined) throw reject(`${setting} accepts messages only in source order`);
+    if (!this.opened.has(path)) {
+      const shared = route?.reentry(path);
+      if (shared) return await (async () => await shared.send(batch, this.signal))().catch(allFailed);
+      if (route && !route.hasEnded && route.state !== "running") throw reject(`its state is ${route.state}`);
+      this.opened.set(path, await bridge.openPlanned(name, below));
+    }
+    const publisher = this.opened.get(path)!;
+    const sending = (async () => await publisher.send(batch, this.signal))().catch(allFailed);
+    // A buffering sink must not wait for more messages.
+    const [outcomes] = await Promise.all([sending, publisher.flush?.()]);
+    return outcomes;
+  }
+
+  private fail({ id }: Letter, error: string): void {
+    this.result.failed += 1;
+    if (this.result.errors.length < MAX_ERRORS) this.result.errors.push({ id, error });
+  }
+
+  /** Excludes other replays of the same letters on this machine. */
+  private async lock({ key }: DeadLetterQueue): Promise<{ release(): Promise<void> }> {
+    const route = this.target.name;
+    const name = createHash("sha256")
+      .update(JSON.stringify([this.target.baseDir, route, key]))
+      .digest("hex");
+    const lock = await acquireFileLock(join(tmpdir(), `mqb-replay-${name}`), 0);
+    if ("release" in lock) return lock;
+    throw hostErrors.CANNOT_REPLAY({ route, reason: `${lock.holder} is replaying them` });
+  }
+}
+
+/** Finds the middleware that captured a letter. Editing the list of middlewares changes its index, but not its endpoint. */
+function captureOf({ metadata }: Message, captures: readonly Capture[]): Capture | undefined {
+  const path = metadata.get(DEAD_LETTER.path) ?? "";
+  const endpointOf = (of: string): string => of.slice(0, of.lastIndexOf(".middlewares["));
+  const candidates = path === "" ? captures : captures.filter((one) => endpointOf(one.path) === endpointOf(path));
+  if (candidates.length === 1) return candidates[0];
+  return captures.length === 1 ? captures[0] : candidates.find((one) => one.path === path);
+}

@@ -1,0 +1,190 @@
+import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { createHost, operations } from "../src/index.ts";
+import { installation, scratchFolder } from "./support.ts";
+
+const PLUGIN = fileURLToPath(new URL("fixtures/picky.mjs", import.meta.url));
+const DLQ = { dlq: { endpoint: { file: { path: "dead.jsonl" } } } };
+const RETRY = { retry: { max_attempts: 2, initial_interval_ms: 1 } };
+const INPUT = { file: { path: "in.txt", format: "raw", source_metadata: true } };
+const route = "orders";
+
+/** The `picky` sink appends to its file and rejects the payloads that `rules.json` lists. */
+function setUp(
+  lines: string[],
+  output: object = { picky: { path: "out.txt" }, middlewares: [RETRY, DLQ] },
+  input = {},
+) {
+  const folder = scratchFolder();
+  const path = (name: string): string => join(folder.path, name);
+  const read = (name: string): string => (existsSync(path(name)) ? readFileSync(path(name), "utf8") : "");
+  const setRules = (rules: Record<string, string>): void => writeFileSync(path("rules.json"), JSON.stringify(rules));
+  const configure = (changed: object): void =>
+    writeFileSync(
+      path("config.yml"),
+      JSON.stringify({ routes: { orders: { input: { ...INPUT, ...input }, output: changed } } }),
+    );
+  writeFileSync(path("in.txt"), lines.map((line) => `${line}\n`).join(""));
+  configure(output);
+  setRules({});
+  const newHost = () => createHost({ installation, cwd: folder.path, environment: {}, plugins: [PLUGIN] });
+  const host = newHost();
+  const controller = new AbortController();
+  let running: Promise<void> | undefined;
+  onTestFinished(async () => {
+    controller.abort();
+    await running;
+    folder.remove();
+  });
+  const { signal } = controller;
+  const list = (options = {}) => host.execute(operations.dlqList, { route, ...options });
+  return {
+    host,
+    path,
+    read,
+    setRules,
+    configure,
+    list,
+    listed: async () => (await list()).letters.map(({ payload }) => payload),
+    replay: (options = {}) => host.execute(operations.dlqReplay, { route, ...options }),
+    drain: () => newHost().supervisor.run({ signal, metrics: false, drain: true }),
+    async start() {
+      running = host.supervisor.run({ signal, metrics: false });
+      await expect.poll(() => host.supervisor.list()[0]?.route?.state).toBe("running");
+    },
+  };
+}
+
+describe("dlq_list", () => {
+  it("reports the code, attempts, position and time of each letter, and consumes nothing", async () => {
+    const { setRules, drain, list, read } = setUp(["a", "b", "c", "d"]);
+    setRules({ b: "permanent", c: "retryable", d: "permanent" });
+    await drain();
+    const stored = read("dead.jsonl");
+    const listing = await list({ limit: 2 });
+    expect(listing).toMatchObject({
+      letters: [
+        { payload: "b", reason: "PICKY_permanent", attempts: 1, position: expect.stringContaining("file_record=1") },
+        { payload: "c", reason: "PICKY_retryable", attempts: 2, failed_at: expect.stringMatching(/^\d{4}-.*Z$/) },
+      ],
+      reasons: [
+        { reason: "PICKY_permanent", count: 2 },
+        { reason: "PICKY_retryable", count: 1 },
+      ],
+      truncated: true,
+    });
+    expect(await list({ limit: 2 })).toEqual(listing);
+    expect(read("dead.jsonl")).toBe(stored);
+  });
+
+  it("is empty before the route has run, and omits the letters of other routes", async () => {
+    const { list, path } = setUp([]);
+    expect(await list()).toEqual({ letters: [], reasons: [], truncated: false });
+    const letter = { message_id: "1", payload: "x", metadata: { "mq_bridge.dlq.route": "other" } };
+    writeFileSync(path("dead.jsonl"), `${JSON.stringify(letter)}\n`);
+    expect((await list()).letters).toEqual([]);
+  });
+
+  it.each([
+    [{ memory: { topic: "dead" } }, "reading could consume or lose them"],
+    [{ file: { path: "dead.txt", format: "raw" } }, "format: raw does not store ids and metadata"],
+    [{ file: { path: "dead.jsonl" }, middlewares: [{ suffix: {} }] }, "the suffix middleware changes them"],
+  ])("rejects the endpoint %j", async (endpoint, reason) => {
+    const { list } = setUp([], { picky: { path: "out.txt" }, middlewares: [{ dlq: { endpoint } }] });
+    await expect(list()).rejects.toThrow(reason);
+  });
+});
+
+describe("dlq_replay", () => {
+  it("replays each selected letter once, and keeps the others and those that fail again", async () => {
+    const { setRules, drain, list, listed, replay, read } = setUp(["a", "b", "c", "d"]);
+    setRules({ a: "permanent", b: "retryable", c: "permanent", d: "permanent" });
+    await drain();
+    setRules({ d: "permanent" });
+    const ids = [(await list()).letters[2]!.id];
+    expect(await replay({ ids })).toMatchObject({ replayed: 1, failed: 0 });
+    expect(await replay({ ids })).toMatchObject({ replayed: 0, missing: ids });
+    expect(await replay({ reason: "PICKY_permanent" })).toMatchObject({ replayed: 1, failed: 1 });
+    expect(await listed()).toEqual(["b", "d"]);
+    expect(read("out.txt")).toBe("c\na\n");
+  });
+
+  it("applies only the middlewares that the dlq wraps", async () => {
+    const middlewares = [{ suffix: { text: "-inner" } }, DLQ, { suffix: { text: "-outer" } }];
+    const input = { middlewares: [{ suffix: { text: "-input" } }] };
+    const { setRules, drain, replay, read } = setUp(["a"], { picky: { path: "out.txt" }, middlewares }, input);
+    setRules({ "a-input-outer-inner": "permanent" });
+    await drain();
+    setRules({});
+    await replay();
+    expect(read("out.txt")).toBe("a-input-outer-inner\n");
+  });
+
+  it("returns a letter to the branch that rejected it, even after its middlewares were edited", async () => {
+    const branches = (middlewares: object[]) => ({
+      fanout: [
+        { picky: { path: "one.txt" }, middlewares },
+        { picky: { path: "two.txt" }, middlewares: [{ suffix: { text: "2" } }, ...middlewares] },
+      ],
+    });
+    const { setRules, drain, configure, replay, read } = setUp(["a"], branches([DLQ]));
+    setRules({ a2: "permanent" });
+    await drain();
+    setRules({});
+    configure(branches([RETRY, DLQ]));
+    await replay();
+    expect([read("one.txt"), read("two.txt")]).toEqual(["a\n", "a2\n"]);
+  });
+
+  it("keeps every undelivered letter when the output fails during the replay", async () => {
+    const { setRules, drain, listed, replay, read } = setUp(["a", "b"]);
+    setRules({ a: "permanent", b: "permanent" });
+    await drain();
+    setRules({ b: "connection" });
+    await expect(replay()).rejects.toThrow("the output failed after 1 were replayed");
+    expect(await listed()).toEqual(["b"]);
+    expect(read("out.txt")).toBe("a\n");
+  });
+
+  it("sends nothing if it cannot record its progress", async () => {
+    const { setRules, drain, listed, replay, read, path } = setUp(["a"]);
+    setRules({ a: "permanent" });
+    await drain();
+    setRules({});
+    mkdirSync(path("dead.jsonl.replayed"));
+    await expect(replay()).rejects.toThrow("dead.jsonl.replayed");
+    rmSync(path("dead.jsonl.replayed"), { recursive: true });
+    expect([await listed(), read("out.txt")]).toEqual([["a"], ""]);
+  });
+
+  it("shares the exclusive sink of a running route, and overlapping replays deliver once", async () => {
+    const { setRules, start, listed, replay, read, path } = setUp(["a"]);
+    setRules({ a: "permanent" });
+    await start();
+    await expect.poll(listed).toEqual(["a"]);
+    setRules({});
+    await Promise.allSettled([replay(), replay()]);
+    appendFileSync(path("in.txt"), "b\n");
+    await expect.poll(() => read("out.txt")).toBe("a\nb\n");
+    expect(await listed()).toEqual([]);
+  });
+});
+
+describe("route_send", () => {
+  it("passes a message through the middlewares of a route that is waiting for its source", async () => {
+    const input = { middlewares: [{ suffix: { text: "!" } }] };
+    const { host, start, read, path, setRules } = setUp([], { picky: { path: "out.txt" } }, input);
+    await start();
+    const send = (payload: string) => host.execute(operations.routeSend, { name: route, payload, encoding: "base64" });
+    expect(await send(btoa("test"))).toMatchObject({ acknowledged: true });
+    appendFileSync(path("in.txt"), "a\n");
+    await expect.poll(() => read("out.txt")).toBe("test!\na!\n");
+    setRules({ "busy!": "retryable" });
+    expect(await send(btoa("busy"))).toMatchObject({ acknowledged: false, error: "rejected busy!" });
+    await expect(send("not base64")).rejects.toThrow("invalid base64");
+    await host.execute(operations.routePause, { name: route });
+    await expect(send("")).rejects.toThrow("it is paused");
+  });
+});
