@@ -17,8 +17,8 @@ interface Table {
   /** The column values for an id and a random number. The first column is `id`, and the second is `n`. */
   readonly values: (id: number, n: number) => string;
   readonly options?: string;
-  /** Compared instead of `*`. */
-  readonly select?: string;
+  /** A binary column, which is compared as hex. */
+  readonly hex?: string;
 }
 
 /** Text that does not compress, so that PostgreSQL stores it out of line. */
@@ -55,9 +55,9 @@ function schema(postgres: boolean): Table[] {
       either(`ARRAY['a,b', NULL, '"${n}"']`, "'a,c'"),
     ),
     table("documents", `doc ${either("jsonb", "json")}`, (n) => `'{"a": [${n}, null], "big": 9007199254740993}'`),
-    table("articles", `body ${either("text", "longtext")}`, (n) => `'${large(n)}'`, { select: "id, n, md5(body)" }),
+    table("articles", `body ${either("text", "longtext")}`, (n) => `'${large(n)}'`),
     table("files", `data ${either("bytea", "blob")}`, (n) => either(`'\\x00ff${n}${n}'`, `0x00ff${n}${n}`), {
-      select: "id, n, md5(data)",
+      hex: "data",
     }),
     table("readings", `taken ${either("timestamp", "datetime")}`, (n) => `'2031-04-05 06:07:${10 + (n % 50)}'`, {
       options: either("PARTITION BY HASH (id)", "PARTITION BY HASH (id) PARTITIONS 2"),
@@ -140,10 +140,12 @@ it.each(["postgres", "mariadb", "mysql9"] as const)(
       if (kill === 0) await expect.poll(bulkRows, { timeout: 120_000, interval: 10 }).toBeGreaterThan(0);
       else if (kill < 3) await mirror.line(/copying/).then(() => sleep(randomInt(1500)));
       else {
-        // The marker shows that this run has caught up, so that the kill hits the stream.
-        await source.query(`INSERT INTO bulk VALUES (${-kill}, 0, 'marker')`);
-        const marker = () => target.query(`SELECT 1 FROM ${inTarget("bulk")} WHERE id = ${-kill}`);
-        await expect.poll(marker, { timeout: 180_000 }).toHaveLength(1);
+        // The first marker may arrive in a snapshot. The second one shows that this run is streaming.
+        for (const id of [-kill, -kill - KILLS]) {
+          await source.query(`INSERT INTO bulk VALUES (${id}, 0, 'marker')`);
+          const marker = () => target.query(`SELECT 1 FROM ${inTarget("bulk")} WHERE id = ${id}`);
+          await expect.poll(marker, { timeout: 180_000 }).toHaveLength(1);
+        }
         await sleep(randomInt(3000));
       }
       expect(await mirror.kill(), mirror.stdout + mirror.stderr).toMatchObject({ signal: "SIGKILL" });
@@ -158,9 +160,13 @@ it.each(["postgres", "mariadb", "mysql9"] as const)(
 
     const drained = await runCli(dir.path, "copy", ...uris, "--drain", "--startup-timeout", "120");
     expect(drained.code, drained.stderr).toBe(0);
-    for (const { name, select = "*" } of tables) {
+    for (const { name, hex } of tables) {
+      const select = (database: Database): string =>
+        hex === undefined
+          ? "*"
+          : `id, n, ${isPostgres(database.server) ? `encode(${hex}, 'hex')` : `LOWER(HEX(${hex}))`}`;
       const rows = async (database: Database, table: string) =>
-        (await database.query(`SELECT ${select} FROM ${table}`)).sort();
+        (await database.query(`SELECT ${select(database)} FROM ${table}`)).sort();
       expect(await rows(target, inTarget(name)), name).toEqual(await rows(source, name));
     }
     const equal = await runCli(dir.path, "verify", ...uris);

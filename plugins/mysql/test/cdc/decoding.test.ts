@@ -149,7 +149,7 @@ describe("a malformed log", () => {
     const events = recorded("changes");
     const [head, rows] = [events.slice(0, 2), events.find((event) => kind(event) === WRITE_ROWS)!];
     const feed = await new Feed().all([head[0]!, unchecked(head[1]!)]);
-    await expect(feed.event(plain(rows))).rejects.toThrow("a table that was not named");
+    await expect(feed.event(plain(rows))).rejects.toThrow("without a table map");
     const unknown = plain(rows);
     unknown[4] = 99;
     await expect(feed.event(unknown)).rejects.toThrow("the unknown kind 99");

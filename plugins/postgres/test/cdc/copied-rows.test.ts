@@ -7,11 +7,11 @@ import { UserTypes } from "../../src/user-types.ts";
 
 it("reserves capacity for a snapshot row by its own size", () => {
   const asked = new Set<number>();
-  const room = (bytes: number): never => {
+  const reserve = (bytes: number): never => {
     asked.add(bytes);
     throw new Error("measured");
   };
-  const rows = new RowWriter({ room } as unknown as ChangeLog, false);
+  const rows = new RowWriter({ reserve } as unknown as ChangeLog, false);
   const columns = [{ name: "a", type: 25, isKey: true }];
   const relation = relationOf({ schema: "s", table: "t", isFull: false, columns }, new UserTypes());
   const text = new CopyText(1);
