@@ -316,12 +316,108 @@ importers:
 
   apps/all:
     dependencies:
+      '@mqb/aggregate':
+        specifier: workspace:*
+        version: link:../../plugins/aggregate
+      '@mqb/amqp':
+        specifier: workspace:*
+        version: link:../../plugins/amqp
+      '@mqb/aws':
+        specifier: workspace:*
+        version: link:../../plugins/aws
       '@mqb/cli':
         specifier: workspace:*
         version: link:../cli
+      '@mqb/clickhouse':
+        specifier: workspace:*
+        version: link:../../plugins/clickhouse
+      '@mqb/compression':
+        specifier: workspace:*
+        version: link:../../plugins/compression
       '@mqb/core':
         specifier: workspace:*
         version: link:../../packages/core
+      '@mqb/dedup':
+        specifier: workspace:*
+        version: link:../../plugins/dedup
+      '@mqb/dir-spool':
+        specifier: workspace:*
+        version: link:../../plugins/dir-spool
+      '@mqb/encryption':
+        specifier: workspace:*
+        version: link:../../plugins/encryption
+      '@mqb/expression':
+        specifier: workspace:*
+        version: link:../../plugins/expression
+      '@mqb/file':
+        specifier: workspace:*
+        version: link:../../plugins/file
+      '@mqb/grpc':
+        specifier: workspace:*
+        version: link:../../plugins/grpc
+      '@mqb/http':
+        specifier: workspace:*
+        version: link:../../plugins/http
+      '@mqb/http-bulk':
+        specifier: workspace:*
+        version: link:../../plugins/http-bulk
+      '@mqb/ibmmq':
+        specifier: workspace:*
+        version: link:../../plugins/ibmmq
+      '@mqb/kafka':
+        specifier: workspace:*
+        version: link:../../plugins/kafka
+      '@mqb/lookup':
+        specifier: workspace:*
+        version: link:../../plugins/lookup
+      '@mqb/mongodb':
+        specifier: workspace:*
+        version: link:../../plugins/mongodb
+      '@mqb/mqtt':
+        specifier: workspace:*
+        version: link:../../plugins/mqtt
+      '@mqb/mysql':
+        specifier: workspace:*
+        version: link:../../plugins/mysql
+      '@mqb/nats':
+        specifier: workspace:*
+        version: link:../../plugins/nats
+      '@mqb/object-store':
+        specifier: workspace:*
+        version: link:../../plugins/object-store
+      '@mqb/openai':
+        specifier: workspace:*
+        version: link:../../plugins/openai
+      '@mqb/otel':
+        specifier: workspace:*
+        version: link:../../plugins/otel
+      '@mqb/postgres':
+        specifier: workspace:*
+        version: link:../../plugins/postgres
+      '@mqb/redis':
+        specifier: workspace:*
+        version: link:../../plugins/redis
+      '@mqb/schema-registry':
+        specifier: workspace:*
+        version: link:../../plugins/schema-registry
+      '@mqb/sled':
+        specifier: workspace:*
+        version: link:../../plugins/sled
+      '@mqb/sqlite':
+        specifier: workspace:*
+        version: link:../../plugins/sqlite
+      '@mqb/standard':
+        specifier: workspace:*
+        version: link:../../plugins/standard
+      '@mqb/transform':
+        specifier: workspace:*
+        version: link:../../plugins/transform
+      '@mqb/websocket':
+        specifier: workspace:*
+        version: link:../../plugins/websocket
+      '@mqb/zeromq':
+        specifier: workspace:*
+        version: link:../../plugins/zeromq
 
   apps/cli:
     dependencies:
