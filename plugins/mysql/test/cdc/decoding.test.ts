@@ -152,7 +152,7 @@ describe("a malformed log", () => {
     await expect(feed.event(plain(rows))).rejects.toThrow("without a table map");
     const unknown = plain(rows);
     unknown[4] = 99;
-    await expect(feed.event(unknown)).rejects.toThrow("the unknown kind 99");
+    await expect(feed.event(unknown)).rejects.toThrow("unknown type 99");
   });
 });
 
