@@ -45,6 +45,7 @@ catalog:
   "@opentelemetry/exporter-trace-otlp-proto": 0.223.2
   "@opentelemetry/resources": 2.12.1
   "@opentelemetry/sdk-trace-base": 2.12.1
+  "@modelcontextprotocol/sdk": 1.32.2
   "@photostructure/sqlite": 1.2.1
   "@types/aws4": 1.11.6
   "@types/pg": 8.23.1

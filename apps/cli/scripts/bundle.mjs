@@ -24,7 +24,15 @@ const { outputFiles, metafile } = await build({
   format: "cjs",
   conditions: ["@mqb/source"],
   // Native and WebAssembly codecs and jiti load files of their own; Parquet would slow startup.
-  external: ["lz4-napi", "@foxglove/wasm-zstd", "jiti", "fs-native-extensions", "proper-lockfile", "hyparquet*"],
+  external: [
+    "@mqb/mcp",
+    "lz4-napi",
+    "@foxglove/wasm-zstd",
+    "jiti",
+    "fs-native-extensions",
+    "proper-lockfile",
+    "hyparquet*",
+  ],
   // Identifiers are kept, so that stack traces are readable.
   minifyWhitespace: true,
   minifySyntax: true,

@@ -23,6 +23,7 @@ interface SharedOptions {
   readonly plugin?: readonly string[];
   readonly json?: boolean;
   readonly verbose?: boolean;
+  readonly transport?: string;
 }
 
 const USAGE_CODES: readonly unknown[] = [cliErrors.USAGE.code, hostErrors.INVALID_INPUT.code];
@@ -73,6 +74,7 @@ async function dispatch(process: Process, output: Output): Promise<number> {
 
 function hostFor(options: SharedOptions, { cwd, environment }: Runtime, output: Output): Host {
   const { config: file, configStr: text, initConfig: initialFile, initConfigStr: initialText } = options;
+  const reservesStdio = options.transport === "stdio";
   output.cwd = cwd;
   return createHost({
     installation: installation(),
@@ -80,9 +82,10 @@ function hostFor(options: SharedOptions, { cwd, environment }: Runtime, output: 
     environment,
     source: { file, text, initialFile, initialText },
     plugins: options.plugin ?? [],
+    reservesStdio,
     redactor: output.redactor,
     createLogger(request: LoggerRequest) {
-      const toStdout = environment["MQB_LOG_STDOUT"] === "1" && !request.stdoutInUse;
+      const toStdout = environment["MQB_LOG_STDOUT"] === "1" && !request.stdoutInUse && !reservesStdio;
       const level = options.verbose ? "info" : "warn";
       const filter = environmentFilter(environment) ?? request.filter ?? { level, modules: new Map() };
       if (levelOf(filter) === "debug") output.stacks = true;

@@ -39,6 +39,8 @@ export interface HostContext {
   readonly source: ConfigurationSource;
   /** Packages or paths to load in addition to the discovered plugins. */
   readonly plugins: readonly string[];
+  /** The front end uses standard input and output for a protocol, so routes must not. */
+  readonly reservesStdio?: boolean;
   readonly clock: Clock;
   /** Learns the secrets of every configuration that the host reads. */
   readonly redactor: Redactor;

@@ -5,6 +5,7 @@ import { configShow, schema, toCli } from "./config.ts";
 import { copy } from "./copy.ts";
 import { check, doctor, explain } from "./diagnose.ts";
 import { init } from "./init.ts";
+import { mcp } from "./mcp.ts";
 import { run } from "./run.ts";
 import { checkpointReset, checkpointSet, checkpointShow, stateCheck, stateRepair } from "./state.ts";
 import { status } from "./status.ts";
@@ -32,5 +33,6 @@ export const COMMANDS: readonly CommandDefinition[] = [
   stateCheck,
   stateRepair,
   toCli,
+  mcp,
   completion(() => COMMANDS),
 ];

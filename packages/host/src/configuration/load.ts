@@ -18,6 +18,7 @@ import { hostErrors } from "../errors.ts";
 import { discoverPlugins, type FoundPlugin } from "../plugins/discover.ts";
 import { loadRegistry } from "../plugins/load.ts";
 import { type ConfigurationDocument, parseSubmitted, readConfiguration } from "./read.ts";
+import { checkStdio } from "./stdio.ts";
 
 /** Concurrency above 1 can reorder messages, so a route has to opt in. */
 export const ROUTE_DEFAULTS = { concurrency: 1, batch_size: 512 };
@@ -73,6 +74,7 @@ export async function loadRunnable(context: HostContext, options: LoadOptions = 
   const loaded = await load(context, options);
   const errors = errorsOf(loaded);
   if (!errors.every(concernsOneRoute)) throw invalidConfiguration(loaded.name, errors);
+  for (const { plan } of loaded.routes) if (plan) checkStdio(plan, context);
   return loaded;
 }
 

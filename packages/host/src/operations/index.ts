@@ -11,6 +11,8 @@ export { explain } from "./explain.ts";
 export { init } from "./init.ts";
 export { instances } from "./instances.ts";
 export { pluginsInfo, pluginsList } from "./plugins.ts";
+export { publish } from "./publish.ts";
+export { routeCreate, routeMessages, routeRemove, routeWait } from "./route-lifecycle.ts";
 export {
   configApply,
   configReload,
@@ -23,6 +25,7 @@ export {
   routesList,
 } from "./routes.ts";
 export { routeSend } from "./send.ts";
+export { serverInfo } from "./server-info.ts";
 export { stateCheck, stateRepair } from "./state/state.ts";
 export { routeTap } from "./tap.ts";
 export { verify } from "./verify.ts";

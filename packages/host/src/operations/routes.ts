@@ -1,4 +1,4 @@
-import type { EndpointStatus } from "@mqb/core/plugin";
+import type { Clock, EndpointStatus } from "@mqb/core/plugin";
 import * as z from "zod";
 import { defineOperation, type Operation, verbatim } from "../operation.ts";
 import type { SupervisedRoute } from "../supervisor/route-set.ts";
@@ -13,7 +13,7 @@ const endpointSchema = z.object({
   error: z.string().optional(),
 });
 
-const routeSchema = z.object({
+export const routeSchema = z.object({
   name: z.string(),
   state: z.enum([
     "idle",
@@ -31,6 +31,10 @@ const routeSchema = z.object({
   error: z.string().optional(),
   guarantee: z.string().optional(),
   started_at_ms: z.number().optional(),
+  finished: z.boolean().optional(),
+  outcome: z.enum(["completed", "stopped", "failed"]).optional(),
+  elapsed_s: z.number().optional(),
+  average_messages_per_second: z.number().optional().describe("Delivered messages"),
   reconnects: z.number(),
   messages: verbatim(z.record(z.string(), z.number())).describe("Messages received, and their counts by outcome"),
   drops: z.array(z.object({ code: z.string(), count: z.number(), cause: z.string() })),
@@ -46,13 +50,21 @@ const changesSchema = z.object({
   failed: z.array(z.object({ name: z.string(), error: z.string() })),
 });
 
-const routeInput = z.strictObject({ name: z.string().describe("The route's name") });
+export const routeInput = z.strictObject({ name: z.string().describe("The route's name") });
 
-function toStatus({ configured: { name }, route, failure }: SupervisedRoute): z.input<typeof routeSchema> {
+export function toStatus(entry: SupervisedRoute, clock: Clock): z.input<typeof routeSchema> {
+  const {
+    configured: { name },
+    route,
+    failure,
+    end,
+  } = entry;
   if (!route)
     return {
       name,
       state: "failed",
+      finished: true,
+      outcome: "failed",
       paused: false,
       healthy: false,
       error: failure,
@@ -63,8 +75,13 @@ function toStatus({ configured: { name }, route, failure }: SupervisedRoute): z.
   const status = route.status();
   const { deadLettered, inFlight, ...counts } = status.accounting;
   const endpoint = (type: string, details: EndpointStatus | undefined) => ({ type, ...details });
+  const elapsed = status.startedAt === undefined ? 0 : ((end?.at ?? clock.now()) - status.startedAt) / 1000;
   return {
     ...status,
+    finished: end !== undefined,
+    outcome: end?.outcome,
+    elapsed_s: elapsed,
+    average_messages_per_second: elapsed > 0 ? Math.round((counts.delivered + counts.replied) / elapsed) : 0,
     paused: route.paused,
     started_at_ms: status.startedAt,
     messages: { ...counts, dead_lettered: deadLettered, in_flight: inFlight },
@@ -85,9 +102,9 @@ function routeAction(
     mutates: true,
     input: routeInput,
     output: routeSchema,
-    async run(input, { supervisor }) {
+    async run(input, { supervisor, clock }) {
       await action(supervisor, input.name);
-      return toStatus(supervisor.get(input.name));
+      return toStatus(supervisor.get(input.name), clock);
     },
   };
 }
@@ -98,7 +115,7 @@ export const routesList = defineOperation({
   mutates: false,
   input: z.strictObject({}),
   output: z.array(routeSchema),
-  run: async (_, { supervisor }) => supervisor.list().map(toStatus),
+  run: async (_, { supervisor, clock }) => supervisor.list().map((entry) => toStatus(entry, clock)),
 });
 
 export const routeStatus = defineOperation({
@@ -107,7 +124,7 @@ export const routeStatus = defineOperation({
   mutates: false,
   input: routeInput,
   output: routeSchema,
-  run: async ({ name }, { supervisor }) => toStatus(supervisor.get(name)),
+  run: async ({ name }, { supervisor, clock }) => toStatus(supervisor.get(name), clock),
 });
 
 export const routeStart = routeAction("route_start", "Start a route that has ended", (supervisor, name) =>

@@ -1,19 +1,36 @@
 import { type ConfiguredRoute, renderProblem } from "@mqb/config";
-import { type Bridge, createBridge, type Registry, type Route, type RouteResult, suggest } from "@mqb/core";
-import { describeError, type Logger } from "@mqb/core/plugin";
+import {
+  type Bridge,
+  createBridge,
+  type Registry,
+  type Route,
+  type RoutePlan,
+  type RouteResult,
+  suggest,
+} from "@mqb/core";
+import { describeError, type Logger, type Publisher } from "@mqb/core/plugin";
 import { fingerprint } from "../configuration/fingerprint.ts";
 import { errorsOf, type LoadedConfiguration } from "../configuration/load.ts";
 import type { HostContext } from "../context.ts";
 import { hostErrors } from "../errors.ts";
 import { withInstallCommands } from "../plugins/install-command.ts";
+import { Capture } from "./capture.ts";
+
+interface RouteSpec extends ConfiguredRoute {
+  /** The number of received messages to retain. */
+  readonly captureLast?: number;
+}
 
 export interface SupervisedRoute {
-  readonly configured: ConfiguredRoute;
+  readonly configured: RouteSpec;
   readonly registry: Registry;
   /** The latest run. Absent if the route's configuration has errors. */
   readonly route?: Route;
   /** Resolves after the end of the run was logged. */
   readonly ended?: Promise<void>;
+  readonly capture?: Capture;
+  /** How and when (Unix milliseconds) the run ended. */
+  end?: { readonly outcome: RouteResult["outcome"]; readonly at: number };
   /** Why the route could not start, failed or dropped messages. */
   failure?: string;
   /** An operator stopped the route and may start it again, so the process keeps running. */
@@ -39,6 +56,8 @@ export class RouteSet {
   private readonly onEnd: () => void;
   /** The registry of the route that is being created, or of the last one. */
   private registry: Registry;
+  /** The registries of the publishers that are open outside a route. */
+  private readonly borrowed = new Set<Registry>();
   private stopping = false;
 
   constructor(initial: LoadedConfiguration, context: HostContext, log: Logger, onEnd: () => void) {
@@ -46,7 +65,11 @@ export class RouteSet {
     this.log = log;
     this.onEnd = onEnd;
     this.registry = initial.registry;
-    const registry = layeredRegistry(() => [this.registry, ...this.list().map((entry) => entry.registry)]);
+    const registry = layeredRegistry(() => [
+      this.registry,
+      ...this.list().map((entry) => entry.registry),
+      ...this.borrowed,
+    ]);
     this.bridge = createBridge({ ...context.bridgeOptions, registry, endpoints: initial.endpoints, log });
   }
 
@@ -133,7 +156,7 @@ export class RouteSet {
   }
 
   /** @returns Why the route could not start, if so. */
-  async start(configured: ConfiguredRoute, registry: Registry): Promise<string | undefined> {
+  async start(configured: RouteSpec, registry: Registry): Promise<string | undefined> {
     if (this.stopping) return "the process is stopping";
     const { name } = configured;
     let reported = (): void => {};
@@ -157,6 +180,21 @@ export class RouteSet {
     await ended;
   }
 
+  /** Opens the output of a plan for the duration of `use`. It shares clients and in-process topics with the routes. */
+  async withPublisher<T>(plan: RoutePlan, registry: Registry, use: (output: Publisher) => Promise<T>): Promise<T> {
+    this.borrowed.add(registry);
+    try {
+      const publisher = await this.bridge.openPlanned(plan.name, plan.output);
+      try {
+        return await use(publisher);
+      } finally {
+        await publisher.close();
+      }
+    } finally {
+      this.borrowed.delete(registry);
+    }
+  }
+
   /** Stops all routes and prevents further starts. */
   async stopAll(graceMs?: number): Promise<void> {
     this.stopping = true;
@@ -164,13 +202,13 @@ export class RouteSet {
     await Promise.all(this.list().flatMap(({ ended }) => ended ?? []));
   }
 
-  private async remove(name: string): Promise<void> {
+  async remove(name: string): Promise<void> {
     await this.stop(name);
     this.entries.delete(name);
     this.log.info(`route ${name} is no longer in the configuration and was stopped`);
   }
 
-  private create(configured: ConfiguredRoute, registry: Registry, startReported: Promise<void>): SupervisedRoute {
+  private create(configured: RouteSpec, registry: Registry, startReported: Promise<void>): SupervisedRoute {
     const { name, config, plan } = configured;
     const errors = errorsOf(configured);
     let entry: SupervisedRoute;
@@ -184,13 +222,15 @@ export class RouteSet {
         interactive: true,
       });
       const ended = Promise.all([route.done, startReported]).then(([result]) => this.reportEnd(entry, result));
-      entry = { configured, registry, route, ended };
+      const capture = configured.captureLast ? { capture: new Capture(route, configured.captureLast) } : {};
+      entry = { configured, registry, route, ended, ...capture };
     }
     this.entries.set(name, entry);
     return entry;
   }
 
   private reportEnd(entry: SupervisedRoute, { outcome, error, drops, accounting }: RouteResult): void {
+    entry.end = { outcome, at: this.context.clock.now() };
     const { received, delivered, inFlight: _, ...others } = accounting;
     const counts = { received, delivered, ...Object.fromEntries(Object.entries(others).filter(([, n]) => n > 0)) };
     const lost = drops

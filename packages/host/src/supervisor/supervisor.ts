@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { type AppSettings, parseFilter, renderProblem } from "@mqb/config";
-import type { Bridge, Route } from "@mqb/core";
+import type { Bridge, Route, RoutePlan } from "@mqb/core";
 import { describeError, type Logger } from "@mqb/core/plugin";
 import { METRICS, MetricsRegistry } from "@mqb/sdk";
 import { fingerprint } from "../configuration/fingerprint.ts";
@@ -23,6 +23,8 @@ export interface RunOptions {
   readonly drain?: boolean | undefined;
   /** Reloads the configuration when its file changes. */
   readonly watch?: boolean | undefined;
+  /** Starts without routes instead of reading the configuration. */
+  readonly empty?: boolean | undefined;
   /** Runs until `signal` aborts, even if all routes have ended or none could start. */
   readonly keepAlive?: boolean | undefined;
   /** Where to serve `/metrics` and `/health`, or `false` for nowhere. Default: `metrics_addr`, or 127.0.0.1:9090. */
@@ -46,6 +48,7 @@ export class Supervisor {
   private session: Session | undefined;
   private queue: Promise<unknown> = Promise.resolve();
   private pending = 0;
+  private unnamedRoutes = 0;
   private onChange: () => void = () => {};
 
   constructor(context: HostContext) {
@@ -58,7 +61,10 @@ export class Supervisor {
    */
   async run(options: RunOptions): Promise<void> {
     const { context } = this;
-    const loaded = await loadRunnable(context, { drain: options.drain });
+    const loaded = await loadRunnable(context, {
+      drain: options.drain,
+      document: options.empty ? "routes: {}" : undefined,
+    });
     const { settings, problems } = loaded.configuration;
     const log = context.createLogger({ filter: parseFilter(settings.logLevel)!, format: settings.logger });
     // The bridge logs the warnings about individual routes.
@@ -121,6 +127,38 @@ export class Supervisor {
       await routes.stop(name);
     });
   }
+
+  /**
+   * Starts a submitted route, and retains its last `captureLast` messages.
+   * @throws A `config` error if the name is in use, or the route is invalid or cannot start. It is then not added.
+   */
+  add(given: string | undefined, config: object, captureLast: number): Promise<RoutePlan> {
+    return this.serialize(async ({ routes }) => {
+      const name = given ?? `mcp-route-${++this.unnamedRoutes}`;
+      const exists = (): boolean => routes.list().some(({ configured }) => configured.name === name);
+      if (exists()) throw hostErrors.INVALID_INPUT({ message: `the route "${name}" already exists` });
+      const loaded = await loadRunnable(this.context, { document: JSON.stringify({ routes: { [name]: config } }) });
+      checkApplicable(loaded, loaded);
+      const [route] = loaded.routes;
+      if (!route?.plan) throw hostErrors.INVALID_INPUT({ message: `the route "${name}" is not enabled` });
+      const error = await routes.start({ ...route, captureLast }, loaded.registry);
+      if (error === undefined) return route.plan;
+      if (exists()) await routes.remove(name);
+      throw hostErrors.NONE_STARTED({ count: 1, reasons: [`route ${name}: ${error}`] });
+    });
+  }
+
+  /** Stops a route and removes it from the list. */
+  remove(name: string): Promise<SupervisedRoute> {
+    return this.serialize(async ({ routes }) => {
+      const entry = routes.get(name);
+      await routes.remove(name);
+      return entry;
+    });
+  }
+
+  /** Opens an output for the duration of a callback. */
+  readonly withPublisher: RouteSet["withPublisher"] = (...args) => this.current.routes.withPublisher(...args);
 
   /** Stops or continues reading. The endpoints stay open. */
   setPaused(name: string, paused: boolean): void {
@@ -222,7 +260,7 @@ export class Supervisor {
   }
 
   private async startRoutes(routes: RouteSet, loaded: LoadedConfiguration, options: RunOptions): Promise<void> {
-    if (options.signal.aborted) return;
+    if (options.signal.aborted || options.empty) return;
     if (loaded.routes.length === 0) {
       const next = options.drain ? "nothing to drain" : "waiting for a signal";
       routes.log.warn(`nothing to run: the configuration has no enabled route (mqb init writes one); ${next}`);

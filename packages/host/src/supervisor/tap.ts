@@ -96,7 +96,7 @@ export class Tap {
   }
 }
 
-function boundedMetadata(metadata: Metadata): Metadata {
+export function boundedMetadata(metadata: Metadata): Metadata {
   const bounded = (text: string): string => (text.length > MAX_METADATA_LENGTH ? `(${text.length} characters)` : text);
   return new Map([...metadata].slice(0, MAX_METADATA_ENTRIES).map(([key, value]) => [bounded(key), bounded(value)]));
 }

@@ -9,6 +9,7 @@ import {
   secretsOfPlan,
 } from "@mqb/config";
 import { formatPath, type Problem, type Registry, type ResolvedEndpoint, type RoutePlan } from "@mqb/core";
+import { checkStdio } from "../../configuration/stdio.ts";
 import type { HostContext } from "../../context.ts";
 import { hostErrors } from "../../errors.ts";
 import { discoverPlugins } from "../../plugins/discover.ts";
@@ -82,6 +83,7 @@ export async function prepareCopy(options: CopyInput, context: HostContext): Pro
   } else route = check(options.resume === false ? withoutPosition(input, registry) : input);
   const { plan } = route;
   redactor.addLater(() => secretsOfPlan(plan));
+  checkStdio(plan, context);
   return {
     registry,
     ...route,

@@ -1,0 +1,84 @@
+import { sleep } from "@mqb/core/plugin";
+import * as z from "zod";
+import { defineOperation, verbatim } from "../operation.ts";
+import { objectInput } from "./json-input.ts";
+import { messageViewSchema, toMessageView } from "./message-view.ts";
+import { routeInput, routeSchema, toStatus } from "./routes.ts";
+
+export const routeCreate = defineOperation({
+  name: "route_create",
+  description: "Start a new route in the background. It stays listed after it has ended.",
+  mutates: true,
+  privileged: true,
+  input: z.strictObject({
+    route: objectInput.describe(
+      'A route as in a configuration file: {"input": {TYPE: {…}}, "output": {TYPE: {…}}}. With "exit_on_empty": true it ends when its source is empty.',
+    ),
+    name: z.string().min(1).optional().describe("Default: mcp-route-N"),
+    batch_size: z.int().min(1).optional().describe("Default: the route's value, or 1024"),
+    concurrency: z.int().min(1).optional().describe("Default: the route's value, or 4. Use 1 to keep the order."),
+    capture_last: z.int().min(0).max(1000).default(0).describe("Retain this many of the last received messages"),
+  }),
+  output: z.object({
+    route: verbatim(z.string()),
+    exit_on_empty: z.boolean(),
+    capture_last: z.number(),
+    concurrency: z.number(),
+    batch_size: z.number(),
+  }),
+  async run({ route, name, capture_last, ...overrides }, { supervisor }) {
+    const { batch_size = route["batch_size"] ?? 1024, concurrency = route["concurrency"] ?? 4 } = overrides;
+    const plan = await supervisor.add(name, { ...route, batch_size, concurrency }, capture_last);
+    const { options } = plan;
+    return {
+      route: plan.name,
+      exit_on_empty: options.exitOnEmpty,
+      capture_last,
+      concurrency: options.concurrency,
+      batch_size: options.batchSize,
+    };
+  },
+});
+
+export const routeWait = defineOperation({
+  name: "route_wait",
+  description: "Wait until a route has ended, and return its status. After a timeout the route keeps running.",
+  mutates: false,
+  input: routeInput.extend({ timeout_ms: z.int().min(0).max(18_000_000).default(60_000) }),
+  output: routeSchema.extend({ waited_ms: z.number() }),
+  async run({ name, timeout_ms }, { supervisor, clock, signal }) {
+    const entry = supervisor.get(name);
+    const started = clock.monotonic();
+    const done = new AbortController();
+    await Promise.race([entry.ended, sleep(clock, timeout_ms, AbortSignal.any([signal, done.signal]))]);
+    done.abort();
+    return { ...toStatus(entry, clock), waited_ms: Math.round(clock.monotonic() - started) };
+  },
+});
+
+export const routeMessages = defineOperation({
+  name: "route_messages",
+  description: "Return and discard the messages that a route retained because of capture_last",
+  mutates: true,
+  privileged: true,
+  input: routeInput,
+  output: z.array(messageViewSchema.extend({ message_id: z.string() })),
+  run: async ({ name }, { supervisor, redactor }) =>
+    (supervisor.get(name).capture?.messages.splice(0) ?? []).map(({ id, bytes, metadata, size }) => ({
+      message_id: id,
+      ...toMessageView(bytes, metadata, redactor, size),
+    })),
+});
+
+export const routeRemove = defineOperation({
+  name: "route_remove",
+  description: "Stop a route after its batches in flight, remove it, and return its final status",
+  mutates: true,
+  privileged: true,
+  input: routeInput,
+  output: routeSchema.extend({ discarded_captured_messages: z.number() }),
+  async run({ name }, { supervisor, clock }) {
+    const entry = await supervisor.remove(name);
+    return { ...toStatus(entry, clock), discarded_captured_messages: entry.capture?.messages.length ?? 0 };
+  },
+});
