@@ -16,6 +16,11 @@ export const cliErrors = defineErrors("MQB_CLI", {
     message: (p) => `${p.path} already exists`,
     hint: "choose another file with --out, or overwrite it with --force",
   }),
+  ROUTE_NOT_FOUND: errorRow<{ route: string; hint: string }>({
+    kind: "config",
+    message: (p) => `no running process of this user has a route "${p.route}"`,
+    hint: (p) => p.hint,
+  }),
   NO_FOLDER: errorRow<Record<string, never>>({
     kind: "config",
     message: () => "the working directory no longer exists",

@@ -5,6 +5,12 @@ export function printable(text: string): string {
   return text.replace(CONTROL, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`);
 }
 
+/** Like {@link printable}, but also escapes line breaks, and shortens the text to `maxLength` characters. */
+export function oneLine(text: string, maxLength = Number.POSITIVE_INFINITY): string {
+  const escaped = printable(text).replaceAll("\n", "\\n").replaceAll("\t", "\\t");
+  return escaped.length > maxLength ? `${escaped.slice(0, maxLength - 1)}…` : escaped;
+}
+
 export function plural(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? "" : "s"}`;
 }

@@ -28,6 +28,8 @@ export class Output {
   hasResult = false;
   /** The first write error, other than a closed pipe. */
   failure: unknown;
+  /** Whether a write has failed, for example because the reader closed the pipe. */
+  closed = false;
   private readonly streams: Streams;
   private readonly environment: NodeJS.ProcessEnv;
   private readonly used = new Set<NodeJS.WritableStream>();
@@ -84,6 +86,7 @@ export class Output {
     if (!this.used.has(stream)) {
       this.used.add(stream);
       stream.on("error", (error: NodeJS.ErrnoException) => {
+        this.closed = true;
         if (error.code !== "EPIPE") this.failure ??= error;
       });
     }

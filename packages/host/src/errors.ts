@@ -85,6 +85,16 @@ export const hostErrors = defineErrors("MQB_HOST", {
     kind: "config",
     message: (p) => `cannot replay the dead letters of route ${p.route}: ${p.reason}`,
   }),
+  INVALID_TESTS: errorRow<{ source: string; problems: readonly string[] }>({
+    kind: "config",
+    message: (p) => `${p.source} is not valid${list(p.problems)}`,
+    hint: "expected `tests:` with a list of `{ name, input: [{ payload }], output: [{ payload }] }`",
+  }),
+  SOCKET_FOLDER: errorRow<{ reason: string }>({
+    kind: "config",
+    message: (p) => `cannot look for running processes: ${p.reason}`,
+  }),
+  PROCESS_GONE: errorRow<{ pid: number }>({ kind: "connection", message: (p) => `process ${p.pid} has exited` }),
   NO_COPY: errorRow<{ reason: string }>({
     kind: "config",
     message: (p) => `this configuration cannot be written as \`mqb copy\`: ${p.reason}`,

@@ -5,6 +5,7 @@ export type { ConfigurationSource, Installation, LoggerRequest } from "./context
 export { type ErrorReport, errorChain, hintOf, hostErrors, reportError, systemReason } from "./errors.ts";
 export { createHost, type ExecuteOptions, type Host, type HostOptions } from "./host.ts";
 export type { InstanceRecord, Summary } from "./instances/record.ts";
+export { type LocalProcess, localProcesses, serveLocalSocket } from "./instances/socket.ts";
 export {
   defineOperation,
   type InputOf,

@@ -4,11 +4,14 @@ import { completion } from "./completion.ts";
 import { configShow, schema, toCli } from "./config.ts";
 import { copy } from "./copy.ts";
 import { check, doctor, explain } from "./diagnose.ts";
+import { dlqList, dlqReplay, dlqShow } from "./dlq.ts";
 import { init } from "./init.ts";
 import { mcp } from "./mcp.ts";
+import { tap, top } from "./monitor.ts";
 import { run } from "./run.ts";
 import { checkpointReset, checkpointSet, checkpointShow, stateCheck, stateRepair } from "./state.ts";
 import { status } from "./status.ts";
+import { test } from "./test.ts";
 import { verify } from "./verify.ts";
 
 /** In the order of the help. */
@@ -18,6 +21,7 @@ export const COMMANDS: readonly CommandDefinition[] = [
   verify,
   init,
   check,
+  test,
   doctor,
   explain,
   list,
@@ -27,6 +31,11 @@ export const COMMANDS: readonly CommandDefinition[] = [
   pluginsInfo,
   schema,
   status,
+  top,
+  tap,
+  dlqList,
+  dlqShow,
+  dlqReplay,
   checkpointShow,
   checkpointReset,
   checkpointSet,

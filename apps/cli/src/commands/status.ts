@@ -5,7 +5,7 @@ import { InvalidArgumentError, Option } from "commander";
 import { defineCommand, JSON_OPTION } from "../command.ts";
 import { columns, formatDuration, printable } from "../format.ts";
 
-const CLEAR_SCREEN = "\x1b[H\x1b[2J";
+export const CLEAR_SCREEN = "\x1b[H\x1b[2J";
 const HEADER = ["INSTANCE", "NAME", "FLOW", "STATE", "RATE", "AVG", "TOTAL", "PENDING", "UPTIME"];
 
 export const status = defineCommand<{ readonly watch?: number | false }>({
@@ -30,7 +30,7 @@ export const status = defineCommand<{ readonly watch?: number | false }>({
   },
 });
 
-function parseInterval(text: string): number {
+export function parseInterval(text: string): number {
   if (/^\d+(?:\.\d+)?$/.test(text) && Number(text) >= 0.1 && Number(text) <= 86_400) return Number(text);
   throw new InvalidArgumentError("Expected seconds from 0.1 to 86400.");
 }

@@ -31,14 +31,23 @@ export function claimFolder(folder: string): void {
 
 /** Throws if another user could control the directory or its parent. */
 function checkFolder(folder: string): void {
-  for (const one of [dirname(folder), folder]) {
-    const found = lstatSync(one);
-    if (!found.isDirectory()) throw new Error(`${one} is not a folder`);
-    if (process.getuid === undefined) continue;
-    if (found.uid !== process.getuid()) throw new Error(`${one} belongs to another user`);
-    const others = one === folder ? 0o077 : 0o022;
-    if ((found.mode & others) !== 0) throw new Error(`${one} can be read or written by others`);
-  }
+  checkPrivate(dirname(folder), 0o022);
+  checkPrivate(folder, 0o077);
+}
+
+/** Like {@link claimFolder}, for a directory whose parent may be shared, such as /tmp. */
+export function claimPrivateFolder(folder: string): void {
+  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  checkPrivate(folder, 0o077);
+}
+
+/** Throws unless the path is a directory of this user that has none of the `forbidden` mode bits. */
+export function checkPrivate(folder: string, forbidden: number): void {
+  const found = lstatSync(folder);
+  if (!found.isDirectory()) throw new Error(`${folder} is not a folder`);
+  if (process.getuid === undefined) return;
+  if (found.uid !== process.getuid()) throw new Error(`${folder} belongs to another user`);
+  if ((found.mode & forbidden) !== 0) throw new Error(`${folder} can be read or written by others`);
 }
 
 /**

@@ -28,4 +28,5 @@ export { routeSend } from "./send.ts";
 export { serverInfo } from "./server-info.ts";
 export { stateCheck, stateRepair } from "./state/state.ts";
 export { routeTap } from "./tap.ts";
+export { routeTest } from "./test/test.ts";
 export { verify } from "./verify.ts";

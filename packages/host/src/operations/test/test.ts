@@ -1,0 +1,107 @@
+import type { ConfiguredRoute } from "@mqb/config";
+import { createBridge, formatPath, type ResolvedEndpoint } from "@mqb/core";
+import { describeError, replied, silentLogger } from "@mqb/core/plugin";
+import * as z from "zod";
+import {
+  errorsOf,
+  invalidConfiguration,
+  type LoadedConfiguration,
+  loadRunnable,
+  selectRoutes,
+} from "../../configuration/load.ts";
+import { hostErrors } from "../../errors.ts";
+import { defineOperation, type OperationContext } from "../../operation.ts";
+import { differences, messageOf, parseCases, type TestCase, type Written } from "./cases.ts";
+import { type TestDouble, testRegistry } from "./registry.ts";
+
+export const routeTest = defineOperation({
+  name: "route_test",
+  description: "Run messages through routes without their sources, sinks and state stores, and compare the results",
+  mutates: false,
+  // The caller chooses the input of middlewares that hold keys or run application code.
+  privileged: true,
+  input: z.strictObject({ document: z.string().describe("The test cases as YAML or JSON"),
+ source: z.string().default("the test document").describe("Its name in error messages") }),
+  output: z.array(z.object({ name: z.string(), route: z.string(), ok: z.boolean(), failures: z.array(z.string()) })),
+  async run({ document, source }, context) {
+    const cases = parseCases(document, source);
+    const loaded = await loadRunnable(context);
+    const results = [];
+    for (const testCase of cases) {
+      context.signal.throwIfAborted();
+      const { name, route } = testCase;
+      const [selected, another] = selectRoutes(loaded, route === undefined ? [] : [route]);
+      if (!selected || another)
+        throw hostErrors.INVALID_TESTS({ source, problems: [`"${name}" must name its route, unless there is exactly one`] });
+      const failures = await runCase(testCase, selected, loaded, context);
+      results.push({ name, route: selected.name, ok: failures.length === 0, failures });
+    }
+    return results;
+  },
+});
+
+async function runCase(
+  testCase: TestCase,
+  configured: ConfiguredRoute,
+  loaded: LoadedConfiguration,
+  { signal, bridgeOptions }: OperationContext,
+): Promise<string[]> {
+  const { name, config, plan } = configured;
+  if (!plan) throw invalidConfiguration(loaded.name, errorsOf(configured));
+  const roles = new Map([...rolesOf(plan.input, "output"), ...rolesOf(plan.output, "output")]);
+  const responses = new Map(Object.entries(testCase.responses).map(([path, list]) => [path, list.map(messageOf)]));
+  const paths = `the route has ${[...roles.keys()].join(", ")}`;
+  const failures = [...responses.keys()].flatMap((path) => (roles.has(path) ? [] : `responses: no ${path}; ${paths}`));
+  const written: Record<Role, Written[]> = { output: [], dead_letters: [], request: [] };
+  const double: TestDouble = {
+    input: testCase.input.map(messageOf),
+    settled(disposition) {
+      if (disposition?.type === "nack") failures.push(`a message was nacked: ${describeError(disposition.error)}`);
+      if (disposition?.type === "reply" && plan.input.input!.replies)
+        written.output.push({ sink: "reply", message: disposition.message.detach() });
+    },
+    write(batch, sink) {
+      const role = roles.get(sink) ?? "output";
+      for (const message of batch) written[role].push({ sink, message: message.detach() });
+      const queue = responses.get(sink);
+      if (queue) return Array.from(batch, () => replied(queue.length > 1 ? queue.shift()! : queue[0]!));
+      if (role === "request") failures.push(`${sink} was queried, but the test has no responses for it`);
+      return undefined;
+    },
+  };
+  const registry = testRegistry(loaded.registry, double);
+  const bridge = createBridge({ ...bridgeOptions, registry, endpoints: loaded.endpoints, log: silentLogger });
+  // Middlewares that persist state without a state store check this flag.
+  bridge.local("mqb:test", () => true);
+  const route = bridge.route<unknown>(name, { ...(config as object), concurrency: 1, exit_on_empty: true });
+  const stop = (): void => void route.stop({ graceMs: 0 });
+  signal.addEventListener("abort", stop);
+  // A failure to start is part of the route's result.
+  await route.start().catch(() => {});
+  const { outcome, error, drops } = await route.done;
+  signal.removeEventListener("abort", stop);
+  signal.throwIfAborted();
+  if (outcome === "failed") failures.push(`the route failed: ${describeError(error)}`);
+  const dropped = drops.reduce((sum, { count }) => sum + count, 0);
+  if (dropped !== testCase.dropped)
+    failures.push([`dropped: expected ${testCase.dropped}, got ${dropped}`, ...drops.map(({ cause }) => cause)].join("; "));
+  return [
+    ...new Set(failures),
+    ...differences("output", testCase.output, written.output),
+    ...differences("dead_letters", testCase.dead_letters, written.dead_letters),
+  ];
+}
+
+/** `request` is an endpoint that a middleware queries. */
+type Role = "output" | "dead_letters" | "request";
+
+/** The role of each sink, by config path. */
+function rolesOf(endpoint: ResolvedEndpoint, role: Role): [string, Role][] {
+  const own: [string, Role][] =
+    endpoint.side === "output" && !endpoint.definition.structural ? [[formatPath(endpoint.path), role]] : [];
+  const nested = endpoint.children.flatMap((child) => {
+    const owner = endpoint.middlewares.find(({ children }) => children.includes(child));
+    return rolesOf(child, owner ? (owner.definition.deadLetters ? "dead_letters" : "request") : role);
+  });
+  return [...own, ...nested];
+}
