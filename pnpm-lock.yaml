@@ -641,6 +641,9 @@ importers:
       '@mqb/config':
         specifier: workspace:*
         version: link:../config
+      '@mqb/json':
+        specifier: workspace:*
+        version: link:../json
       '@mqb/net':
         specifier: workspace:*
         version: link:../net
@@ -2085,6 +2088,30 @@ importers:
       pg:
         specifier: 'catalog:'
         version: 8.23.1
+
+  tests/dead-letters:
+    dependencies:
+      '@mqb/expression':
+        specifier: workspace:*
+        version: link:../../plugins/expression
+      '@mqb/file':
+        specifier: workspace:*
+        version: link:../../plugins/file
+      '@mqb/host':
+        specifier: workspace:*
+        version: link:../../packages/host
+      '@mqb/kafka':
+        specifier: workspace:*
+        version: link:../../plugins/kafka
+      '@mqb/redis':
+        specifier: workspace:*
+        version: link:../../plugins/redis
+      '@mqb/standard':
+        specifier: workspace:*
+        version: link:../../plugins/standard
+      '@mqb/testkit':
+        specifier: workspace:*
+        version: link:../../packages/testkit
 
   tests/deploy:
     dependencies:

@@ -30,6 +30,8 @@ import { Table } from "./table/table.ts";
 const MAX_KEYS = 1_000_000;
 /** Set in a dry run, which reads stored keys but writes none. */
 const DRY_RUN = "mqb:dry-run";
+/** Set by `mqb test`, which starts without keys and stores none. */
+const TEST = "mqb:test";
 /** Keeps expiry times exact as doubles. */
 const MAX_TTL_MS = 2 ** 52;
 
@@ -76,6 +78,7 @@ type LocalStoreLocation = Exclude<StoreLocation, { kind: "shared" }>;
 async function openPlace(location: LocalStoreLocation, context: MiddlewareContext<InputCapabilities>): Promise<Opened> {
   if (location.kind === "memory") return openMemory(location, context);
   const { clock, log, local } = context;
+  if (local(TEST, () => false)) return openMemory({ kind: "memory", name: location.path, maxKeys: undefined }, context);
   const readOnly = local(DRY_RUN, () => false);
   const path = await realpath(location.path).catch(() => location.path);
   const folder = await context.share(

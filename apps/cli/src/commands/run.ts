@@ -1,4 +1,4 @@
-import { type OutputOf, operations } from "@mqb/host";
+import { type OutputOf, operations, serveLocalSocket } from "@mqb/host";
 import { Option } from "commander";
 import { CONFIG_OPTIONS, defineCommand, integerOption, JSON_OPTION } from "../command.ts";
 import { cliErrors } from "../errors.ts";
@@ -61,6 +61,9 @@ SIGHUP (without a terminal) and --watch reload the configuration and restart onl
       return reports.some(({ error }) => error !== undefined) ? EXIT.failed : EXIT.ok;
     }
     if (options.limit !== undefined) throw cliErrors.USAGE({ message: "--limit requires --dry-run" });
+    const closeSocket = await serveLocalSocket(host, runtime.environment).catch((error: unknown) => {
+      if (process.platform !== "win32") output.notice(`mqb top and mqb tap will not find this process: ${(error as Error).message}\n`);
+    });
     const unsubscribe = runtime.onHangup?.(() => host.supervisor.requestReload());
     try {
       await host.supervisor.run({
@@ -77,6 +80,7 @@ SIGHUP (without a terminal) and --watch reload the configuration and restart onl
       return EXIT.ok;
     } finally {
       unsubscribe?.();
+      closeSocket?.();
     }
   },
 });
