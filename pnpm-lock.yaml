@@ -2112,6 +2112,9 @@ importers:
       '@mqb/testkit':
         specifier: workspace:*
         version: link:../../packages/testkit
+      '@mqb/transform':
+        specifier: workspace:*
+        version: link:../../plugins/transform
 
   tests/deploy:
     dependencies:

@@ -18,12 +18,14 @@ const configuration = (middlewares: string): string => `routes:
 describe("mqb dlq", () => {
   it("lists, shows and replays letters, and escapes their control characters", async () => {
     folder.write("in.txt", '{"id":1}\nnot \x1b[2J JSON\n');
-    folder.write("mqb.yaml", configuration('{ filter: "id > 0" },'));
+    folder.write("mqb.yaml", configuration("{ transform: { schema: { type: object } } },"));
     await folder.mqb(["run", "--drain", "--no-metrics"]);
     const { stdout } = await folder.mqb(["dlq", "list", "orders"]);
     expect(stdout).toMatch(/^COUNT +REASON\n1 +MQB_\w+\n\nID .*\n.* not \\u001b\[2J JSON\n$/);
     const id = /^[0-9a-f]{16}/m.exec(stdout)![0];
-    expect((await folder.mqb(["dlq", "show", "orders", id])).stdout).toMatch(/attempts: +1\n.*not \\u001b\[2J JSON\n$/s);
+    expect((await folder.mqb(["dlq", "show", "orders", id])).stdout).toMatch(
+      /attempts: +1\n.*not \\u001b\[2J JSON\n$/s,
+    );
 
     expect(await folder.mqb(["dlq", "replay", "orders"])).toMatchObject({ code: 2 });
     expect(await folder.mqb(["dlq", "replay", "orders", "--all"])).toMatchObject({
@@ -57,7 +59,11 @@ describe.skipIf(process.platform === "win32")("mqb top and mqb tap", () => {
     await expect.poll(top).toMatch(/orders +file -> file +running .* 1 +0 +0\n$/);
     expect((await folder.mqb(["tap", "order"], env)).stderr).toContain('did you mean "orders"');
 
-    const stopping = localProcesses(env)[0]!.execute(operations.routeStop, { name: "orders" }, new AbortController().signal);
+    const stopping = localProcesses(env)[0]!.execute(
+      operations.routeStop,
+      { name: "orders" },
+      new AbortController().signal,
+    );
     await expect(stopping).rejects.toThrow("serves only");
     const sockets = join(env.XDG_RUNTIME_DIR, `mqb-${process.getuid!()}`);
     await run.stop();
@@ -72,12 +78,13 @@ describe("mqb test", () => {
   orders:
     input:
       file: { path: missing.jsonl }
-      middlewares: [{ deduplication: { key: "\${payload:id}", store: "file://keys", ttl_seconds: 60 } }]
+      middlewares: [{ deduplication: { key: "\${payload:id}", store: "keys", ttl_seconds: 60 } }]
     output:
       file: { path: out.jsonl }
       middlewares:
         - lookup: { from: { memory: { topic: users, request_reply: true } }, into: user }
         - filter: "total > 0"
+        - transform: { schema: { type: object, required: [total] } }
         - dlq: { endpoint: { file: { path: dead.jsonl } } }
 `;
   const LOOKUP = 'responses: { "output.middlewares[0].lookup.from": [{ payload: { name: Ada } }] }';

@@ -15,7 +15,7 @@ const ENDPOINTS = {
   Redis: (stream: string) => ({ redis_streams: { url: process.env["MQB_TEST_REDIS_URL"], stream } }),
 };
 
-/** More than one batch, and not JSON, so that the filter rejects each. */
+/** More than one batch, and not JSON, so that the schema rejects each. */
 const LINES = Array.from({ length: 600 }, (_, index) => `line ${index}`);
 
 it.each(Object.entries(ENDPOINTS))("lists and replays dead letters in %s", async (_, endpointFor) => {
@@ -29,7 +29,7 @@ it.each(Object.entries(ENDPOINTS))("lists and replays dead letters in %s", async
     const text = JSON.stringify({ routes: { orders: { input, output } } });
     return createHost({ installation, cwd: dir.path, environment: {}, source: { text } });
   };
-  const [broken, fixed] = [hostWith([{ filter: "id > 0" }, dlq]), hostWith([dlq])];
+  const [broken, fixed] = [hostWith([{ transform: { schema: { type: "object" } } }, dlq]), hostWith([dlq])];
   const route = "orders";
   const list = async () => (await fixed.execute(operations.dlqList, { route, limit: 1000 })).letters;
 

@@ -62,7 +62,8 @@ SIGHUP (without a terminal) and --watch reload the configuration and restart onl
     }
     if (options.limit !== undefined) throw cliErrors.USAGE({ message: "--limit requires --dry-run" });
     const closeSocket = await serveLocalSocket(host, runtime.environment).catch((error: unknown) => {
-      if (process.platform !== "win32") output.notice(`mqb top and mqb tap will not find this process: ${(error as Error).message}\n`);
+      if (process.platform !== "win32")
+        output.notice(`mqb top and mqb tap will not find this process: ${(error as Error).message}\n`);
     });
     const unsubscribe = runtime.onHangup?.(() => host.supervisor.requestReload());
     try {

@@ -20,8 +20,10 @@ export const routeTest = defineOperation({
   mutates: false,
   // The caller chooses the input of middlewares that hold keys or run application code.
   privileged: true,
-  input: z.strictObject({ document: z.string().describe("The test cases as YAML or JSON"),
- source: z.string().default("the test document").describe("Its name in error messages") }),
+  input: z.strictObject({
+    document: z.string().describe("The test cases as YAML or JSON"),
+    source: z.string().default("the test document").describe("Its name in error messages"),
+  }),
   output: z.array(z.object({ name: z.string(), route: z.string(), ok: z.boolean(), failures: z.array(z.string()) })),
   async run({ document, source }, context) {
     const cases = parseCases(document, source);
@@ -32,7 +34,10 @@ export const routeTest = defineOperation({
       const { name, route } = testCase;
       const [selected, another] = selectRoutes(loaded, route === undefined ? [] : [route]);
       if (!selected || another)
-        throw hostErrors.INVALID_TESTS({ source, problems: [`"${name}" must name its route, unless there is exactly one`] });
+        throw hostErrors.INVALID_TESTS({
+          source,
+          problems: [`"${name}" must name its route, unless there is exactly one`],
+        });
       const failures = await runCase(testCase, selected, loaded, context);
       results.push({ name, route: selected.name, ok: failures.length === 0, failures });
     }
@@ -84,7 +89,9 @@ async function runCase(
   if (outcome === "failed") failures.push(`the route failed: ${describeError(error)}`);
   const dropped = drops.reduce((sum, { count }) => sum + count, 0);
   if (dropped !== testCase.dropped)
-    failures.push([`dropped: expected ${testCase.dropped}, got ${dropped}`, ...drops.map(({ cause }) => cause)].join("; "));
+    failures.push(
+      [`dropped: expected ${testCase.dropped}, got ${dropped}`, ...drops.map(({ cause }) => cause)].join("; "),
+    );
   return [
     ...new Set(failures),
     ...differences("output", testCase.output, written.output),
