@@ -1,5 +1,6 @@
 import type { IncomingHttpHeaders } from "node:http";
-import { defineErrors, type ErrorCode, errorRow, errors, type Failure, type MqbError } from "@mqb/sdk";
+import { type ErrorCode, errors, type Failure, type MqbError } from "@mqb/sdk";
+import { httpErrors } from "./errors.ts";
 import { retryAfterMs } from "./retry-after.ts";
 
 /** A complete response. */
@@ -8,10 +9,6 @@ export interface HttpResponse {
   readonly headers: IncomingHttpHeaders;
   readonly body: Buffer;
 }
-
-const httpErrors = defineErrors("MQB_HTTP", {
-  SERVER_ERROR: errorRow<Failure>({ kind: "retryable", message: (p) => `${p.target} failed: ${p.reason}` }),
-});
 
 const STATUSES: readonly (readonly [ErrorCode, readonly number[]])[] = [
   ["REJECTED", [400, 409, 422]],
