@@ -4,8 +4,9 @@ import { createServer, type IncomingMessage, type ServerResponse } from "node:ht
 import type { AddressInfo } from "node:net";
 import { StreamableHTTPServerTransport } from "@modelcontextprotocol/sdk/server/streamableHttp.js";
 import type { Transport } from "@modelcontextprotocol/sdk/shared/transport.js";
-import { defineErrors, describeError, errorRow } from "@mqb/core/plugin";
+import { describeError } from "@mqb/core/plugin";
 import { formatAddress, isLoopback, parseAddress } from "@mqb/net";
+import { mcpErrors } from "./errors.ts";
 import type { McpService } from "./service.ts";
 
 export interface HttpOptions {
@@ -19,19 +20,6 @@ export interface HttpServer {
   readonly url: string;
   close(): Promise<void>;
 }
-
-const mcpErrors = defineErrors("MQB_MCP", {
-  CANNOT_LISTEN: errorRow<{ address: string; reason: string }>({
-    kind: "config",
-    message: (p) => `cannot serve MCP at ${p.address}: ${p.reason}`,
-    hint: "choose another host:port with --bind",
-  }),
-  TOKEN_REQUIRED: errorRow<{ address: string }>({
-    kind: "config",
-    message: (p) => `${p.address} is not a loopback address, so a token is required`,
-    hint: "set MQB_MCP_TOKEN to a long random string",
-  }),
-});
 
 /**
  * Serves stateless streamable HTTP at `/mcp` and `/`.

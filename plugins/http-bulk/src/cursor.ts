@@ -1,16 +1,8 @@
 import { JsonNumber, type JsonValue, writeJson } from "@mqb/json";
 import type { HttpRequest } from "@mqb/net/http-client";
-import { defineErrors, errorRow, type Failure } from "@mqb/sdk";
 import type { Read } from "./config.ts";
+import { readErrors } from "./errors.ts";
 import { at, textOf, tryParse } from "./json.ts";
-
-export const readErrors = defineErrors("MQB_HTTP_BULK", {
-  INVALID_RESPONSE: errorRow<Failure>({
-    kind: "permanent",
-    message: (p) => `cannot read from ${p.target}: ${p.reason}`,
-    hint: "compare the read block with the server's response",
-  }),
-});
 
 /** The position of a finished scan. */
 export const END = '"end"';

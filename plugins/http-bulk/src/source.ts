@@ -16,7 +16,8 @@ import {
 } from "@mqb/sdk";
 import type { Api } from "./api.ts";
 import type { Read } from "./config.ts";
-import { advance, cursorOf, END, formatPosition, readErrors, readRequest } from "./cursor.ts";
+import { advance, cursorOf, END, formatPosition, readRequest } from "./cursor.ts";
+import { readErrors } from "./errors.ts";
 import { arrayAt, at, numberOf, textOf, tryParse } from "./json.ts";
 import { StreamReader } from "./stream.ts";
 

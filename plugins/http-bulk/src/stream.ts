@@ -4,7 +4,8 @@ import { batchOf, type ConnectorContext, type CursorReader, Message, type Page }
 import { createParser } from "eventsource-parser";
 import type { Api } from "./api.ts";
 import type { Read } from "./config.ts";
-import { advance, cursorOf, formatPosition, readErrors, readRequest } from "./cursor.ts";
+import { advance, cursorOf, formatPosition, readRequest } from "./cursor.ts";
+import { readErrors } from "./errors.ts";
 import { textOf, tryParse } from "./json.ts";
 
 const MAX_ITEM_BYTES = 64 * 1024 * 1024;
