@@ -1,4 +1,4 @@
-# Rows come in the order of the key; under its name the position is kept, so that a next run brings only what is new.
+# Rows are read in key order. The position is stored under cursor_id, so the next run exports only new rows.
 routes:
   export:
     exit_on_empty: true

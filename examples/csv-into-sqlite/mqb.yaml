@@ -1,6 +1,6 @@
-# A CSV file goes into a table, and the table into JSON lines. On its way each text becomes a value of its type, and an empty one
-# that the schema names becomes NULL; the note, which it does not name, stays an empty text. What has no such value is kept aside
-# with the reason. A key makes it an upsert: the second run, or an order that comes again, changes rows only.
+# Loads a CSV file into a table. The schema converts strings to their types and empty cells to NULL; `note`, which it does not
+# list, stays a string. Invalid rows are dead-lettered with the reason. The key makes each write an upsert, so repeating the
+# load creates no duplicates.
 routes:
   load:
     exit_on_empty: true

@@ -4,5 +4,5 @@ mkdir out
 node create.mjs
 mqb run --config mqb.yaml
 mqb run --config back.yaml
-# Whole messages are kept aside, to be mended and sent again; here is why they were refused.
+# Dead letters contain the whole message, so they can be fixed and replayed. Extract only the reasons here.
 sed -E 's/.*"mq_bridge.dlq.error":"([^"]*)".*/\1/' out/refused.jsonl > out/reasons.txt

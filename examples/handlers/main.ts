@@ -15,15 +15,15 @@ import * as z from "zod";
 
 const orderSchema = z.object({ id: z.string(), amount: z.number().positive() });
 
-/** What becomes of a message follows from its metadata `kind`. */
+/** Dispatches on the metadata `kind`. */
 const handler = handlerByKind({
-  // A command makes a message of each: here the amount with tax.
+  // A command publishes its result: here, the amount with tax.
   order: command(orderSchema, ({ id, amount }) => ({ id, gross: amount * 1.19 })),
-  // An event is only looked at.
+  // An event publishes nothing.
   ping: event((message) => console.log(`ping: ${message.text()}`)),
 });
 
-/** A source and a middleware made of functions. */
+/** A source and a middleware defined as functions. */
 function ownRegistry(): CodeRegistry {
   const registry = createCodeRegistry([standard]);
   registry.registerEndpoint<{ readonly upTo: number }>("counter", (_route, { upTo }) => {
@@ -70,7 +70,7 @@ async function readTopic(): Promise<void> {
   for await (const message of receiver.messages({ idleMs: 50 })) console.log(message.text());
 }
 
-/** A route that answers, and a request to it. */
+/** A route that replies, and a request to it. */
 async function ask(): Promise<void> {
   const route = bridge.route(
     "answers",

@@ -6,7 +6,7 @@ import standard from "@mqb/standard";
 const bridge = createBridge({ registry: createRegistry([standard, file, http]) });
 let sessions = 0;
 
-/** A service: whoever comes without a session gets one, and everybody else is known by it. */
+/** A service that creates a session for each new client and recognizes returning ones. */
 function greet(message: Message): Message {
   const cookie = message.metadata.get("mqb.src.http_cookie");
   const name = message.text();
@@ -24,7 +24,7 @@ const service = bridge.route(
 await service.start();
 const address = String(service.status().input!.details!["bound_addr"]);
 
-// Each line of the file is one request, and each answer a line of the output. The jar keeps the cookie of the first answer.
+// Each line of the file is a request, and each response a line of the output. The jar stores the session cookie.
 const client = bridge.route("client", {
   exit_on_empty: true,
   concurrency: 1,
@@ -41,8 +41,8 @@ await client.start();
 const { accounting } = await client.done;
 console.log(`${accounting.received} asked, ${accounting.delivered} answered, ${sessions} session`);
 
-const nobody = await fetch(`http://${address}/greet`, { method: "POST", body: "" });
-console.log(`without a name: ${nobody.status} ${await nobody.text()}`);
+const anonymous = await fetch(`http://${address}/greet`, { method: "POST", body: "" });
+console.log(`without a name: ${anonymous.status} ${await anonymous.text()}`);
 const wrong = await fetch(`http://${address}/greet`);
 console.log(`GET: ${wrong.status}, allowed is ${wrong.headers.get("allow")}`);
 await service.stop();

@@ -1,5 +1,5 @@
-# The price and the stock of an article come from two systems, in any order. They become one message when both are there;
-# an article of which one is missing at the end goes on with what there is.
+# The price and the stock of an article arrive from two systems in any order, and are joined into one message.
+# An incomplete article is emitted with the parts that arrived.
 routes:
   articles:
     exit_on_empty: true

@@ -1,4 +1,4 @@
-# First the rows of a table, then what changes in it, in the order of the commits. The server keeps no position: the store does.
+# Reads the rows of a table, then its changes in commit order. The position is kept in the checkpoint store.
 routes:
   orders:
     input:

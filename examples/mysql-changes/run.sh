@@ -4,7 +4,7 @@ mkdir out
 export MYSQL_URL="${MYSQL_URL:-mysql://root@127.0.0.1:3306/test}"
 node shop.mjs open
 mqb run --config mqb.yaml --drain
-# Nobody looks while the table changes; the second run goes on where the first one has ended.
+# The table changes while mqb is stopped; the second run resumes from the checkpoint.
 node shop.mjs trade
 mqb run --config mqb.yaml --drain
 node shop.mjs close

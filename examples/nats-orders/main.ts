@@ -30,7 +30,7 @@ const answers = bridge.route(
 );
 await answers.start();
 
-// Each order of the stream is a question, and is acknowledged when its answer is in the file.
+// Each order becomes a request, and is acknowledged when its reply is in the file.
 const price = bridge.route("price", {
   exit_on_empty: true,
   concurrency: 1,

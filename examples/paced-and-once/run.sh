@@ -1,5 +1,5 @@
 set -eu
 rm -rf out
-# The second run reads everything again, and passes nothing on.
+# The second run reads everything again and delivers nothing.
 mqb run --config mqb.yaml
 mqb run --config mqb.yaml

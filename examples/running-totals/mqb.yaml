@@ -1,4 +1,4 @@
-# Adds to each order what its customer has ordered so far. The totals live in a file, and a restart goes on with them.
+# Adds the customer's running totals to each order. The totals are stored in a file and survive a restart.
 routes:
   orders:
     exit_on_empty: true

@@ -1,5 +1,5 @@
 set -eu
 rm -rf out
-# The second run goes on with the totals that the first one has stored.
+# The second run continues from the stored totals.
 DAY=monday mqb run --config mqb.yaml
 DAY=tuesday mqb run --config mqb.yaml

@@ -18,7 +18,7 @@ const { routes } = defineConfig({
   },
 });
 
-/** Warm readings go on, in Fahrenheit; cold ones are done with; what is no reading is refused permanently. */
+/** Converts warm readings to Fahrenheit, skips cold ones and rejects invalid ones permanently. */
 function convert(message: Message): Message | undefined {
   const { sensor, celsius } = message.json() as Reading;
   if (celsius === undefined) throw new MqbError("EXAMPLE_NO_READING", "permanent", `${sensor} sent no temperature`);

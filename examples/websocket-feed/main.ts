@@ -5,7 +5,7 @@ import websocket from "@mqb/websocket";
 
 const bridge = createBridge({ registry: createRegistry([standard, file, websocket]) });
 
-// Whoever connects to /prices sends prices, one in each frame.
+// Clients connect to /prices and send one price per frame.
 const texts: string[] = [];
 const listener = bridge.route(
   "listener",

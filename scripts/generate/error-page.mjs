@@ -1,9 +1,9 @@
 const KINDS = {
   retryable: "the message may go through later: `retry` sends it again, without `retry` it goes back to the source",
   permanent:
-    "this message never goes through: `dlq` takes it, else it is logged, counted and dropped; at a source it ends the route as failed",
+    "retrying cannot help: the message goes to the `dlq`, or is logged, counted and dropped; from a source, the error fails the route",
   connection: "the other side is out of reach: never dead-lettered, the route reconnects",
-  config: "the configuration is wrong: the route refuses to start and never reconnects",
+  config: "the configuration is invalid: the route does not start",
   end: "the source is finished permanently",
 };
 

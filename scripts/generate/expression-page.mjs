@@ -12,7 +12,7 @@ export function expressionSections({ functions, loops, methods }) {
       "The second input is computed for each item, which is `#` in it. Instead of a list they take a range such as `[1..10]`.",
       table(loops, ""),
     ],
-    ["## Methods of times", "What `d(…)` gives has these.", table(methods, ".")],
+    ["## Date methods", "These are available on the result of `d(…)`.", table(methods, ".")],
   ];
   return sections.map((parts) => parts.filter((part) => part !== "").join("\n\n")).join("\n\n");
 }

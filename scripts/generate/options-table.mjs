@@ -7,7 +7,7 @@
 export function optionsTable(schema) {
   const rows = [...optionRows(schema, "", schema, [])];
   if (rows.length === 0) return wholeForm(schema);
-  const table = ["| Option | Type | Default | What it does |", "| --- | --- | --- | --- |", ...rows].join("\n");
+  const table = ["| Option | Type | Default | Description |", "| --- | --- | --- | --- |", ...rows].join("\n");
   return `${shortForms(schema)}${table}\n`;
 }
 
