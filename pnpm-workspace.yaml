@@ -40,6 +40,7 @@ catalog:
   "@google-cloud/storage": 7.22.0
   "@gorules/zen-engine": 0.52.1
   "@grpc/grpc-js": 1.14.7
+  "@hono/node-server": 2.1.13
   "@noble/ciphers": 2.4.0
   "@opentelemetry/api": 1.9.0 # the newest minor that the 2.x SDK accepts; the 3.x SDK needs Node 22
   "@opentelemetry/exporter-trace-otlp-proto": 0.223.2
@@ -52,6 +53,8 @@ catalog:
   "@types/proper-lockfile": 4.1.4
   "@types/pg-copy-streams": 1.2.5
   "@types/node": 20.19.43
+  "@types/react": 19.3.4
+  "@types/react-dom": 19.3.0
   "@types/ws": 8.18.2
   ajv: 8.20.0
   ajv-formats: 3.0.1
@@ -60,6 +63,7 @@ catalog:
   autocannon: 9.0.0
   aws4: 1.13.2
   avsc: 5.7.9
+  axe-core: 4.14.1
   dependency-cruiser: 17.3.9
   eventsource-parser: 3.0.6
   fs-native-extensions: 1.5.0 # 1.6.0 crashes on Node 20
@@ -67,6 +71,7 @@ catalog:
   fzstd: 0.1.1
   commander: 14.0.3
   esbuild: 0.28.2
+  hono: 4.13.28 # 5.x needs Node 22
   hyparquet: 1.33.0
   hyparquet-compressors: 1.1.2
   hyparquet-writer: 0.17.0
@@ -77,6 +82,7 @@ catalog:
   lz4-napi: 2.10.0
   oxlint: 1.94.0
   oxlint-tsgolint: 7.0.2008
+  playwright-core: 1.66.1
   prom-client: 15.1.3
   proper-lockfile: 4.1.2
   protobufjs: 7.6.6
@@ -90,6 +96,8 @@ catalog:
   mysql2: 3.24.6
   nats: 2.29.3
   re2js: 2.10.0
+  react: 19.3.1
+  react-dom: 19.3.1
   snappy: 7.4.3
   sodium-native: 5.1.0
   tinyglobby: 0.2.17
@@ -97,6 +105,7 @@ catalog:
   turbo: 2.11.11
   typescript: 7.0.2
   undici: 7.30.2
+  uplot: 1.6.32
   vite: 8.4.0
   vitepress: 1.6.4
   vitest: 4.1.12

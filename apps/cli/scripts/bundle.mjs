@@ -23,9 +23,10 @@ const { outputFiles, metafile } = await build({
   target: "node20.19",
   format: "cjs",
   conditions: ["@mqb/source"],
-  // Native and WebAssembly codecs and jiti load files of their own; Parquet would slow startup.
+  // Native and WebAssembly codecs and jiti load files of their own; Parquet and the servers would slow startup.
   external: [
     "@mqb/mcp",
+    "@mqb/admin",
     "lz4-napi",
     "@foxglove/wasm-zstd",
     "jiti",

@@ -203,11 +203,11 @@ describe("a run", () => {
     ]);
   });
 
-  it("warns that ui_addr is not served", async () => {
-    write("config.yml", `ui_addr: 127.0.0.1:9091\nmetrics_addr: 127.0.0.1:9090\n${drain("a")}`);
-    const { code, stderr } = await mqb(["--no-metrics"]);
-    expect(code).toBe(0);
-    expect(stderr).toMatch(/WARN {2}"ui_addr" is not available yet: nothing is served at 127\.0\.0\.1:9091/);
-    expect(stderr).not.toContain("metrics_addr");
+  it("serves the console at ui_addr, which can also be the metrics address, unless --no-ui is given", async () => {
+    write("config.yml", `ui_addr: 127.0.0.1:0\nmetrics_addr: 127.0.0.1:0\n${drain("a")}`);
+    const served = await mqb([]);
+    expect(served).toMatchObject({ code: 0, stderr: expect.stringMatching(/console at http:\/\/127\.0\.0\.1:\d+/) });
+    expect(served.stderr).not.toContain("metrics at");
+    expect((await mqb(["--no-ui"])).stderr).not.toContain("console at");
   });
 });

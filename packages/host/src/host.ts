@@ -1,4 +1,4 @@
-import { createRedactor } from "@mqb/config";
+import { createRedactor, type Redactor } from "@mqb/config";
 import { silentLogger, systemClock } from "@mqb/core/plugin";
 import type { HostContext } from "./context.ts";
 import { type ErrorReport, hostErrors, reportError } from "./errors.ts";
@@ -15,6 +15,7 @@ export interface ExecuteOptions {
 }
 
 export interface Host {
+  readonly version: string;
   readonly operations: readonly Operation[];
   readonly supervisor: Supervisor;
   /**
@@ -47,6 +48,7 @@ export function createHost(options: HostOptions): Host {
   };
   const supervisor = new Supervisor(context);
   return {
+    version: options.installation.version,
     operations: Object.values(operations),
     supervisor,
     async execute<O extends Operation>(operation: O, input: InputOf<O>, execution: ExecuteOptions = {}) {
@@ -56,11 +58,20 @@ export function createHost(options: HostOptions): Host {
         const issues = parsed.error.issues.map(({ path, message }) => `${path.join(".") || "input"}: ${message}`);
         throw hostErrors.INVALID_INPUT({ message: issues.join("; ") });
       }
-      const result = await operation.run(parsed.data, { ...context, supervisor, signal, onProgress });
-      return redact(operation.output, operation.output.parse(result), redactor) as OutputOf<O>;
+      // The secrets of a document that is only inspected must not be masked in all later output of the process.
+      const isDraft = !operation.mutates && parsed.data["document"] !== undefined;
+      const scoped = isDraft ? childRedactor(redactor) : redactor;
+      const result = await operation.run(parsed.data, { ...context, redactor: scoped, supervisor, signal, onProgress });
+      return redact(operation.output, operation.output.parse(result), scoped) as OutputOf<O>;
     },
     reportError: (error) => reportError(error, redactor),
   };
+}
+
+/** Redacts the secrets of `parent` and its own, and does not add any to `parent`. */
+function childRedactor(parent: Redactor): Redactor {
+  const own = createRedactor();
+  return { ...own, text: (text) => own.text(parent.text(text)), json: (value) => own.json(parent.json(value)) };
 }
 
 function drainIdleOption(environment: NodeJS.ProcessEnv): { drainIdleMs?: number } {

@@ -1,3 +1,5 @@
+import type { AdminServer } from "@mqb/admin";
+import type { AppSettings } from "@mqb/config";
 import { type OutputOf, operations, serveLocalSocket } from "@mqb/host";
 import { Option } from "commander";
 import { CONFIG_OPTIONS, defineCommand, integerOption, JSON_OPTION } from "../command.ts";
@@ -11,7 +13,7 @@ type DryRunReport = OutputOf<typeof operations.dryRun>[number];
 interface RunOptions {
   readonly drain?: boolean;
   readonly watch?: boolean;
-  readonly ui: boolean;
+  readonly ui?: boolean;
   readonly metrics: boolean;
   readonly metricsAddr?: string;
   readonly schema?: string;
@@ -20,6 +22,7 @@ interface RunOptions {
 }
 
 const MAX_PAYLOAD_LENGTH = 400;
+const DEFAULT_UI_ADDRESS = "127.0.0.1:9091";
 
 export const run = defineCommand<RunOptions>({
   name: "run",
@@ -38,7 +41,8 @@ SIGHUP (without a terminal) and --watch reload the configuration and restart onl
       "serve /metrics and /health here (default: metrics_addr or 127.0.0.1:9090)",
     ).conflicts("metrics"),
     new Option("--no-metrics", "do not serve metrics"),
-    new Option("--no-ui", "do not serve the web console"),
+    new Option("--ui", `serve the web console and keep running (address: ui_addr or ${DEFAULT_UI_ADDRESS})`),
+    new Option("--no-ui", "do not serve the web console, even if ui_addr is set"),
     new Option("--schema <path>", "write the JSON Schema of the configuration and exit, like `mqb schema`"),
     new Option("--dry-run", "trace the first messages of each route without writing or acknowledging them"),
     integerOption("--limit <n>", "messages per route for --dry-run (default: 10)", 1, 100_000),
@@ -46,6 +50,7 @@ SIGHUP (without a terminal) and --watch reload the configuration and restart onl
   ],
   examples: [
     "mqb run -c mqb.yaml",
+    "mqb run -c mqb.yaml --ui",
     "mqb run -c mqb.yaml --drain",
     "mqb run --config-str '{input: {file: {path: a}}, output: {file: {path: b}}}' --drain",
   ],
@@ -65,6 +70,13 @@ SIGHUP (without a terminal) and --watch reload the configuration and restart onl
       if (process.platform !== "win32")
         output.notice(`mqb top and mqb tap will not find this process: ${(error as Error).message}\n`);
     });
+    const { MQB_UI_DEFAULT_ADDR, MQB_UI_TOKEN: token, MQB_UI_ALLOWED_HOSTS } = runtime.environment;
+    if (token) output.redactor.add(token);
+    const uiAddress = ({ services }: AppSettings): string | undefined => {
+      if (options.ui === false) return undefined;
+      return services["ui_addr"] ?? (options.ui ? MQB_UI_DEFAULT_ADDR || DEFAULT_UI_ADDRESS : undefined);
+    };
+    let admin: AdminServer | undefined;
     const unsubscribe = runtime.onHangup?.(() => host.supervisor.requestReload());
     try {
       await host.supervisor.run({
@@ -72,16 +84,20 @@ SIGHUP (without a terminal) and --watch reload the configuration and restart onl
         drain: options.drain,
         watch: options.watch,
         metrics: options.metrics && options.metricsAddr,
-        onLoaded({ services }, log) {
-          const address = services["ui_addr"];
-          if (address !== undefined && options.ui)
-            log.warn(`"ui_addr" is not available yet: nothing is served at ${address}`);
+        keepAlive: options.ui === true && !options.drain,
+        servedAt: uiAddress,
+        async onLoaded(settings, log) {
+          const address = uiAddress(settings);
+          if (address === undefined) return;
+          const { startAdminServer } = await import("@mqb/admin");
+          admin = await startAdminServer(host, { address, token, allowedHosts: MQB_UI_ALLOWED_HOSTS?.split(","), log });
         },
       });
       return EXIT.ok;
     } finally {
       unsubscribe?.();
       closeSocket?.();
+      await admin?.close();
     }
   },
 });

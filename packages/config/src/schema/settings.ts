@@ -17,7 +17,7 @@ export function settingProperties(): Properties {
       default: "plain",
       enum: ["plain", "json", "", null],
     }),
-    ui_addr: text("Address of the web UI."),
+    ui_addr: text("The host:port at which to serve the web console and the admin API."),
     metrics_addr: text("Address at which metrics are served."),
     plugins: {
       description: "Plugins to load: packages, or paths from this file.",

@@ -60,14 +60,29 @@ export async function readConfiguration({
 
 /**
  * Parses a configuration that a caller submitted. It sees no environment variables.
- * @throws A `config` error if it lists plugins, which would let the caller load code.
+ * @throws A `config` error if it lists plugins, which would let the caller load code, or reads the server's
+ * variables or files.
  */
 export function parseSubmitted(text: string, cwd: string): ConfigurationDocument {
   const name = "the submitted configuration";
   const configuration = loadConfiguration([{ name, text, format: "yaml" }], {});
   if (configuration.settings.plugins.length > 0)
     throw hostErrors.INVALID_INPUT({ message: `${name} must not contain "plugins"` });
+  if (readsServer(configuration.document)) {
+    const message = `${name} must not read variables or files with \${env:…}, \${file:…} or a URI parameter`;
+    throw hostErrors.INVALID_INPUT({ message });
+  }
   return { configuration, folder: cwd, name };
+}
+
+/** Plugins resolve these references when they validate their options. */
+function readsServer(value: unknown): boolean {
+  if (typeof value === "object" && value !== null) return Object.entries(value).flat().some(readsServer);
+  if (typeof value !== "string") return false;
+  // The parameters of a URI are percent-encoded, and can contain JSON or YAML with escapes.
+  const decode = (_: string, hex: string): string => Buffer.from(hex, "hex").toString();
+  const decoded = value.replace(/%(?:25)*([0-7][\da-f])/gi, decode).replace(/\\[ux]0*([0-7][\da-f])/gi, decode);
+  return /\$\{\s*(?:env|file)\s*:|[?&]\s*(?:body|config)[_-]file=/i.test(decoded);
 }
 
 /** Whether a default file or an environment variable provides a configuration. */

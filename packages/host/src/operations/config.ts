@@ -1,6 +1,7 @@
 import { resolve } from "node:path";
 import { type Command, configurationSchema, listValues, toCommand, toCopyCommand } from "@mqb/config";
 import { formatPath } from "@mqb/core";
+import { Document } from "yaml";
 import * as z from "zod";
 import { availablePlugins, errorsOf, invalidConfiguration, isMissingPlugin, load } from "../configuration/load.ts";
 import { hostErrors } from "../errors.ts";
@@ -23,6 +24,23 @@ export const configShow = defineOperation({
       values: listValues(loaded.configuration, loaded).map((value) => ({ ...value, path: formatPath(value.path) })),
       errors: toProblems(errorsOf(loaded), loaded.folder, context),
     };
+  },
+});
+
+export const configExport = defineOperation({
+  name: "config_export",
+  description: "Return the configuration as one YAML document, with variables expanded and secrets masked",
+  mutates: false,
+  input: z.strictObject({}),
+  output: z.object({ source: z.string(), document: verbatim(z.string()) }),
+  async run(_, context) {
+    const loaded = await load(context);
+    const document = new Document({});
+    for (const { path, value, origin } of listValues(loaded.configuration, loaded)) {
+      if (origin !== "default" && path.length > 0)
+        document.setIn(context.redactor.json(path), context.redactor.json(value));
+    }
+    return { source: loaded.name, document: document.toString({ lineWidth: 0 }) };
   },
 });
 

@@ -2,6 +2,7 @@ import { formatPath, type ResolvedEndpoint, type ResolvedMiddleware, type RouteP
 import { jsonSchemaOf } from "@mqb/core/plugin";
 import * as z from "zod";
 import { errorsOf, load, selectRoutes } from "../configuration/load.ts";
+import { hostErrors } from "../errors.ts";
 import { defineOperation } from "../operation.ts";
 import { documentInput, problemSchema, routesInput, toProblems } from "./problems.ts";
 
@@ -58,6 +59,19 @@ export const explain = defineOperation({
         ...(route.plan && { explanation: explainPlan(route.plan) }),
       })),
     };
+  },
+});
+
+export const routeExplain = defineOperation({
+  name: "route_explain",
+  description: "Like `explain`, for a route as it is running, even if the configuration file has changed since",
+  mutates: false,
+  input: z.strictObject({ name: z.string().describe("The route's name") }),
+  output: explanationSchema,
+  async run({ name }, { supervisor }) {
+    const { route } = supervisor.get(name);
+    if (!route) throw hostErrors.NOT_RUNNING({ what: `route ${name}` });
+    return explainPlan(route.plan);
   },
 });
 

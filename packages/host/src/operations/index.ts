@@ -2,12 +2,12 @@
 export { describe } from "./catalog.ts";
 export { check } from "./check.ts";
 export { checkpointReset, checkpointSet, checkpointShow } from "./checkpoint.ts";
-export { configSchema, configShow, toCli } from "./config.ts";
+export { configExport, configSchema, configShow, toCli } from "./config.ts";
 export { copy } from "./copy/copy.ts";
 export { dlqList, dlqReplay } from "./dlq/dlq.ts";
 export { doctor } from "./doctor.ts";
 export { dryRun } from "./dry-run/dry-run.ts";
-export { explain } from "./explain.ts";
+export { explain, routeExplain } from "./explain.ts";
 export { init } from "./init.ts";
 export { instances } from "./instances.ts";
 export { pluginsInfo, pluginsList } from "./plugins.ts";

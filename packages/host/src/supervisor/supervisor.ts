@@ -9,6 +9,7 @@ import type { HostContext } from "../context.ts";
 import { hostErrors } from "../errors.ts";
 import { announceRoutes } from "../instances/announce.ts";
 import type { Measurements } from "../metrics/exposition.ts";
+import { probe } from "../metrics/probes.ts";
 import { startMetricsServer } from "../metrics/server.ts";
 import { type Changes, RouteSet, type SupervisedRoute } from "./route-set.ts";
 import { Tap } from "./tap.ts";
@@ -29,6 +30,8 @@ export interface RunOptions {
   readonly keepAlive?: boolean | undefined;
   /** Where to serve `/metrics` and `/health`, or `false` for nowhere. Default: `metrics_addr`, or 127.0.0.1:9090. */
   readonly metrics?: string | false | undefined;
+  /** Returns the address at which the caller serves the metrics itself, so that it is not bound twice. */
+  readonly servedAt?: (settings: AppSettings) => string | undefined;
   /** Called before the routes start. From then on, the other methods of the supervisor can be used. */
   readonly onLoaded?: (settings: AppSettings, log: Logger) => void | Promise<void>;
 }
@@ -75,10 +78,9 @@ export class Supervisor {
 
     const cleanups: (() => unknown)[] = [];
     try {
-      if (options.metrics !== false) {
-        const address = options.metrics ?? settings.services["metrics_addr"];
+      const address = options.metrics ?? settings.services["metrics_addr"];
+      if (address !== false && (address === undefined || address !== options.servedAt?.(settings)))
         cleanups.push(await startMetricsServer(address, () => this.measure(), log));
-      }
       const announcement = announceRoutes(loaded.file ?? context.cwd, () => this.activeRoutes(), context, log);
       cleanups.push(() => announcement?.close());
       if (options.watch && loaded.file !== undefined)
@@ -236,6 +238,11 @@ export class Supervisor {
       retries: (route) => registry.retries(route),
       now: clock.monotonic(),
     };
+  }
+
+  /** Evaluates a health probe. */
+  probe(path: Parameters<typeof probe>[0]): ReturnType<typeof probe> {
+    return probe(path, this.measure().routes);
   }
 
   private get current(): Session {

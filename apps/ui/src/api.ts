@@ -1,0 +1,35 @@
+import type { InputOf, OutputOf, operations } from "@mqb/host";
+
+type Operations = typeof operations;
+export type Result<Name extends keyof Operations> = OutputOf<Operations[Name]>;
+export type Route = Result<"routeStatus">;
+
+export class ApiError extends Error {
+  readonly hint: string | undefined;
+
+  constructor(message: string, hint?: string) {
+    super(message);
+    this.hint = hint;
+  }
+}
+
+/** Resolved against the origin, because `fetch` rejects a URL that inherits the credentials of the page's URL. */
+export function apiUrl(path: string): string {
+  return new URL(`api/v1/${path}`, location.origin + location.pathname).href;
+}
+
+/** Calls an operation of the host by its exported name. */
+export async function call<Name extends keyof Operations>(
+  name: Name,
+  input: InputOf<Operations[Name]>,
+  signal: AbortSignal | null = null,
+): Promise<Result<Name>> {
+  const path = name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
+  const request = { method: "POST", headers: { "content-type": "application/json" }, body: JSON.stringify(input) };
+  const response = await fetch(apiUrl(path), { ...request, signal }).catch(() => {
+    throw new ApiError("Cannot reach mqb.", "check that the process is running");
+  });
+  if (response.ok) return await response.json();
+  const body = await response.json().catch(() => undefined);
+  throw new ApiError(body?.error?.message ?? `The server responded with status ${response.status}.`, body?.error?.hint);
+}

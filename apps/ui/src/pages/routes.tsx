@@ -1,0 +1,78 @@
+import type { Route } from "../api.ts";
+import { Charts, Sparkline } from "../components/charts.tsx";
+import { Empty, HealthBadge, isFailing } from "../components/feedback.tsx";
+import { formatCompact, formatCount, plural } from "../format.ts";
+import { linkTo } from "../hooks.ts";
+import { type Sample, seriesOf } from "../status.ts";
+
+export function RoutesPage({ routes, history }: { routes: readonly Route[]; history: readonly Sample[] }) {
+  const failing = routes.filter(isFailing).length;
+  return (
+    <>
+      <div className="toolbar">
+        <h1>Routes</h1>
+        <span className="muted">
+          {plural(routes.length, "route")}
+          {failing > 0 && `, ${failing} with a problem`}
+        </span>
+      </div>
+      {routes.length === 0 ? (
+        <Empty title="No routes are running">
+          Create a configuration with <code>mqb init</code>, then reload it on the{" "}
+          <a href={linkTo({ page: "configuration" })}>configuration page</a>.
+        </Empty>
+      ) : (
+        <>
+          <Charts series={seriesOf(history)} />
+          <div className="card table">
+            <table>
+              <thead>
+                <tr>
+                  <th>Route</th>
+                  <th>Health</th>
+                  <th className="number">Messages/s</th>
+                  <th className="number">Delivered</th>
+                  <th className="number">Dead letters</th>
+                  <th className="number">Dropped</th>
+                  <th className="number">Lag</th>
+                </tr>
+              </thead>
+              <tbody>
+                {routes.map((route) => (
+                  <RouteRow key={route.name} route={route} history={history} />
+                ))}
+              </tbody>
+            </table>
+          </div>
+        </>
+      )}
+    </>
+  );
+}
+
+function RouteRow({ route, history }: { route: Route; history: readonly Sample[] }) {
+  const { name, input, output, messages, error } = route;
+  const { throughput } = seriesOf(history.slice(-60), name);
+  const { delivered = 0, replied = 0, dead_lettered: deadLettered = 0, dropped = 0, rejected = 0 } = messages;
+  return (
+    <tr>
+      <th scope="row">
+        <a href={linkTo({ route: name })}>{name}</a>
+        <span className="hint muted">{input && output && `${input.type} → ${output.type}`}</span>
+      </th>
+      <td className="health">
+        <HealthBadge route={route} />
+        {isFailing(route) && <span className="hint reason">{error}</span>}
+      </td>
+      <td className="number">
+        <Sparkline values={throughput} /> <span className="rate">{formatCompact(throughput.at(-1))}</span>
+      </td>
+      <td className="number">{formatCount(delivered + replied)}</td>
+      <td className="number">
+        {deadLettered > 0 ? <a href={linkTo({ route: name, tab: "dead-letters" })}>{formatCount(deadLettered)}</a> : 0}
+      </td>
+      <td className="number">{formatCount(dropped + rejected)}</td>
+      <td className="number">{formatCount(input?.pending)}</td>
+    </tr>
+  );
+}

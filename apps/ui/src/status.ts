@@ -1,0 +1,94 @@
+import { useEffect, useState } from "react";
+import { apiUrl, type Route } from "./api.ts";
+
+const HISTORY_LENGTH = 300;
+const RETRY_MS = 2000;
+/** Rates are averaged over this many samples, because batches arrive in bursts. */
+const WINDOW = 3;
+
+export interface Sample {
+  readonly time_ms: number;
+  readonly routes: readonly { name: string; delivered: number; errors: number; lag: number | null }[];
+}
+
+export interface Status {
+  readonly connection: "connecting" | "live" | "lost";
+  readonly routes?: readonly Route[];
+  readonly history: readonly Sample[];
+}
+
+export function useStatus(): Status {
+  const [status, setStatus] = useState<Status>({ connection: "connecting", history: [] });
+  useEffect(() => {
+    let source: EventSource;
+    let retry: number | undefined;
+    const connect = (): void => {
+      source = new EventSource(apiUrl("events"));
+      source.addEventListener("history", ({ data }) => setStatus((last) => ({ ...last, history: JSON.parse(data) })));
+      source.addEventListener("status", ({ data }) => {
+        const { routes, sample }: { routes: Route[]; sample: Sample } = JSON.parse(data);
+        setStatus(({ history }) => ({
+          connection: "live",
+          routes,
+          history: [...history, sample].slice(-HISTORY_LENGTH),
+        }));
+      });
+      // The browser does not reconnect by itself after an error response, such as a 502 from a proxy.
+      source.addEventListener("error", () => {
+        source.close();
+        setStatus((last) => ({ ...last, connection: "lost" }));
+        retry = window.setTimeout(connect, RETRY_MS);
+      });
+    };
+    connect();
+    return () => {
+      clearTimeout(retry);
+      source.close();
+    };
+  }, []);
+  return status;
+}
+
+export type Values = (number | null)[];
+
+export interface Series {
+  /** Unix seconds. */
+  readonly times: number[];
+  readonly throughput: Values;
+  readonly errors: Values;
+  readonly lag: Values;
+}
+
+/** The rates and the lag of one route, or their sums over all routes. */
+export function seriesOf(history: readonly Sample[], name?: string): Series {
+  const selected = history.map(
+    ({ routes }) =>
+      new Map(routes.filter((route) => name === undefined || route.name === name).map((route) => [route.name, route])),
+  );
+  const rate = (counter: "delivered" | "errors"): Values =>
+    selected.map((routes, index) => {
+      const from = Math.max(0, index - WINDOW);
+      const seconds = (history[index]!.time_ms - history[from]!.time_ms) / 1000;
+      if (seconds < 0.5) return null;
+      const increases = [...routes.values()].map((route) => {
+        const before = selected[from]!.get(route.name)?.[counter] ?? 0;
+        // A restart resets the counters.
+        return route[counter] >= before ? route[counter] - before : route[counter];
+      });
+      return sum(increases) / seconds;
+    });
+  const lag = selected.map((routes) => {
+    const known = [...routes.values()].flatMap((route) => route.lag ?? []);
+    return known.length > 0 ? sum(known) : null;
+  });
+  return {
+    times: history.map(({ time_ms }) => time_ms / 1000),
+    throughput: rate("delivered"),
+    errors: rate("errors"),
+    lag,
+  };
+}
+
+function sum(values: readonly number[]): number {
+  return values.reduce((total, value) => total + value, 0);
+}

@@ -1,0 +1,107 @@
+import { fileURLToPath } from "node:url";
+import { serveStatic } from "@hono/node-server/serve-static";
+import { exactJson } from "@mqb/config";
+import { kindOf } from "@mqb/core/plugin";
+import type { Host, Operation, operations } from "@mqb/host";
+import { type Context, Hono } from "hono";
+import { bodyLimit } from "hono/body-limit";
+import { secureHeaders } from "hono/secure-headers";
+import { streamSSE } from "hono/streaming";
+import { type AccessPolicy, checkHost, checkOrigin, checkToken, reject } from "./access.ts";
+import { adminErrors } from "./errors.ts";
+import { API, allowsGet, openApiDocument } from "./openapi.ts";
+import type { StatusFeed } from "./status-feed.ts";
+
+/** The build output of apps/ui. */
+const CONSOLE_FOLDER = fileURLToPath(new URL("../console", import.meta.url));
+const MAX_BODY_BYTES = 2 * 1024 * 1024;
+const STATUS_BY_CODE: Readonly<Record<string, 404 | 409>> = { MQB_HOST_NO_ROUTE: 404, MQB_HOST_NOT_RUNNING: 409 };
+
+const SELF = ["'self'"];
+const NONE = ["'none'"];
+const SECURITY_HEADERS = secureHeaders({
+  strictTransportSecurity: false,
+  xFrameOptions: "DENY",
+  // With `no-referrer`, browsers send `Origin: null` in same-origin POST requests.
+  referrerPolicy: "same-origin",
+  contentSecurityPolicy: {
+    defaultSrc: NONE,
+    scriptSrc: SELF,
+    styleSrc: SELF,
+    imgSrc: SELF,
+    connectSrc: SELF,
+    baseUri: NONE,
+    formAction: NONE,
+    frameAncestors: NONE,
+    requireTrustedTypesFor: ["'script'"],
+  },
+});
+
+/** Finds an operation at runtime. Importing it would load a second copy of the host next to the CLI's bundled one. */
+export function findOperation<Key extends keyof typeof operations>(host: Host, name: string): (typeof operations)[Key] {
+  return host.operations.find((operation) => operation.name === name) as (typeof operations)[Key];
+}
+
+export function createApp(host: Host, policy: AccessPolicy, feed: StatusFeed): Hono {
+  const exposed = host.operations.filter((operation) => !operation.privileged);
+  const invalid = (c: Context, status: 400 | 404 | 413 | 415, reason: string): Response =>
+    reject(c, status, adminErrors.INVALID_REQUEST({ reason }));
+  const execute = async (c: Context, operation: Operation, input: Record<string, unknown>): Promise<Response> => {
+    const result = await host.execute(operation, input, { signal: c.req.raw.signal });
+    return c.body(exactJson(result), 200, { "content-type": "application/json" });
+  };
+
+  const app = new Hono();
+  app.use(SECURITY_HEADERS, checkHost(policy), async (c, next) => {
+    await next();
+    c.header("cache-control", "no-store");
+  });
+
+  app.get("/metrics", async (c) => {
+    const { text, content_type } = await host.execute(findOperation<"metrics">(host, "metrics"), {});
+    return c.body(text, 200, { "content-type": content_type });
+  });
+  for (const path of ["/health", "/live", "/ready"] as const) {
+    app.get(path, (c) => {
+      const { status, body } = host.supervisor.probe(path);
+      return c.text(body, status);
+    });
+  }
+
+  app.use(`${API}/*`, checkOrigin);
+  app.use(checkToken(policy));
+  app.use(bodyLimit({ maxSize: MAX_BODY_BYTES, onError: (c) => invalid(c, 413, "the request body exceeds 2 MiB") }));
+
+  for (const operation of exposed) {
+    const path = `${API}/${operation.name}`;
+    if (allowsGet(operation)) app.get(path, (c) => execute(c, operation, {}));
+    app.post(path, async (c) => {
+      const body = await c.req.text();
+      if (body === "") return await execute(c, operation, {});
+      if (!/^application\/json\b/i.test(c.req.header("content-type") ?? ""))
+        return invalid(c, 415, "the content type must be application/json");
+      const input = await c.req.json<Record<string, unknown>>().catch(() => undefined);
+      return input === undefined ? invalid(c, 400, "the body is not JSON") : await execute(c, operation, input);
+    });
+  }
+  app.get(`${API}/openapi.json`, (c) => c.json(openApiDocument(exposed, host.version)));
+  app.get(`${API}/events`, (c) =>
+    streamSSE(c, async (stream) => {
+      await stream.writeSSE({ event: "history", data: JSON.stringify(feed.history), retry: 1000 });
+      let status: Awaited<ReturnType<StatusFeed["next"]>> = await feed.current();
+      while (status && !stream.aborted) {
+        await stream.writeSSE({ event: "status", data: JSON.stringify(status) });
+        status = await feed.next(c.req.raw.signal);
+      }
+    }),
+  );
+  app.get("*", serveStatic({ root: CONSOLE_FOLDER }));
+
+  app.notFound((c) => invalid(c, 404, `there is no such resource for ${c.req.method}`));
+  app.onError((error, c) => {
+    const report = host.reportError(error);
+    const status = STATUS_BY_CODE[report.code ?? ""] ?? (kindOf(error, "retryable") === "config" ? 400 : 500);
+    return reject(c, status, report);
+  });
+  return app;
+}

@@ -1,0 +1,113 @@
+import { httpStub } from "@mqb/testkit";
+import axe from "axe-core";
+import { chromium, type Page } from "playwright-core";
+import { expect, it, onTestFinished } from "vitest";
+import { serve } from "./support.ts";
+
+const HOSTILE = '{"id":9223372036854775807,"note":"<img src=x onerror=alert(1)><script>alert(2)</script>"}';
+
+async function openConsole() {
+  const sink = { status: 200, accepted: [] as string[] };
+  const stub = await httpStub(({ text }) => {
+    if (sink.status === 200) sink.accepted.push(text);
+    return { status: sink.status, body: "the sink's explanation" };
+  });
+  onTestFinished(async () => await stub[Symbol.asyncDispose]());
+  const served = await serve(stub.url, { token: "test-token" });
+  const browser = await chromium.connectOverCDP(process.env["MQB_TEST_CHROMIUM_URL"]!, { timeout: 90_000 });
+  onTestFinished(() => browser.close());
+  const page = await browser.newPage({ httpCredentials: { username: "any", password: "test-token" } });
+  page.setDefaultTimeout(90_000);
+  const problems: string[] = [];
+  page.on("pageerror", (error) => problems.push(error.message));
+  page.on("dialog", (dialog) => problems.push(`dialog: ${dialog.message()}`));
+  page.on("console", (message) => /Content Security|Trusted/.test(message.text()) && problems.push(message.text()));
+  await page.goto(served.url);
+  const click = (role: "link" | "button", name: string) => page.getByRole(role, { name, exact: true }).click();
+  const shows = (text: string | RegExp) => page.getByText(text).first().waitFor();
+  return { ...served, sink, page, problems, click, shows };
+}
+
+async function expectAccessible(page: Page): Promise<void> {
+  await page.evaluate(axe.source);
+  for (const theme of ["dark", "light"]) {
+    const { violations } = await page.evaluate<axe.AxeResults>(
+      `document.documentElement.dataset.theme = "${theme}"; axe.run({ preload: false, resultTypes: ["violations"] })`,
+    );
+    const serious = violations.filter(({ impact }) => impact === "serious" || impact === "critical");
+    expect(serious.flatMap(({ id, nodes }) => nodes.map(({ html }) => `${theme} ${id}: ${html}`))).toEqual([]);
+  }
+}
+
+it("shows why a sink fails, its recovery, and the route's steps; pauses and resumes", async () => {
+  const { page, sink, produce, click, shows, problems, server } = await openConsole();
+  await shows(/^Healthy$/);
+  sink.status = 401;
+  produce("first");
+  await page.getByRole("cell", { name: /Unhealthy.*401/ }).waitFor();
+  await expectAccessible(page);
+  sink.status = 200;
+  await expect.poll(() => sink.accepted).toEqual(["first"]);
+  await shows(/^Healthy$/);
+
+  await click("link", "orders");
+  const steps = page.getByRole("list", { name: "Steps in execution order" }).locator("strong");
+  await expect.poll(() => steps.allTextContents()).toEqual(["file", "dlq", "file", "timeout", "http"]);
+  await expectAccessible(page);
+  await click("button", "Pause");
+  await shows(/^Paused$/);
+  await click("button", "Resume");
+  await shows(/^Healthy$/);
+  await server.close();
+  await shows("The connection to mqb was lost");
+  expect(problems).toEqual([]);
+});
+
+it("shows a hostile payload exactly in the tap and as a dead letter, and replays it", async () => {
+  const { page, host, sink, click, shows, problems } = await openConsole();
+  sink.status = 422;
+  await click("link", "orders");
+  await click("link", "Send a message");
+  await page.getByLabel("Payload").fill(HOSTILE);
+  await expectAccessible(page);
+  // Keep the tap attached, however long the browser takes to reach its tab.
+  const timer = setInterval(() => host.supervisor.tap("orders"), 1000);
+  onTestFinished(() => clearInterval(timer));
+  host.supervisor.tap("orders");
+  await click("button", "Send");
+  await shows("The route processed message");
+
+  await click("link", "Live messages");
+  await page.locator("summary").press("Enter");
+  expect(await page.locator("pre").textContent()).toBe(
+    '{\n  "id": 9223372036854775807,\n  "note": "<img src=x onerror=alert(1)><script>alert(2)</script>"\n}',
+  );
+  await click("button", "Hex");
+  await shows("7b 22 69 64");
+  expect(await page.locator("main img, main script").count()).toBe(0);
+  await expectAccessible(page);
+
+  await click("link", "Dead letters");
+  await page.getByRole("button", { name: "Replay 1 message" }).waitFor();
+  await page.locator("summary").click();
+  await shows("the sink's explanation");
+  await expectAccessible(page);
+  sink.status = 200;
+  await click("button", "Replay this message");
+  await shows("Replayed 1 message.");
+  await shows("No dead letters");
+  expect(sink.accepted).toEqual([HOSTILE]);
+  expect(problems).toEqual([]);
+});
+
+it("validates an edited configuration", async () => {
+  const { page, click, shows, problems } = await openConsole();
+  await click("link", "Configuration");
+  await shows("Valid: 1 route");
+  const editor = page.getByLabel("Configuration in YAML");
+  await editor.fill((await editor.inputValue()).replace("reconnect_interval_ms", "reconect_interval_ms"));
+  await shows('did you mean "reconnect_interval_ms"');
+  await click("button", "Line 3");
+  await expectAccessible(page);
+  expect(problems).toEqual([]);
+});

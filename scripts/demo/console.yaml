@@ -1,0 +1,46 @@
+# The sample routes of `npm run demo:ui`. They need no server.
+routes:
+  orders:
+    description: Validates generated orders. An order with a quantity of 0 becomes a dead letter.
+    batch_size: 16
+    input:
+      static:
+        body: '{"id":90071992547${gen:random(50001,99999)},"store":${gen:random(1,20)},"quantity":${gen:random(0,60)},"created_at":"${gen:now}"}'
+        metadata: { content-type: application/json }
+      middlewares:
+        - filter: store != 20
+        - limiter: { messages_per_second: 120 }
+    output:
+      file: { path: orders.jsonl, format: raw }
+      middlewares:
+        - retry: { max_attempts: 3 }
+        - transform: { schema: { type: object, properties: { quantity: { type: integer, minimum: 1 } } } }
+        - dlq: { endpoint: { file: { path: rejected-orders.jsonl } } }
+
+  sensors:
+    description: Produces readings for the archive route.
+    batch_size: 128
+    input:
+      static: '{"sensor":"s-${gen:random(1,40)}","celsius":${gen:random(15,30)},"sequence":${gen:counter}}'
+      middlewares:
+        - limiter: { messages_per_second: 900 }
+    output:
+      memory: { topic: readings, capacity: 2000 }
+
+  archive:
+    description: Is slower than its producer, so its lag grows until the queue is full.
+    input:
+      memory: { topic: readings, capacity: 2000 }
+    output:
+      "null": {}
+      middlewares:
+        - limiter: { messages_per_second: 800 }
+
+  webhooks:
+    description: Fails until a server listens on port 9099.
+    batch_size: 1
+    startup_timeout_ms: 500
+    input:
+      file: { path: orders.jsonl, format: raw }
+    output:
+      http: { url: "http://127.0.0.1:9099/orders" }
