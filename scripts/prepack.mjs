@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
-const { name, exports, bin } = JSON.parse(readFileSync("package.json", "utf8"));
+const { name, exports, bin, files = [] } = JSON.parse(readFileSync("package.json", "utf8"));
 
 /** @type {(value: unknown) => string[]} */
 const targets = (value) => (typeof value === "string" ? [value] : Object.values(value ?? {}).flatMap(targets));
@@ -11,7 +11,10 @@ const sources = existsSync("src") ? readdirSync("src", { recursive: true, encodi
 const compiled = sources
   .filter((file) => /(?<!\.d)\.ts$/.test(file))
   .map((file) => join("dist", file.replace(/ts$/, "js")));
-const missing = [...targets([exports, bin]), ...compiled].filter((file) => !file.includes("*") && !existsSync(file));
+const assets = files.includes("console") ? ["console/index.html"] : [];
+const missing = [...targets([exports, bin]), ...compiled, ...assets].filter(
+  (file) => !file.includes("*") && !existsSync(file),
+);
 if (missing.length > 0) {
   process.stderr.write(`${name} is not built: ${missing[0]} is missing. Run \`pnpm build\` in the repository first.\n`);
   process.exitCode = 1;

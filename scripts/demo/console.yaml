@@ -1,20 +1,21 @@
 # The sample routes of `npm run demo:ui`. They need no server.
 routes:
   orders:
-    description: Validates generated orders. An order with a quantity of 0 becomes a dead letter.
+    description: Validates generated orders. An order for an unknown store becomes a dead letter.
     batch_size: 16
     input:
       static:
-        body: '{"id":90071992547${gen:random(50001,99999)},"store":${gen:random(1,20)},"quantity":${gen:random(0,60)},"created_at":"${gen:now}"}'
+        body: '{"id":90071992547${gen:random(50001,99999)},"store":${gen:random(1,13)},"quantity":${gen:random(0,60)},"created_at":"${gen:now}"}'
         metadata: { content-type: application/json }
       middlewares:
-        - filter: store != 20
+        - filter: quantity > 0
         - limiter: { messages_per_second: 120 }
     output:
       file: { path: orders.jsonl, format: raw }
       middlewares:
         - retry: { max_attempts: 3 }
-        - transform: { schema: { type: object, properties: { quantity: { type: integer, minimum: 1 } } } }
+        - transform:
+            { schema: { type: object, properties: { store: { enum: [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12] } } } }
         - dlq: { endpoint: { file: { path: rejected-orders.jsonl } } }
 
   sensors:
@@ -25,14 +26,14 @@ routes:
       middlewares:
         - limiter: { messages_per_second: 900 }
     output:
-      memory: { topic: readings, capacity: 2000 }
+      memory: { topic: readings, capacity: 100 }
 
   archive:
     description: Is slower than its producer, so its lag grows until the queue is full.
     input:
-      memory: { topic: readings, capacity: 2000 }
+      memory: { topic: readings, capacity: 100 }
     output:
-      "null": {}
+      "null":
       middlewares:
         - limiter: { messages_per_second: 800 }
 

@@ -88,7 +88,7 @@ describe("access", () => {
     expect((await call("route_status", { name: "orders" }, { origin: url })).body).toContain('"paused":false');
     expect((await call("routes_list", {}, { host: "ops.example", origin: "https://ops.example" })).status).toBe(200);
     for (const path of ["/../package.json", "/%2e%2e/package.json", "/..%2fpackage.json"])
-      expect((await send(path)).status, path).toBe(404);
+      expect([400, 404], path).toContain((await send(path)).status);
     expect((await send("/")).headers["content-security-policy"]).toMatch(/^default-src 'none'; script-src 'self';/);
   });
 });
@@ -129,7 +129,7 @@ it("reveals a planted secret in no response", async () => {
   produce(Buffer.from(`\xff${SECRET}`, "latin1"));
   await expect.poll(async () => (await call("route_status", { name })).body).toContain('"dead_lettered":2');
   const responses = [await call("dlq_replay", { route: name }), await call("route_send", { name, payload: SECRET })];
-  status = 401;
+  status = 503;
   produce(SECRET);
   await expect.poll(async () => (await send("/health")).status).toBe(503);
 

@@ -42,9 +42,9 @@ async function expectAccessible(page: Page): Promise<void> {
 it("shows why a sink fails, its recovery, and the route's steps; pauses and resumes", async () => {
   const { page, sink, produce, click, shows, problems, server } = await openConsole();
   await shows(/^Healthy$/);
-  sink.status = 401;
+  sink.status = 503;
   produce("first");
-  await page.getByRole("cell", { name: /Unhealthy.*401/ }).waitFor();
+  await page.getByRole("cell", { name: /Unhealthy.*HTTP 503/ }).waitFor();
   await expectAccessible(page);
   sink.status = 200;
   await expect.poll(() => sink.accepted).toEqual(["first"]);

@@ -36,6 +36,7 @@ export function DeadLetters({ name: route }: { name: string }) {
         <p role="status" className={`notice ${replay.data.failed > 0 ? "warning" : "good"}`}>
           Replayed {plural(replay.data.replayed, "message")}.
           {replay.data.failed > 0 && ` ${formatCount(replay.data.failed)} failed again.`}
+          {replay.data.errors[0] && <span className="hint">{visible(replay.data.errors[0].error)}</span>}
         </p>
       )}
       {list.data?.reasons.length === 0 && (
@@ -47,7 +48,12 @@ export function DeadLetters({ name: route }: { name: string }) {
           <section key={reason} className="card list">
             <header className="toolbar">
               <span className="badge bad">{formatCount(count)}</span>
-              <h2>{visible(reason)}</h2>
+              <h2>
+                {visible(reason)}
+                {letters[0] && letters[0].error !== reason && (
+                  <span className="hint muted">{visible(letters[0].error)}</span>
+                )}
+              </h2>
               {replayButton(`Replay ${plural(count, "message")}`, { reason })}
             </header>
             {letters.map((letter) => (
@@ -64,7 +70,7 @@ export function DeadLetters({ name: route }: { name: string }) {
   );
 }
 
-function detailsOf({ id, error, attempts, position, failed_at }: Result<"dlqList">["letters"][number]) {
+function detailsOf({ message_id: id, error, attempts, position, failed_at }: Result<"dlqList">["letters"][number]) {
   const details = { Error: error, "Failed at": failed_at, Attempts: attempts, Position: position, "Message id": id };
   return Object.entries(details).flatMap(([name, value]) =>
     value === undefined ? [] : [[name, String(value)] as const],

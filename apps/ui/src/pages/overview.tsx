@@ -69,14 +69,19 @@ function Diagram({ steps }: { steps: readonly Step[] }) {
       {groups.map(({ step, nested }) => (
         <li key={step.path}>
           {[step, ...nested].map(({ path, kind, name, text }) => (
-            <div key={path} className={`step ${kind}`} title={path}>
-              <span className="kind">{kind === "middleware" ? `${/^\w+/.exec(path)?.[0]} middleware` : kind}</span>
+            <div key={path} className={`step ${kind}`} title={`${path}: ${text}`}>
+              <span className="kind">{kind === "middleware" ? `on ${/^\w+/.exec(path)?.[0]}` : kind}</span>
               <strong>{name}</strong>
-              <span className="muted">{text}</span>
+              <span className="muted">{settingsOf(text) ?? text}</span>
             </div>
           ))}
         </li>
       ))}
     </ol>
   );
+}
+
+/** The identifying settings that follow the description of an endpoint, such as `path: orders.csv`. */
+function settingsOf(text: string): string | undefined {
+  return / \((\w+: .*)\)$/.exec(text)?.[1];
 }

@@ -30,7 +30,7 @@ export function RoutePage({ route, history, tab }: { route: Route; history: read
       <ErrorNotice error={action.error} />
       {error !== undefined && (
         <p role="status" className={`notice ${isFailing(route) ? "bad" : "warning"}`}>
-          <strong>{isFailing(route) ? `State: ${state}` : "Last error"}</strong>
+          <strong>{isFailing(route) ? `Unhealthy (${state})` : "Last error"}</strong>
           <span className="hint">{error}</span>
         </p>
       )}
