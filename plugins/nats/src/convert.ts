@@ -10,6 +10,7 @@ import {
 } from "@mqb/sdk";
 import type { Msg } from "nats";
 import * as z from "zod";
+import { type HeaderRecord, readRawHeaders } from "./raw-headers.ts";
 
 /** The message id as 32 hexadecimal digits. */
 export const ID_HEADER = "mq_bridge.message_id";
@@ -18,17 +19,15 @@ export const REPLY_TO = "reply_to";
 /** Metadata with the subject of a message that was read through a wildcard. */
 const SUBJECT_METADATA = "mqb.nats.subject";
 const SOURCE_SUBJECT = `${SOURCE_PREFIX}nats_subject`;
-/** Metadata with the repeated and empty headers, as JSON: `[[name, [value, …]], …]`. */
+/** Metadata with the repeated, empty and binary headers, as JSON with one character per byte: `[[name, [value, …]], …]`. */
 const EXACT_HEADERS = "mqb.nats.headers";
 
 const HEADER_NAME = /^[!-9;-~]+$/;
+const NON_ASCII = /[\u0080-\uffff]/;
 const HEX_ID = /^[0-9a-f]{32}$/i;
 const UUID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
 const MAX_WARNINGS = 16;
 const exactSchema = z.array(z.tuple([z.string(), z.array(z.string())]));
-
-/** Header values by name, in an object without a prototype. */
-export type HeaderRecord = Record<string, string[]>;
 
 /** Converts between metadata and headers. Whatever cannot be converted is counted, and logged once per cause. */
 export class HeaderCodec {
@@ -55,31 +54,30 @@ export class HeaderCodec {
       if (problem) this.report(`the metadata ${quote(name)} is not sent to NATS: ${problem}`);
       else headers[name] = values;
     };
-    for (const [name, value] of metadata) if (!exact?.has(name)) add(name, [value]);
+    for (const [name, value] of metadata) if (!exact?.has(name)) add(name, [toBytes(value)]);
     for (const [name, values] of exact ?? []) {
       const current = metadata.get(name);
       // A value that was changed or removed since the message was read takes precedence.
       if (current === joinValues(values)) add(name, values);
-      else if (current !== undefined) add(name, [current]);
+      else if (current !== undefined) add(name, [toBytes(current)]);
     }
     return headers;
   }
 
   /** Like mq-bridge, omits empty values and joins repeated ones with commas. `EXACT_HEADERS` keeps the originals. */
-  decode(msg: Pick<Msg, "headers" | "subject">): Map<string, string> {
+  decode(msg: Msg): Map<string, string> {
+    const headers = new Map<string, string[]>();
+    for (const [bytes, value] of readRawHeaders(msg)) {
+      const name = toText(bytes);
+      if (toBytes(name) !== bytes) this.report(`invalid UTF-8 in the NATS header name ${quote(name)} is replaced`);
+      if (!headers.get(name)?.push(value) && !isReserved(name)) headers.set(name, [value]);
+    }
     const metadata = new Map<string, string>();
     const exact: [string, string[]][] = [];
-    try {
-      for (const [name, values] of msg.headers ?? []) {
-        if (isReserved(name)) continue;
-        const text = joinValues(values);
-        if (text !== undefined) metadata.set(name, text);
-        if (values.length > 1 || text === undefined) exact.push([name, values]);
-        if (text?.includes("\ufffd"))
-          this.report(`the NATS header ${quote(name)} contains invalid UTF-8, which is replaced`);
-      }
-    } catch {
-      this.report(`a message of ${quote(msg.subject)} has an invalid header name, and is read without headers`);
+    for (const [name, values] of headers) {
+      const text = joinValues(values);
+      if (text !== undefined) metadata.set(name, text);
+      if (values.length > 1 || text === undefined || toBytes(text) !== values[0]) exact.push([name, values]);
     }
     if (exact.length > 0) metadata.set(EXACT_HEADERS, JSON.stringify(exact));
     return metadata;
@@ -101,7 +99,8 @@ function headerProblem(name: string, values: readonly string[]): string | undefi
   if (!HEADER_NAME.test(name)) return "it is not a valid header name";
   // `Nats-Rollup`, for example, purges the stream.
   if (name.startsWith("Nats-") && name !== DEDUP_HEADER) return "the server would interpret it as a command";
-  return values.some((value) => /[\r\n]/.test(value)) ? "its value contains a line break" : undefined;
+  // A character above 0xFF in forged exact headers would be truncated to any byte, including a line break.
+  return values.some((value) => /[\r\n\u0100-\uffff]/.test(value)) ? "its value contains a line break" : undefined;
 }
 
 /** Metadata that is never mapped to or from a header, so that a publisher cannot forge it. */
@@ -119,13 +118,21 @@ function parseExact(json: string | undefined): ReadonlyMap<string, string[]> | u
 }
 
 function joinValues(values: readonly string[]): string | undefined {
-  return values.filter((value) => value !== "").join(",") || undefined;
+  return toText(values.filter((value) => value !== "").join(",")) || undefined;
+}
+
+function toBytes(text: string): string {
+  return NON_ASCII.test(text) ? Buffer.from(text).toString("latin1") : text;
+}
+
+function toText(bytes: string): string {
+  return NON_ASCII.test(bytes) ? Buffer.from(bytes, "latin1").toString() : bytes;
 }
 
 /** The size that the server compares with `max_payload`. */
 export function messageSize(payload: Uint8Array, headers: HeaderRecord): number {
   let size = payload.length + "NATS/1.0\r\n\r\n".length;
-  for (const name in headers) for (const value of headers[name]!) size += name.length + Buffer.byteLength(value) + 4;
+  for (const name in headers) for (const value of headers[name]!) size += name.length + value.length + 4;
   return size;
 }
 

@@ -1,6 +1,7 @@
 import type { Message, OpenContext } from "@mqb/sdk";
 import type { Denial, NatsClient } from "./client.ts";
 import { type HeaderCodec, messageSize, quote, REPLY_TO } from "./convert.ts";
+import { toRawHeaders } from "./raw-headers.ts";
 import { untrustedSubjectProblem } from "./subjects.ts";
 
 const MAX_RECENT_SUBJECTS = 1024;
@@ -33,7 +34,7 @@ export class Replier {
     if (problem) return this.report(subject, problem);
     if (this.recentSubjects.size >= MAX_RECENT_SUBJECTS) this.recentSubjects.clear();
     this.recentSubjects.add(subject);
-    const options = Object.keys(headers).length > 0 ? { headers: client.nats.MsgHdrsImpl.fromRecord(headers) } : {};
+    const options = Object.keys(headers).length > 0 ? { headers: toRawHeaders(headers) } : {};
     client.connection.publish(subject, payload, options);
     await client.flush();
   }

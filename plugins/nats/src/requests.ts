@@ -1,7 +1,7 @@
 import { type ConnectorContext, failed, Notifier, type Outcome } from "@mqb/sdk";
 import type { Msg } from "nats";
 import type { NatsClient } from "./client.ts";
-import type { HeaderRecord } from "./convert.ts";
+import { type HeaderRecord, toRawHeaders } from "./raw-headers.ts";
 
 /** Messages awaiting a response. A stream rejects messages when about 10,000 are queued. */
 export const MAX_IN_FLIGHT = 4096;
@@ -15,7 +15,7 @@ export interface Outgoing {
 
 export function publish(client: NatsClient, { subject, payload, headers }: Outgoing, reply = ""): void {
   // Unlike `append`, `fromRecord` does not trim the values.
-  client.connection.publish(subject, payload, { headers: client.nats.MsgHdrsImpl.fromRecord(headers), reply });
+  client.connection.publish(subject, payload, { headers: toRawHeaders(headers), reply });
 }
 
 export interface RequestOptions<Item> {

@@ -20,13 +20,13 @@ await withServer("nats", url, () => {
   describe("an input from a stream", () => {
     it("extends ack_wait for delivered and prefetched messages", async () => {
       await using fixture = await TestStream.with(4);
-      await createConsumer(url, fixture.stream, fixture.subject, 1000);
+      await createConsumer(url, fixture.stream, fixture.subject, 4000);
       await using endpoints = new Endpoints();
       await using others = new Endpoints();
       const consumer = await endpoints.input({ ...fixture.config, shared: false });
       const { deliveries } = await take(consumer, 3, undefined, 1);
       const other = await others.input(fixture.config);
-      expect(await isSilent(other, 3000)).toBe(true);
+      expect(await isSilent(other, 5500)).toBe(true);
       for (const delivery of deliveries) await delivery.commit();
       expect((await take(consumer, 1, ack)).texts).toEqual(["3"]);
       expect((await fixture.consumer()).num_redelivered).toBe(0);

@@ -29,17 +29,25 @@ async function contentOf(client: RawClient, stream: string): Promise<object[]> {
 
 await withServer("nats", NATS_URL, () => {
   describe("a copy between streams", () => {
-    it.skipIf(!hasBinary)("preserves subjects and repeated and empty headers", async () => {
+    it.skipIf(!hasBinary)("preserves header bytes, repeated and empty headers, and subjects", async () => {
       await using from = await TestStream.with(1);
       await using server = await PrivateServer.start("jetstream { store_dir: @STORE@ }");
       await using to = await RawClient.to(server.url);
       const { stream } = from;
-      const block = "NATS/1.0\r\nNats-Msg-Id: x\r\nc: 1,2\r\nu: voil\xc3\xa0\r\nr: 1\r\nr: 2\r\ne: \r\n\r\n";
+      const block = "NATS/1.0\r\nNats-Msg-Id: x\r\nc: 1,2\r\nu: voil\xc3\xa0\r\nb: \xff\x00\xfe\r\nr: 1\r\nr: 2\r\ne: \r\n\r\n";
       from.client.write(`HPUB ${stream}.b.c ${block.length} ${block.length + 1}\r\n${block}x\r\n`);
       await expect.poll(() => contentOf(from.client, stream)).toHaveLength(2);
       const subject = `${stream}.>`;
       await copy({ url: NATS_URL, stream, subject }, { url: server.url, stream, subject });
       expect(await contentOf(to, stream)).toEqual(await contentOf(from.client, stream));
+    });
+
+    it("preserves the other headers of a message with an invalid header name", async () => {
+      await using from = await TestStream.with(0);
+      await using to = await TestStream.with(0);
+      await from.client.request({ subject: from.subject, payload: "x", headers: [["bad name", "1"], ["a", "2"]] });
+      await copy(from.config, to.config);
+      expect(await contentOf(to.client, to.stream)).toMatchObject([{ headers: ["a: 2"] }]);
     });
 
     it("keeps messages of two streams that have the same sequence, and deduplicates a second reading", async () => {

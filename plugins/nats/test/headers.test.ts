@@ -1,21 +1,17 @@
 import { fakeContext } from "@mqb/testkit";
-import { MsgHdrsImpl } from "nats";
+import type { Msg } from "nats";
 import { describe, expect, it } from "vitest";
 import { deliveryInfo, HeaderCodec, messageSize } from "../src/convert.ts";
+import { toRawHeaders } from "../src/raw-headers.ts";
 
 function setup() {
   const context = fakeContext();
   const codec = new HeaderCodec(context);
   const encode = (metadata: Record<string, string>) => ({ ...codec.encode(new Map(Object.entries(metadata))) });
-  const decode = (...lines: string[]) =>
-    Object.fromEntries(
-      codec.decode({
-        subject: "s",
-        get headers() {
-          return MsgHdrsImpl.decode(Buffer.from(`NATS/1.0\r\n${lines.join("\r\n")}\r\n\r\n`, "latin1"));
-        },
-      }),
-    );
+  const decode = (...lines: string[]) => {
+    const block = Buffer.from(`NATS/1.0\r\n${lines.join("\r\n")}\r\n\r\n`, "latin1");
+    return Object.fromEntries(codec.decode({ _msg: { hdr: block.length }, _rdata: block } as unknown as Msg));
+  };
   return { encode, decode, warnings: () => context.log.at("warn") };
 }
 
@@ -45,14 +41,15 @@ describe("encoding headers", () => {
   it("validates exact headers", () => {
     const { encode } = setup();
     expect(encode({ "mqb.nats.headers": '[["Nats-Rollup",[""]],["b\\r\\nc",[""]]]' })).toEqual({});
+    expect(encode({ a: "\r\n", "mqb.nats.headers": '[["a",["\u010d\u010a"]]]' })).toEqual({});
     expect(encode({ a: "1", "mqb.nats.headers": '{"a":2}' })).toEqual({ a: ["1"] });
   });
 
   it("computes the size that the client sends", () => {
-    const headers = { a: ["grüße", ""], bb: ["2"] };
-    expect(messageSize(new Uint8Array(3), headers)).toBe(
-      3 + (MsgHdrsImpl.fromRecord(headers) as MsgHdrsImpl).encode().length,
-    );
+    const headers = setup().encode({ a: "grüße", bb: "2" });
+    const block = (toRawHeaders(headers) as unknown as { encode(): Buffer }).encode();
+    expect(block.toString()).toBe("NATS/1.0\r\na: grüße\r\nbb: 2\r\n\r\n");
+    expect(messageSize(new Uint8Array(3), headers)).toBe(3 + block.length);
   });
 });
 
@@ -65,13 +62,17 @@ describe("decoding headers", () => {
     });
   });
 
-  it.each([
-    ["b: \xff", "invalid UTF-8"],
-    ["bad name: 1", "invalid header name"],
-  ])("warns about %j instead of failing", (line, warning) => {
+  it("restores values that are not UTF-8", () => {
+    const { decode, encode } = setup();
+    const metadata = decode("b: \xff", "t: \xc3\xa0");
+    expect(metadata).toMatchObject({ b: "\ufffd", t: "à" });
+    expect(encode(metadata)).toEqual({ b: ["\xff"], t: ["\xc3\xa0"] });
+  });
+
+  it("reads invalid names, and warns if it changes one", () => {
     const { decode, warnings } = setup();
-    decode(line);
-    expect(warnings()).toEqual([expect.stringContaining(warning)]);
+    expect(decode("bad name: 1", "\xff: 2", "a: 3")).toEqual({ "bad name": "1", "\ufffd": "2", a: "3" });
+    expect(warnings()).toEqual([expect.stringContaining("invalid UTF-8")]);
   });
 });
 

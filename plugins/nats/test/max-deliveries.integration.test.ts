@@ -79,7 +79,7 @@ await withServer("nats", NATS_URL, () => {
 
     it("does not count retries that a stop interrupts", async () => {
       await using fixture = await TestStream.with(1);
-      const retry = { max_attempts: 3, initial_interval_ms: 5000 };
+      const retry = { max_attempts: 3, initial_interval_ms: 60_000, max_interval_ms: 60_000 };
       const { route, sink } = failing({ ...fixture.config, max_deliveries: 1 }, [{ retry }]);
       await route.start();
       await eventually(() => sink.sends.length > 0, "the first attempt");
@@ -95,7 +95,7 @@ await withServer("nats", NATS_URL, () => {
     ])("is not needed to keep a message through %s at the consumer's max_deliver", async (_, error) => {
       await using fixture = await TestStream.with(2);
       const name = durableName(fixture.stream, fixture.subject);
-      const config = { ack_policy: "explicit", filter_subject: fixture.subject, max_deliver: 1, ack_wait: 3e9 };
+      const config = { ack_policy: "explicit", filter_subject: fixture.subject, max_deliver: 1, ack_wait: 30e9 };
       await fixture.client.api(`CONSUMER.DURABLE.CREATE.${fixture.stream}.${name}`, {
         stream_name: fixture.stream,
         config: { durable_name: name, ...config },

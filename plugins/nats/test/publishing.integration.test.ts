@@ -244,8 +244,9 @@ await withServer("nats", url, () => {
       await using endpoints = new Endpoints();
       await using client = await RawClient.to(url);
       const subject = freshName();
+      const patient = await endpoints.output({ url, subject, request_reply: true });
       const publisher = await endpoints.output({ url, subject, request_reply: true, request_timeout_ms: 50 });
-      const unanswered = await publisher.send(batchOf([new Message("1")]), forever);
+      const unanswered = await patient.send(batchOf([new Message("1")]), forever);
       expect(failure(unanswered![0])).toMatchObject({ code: "MQB_NATS_NO_RESPONDER", kind: "retryable" });
       await client.collect(subject);
       const late = await publisher.send(batchOf([new Message("1")]), forever);
