@@ -153,6 +153,12 @@ catalogs:
     hono:
       specifier: 4.13.28
       version: 4.13.28
+    http-proxy-agent:
+      specifier: 7.0.2
+      version: 7.0.2
+    https-proxy-agent:
+      specifier: 7.0.6
+      version: 7.0.6
     hyparquet:
       specifier: 1.33.0
       version: 1.33.0
@@ -832,6 +838,12 @@ importers:
       aws4:
         specifier: 'catalog:'
         version: 1.13.2
+      http-proxy-agent:
+        specifier: 'catalog:'
+        version: 7.0.2
+      https-proxy-agent:
+        specifier: 'catalog:'
+        version: 7.0.6
       zod:
         specifier: 'catalog:'
         version: 4.6.7
@@ -1028,6 +1040,9 @@ importers:
       '@aws-sdk/client-sqs':
         specifier: 'catalog:'
         version: 3.1169.0
+      '@mqb/net':
+        specifier: workspace:*
+        version: link:../../packages/net
       '@mqb/sdk':
         specifier: workspace:*
         version: link:../../packages/sdk

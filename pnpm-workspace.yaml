@@ -61,6 +61,8 @@ catalog:
   amqplib: 2.3.1
   assemblyscript: 0.28.20
   autocannon: 9.0.0
+  http-proxy-agent: 7.0.2
+  https-proxy-agent: 7.0.6
   aws4: 1.13.2
   avsc: 5.7.9
   axe-core: 4.14.1

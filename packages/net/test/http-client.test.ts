@@ -1,13 +1,14 @@
 import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
-import { createServer as createTlsServer } from "node:https";
+import { createServer as createTlsServer, get as httpsGet } from "node:https";
 import { type AddressInfo, connect } from "node:net";
+import type { Duplex } from "node:stream";
 import { gzipSync } from "node:zlib";
 import { describeError } from "@mqb/sdk";
 import { FakeClock, httpStub, testCertificates } from "@mqb/testkit";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { HttpClient, type HttpClientOptions } from "../src/http-client/index.ts";
+import { createAgent, HttpClient, type HttpClientOptions } from "../src/http-client/index.ts";
 import { resolveProxy } from "../src/http-client/proxy.ts";
 
 async function open(options: Omit<HttpClientOptions, "target" | "path">, clock = new FakeClock()) {
@@ -52,12 +53,15 @@ describe("proxies", () => {
     const identity = { cert: readFileSync(files.server.cert), key: readFileSync(files.server.key) };
     const server = createTlsServer(identity, (request, response) => response.end(JSON.stringify(request.headers)));
     await once(server.listen(0, "127.0.0.1"), "listening");
-    onTestFinished(() => void server.close());
+    onTestFinished(() => server.close().closeAllConnections());
     const { port } = server.address() as AddressInfo;
     await using proxy = await httpStub(() => ({ status: 500 }));
     const tunnels: unknown[] = [];
+    // The proxy cannot close while a tunnel is open.
+    const sockets: Duplex[] = [];
+    using _ = { [Symbol.dispose]: () => sockets.splice(0).map((socket) => socket.destroy()) };
     proxy.server.on("connect", (request, socket) => {
-      socket.on("error", () => {});
+      sockets.push(socket.on("error", () => {}));
       const login = request.headers["proxy-authorization"];
       if (!login) return void socket.destroy();
       if (login !== `Basic ${btoa("u:p")}`) return void socket.end("HTTP/1.1 407 Denied\r\n\r\n");
@@ -78,6 +82,15 @@ describe("proxies", () => {
     });
     await expect(get("u:wrong@")).rejects.toMatchObject({ code: "MQB_AUTH_FAILED" });
     await expect(get("")).rejects.toMatchObject({ code: "MQB_CONNECT_FAILED" });
+
+    const getWithAgent = async (origin: string) => {
+      const options = { origin, path: "output", tls: { ca_file: files.ca }, proxy: proxy.url.replace("//", "//u:p@") };
+      const agent = await createAgent(options, ".");
+      onTestFinished(() => agent.destroy());
+      return (await once(httpsGet(origin, { agent }), "response"))[0].resume().statusCode;
+    };
+    expect(await getWithAgent("https://localhost")).toBe(200);
+    await expect(getWithAgent("https://192.0.2.1")).rejects.toMatchObject({ code: "ERR_TLS_CERT_ALTNAME_INVALID" });
   });
 });
 

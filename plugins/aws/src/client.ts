@@ -1,11 +1,22 @@
 import type { SNS } from "@aws-sdk/client-sns";
 import type { QueueAttributeName, SQS } from "@aws-sdk/client-sqs";
+import { createAgent } from "@mqb/net/http-client";
 import { type ConnectContext, errors } from "@mqb/sdk";
-import { type Config, isTemplate } from "./config.ts";
+import { type Config, isTemplate, QUEUE_URL } from "./config.ts";
 import { codeFor } from "./errors.ts";
 
 /** Longer than the longest long poll. */
 const SOCKET_TIMEOUT_MS = 30_000;
+/** The default of the AWS SDK. */
+const MAX_SOCKETS = 50;
+
+/** The SDK prints a warning for every request to a queue whose host is not the region's, such as a VPC endpoint. */
+const logger = {
+  debug() {},
+  info() {},
+  error() {},
+  warn: (text: unknown) => void (String(text).startsWith("QueueUrl=") || process.emitWarning(String(text))),
+};
 
 export interface Client {
   readonly sqs: SQS | undefined;
@@ -15,7 +26,8 @@ export interface Client {
 }
 
 /** Creates the service clients and verifies that the queue and the topic exist. */
-export async function connect(config: Config, { side, signal }: ConnectContext): Promise<Client> {
+export async function connect(config: Config, context: ConnectContext): Promise<Client> {
+  const { side, signal } = context;
   process.env["AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED"] ??= "true";
   const { queue_url: queueUrl, topic_arn: topicArn } = config;
   let sqs: SQS | undefined;
@@ -24,12 +36,14 @@ export async function connect(config: Config, { side, signal }: ConnectContext):
     let visibilityTimeout: number | undefined;
     if (queueUrl) {
       const { SQS } = await import("@aws-sdk/client-sqs");
-      sqs = new SQS(clientOptions(config, /[/.]sqs(?:-fips)?\.([a-z]+(?:-[a-z]+)+-\d+)\./.exec(queueUrl)?.[1]));
+      const region = /[/.]sqs(?:-fips)?\.([a-z]+(?:-[a-z]+)+-\d+)\./.exec(queueUrl)?.[1];
+      sqs = new SQS({ ...(await clientOptions(config, context, region, QUEUE_URL.exec(queueUrl)![1]!)), logger });
       if (!isTemplate(queueUrl)) visibilityTimeout = await sumAttributes(sqs, queueUrl, ["VisibilityTimeout"], signal);
     }
     if (topicArn && side === "output") {
       const { SNS } = await import("@aws-sdk/client-sns");
-      sns = new SNS(clientOptions(config, topicArn.split(":")[3]));
+      const region = topicArn.split(":")[3];
+      sns = new SNS(await clientOptions(config, context, region, `https://sns.${region}.amazonaws.com`));
       if (!isTemplate(topicArn))
         await sns.getTopicAttributes({ TopicArn: topicArn }, { abortSignal: signal }).catch(ignoreDenied);
     }
@@ -64,7 +78,9 @@ function ignoreDenied(error: unknown): undefined {
   if (codeFor(error) !== "PERMISSION_DENIED") throw error;
 }
 
-function clientOptions(config: Config, regionOfDestination: string | undefined) {
+async function clientOptions(config: Config, { path, baseDir }: ConnectContext, regionOfDestination: string | undefined, serviceUrl: string) {
+  const origin = new URL(config.endpoint_url ?? process.env["AWS_ENDPOINT_URL"] ?? serviceUrl);
+  const agent = await createAgent({ origin: origin.origin, path, proxy: config.proxy, maxSockets: MAX_SOCKETS }, baseDir);
   const { access_key: accessKeyId, secret_key: secretAccessKey, session_token: sessionToken } = config;
   const region = config.region ?? regionOfDestination;
   return {
@@ -72,6 +88,6 @@ function clientOptions(config: Config, regionOfDestination: string | undefined) 
     ...(config.endpoint_url && { endpoint: config.endpoint_url }),
     ...(accessKeyId &&
       secretAccessKey && { credentials: { accessKeyId, secretAccessKey, ...(sessionToken && { sessionToken }) } }),
-    requestHandler: { connectionTimeout: 10_000, socketTimeout: SOCKET_TIMEOUT_MS },
+    requestHandler: { connectionTimeout: 10_000, socketTimeout: SOCKET_TIMEOUT_MS, [origin.protocol === "https:" ? "httpsAgent" : "httpAgent"]: agent },
   };
 }

@@ -1,3 +1,4 @@
+import { proxySchema } from "@mqb/net/http-client";
 import { type CheckContext, type Diagnostic, errors, field, integer } from "@mqb/sdk";
 import * as z from "zod";
 
@@ -24,6 +25,7 @@ export const schema = z
       description: "The AWS region. Default: from `queue_url` or `topic_arn`, else from the environment or profile.",
     }),
     endpoint_url: z.string().nullish().meta({ description: "The URL of a compatible server, such as ElasticMQ." }),
+    proxy: proxySchema,
     access_key: z.string().nullish().meta({
       description: "The access key id. Default: the AWS SDK's credential chain (environment, profile or role).",
       secret: true,

@@ -101,6 +101,7 @@ describe("SQS input", () => {
     await route({ ...queue, wait_time_seconds: 0 }, {}, { handler }).start();
     const moved = async () => (await elasticmq.attribute(dead.queue_url, "ApproximateNumberOfMessages")) === "1";
     await eventually(moved, "the message in the dead-letter queue", WAIT_MS);
+    await sink.collected(1);
     expect(sink.messages.map((message) => message.text())).toEqual(["good"]);
   });
 });

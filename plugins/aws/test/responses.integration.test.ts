@@ -28,6 +28,20 @@ async function scripted(responses: Record<string, object>) {
   return { requests, address: { endpoint_url, queue_url: "https://sqs.eu-north-1.amazonaws.com/1/q" } };
 }
 
+it("connects through a proxy", async () => {
+  const { address, requests } = await scripted({});
+  const config = { ...LOGIN, queue_url: "http://sqs.invalid/1/q", endpoint_url: "http://sqs.invalid" };
+  const { errors } = await send({ ...config, proxy: address.endpoint_url }, messages(1));
+  expect([errors.size, requests.at(-1)!.action]).toEqual([0, "SendMessageBatch"]);
+});
+
+it("sends to the host of the queue URL without printing warnings", async () => {
+  const { address } = await scripted({});
+  using warn = vi.spyOn(console, "warn");
+  const { errors } = await send({ ...LOGIN, region: "eu-north-1", queue_url: `${address.endpoint_url}/1/q` }, messages(1));
+  expect([errors.size, warn.mock.calls]).toEqual([0, []]);
+});
+
 it("classifies each failed entry, and needs no permission to read attributes", async () => {
   const Failed = [
     { Id: "3", Code: "InvalidParameterValue", Message: "bad value", SenderFault: true },

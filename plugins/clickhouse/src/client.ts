@@ -1,11 +1,9 @@
 import { randomUUID } from "node:crypto";
-import { Agent as HttpAgent } from "node:http";
-import { Agent as HttpsAgent } from "node:https";
 import { unescape as percentDecode } from "node:querystring";
 import { addAbortSignal, Readable } from "node:stream";
 import type { ClickHouseClient, ExecParams } from "@clickhouse/client";
 import { type Compressor, openCompressor } from "@mqb/codecs";
-import { readTls } from "@mqb/net";
+import { createAgent } from "@mqb/net/http-client";
 import { type ConnectContext, errors, withTimeout } from "@mqb/sdk";
 import { type Config, parseUrl } from "./config.ts";
 import { ServerError } from "./errors.ts";
@@ -72,12 +70,11 @@ export class Client {
     const { baseDir, clock, signal, target } = context;
     const url = parseUrl(config.url);
     const { user, password, database, ...settings } = Object.fromEntries(url.searchParams);
-    const required = url.protocol === "https:";
-    const tls = await readTls({ ...config.tls, required }, { baseDir, path: `${context.path}.tls`, role: "client" });
+    const { tls, proxy } = config;
+    const agent = await createAgent({ origin: url.origin, path: context.path, tls, proxy, maxSockets: 32 }, baseDir);
     const { compression: name } = config;
     const encoding = name === "none" ? undefined : { name, compressor: await openCompressor(name) };
     const { createClient, ClickHouseLogLevel } = await import("@clickhouse/client");
-    const pool = { keepAlive: true, maxSockets: 32 };
     const vendor = createClient({
       url: url.origin,
       pathname: url.pathname,
@@ -85,7 +82,7 @@ export class Client {
       password: config.password ?? (percentDecode(url.password) || (password ?? "")),
       database: config.database ?? database ?? "default",
       application: "mqb",
-      http_agent: tls ? new HttpsAgent({ ...tls, ...pool }) : new HttpAgent(pool),
+      http_agent: agent,
       request_timeout: config.request_timeout_ms ?? 0,
       compression: { response: name !== "none" },
       log: { level: ClickHouseLogLevel.OFF },

@@ -1,4 +1,5 @@
 import { checkTls, tlsSchema } from "@mqb/net";
+import { proxySchema } from "@mqb/net/http-client";
 import { type CheckContext, type Diagnostic, errors, field, milliseconds } from "@mqb/sdk";
 import * as z from "zod";
 import { parseLookup } from "./lookup-query.ts";
@@ -74,6 +75,7 @@ export const schema = z.strictObject({
     description: "The timeout for connecting and the first query.",
   }),
   tls: tlsSchema.nullish().meta({ description: "TLS settings for an `https://` URL." }),
+  proxy: proxySchema,
   compression: field(z.enum(["none", "gzip", "lz4", "zstd"]), "gzip", {
     description: "The codec for inserts. Responses use gzip unless this is `none`.",
   }),

@@ -2,14 +2,14 @@ import { once } from "node:events";
 import { createServer, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { openOutput } from "./servers.ts";
 
 const PARSE_ERROR = "Code: 27. DB::Exception: Cannot parse input. (CANNOT_PARSE_INPUT_ASSERTION_FAILED)\n";
 const MEMORY_ERROR = "Code: 241. DB::Exception: Memory limit exceeded. (MEMORY_LIMIT_EXCEEDED)\n";
 
 /** Opens an output on a stub, for responses that the engine's test front does not produce. */
-async function openOnStub(respond: (response: ServerResponse) => unknown, options: object = {}) {
+async function openOnStub(respond: (response: ServerResponse) => unknown, options: object | ((url: string) => object) = {}) {
   const requests: URLSearchParams[] = [];
   const server = createServer((request, response) => {
     void text(request).then((body) => {
@@ -22,7 +22,8 @@ async function openOnStub(respond: (response: ServerResponse) => unknown, option
   await once(server.listen(0, "127.0.0.1"), "listening");
   onTestFinished(() => void server.close().closeAllConnections());
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  return { requests, send: await openOutput({ url, table: "t", compression: "none", ...options }) };
+  const config = { url, table: "t", compression: "none", ...(typeof options === "function" ? options(url) : options) };
+  return { requests, send: await openOutput(config) };
 }
 
 it.each([
@@ -71,6 +72,18 @@ it.each([
   const { send, requests } = await openOnStub((response) => response.end(), options);
   await send('{"id":1}');
   expect([requests[0]!.get("async_insert"), requests[0]!.get("wait_for_async_insert")]).toEqual(expected);
+});
+
+it.each(["option", "variable"])("connects through the proxy of the %s", async (source) => {
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const { send } = await openOnStub(
+    (response) => response.writeHead(response.req.url!.startsWith("http://clickhouse.invalid:8123/") ? 200 : 502).end(),
+    (proxy: string) => {
+      if (source === "variable") vi.stubEnv("http_proxy", proxy);
+      return { url: "http://clickhouse.invalid:8123", ...(source === "option" && { proxy }) };
+    },
+  );
+  expect([...(await send('{"id":1}')), ...(await send('{"id":2}'))]).toEqual(["ok", "ok"]);
 });
 
 it("times out a request", async () => {

@@ -1,3 +1,4 @@
+export { createAgent } from "./agent.ts";
 export type { TokenSource } from "./auth.ts";
 export { apiSchemes, checkBaseUrl, toHttpUrl } from "./base-url.ts";
 export { HttpClient, type HttpClientOptions, type HttpRequest, type HttpStream, openTokenSource } from "./client.ts";
