@@ -1,6 +1,6 @@
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { linkFiles, parseProto } from "@mqb/protobuf";
-import { asBuffer, idFromText, Message, outgoingMetadata } from "@mqb/sdk";
+import { asBuffer, idFromText, Message, outgoingMetadata, SOURCE_PREFIX } from "@mqb/sdk";
 
 export const TOPIC_KEY = "mq_bridge.topic";
 export const CONSUMER_KEY = "mq_bridge.consumer_id";
@@ -118,7 +118,8 @@ export function entryValue(entries: Entries | undefined, key: string): string | 
 }
 
 export function toMessage({ payload, id, metadata }: BridgeMessage): Message {
-  const pairs = new Map(metadata.map(({ key, value }) => [key, value]));
+  // A peer must not forge source metadata, which outputs trust.
+  const pairs = new Map(metadata.filter(({ key }) => !key.startsWith(SOURCE_PREFIX)).map(({ key, value }) => [key, value]));
   return new Message(payload, pairs, id === "" ? undefined : idFromText(id));
 }
 
