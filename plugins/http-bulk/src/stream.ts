@@ -1,6 +1,6 @@
 import type { JsonValue } from "@mqb/json";
 import type { HttpClient, HttpStream } from "@mqb/net/http-client";
-import { batchOf, type ConnectorContext, type CursorReader, Message, type Page } from "@mqb/sdk";
+import { batchOf, type ConnectorContext, type CursorReader, errors, Message, type Page } from "@mqb/sdk";
 import { createParser } from "eventsource-parser";
 import type { Api } from "./api.ts";
 import type { Read } from "./config.ts";
@@ -91,6 +91,13 @@ export class StreamReader implements CursorReader {
     const response = await client.stream({ ...request, headers, signal, timeoutMs: config.request_timeout_ms ?? 0 });
     if (response.status >= 300) throw client.errorFor(await client.read(response));
     const { body } = response;
+    // A login page or an error document would otherwise be read as lines, or as a stream without events.
+    const type = (isSse ? /^(?:text\/html|application\/json)\b/i : /^text\/html\b/i).exec(response.headers["content-type"] ?? "");
+    if (type) {
+      body.on("error", () => {}).destroy();
+      const reason = `the response is ${type[0]}, not ${this.rules.stream}`;
+      throw errors.UNAVAILABLE({ target: client.target, reason }, { hint: "check url, read.path and the credentials" });
+    }
     return {
       body,
       chunks: body[Symbol.asyncIterator](),

@@ -105,3 +105,13 @@ describe("streams", () => {
     expect([texts(batch), Object.fromEntries(batch.metadata(0))]).toEqual([["b\nc"], { sse_id: "2", sse_event: "e" }]);
   });
 });
+
+it.each([
+  ["sse", "application/json"],
+  ["sse", "text/html"],
+  ["ndjson", "text/html; charset=utf-8"],
+])("does not read a response as %s if it is %s", async (stream, type) => {
+  await using stub = await httpStub(() => ({ body: "log in", headers: { "content-type": type } }));
+  const consumer = await input("http_bulk", { url: stub.url, read: { path: "/", stream } });
+  await expect(consumer.receive(1, new AbortController().signal)).rejects.toMatchObject({ code: "MQB_UNAVAILABLE" });
+});
