@@ -1,3 +1,4 @@
+import { randomInt } from "node:crypto";
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { batchOf, type Clock, type Consumer, Message, type Publisher } from "@mqb/core/plugin";
@@ -8,13 +9,15 @@ import { type WebSocketConfig, websocketSchema } from "../src/config.ts";
 
 const definition = plugin.endpoints!["websocket"]!;
 
+/** A free port below the ephemeral range, so that no outgoing connection or listener on port 0 can take it later. */
 export async function freePort(): Promise<number> {
-  const server = createServer();
-  server.listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const address = server.address();
-  await new Promise((resolve) => server.close(resolve));
-  return typeof address === "object" ? address!.port : 0;
+  for (;;) {
+    const port = randomInt(10_000, 20_000);
+    const server = createServer().listen(port, "127.0.0.1");
+    const isFree = await once(server, "listening").then(Boolean, () => false);
+    await new Promise((resolve) => server.close(resolve));
+    if (isFree) return port;
+  }
 }
 
 export async function openInput(config: WebSocketConfig, context: FakeContext<Clock>): Promise<Consumer> {
