@@ -7,11 +7,11 @@
  */
 import { documentsOf, readExamples } from "../test/examples/example.ts";
 import { fuzzDocuments } from "../test/fuzz/run.ts";
-import { registryWithStubs } from "../test/stubs/registry.ts";
+import { workspaceRegistry } from "../test/workspace.ts";
 
 const MOST_MS = 100;
 const [count = "100000", seed = String(Date.now() % 1_000_000)] = process.argv.slice(2);
-const registry = await registryWithStubs();
+const registry = await workspaceRegistry();
 const documents = readExamples().flatMap(documentsOf);
 const result = fuzzDocuments({ registry, documents, count: Number(count), seed: Number(seed) });
 const { refused, p50, p99, slowest, failures } = result;

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { checkConfiguration, loadConfiguration, toCommand } from "../src/index.ts";
 import { linesOf } from "./lint/linted.ts";
-import { registryWithStubs } from "./stubs/registry.ts";
+import { workspaceRegistry } from "./workspace.ts";
 import { DEFAULTS } from "./support-load.ts";
 
 const KEYS = ["order.new", "a[0]", "x.y[1].z", "[0]", ".", "a..b", "order", "1", "é ü"];
@@ -33,7 +33,7 @@ describe.each(KEYS.filter((key) => key !== "order"))("below the case %j", (key) 
 });
 
 it("a secret below a key with a dot is taken out of what is written down", async () => {
-  const registry = await registryWithStubs();
+  const registry = await workspaceRegistry();
   const text = withCase("order.new", "mqtt: {url: 'mqtt://h', topic: t, username: u, password: hunter22}");
   const configuration = loadConfiguration([{ name: "c", text, format: "yaml" }], {});
   const checked = checkConfiguration(configuration, registry, DEFAULTS);

@@ -10,10 +10,10 @@ import {
   renderProblem,
   toCommand,
 } from "../src/index.ts";
-import { registryWithStubs } from "./stubs/registry.ts";
+import { workspaceRegistry } from "./workspace.ts";
 import { DEFAULTS } from "./support-load.ts";
 
-const registry = await registryWithStubs();
+const registry = await workspaceRegistry();
 const LONG = "12345678901234567890";
 
 interface Checked {

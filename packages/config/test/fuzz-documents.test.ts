@@ -1,10 +1,10 @@
 import { expect, it } from "vitest";
 import { documentsOf, readExamples } from "./examples/example.ts";
 import { fuzzDocuments } from "./fuzz/run.ts";
-import { registryWithStubs } from "./stubs/registry.ts";
+import { workspaceRegistry } from "./workspace.ts";
 
 it("no mutated document crashes, shows a stack, changes a prototype or loses its place", async () => {
-  const registry = await registryWithStubs();
+  const registry = await workspaceRegistry();
   const documents = readExamples().flatMap(documentsOf);
   const { failures, refused, count } = fuzzDocuments({
     registry,

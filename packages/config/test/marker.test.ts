@@ -9,7 +9,7 @@ import {
 } from "../src/index.ts";
 import { documentsOf, readExamples } from "./examples/example.ts";
 import { withSecrets } from "./marked.ts";
-import { registryWithStubs } from "./stubs/registry.ts";
+import { workspaceRegistry } from "./workspace.ts";
 import { DEFAULTS } from "./support-load.ts";
 
 const MARKER = "Mark3rOfASecret";
@@ -17,7 +17,7 @@ const MARKER = "Mark3rOfASecret";
 /** Everything that this package gives a host to print, without and with the host's redactor. */
 function printed(
   sources: readonly SourceText[],
-  registry: Awaited<ReturnType<typeof registryWithStubs>>,
+  registry: Awaited<ReturnType<typeof workspaceRegistry>>,
   environment = {},
 ) {
   const configuration = loadConfiguration(sources, environment);
@@ -31,7 +31,7 @@ function printed(
 
 describe("a secret of a configuration", () => {
   it("is in nothing that is printed about any of the examples, whole or broken", async () => {
-    const registry = await registryWithStubs();
+    const registry = await workspaceRegistry();
     let secrets = 0;
     let turn = 0;
     for (const document of readExamples().flatMap(documentsOf)) {
@@ -87,7 +87,7 @@ describe("a secret of a configuration", () => {
     `env_vars: {API_TOKEN: ${MARKER}}\nr: {input: {file: {pth: $API_TOKEN, sealing: {key: $API_TOKEN}}}}`,
     `publishers: [{name: a, headers: [{key: authorization, value: ${MARKER}}], endpoint: {db: {}}}]`,
   ])("is in nothing that is printed about %s", async (text) => {
-    const registry = await registryWithStubs();
+    const registry = await workspaceRegistry();
     const environment = { DB_PASSWORD: MARKER, MQB__ROUTES__R__INPUT__FILE__BATCH_PASSWORD: MARKER };
     const sources = [{ name: "c", text, format: "yaml" as const }];
     // What is a secret only because a person calls it one is for the redactor, which has learnt the configuration.

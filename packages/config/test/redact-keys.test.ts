@@ -1,9 +1,9 @@
 import { formatPath } from "@mqb/core";
 import { describe, expect, it } from "vitest";
 import { checkConfiguration, listValues, loadConfiguration, renderProblem } from "../src/index.ts";
-import { registryWithStubs } from "./stubs/registry.ts";
+import { workspaceRegistry } from "./workspace.ts";
 
-const registry = await registryWithStubs();
+const registry = await workspaceRegistry();
 const ENVIRONMENT = { KEY: "correcthorse", EP: "file", ROUTE: "orders" };
 
 function look(text: string) {

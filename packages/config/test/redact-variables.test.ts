@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { checkConfiguration, loadConfiguration, renderProblem } from "../src/index.ts";
-import { registryWithStubs } from "./stubs/registry.ts";
+import { workspaceRegistry } from "./workspace.ts";
 
-const registry = await registryWithStubs();
+const registry = await workspaceRegistry();
 
 function linesOf(text: string, environment: Readonly<Record<string, string>>): string {
   const source = { name: "c.yml", text, format: "yaml" } as const;

@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
 import { unitHint } from "../src/fields/unit.ts";
 import { checkConfiguration, loadConfiguration, renderProblem } from "../src/index.ts";
-import { registryWithStubs } from "./stubs/registry.ts";
+import { workspaceRegistry } from "./workspace.ts";
 
-const registry = await registryWithStubs();
+const registry = await workspaceRegistry();
 
 function linesOf(text: string, format: "yaml" | "json" = "yaml"): string[] {
   const loaded = loadConfiguration([{ name: "c", text, format }], {});
@@ -89,7 +89,7 @@ describe("required_delivery", () => {
 
 describe("a name that nobody knows", () => {
   it("is near to one that is not installed, too, or gets no list of all", async () => {
-    const without = await registryWithStubs(["@mqb/zeromq"]);
+    const without = await workspaceRegistry(["@mqb/zeromq"]);
     const text = "r: {input: {zermq: {}}, output: {nosuchthing: {}}}";
     const loaded = loadConfiguration([{ name: "c", text, format: "yaml" }], {});
     const { problems } = checkConfiguration(loaded, without, { concurrency: 1, batch_size: 1 });

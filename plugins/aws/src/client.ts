@@ -78,9 +78,17 @@ function ignoreDenied(error: unknown): undefined {
   if (codeFor(error) !== "PERMISSION_DENIED") throw error;
 }
 
-async function clientOptions(config: Config, { path, baseDir }: ConnectContext, regionOfDestination: string | undefined, serviceUrl: string) {
+async function clientOptions(
+  config: Config,
+  { path, baseDir }: ConnectContext,
+  regionOfDestination: string | undefined,
+  serviceUrl: string,
+) {
   const origin = new URL(config.endpoint_url ?? process.env["AWS_ENDPOINT_URL"] ?? serviceUrl);
-  const agent = await createAgent({ origin: origin.origin, path, proxy: config.proxy, maxSockets: MAX_SOCKETS }, baseDir);
+  const agent = await createAgent(
+    { origin: origin.origin, path, proxy: config.proxy, maxSockets: MAX_SOCKETS },
+    baseDir,
+  );
   const { access_key: accessKeyId, secret_key: secretAccessKey, session_token: sessionToken } = config;
   const region = config.region ?? regionOfDestination;
   return {
@@ -88,6 +96,10 @@ async function clientOptions(config: Config, { path, baseDir }: ConnectContext, 
     ...(config.endpoint_url && { endpoint: config.endpoint_url }),
     ...(accessKeyId &&
       secretAccessKey && { credentials: { accessKeyId, secretAccessKey, ...(sessionToken && { sessionToken }) } }),
-    requestHandler: { connectionTimeout: 10_000, socketTimeout: SOCKET_TIMEOUT_MS, [origin.protocol === "https:" ? "httpsAgent" : "httpAgent"]: agent },
+    requestHandler: {
+      connectionTimeout: 10_000,
+      socketTimeout: SOCKET_TIMEOUT_MS,
+      [origin.protocol === "https:" ? "httpsAgent" : "httpAgent"]: agent,
+    },
   };
 }

@@ -38,7 +38,10 @@ it("connects through a proxy", async () => {
 it("sends to the host of the queue URL without printing warnings", async () => {
   const { address } = await scripted({});
   using warn = vi.spyOn(console, "warn");
-  const { errors } = await send({ ...LOGIN, region: "eu-north-1", queue_url: `${address.endpoint_url}/1/q` }, messages(1));
+  const { errors } = await send(
+    { ...LOGIN, region: "eu-north-1", queue_url: `${address.endpoint_url}/1/q` },
+    messages(1),
+  );
   expect([errors.size, warn.mock.calls]).toEqual([0, []]);
 });
 

@@ -9,7 +9,10 @@ const PARSE_ERROR = "Code: 27. DB::Exception: Cannot parse input. (CANNOT_PARSE_
 const MEMORY_ERROR = "Code: 241. DB::Exception: Memory limit exceeded. (MEMORY_LIMIT_EXCEEDED)\n";
 
 /** Opens an output on a stub, for responses that the engine's test front does not produce. */
-async function openOnStub(respond: (response: ServerResponse) => unknown, options: object | ((url: string) => object) = {}) {
+async function openOnStub(
+  respond: (response: ServerResponse) => unknown,
+  options: object | ((url: string) => object) = {},
+) {
   const requests: URLSearchParams[] = [];
   const server = createServer((request, response) => {
     void text(request).then((body) => {

@@ -119,7 +119,9 @@ export function entryValue(entries: Entries | undefined, key: string): string | 
 
 export function toMessage({ payload, id, metadata }: BridgeMessage): Message {
   // A peer must not forge source metadata, which outputs trust.
-  const pairs = new Map(metadata.filter(({ key }) => !key.startsWith(SOURCE_PREFIX)).map(({ key, value }) => [key, value]));
+  const pairs = new Map(
+    metadata.filter(({ key }) => !key.startsWith(SOURCE_PREFIX)).map(({ key, value }) => [key, value]),
+  );
   return new Message(payload, pairs, id === "" ? undefined : idFromText(id));
 }
 

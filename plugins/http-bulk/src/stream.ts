@@ -92,7 +92,9 @@ export class StreamReader implements CursorReader {
     if (response.status >= 300) throw client.errorFor(await client.read(response));
     const { body } = response;
     // A login page or an error document would otherwise be read as lines, or as a stream without events.
-    const type = (isSse ? /^(?:text\/html|application\/json)\b/i : /^text\/html\b/i).exec(response.headers["content-type"] ?? "");
+    const type = (isSse ? /^(?:text\/html|application\/json)\b/i : /^text\/html\b/i).exec(
+      response.headers["content-type"] ?? "",
+    );
     if (type) {
       body.on("error", () => {}).destroy();
       const reason = `the response is ${type[0]}, not ${this.rules.stream}`;

@@ -34,7 +34,8 @@ await withServer("nats", NATS_URL, () => {
       await using server = await PrivateServer.start("jetstream { store_dir: @STORE@ }");
       await using to = await RawClient.to(server.url);
       const { stream } = from;
-      const block = "NATS/1.0\r\nNats-Msg-Id: x\r\nc: 1,2\r\nu: voil\xc3\xa0\r\nb: \xff\x00\xfe\r\nr: 1\r\nr: 2\r\ne: \r\n\r\n";
+      const block =
+        "NATS/1.0\r\nNats-Msg-Id: x\r\nc: 1,2\r\nu: voil\xc3\xa0\r\nb: \xff\x00\xfe\r\nr: 1\r\nr: 2\r\ne: \r\n\r\n";
       from.client.write(`HPUB ${stream}.b.c ${block.length} ${block.length + 1}\r\n${block}x\r\n`);
       await expect.poll(() => contentOf(from.client, stream)).toHaveLength(2);
       const subject = `${stream}.>`;
@@ -45,7 +46,14 @@ await withServer("nats", NATS_URL, () => {
     it("preserves the other headers of a message with an invalid header name", async () => {
       await using from = await TestStream.with(0);
       await using to = await TestStream.with(0);
-      await from.client.request({ subject: from.subject, payload: "x", headers: [["bad name", "1"], ["a", "2"]] });
+      await from.client.request({
+        subject: from.subject,
+        payload: "x",
+        headers: [
+          ["bad name", "1"],
+          ["a", "2"],
+        ],
+      });
       await copy(from.config, to.config);
       expect(await contentOf(to.client, to.stream)).toMatchObject([{ headers: ["a: 2"] }]);
     });

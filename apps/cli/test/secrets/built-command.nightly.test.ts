@@ -3,30 +3,30 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { registryWithStubs } from "../../../../packages/config/test/stubs/registry.ts";
+import { workspaceRegistry } from "../../../../packages/config/test/workspace.ts";
 import { runCli, scratchFolder } from "../support/cli.ts";
 import { leaks, type SecretDocument, secretDocuments } from "./documents.ts";
 
 const scratch = scratchFolder();
-const stubs = join(scratch.path, "stubs.mjs");
+const plugin = join(scratch.path, "plugin.mjs");
 beforeAll(async () => {
   await build({
-    entryPoints: [fileURLToPath(new URL("failing-stubs.ts", import.meta.url))],
-    outfile: stubs,
+    entryPoints: [fileURLToPath(new URL("leaking-plugin.ts", import.meta.url))],
+    outfile: plugin,
     bundle: true,
     platform: "node",
     format: "esm",
     conditions: ["@mqb/source"],
-    // The stubs inspect the workspace.
+    // The plugin inspects the workspace.
     define: {
-      "import.meta.url": JSON.stringify(new URL("../../../../packages/config/test/stubs/x", import.meta.url).href),
+      "import.meta.url": JSON.stringify(new URL("../../../../packages/config/test/x", import.meta.url).href),
     },
     logLevel: "warning",
   });
 });
 afterAll(() => scratch.remove());
 
-const all = secretDocuments(await registryWithStubs());
+const all = secretDocuments(await workspaceRegistry());
 /** A sample of all documents, plus those with the most secrets. */
 const documents = [...all].sort((a, b) => b.count - a.count).filter((_, index) => index < 12 || index % 9 === 0);
 
@@ -44,7 +44,7 @@ const COMMANDS = [
 async function run(document: SecretDocument, command: readonly string[], env: Readonly<Record<string, string>>) {
   writeFileSync(join(scratch.path, "config.json"), document.text);
   const variables = { ...document.env, XDG_RUNTIME_DIR: scratch.path, MQ_BRIDGE_DRAIN_IDLE_TIMEOUT_MS: "1", ...env };
-  const argv = [...command, "-c", "config.json", "--plugin", stubs];
+  const argv = [...command, "-c", "config.json", "--plugin", plugin];
   return await runCli(argv, { cwd: scratch.path, env: variables });
 }
 
@@ -72,13 +72,13 @@ describe("a plugin crash prints no part of a secret", () => {
 
   it.each(["throws", "rejects", "rejects with a value", "throws a text"])("that %s", async (how) => {
     for (const level of ["info", "trace"]) {
-      const { code, stdout, stderr } = await run(document, ["run"], { STUBS_CRASH: how, RUST_LOG: level });
+      const { code, stdout, stderr } = await run(document, ["run"], { PLUGIN_CRASH: how, RUST_LOG: level });
       expect([code, stderr]).toEqual([1, expect.stringContaining("error: unexpected:")]);
       expect(leaks(stdout, stderr)).toEqual([]);
     }
     // No other file, such as a Node diagnostic report, was written.
     const files = readdirSync(scratch.path, { withFileTypes: true }).filter((one) => one.isFile());
-    expect(files.map((one) => one.name).sort()).toEqual(["config.json", "stubs.mjs"]);
+    expect(files.map((one) => one.name).sort()).toEqual(["config.json", "plugin.mjs"]);
     const left = readdirSync(join(scratch.path, "mq-bridge-app/instances")).map((name) =>
       readFileSync(join(scratch.path, "mq-bridge-app/instances", name), "utf8"),
     );

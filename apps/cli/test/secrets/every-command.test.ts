@@ -2,16 +2,16 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, describe, expect, it } from "vitest";
-import { registryWithStubs } from "../../../../packages/config/test/stubs/registry.ts";
+import { workspaceRegistry } from "../../../../packages/config/test/workspace.ts";
 import { scratchFolder } from "../support/cli.ts";
 import { runMain } from "../support/main.ts";
 import { asideDocuments, leaks, type SecretDocument, secretDocuments } from "./documents.ts";
 
-const STUBS = fileURLToPath(new URL("failing-stubs.ts", import.meta.url));
+const LEAKING_PLUGIN = fileURLToPath(new URL("leaking-plugin.ts", import.meta.url));
 const scratch = scratchFolder();
 afterAll(() => scratch.remove());
 
-const documents = secretDocuments(await registryWithStubs());
+const documents = secretDocuments(await workspaceRegistry());
 
 /** The commands that read a configuration. */
 const COMMANDS = [
@@ -42,7 +42,7 @@ async function said(document: SecretDocument, index: number): Promise<string[]> 
     const turn = LEVELS[(index + at) % LEVELS.length]!;
     for (const level of command[0] === "run" || command[0] === "doctor" ? new Set(["trace", turn]) : [turn]) {
       const env = { ...document.env, RUST_LOG: level, MQ_BRIDGE_DRAIN_IDLE_TIMEOUT_MS: "1" };
-      const argv = [...command, "-c", "config.json", "--plugin", STUBS];
+      const argv = [...command, "-c", "config.json", "--plugin", LEAKING_PLUGIN];
       const { stdout, stderr } = await runMain(argv, { cwd, env });
       const lines = leaks(stdout, stderr);
       found.push(...lines.map((line) => `${command.join(" ")} [${level}]: ${line}`));

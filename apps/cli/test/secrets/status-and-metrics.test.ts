@@ -4,13 +4,13 @@ import { join } from "node:path";
 import { Writable } from "node:stream";
 import { fileURLToPath } from "node:url";
 import { afterAll, expect, it } from "vitest";
-import { registryWithStubs } from "../../../../packages/config/test/stubs/registry.ts";
+import { workspaceRegistry } from "../../../../packages/config/test/workspace.ts";
 import { main } from "../../src/main.ts";
 import { scratchFolder } from "../support/cli.ts";
 import { runMain } from "../support/main.ts";
 import { leaks, secretDocuments } from "./documents.ts";
 
-const STUBS = fileURLToPath(new URL("failing-stubs.ts", import.meta.url));
+const LEAKING_PLUGIN = fileURLToPath(new URL("leaking-plugin.ts", import.meta.url));
 const scratch = scratchFolder();
 afterAll(() => scratch.remove());
 
@@ -21,10 +21,10 @@ it("the status and metrics of failing routes contain no part of a secret", async
     // Keeps the process running.
     idle: { input: { memory: { topic: "t" } }, output: { memory: { topic: "u" } } },
   };
-  for (const { name, text, env: variables } of secretDocuments(await registryWithStubs())) {
+  for (const { name, text, env: variables } of secretDocuments(await workspaceRegistry())) {
     if (!name.startsWith("from_") && !name.startsWith("to_")) continue;
     writeFileSync(join(cwd, "config.json"), text);
-    const { code } = await runMain(["check", "-c", "config.json", "--plugin", STUBS], { cwd, env: variables });
+    const { code } = await runMain(["check", "-c", "config.json", "--plugin", LEAKING_PLUGIN], { cwd, env: variables });
     if (code !== 0) continue;
     const named = Object.entries(variables).map(([key, value]) => [`${name.split(",")[0]}_${key}`, value] as const);
     Object.assign(env, Object.fromEntries(named));
@@ -48,7 +48,7 @@ it("the status and metrics of failing routes contain no part of a secret", async
       done();
     },
   });
-  const argv = ["run", "-c", "config.json", "--plugin", STUBS, "--metrics-addr", "127.0.0.1:0"];
+  const argv = ["run", "-c", "config.json", "--plugin", LEAKING_PLUGIN, "--metrics-addr", "127.0.0.1:0"];
   const done = main({
     argv,
     environment: env,

@@ -6,7 +6,7 @@ import { scratchFolder } from "../support/cli.ts";
 import { runMain } from "../support/main.ts";
 import { leaks, SECRETS } from "./documents.ts";
 
-const STUBS = fileURLToPath(new URL("failing-stubs.ts", import.meta.url));
+const LEAKING_PLUGIN = fileURLToPath(new URL("leaking-plugin.ts", import.meta.url));
 const scratch = scratchFolder();
 afterAll(() => scratch.remove());
 
@@ -70,7 +70,7 @@ describe("copy and init print no part of a secret in", () => {
           [uri],
         ];
         for (const command of commands) {
-          const { stdout, stderr } = await runMain([...command, "--plugin", STUBS], { cwd, env });
+          const { stdout, stderr } = await runMain([...command, "--plugin", LEAKING_PLUGIN], { cwd, env });
           const file = join(cwd, "c.yml");
           const written = existsSync(file) ? readFileSync(file, "utf8") : "";
           rmSync(file, { force: true });

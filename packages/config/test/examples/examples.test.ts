@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from "vitest";
 import { checkConfiguration, type DocumentProblem, loadConfiguration, renderProblem } from "../../src/index.ts";
-import { registryWithStubs } from "../stubs/registry.ts";
+import { workspaceRegistry } from "../workspace.ts";
 import { documentsOf, readExamples } from "./example.ts";
 
 /** What the message about a refused example must say, beside the place. */
@@ -34,7 +34,7 @@ const KEY = Buffer.alloc(32, 7).toString("base64");
 const ENVIRONMENT = { MQB_KEY: KEY, MQB_ENC_KEY: KEY, HOSTNAME_LABEL: "here" };
 const DEFAULTS = { concurrency: 1, batch_size: 1024 };
 
-const registry = await registryWithStubs();
+const registry = await workspaceRegistry();
 const examples = readExamples();
 
 function errorsOf(text: string): readonly DocumentProblem[] {

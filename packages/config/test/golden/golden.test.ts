@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { expect, it } from "vitest";
 import { checkConfiguration, loadConfiguration, renderProblem } from "../../src/index.ts";
-import { registryWithStubs } from "../stubs/registry.ts";
+import { workspaceRegistry } from "../workspace.ts";
 
 const folder = new URL("faults/", import.meta.url);
 const files = readdirSync(folder).sort();
@@ -10,10 +10,10 @@ const ENVIRONMENT = { MANY: "many", EMPTY: "", PASSWORD: "correcthorse" };
 /** Packages that are missing for one of the documents. */
 const WITHOUT: Readonly<Record<string, readonly string[]>> = { "plugin-not-installed.yaml": ["@mqb/kafka"] };
 
-const registry = await registryWithStubs();
+const registry = await workspaceRegistry();
 const others = new Map(
   await Promise.all(
-    Object.entries(WITHOUT).map(async ([file, without]) => [file, await registryWithStubs(without)] as const),
+    Object.entries(WITHOUT).map(async ([file, without]) => [file, await workspaceRegistry(without)] as const),
   ),
 );
 

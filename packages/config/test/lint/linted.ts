@@ -1,7 +1,7 @@
 import { checkConfiguration, loadConfiguration, renderProblem } from "../../src/index.ts";
-import { registryWithStubs } from "../stubs/registry.ts";
+import { workspaceRegistry } from "../workspace.ts";
 
-const registry = await registryWithStubs();
+const registry = await workspaceRegistry();
 
 /** What the check of a document says, one line each: `level CODE place: message; hint`. */
 export function linesOf(text: string, environment: Readonly<Record<string, string>> = {}): string[] {

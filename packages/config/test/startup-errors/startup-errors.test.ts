@@ -2,19 +2,19 @@ import { readFileSync } from "node:fs";
 import type { Registry } from "@mqb/core";
 import { describe, expect, it } from "vitest";
 import { checkConfiguration, loadConfiguration, renderProblem } from "../../src/index.ts";
-import { registryWithStubs } from "../stubs/registry.ts";
+import { workspaceRegistry } from "../workspace.ts";
 import { type Row, readRows } from "./row.ts";
 
 const DEFAULTS = { concurrency: 1, batch_size: 1024 };
 
 const rows = readRows();
 // To load every plugin takes its time, which is not that of the first test.
-const registries = new Map<string, Promise<Registry>>([["", Promise.resolve(await registryWithStubs())]]);
+const registries = new Map<string, Promise<Registry>>([["", Promise.resolve(await workspaceRegistry())]]);
 
 /** One line for every problem, by level. */
 async function problemsOf({ document, without }: Pick<Row, "document" | "without">) {
   const key = without.join();
-  const registry = registries.get(key) ?? registryWithStubs(without);
+  const registry = registries.get(key) ?? workspaceRegistry(without);
   registries.set(key, registry);
   const source = { name: "mqb.yaml", text: document, format: "yaml" } as const;
   const { problems } = checkConfiguration(loadConfiguration([source], {}), await registry, DEFAULTS);

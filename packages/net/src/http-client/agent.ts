@@ -26,7 +26,10 @@ export async function createAgent(
   const connect = agent.connect.bind(agent);
   const host = origin.hostname.replace(/^\[|\]$/g, "");
   // The library would verify the certificate of an IP address against the proxy's name.
-  const toOrigin = { checkServerIdentity: (_: string, cert: PeerCertificate) => checkServerIdentity(host, cert), ...tls };
+  const toOrigin = {
+    checkServerIdentity: (_: string, cert: PeerCertificate) => checkServerIdentity(host, cert),
+    ...tls,
+  };
   agent.connect = (request, given) => connect(request, { ...given, ...toOrigin } as typeof given);
   return agent;
 }

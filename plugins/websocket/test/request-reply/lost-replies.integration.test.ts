@@ -111,7 +111,9 @@ describe("a request over memory", () => {
     });
     const address = addressOf(route);
     const leaving = new AbortController();
-    const left = fetch(`http://${address}/`, { method: "POST", body: "leaves", signal: leaving.signal }).catch(() => {});
+    const left = fetch(`http://${address}/`, { method: "POST", body: "leaves", signal: leaving.signal }).catch(
+      () => {},
+    );
     await expect.poll(() => waiting.length).toBe(1);
     leaving.abort();
     await left;

@@ -1,6 +1,6 @@
 import { type EndpointDefinition, isMap, type Plugin, type SchemeDefinition } from "@mqb/core/plugin";
-import { type Opened, stubsPlugin } from "../../../../packages/config/test/stubs/registry.ts";
-import { workspacePlugins } from "../../../../packages/config/test/stubs/workspace.ts";
+import { type Opened, thirdPartyPlugin } from "../../../../packages/config/test/third-party-plugin.ts";
+import { workspacePlugins } from "../../../../packages/config/test/workspace.ts";
 
 /** Logs and throws its whole configuration, like a driver that quotes its options. */
 const opened: Opened = (config, { log }) => {
@@ -12,7 +12,7 @@ const opened: Opened = (config, { log }) => {
   const error = new Error(`cannot connect to ${url} with ${texts(config).join(", ")}`, {
     cause: new Error(JSON.stringify(config)),
   });
-  CRASHES[process.env["STUBS_CRASH"] ?? ""]?.(error, config);
+  CRASHES[process.env["PLUGIN_CRASH"] ?? ""]?.(error, config);
   throw error;
 };
 
@@ -46,11 +46,11 @@ const SCHEMES: Readonly<Record<string, SchemeDefinition>> = {
   https: { endpoint: "http", config: ({ body }) => ({ url: `https:${body}` }), driverParams: "url" },
 };
 
-/** Connectors that the tests use with their real schemas. Like the stubs, they fail when they are opened or probed. */
+/** Connectors that the tests use with their real schemas. They fail when they are opened or probed. */
 const REAL = ["@mqb/amqp", "@mqb/aws", "@mqb/ibmmq", "@mqb/mongodb"];
 
-const stubs = stubsPlugin({ opened });
-const endpoints: Record<string, EndpointDefinition> = { ...stubs.endpoints };
+const base = thirdPartyPlugin(opened);
+const endpoints: Record<string, EndpointDefinition> = { ...base.endpoints };
 for (const { folder } of workspacePlugins().filter(({ name }) => REAL.includes(name))) {
   const { default: plugin } = (await import(new URL("src/index.ts", folder).href)) as { default: Plugin };
   for (const [name, { input, output, ...definition }] of Object.entries(plugin.endpoints ?? {})) {
@@ -66,4 +66,4 @@ for (const { folder } of workspacePlugins().filter(({ name }) => REAL.includes(n
 }
 
 /** The failing endpoints, as a plugin that can be loaded by its path. */
-export default { ...stubs, endpoints, schemes: SCHEMES };
+export default { ...base, endpoints, schemes: SCHEMES };

@@ -1,5 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { type PluginManifest, readManifest } from "@mqb/core";
+import { createRegistry, type PluginManifest, type Registry, readManifest } from "@mqb/core";
+import { packageFor } from "../src/index.ts";
+import { thirdPartyPlugin } from "./third-party-plugin.ts";
 
 /** A package of the workspace that is a plugin. */
 export interface WorkspacePlugin {
@@ -8,7 +10,7 @@ export interface WorkspacePlugin {
   readonly manifest: PluginManifest;
 }
 
-const root = new URL("../../../../", import.meta.url);
+const root = new URL("../../../", import.meta.url);
 
 interface WorkspacePackage {
   readonly name: string;
@@ -34,4 +36,14 @@ export function workspacePlugins(): WorkspacePlugin[] {
     const manifest = readManifest(json, name);
     return manifest ? [{ name, folder, manifest }] : [];
   });
+}
+
+/** Every plugin of the workspace except the packages in `without`, and a third-party plugin. */
+export async function workspaceRegistry(without: readonly string[] = []): Promise<Registry> {
+  const loaded = await Promise.all(
+    workspacePlugins()
+      .filter(({ name }) => !without.includes(name))
+      .map(async ({ folder }) => (await import(new URL("src/index.ts", folder).href)) as unknown),
+  );
+  return createRegistry([...loaded, thirdPartyPlugin()], { packageFor });
 }
