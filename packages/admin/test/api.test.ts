@@ -134,7 +134,7 @@ it("reveals a planted secret in no response", async () => {
   await expect.poll(async () => (await send("/health")).status).toBe(503);
 
   for (const operation of host.operations.filter(({ mutates, privileged }) => !mutates && !privileged)) {
-    const fields = Object.entries({ name, route: name }).filter(([key]) => key in operation.input.shape);
+    const fields = Object.entries({ name, route: name, timeout_ms: 1 }).filter(([key]) => key in operation.input.shape);
     responses.push(await call(operation.name, Object.fromEntries(fields)));
   }
   for (const path of PUBLIC_PATHS) responses.push(await send(path));
