@@ -3,6 +3,7 @@
  * without making a tree of it.
  */
 export { type BatchFields, type BatchFieldsOptions, compileBatchFields } from "./batch-fields.ts";
+export { Decimal, powerOfTen } from "./decimal.ts";
 export { doubleText } from "./double.ts";
 export { jsonErrors } from "./errors.ts";
 export { compileFields, type FieldFinder, FieldKind } from "./fields.ts";

@@ -1,5 +1,5 @@
 /** A number of exact value: `digits` × 10^`exponent`. No zeros at either end; zero itself is empty. */
-interface Decimal {
+interface Normalized {
   readonly negative: boolean;
   readonly digits: string;
   /** Of the last digit. */
@@ -16,7 +16,7 @@ const WRITTEN_OUT = 40n;
  */
 export class JsonNumber {
   readonly text: string;
-  #decimal: Decimal | undefined;
+  #decimal: Normalized | undefined;
 
   /** `text` must be a number as JSON writes it. Throws a TypeError for anything else. */
   constructor(text: string) {
@@ -86,12 +86,12 @@ export class JsonNumber {
     return this.text;
   }
 
-  #value(): Decimal {
+  #value(): Normalized {
     return (this.#decimal ??= decimalOf(this.text));
   }
 }
 
-function decimalOf(text: string): Decimal {
+function decimalOf(text: string): Normalized {
   const [, sign, whole = "", fraction = "", exponent = "0"] = PARTS.exec(text)!;
   const all = whole + fraction;
   const last = endOfDigits(all);
@@ -107,11 +107,11 @@ function endOfDigits(digits: string): number {
   return end;
 }
 
-function signOf({ negative, digits }: Decimal): number {
+function signOf({ negative, digits }: Normalized): number {
   return digits === "" ? 0 : negative ? -1 : 1;
 }
 
-function compareMagnitudes(a: Decimal, b: Decimal): number {
+function compareMagnitudes(a: Normalized, b: Normalized): number {
   const [pointA, pointB] = [a.exponent + BigInt(a.digits.length), b.exponent + BigInt(b.digits.length)];
   if (pointA !== pointB) return pointA < pointB ? -1 : 1;
   // Digits begin at the same place, and none ends in a zero: the order of the texts is that of the values.

@@ -1,7 +1,7 @@
-import { isJsonArray, isJsonObject, JsonNumber, type JsonValue } from "@mqb/json";
+import { Decimal, isJsonArray, isJsonObject, JsonNumber, type JsonValue } from "@mqb/json";
 import { Moment } from "./dates/moment.ts";
 import { compare, toDouble } from "./number/arithmetic.ts";
-import { Decimal, type ZenNumber } from "./number/decimal.ts";
+import type { ZenNumber } from "./number/decimal.ts";
 import { exactNumberText, jsonNumberText, readNumberText } from "./number/text.ts";
 
 /** What an expression computes with. Objects keep the order of their members. */

@@ -1,24 +1,14 @@
+import { Decimal } from "@mqb/json";
+
 /**
  * An exact decimal. A `number` represents the decimal of its shortest string form, for up to 15 digits; longer values
  * are a `Decimal`. So `0.1 + 0.2` is `0.3`, and 64-bit integers keep every digit.
  */
 export type Exact = number | Decimal;
 
-export class Decimal {
-  readonly coefficient: bigint;
-  /** The number of fractional digits. */
-  readonly scale: number;
-
-  constructor(coefficient: bigint, scale: number) {
-    this.coefficient = coefficient;
-    this.scale = scale;
-  }
-}
-
 const SHORT = 15;
 /** Longer numbers are rejected, so that sums stay bounded. */
 const LONG = 400;
-const PARTS = /^([+-]?)(\d*)(?:\.(\d*))?(?:[eE]([+-]?\d+))?$/;
 /** Below this, integer counts of millionths and their sums are exact doubles. */
 const SMALL = 1_000_000_000_000_000;
 const MICRO = 1_000_000;
@@ -26,18 +16,15 @@ const MICRO = 1_000_000;
 /** Parses a JSON number, also in the forms `+5`, `.5` and `5.`. Returns undefined if it is invalid. */
 export function readExact(text: string): Exact | undefined {
   if (text.length > LONG) return undefined;
-  const parts = PARTS.exec(text);
-  if (!parts || (parts[2] === "" && !parts[3])) return undefined;
+  const decimal = Decimal.parse(text);
+  if (!decimal) return undefined;
   const double = Number(text);
   if (!Number.isFinite(double)) return undefined;
   if (text.length <= SHORT && hasFullPrecision(double)) return double;
-  const [, sign, whole = "", fraction = "", exponent = "0"] = parts;
-  const coefficient = BigInt(`${whole}${fraction}`);
-  const scale = fraction.length - Number(exponent);
   // Underflow.
-  if (coefficient === 0n || scale > 2 * LONG) return 0;
-  const signed = sign === "-" ? -coefficient : coefficient;
-  return scale < 0 ? normalize(signed * 10n ** BigInt(-scale), 0) : normalize(signed, scale);
+  if (decimal.coefficient === 0n || decimal.scale > 2 * LONG) return 0;
+  const { coefficient, scale } = decimal.expand();
+  return normalize(coefficient, scale);
 }
 
 /** Whether `readExact` can parse the value again after it was stored. */
@@ -56,18 +43,14 @@ export function add(a: Exact, b: Exact): Exact {
     if (x / MICRO === a && y / MICRO === b && Math.abs(x) < SMALL && Math.abs(y) < SMALL && Math.abs(x + y) < SMALL)
       return (x + y) / MICRO;
   }
-  const [x, y] = [partsOf(a), partsOf(b)];
-  const scale = Math.max(x.scale, y.scale);
-  return normalize(raised(x, scale) + raised(y, scale), scale);
+  const [x, y, scale] = toDecimal(a).align(toDecimal(b));
+  return normalize(x + y, scale);
 }
 
 /** Returns a negative number, zero or a positive number. */
 export function compare(a: Exact, b: Exact): number {
   if (typeof a === "number" && typeof b === "number") return a - b;
-  const [x, y] = [partsOf(a), partsOf(b)];
-  const scale = Math.max(x.scale, y.scale);
-  const [left, right] = [raised(x, scale), raised(y, scale)];
-  return left < right ? -1 : left > right ? 1 : 0;
+  return toDecimal(a).compare(toDecimal(b));
 }
 
 /** The nearest double. */
@@ -92,18 +75,10 @@ function normalize(coefficient: bigint, scale: number): Exact {
   return digits.length <= SHORT && hasFullPrecision(double) ? double + 0 : new Decimal(value, places);
 }
 
-function partsOf(value: Exact): Decimal {
+function toDecimal(value: Exact): Decimal {
   if (typeof value !== "number") return value;
   if (Number.isSafeInteger(value)) return new Decimal(BigInt(value), 0);
-  const [, sign, whole = "", fraction = "", exponent = "0"] = PARTS.exec(String(value))!;
-  const digits = BigInt(whole + fraction);
-  const scale = fraction.length - Number(exponent);
-  const signed = sign === "-" ? -digits : digits;
-  return scale < 0 ? new Decimal(signed * 10n ** BigInt(-scale), 0) : new Decimal(signed, scale);
-}
-
-function raised({ coefficient, scale }: Decimal, to: number): bigint {
-  return scale === to ? coefficient : coefficient * 10n ** BigInt(to - scale);
+  return Decimal.parse(String(value))!.expand();
 }
 
 /** Whether a double is finite and has full precision. */

@@ -1,6 +1,6 @@
-import { doubleText } from "@mqb/json";
+import { Decimal, doubleText } from "@mqb/json";
 import type { Output } from "../output.ts";
-import { compare, Decimal, digitsOf, type Exact } from "./exact.ts";
+import { compare, digitsOf, type Exact } from "./exact.ts";
 
 /** Formats a number as mq-bridge does (`20.0`, `1e+16`) if that is exact, otherwise with all digits. */
 export function exactText(value: Exact): string {

@@ -1,5 +1,6 @@
+import { Decimal, powerOfTen } from "@mqb/json";
 import { cannot } from "../errors.ts";
-import { Decimal, divideRounded, magnitude, makeNumber, powerOfTen, toDecimal, type ZenNumber } from "./decimal.ts";
+import { divideRounded, magnitude, makeNumber, toDecimal, type ZenNumber } from "./decimal.ts";
 
 /** Below this, whole millionths are exact as doubles, and so are their sums. */
 const MICRO = 1_000_000;
@@ -12,9 +13,8 @@ export function add(a: ZenNumber, b: ZenNumber): ZenNumber {
     const [x, y] = [micros(a), micros(b)];
     if (x !== undefined && y !== undefined && Math.abs(x + y) < SMALL) return (x + y) / MICRO + 0;
   }
-  const [x, y] = [exact(a, "Add"), exact(b, "Add")];
-  const scale = Math.max(x.scale, y.scale);
-  return made(raised(x, scale) + raised(y, scale), scale, "Add", a, b);
+  const [x, y, scale] = exact(a, "Add").align(exact(b, "Add"));
+  return made(x + y, scale, "Add", a, b);
 }
 
 export function subtract(a: ZenNumber, b: ZenNumber): ZenNumber {
@@ -56,9 +56,8 @@ export function modulo(a: ZenNumber, b: ZenNumber): ZenNumber | null {
   if (typeof a === "number" && typeof b === "number" && Number.isSafeInteger(a) && Number.isSafeInteger(b)) {
     return (a % b) + 0;
   }
-  const [x, y] = [exact(a, "Modulo"), exact(b, "Modulo")];
-  const scale = Math.max(x.scale, y.scale);
-  return made(raised(x, scale) % raised(y, scale), scale, "Modulo", a, b);
+  const [x, y, scale] = exact(a, "Modulo").align(exact(b, "Modulo"));
+  return made(x % y, scale, "Modulo", a, b);
 }
 
 export function power(a: ZenNumber, b: ZenNumber): ZenNumber {
@@ -86,9 +85,7 @@ export function compare(a: ZenNumber, b: ZenNumber): number {
   if (typeof a === "number" && typeof b === "number") return a < b ? -1 : a > b ? 1 : 0;
   const [x, y] = [toDecimal(a), toDecimal(b)];
   if (!x || !y) return toDouble(a) < toDouble(b) ? -1 : toDouble(a) > toDouble(b) ? 1 : 0;
-  const scale = Math.max(x.scale, y.scale);
-  const [left, right] = [raised(x, scale), raised(y, scale)];
-  return left < right ? -1 : left > right ? 1 : 0;
+  return x.compare(y);
 }
 
 /** Rounds to `places` digits behind the point. `floor` and `ceil` go down and up, `half` away from zero at the middle. */
@@ -114,12 +111,7 @@ function micros(a: number): number | undefined {
   return Math.abs(scaled) < SMALL && scaled / MICRO === a ? scaled : undefined;
 }
 
-interface Parts {
-  readonly coefficient: bigint;
-  readonly scale: number;
-}
-
-function exact(a: ZenNumber, what: string): Parts {
+function exact(a: ZenNumber, what: string): Decimal {
   const parts = toDecimal(a);
   return parts ?? raise(cannot(`${what}: the number is too large to compute with`));
 }
@@ -133,10 +125,6 @@ function made(coefficient: bigint, scale: number, what: string, a: ZenNumber = 0
 
 function isApproximate(a: ZenNumber): boolean {
   return typeof a !== "number" && a.approximate;
-}
-
-function raised({ coefficient, scale }: Parts, to: number): bigint {
-  return scale === to ? coefficient : coefficient * powerOfTen(to - scale);
 }
 
 function digitsOf(value: bigint): number {

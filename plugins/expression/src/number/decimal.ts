@@ -1,35 +1,14 @@
+import { Decimal, powerOfTen } from "@mqb/json";
+
 /**
- * A number of the language that is no plain double: `coefficient` × 10^-`scale`. Numbers of up to 15 digits, and all
- * safe integers, are JavaScript numbers instead, each standing for the decimal that its shortest text names.
+ * Safe integers and values of up to 15 digits are a `number`, which represents the decimal of its shortest string
+ * form. Other values are a `Decimal`, whose scale is 0 to 28 if it was computed.
  */
-export class Decimal {
-  readonly coefficient: bigint;
-  /** 0 to 28 for what was computed. */
-  readonly scale: number;
-  /** The text in the payload, for one that was read and not computed; it is written as it was. */
-  readonly text: string | undefined;
-  /** It results from a computation that had to round, such as 1 / 3. */
-  readonly approximate: boolean;
-
-  constructor(coefficient: bigint, scale: number, text?: string, approximate = false) {
-    this.approximate = approximate;
-    this.coefficient = coefficient;
-    this.scale = scale;
-    this.text = text;
-  }
-}
-
 export type ZenNumber = number | Decimal;
 
 /** As in the original: a 96-bit coefficient, and up to 28 digits behind the point. */
 export const MAX_COEFFICIENT = (1n << 96n) - 1n;
 export const MAX_SCALE = 28;
-
-const POWERS = Array.from({ length: 64 }, (_, exponent) => 10n ** BigInt(exponent));
-
-export function powerOfTen(exponent: number): bigint {
-  return POWERS[exponent] ?? 10n ** BigInt(exponent);
-}
 
 /** The plainest form of a value. Rounds, half to even, what has too many digits behind the point; undefined = too large. */
 export function makeNumber(coefficient: bigint, scale: number, approximate = false): ZenNumber | undefined {
@@ -58,22 +37,15 @@ export function magnitude(value: bigint): bigint {
   return value < 0n ? -value : value;
 }
 
-const PARTS = /^(-?)(\d+)(?:\.(\d*))?(?:e([+-]?\d+))?$/i;
-
-/** The exact value of a number; undefined when it is beyond what the language computes with. */
-export function toDecimal(value: ZenNumber): { readonly coefficient: bigint; readonly scale: number } | undefined {
+/** Returns the exact value, or undefined if it is out of range. */
+export function toDecimal(value: ZenNumber): Decimal | undefined {
   if (typeof value !== "number") return value;
-  if (Number.isSafeInteger(value)) return { coefficient: BigInt(value), scale: 0 };
+  if (Number.isSafeInteger(value)) return new Decimal(BigInt(value), 0);
   return decimalOf(String(value));
 }
 
-/** The value of a number's text; digits beyond the limits stay. Undefined for none, and for one beyond 10^±60. */
-export function decimalOf(text: string): { readonly coefficient: bigint; readonly scale: number } | undefined {
-  const [, sign, whole, fraction = "", exponent = "0"] = PARTS.exec(text) ?? [];
-  if (whole === undefined) return undefined;
-  const scale = fraction.length - Number(exponent);
-  if (scale < -60) return undefined;
-  if (scale > 400) return undefined;
-  const digits = BigInt(whole + fraction) * (scale < 0 ? powerOfTen(-scale) : 1n);
-  return { coefficient: sign === "-" ? -digits : digits, scale: Math.max(scale, 0) };
+/** Parses a number without rounding. Returns undefined if it is invalid or its scale is outside -60 to 400. */
+export function decimalOf(text: string): Decimal | undefined {
+  const decimal = /^-?\d/.test(text) ? Decimal.parse(text) : undefined;
+  return decimal && decimal.scale >= -60 && decimal.scale <= 400 ? decimal.expand() : undefined;
 }

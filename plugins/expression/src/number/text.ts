@@ -1,6 +1,6 @@
-import { doubleText, JsonNumber } from "@mqb/json";
+import { Decimal, doubleText, JsonNumber, powerOfTen } from "@mqb/json";
 import { cannot } from "../errors.ts";
-import { Decimal, decimalOf, makeNumber, powerOfTen, type ZenNumber } from "./decimal.ts";
+import { decimalOf, makeNumber, type ZenNumber } from "./decimal.ts";
 
 const SHORT = 15;
 const LONG = 400;
