@@ -2,11 +2,10 @@ import { defineErrors, errorRow } from "@mqb/core/plugin";
 
 type None = Record<string, never>;
 
-/** Every error of this package. */
 export const errors = defineErrors("MQB_STANDARD", {
   MEMORY_TOPIC_MODE: errorRow<{ topic: string; is: string; wanted: string }>({
     kind: "config",
-    message: (p) => `the memory topic "${p.topic}" is a ${p.is} in this bridge already and cannot be a ${p.wanted} too`,
+    message: (p) => `the memory topic "${p.topic}" is a ${p.is} in this bridge and cannot also be a ${p.wanted}`,
     hint: "use the same `subscribe_mode` on every input of the topic, or another topic",
   }),
   MEMORY_CLOSED: errorRow<{ topic: string }>({
@@ -15,31 +14,31 @@ export const errors = defineErrors("MQB_STANDARD", {
   }),
   MEMORY_FULL: errorRow<{ topic: string; capacity: number }>({
     kind: "retryable",
-    message: (p) => `gave up waiting for room in the memory topic "${p.topic}": its ${p.capacity} slots are taken`,
+    message: (p) => `stopped waiting for capacity in the memory topic "${p.topic}": its ${p.capacity} slots are full`,
     hint: "is a route that reads the topic running?",
   }),
   MEMORY_RETURNED: errorRow<{ topic: string }>({
     kind: "connection",
-    message: (p) => `a batch of the memory topic "${p.topic}" was committed after it had gone back to the topic`,
+    message: (p) => `a batch of the memory topic "${p.topic}" was committed after it was requeued`,
   }),
   IPC_UNREACHABLE: errorRow<{ target: string; reason: string }>({
     kind: "connection",
-    message: (p) => `nobody takes messages at ${p.target}: ${p.reason}`,
+    message: (p) => `no consumer is available at ${p.target}: ${p.reason}`,
     hint: "start the route that reads it first: the input listens, the output connects",
   }),
   IPC_FOREIGN: errorRow<{ url: string; path: string; reason: string }>({
     kind: "config",
     message: (p) => `the socket ${p.path} of ${p.url} is not trusted: ${p.reason}`,
-    hint: "write the whole path (ipc:///path/to.sock) if this is the socket that you mean",
+    hint: "use the absolute path (ipc:///path/to.sock) to connect to it anyway",
   }),
   IPC_FOLDER: errorRow<{ url: string; folder: string }>({
     kind: "config",
-    message: (p) => `no socket can be made for ${p.url}: the folder ${p.folder} cannot be used`,
+    message: (p) => `cannot create a socket for ${p.url}: the directory ${p.folder} is not usable`,
   }),
   IPC_NO_FOLDER: errorRow<{ url: string; tried: readonly string[] }>({
     kind: "config",
-    message: (p) => `there is no place for the socket of ${p.url}: ${p.tried.join(", ")}`,
-    hint: "write a whole path instead of a name: ipc:///path/to.sock",
+    message: (p) => `no usable directory for the socket of ${p.url}: ${p.tried.join(", ")}`,
+    hint: "use an absolute path instead of a name: ipc:///path/to.sock",
   }),
   IPC_PATH_TOO_LONG: errorRow<{ url: string; path: string; bytes: number; limit: number }>({
     kind: "config",
@@ -49,11 +48,11 @@ export const errors = defineErrors("MQB_STANDARD", {
   }),
   IPC_NO_SOCKET: errorRow<{ path: string }>({
     kind: "config",
-    message: (p) => `${p.path} is a file and no socket; it is left as it is`,
+    message: (p) => `${p.path} exists and is not a socket; it was not replaced`,
   }),
   IPC_IN_USE: errorRow<{ path: string }>({
     kind: "config",
-    message: (p) => `another consumer listens at the socket ${p.path}`,
+    message: (p) => `another consumer is listening on the socket ${p.path}`,
     hint: "a socket has one consumer and any number of publishers: use another address, or stop the other consumer",
   }),
   IPC_BUSY: errorRow<{ path: string; holder: string }>({
@@ -62,11 +61,11 @@ export const errors = defineErrors("MQB_STANDARD", {
   }),
   IPC_LISTEN: errorRow<{ path: string }>({
     kind: "connection",
-    message: (p) => `cannot listen at the socket ${p.path}`,
+    message: (p) => `cannot listen on the socket ${p.path}`,
   }),
   IPC_FRAME: errorRow<{ path: string; reason: string }>({
     kind: "permanent",
-    message: (p) => `a publisher at ${p.path} sent a frame that is not used: ${p.reason}; its connection is closed`,
+    message: (p) => `a publisher at ${p.path} sent an invalid frame: ${p.reason}; its connection is closed`,
   }),
   IPC_CUT: errorRow<{ url: string }>({
     kind: "connection",
@@ -83,12 +82,12 @@ export const errors = defineErrors("MQB_STANDARD", {
   REQUEST_DUPLICATE: errorRow<{ topic: string; correlationId: string }>({
     kind: "permanent",
     message: (p) =>
-      `a request with the correlation_id "${p.correlationId}" waits for its answer on the memory topic "${p.topic}" already`,
+      `a request with the correlation_id "${p.correlationId}" is already pending on the memory topic "${p.topic}"`,
   }),
   REQUEST_TIMEOUT: errorRow<{ topic: string; correlationId: string; ms: number }>({
     kind: "retryable",
     message: (p) =>
-      `no answer to the request "${p.correlationId}" came from the memory topic "${p.topic}" within ${p.ms} ms`,
+      `no reply to the request "${p.correlationId}" came from the memory topic "${p.topic}" within ${p.ms} ms`,
     hint: "raise `request_timeout_ms`, or check the route that reads the topic",
   }),
   REQUEST_NACKED: errorRow<{ topic: string; correlationId: string }>({
@@ -98,11 +97,11 @@ export const errors = defineErrors("MQB_STANDARD", {
   REQUEST_GIVEN_UP: errorRow<{ topic: string; correlationId: string }>({
     kind: "retryable",
     message: (p) =>
-      `stopped waiting for the answer to the request "${p.correlationId}" from the memory topic "${p.topic}"`,
+      `stopped waiting for the reply to the request "${p.correlationId}" from the memory topic "${p.topic}"`,
   }),
   REF_UNKNOWN: errorRow<{ name: string; known: readonly string[] }>({
     kind: "config",
-    message: (p) => `no endpoint is registered under the name "${p.name}"; there are: ${p.known.join(", ") || "none"}`,
+    message: (p) => `no endpoint is registered under the name "${p.name}"; registered names: ${p.known.join(", ") || "none"}`,
   }),
   SEQUENCE_CLOSED: errorRow<{ path: string }>({
     kind: "connection",
@@ -110,18 +109,18 @@ export const errors = defineErrors("MQB_STANDARD", {
   }),
   SEQUENCE_MARKER: errorRow<{ id: string; text: string }>({
     kind: "config",
-    message: (p) => `the checkpoint "sequence:${p.id}" is no phase of this sequence: ${JSON.stringify(p.text)}`,
+    message: (p) => `the checkpoint "sequence:${p.id}" is not a phase of this sequence: ${JSON.stringify(p.text)}`,
     hint: "clear it with `mqb checkpoint reset`, or use a new cursor_id",
   }),
   SEQUENCE_OTHER: errorRow<{ id: string; stored: string; configured: string }>({
     kind: "config",
     message: (p) =>
-      `the phase under cursor_id "${p.id}" was kept for the endpoints ${p.stored}; the sequence now has ${p.configured}`,
+      `the phase under cursor_id "${p.id}" was stored for the endpoints ${p.stored}; the sequence now has ${p.configured}`,
     hint: "use a new cursor_id, or remove the marker with `mqb checkpoint reset`",
   }),
   SEQUENCE_POSITION: errorRow<{ value: string; last: number }>({
     kind: "config",
-    message: (p) => `"${p.value}" is no phase: phases are counted from int:0 to int:${p.last}`,
+    message: (p) => `"${p.value}" is not a valid phase: expected int:0 to int:${p.last}`,
   }),
   RETRIES_EXHAUSTED: errorRow<{ attempts: number }>({
     kind: "retryable",
@@ -134,8 +133,8 @@ export const errors = defineErrors("MQB_STANDARD", {
   }),
   SEND_TIMEOUT: errorRow<{ ms: number }>({
     kind: "retryable",
-    message: (p) => `the send was not finished within ${p.ms} ms`,
-    hint: "the sink may have taken some of it; raise `timeout_ms` of the timeout if it is only slow",
+    message: (p) => `the send did not finish within ${p.ms} ms`,
+    hint: "the sink may have accepted part of the batch; increase `timeout.timeout_ms` if the sink is slow",
   }),
   PAUSE_CUT: errorRow<{ middleware: string }>({
     kind: "retryable",
@@ -148,17 +147,17 @@ export const errors = defineErrors("MQB_STANDARD", {
   ID_CONSTANT: errorRow<{ template: string }>({
     kind: "config",
     message: (p) => `the template "${p.template}" has no ${"${...}"} token: every message would get the same id`,
-    hint: "take the id from the message, as in ${payload:order_id}",
+    hint: "derive the id from the message, as in ${payload:order_id}",
   }),
   FAULT: errorRow<{ text: string }>({
     kind: "retryable",
     message: (p) => p.text,
-    hint: "a fault that `random_panic` injects on purpose",
+    hint: "this fault was injected by `random_panic`",
   }),
   FAULT_FOR_GOOD: errorRow<{ text: string }>({
     kind: "permanent",
     message: (p) => p.text,
-    hint: "a fault that `random_panic` injects on purpose",
+    hint: "this fault was injected by `random_panic`",
   }),
   DLQ_BUDGET: errorRow<{ limit: number; last: string }>({
     kind: "config",
@@ -182,16 +181,16 @@ export const errors = defineErrors("MQB_STANDARD", {
   PACK_METADATA: errorRow<{ key: string }>({
     kind: "permanent",
     message: (p) =>
-      `the message cannot be packed: its metadata ${JSON.stringify(p.key)} holds half of a surrogate pair, which has no UTF-8 form`,
+      `the message cannot be packed: its metadata ${JSON.stringify(p.key)} contains a lone surrogate, which cannot be encoded as UTF-8`,
   }),
   UNPACK_FAILED: errorRow<{ id: string }>({
     kind: "permanent",
     message: (p) => `the message ${p.id} cannot be unpacked`,
-    hint: "are `unpack.format` and the other middlewares of the input the mirror of the sender's? `on_error: drop` drops such messages",
+    hint: "check that `unpack.format` and the input's middlewares match the sender's; `on_error: drop` drops such messages",
   }),
   UNPACK_MALFORMED: errorRow<{ format: string; reason: string; offset: number }>({
     kind: "permanent",
-    message: (p) => `no packed message of the format ${p.format}: ${p.reason} (byte ${p.offset})`,
+    message: (p) => `invalid packed message of format ${p.format}: ${p.reason} (byte ${p.offset})`,
   }),
   UNPACK_VERSION: errorRow<{ version: number; flags?: number }>({
     kind: "permanent",
@@ -220,7 +219,7 @@ export const errors = defineErrors("MQB_STANDARD", {
   }),
   PART_GIVEN_UP: errorRow<{ path: string }>({
     kind: "retryable",
-    message: (p) => `stopped waiting for ${p.path}, which did not say in time whether it took the messages`,
+    message: (p) => `stopped waiting for ${p.path}, which did not confirm the messages in time`,
   }),
   PART_OUTCOMES: errorRow<{ path: string; sent: number; got: number }>({
     kind: "connection",
@@ -229,16 +228,16 @@ export const errors = defineErrors("MQB_STANDARD", {
   }),
   STREAM_NO_ID: errorRow<{ topic: string }>({
     kind: "permanent",
-    message: (p) => `the message has no "correlation_id", which says what stream of the buffer "${p.topic}" it goes to`,
+    message: (p) => `the message has no "correlation_id", which selects its stream in the buffer "${p.topic}"`,
   }),
   STREAM_DISCARDED: errorRow<{ stream: string }>({
     kind: "retryable",
-    message: (p) => `the stream "${p.stream}" was full and was discarded, because nobody came to read it`,
-    hint: "does something read it? `idle_ttl_secs` says how long it is kept",
+    message: (p) => `the stream "${p.stream}" was full and was discarded, because it had no reader`,
+    hint: "start a route that reads the stream, or increase `idle_ttl_secs`",
   }),
   READER_EMPTY: errorRow<{ path: string }>({
     kind: "retryable",
-    message: (p) => `${p.path} had no message to answer with`,
+    message: (p) => `${p.path} had no message to reply with`,
   }),
   READER_CUT: errorRow<{ path: string }>({
     kind: "connection",
@@ -255,6 +254,6 @@ export const errors = defineErrors("MQB_STANDARD", {
   }),
   SCHEME_FORM: errorRow<{ scheme: string; reason: string }>({
     kind: "config",
-    message: (p) => `the ${p.scheme}: URI cannot be used: ${p.reason}`,
+    message: (p) => `the ${p.scheme}: URI is invalid: ${p.reason}`,
   }),
 });

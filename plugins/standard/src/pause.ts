@@ -1,6 +1,6 @@
 import type { Clock } from "@mqb/core/plugin";
 
-/** Waits that end early: by the signal of each, or all of them, now and later, by `end`. */
+/** Interruptible delays. A signal interrupts one delay; `end` interrupts all current and future ones. */
 export class Pauses {
   private readonly clock: Clock;
   private readonly waiting = new Set<() => void>();

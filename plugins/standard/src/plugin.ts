@@ -31,7 +31,10 @@ import { timeout } from "./timeout/definition.ts";
 import { unpack } from "./unpack/definition.ts";
 import { weakJoin } from "./weak-join/definition.ts";
 
-/** What needs no driver: in-process endpoints, the middlewares around failure and flow, two state stores. */
+/**
+ * The components that need no driver: in-process endpoints, error-handling and flow-control middlewares, and state
+ * stores.
+ */
 export default definePlugin({
   name: "@mqb/standard",
   apiVersion: API_VERSION,

@@ -1,8 +1,8 @@
 import type { ConfigSchema, JsonSchema } from "@mqb/core/plugin";
 
 /**
- * A configuration that may also be written as one bare text: `filter: "a > 1"` for `filter: { expression: "a > 1" }`.
- * Errors are those of the object's schema, so that they name the field.
+ * Allows a string in place of an object: `filter: "a > 1"` for `filter: { expression: "a > 1" }`. Errors come from the
+ * object schema, so they name the field.
  */
 export function withShorthand<C>(schema: ConfigSchema<C>, key: string, description: string): ConfigSchema<C> {
   const { validate, jsonSchema, vendor } = schema["~standard"];
@@ -24,7 +24,7 @@ export function withShorthand<C>(schema: ConfigSchema<C>, key: string, descripti
   };
 }
 
-/** What is said of the field holds for the bare text too, and what is said of the object for both. */
+/** The shorthand inherits the annotations of the field and of the object. */
 function marksOf(schema: unknown): Record<string, unknown> {
   return Object.fromEntries(Object.entries(schema ?? {}).filter(([name]) => name.startsWith("x-mqb-")));
 }

@@ -3,34 +3,33 @@ import type { Clock } from "@mqb/core/plugin";
 const EVERY_MS = 10_000;
 
 /**
- * Something that happens to messages and is worth a line in the log: told at once, and then at most every ten seconds with
- * the sum of what has come since, so that a flood of it does not hide everything else.
+ * Rate-limits a log line: reports the first event immediately, then the accumulated count at most every ten seconds.
  */
 export class Summed<T> {
   private readonly clock: Clock;
-  private readonly tell: (count: number, first: T) => void;
+  private readonly report: (count: number, first: T) => void;
   private waiting: { count: number; readonly first: T } | undefined;
   private quietUntil = Number.NEGATIVE_INFINITY;
 
-  /** `tell` gets how many messages it were, and what the first of them met. */
-  constructor(clock: Clock, tell: (count: number, first: T) => void) {
+  /** `report` receives the number of messages and the first event. */
+  constructor(clock: Clock, report: (count: number, first: T) => void) {
     this.clock = clock;
-    this.tell = tell;
+    this.report = report;
   }
 
-  /** Called at most once a batch. */
+  /** Called at most once per batch. */
   add(count: number, first: T): void {
     this.waiting ??= { count: 0, first };
     this.waiting.count += count;
     if (this.clock.monotonic() >= this.quietUntil) this.flush();
   }
 
-  /** Tells what has not been told. */
+  /** Reports the remaining count. */
   flush(): void {
     if (!this.waiting) return;
     const { count, first } = this.waiting;
     this.waiting = undefined;
     this.quietUntil = this.clock.monotonic() + EVERY_MS;
-    this.tell(count, first);
+    this.report(count, first);
   }
 }

@@ -1,6 +1,6 @@
-/** A queue that is also put back to at its front; every operation takes constant time. */
+/** A double-ended queue with constant-time operations. */
 export class Deque<T> {
-  /** Put back; the last one is the first of the queue. */
+  /** Prepended values, in reverse order. */
   private readonly front: T[] = [];
   private back: T[] = [];
   private head = 0;
@@ -38,7 +38,7 @@ export class Deque<T> {
     return value;
   }
 
-  /** Everything, in order; the queue is empty then. */
+  /** Removes and returns all values in order. */
   drain(): T[] {
     const all = [...this.front.reverse(), ...this.back.slice(this.head)];
     this.front.length = 0;

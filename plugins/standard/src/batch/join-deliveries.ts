@@ -4,7 +4,7 @@ import { joinBatches } from "./join.ts";
 
 const NOTHING = batchOf([]);
 
-/** Deliveries of one source as one. They are committed one after another, in the order of receipt. */
+/** Merges deliveries of one source. They are committed sequentially, in receive order. */
 export function joinDeliveries(parts: readonly Delivery[]): Delivery {
   if (parts.length === 1) return parts[0]!;
   const filled = parts.map((part) => part.batch).filter((batch) => batch.length > 0);

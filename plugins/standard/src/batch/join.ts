@@ -2,22 +2,21 @@ import { asBuffer, batchOf, type Message, type MessageBatch, type MessageId, typ
 import { type Slab, slabBatch } from "@mqb/core/unstable";
 
 /**
- * The batches one after another, as one batch. Batches that all lie in slabs are copied into one slab, so that a sink
- * still writes them with one call and the large buffers that they were cut from are not kept. Others are only strung
- * together: no message is touched.
+ * Concatenates batches. Slab-backed batches are copied into one slab, which lets a sink write them in one call and
+ * frees their large source buffers. Other batches are linked without copying.
  */
 export function joinBatches(parts: readonly MessageBatch[]): MessageBatch {
   if (parts.length === 1) return parts[0]!;
   const slabs = parts.map((part) => part.unsafeSlab);
-  const places = new Places(parts);
-  return slabs.every((slab) => slab !== undefined) ? joinSlabs(slabs, places) : new JoinedBatch(places);
+  const partIndex = new PartIndex(parts);
+  return slabs.every((slab) => slab !== undefined) ? joinSlabs(slabs, partIndex) : new JoinedBatch(partIndex);
 }
 
-/** Where in the parts a position of the whole lies. Remembers the last part, since positions mostly go up. */
-class Places {
+/** Maps an index of the joined batch to its part. Caches the last part, because access is mostly sequential. */
+class PartIndex {
   readonly parts: readonly MessageBatch[];
   readonly length: number;
-  /** First position of each part, and the length of the whole. */
+  /** The first index of each part, followed by the total length. */
   private readonly starts: Uint32Array;
   private part = 0;
 
@@ -44,33 +43,33 @@ const metadataAt = (part: MessageBatch, index: number): Metadata => part.metadat
 
 class JoinedBatch implements MessageBatch {
   readonly length: number;
-  private readonly places: Places;
+  private readonly partIndex: PartIndex;
   private bytes = -1;
 
-  constructor(places: Places) {
-    this.places = places;
-    this.length = places.length;
+  constructor(partIndex: PartIndex) {
+    this.partIndex = partIndex;
+    this.length = partIndex.length;
   }
 
   get byteLength(): number {
-    if (this.bytes < 0) this.bytes = this.places.parts.reduce((sum, part) => sum + part.byteLength, 0);
+    if (this.bytes < 0) this.bytes = this.partIndex.parts.reduce((sum, part) => sum + part.byteLength, 0);
     return this.bytes;
   }
 
   at(index: number): Message {
-    return this.places.read(index, messageAt);
+    return this.partIndex.read(index, messageAt);
   }
 
   payload(index: number): Uint8Array {
-    return this.places.read(index, payloadAt);
+    return this.partIndex.read(index, payloadAt);
   }
 
   id(index: number): MessageId {
-    return this.places.read(index, idAt);
+    return this.partIndex.read(index, idAt);
   }
 
   metadata(index: number): Metadata {
-    return this.places.read(index, metadataAt);
+    return this.partIndex.read(index, metadataAt);
   }
 
   select(indices: Uint32Array): MessageBatch {
@@ -80,18 +79,18 @@ class JoinedBatch implements MessageBatch {
   }
 
   *[Symbol.iterator](): Iterator<Message> {
-    for (const part of this.places.parts) yield* part;
+    for (const part of this.partIndex.parts) yield* part;
   }
 }
 
-function joinSlabs(slabs: readonly Slab[], places: Places): MessageBatch {
+function joinSlabs(slabs: readonly Slab[], partIndex: PartIndex): MessageBatch {
   const terminator = commonTerminator(slabs);
   const gap = terminator?.length ?? 0;
   let size = 0;
-  for (const part of places.parts) size += part.byteLength + part.length * gap;
+  for (const part of partIndex.parts) size += part.byteLength + part.length * gap;
   const bytes = Buffer.allocUnsafe(size);
-  const starts = new Uint32Array(places.length);
-  const ends = new Uint32Array(places.length);
+  const starts = new Uint32Array(partIndex.length);
+  const ends = new Uint32Array(partIndex.length);
   let at = 0;
   let n = 0;
   for (const slab of slabs) {
@@ -107,8 +106,8 @@ function joinSlabs(slabs: readonly Slab[], places: Places): MessageBatch {
   }
   const slab = { bytes, starts, ends };
   return slabBatch(terminator ? { ...slab, terminator } : slab, {
-    id: (index) => places.read(index, idAt),
-    metadata: (index) => places.read(index, metadataAt),
+    id: (index) => partIndex.read(index, idAt),
+    metadata: (index) => partIndex.read(index, metadataAt),
   });
 }
 

@@ -2,8 +2,8 @@ import { batchOf, Message, type MessageBatch, type Metadata } from "@mqb/core/pl
 import { fieldsFrom, slabBatch } from "@mqb/core/unstable";
 
 /**
- * The batch with other metadata where `change` gives some. Payloads and ids stay what they are. Of messages in a slab the
- * metadata is asked for when somebody reads it, once, and no message is made.
+ * Replaces the metadata of each message for which `change` returns a value. For slab-backed batches, `change` is called
+ * lazily, once per message.
  */
 export function withMetadata(batch: MessageBatch, change: (index: number) => Metadata | undefined): MessageBatch {
   if (!batch.unsafeSlab) return batchOf(Array.from(batch, (message, index) => changed(message, change(index))));

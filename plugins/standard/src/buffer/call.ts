@@ -5,19 +5,19 @@ type Outcomes = readonly Outcome[] | undefined;
 export interface CallSetup {
   readonly batch: MessageBatch;
   readonly signal: AbortSignal;
-  /** When it came, by the monotonic clock. */
+  /** Arrival time on the monotonic clock. */
   readonly since: number;
   readonly resolve: (outcomes: Outcomes) => void;
   readonly reject: (error: unknown) => void;
   readonly onAbort: () => void;
 }
 
-/** One caller of a `send`, waiting for the outcomes of its messages. Settled once; what comes later is ignored. */
+/** A pending `send` call. It settles once; later results are ignored. */
 export class Call {
   readonly batch: MessageBatch;
   readonly signal: AbortSignal;
   readonly since: number;
-  /** What an abort of the caller's signal does now. */
+  /** The current handler for an abort of the caller's signal. */
   onAbort: () => void;
   private readonly setup: CallSetup;
   private readonly aborted = (): void => this.onAbort();

@@ -1,22 +1,22 @@
 import type { Consumer, Delivery, InputCapabilities, MiddlewareContext } from "@mqb/core/plugin";
 import { wrapConsumer } from "@mqb/sdk";
-import { Ahead } from "../batch/ahead.ts";
+import { ReadAhead } from "../batch/read-ahead.ts";
 import { joinDeliveries } from "../batch/join-deliveries.ts";
 import { Pauses } from "../pause.ts";
 import type { BufferSettings } from "./definition.ts";
 
 type Context = Pick<MiddlewareContext<InputCapabilities>, "accounting" | "clock" | "below">;
 
-/** How long a source that has nothing for now is left alone. */
-const AGAIN_MS = 10;
+/** Poll interval for an idle source. */
+const POLL_MS = 10;
 
-/** Behind the first messages, waits for more. What a read gives that ends with the time still belongs to the batch. */
+/** Waits for more messages after the first ones. A read that completes at the deadline is included in the batch. */
 export function bufferedConsumer(inner: Consumer, settings: BufferSettings, context: Context): Consumer {
   const { accounting, clock, below } = context;
-  const ahead = new Ahead(inner, clock, below);
+  const ahead = new ReadAhead(inner, clock, below);
   const pauses = new Pauses(clock);
 
-  /** Adds to the parts what comes in time; with nothing more to come, ends early. */
+  /** Appends deliveries to `parts` until the deadline or the end of input. */
   const gather = async (parts: Delivery[], most: number, signal: AbortSignal): Promise<void> => {
     const until = clock.monotonic() + settings.max_delay_ms;
     let room = most - parts[0]!.batch.length;
@@ -30,7 +30,7 @@ export function bufferedConsumer(inner: Consumer, settings: BufferSettings, cont
       room -= next.batch.length;
       // The source is not idle if an inner middleware removed its messages.
       if (next.batch.length > 0 || accounting.source.reads !== reads) continue;
-      if (!(await pauses.wait(Math.min(AGAIN_MS, until - clock.monotonic()), signal))) break;
+      if (!(await pauses.wait(Math.min(POLL_MS, until - clock.monotonic()), signal))) break;
     }
   };
 
@@ -43,7 +43,7 @@ export function bufferedConsumer(inner: Consumer, settings: BufferSettings, cont
       try {
         await gather(parts, most, signal);
       } catch (error) {
-        // What is there already goes first; the route sees the error at its next read.
+        // Deliver the collected messages first; the next read reports the error.
         ahead.failNext(error);
       }
       return joinDeliveries(parts);

@@ -8,24 +8,24 @@ export const bufferSchema = z
   .strictObject({
     max_messages: integer(1).meta({
       description:
-        "Passes on what has come as soon as it is this many messages. A larger batch is not cut on an output.",
+        "Number of messages that triggers a flush. An output does not split a larger batch.",
       examples: [500],
     }),
     max_delay_ms: milliseconds().meta({
       description:
-        "Passes on what has come after this time at the latest. 0 adds no wait: on an output, what comes while a batch is under way leaves as the next one.",
+        "Maximum wait before a flush. With 0, an output only collects messages while the previous batch is in flight.",
       examples: [20],
       "x-mqb-waits": true,
     }),
   })
   .meta({
-    "x-mqb-one-worker": "batches may reach the destination in another order than they were read in",
+    "batches may reach the destination out of order": "batches may reach the destination in another order than they were read in",
     "x-mqb-order": [
       {
         side: "output",
         others: ["pack"],
         handles: "before",
-        otherwise: "each packed message holds what one send brings",
+        otherwise: "each packed message contains only the messages of one send",
       },
     ],
   });
@@ -34,7 +34,7 @@ export type BufferConfig = z.input<typeof bufferSchema>;
 export type BufferSettings = z.output<typeof bufferSchema>;
 
 export const buffer = defineMiddleware({
-  description: "Makes larger batches of small ones",
+  description: "Combines small batches into larger ones",
   schema: bufferSchema,
   preservesPayload: true,
   input: (inner, settings, context) => bufferedConsumer(inner, settings, context),

@@ -7,20 +7,20 @@ import type { BufferSettings } from "./definition.ts";
 type Outcomes = readonly Outcome[] | undefined;
 
 /**
- * Makes one batch of the sends that wait at the same time. One batch is under way at a time; each caller gets the outcomes of
- * its own messages. Bounded by its callers, since each waits for its answer.
+ * Combines concurrent sends into one batch, with one batch in flight at a time. Each caller receives the outcomes of
+ * its own messages. Memory is bounded because callers wait for their outcomes.
  */
 export class BufferedPublisher implements Publisher {
   private readonly inner: Publisher;
   private readonly settings: BufferSettings;
   private readonly clock: Clock;
-  /** In the order in which they came. */
+  /** In arrival order. */
   private waiting: Call[] = [];
   private messages = 0;
-  /** The batch that is under way. Never rejects. */
-  private underWay: Promise<void> | undefined;
-  /** What waits does not wait for company any more. */
-  private hurried = false;
+  /** The batch in flight. Never rejects. */
+  private inFlight: Promise<void> | undefined;
+  /** Whether waiting calls skip the remaining delay. */
+  private flushRequested = false;
   private disarm: (() => void) | undefined;
   private closed = false;
 
@@ -43,15 +43,15 @@ export class BufferedPublisher implements Publisher {
     });
   }
 
-  /** Nothing that waits now waits any longer. */
+  /** Sends all waiting calls without further delay. */
   async flush(): Promise<void> {
     const last = this.waiting.at(-1);
     while (last && this.waiting.includes(last)) {
-      this.hurried = true;
+      this.flushRequested = true;
       this.consider();
-      await this.underWay;
+      await this.inFlight;
     }
-    await this.underWay;
+    await this.inFlight;
     await this.inner.flush?.();
   }
 
@@ -70,23 +70,23 @@ export class BufferedPublisher implements Publisher {
 
   private consider(): void {
     const [oldest] = this.waiting;
-    if (this.underWay || !oldest) return;
+    if (this.inFlight || !oldest) return;
     const { max_messages: most, max_delay_ms: ms } = this.settings;
     const left = oldest.since + ms - this.clock.monotonic();
-    if (!this.hurried && left > 0 && this.messages < most) {
+    if (!this.flushRequested && left > 0 && this.messages < most) {
       this.disarm ??= this.clock.timer(left, () => {
         this.disarm = undefined;
         this.consider();
       });
       return;
     }
-    this.underWay = this.sendOne(this.take(most)).finally(() => {
-      this.underWay = undefined;
+    this.inFlight = this.sendOne(this.take(most)).finally(() => {
+      this.inFlight = undefined;
       this.consider();
     });
   }
 
-  /** Whole calls, up to so many messages but at least one of them. */
+  /** Takes complete calls up to the message limit, and at least one call. */
   private take(most: number): Call[] {
     let count = 0;
     let calls = 0;
@@ -97,7 +97,7 @@ export class BufferedPublisher implements Publisher {
     }
     const taken = this.waiting.splice(0, calls);
     this.messages -= count;
-    this.hurried = false;
+    this.flushRequested = false;
     this.noTimer();
     return taken;
   }
@@ -106,7 +106,7 @@ export class BufferedPublisher implements Publisher {
     const stop = new AbortController();
     for (const call of calls) {
       call.onAbort = () => {
-        // While others of the batch are waited for, only this one is given up.
+        // Abort the batch only when all of its callers have aborted.
         if (calls.every(({ signal }) => signal.aborted)) stop.abort(call.signal.reason);
         else call.fail(call.signal.reason);
       };

@@ -8,15 +8,15 @@ export const cookieJarSchema = z.strictObject({
     .string()
     .nullish()
     .meta({
-      description: "Jars with the same scope are one, wherever they stand. Without it each place has a jar of its own.",
+      description: "Jars with the same scope share their entries. By default, each middleware has its own jar.",
       examples: ["login-session"],
     }),
-  cookie_metadata_key: field(key, "cookie", { description: "Metadata key that cookies are sent under." }),
+  cookie_metadata_key: field(key, "Metadata key for outgoing cookies.", { description: "Metadata key that cookies are sent under." }),
   set_cookie_metadata_key: field(key, "set-cookie", {
-    description: "Metadata key that new cookies come under, one in each line.",
+    description: "Metadata key for incoming cookies, one per line.",
   }),
   capture_metadata_keys: field(z.array(key), [], {
-    description: "Further metadata whose values are kept.",
+    description: "Additional metadata keys whose values are stored.",
     examples: [["x-csrf-token"]],
   }),
   export_metadata_prefix: z
@@ -24,7 +24,7 @@ export const cookieJarSchema = z.strictObject({
     .nullish()
     .meta({
       description:
-        "Copies everything in the jar into the metadata: `<prefix>cookie.<name>` and `<prefix>value.<key>`. It travels on, also to a dlq.",
+        "Copies all entries into the metadata as `<prefix>cookie.<name>` and `<prefix>value.<key>`. They are forwarded with the message, including to a dlq.",
       examples: ["session."],
     }),
   inject_metadata: field(
@@ -32,12 +32,12 @@ export const cookieJarSchema = z.strictObject({
     {},
     {
       description:
-        "Metadata to set, and what to: `cookie.<name>` or `value.<key>` of the jar; a name alone is looked for as a value, then as a cookie. What a message has already stays.",
+        "Maps metadata keys to jar entries: `cookie.<name>` or `value.<key>`. A bare name matches a value, then a cookie. Existing metadata is not overwritten.",
       examples: [{ "x-csrf-token": "value.x-csrf-token" }],
     },
   ),
   max_cookies: field(integer(0), 256, {
-    description: "Most entries of a jar, kept values included; those that were set longest ago are dropped.",
+    description: "Maximum number of cookies and values; the oldest entries are evicted.",
   }),
 });
 

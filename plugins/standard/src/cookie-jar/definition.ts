@@ -6,7 +6,7 @@ import { Jar } from "./jar.ts";
 import { Session } from "./session.ts";
 
 export const cookieJar = defineMiddleware({
-  description: "Keeps cookies and other values of a session, and sends them along",
+  description: "Stores cookies and other session values and adds them to later messages",
   schema: cookieJarSchema,
   input(inner, settings, context) {
     const session = new Session(settings, jarOf(settings, context));
@@ -21,7 +21,7 @@ export const cookieJar = defineMiddleware({
   output(inner, settings, context) {
     const session = new Session(settings, jarOf(settings, context));
     return wrapPublisher(inner, {
-      // What is inside gets another batch.
+      // The inner publisher receives a different batch.
       unsafePrepareSend() {},
       async send(batch, signal) {
         const outcomes = await inner.send(session.pass(batch), signal);

@@ -2,7 +2,7 @@ import type { Clock } from "@mqb/core/plugin";
 
 const COOKIE = "cookie.";
 const VALUE = "value.";
-/** A name or value with one of these could become another header. */
+/** Control characters would allow header injection. */
 const CONTROL = /[\u0000-\u001f\u007f]/;
 
 interface Entry {
@@ -11,17 +11,17 @@ interface Entry {
   readonly expiresAt: number;
 }
 
-/** The cookies and values of one session, by `cookie.<name>` and `value.<key>`: neither can pose as the other. */
+/** The cookies and values of one session. The key prefixes `cookie.` and `value.` prevent collisions. */
 export class Jar {
   private readonly clock: Clock;
-  /** What was set longest ago comes first. */
+  /** Oldest entry first. */
   private readonly entries = new Map<string, Entry>();
 
   constructor(clock: Clock) {
     this.clock = clock;
   }
 
-  /** Takes a `set-cookie`, one cookie in each line. `Max-Age` of 0 or less deletes; `Expires` is not read. */
+  /** Stores `set-cookie` lines. A `Max-Age` of 0 or less deletes the cookie; `Expires` is ignored. */
   setCookies(lines: string, most: number): void {
     for (const line of lines.split("\n")) {
       const [pair = "", ...attributes] = line.split(";");
@@ -30,8 +30,8 @@ export class Jar {
     }
   }
 
-  /** Takes the cookies that a message was sent with. */
-  takeCookies(header: string, most: number): void {
+  /** Stores the cookies of a `cookie` header. */
+  storeCookies(header: string, most: number): void {
     for (const pair of header.split(";")) {
       const cookie = parsePair(pair);
       if (cookie) this.set(COOKIE + cookie.name, cookie.value, undefined, most);
@@ -51,7 +51,7 @@ export class Jar {
     return cookies.length > 0 ? cookies.join("; ") : undefined;
   }
 
-  /** By full name, or a value or cookie of that name. */
+  /** Looks up a prefixed name, or a value or cookie with that bare name. */
   find(name: string): string | undefined {
     const now = this.clock.now();
     for (const full of [name, VALUE + name, COOKIE + name]) {
@@ -89,7 +89,7 @@ function parsePair(text: string): { readonly name: string; readonly value: strin
   return name === "" || CONTROL.test(name) || CONTROL.test(value) ? undefined : { name, value };
 }
 
-/** Seconds; undefined when it is not given or no number. The last one counts. */
+/** Returns the last `Max-Age` in seconds, or undefined if it is missing or invalid. */
 function maxAge(attributes: readonly string[]): number | undefined {
   let seconds: number | undefined;
   for (const attribute of attributes) {

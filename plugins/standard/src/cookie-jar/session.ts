@@ -3,7 +3,7 @@ import { withMetadata } from "../batch/with-metadata.ts";
 import type { CookieJarSettings } from "./config.ts";
 import type { Jar } from "./jar.ts";
 
-/** What a jar does with the metadata that passes it. */
+/** Applies a jar to message metadata. */
 export class Session {
   private readonly settings: CookieJarSettings;
   private readonly jar: Jar;
@@ -13,20 +13,20 @@ export class Session {
     this.jar = jar;
   }
 
-  /** Takes what messages bring, one after another, and gives each what the jar holds by then. */
+  /** Processes messages in order: stores their cookies and values, then adds the jar's current entries. */
   pass(batch: MessageBatch): MessageBatch {
     let isChanged = false;
     const changed = new Array<Metadata | undefined>(batch.length);
     for (let i = 0; i < batch.length; i++) {
       const metadata = batch.metadata(i);
       this.take(metadata);
-      changed[i] = this.given(metadata);
+      changed[i] = this.enrich(metadata);
       isChanged ||= changed[i] !== undefined;
     }
     return isChanged ? withMetadata(batch, (index) => changed[index]) : batch;
   }
 
-  /** An answer: it brings cookies, and is given what `export_metadata_prefix` asks for. */
+  /** Stores the cookies of a reply and applies `export_metadata_prefix`. */
   answer(message: Message): Message {
     this.take(message.metadata);
     const exported = this.exported();
@@ -37,7 +37,7 @@ export class Session {
     if (metadata.size === 0) return;
     const { cookie_metadata_key, set_cookie_metadata_key, capture_metadata_keys, max_cookies: most } = this.settings;
     const sent = metadata.get(cookie_metadata_key);
-    if (sent !== undefined) this.jar.takeCookies(sent, most);
+    if (sent !== undefined) this.jar.storeCookies(sent, most);
     const set = metadata.get(set_cookie_metadata_key);
     if (set !== undefined) this.jar.setCookies(set, most);
     for (const key of capture_metadata_keys) {
@@ -46,8 +46,8 @@ export class Session {
     }
   }
 
-  /** The metadata with what the jar adds; undefined = nothing. */
-  private given(metadata: Metadata): Metadata | undefined {
+  /** Returns the metadata with the jar's entries added, or undefined if it is unchanged. */
+  private enrich(metadata: Metadata): Metadata | undefined {
     const added: (readonly [string, string])[] = this.exported();
     const cookies = this.jar.header();
     if (cookies !== undefined) added.push([this.settings.cookie_metadata_key, cookies]);

@@ -1,9 +1,9 @@
 import { ACCEPTED, isExhausted, kindOf, type Outcome } from "@mqb/core/plugin";
 
-/** What a route must heed first, of several errors for one message. */
+/** The most severe error determines the outcome of a message. */
 const SEVERITY = { permanent: 0, retryable: 1, connection: 2, end: 3, config: 4 };
 
-/** What became of a message by what became of it at each leg: it failed where one failed; else the first answer counts. */
+/** Combines the outcomes of one message across legs: it fails if any leg failed; otherwise the first reply wins. */
 export function combine(outcomes: readonly Outcome[]): Outcome {
   let failure: Outcome | undefined;
   let worst = -1;
@@ -15,8 +15,8 @@ export function combine(outcomes: readonly Outcome[]): Outcome {
   return failure ?? success(outcomes);
 }
 
-/** Whether a message that failed so may come again. */
-export function mayComeAgain(outcome: Outcome): boolean {
+/** Whether a message with this outcome may be redelivered. */
+export function mayBeRedelivered(outcome: Outcome): boolean {
   return (
     outcome.type === "failed" && (kindOf(outcome.error, "retryable") !== "permanent" || isExhausted(outcome.error))
   );

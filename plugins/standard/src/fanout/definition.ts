@@ -1,10 +1,10 @@
 import { defineEndpoint, type OpenContext } from "@mqb/core/plugin";
 import { combined } from "../structural/capabilities.ts";
-import { openAll } from "../structural/ends.ts";
+import { openAll } from "../structural/lifecycle.ts";
 import { probeNothing } from "../structural/probe.ts";
 import { fanoutSchema } from "./config.ts";
 import { FanoutPublisher } from "./publisher.ts";
-import { Taken } from "./taken.ts";
+import { AcceptedCache } from "./accepted-cache.ts";
 
 export const fanout = defineEndpoint({
   description: "Sends every message to each of several endpoints",
@@ -16,7 +16,7 @@ export const fanout = defineEndpoint({
     async open(legs, context) {
       const { route, clock, log } = context;
       const opened = await openAll(legs.map((leg, index) => context.openPublisher(leg, `[${index}]`)));
-      return new FanoutPublisher({ legs: opened, taken: takenIn(context), route, clock, log });
+      return new FanoutPublisher({ legs: opened, accepted: acceptedCache(context), route, clock, log });
     },
   },
   probe: probeNothing,
@@ -25,9 +25,9 @@ export const fanout = defineEndpoint({
 
 const TAKEN = "fanout taken";
 
-/** Outlives a reconnect of the route: that is when messages come again. */
-function takenIn({ session }: OpenContext): Taken {
-  const taken = (session.get(TAKEN) as Taken | undefined) ?? new Taken();
-  session.set(TAKEN, taken);
-  return taken;
+/** Survives reconnects, which cause redeliveries. */
+function acceptedCache({ session }: OpenContext): AcceptedCache {
+  const accepted = (session.get(TAKEN) as AcceptedCache | undefined) ?? new AcceptedCache();
+  session.set(TAKEN, accepted);
+  return accepted;
 }

@@ -8,23 +8,23 @@ import {
   type Publisher,
 } from "@mqb/core/plugin";
 import { redeliveryKey } from "../dlq/recent-letters.ts";
-import { closeAll, flushAll, statusOf } from "../structural/ends.ts";
+import { closeAll, flushAll, statusOf } from "../structural/lifecycle.ts";
 import { type Part, sendParts } from "../structural/send-parts.ts";
-import { combine, mayComeAgain } from "./combine.ts";
-import type { Legs, Taken } from "./taken.ts";
+import { combine, mayBeRedelivered } from "./combine.ts";
+import type { Legs, AcceptedCache } from "./accepted-cache.ts";
 
 export interface FanoutSetup {
   readonly legs: readonly Publisher[];
-  readonly taken: Taken;
+  readonly accepted: AcceptedCache;
   readonly route: string;
   readonly clock: Clock;
   readonly log: Logger;
 }
 
-/** Sends each batch to every leg at the same time; legs that have taken a message before do not get it again. */
+/** Sends each batch to all legs concurrently, skipping legs that already accepted a message. */
 export class FanoutPublisher implements Publisher {
   private readonly setup: FanoutSetup;
-  private severalAnswers = 0;
+  private multipleReplies = 0;
 
   constructor(setup: FanoutSetup) {
     this.setup = setup;
@@ -33,7 +33,7 @@ export class FanoutPublisher implements Publisher {
   async send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
     const { legs, clock } = this.setup;
     const known = this.recall(batch);
-    const wanted = legs.map((_, leg) => (known ? notTaken(known, leg) : undefined));
+    const wanted = legs.map((_, leg) => (known ? notAccepted(known, leg) : undefined));
     const parts = legs.flatMap((publisher, leg): Part[] => {
       const positions = wanted[leg];
       if (positions?.length === 0) return [];
@@ -67,30 +67,30 @@ export class FanoutPublisher implements Publisher {
     return statusOf("fanout", new Map(this.setup.legs.map((leg, index) => [`[${index}]`, leg])));
   }
 
-  /** What legs took of the messages before; undefined = nothing of any of them. */
+  /** Returns the earlier outcomes per message, or undefined if there are none. */
   private recall(batch: MessageBatch): (Legs | undefined)[] | undefined {
-    const { taken, clock } = this.setup;
-    if (taken.size === 0) return undefined;
-    taken.tidy(clock.monotonic());
+    const { accepted, clock } = this.setup;
+    if (accepted.size === 0) return undefined;
+    accepted.evict(clock.monotonic());
     const keys = Array.from({ length: batch.length }, (_, index) => redeliveryKey(batch, index));
-    const known = keys.map((key) => taken.get(key));
+    const known = keys.map((key) => accepted.get(key));
     if (known.every((one) => one === undefined)) return undefined;
-    // Only after all were looked up: a batch may hold messages that cannot be told apart.
+    // Evict after all lookups, because a batch may contain identical messages.
     known.forEach((one, index) => {
-      if (one) taken.forget(keys[index]!);
+      if (one) accepted.forget(keys[index]!);
     });
     return known;
   }
 
   private conclude(batch: MessageBatch, byLeg: readonly (readonly Outcome[] | undefined)[]): readonly Outcome[] {
-    const { taken, clock } = this.setup;
+    const { accepted, clock } = this.setup;
     let ignored = 0;
     const outcomes = Array.from({ length: batch.length }, (_, index) => {
       const legs = byLeg.map((one) => one?.[index] ?? ACCEPTED);
       const outcome = combine(legs);
-      if (mayComeAgain(outcome)) {
+      if (mayBeRedelivered(outcome)) {
         const had = legs.map((one) => (one.type === "failed" ? undefined : one));
-        if (had.some((one) => one !== undefined)) taken.remember(redeliveryKey(batch, index), had, clock.monotonic());
+        if (had.some((one) => one !== undefined)) accepted.remember(redeliveryKey(batch, index), had, clock.monotonic());
       } else if (legs.filter((one) => one.type === "replied").length > 1) ignored++;
       return outcome;
     });
@@ -100,14 +100,14 @@ export class FanoutPublisher implements Publisher {
 
   private sayIgnored(count: number): void {
     const { log, route } = this.setup;
-    const level = this.severalAnswers === 0 ? "warn" : "debug";
-    this.severalAnswers += count;
-    log[level](`several legs of the fanout answered ${count} message(s): only the first answer counts`, { route });
+    const level = this.multipleReplies === 0 ? "warn" : "debug";
+    this.multipleReplies += count;
+    log[level](`several legs of the fanout replied to ${count} message(s): only the first reply is used`, { route });
   }
 }
 
-/** The positions of the messages that this leg has not taken; undefined = it has taken none. */
-function notTaken(known: readonly (Legs | undefined)[], leg: number): Uint32Array | undefined {
+/** Returns the indices that this leg has not accepted, or undefined if it has accepted none. */
+function notAccepted(known: readonly (Legs | undefined)[], leg: number): Uint32Array | undefined {
   const positions: number[] = [];
   known.forEach((one, index) => {
     if (one?.[leg] === undefined) positions.push(index);

@@ -13,7 +13,7 @@ const filterObject = z
       }),
     on_error: field(z.enum(["fail", "drop"]), "fail", {
       description:
-        "A message that the expression cannot be evaluated for: `fail` stops the route, `drop` drops the message with a warning.",
+        "Action when the expression cannot be evaluated: `fail` stops the route, `drop` drops the message with a warning.",
     }),
   })
   .meta({
@@ -22,14 +22,14 @@ const filterObject = z
         side: "output",
         others: ["encryption", "compression", "pack"],
         handles: "before",
-        otherwise: "an expression with fields of the payload gets what that makes of it",
+        otherwise: "an expression that reads payload fields sees the encoded payload",
         level: "note",
       },
       {
         side: "input",
         others: ["encryption", "compression", "unpack"],
         handles: "after",
-        otherwise: "an expression with fields of the payload gets what is not yet taken apart",
+        otherwise: "an expression that reads payload fields sees the payload before it is decoded",
         level: "note",
       },
     ],
@@ -37,6 +37,6 @@ const filterObject = z
 
 export const filterSchema = withShorthand(filterObject, "expression", "the expression alone");
 
-/** A filter as written: the expression alone, or with what to do about errors. */
+/** Filter configuration: an expression, or an object with options. */
 export type FilterConfig = string | z.input<typeof filterObject>;
 export type FilterSettings = z.output<typeof filterObject>;

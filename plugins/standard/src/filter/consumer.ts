@@ -11,31 +11,30 @@ import {
 } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
 import { wrapConsumer } from "@mqb/sdk";
-import { Ahead } from "../batch/ahead.ts";
+import { ReadAhead } from "../batch/read-ahead.ts";
 import { joinDeliveries } from "../batch/join-deliveries.ts";
-import type { Sieve } from "./sieve.ts";
+import type { MessageFilter } from "./message-filter.ts";
 
 export type FilterContext = Pick<MiddlewareContext<InputCapabilities>, "accounting" | "clock" | "below" | "draining">;
 
-/** A batch that is filled to this share is full enough: the last gaps would be filled message by message. */
+/** Refilling stops at this ratio, because the remainder would take many small reads. */
 const FULL_ENOUGH = 3 / 4;
-/** Payload bytes that are read at most to fill one batch again. */
+/** Maximum payload bytes read to refill one batch. */
 const REFILL_BYTES = 8 * 1024 * 1024;
-/** How long a source is waited for to fill a batch again. */
+/** Maximum wait for a refill. */
 const REFILL_WAIT_MS = 10;
 
 /**
- * Takes the messages out that the sieve does not keep. When that leaves a hole in a full batch, more is read to fill it; a
- * batch that the source did not fill itself, or that it would not take back, is passed on as it is. An emptied batch is
- * passed on too, to be committed.
+ * Removes messages that do not match. A batch that was full is refilled if the source redelivers durably. An emptied
+ * batch is still returned, so that it is committed.
  */
-export function filterConsumer(inner: Consumer, sieve: Sieve, context: FilterContext): Consumer {
+export function filterConsumer(inner: Consumer, matcher: MessageFilter, context: FilterContext): Consumer {
   const { accounting, clock, below } = context;
-  const ahead = new Ahead(inner, clock, below);
+  const ahead = new ReadAhead(inner, clock, below);
 
-  const sift = (delivery: Delivery): Part => {
+  const applyFilter = (delivery: Delivery): Part => {
     const { batch } = delivery;
-    const { kept, rejected = [] } = batch.length > 0 ? sieve.keep(batch) : {};
+    const { kept, rejected = [] } = batch.length > 0 ? matcher.keep(batch) : {};
     if (!kept) return { delivery, batch, kept };
     const [first] = rejected;
     if (first) accounting.reject(rejected.length, batch.id(first.index), first.error, { log: false, tolerated: true });
@@ -54,9 +53,9 @@ export function filterConsumer(inner: Consumer, sieve: Sieve, context: FilterCon
       try {
         next = await ahead.within(REFILL_WAIT_MS, asked, signal);
         if (!next) break;
-        part = sift(next);
+        part = applyFilter(next);
       } catch (error) {
-        // What is there already goes first; the route sees it at the next read.
+        // Deliver the collected messages first; the next read reports the error.
         ahead.failNext(error);
         break;
       }
@@ -70,26 +69,26 @@ export function filterConsumer(inner: Consumer, sieve: Sieve, context: FilterCon
 
   return wrapConsumer(inner, {
     async receive(max, signal) {
-      const part = sift(await ahead.receive(max, signal));
+      const part = applyFilter(await ahead.receive(max, signal));
       if (!part.kept) return part.delivery;
       if (part.batch.length === 0) return emptied(part.delivery);
-      // What is read ahead at a stop goes back to the source; one that takes nothing back is not read ahead.
+      // Reading ahead is safe only if the source redelivers after a stop.
       const refills = below.redelivery === "durable" && part.delivery.batch.length === max;
       return joined(refills ? await refill(part, max, signal) : [part]);
     },
     close() {
       ahead.close();
-      if (context.draining) sieve.end();
+      if (context.draining) matcher.end();
       return inner.close();
     },
   });
 }
 
-/** A delivery of the source, with what is left of it. */
+/** A delivery and the indices of its matching messages. */
 interface Part {
   readonly delivery: Delivery;
   readonly batch: MessageBatch;
-  /** Undefined = everything. */
+  /** Undefined keeps all messages. */
   readonly kept: Uint32Array | undefined;
 }
 

@@ -3,21 +3,21 @@ import type {} from "@mqb/core/unstable";
 import { type FilterSettings, filterSchema } from "./config.ts";
 import { filterConsumer } from "./consumer.ts";
 import { filterPublisher } from "./publisher.ts";
-import { Sieve } from "./sieve.ts";
+import { MessageFilter } from "./message-filter.ts";
 
 export const filter = defineMiddleware({
   description: "Keeps only the messages for which an expression is true",
   schema: filterSchema,
   preservesPayload: true,
   unsafeBufferReuse: true,
-  input: (inner, settings, context) => filterConsumer(inner, sieve(settings, context), context),
-  output: (inner, settings, context) => filterPublisher(inner, sieve(settings, context), context.draining),
+  input: (inner, settings, context) => filterConsumer(inner, matcher(settings, context), context),
+  output: (inner, settings, context) => filterPublisher(inner, matcher(settings, context), context.draining),
   check(settings, context) {
     context.expressions().predicate(settings.expression);
     return [];
   },
 });
 
-function sieve(settings: FilterSettings, context: OpenContext): Sieve {
-  return new Sieve(settings, context.expressions(), context.log, context.route, context.draining);
+function matcher(settings: FilterSettings, context: OpenContext): MessageFilter {
+  return new MessageFilter(settings, context.expressions(), context.log, context.route, context.draining);
 }

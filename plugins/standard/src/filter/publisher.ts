@@ -1,24 +1,24 @@
 import { ACCEPTED, FILTERED, type MessageBatch, type Outcome, type Publisher, scatter } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
 import { wrapPublisher } from "@mqb/sdk";
-import type { Sieve, Sifted } from "./sieve.ts";
+import type { MessageFilter, FilterResult } from "./message-filter.ts";
 
-/** What is left of a batch, or why that cannot be said. */
-type Prepared = Partial<Sifted> & { readonly failure?: { readonly error: unknown } };
+/** The filter result for a batch, or the evaluation error. */
+type Prepared = Partial<FilterResult> & { readonly failure?: { readonly error: unknown } };
 
-/** Sends only the messages that the sieve keeps; the others are settled as filtered. `draining`: the close is the end of all. */
-export function filterPublisher(inner: Publisher, sieve: Sieve, draining: boolean): Publisher {
-  /** Batches that wait for their turn. */
+/** Sends matching messages and settles the others as filtered. With `draining`, closing marks the end of input. */
+export function filterPublisher(inner: Publisher, matcher: MessageFilter, draining: boolean): Publisher {
+  /** Results for prepared batches that are not sent yet. */
   const ahead = new WeakMap<MessageBatch, Prepared>();
   return wrapPublisher(inner, {
     unsafePrepareSend(batch) {
-      const sifted = sift(sieve, batch);
-      ahead.set(batch, sifted);
-      if (!sifted.kept && !sifted.failure) inner.unsafePrepareSend?.(batch);
+      const filterResult = applyFilter(matcher, batch);
+      ahead.set(batch, filterResult);
+      if (!filterResult.kept && !filterResult.failure) inner.unsafePrepareSend?.(batch);
     },
     async send(batch, signal) {
-      const { kept, rejected = [], failure } = ahead.get(batch) ?? sift(sieve, batch);
-      // Sent once more, it is sifted once more.
+      const { kept, rejected = [], failure } = ahead.get(batch) ?? applyFilter(matcher, batch);
+      // A retry evaluates the filter again.
       ahead.delete(batch);
       if (failure) throw failure.error;
       if (!kept) return inner.send(batch, signal);
@@ -28,15 +28,15 @@ export function filterPublisher(inner: Publisher, sieve: Sieve, draining: boolea
       return all;
     },
     close() {
-      if (draining) sieve.end();
+      if (draining) matcher.end();
       return inner.close();
     },
   });
 }
 
-function sift(sieve: Sieve, batch: MessageBatch): Prepared {
+function applyFilter(matcher: MessageFilter, batch: MessageBatch): Prepared {
   try {
-    return sieve.keep(batch);
+    return matcher.keep(batch);
   } catch (error) {
     return { failure: { error } };
   }

@@ -9,7 +9,7 @@ const WARNED = "id warned";
 
 type Context = Pick<OpenContext, "log" | "route" | "session">;
 
-/** Sets the metadata `mqb.id` of each message that has every value of the template. */
+/** Sets the metadata `mqb.id` on each message for which all template values exist. */
 export function idConsumer(inner: Consumer, template: Template, context: Context): Consumer {
   return wrapConsumer(inner, {
     async receive(max, signal) {
@@ -30,10 +30,7 @@ export function idConsumer(inner: Consumer, template: Template, context: Context
   });
 }
 
-/**
- * Gives the id of a message by its position; undefined = no message has one. Where it is the same whenever it is made,
- * that is when somebody asks.
- */
+/** Returns a function from index to id, or undefined if no message has an id. Deterministic ids are rendered lazily. */
 function idsOf(
   batch: MessageBatch,
   template: Template,
@@ -46,14 +43,14 @@ function idsOf(
     if (ids) ids[i] = template.resolve(batch, i);
     if (ids ? ids[i] === undefined : !template.resolves(batch, i)) without += 1;
   }
-  if (without > 0) tell(without, context);
+  if (without > 0) warnMissing(without, context);
   if (without === batch.length) return undefined;
   return (index) => (ids ? ids[index] : template.resolve(batch, index));
 }
 
-/** A warning once per route, since most sources bring such messages again and again. */
-function tell(count: number, { log, route, session }: Context): void {
-  const text = `${count} message(s) got no ${KEY}: a value of its template is not there`;
+/** Warns once per route, because such messages usually recur. */
+function warnMissing(count: number, { log, route, session }: Context): void {
+  const text = `${count} message(s) got no ${KEY}: a template value is missing`;
   if (session.has(WARNED)) log.debug(text, { route });
   else log.warn(text, { route });
   session.set(WARNED, true);

@@ -6,7 +6,7 @@ import { errors } from "../errors.ts";
 import { idConsumer } from "./consumer.ts";
 
 export const idSchema = z.string({ error: "expected a string, the template of the id" }).meta({
-  description: "Template of the id; a message for which one of its values is not there gets none.",
+  description: "Template for the id. A message that lacks one of its values gets no id.",
   examples: ["${payload:order_id}", "${metadata:tenant}/${payload:id}"],
   "x-mqb-template": true,
   "x-mqb-sets": ["mqb.id"],
@@ -16,7 +16,7 @@ export type IdConfig = z.input<typeof idSchema>;
 
 export const id = defineMiddleware({
   description:
-    "Gives messages an identity of their own, which is the same whenever they are read: the metadata `mqb.id`",
+    "Sets the metadata `mqb.id` to an id that is stable across redeliveries",
   schema: idSchema,
   preservesPayload: true,
   unsafeBufferReuse: true,
@@ -24,7 +24,7 @@ export const id = defineMiddleware({
   check,
 });
 
-/** Throws a `config` error for a template that cannot be an id. */
+/** @throws A `config` error if the template is not valid for ids. */
 function templateOf(text: string, clock: Clock): Template {
   const template = new Template(text, { clock, env: process.env, counter: { next: 0 } });
   if (template.constant !== undefined) throw errors.ID_CONSTANT({ template: text });
@@ -38,8 +38,8 @@ function check(text: string, _: CheckContext): Diagnostic[] {
       level: "warning",
       path: [],
       code: "MQB_STANDARD_ID_NEW_EACH_TIME",
-      message: `the template "${text}" gives a message another id each time it is read`,
-      hint: "make the id of values of the message only: `payload`, `metadata`, `message`",
+      message: `the template "${text}" produces a different id each time a message is read`,
+      hint: "use only `payload`, `metadata` and `message` tokens",
     },
   ];
 }

@@ -12,13 +12,13 @@ import { type Pace, rest } from "./pace.ts";
 type Context = Pick<MiddlewareContext<InputCapabilities>, "clock" | "draining" | "below">;
 
 /**
- * Receives in small groups, each when those before it have had their time. A drain reads first and
- * waits afterwards, so that reporting the end of input is not delayed.
+ * Receives small batches at the configured rate. A drain reads first and waits afterwards, so that reporting the end of
+ * input is not delayed.
  */
 export function limitedConsumer(inner: Consumer, pace: Pace, { clock, draining, below }: Context): Consumer {
   const pauses = new Pauses(clock);
   const redelivers = below.redelivery !== "none";
-  /** What was not waited for to the end. */
+  /** A delivery whose wait was interrupted. */
   let held: { readonly delivery: Delivery; readonly at: number } | undefined;
 
   const paced = async (max: number, signal: AbortSignal): Promise<Delivery> => {
@@ -38,7 +38,7 @@ export function limitedConsumer(inner: Consumer, pace: Pace, { clock, draining, 
     }
     const { delivery, at } = held;
     const waited = await rest(pauses, at - clock.monotonic(), signal);
-    // Kept for the next call, or returned to the source at the close; the pause is not the end of the source.
+    // The delivery is held for the next call, or returned to the source on close.
     if (!waited && redelivers) return NOTHING;
     held = undefined;
     return delivery;

@@ -9,7 +9,7 @@ export const limiterSchema = z.strictObject({
     .number({ error: "expected a number > 0" })
     .gt(0, { error: ({ input }) => `expected a number > 0, not ${String(input)}` })
     .meta({
-      description: "How many messages pass in a second, on average and as near as possible.",
+      description: "Average number of messages per second.",
       examples: [250, 0.5],
     }),
 });
@@ -17,14 +17,14 @@ export const limiterSchema = z.strictObject({
 export type LimiterConfig = z.input<typeof limiterSchema>;
 
 export const limiter = defineMiddleware({
-  description: "Lets messages pass at a given rate",
+  description: "Limits the message rate",
   schema: limiterSchema,
   preservesPayload: true,
   input: (inner, settings, context) => limitedConsumer(inner, paceOf(settings.messages_per_second, context), context),
   output: (inner, settings, context) => limitedPublisher(inner, paceOf(settings.messages_per_second, context), context),
 });
 
-/** Goes on after a reconnect, which would let a burst pass otherwise. */
+/** Survives reconnects, which would otherwise allow a burst. */
 function paceOf(perSecond: number, { session, clock }: OpenContext): Pace {
   const before = session.get("pace") as Pace | undefined;
   if (before) return before;

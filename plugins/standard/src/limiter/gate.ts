@@ -7,10 +7,7 @@ interface Waiting {
   readonly settle: (passes: boolean) => void;
 }
 
-/**
- * Lets callers pass in the order in which they came, each when those before it have had their time. One that gives up leaves
- * no gap: its time goes to the next.
- */
+/** Admits callers in arrival order at the configured rate. The slot of an aborted caller goes to the next one. */
 export class Gate {
   private readonly pace: Pace;
   private readonly clock: Clock;
@@ -22,7 +19,7 @@ export class Gate {
     this.clock = clock;
   }
 
-  /** Resolves `true` when so many messages may pass, `false` when the signal aborts or the gate is closed before that. */
+  /** Resolves to `true` when `count` messages are admitted, or to `false` on abort or close. */
   pass(count: number, signal: AbortSignal): Promise<boolean> {
     if (signal.aborted) return Promise.resolve(false);
     return new Promise((resolve) => {

@@ -2,10 +2,10 @@ import type { Clock } from "@mqb/core/plugin";
 import { MAX_TIMER_MS } from "@mqb/sdk";
 import type { Pauses } from "../pause.ts";
 
-/** How much may be made up for when something came late; a timer is never exact. */
+/** Maximum catch-up after a late timer. */
 const SLACK_MS = 50;
 
-/** When the next messages may pass. Many of them take as long as one after another. */
+/** Tracks when the next messages are admitted. The cost of a batch is proportional to its length. */
 export class Pace {
   private readonly msEach: number;
   private readonly clock: Clock;
@@ -17,12 +17,12 @@ export class Pace {
     this.next = clock.monotonic();
   }
 
-  /** Milliseconds until something may pass; 0 or less = now. */
+  /** Milliseconds until the next admission; 0 or less if it is due. */
   get wait(): number {
     return this.next - this.clock.monotonic();
   }
 
-  /** These messages pass; returns how long they have to wait before. */
+  /** Reserves time for `count` messages and returns their delay. */
   take(count: number): number {
     const now = this.clock.monotonic();
     const at = Math.max(now - SLACK_MS, this.next);
@@ -30,13 +30,13 @@ export class Pace {
     return at - now;
   }
 
-  /** How many messages are asked for at most, so that they come in small groups: those of a quarter of a second. */
+  /** Maximum batch size to request: a quarter of a second's worth of messages. */
   get group(): number {
     return Math.max(1, Math.ceil(250 / this.msEach));
   }
 }
 
-/** Waits for as long as it takes; false = ended early. Less than a millisecond is not waited for. */
+/** Waits `ms`, skipping delays below one millisecond. Returns false if interrupted. */
 export async function rest(pauses: Pauses, ms: number, signal: AbortSignal): Promise<boolean> {
   for (let left = ms; left >= 1; left -= MAX_TIMER_MS) {
     if (!(await pauses.wait(Math.min(left, MAX_TIMER_MS), signal))) return false;

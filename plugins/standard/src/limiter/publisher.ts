@@ -4,7 +4,7 @@ import { errors } from "../errors.ts";
 import { Gate } from "./gate.ts";
 import type { Pace } from "./pace.ts";
 
-/** Sends batches as they are, each when those before it have had their time. */
+/** Sends batches unchanged, at the configured rate. */
 export function limitedPublisher(inner: Publisher, pace: Pace, { clock }: Pick<OpenContext, "clock">): Publisher {
   const gate = new Gate(pace, clock);
   return wrapPublisher(inner, {

@@ -1,13 +1,15 @@
 import { literalsOf } from "@mqb/sdk";
 import { IPC_SCHEMES, type IpcAddress, parseIpc } from "./ipc/address.ts";
 
-/** What the `topic` of a memory endpoint stands for: an in-process topic, a place between processes, or why it is refused. */
+/** A parsed `topic`: an in-process topic, an IPC address, or a validation error. */
 export type Address =
   | { readonly topic: string; readonly ipc?: undefined }
   | { readonly topic: string; readonly ipc: IpcAddress }
   | { readonly refused: string };
 
-/** `orders` and `memory://orders` are the same in-process topic; `ipc://`, `unix://`, `pipe://` lead to other processes. */
+/**
+ * `orders` and `memory://orders` are the same in-process topic; `ipc://`, `unix://` and `pipe://` are IPC addresses.
+ */
 export function parseAddress(text: string, platform?: NodeJS.Platform): Address {
   const url = /^([a-z][a-z0-9+.-]*):\/\/(.*)$/is.exec(text);
   const isIpc = IPC_SCHEMES.includes(url?.[1]?.toLowerCase() ?? "");

@@ -1,2 +1,2 @@
-/** Slots of a topic whose capacity nobody gives. */
+/** Default topic capacity, in batches. */
 export const DEFAULT_CAPACITY = 100;

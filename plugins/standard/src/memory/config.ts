@@ -9,26 +9,26 @@ export const memorySchema = z
   .strictObject({
     topic: name.meta({
       description:
-        "Name of the topic; routes of one bridge that name the same topic meet there. `ipc://NAME`, `ipc:///PATH`, `unix:///PATH` and, on Windows, `pipe://NAME` lead to other processes. Needed, unless `url` is given. An output accepts a template for an in-process topic.",
+        "Topic name, shared by the routes of one bridge. `ipc://NAME`, `ipc:///PATH`, `unix:///PATH` and, on Windows, `pipe://NAME` connect processes. Required unless `url` is set. An output accepts a template for an in-process topic.",
       "x-mqb-template": true,
       examples: ["orders", "memory://orders", "ipc:///run/app/orders.sock"],
     }),
-    url: name.meta({ description: "Another spelling of `topic`.", "x-mqb-template": true }),
+    url: name.meta({ description: "Alias of `topic`.", "x-mqb-template": true }),
     capacity: integer(1).nullish().meta({
       default: DEFAULT_CAPACITY,
       description:
-        "Slots of the topic; a slot holds one batch. A full topic makes the sender wait. The largest one that a side of the topic gives counts. Between processes: batches that the input reads ahead, at most.",
+        "Topic capacity in batches; a full topic blocks the sender. The largest value among the topic's endpoints applies. For IPC, the maximum number of batches that the input reads ahead.",
     }),
     subscribe_mode: field(z.boolean(), false, {
-      description: "Every input of the topic gets every message, instead of sharing them.",
+      description: "Delivers every message to every input of the topic, instead of to one of them.",
     }),
     request_reply: field(z.boolean(), false, {
-      description: "Output: each message waits for its answer, which is paired by `correlation_id`.",
+      description: "Output: wait for a reply to each message, matched by `correlation_id`.",
     }),
-    request_timeout_ms: field(milliseconds(1), 30_000, { description: "Output: longest wait for an answer." }),
+    request_timeout_ms: field(milliseconds(1), 30_000, { description: "Output: reply timeout." }),
     enable_nack: z.boolean().nullish().meta({
       description:
-        "Input: messages that fail, or are not settled when the input closes, go back to the topic. Without it they are lost. [`true` between processes, else `false`]",
+        "Input: requeue messages that fail or are unsettled when the input closes; otherwise they are lost. Default: `true` for IPC, otherwise `false`.",
     }),
   })
   .meta({ "x-mqb-source": { named: ["topic"], alike: ["subscribe_mode"] } })
@@ -38,7 +38,7 @@ export const memorySchema = z
       return z.NEVER;
     };
     const at = topic == null && url != null ? "url" : "topic";
-    if (topic != null && url != null) return refuse("url", "`url` is another spelling of `topic`: give one of them");
+    if (topic != null && url != null) return refuse("url", "`url` is an alias of `topic`: set only one of them");
     const written = topic ?? url;
     if (written == null) return refuse("topic", "a memory endpoint needs a `topic`");
     const address = parseAddress(written);
@@ -52,6 +52,6 @@ export const memorySchema = z
     };
   });
 
-/** A memory endpoint as written. */
+/** Memory endpoint configuration. */
 export type MemoryConfig = z.input<typeof memorySchema>;
 export type MemorySettings = z.output<typeof memorySchema>;

@@ -5,26 +5,26 @@ import type { Lane, Slot, Waiter } from "./lane.ts";
 import { CORRELATION_ID } from "./replies.ts";
 import type { Topic } from "./topic.ts";
 
-/** After this many returns in a row a message goes behind the others, so that it cannot hold them up for ever. */
+/** After this many consecutive nacks, a message is requeued at the back so that it cannot block the others. */
 const RETURNS_TO_FRONT = 3;
 
 export interface MemoryConsumerSettings {
   readonly enableNack: boolean;
   readonly route: string;
   readonly log: Logger;
-  /** Called for each answer that nobody waits for [says so at debug level]. */
-  readonly unanswered?: () => void;
+  /** Called for each reply without a pending request. Default: log at debug level. */
+  readonly onUnmatchedReply?: () => void;
 }
 
-/** What a consumer needs to know of the topic that its lane belongs to. */
+/** The part of a topic that a consumer uses. */
 export type ReadTopic = Pick<Topic, "name" | "capacity" | "replies" | "readers"> & { readonly mode: string };
 
-/** Reads a topic. A batch travels as it was sent; only one that is larger than asked for is cut. */
+/** Reads a topic. Batches are delivered as sent, and split only if they exceed the requested size. */
 export class MemoryConsumer implements Consumer, Waiter {
   private readonly topic: ReadTopic;
   private readonly lane: Lane;
   private readonly settings: MemoryConsumerSettings;
-  /** Delivered and not settled, in order; kept only when they can go back. */
+  /** Unsettled deliveries in order; tracked only if they can be requeued. */
   private readonly outstanding: Set<MemoryDelivery> | undefined;
   private waiting: ((delivery: Delivery) => void) | undefined;
   private max = 0;
@@ -116,9 +116,9 @@ export class MemoryConsumer implements Consumer, Waiter {
     const request = batch.metadata(index);
     const waiting = this.topic.replies.settle(request);
     if (!waiting) {
-      const { log, route, unanswered } = this.settings;
-      if (unanswered) unanswered();
-      else log.debug(`nobody waits for an answer on the memory topic ${this.topic.name}`, { route });
+      const { log, route, onUnmatchedReply } = this.settings;
+      if (onUnmatchedReply) onUnmatchedReply();
+      else log.debug(`no request is waiting for a reply on the memory topic ${this.topic.name}`, { route });
       return;
     }
     const id = request.get(CORRELATION_ID)!;
@@ -129,7 +129,7 @@ export class MemoryConsumer implements Consumer, Waiter {
   private giveBack(batch: MessageBatch, returns: number, nacked: readonly number[]): void {
     const part = nacked.length === batch.length ? batch : batch.select(Uint32Array.from(nacked));
     const slot: Slot = { batch: part, from: 0, returns };
-    // Also after `close` this is the right place: whoever reads the topic next finds them there.
+    // Also correct after `close`: the topic's next consumer receives them.
     if (returns < RETURNS_TO_FRONT) this.lane.restore([slot]);
     else this.lane.append(slot);
   }
@@ -162,7 +162,7 @@ export class MemoryConsumer implements Consumer, Waiter {
     this.answer(NOTHING);
   }
 
-  /** A route passes the same signal again and again, so it is listened to once, not once per call. */
+  /** A route reuses its signal, so the listener is registered once instead of per call. */
   private watch(signal: AbortSignal | undefined): void {
     if (signal === this.signal) return;
     this.signal?.removeEventListener("abort", this.aborted);

@@ -21,12 +21,12 @@ import { Topic } from "./topic.ts";
 
 export const memory = defineEndpoint({
   description:
-    "A topic in the memory of the process, where the routes of one bridge meet; or a socket, where those of two processes do",
+    "An in-memory topic that connects routes, or a local socket that connects processes",
   schema: memorySchema,
   input: {
     capabilities: (config): InputCapabilities => ({
-      // What a subscriber has not settled is kept for its route's reconnects, not for a new start of the route. A
-      // publisher of another process is told of nothing: what a process had read is lost with it.
+      // A subscriber's unsettled messages survive a reconnect but not a route restart. IPC has no acks, so messages
+      // that a process has read are lost if it exits.
       redelivery: redeliveryOf(config),
       orderedCommit: false,
       replies: !config.ipc,
@@ -48,7 +48,7 @@ export const memory = defineEndpoint({
   },
   output: {
     capabilities: (config): OutputCapabilities => ({
-      // A socket takes what the consumer has not read yet, and may never read.
+      // The socket buffer accepts data that the consumer may never read.
       confirms: !config.ipc,
       replies: config.request_reply,
       ordered: false,
@@ -90,7 +90,7 @@ function topicOf(config: MemorySettings, context: OpenContext): Topic {
   return topic;
 }
 
-/** The subscription of this place in the route: a new one, or the one from before a reconnect. */
+/** Returns this endpoint's subscription, which survives reconnects. */
 function subscribe(topic: Topic, context: OpenContext): Subscriber {
   const key = `memory subscriber ${topic.name}`;
   const before = context.session.get(key) as Subscriber | undefined;
@@ -108,7 +108,7 @@ function subscribe(topic: Topic, context: OpenContext): Subscriber {
   return subscriber;
 }
 
-/** Whether messages that fail go back: between processes unless somebody says otherwise. */
+/** Whether failed messages are requeued. This is the default for IPC. */
 function redelivers({ ipc, enable_nack: nack }: MemorySettings): boolean {
   return nack ?? ipc !== undefined;
 }
@@ -122,7 +122,7 @@ function check(config: MemorySettings, { side }: CheckContext): Diagnostic[] {
       path: [name],
       code: "MQB_STANDARD_MEMORY_ONE_WAY",
       message: `"${name}" of a memory endpoint does not work between processes (${topic})`,
-      hint: "messages pass from publishers to one consumer, and nothing comes back; use a broker for more",
+      hint: "IPC is one-way, from publishers to one consumer; use a broker instead",
     }));
   }
   const other = side === "input" ? "output" : "input";

@@ -2,12 +2,11 @@ import { batchOf, type Delivery, type Disposition, type MessageBatch } from "@mq
 import type { MemoryConsumer } from "./consumer.ts";
 import type { Slot } from "./lane.ts";
 
-/** What a commit or a send returns that is done at once: one promise for all. */
+/** Shared result of commits and sends that complete synchronously. */
 export const DONE: Promise<undefined> = Promise.resolve(undefined);
 
 export const NOTHING: Delivery = { batch: batchOf([]), commit: () => DONE };
 
-/** A batch in the hands of a route. */
 export class MemoryDelivery implements Delivery {
   readonly batch: MessageBatch;
   readonly slot: Slot;

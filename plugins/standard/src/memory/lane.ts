@@ -1,33 +1,33 @@
 import type { MessageBatch } from "@mqb/core/plugin";
 
-/** A batch in a topic, from a position on: what was before is taken already. */
+/** A queued batch and the offset of its first undelivered message. */
 export interface Slot {
   readonly batch: MessageBatch;
   readonly from: number;
-  /** How often these messages were given back. */
+  /** How often these messages were requeued. */
   readonly returns: number;
 }
 
-/** Somebody who waits for a lane to have a batch. */
+/** A consumer that waits for a batch. */
 export interface Waiter {
-  /** Called when there may be one; takes it, or waits again. */
+  /** Called when a batch may be available. */
   wake(): void;
 }
 
-/** Where a consumer takes its batches from: the queue of a topic, or its own place in the log of a topic. */
+/** A consumer's source of batches: a topic's shared queue, or a cursor in its log. */
 export interface Lane {
-  /** At most `max` messages that are there; undefined when there are none. */
+  /** Takes up to `max` messages; undefined if there are none. */
   take(max: number): Slot | undefined;
-  /** To the front, in this order: they are the next ones to be taken. Never waits for room. */
+  /** Requeues at the front, preserving order and ignoring the capacity. */
   restore(slots: readonly Slot[]): void;
-  /** Behind everything that is there. Never waits for room. */
+  /** Requeues at the back, ignoring the capacity. */
   append(slot: Slot): void;
   await(waiter: Waiter): void;
   cancel(waiter: Waiter): void;
-  /** The consumer goes. */
+  /** Detaches the consumer. */
   leave(): void;
-  /** Batches that are there for this consumer. */
+  /** Number of batches available to this consumer. */
   readonly pending: number;
-  /** Whether one acknowledgement is the end of a message; a log has others who read it too. */
+  /** Whether this consumer is the only recipient of its messages; false for a log. */
   readonly exclusive: boolean;
 }

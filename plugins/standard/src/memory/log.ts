@@ -1,18 +1,18 @@
 import type { MessageBatch } from "@mqb/core/plugin";
 import { Deque } from "../batch/deque.ts";
-import { takeFrom } from "./cut.ts";
+import { takeFrom } from "./take.ts";
 import type { Lane, Slot, Waiter } from "./lane.ts";
 
-/** How many batches a subscriber takes from the log at once, so that small ones can be joined. */
+/** Number of batches that a subscriber takes at once, so that small ones can be merged. */
 const AHEAD = 16;
 
 /**
- * The batches of a topic that all of its subscribers read. A batch stays until the slowest subscriber has taken it; while
- * there is no subscriber all of them stay. Those of a subscriber that is away do not.
+ * The log of a topic in subscribe mode. A batch is retained until the slowest connected subscriber has read it. Without
+ * subscribers, all batches are retained.
  */
 export class EventLog {
   private readonly entries = new Deque<MessageBatch>();
-  /** The number of the first entry. */
+  /** The offset of the first entry. */
   private base = 0;
   private readonly subscribers = new Set<Subscriber>();
   private readonly freed: () => void;
@@ -23,7 +23,7 @@ export class EventLog {
     this.freed = freed;
   }
 
-  /** Batches that somebody has not taken yet. */
+  /** Number of batches that at least one subscriber has not read. */
   get size(): number {
     return this.entries.length;
   }
@@ -58,7 +58,7 @@ export class EventLog {
     if (this.subscribers.delete(subscriber)) this.trim();
   }
 
-  /** Drops what every subscriber has taken. */
+  /** Removes the entries that every subscriber has read. */
   trim(): void {
     if (this.subscribers.size === 0) return;
     let slowest = this.next;
@@ -72,13 +72,13 @@ export class EventLog {
   }
 }
 
-/** One subscriber's place in a log. Outlives its consumer, so that a reconnect goes on where it was. */
+/** A subscriber's cursor in a log. It outlives the consumer, so that a reconnect resumes at the same offset. */
 export class Subscriber implements Lane {
   readonly exclusive = false;
-  /** The number of the next entry that it takes. */
+  /** The offset of the next entry. */
   position: number;
   private readonly log: EventLog;
-  /** Taken from the log: cut batches, and what was given back. */
+  /** Remainders of split batches, and requeued messages. */
   private readonly own = new Deque<Slot>();
   private waiter: Waiter | undefined;
 
@@ -91,7 +91,7 @@ export class Subscriber implements Lane {
     return this.own.length + this.log.next - this.position;
   }
 
-  /** Comes (back) to the log. Returns how many batches it has missed while it was away. */
+  /** Attaches to the log. Returns the number of batches missed while detached. */
   join(): number {
     const missed = Math.max(0, this.log.first - this.position);
     this.position += missed;

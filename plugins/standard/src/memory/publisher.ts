@@ -3,19 +3,19 @@ import { errors } from "../errors.ts";
 import { DONE } from "./delivery.ts";
 import type { BlockedSend, Topic } from "./topic.ts";
 
-/** So many signals are listened to before those that no send waits with are forgotten. */
+/** Above this number of watched signals, the unused ones are released. */
 const MAX_SIGNALS = 16;
-/** After so long it is said that nobody reads the topic. */
-const SAY_AFTER_MS = 5000;
+/** Delay before warning that the topic has no consumer. */
+const STALL_WARNING_MS = 5000;
 
-/** Sends to a topic. A batch goes in as it is; when the topic is full the sender waits for a slot. */
+/** Sends batches to a topic, blocking while it is full. */
 export class MemoryPublisher implements Publisher {
   readonly topic: Topic;
   private readonly waiting = new Set<WaitingSend>();
-  /** A route passes the same signal again and again, so it is listened to once, not once per send. */
+  /** A route reuses its signal, so the listener is registered once instead of per send. */
   private readonly signals = new Set<AbortSignal>();
   private readonly context: Pick<OpenContext, "clock" | "log" | "route">;
-  private cancelLook: (() => void) | undefined;
+  private cancelStallWarning: (() => void) | undefined;
   private said = false;
   private closed = false;
 
@@ -33,16 +33,16 @@ export class MemoryPublisher implements Publisher {
       const send = new WaitingSend(batch, signal, this.waiting, resolve, reject);
       this.waiting.add(send);
       this.topic.block(send);
-      this.lookLater();
+      this.scheduleStallWarning();
     });
   }
 
   async close(): Promise<void> {
     if (this.closed) return;
     this.closed = true;
-    this.cancelLook?.();
+    this.cancelStallWarning?.();
     for (const signal of this.signals) this.ignore(signal);
-    for (const send of this.waiting) this.giveUp(send, errors.MEMORY_CLOSED({ topic: this.topic.name }));
+    for (const send of this.waiting) this.abortSend(send, errors.MEMORY_CLOSED({ topic: this.topic.name }));
   }
 
   status(): EndpointStatus {
@@ -51,16 +51,16 @@ export class MemoryPublisher implements Publisher {
   }
 
   private readonly aborted = (): void => {
-    for (const send of this.waiting) if (send.signal.aborted) this.giveUp(send, this.full());
+    for (const send of this.waiting) if (send.signal.aborted) this.abortSend(send, this.full());
   };
 
-  /** A topic that is full because nobody reads it holds its route up for ever, without a failure. */
-  private lookLater(): void {
-    if (this.said || this.cancelLook) return;
-    this.cancelLook = this.context.clock.timer(SAY_AFTER_MS, () => {
-      this.cancelLook = undefined;
+  /** Schedules a warning, because a full topic without a consumer blocks the route without an error. */
+  private scheduleStallWarning(): void {
+    if (this.said || this.cancelStallWarning) return;
+    this.cancelStallWarning = this.context.clock.timer(STALL_WARNING_MS, () => {
+      this.cancelStallWarning = undefined;
       if (this.waiting.size === 0) return;
-      if (this.topic.readers > 0) return this.lookLater();
+      if (this.topic.readers > 0) return this.scheduleStallWarning();
       this.said = true;
       const { name, capacity } = this.topic;
       this.context.log.warn(
@@ -70,8 +70,8 @@ export class MemoryPublisher implements Publisher {
     });
   }
 
-  /** The batch is not in the topic then. */
-  private giveUp(send: WaitingSend, error: Error): void {
+  /** Rejects a blocked send without enqueuing its batch. */
+  private abortSend(send: WaitingSend, error: Error): void {
     this.topic.unblock(send);
     this.waiting.delete(send);
     send.reject(error);

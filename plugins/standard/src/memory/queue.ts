@@ -1,8 +1,8 @@
 import { Deque } from "../batch/deque.ts";
-import { takeFrom } from "./cut.ts";
+import { takeFrom } from "./take.ts";
 import type { Lane, Slot, Waiter } from "./lane.ts";
 
-/** The batches of a topic that its consumers share: each goes to one of them. */
+/** A topic's shared queue. Each batch goes to one consumer. */
 export class Queue implements Lane {
   readonly exclusive = true;
   private readonly slots = new Deque<Slot>();
@@ -45,7 +45,7 @@ export class Queue implements Lane {
 
   leave(): void {}
 
-  /** Everything in order; the queue is empty then. */
+  /** Removes and returns all slots in order. */
   drain(): Slot[] {
     return this.slots.drain();
   }

@@ -2,16 +2,16 @@ import type { Message, Metadata } from "@mqb/core/plugin";
 
 export const CORRELATION_ID = "correlation_id";
 
-/** Who waits for the answer to one request. */
+/** Callbacks of a request that waits for its reply. */
 export interface PendingReply {
   replied(message: Message): void;
-  /** The request was settled, and there will be no answer. */
+  /** The request was acked without a reply. */
   acknowledged(): void;
-  /** The request failed and does not come back. */
+  /** The request failed and will not be redelivered. */
   refused(): void;
 }
 
-/** The requests of a topic that wait for their answer, by `correlation_id`. */
+/** The pending requests of a topic, by `correlation_id`. */
 export class Replies {
   private readonly pending = new Map<string, PendingReply>();
 
@@ -19,19 +19,19 @@ export class Replies {
     return this.pending.size;
   }
 
-  /** Returns false when the id waits already. */
+  /** Returns false if the id is already pending. */
   wait(correlationId: string, reply: PendingReply): boolean {
     if (this.pending.has(correlationId)) return false;
     this.pending.set(correlationId, reply);
     return true;
   }
 
-  /** Frees the id; nobody is told. */
+  /** Removes a request without notifying it. */
   forget(correlationId: string): void {
     this.pending.delete(correlationId);
   }
 
-  /** Takes who waits for this request out, so that it is told once. */
+  /** Removes and returns the pending request, so that it is notified once. */
   settle(request: Metadata): PendingReply | undefined {
     const id = request.get(CORRELATION_ID);
     if (id === undefined) return undefined;

@@ -16,7 +16,7 @@ import type { MemoryPublisher } from "./publisher.ts";
 import { CORRELATION_ID } from "./replies.ts";
 import type { Topic } from "./topic.ts";
 
-/** Sends to a topic, and waits until every message of the batch has its answer. */
+/** Sends to a topic and waits for a reply to every message. */
 export class RequestPublisher implements Publisher {
   private readonly inner: MemoryPublisher;
   private readonly timeoutMs: number;
@@ -32,17 +32,17 @@ export class RequestPublisher implements Publisher {
   async send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
     if (batch.length === 0) return undefined;
     const requests = new Requests(batch, this.inner.topic);
-    const giveUp = new AbortController();
-    const stop = (): void => requests.giveUp();
+    const abortSend = new AbortController();
+    const stop = (): void => requests.abortSend();
     const late = (): void => requests.timeOut(this.timeoutMs);
-    // Whatever ends the waiting also ends the wait for a slot of the topic.
+    // The timeout also covers waiting for topic capacity.
     const cancel = this.clock.timer(this.timeoutMs, late);
     signal.addEventListener("abort", stop, { once: true });
     if (signal.aborted) stop();
     this.open.add(requests);
-    void requests.done.then(() => giveUp.abort());
+    void requests.done.then(() => abortSend.abort());
     try {
-      this.inner.send(requests.batch, giveUp.signal).catch((error: unknown) => requests.fail(error));
+      this.inner.send(requests.batch, abortSend.signal).catch((error: unknown) => requests.fail(error));
       return await requests.done;
     } finally {
       cancel();
@@ -53,7 +53,7 @@ export class RequestPublisher implements Publisher {
 
   async close(): Promise<void> {
     await this.inner.close();
-    for (const requests of this.open) requests.giveUp();
+    for (const requests of this.open) requests.abortSend();
   }
 
   status(): EndpointStatus {
@@ -63,9 +63,9 @@ export class RequestPublisher implements Publisher {
 
 /** The requests of one batch. */
 class Requests {
-  /** What is sent: the messages with their `correlation_id`, without those whose id waits already. */
+  /** The messages with their `correlation_id`, excluding those whose id is already pending. */
   readonly batch: MessageBatch;
-  /** Resolves when nothing is open any more. */
+  /** Resolves when all requests are settled. */
   readonly done: Promise<readonly Outcome[] | undefined>;
   private readonly topic: Topic;
   private readonly outcomes: (Outcome | undefined)[];
@@ -103,7 +103,7 @@ class Requests {
     this.failEach((correlationId) => errors.REQUEST_TIMEOUT({ topic: this.topic.name, correlationId, ms }));
   }
 
-  giveUp(): void {
+  abortSend(): void {
     this.failEach((correlationId) => errors.REQUEST_GIVEN_UP({ topic: this.topic.name, correlationId }));
   }
 

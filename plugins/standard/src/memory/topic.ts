@@ -1,7 +1,7 @@
 import type { MessageBatch } from "@mqb/core/plugin";
 import { errors } from "../errors.ts";
 import { DEFAULT_CAPACITY } from "./capacity.ts";
-import { whole } from "./cut.ts";
+import { whole } from "./take.ts";
 import { EventLog, Subscriber } from "./log.ts";
 import { Queue } from "./queue.ts";
 import { Replies } from "./replies.ts";
@@ -9,19 +9,18 @@ import { Replies } from "./replies.ts";
 /** A send that waits for a slot. */
 export interface BlockedSend {
   readonly batch: MessageBatch;
-  /** The batch has its slot. */
+  /** Called when the batch is enqueued. */
   accepted(): void;
 }
 
 /**
- * A place where the routes of a bridge meet. Its first consumer decides whether it is a queue or a log; what was sent
- * before that is kept for it, up to the capacity.
+ * An in-process topic. Its first consumer determines whether it is a queue or a log; earlier batches are retained up to
+ * the capacity.
  */
 export class Topic {
   readonly name: string;
-  /** Consumers that are open. */
+  /** Number of open consumers. */
   readers = 0;
-  /** Requests that wait for their answer. */
   readonly replies = new Replies();
   private given: number | undefined;
   private decided = false;
@@ -46,7 +45,7 @@ export class Topic {
     return this.log ? "subscribers" : "queue";
   }
 
-  /** A side gives a capacity; the largest one counts. */
+  /** Raises the capacity; the largest configured value applies. */
   grow(capacity: number | undefined): void {
     if (capacity === undefined) return;
     this.given = Math.max(this.given ?? 0, capacity);
@@ -77,19 +76,19 @@ export class Topic {
     return new Subscriber(this.asLog());
   }
 
-  /** Takes the batch if there is a slot for it; when there is one, nobody waits. */
+  /** Enqueues the batch if there is capacity, which implies that no send is blocked. */
   offer(batch: MessageBatch): boolean {
     if (this.pending >= this.capacity) return false;
     this.put(batch);
     return true;
   }
 
-  /** Takes the batch as soon as there is a slot, in the order of the calls. */
+  /** Enqueues the batch once there is capacity, in call order. */
   block(send: BlockedSend): void {
     this.blocked.add(send);
   }
 
-  /** Gives a waiting send up. Returns false when it has its slot already. */
+  /** Cancels a blocked send. Returns false if it was already enqueued. */
   unblock(send: BlockedSend): boolean {
     return this.blocked.delete(send);
   }

@@ -3,7 +3,7 @@ import type {} from "@mqb/core/unstable";
 import type { SideMetrics } from "@mqb/sdk";
 import { wrapConsumer } from "@mqb/sdk";
 
-/** Counts what is received, and follows it to its commit. All of it once per batch. */
+/** Records receive and commit metrics, once per batch. */
 export function measuredConsumer(inner: Consumer, side: SideMetrics, clock: Clock): Consumer {
   return wrapConsumer(inner, {
     async receive(max, signal) {
@@ -12,7 +12,7 @@ export function measuredConsumer(inner: Consumer, side: SideMetrics, clock: Cloc
       try {
         delivery = await inner.receive(max, signal);
       } catch (error) {
-        // A wait that was told to end is no failure.
+        // An aborted receive is not a failure.
         if (!signal.aborted && !isEndOfInput(error)) side.failed(kindOf(error, "connection"), 1);
         throw error;
       }

@@ -2,7 +2,7 @@ import { type Clock, kindOf, type MessageBatch, type Outcome, type Publisher } f
 import type { SideMetrics } from "@mqb/sdk";
 import { wrapPublisher } from "@mqb/sdk";
 
-/** Counts what is sent, once per batch; looks at messages one by one only when the sink says something of each. */
+/** Records send metrics once per batch, or per message if the sink returns individual outcomes. */
 export function measuredPublisher(inner: Publisher, side: SideMetrics, clock: Clock): Publisher {
   return wrapPublisher(inner, {
     async send(batch, signal) {

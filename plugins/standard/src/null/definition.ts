@@ -9,7 +9,7 @@ const discard: Publisher = {
   status: () => ({ healthy: true, target: "null" }),
 };
 
-/** Written as `null`, or left out: the sink of a route that names none. */
+/** The default sink of a route without an output. */
 export const nullEndpoint = defineEndpoint({
   description: "Discards every message",
   schema: z.strictObject({}),
@@ -24,6 +24,6 @@ export const nullEndpoint = defineEndpoint({
     open: () => discard,
   },
   probe: async () => [
-    { check: "reachable", ok: true, detail: "there is nothing to reach: every message is discarded" },
+    { check: "reachable", ok: true, detail: "no connection is needed: every message is discarded" },
   ],
 });

@@ -4,9 +4,9 @@ import { PayloadReader } from "./payload-reader.ts";
 
 const WORD = 4;
 
-/** `benthos_binary`: a count, then each payload behind its length, all numbers in 4 bytes with the highest first. */
+/** Writes `benthos_binary`: a count, then length-prefixed payloads. All numbers are 32-bit big-endian. */
 export class BenthosWriter implements FrameWriter {
-  readonly refusals = undefined;
+  readonly rejections = undefined;
   private readonly payloads: PayloadReader;
 
   constructor(batch: MessageBatch) {

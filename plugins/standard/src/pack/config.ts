@@ -8,15 +8,15 @@ export const packSchema = z
   .strictObject({
     format: field(z.enum(FRAME_FORMATS), "mqb", {
       description:
-        "Layout of a packed message: `mqb` keeps payload, id and metadata; `benthos_binary` the payloads alone, as `archive: binary` of Redpanda Connect.",
+        "Frame format: `mqb` preserves payload, id and metadata; `benthos_binary` only payloads, like `archive: binary` in Redpanda Connect.",
     }),
-    max_messages: field(integer(1), 1000, { description: "Most messages in one packed message." }),
+    max_messages: field(integer(1), 1000, { description: "Maximum number of messages per packed message." }),
     max_bytes: field(integer(1), 4 * 1024 * 1024, {
       description:
-        "A packed message is closed before it grows beyond this; a single message that is larger goes alone.",
+        "Maximum size of a packed message. A larger single message is packed alone.",
     }),
     drop_message_id: field(z.boolean(), false, {
-      description: "Leave the ids out, 16 bytes less for each message; the reader gives fresh ones.",
+      description: "Omit message ids, saving 16 bytes per message. The reader generates new ids.",
     }),
   })
   .meta({ "x-mqb-sets": ["mqb.pack.count"] });

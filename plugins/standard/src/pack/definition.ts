@@ -3,10 +3,10 @@ import { packSchema } from "./config.ts";
 import { packPublisher } from "./publisher.ts";
 
 export const pack = defineMiddleware({
-  description: "Combines the messages of a batch into few packed messages, which `unpack` takes apart again",
+  description: "Combines the messages of a batch into packed messages, which `unpack` restores",
   schema: packSchema,
   counterpart: "unpack",
   output: packPublisher,
-  // One answer cannot be that to many messages.
+  // One reply cannot serve several messages.
   outputCapabilities: (inner) => ({ ...inner, replies: false }),
 });

@@ -3,18 +3,18 @@ import { BenthosWriter } from "./benthos-writer.ts";
 import type { PackSettings } from "./config.ts";
 import { MqbWriter } from "./mqb-writer.ts";
 
-/** Metadata of a packed message: how many lie in it. */
+/** Metadata key for the number of messages in a packed message. */
 export const COUNT = "mqb.pack.count";
 
-/** A run of messages of the batch; refused ones among them are passed over. */
+/** A range of messages in the batch. Rejected messages are skipped. */
 export interface Frame {
   readonly from: number;
-  /** Without this one. */
+  /** Exclusive. */
   to: number;
   count: number;
-  /** Bytes of the records, metadata left out. */
+  /** Size of the records without metadata. */
   bytes: number;
-  /** Bytes of the metadata of those that have some. */
+  /** Total size of the metadata. */
   metadataBytes: number;
   /** Messages that have metadata. */
   withMetadata: number;
@@ -22,14 +22,14 @@ export interface Frame {
 
 /** Writes the messages of one batch into frames of one layout. */
 export interface FrameWriter {
-  /** Messages that cannot be written, by position, each with a `permanent` error. Known from the beginning. */
-  readonly refusals: ReadonlyMap<number, unknown> | undefined;
-  /** Bytes of a message's record, its metadata left out. */
+  /** A `permanent` error for each message that cannot be encoded, by index. */
+  readonly rejections: ReadonlyMap<number, unknown> | undefined;
+  /** Size of a record without its metadata. */
   recordBytes(index: number): number;
-  /** Bytes of its metadata; 0 = it has none, or the layout takes none. */
+  /** Size of a record's metadata; 0 if it has none or the format omits it. */
   metadataBytes(index: number): number;
   sizeOf(frame: Frame): number;
-  /** Returns the end of what was written. */
+  /** Returns the end offset. */
   write(frame: Frame, into: Buffer, at: number): number;
 }
 

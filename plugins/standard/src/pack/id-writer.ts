@@ -4,7 +4,7 @@ import { ID_BYTES } from "./layout.ts";
 const TEXT_LENGTH = 36;
 const HYPHEN = 45;
 
-/** Writes the ids of a batch as numbers, the lowest byte first; makes no text where the batch has bytes. */
+/** Writes message ids as little-endian integers, avoiding string conversion for binary ids. */
 export class IdWriter {
   private readonly batch: MessageBatch;
   private readonly fresh: Uint8Array | undefined;
@@ -15,7 +15,7 @@ export class IdWriter {
     this.fresh = batch.idBytes?.();
   }
 
-  /** Returns the end of what was written. */
+  /** Returns the end offset. */
   write(index: number, into: Uint8Array, at: number): number {
     const { batch, fresh, text } = this;
     let to = at + ID_BYTES;

@@ -1,7 +1,7 @@
 /**
- * The frame `mqb`: magic, version and flags in two bytes each with the lowest first, then a count and that many records. A
- * record is the id (16 bytes, the lowest first; with `HAS_IDS`), the payload behind its length, and (with `HAS_METADATA`)
- * the number of pairs and each key and value behind its length. Counts and lengths are LEB128.
+ * An `mqb` frame consists of the magic, version and flags (16-bit little-endian each), a count, and the records. A
+ * record has an id (16 bytes, little-endian, with `HAS_IDS`), a length-prefixed payload, and with `HAS_METADATA` a pair
+ * count and length-prefixed keys and values. Counts and lengths are LEB128.
  */
 export const MAGIC = Buffer.from("MQB1");
 export const VERSION = 1;

@@ -1,11 +1,11 @@
-/** Bytes that a number below 2^32 takes as LEB128. */
+/** Returns the LEB128 size of a number below 2^32. */
 export function lebBytes(value: number): number {
   let count = 1;
   for (let rest = value >>> 7; rest > 0; rest >>>= 7) count++;
   return count;
 }
 
-/** Writes a number below 2^32. Returns the end of what was written. */
+/** Writes a number below 2^32 and returns the end offset. */
 export function writeLeb(value: number, into: Uint8Array, start: number): number {
   let at = start;
   let rest = value;

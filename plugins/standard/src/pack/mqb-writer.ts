@@ -6,20 +6,20 @@ import { HAS_IDS, HAS_METADATA, HEADER_BYTES, ID_BYTES, MAGIC, VERSION } from ".
 import { lebBytes, writeLeb } from "./leb128.ts";
 import { PayloadReader } from "./payload-reader.ts";
 
-/** `mqb`: the layout of `layout.ts`. Metadata takes room only in frames in which a message has some. */
+/** Writes the `mqb` format of `layout.ts`. Frames without any metadata omit the metadata fields. */
 export class MqbWriter implements FrameWriter {
-  readonly refusals: Map<number, unknown> | undefined;
+  readonly rejections: Map<number, unknown> | undefined;
   private readonly payloads: PayloadReader;
   private readonly ids: IdWriter | undefined;
-  /** The pairs of each message, ready to be written; undefined where it has none. */
+  /** The encoded metadata of each message; undefined if it has none. */
   private readonly metadata: readonly (Buffer | undefined)[] | undefined;
 
   constructor(batch: MessageBatch, withIds: boolean) {
     this.payloads = new PayloadReader(batch);
     this.ids = withIds ? new IdWriter(batch) : undefined;
-    const { blocks, refusals } = metadataBlocks(batch);
+    const { blocks, rejections } = metadataBlocks(batch);
     this.metadata = blocks;
-    this.refusals = refusals;
+    this.rejections = rejections;
   }
 
   recordBytes(index: number): number {
@@ -32,7 +32,7 @@ export class MqbWriter implements FrameWriter {
   }
 
   sizeOf({ count, bytes, metadataBytes, withMetadata }: Frame): number {
-    // Beside others with metadata, a message without any says so in a byte.
+    // In a frame with metadata, a message without any needs one byte for its zero count.
     const metadata = withMetadata > 0 ? metadataBytes + (count - withMetadata) : 0;
     return HEADER_BYTES + lebBytes(count) + bytes + metadata;
   }
@@ -44,7 +44,7 @@ export class MqbWriter implements FrameWriter {
     at = into.writeUInt16LE((withMetadata ? HAS_METADATA : 0) | (this.ids ? HAS_IDS : 0), at);
     at = writeLeb(frame.count, into, at);
     for (let index = frame.from; index < frame.to; index++) {
-      if (this.refusals?.has(index)) continue;
+      if (this.rejections?.has(index)) continue;
       if (this.ids) at = this.ids.write(index, into, at);
       at = writeLeb(this.payloads.length(index), into, at);
       at = this.payloads.copy(index, into, at);
@@ -57,10 +57,10 @@ export class MqbWriter implements FrameWriter {
   }
 }
 
-/** Messages of a batch mostly share one metadata, which is encoded once then. */
+/** Messages of a batch often share one metadata object, which is encoded only once. */
 function metadataBlocks(batch: MessageBatch) {
   let blocks: (Buffer | undefined)[] | undefined;
-  let refusals: Map<number, unknown> | undefined;
+  let rejections: Map<number, unknown> | undefined;
   let last: Metadata | undefined;
   let lastBlock: Buffer | undefined;
   for (let index = 0; index < batch.length; index++) {
@@ -68,8 +68,8 @@ function metadataBlocks(batch: MessageBatch) {
     if (metadata !== last) {
       const broken = illFormedKey(metadata);
       if (broken !== undefined) {
-        refusals ??= new Map();
-        refusals.set(index, errors.PACK_METADATA({ key: broken }));
+        rejections ??= new Map();
+        rejections.set(index, errors.PACK_METADATA({ key: broken }));
         continue;
       }
       last = metadata;
@@ -77,10 +77,10 @@ function metadataBlocks(batch: MessageBatch) {
     }
     if (lastBlock) (blocks ??= new Array<Buffer | undefined>(batch.length))[index] = lastBlock;
   }
-  return { blocks, refusals };
+  return { blocks, rejections };
 }
 
-/** Source positions are of the route that reads, not of the message; no sink writes them. */
+/** Source positions are local to the route, so sinks do not write them. */
 const SOURCE_PREFIX = "mqb.src.";
 const LONE_SURROGATE = /\p{Surrogate}/u;
 

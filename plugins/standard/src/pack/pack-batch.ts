@@ -6,15 +6,15 @@ import { COUNT, type Frame, type FrameWriter, writerFor } from "./frame-writer.t
 export interface Packed {
   /** The packed messages, in one slab. */
   readonly packed: MessageBatch;
-  /** The packed message that each message lies in, or `REFUSED`. */
+  /** The index of each message's frame, or `REJECTED`. */
   readonly frameOf: Int32Array;
-  /** Why messages were refused, by position. */
-  readonly refusals: ReadonlyMap<number, unknown> | undefined;
+  /** Errors of rejected messages, by index. */
+  readonly rejections: ReadonlyMap<number, unknown> | undefined;
 }
 
-export const REFUSED = -1;
+export const REJECTED = -1;
 
-/** Packs a batch, in order, with no object for each message. */
+/** Packs a batch in order, without per-message allocations. */
 export function packBatch(batch: MessageBatch, settings: PackSettings): Packed {
   const writer = writerFor(batch, settings);
   const { frames, frameOf } = divide(batch.length, writer, settings);
@@ -29,15 +29,15 @@ export function packBatch(batch: MessageBatch, settings: PackSettings): Packed {
     at = writer.write(frame, bytes, at);
     ends[index] = at;
   }
-  return { packed: countedBatch({ bytes, starts, ends }, frames), frameOf, refusals: writer.refusals };
+  return { packed: countedBatch({ bytes, starts, ends }, frames), frameOf, rejections: writer.rejections };
 }
 
 function divide(length: number, writer: FrameWriter, { max_messages, max_bytes }: PackSettings) {
   const frames: Frame[] = [];
-  const frameOf = new Int32Array(length).fill(REFUSED);
+  const frameOf = new Int32Array(length).fill(REJECTED);
   let frame: Frame | undefined;
   for (let index = 0; index < length; index++) {
-    if (writer.refusals?.has(index)) continue;
+    if (writer.rejections?.has(index)) continue;
     const bytes = writer.recordBytes(index);
     const metadataBytes = writer.metadataBytes(index);
     const fits =

@@ -3,7 +3,7 @@ import type { Slab } from "@mqb/core/unstable";
 
 const SHORT = 48;
 
-/** The payloads of a batch, read in place: of a slab no view is made. */
+/** Reads payloads in place, without creating views of a slab. */
 export class PayloadReader {
   private readonly batch: MessageBatch;
   private readonly slab: Slab | undefined;
@@ -18,7 +18,7 @@ export class PayloadReader {
     return slab ? slab.ends[index]! - slab.starts[index]! : this.batch.payload(index).length;
   }
 
-  /** Returns the end of what was copied. */
+  /** Returns the end offset. */
   copy(index: number, into: Buffer, at: number): number {
     const { slab } = this;
     if (!slab) {

@@ -3,29 +3,28 @@ import type {} from "@mqb/core/unstable";
 import { wrapPublisher } from "@mqb/sdk";
 import type { PackSettings } from "./config.ts";
 import { COUNT } from "./frame-writer.ts";
-import { packBatch, REFUSED } from "./pack-batch.ts";
+import { packBatch, REJECTED } from "./pack-batch.ts";
 
 /**
- * Sends few packed messages in the place of many. What becomes of a packed message becomes of each message in it; one that
- * cannot be packed fails permanently at its own position.
+ * Sends packed messages. Each message gets the outcome of its frame; a message that cannot be packed fails permanently.
  */
 export function packPublisher(inner: Publisher, settings: PackSettings): Publisher {
   return wrapPublisher(inner, {
-    // What is inside gets another batch.
+    // The inner publisher receives a different batch.
     unsafePrepareSend() {},
     async send(batch, signal) {
       if (batch.length === 0) return undefined;
-      const { packed, frameOf, refusals } = packBatch(batch, settings);
+      const { packed, frameOf, rejections } = packBatch(batch, settings);
       const sent = packed.length > 0 ? await inner.send(packed, signal) : undefined;
-      if (!sent && !refusals) return undefined;
+      if (!sent && !rejections) return undefined;
       return Array.from(frameOf, (frame, index) =>
-        frame === REFUSED ? failed(refusals!.get(index)) : memberOutcome(packed, sent?.[frame], frame),
+        frame === REJECTED ? failed(rejections!.get(index)) : memberOutcome(packed, sent?.[frame], frame),
       );
     },
   });
 }
 
-/** An answer reaches a message that was packed alone; of several nobody could say which of them it answers. */
+/** A reply is forwarded only for a frame with a single message, because it is ambiguous otherwise. */
 function memberOutcome(packed: MessageBatch, outcome: Outcome = ACCEPTED, frame: number): Outcome {
   if (outcome.type !== "replied" || packed.metadata(frame).get(COUNT) === "1") return outcome;
   return ACCEPTED;

@@ -3,7 +3,7 @@ import { wrapConsumer } from "@mqb/sdk";
 import { type Fault, faultError } from "./faults.ts";
 import type { Trigger } from "./trigger.ts";
 
-/** Fails receives before the source is asked; instead of an error, `json_format_error` brings a message that is no JSON. */
+/** Fails receives before reading the source. `json_format_error` delivers invalid JSON instead of failing. */
 export function faultyConsumer(
   inner: Consumer,
   fault: Fault,

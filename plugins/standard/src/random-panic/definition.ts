@@ -9,20 +9,20 @@ import { Trigger } from "./trigger.ts";
 export const randomPanicSchema = z.strictObject({
   mode: field(z.enum(FAULTS), "panic", {
     description:
-      "What goes wrong. `disconnect`, `timeout` and `nack` may be tried again, `json_format_error` may not; `panic` is an error that nobody has foreseen.",
+      "The fault to inject. `disconnect`, `timeout` and `nack` are retryable, `json_format_error` is permanent, and `panic` is an unclassified error.",
   }),
   trigger_on_message: integer(1)
     .nullish()
-    .meta({ description: "Only the receive or send with this number fails, counted from 1. Left out = every one." }),
-  enabled: field(z.boolean(), true, { description: "`false` switches it off and leaves it in the configuration." }),
+    .meta({ description: "Fail only the receive or send with this number, starting at 1. By default, every call fails." }),
+  enabled: field(z.boolean(), true, { description: "Set to `false` to disable the middleware without removing it." }),
 });
 
 export type RandomPanicConfig = z.input<typeof randomPanicSchema>;
 export type RandomPanicSettings = z.output<typeof randomPanicSchema>;
 
-/** Without the route's permission it is left out of the chain. */
+/** Inactive unless the route sets `allow_fault_injection`. */
 export const randomPanic = defineMiddleware({
-  description: "Makes receives or sends fail on purpose, to test what then happens; for tests only",
+  description: "Injects receive or send failures; for tests only",
   schema: randomPanicSchema,
   preservesPayload: true,
   input: (inner, settings, context) =>
@@ -38,7 +38,7 @@ function isOn({ enabled }: RandomPanicSettings, { allowFaultInjection, log, rout
   return enabled && allowFaultInjection;
 }
 
-/** Counts on after a reconnect: a fault that is asked for once happens once. */
+/** The count survives reconnects, so that a one-time fault occurs once. */
 function triggerOf({ trigger_on_message: number }: RandomPanicSettings, { session }: OpenContext): Trigger {
   const before = session.get("random_panic") as Trigger | undefined;
   if (before) return before;
@@ -70,7 +70,7 @@ function check(settings: RandomPanicSettings, context: CheckContext): Diagnostic
       "warning",
       ["trigger_on_message"],
       "MQB_STANDARD_FAULTS_NO_END",
-      "every receive fails, so this route never comes to the end of its source",
+      "every receive fails, so this route never reaches the end of its source",
       "set `trigger_on_message`",
     );
   }

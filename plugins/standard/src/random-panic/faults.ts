@@ -12,10 +12,10 @@ const WORDS: Readonly<Record<Fault, string>> = {
   nack: "Simulated nack",
 };
 
-/** The error of a fault. `by` is the name that mq-bridge gives itself in its dead letters. */
+/** Creates the error for a fault. `by` is the component name that mq-bridge writes to dead letters. */
 export function faultError(fault: Fault, by: "RandomPanicPublisher" | "RandomPanicConsumer"): Error {
   const text = `${by}: ${WORDS[fault]}`;
-  // Like a mistake in somebody's code: an error without a kind.
+  // Simulates a bug: an error without a kind.
   if (fault === "panic") return new Error(text);
   return fault === "json_format_error" ? errors.FAULT_FOR_GOOD({ text }) : errors.FAULT({ text });
 }

@@ -3,7 +3,7 @@ import { wrapPublisher } from "@mqb/sdk";
 import { type Fault, faultError } from "./faults.ts";
 import type { Trigger } from "./trigger.ts";
 
-/** Fails sends as a whole; what fails does not reach the sink. */
+/** Fails entire sends before they reach the sink. */
 export function faultyPublisher(inner: Publisher, fault: Fault, trigger: Trigger): Publisher {
   return wrapPublisher(inner, {
     async send(batch, signal) {

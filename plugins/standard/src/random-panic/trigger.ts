@@ -1,4 +1,4 @@
-/** Says which calls fail: the one with a number, counted from 1, or all. */
+/** Selects the calls that fail: the nth call, starting at 1, or all of them. */
 export class Trigger {
   private readonly number: number | undefined;
   private calls = 0;
@@ -7,7 +7,7 @@ export class Trigger {
     this.number = number;
   }
 
-  /** Counts a call; true = it fails. */
+  /** Counts a call and returns whether it fails. */
   fires(): boolean {
     this.calls += 1;
     return this.number === undefined || this.calls === this.number;

@@ -7,7 +7,7 @@ const readerSchema = z
   .unknown()
   .refine((value) => value !== undefined, { error: "expected an endpoint" })
   .meta({
-    description: "the endpoint that is read, with middlewares of its own",
+    description: "The endpoint to read, with its own middlewares.",
     examples: [{ memory: { topic: "queue" } }],
     "x-mqb-endpoint": "input",
   });
@@ -15,7 +15,7 @@ const readerSchema = z
 export type ReaderConfig = EndpointConfig<"input">;
 
 export const reader = defineEndpoint({
-  description: "Answers each message with the next message of a source, which is acknowledged at once",
+  description: "Replies to each message with the next message of a source, which is acknowledged immediately",
   schema: readerSchema,
   structural: true,
   output: {
@@ -26,7 +26,7 @@ export const reader = defineEndpoint({
       idempotent: false,
     }),
     async open(endpoint, context) {
-      // In a drain, a source that does not know its end must have one too.
+      // In a drain, an unbounded source must end too.
       const source = await context.openConsumer(endpoint, "", { draining: context.draining });
       const { clock, path } = context;
       return new ReaderPublisher({

@@ -16,9 +16,9 @@ import {
 import { errors } from "../errors.ts";
 import { Pauses } from "../pause.ts";
 
-/** The metadata of an answer that holds the id of the message that was read. */
+/** Reply metadata key for the id of the message that was read. */
 const READ_ID = "mqb.reader.message_id";
-/** Pauses between reads of a source that has nothing for now. */
+/** Backoff between reads of an idle source. */
 const PAUSE_MS = { first: 10, longest: 500 };
 
 export interface ReaderSetup {
@@ -29,13 +29,13 @@ export interface ReaderSetup {
   readonly clock: Clock;
 }
 
-/** Answers each message with one that is read from a source; what the message holds does not matter. */
+/** Replies to each message with the next message of a source, ignoring the request's content. */
 export class ReaderPublisher implements Publisher {
   private readonly setup: ReaderSetup;
   private readonly pauses: Pauses;
-  /** The source is read by one send at a time. */
-  private turn: Promise<unknown> = Promise.resolve();
-  /** What was read and is not given out: more than was asked for, or for one who no longer waited. */
+  /** Serializes reads of the source. */
+  private mutex: Promise<unknown> = Promise.resolve();
+  /** Messages that were read but not returned yet: a surplus, or the result of an aborted send. */
   private held: { readonly delivery: Delivery; next: number } | undefined;
   private closed = false;
 
@@ -46,8 +46,8 @@ export class ReaderPublisher implements Publisher {
 
   send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
     if (batch.length === 0) return Promise.resolve(undefined);
-    const answered = this.turn.then(() => this.answer(batch, signal));
-    this.turn = answered.catch(() => {});
+    const answered = this.mutex.then(() => this.answer(batch, signal));
+    this.mutex = answered.catch(() => {});
     return answered;
   }
 
@@ -68,10 +68,10 @@ export class ReaderPublisher implements Publisher {
     const { delivery, next } = this.held;
     const count = Math.min(delivery.batch.length - next, batch.length);
     for (let index = 0; index < count; index++) {
-      outcomes[index] = replied(answerTo(batch.at(index), delivery.batch.at(next + index)));
+      outcomes[index] = replied(replyTo(batch.at(index), delivery.batch.at(next + index)));
     }
     this.held.next += count;
-    // Taken from the source before the one who asked has it: a crash in between loses it.
+    // The commit precedes the reply, so a crash in between loses the message.
     if (this.held.next === delivery.batch.length) {
       this.held = undefined;
       await delivery.commit();
@@ -79,7 +79,7 @@ export class ReaderPublisher implements Publisher {
     return outcomes;
   }
 
-  /** What the source gives with one read; undefined = nothing, until nobody waits any longer. */
+  /** Reads the next delivery. Returns undefined if the signal aborts first. */
   private async read(max: number, signal: AbortSignal): Promise<{ delivery: Delivery; next: number } | undefined> {
     const { source, path } = this.setup;
     let pause = PAUSE_MS.first;
@@ -87,7 +87,7 @@ export class ReaderPublisher implements Publisher {
       const reads = this.setup.reads();
       const delivery = await source.receive(max, signal).catch((error: unknown) => {
         if (isEndOfInput(error)) return undefined;
-        throw asErrorOfSink(error, path);
+        throw toSinkError(error, path);
       });
       if (!delivery) return undefined;
       if (delivery.batch.length > 0) return { delivery, next: 0 };
@@ -100,13 +100,13 @@ export class ReaderPublisher implements Publisher {
   }
 }
 
-/** Carries the id of the question: by that it finds the one who asked. */
-function answerTo(question: Message, read: Message): Message {
-  return new Message(read.payload, new Map([...read.metadata, [READ_ID, read.id]]), question.id);
+/** The reply carries the request's id for correlation. */
+function replyTo(request: Message, read: Message): Message {
+  return new Message(read.payload, new Map([...read.metadata, [READ_ID, read.id]]), request.id);
 }
 
-/** An error means of a source what it may not mean of a sink: it ends or reopens the route, and drops no message. */
-function asErrorOfSink(error: unknown, path: string): unknown {
+/** Converts a source error, so that it stops or reconnects the route instead of dropping the request. */
+function toSinkError(error: unknown, path: string): unknown {
   const kind = kindOf(error, "connection");
   if (kind === "permanent") return errors.READER_BROKEN({ path }, { cause: error });
   return isMqbError(error) && kind !== "retryable" ? error : errors.READER_CUT({ path }, { cause: error });

@@ -6,14 +6,13 @@ import { probeNothing } from "../structural/probe.ts";
 export const refSchema = z
   .string({ error: "expected the name of a registered endpoint" })
   .min(1, { error: "expected the name of a registered endpoint" })
-  .meta({ description: "the name under which the host has registered the endpoint", examples: ["common_queue"] });
+  .meta({ description: "The name of an endpoint that the host has registered.", examples: ["common_queue"] });
 
 export type RefConfig = z.input<typeof refSchema>;
 
 /**
- * Stands for an endpoint that the host has registered under a name. It is checked where it is used, as a nested endpoint
- * would be: unknown names, circles and wrong sides are start errors. Middlewares of the `ref` itself lie outside of those of
- * the endpoint.
+ * Refers to an endpoint that the host has registered by name. It is validated like a nested endpoint: unknown names,
+ * cycles and unsupported sides are startup errors. The middlewares of the `ref` wrap those of the endpoint.
  */
 export const ref = defineEndpoint({
   description: "An endpoint that is registered under a name",

@@ -4,12 +4,12 @@ import { outputField } from "../structural/field.ts";
 
 export const requestSchema = z.strictObject({
   to: outputField({
-    description: "Where each message is sent as a request: an endpoint that answers.",
+    description: "The endpoint that receives each message as a request and replies.",
     examples: [{ http: { url: "https://api.example.com/score" } }],
   }),
   forward_to: outputField({
     description:
-      "Where the answers go, and the message itself in the place of an answer that did not come. `null` discards answers and failures; `response` answers the sender.",
+      "The endpoint that receives each reply, or the original message if its request failed. `null` discards replies and failures; `response` replies to the sender.",
     examples: [{ file: { path: "answers.jsonl" } }, null],
   }),
 });

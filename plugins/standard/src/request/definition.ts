@@ -15,7 +15,7 @@ import { type RequestSettings, requestSchema } from "./config.ts";
 import { RequestPublisher } from "./publisher.ts";
 
 export const request = defineEndpoint({
-  description: "Asks one endpoint with each message and sends the answers to another",
+  description: "Sends each message as a request to one endpoint and forwards the reply to another",
   schema: requestSchema,
   structural: true,
   output: { capabilities, open },
@@ -27,7 +27,7 @@ export const request = defineEndpoint({
   check,
 });
 
-/** Those of `forward_to`: what becomes of a message is decided there, also when its request has failed. */
+/** Uses the capabilities of `forward_to`, which determines the outcome even if the request failed. */
 function capabilities(_: RequestSettings, { children }: CheckContext): OutputCapabilities {
   const both = combined(children);
   const { confirms, replies } = combined(children.filter((child) => child.path === "forward_to"));
@@ -39,7 +39,7 @@ async function open({ to, forward_to: next }: RequestSettings, context: OpenCont
   const discards = isNull(next);
   const openTo = () => context.openPublisher(to, "to");
   const first = await openTo().catch((error: unknown) => {
-    // Where nobody waits for its answers, a route does not wait for it to be there.
+    // If replies are discarded, the route starts even while the endpoint is unreachable.
     if (discards && kindOf(error, "connection") === "connection") return undefined;
     throw error;
   });
@@ -66,8 +66,8 @@ function isNull(endpoint: unknown): boolean {
   return isMap(endpoint) && Object.keys(endpoint).every((key) => key === "null");
 }
 
-/** What makes endpoints answer that do not always; for the hint. */
-const ANSWERS: Readonly<Record<string, string>> = {
+/** The setting that enables replies, by endpoint type. */
+const REPLY_SETTINGS: Readonly<Record<string, string>> = {
   nats: "`request_reply: true`",
   memory: "`request_reply: true`",
   mongodb: "`request_reply: true`, `find` or `report_outcome: true`",
@@ -77,14 +77,14 @@ const ANSWERS: Readonly<Record<string, string>> = {
   zeromq: "`socket_type: req`",
 };
 
-/** An endpoint that never replies would take every message, and nothing would be passed on. */
+/** An endpoint that never replies would accept every message and forward nothing. */
 function check(_: RequestSettings, { children }: CheckContext): Diagnostic[] {
   const to = children.find((child) => child.path === "to");
   const next = children.find((child) => child.path === "forward_to");
   if (!to?.output || to.output.replies || !next || isNull(next.endpoint)) return [];
-  const told = ANSWERS[to.type];
-  const message = told
-    ? `\`request.to\` is "${to.type}", which never replies as it is configured; it does with ${told}`
+  const replySetting = REPLY_SETTINGS[to.type];
+  const message = replySetting
+    ? `\`request.to\` is "${to.type}", which never replies as it is configured; it does with ${replySetting}`
     : `\`request.to\` is "${to.type}", which never replies: there would be nothing to forward`;
   return [
     {
@@ -92,7 +92,7 @@ function check(_: RequestSettings, { children }: CheckContext): Diagnostic[] {
       path: ["to"],
       code: "MQB_STANDARD_REQUEST_NEVER_REPLIES",
       message,
-      hint: "name an endpoint that replies, or discard the answers with `forward_to: {}`",
+      hint: "name an endpoint that replies, or discard the replies with `forward_to: {}`",
     },
   ];
 }

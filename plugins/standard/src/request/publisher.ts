@@ -10,21 +10,21 @@ import {
   type Outcome,
   type Publisher,
 } from "@mqb/core/plugin";
-import { closeAll, flushAll } from "../structural/ends.ts";
+import { closeAll, flushAll } from "../structural/lifecycle.ts";
 import { sendPart } from "../structural/send-parts.ts";
 
 export interface RequestSetup {
   readonly to: Publisher;
   readonly forward: Publisher;
-  /** The answers and the failures of `to` are discarded. */
+  /** Whether the replies and failures of `to` are discarded. */
   readonly discards: boolean;
-  /** `forward` answers the sender. */
+  /** Whether `forward` replies to the sender. */
   readonly answers: boolean;
   readonly route: string;
   readonly log: Logger;
 }
 
-/** Asks `to` with each message and passes the answers on, in the order of the messages, with one send. */
+/** Sends each message to `to` and forwards the replies in message order, in one send. */
 export class RequestPublisher implements Publisher {
   private readonly setup: RequestSetup;
   private failing = false;
@@ -34,26 +34,26 @@ export class RequestPublisher implements Publisher {
   }
 
   async send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
-    const asked = await this.ask(batch, signal);
+    const requested = await this.ask(batch, signal);
     if (this.setup.discards) return undefined;
-    // Nothing answered: there is nothing to pass on.
-    if (!asked) return undefined;
+    // There are no replies to forward.
+    if (!requested) return undefined;
     const positions: number[] = [];
     const messages: Message[] = [];
-    asked.forEach((outcome, index) => {
+    requested.forEach((outcome, index) => {
       if (outcome.type === "replied") messages.push(outcome.message);
-      else if (outcome.type === "failed" && this.isPassedOn(outcome.error, signal)) messages.push(batch.at(index));
+      else if (outcome.type === "failed" && this.forwardsOriginal(outcome.error, signal)) messages.push(batch.at(index));
       else return;
       positions.push(index);
     });
-    if (messages.length === 0) return asked;
+    if (messages.length === 0) return requested;
     const forwarded = await sendPart(
       { publisher: this.setup.forward, path: "forward_to", batch: batchOf(messages) },
       signal,
     );
-    const outcomes = asked.slice();
+    const outcomes = requested.slice();
     positions.forEach((at, i) => {
-      outcomes[at] = settled(asked[at]!, forwarded?.[i] ?? ACCEPTED);
+      outcomes[at] = settled(requested[at]!, forwarded?.[i] ?? ACCEPTED);
     });
     return outcomes;
   }
@@ -71,7 +71,7 @@ export class RequestPublisher implements Publisher {
     const to = this.setup.to.status?.() ?? { healthy: true, target: "" };
     const forward = this.setup.forward.status?.() ?? { healthy: true, target: "" };
     return {
-      // What is discarded anyway makes nothing unhealthy.
+      // Discarded failures do not affect health.
       healthy: (discards || to.healthy) && forward.healthy,
       target: `${to.target} -> ${forward.target}`,
       ...(!discards && to.error !== undefined ? { error: to.error } : {}),
@@ -81,17 +81,19 @@ export class RequestPublisher implements Publisher {
 
   private async ask(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
     const outcomes = await sendPart({ publisher: this.setup.to, path: "to", batch }, signal);
-    this.say(outcomes);
+    this.warnOnFailure(outcomes);
     return outcomes;
   }
 
-  /** Whether the message goes on in the place of its answer. What was given up because of a stop comes again. */
-  private isPassedOn(error: unknown, signal: AbortSignal): boolean {
+  /**
+   * Whether the original message is forwarded instead of a reply. Requests aborted by a stop are redelivered instead.
+   */
+  private forwardsOriginal(error: unknown, signal: AbortSignal): boolean {
     return !this.setup.answers && !signal.aborted && kindOf(error, "retryable") !== "config";
   }
 
-  /** Warns when requests begin to fail, not with every batch. */
-  private say(outcomes: readonly Outcome[] | undefined): void {
+  /** Warns when requests start to fail, not for every batch. */
+  private warnOnFailure(outcomes: readonly Outcome[] | undefined): void {
     const { log, route, discards, answers } = this.setup;
     const first = outcomes?.find((one) => one.type === "failed");
     if (!first || answers) {
@@ -99,14 +101,14 @@ export class RequestPublisher implements Publisher {
       return;
     }
     const count = outcomes!.filter((one) => one.type === "failed").length;
-    const fate = discards ? "the failures are discarded" : "the messages are passed on instead of answers";
-    const text = `${count} request(s) failed, ${fate}: ${describeError(first.error)}`;
+    const consequence = discards ? "the failures are discarded" : "the original messages are forwarded instead of replies";
+    const text = `${count} request(s) failed, ${consequence}: ${describeError(first.error)}`;
     log[this.failing ? "debug" : "warn"](text, { route });
     this.failing = true;
   }
 }
 
-/** A message that was passed on in the place of its answer must not answer its sender. */
-function settled(asked: Outcome, forwarded: Outcome): Outcome {
-  return asked.type === "failed" && forwarded.type === "replied" ? asked : forwarded;
+/** A message that was forwarded after a failed request must not be returned as a reply. */
+function settled(requested: Outcome, forwarded: Outcome): Outcome {
+  return requested.type === "failed" && forwarded.type === "replied" ? requested : forwarded;
 }

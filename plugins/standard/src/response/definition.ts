@@ -7,9 +7,8 @@ const publisher: Publisher = {
   status: () => ({ healthy: true, target: "response" }),
 };
 
-/** The sender of each message gets the message itself as the answer. */
 export const response = defineEndpoint({
-  description: "Answers the sender of each message with the message itself",
+  description: "Returns each message to its sender as the reply",
   schema: z.strictObject({}).meta({ "x-mqb-answers": true }),
   structural: true,
   output: {
@@ -22,6 +21,6 @@ export const response = defineEndpoint({
     open: () => publisher,
   },
   probe: async () => [
-    { check: "reachable", ok: true, detail: "there is nothing to reach: the input takes the answers" },
+    { check: "reachable", ok: true, detail: "no connection is needed: the input delivers the replies" },
   ],
 });

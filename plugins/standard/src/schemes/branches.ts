@@ -1,15 +1,15 @@
 import type { EndpointUri, SchemeDefinition } from "@mqb/core/plugin";
 import { errors } from "../errors.ts";
-import { paramsOf, refuseBody } from "./params.ts";
+import { paramsOf, rejectBody } from "./params.ts";
 
-/** `fanout:?to=URI&to=URI&mirror=URI`: the first `to` answers; what a mirror answers, and its failures, are discarded. */
+/** `fanout:?to=URI&to=URI&mirror=URI`. The first `to` replies; a mirror's replies and failures are discarded. */
 export const fanoutScheme: SchemeDefinition = {
   endpoint: "fanout",
   ownParams: true,
   config(uri) {
-    refuseBody(uri);
+    rejectBody(uri);
     paramsOf(uri, ["to", "mirror"]);
-    if (uri.params.length === 0) throw refused(uri, "it needs a branch: ?to=");
+    if (uri.params.length === 0) throw invalidUri(uri, "it needs a branch: ?to=");
     return uri.params.map(([name, to]) => (name === "to" ? to : { request: { to, forward_to: null } }));
   },
   uri(legs) {
@@ -20,15 +20,15 @@ export const fanoutScheme: SchemeDefinition = {
   },
 };
 
-/** `request:?to=URI&forward_to=URI`; without `forward_to` the answers are discarded. */
+/** `request:?to=URI&forward_to=URI`. Without `forward_to`, replies are discarded. */
 export const requestScheme: SchemeDefinition = {
   endpoint: "request",
   ownParams: true,
   config(uri) {
-    refuseBody(uri);
+    rejectBody(uri);
     const params = paramsOf(uri, ["to", "forward_to"]);
     const to = params.get("to");
-    if (to === undefined) throw refused(uri, "it needs ?to=");
+    if (to === undefined) throw invalidUri(uri, "it needs ?to=");
     return { to, forward_to: params.get("forward_to") ?? null };
   },
   uri(config) {
@@ -50,14 +50,14 @@ export const responseScheme: SchemeDefinition = {
   endpoint: "response",
   ownParams: true,
   config(uri) {
-    refuseBody(uri);
+    rejectBody(uri);
     paramsOf(uri, []);
     return {};
   },
   uri: () => ({ scheme: "response", body: "", params: [] }),
 };
 
-export function refused({ scheme }: EndpointUri, reason: string): Error {
+export function invalidUri({ scheme }: EndpointUri, reason: string): Error {
   return errors.SCHEME_FORM({ scheme, reason });
 }
 

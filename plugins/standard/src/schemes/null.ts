@@ -1,12 +1,12 @@
 import type { SchemeDefinition } from "@mqb/core/plugin";
-import { paramsOf, refuseBody } from "./params.ts";
+import { paramsOf, rejectBody } from "./params.ts";
 
 /** `null:` */
 export const nullScheme: SchemeDefinition = {
   endpoint: "null",
   ownParams: true,
   config(uri) {
-    refuseBody(uri);
+    rejectBody(uri);
     paramsOf(uri, []);
     return {};
   },

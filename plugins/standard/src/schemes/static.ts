@@ -2,16 +2,16 @@ import { readFileSync } from "node:fs";
 import type { SchemeDefinition } from "@mqb/core/plugin";
 import { errors } from "../errors.ts";
 import type { StaticConfig } from "../static/config.ts";
-import { asBoolean, refuseBody } from "./params.ts";
+import { asBoolean, rejectBody } from "./params.ts";
 
 type StaticOptions = Exclude<StaticConfig, string>;
 
-/** `static:?body=hello&raw=true&content-type=text/plain`: what is no option becomes metadata of the message. */
+/** `static:?body=hello&raw=true&content-type=text/plain`. Parameters that are not options become message metadata. */
 export const staticScheme: SchemeDefinition = {
   endpoint: "static",
   ownParams: true,
   config(uri) {
-    refuseBody(uri);
+    rejectBody(uri);
     const { body, body_file: file, raw, ...metadata } = Object.fromEntries(uri.params);
     const refuse = (reason: string, cause?: unknown) => errors.SCHEME_FORM({ scheme: uri.scheme, reason }, { cause });
     if (body === undefined && file === undefined) throw refuse("it needs ?body= or ?body_file=");

@@ -1,7 +1,7 @@
 import type { EndpointUri, SchemeDefinition } from "@mqb/core/plugin";
 import { errors } from "../errors.ts";
-import { refused, uriOf } from "./branches.ts";
-import { refuseBody } from "./params.ts";
+import { invalidUri, uriOf } from "./branches.ts";
+import { rejectBody } from "./params.ts";
 
 const CASE = "case.";
 const KNOWN = ["metadata_key", "case.VALUE", "default", "when", "to"];
@@ -11,13 +11,13 @@ export const switchScheme: SchemeDefinition = {
   endpoint: "switch",
   ownParams: true,
   config(uri) {
-    refuseBody(uri);
+    rejectBody(uri);
     const { key, cases, when, other } = read(uri);
     const byValue = key !== undefined || cases.length > 0;
-    if (byValue && when.length > 0) throw refused(uri, "it takes ?metadata_key= with case.VALUE=, or ?when=, not both");
-    if (!byValue && when.length === 0) throw refused(uri, "it needs ?metadata_key= with case.VALUE=, or ?when=");
-    if (byValue && key === undefined) throw refused(uri, "case.VALUE= needs ?metadata_key=");
-    if (byValue && cases.length === 0) throw refused(uri, "it needs at least one case.VALUE=");
+    if (byValue && when.length > 0) throw invalidUri(uri, "it takes ?metadata_key= with case.VALUE=, or ?when=, not both");
+    if (!byValue && when.length === 0) throw invalidUri(uri, "it needs ?metadata_key= with case.VALUE=, or ?when=");
+    if (byValue && key === undefined) throw invalidUri(uri, "case.VALUE= needs ?metadata_key=");
+    if (byValue && cases.length === 0) throw invalidUri(uri, "it needs at least one case.VALUE=");
     return {
       ...(byValue ? { metadata_key: key, cases: Object.fromEntries(cases) } : { when }),
       ...(other === undefined ? {} : { default: other }),
@@ -56,7 +56,7 @@ function read(uri: EndpointUri): Read {
     if (open !== undefined && name !== "to") break;
     if (name === "when") open = value;
     else if (name === "to") {
-      if (open === undefined) throw refused(uri, "a to= has no when= before it");
+      if (open === undefined) throw invalidUri(uri, "a to= has no when= before it");
       found.when.push({ if: open, to: value });
       open = undefined;
     } else if (name === "metadata_key") found.key = value;
@@ -64,6 +64,6 @@ function read(uri: EndpointUri): Read {
     else if (name.startsWith(CASE)) found.cases.push([name.slice(CASE.length), value]);
     else throw errors.SCHEME_PARAM({ scheme: uri.scheme, param: name, known: KNOWN });
   }
-  if (open !== undefined) throw refused(uri, "a when= is not followed by its to=");
+  if (open !== undefined) throw invalidUri(uri, "a when= is not followed by its to=");
   return found;
 }

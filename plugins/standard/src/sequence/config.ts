@@ -9,7 +9,7 @@ export const sequenceSchema = z
           .unknown()
           .refine((value) => value !== undefined && value !== null, { error: "expected an endpoint" })
           .meta({
-            description: "A phase: an input with middlewares of its own.",
+            description: "A phase: an input with its own middlewares.",
             examples: [{ file: { path: "history.jsonl" } }],
             "x-mqb-endpoint": "input",
           }),
@@ -21,13 +21,13 @@ export const sequenceSchema = z
       .string()
       .min(1)
       .nullish()
-      .meta({ description: "Name under which the phase that was reached is kept.", examples: ["orders_backfill"] }),
+      .meta({ description: "Name under which the current phase is stored.", examples: ["orders_backfill"] }),
     checkpoint_store: z
       .string()
       .min(1)
       .nullish()
       .meta({
-        description: "State store that keeps it, by URL or path.",
+        description: "URL or path of the state store for the current phase.",
         examples: ["file:///var/lib/mqb/orders-phase.json"],
         "x-mqb-store": true,
       }),
@@ -39,13 +39,13 @@ export type SequenceSettings = z.output<typeof sequenceSchema>;
 export interface SequenceConfig {
   /** The inputs, in the order in which they are read. */
   readonly endpoints: readonly EndpointConfig<"input">[];
-  /** Name under which the phase that was reached is kept. */
+  /** Name under which the current phase is stored. */
   readonly cursor_id?: string | null;
-  /** State store that keeps it, by URL or path. */
+  /** URL or path of the state store for the current phase. */
   readonly checkpoint_store?: string | null;
 }
 
-/** The kinds of the phases, as the marker names them. */
+/** Returns the endpoint type of each phase, as stored in the marker. */
 export function kindsOf({ endpoints }: SequenceSettings): readonly string[] {
   return endpoints.map((endpoint) => {
     const [key = "", config] = Object.entries(endpoint as object).find(([name]) => name !== "middlewares") ?? [];

@@ -13,18 +13,18 @@ import type {} from "@mqb/core/unstable";
 import { errors } from "../errors.ts";
 import { Pauses } from "../pause.ts";
 
-/** How long the batches of a phase may take until somebody is told that the next phase waits for them. */
+/** Delay before warning that unsettled batches block the next phase. */
 const HANDOVER_MS = 30_000;
-/** How long the close of a phase is waited for. */
+/** Timeout for closing a phase. */
 const CLOSE_MS = 2_000;
 
 export interface SequenceSetup {
   readonly phases: number;
-  /** Opens a phase; all but the last one to be read to its end. */
+  /** Opens a phase. All phases but the last are drained. */
   readonly open: (phase: number) => Promise<Consumer>;
-  /** Keeps that a phase was reached: everything of those before it was acknowledged. */
+  /** Stores that a phase was reached, after all earlier phases were acknowledged. */
   readonly reached: (phase: number) => Promise<void>;
-  /** Counts the batches of which something went back to where it came from, also those that a middleware of a phase gave back. */
+  /** Counts batches with nacked messages, including nacks from a phase's middlewares. */
   readonly returns: () => number;
   readonly route: string;
   readonly path: string;
@@ -33,8 +33,8 @@ export interface SequenceSetup {
 }
 
 /**
- * Reads several inputs one after another. The next one is opened when one is empty and every batch of it has been
- * acknowledged; when one was not, the same phase is read again.
+ * Reads inputs in sequence. The next one is opened when the current one is drained and fully acknowledged; after a
+ * nack, the current phase is read again.
  */
 export class SequenceConsumer implements Consumer {
   private readonly setup: SequenceSetup;
@@ -43,7 +43,7 @@ export class SequenceConsumer implements Consumer {
   private current: Consumer | undefined;
   /** Deliveries of the current phase that are not settled yet. */
   private unsettled = 0;
-  /** Something of the current phase was not acknowledged since it was last found empty. */
+  /** Whether a message was nacked since the current phase last reported its end. */
   private isIncomplete = false;
   private returnsBefore: number;
   private wake: (() => void) | undefined;
@@ -85,7 +85,7 @@ export class SequenceConsumer implements Consumer {
     return this.phase === this.setup.phases - 1;
   }
 
-  /** Undefined = a phase that is not the last one has finished permanently. */
+  /** Returns undefined when a phase other than the last has ended permanently. */
   private async read(max: number, signal: AbortSignal): Promise<Delivery | undefined> {
     this.current ??= await this.openCurrent();
     try {
@@ -109,7 +109,7 @@ export class SequenceConsumer implements Consumer {
     const done = this.current;
     this.current = undefined;
     this.phase += 1;
-    // Everything of it is acknowledged: one that does not close holds nobody up.
+    // The phase is fully acknowledged, so a close that hangs must not block the next one.
     const over = new AbortController();
     const failed = (error: unknown): void => log.warn(`${path}: ${describeError(error)}`, { route });
     void done
@@ -149,7 +149,7 @@ export class SequenceConsumer implements Consumer {
     };
   }
 
-  /** Waits for the batches of this phase; `false` when it is told to stop first. */
+  /** Waits until this phase's batches are settled. Returns false on abort. */
   private async allSettled(signal: AbortSignal): Promise<boolean> {
     const { route, log, path } = this.setup;
     while (this.unsettled > 0) {

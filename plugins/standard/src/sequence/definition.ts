@@ -30,7 +30,7 @@ export const sequence = defineEndpoint({
   check,
 });
 
-/** Promises what every phase promises, asks for what one of them asks for. */
+/** Offers the guarantees that all phases share, and has the requirements of any phase. */
 function capabilitiesOf(children: readonly ResolvedChild[]): InputCapabilities {
   const all = children.map((child) => child.input).filter((one) => one !== undefined);
   return {
@@ -41,12 +41,12 @@ function capabilitiesOf(children: readonly ResolvedChild[]): InputCapabilities {
     stableIds: all.every((one) => one.stableIds),
     positions:
       (["none", "transient"] as const).find((level) => all.some((one) => one.positions === level)) ?? "replayable",
-    // It tells the end of its phases itself: a silence of the one that is read is not the end of the whole.
+    // The sequence reports its own end; an idle phase does not end it.
     bounded: true,
   };
 }
 
-/** What outlives a reconnect of the route: the phase that was reached. */
+/** Session key of the current phase, which survives reconnects. */
 const PHASE = "sequence phase";
 
 async function open(settings: SequenceSettings, context: OpenContext): Promise<Consumer> {
@@ -62,7 +62,7 @@ async function open(settings: SequenceSettings, context: OpenContext): Promise<C
   };
   const stored = await withMarker(settings, context, (marker) => marker.read());
   const phase = (session.get(PHASE) as number | undefined) ?? stored ?? 0;
-  // Before anything is read: what the later ones would miss meanwhile is theirs from here on.
+  // Prepare later phases before reading, so that they capture changes made in the meantime.
   for (let later = phase + 1; later < endpoints.length; later++) {
     await context.pin(endpoints[later], `endpoints[${later}]`);
   }
@@ -74,7 +74,7 @@ async function open(settings: SequenceSettings, context: OpenContext): Promise<C
 
 type StoreContext = Pick<OpenContext, "openStore">;
 
-/** The store is open only while it is asked: once a phase. */
+/** The store is opened per access, which happens once per phase. */
 async function withMarker<T>(
   settings: SequenceSettings,
   context: StoreContext,
@@ -116,7 +116,7 @@ function check({ cursor_id: id, checkpoint_store: url }: SequenceSettings, { chi
   const found = children.flatMap(({ hints, type }, phase): Diagnostic[] => {
     const setting = hints?.ephemeralSetting;
     if (phase === 0 || setting === undefined) return [];
-    const message = `\`${setting}\` of ${type} cannot be used behind another phase: a restart would miss what changed while that one was read`;
+    const message = `\`${setting}\` of ${type} cannot be used after another phase: a restart would miss what changed while that one was read`;
     const path = ["endpoints", phase, type, setting];
     return [{ level: "error", path, code: "MQB_STANDARD_SEQUENCE_FORGETS", message, hint: `set ${setting}: false` }];
   });

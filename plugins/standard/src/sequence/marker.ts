@@ -1,7 +1,7 @@
 import type { StateStore } from "@mqb/core/plugin";
 import { errors } from "../errors.ts";
 
-/** Which phase a sequence has reached, in a state store: `1 file,kafka`, as mq-bridge writes it. */
+/** Stores the current phase of a sequence in the format of mq-bridge: `1 file,kafka`. */
 export class Marker {
   private readonly store: StateStore;
   private readonly id: string;
@@ -13,7 +13,10 @@ export class Marker {
     this.kinds = kinds;
   }
 
-  /** The index of the phase; undefined when none is stored. Throws a `config` error when it is that of another list. */
+  /**
+   * Returns the stored phase index, if any.
+   * @throws A `config` error if it was stored for a different endpoint list.
+   */
   async read(): Promise<number | undefined> {
     const [entry] = await this.store.getMany([this.key]);
     if (!entry) return undefined;

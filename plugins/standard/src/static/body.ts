@@ -3,7 +3,7 @@ import { Template } from "@mqb/sdk";
 import type { StaticSettings } from "./config.ts";
 
 export interface BodyOptions {
-  /** Encode the rendered body as a JSON string; its tokens need no escaping of their own then. */
+  /** Encode the rendered body as a JSON string, which makes escaping its tokens unnecessary. */
   readonly encode: boolean;
   readonly clock: Clock;
   readonly counter: { next: number };

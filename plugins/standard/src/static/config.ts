@@ -17,7 +17,7 @@ const staticObject = z.strictObject({
     {},
     {
       description:
-        "Metadata of each message; a `content-type` with `json` in it makes tokens of a raw body JSON-escaped.",
+        "Metadata of each message. If `content-type` contains `json`, tokens in a raw body are JSON-escaped.",
       examples: [{ "content-type": "application/json" }],
     },
   ),
@@ -25,6 +25,6 @@ const staticObject = z.strictObject({
 
 export const staticSchema = withShorthand(staticObject, "body", "the body alone");
 
-/** A static endpoint as written: the body alone, or with options. */
+/** Static endpoint configuration: a body, or an object with options. */
 export type StaticConfig = string | z.input<typeof staticObject>;
 export type StaticSettings = z.output<typeof staticObject>;

@@ -14,12 +14,12 @@ import type { StaticSettings } from "./config.ts";
 const DONE: Promise<void> = Promise.resolve();
 const NOTHING: Delivery = { batch: batchOf([]), commit: () => DONE };
 const NEWLINE = Buffer.from("\n");
-/** A body that repeats is written into a slab that often only while that stays small. */
+/** Maximum size of a slab of repeated bodies. */
 const MAX_SLAB_BYTES = 4 * 1024 * 1024;
 /** The largest batch; a huge `batch_size` must not fill the memory. */
 const MAX_BATCH = 100_000;
 
-/** Gives the body again and again; in a drain it gives one batch, and then ends. */
+/** Emits the body repeatedly. In a drain, emits one batch and ends. */
 export class StaticConsumer implements Consumer {
   private readonly template: Template;
   private readonly shared: Metadata | undefined;
@@ -27,10 +27,10 @@ export class StaticConsumer implements Consumer {
   private given: boolean;
   private readonly settled: () => void;
   private repeated: Slab | undefined;
-  /** Of the one batch of a drain: what was nacked, to be given again. */
+  /** Nacked messages of the drain's batch, to be redelivered. */
   private returned: MessageBatch | undefined;
 
-  /** `settled` is called when the one batch of a drain is done with; `given`: it was, before a reconnect. */
+  /** `settled` is called when the drain's batch is settled; `given` is true if that happened before a reconnect. */
   constructor(
     template: Template,
     settings: StaticSettings,
@@ -83,7 +83,7 @@ function repeat(body: Buffer, times: number): Slab {
   return { bytes: body, starts: new Uint32Array(times), ends: new Uint32Array(times).fill(body.length) };
 }
 
-/** The bodies one after another, each followed by a newline when none of them holds one. */
+/** Concatenates the bodies, newline-terminated unless one of them contains a newline. */
 function layOut(bodies: readonly Buffer[]): Slab {
   const lines = bodies.every((body) => !body.includes(NEWLINE));
   const starts = new Uint32Array(bodies.length);

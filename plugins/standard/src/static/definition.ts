@@ -14,7 +14,7 @@ import { StaticConsumer } from "./consumer.ts";
 import { staticPublisher } from "./publisher.ts";
 
 export const staticEndpoint = defineEndpoint({
-  description: "A fixed message, made from a template",
+  description: "A fixed message, rendered from a template",
   schema: staticSchema,
   structural: true,
   input: {
@@ -27,7 +27,7 @@ export const staticEndpoint = defineEndpoint({
       bounded: true,
     }),
     open(config, context) {
-      // A source sends the body as it is: `raw` is about answers.
+      // A source never encodes the body; `raw` only applies to replies.
       const template = bodyTemplate(config, { encode: false, clock: context.clock, counter: counterOf(context) });
       return new StaticConsumer(template, config, {
         once: context.draining,
@@ -50,13 +50,13 @@ export const staticEndpoint = defineEndpoint({
     },
   },
   check,
-  probe: async () => [{ check: "reachable", ok: true, detail: "there is nothing to reach: the message is made here" }],
+  probe: async () => [{ check: "reachable", ok: true, detail: "no connection is needed: the message is generated locally" }],
 });
 
 const GIVEN = "static given";
 const COUNTER = "static counter";
 
-/** Counts on after a reconnect. */
+/** The counter survives reconnects. */
 function counterOf({ session }: OpenContext): { next: number } {
   const counter = (session.get(COUNTER) as { next: number } | undefined) ?? { next: 0 };
   session.set(COUNTER, counter);

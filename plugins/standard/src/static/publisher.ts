@@ -2,7 +2,7 @@ import { failed, Message, type Outcome, type Publisher, replied } from "@mqb/cor
 import type { Template } from "@mqb/sdk";
 import type { StaticSettings } from "./config.ts";
 
-/** Answers every message with the body. */
+/** Replies to every message with the body. */
 export function staticPublisher(template: Template, { raw, metadata }: StaticSettings): Publisher {
   const pairs = new Map(Object.entries(metadata));
   const encode = (text: string): Buffer => Buffer.from(raw ? text : JSON.stringify(text));

@@ -6,21 +6,21 @@ export const streamBufferSchema = z.strictObject({
   topic: z
     .string()
     .min(1, { error: "expected the name of a topic" })
-    .meta({ description: "Name of the buffer; outputs and inputs of one bridge that name it meet there." }),
+    .meta({ description: "Buffer name, shared by the inputs and outputs of one bridge." }),
   correlation_id: z
     .string()
     .min(1, { error: "expected a correlation id" })
     .nullish()
     .meta({
-      description: "Input: which stream is read. An output goes by the `correlation_id` of each message.",
+      description: "Input: the stream to read. An output uses the `correlation_id` of each message.",
       examples: ["req-123"],
       "x-mqb-side": "input",
     }),
   capacity: field(integer(1), DEFAULT_CAPACITY, {
-    description: "Slots of each stream; a slot holds one batch. A full stream makes the sender wait.",
+    description: "Capacity of each stream in batches. A full stream blocks the sender.",
   }),
   idle_ttl_secs: field(integer(0, Math.floor(MAX_TIMER_MS / 1000)), 3600, {
-    description: "A stream that nobody reads is discarded when nothing was added for so long; 0 = never.",
+    description: "Idle time after which a stream without a reader is discarded; 0 disables expiry.",
   }),
 });
 

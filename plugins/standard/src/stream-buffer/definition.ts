@@ -74,8 +74,8 @@ function check({ correlation_id: id }: StreamBufferSettings, { side }: CheckCont
   }
   if (side === "output" && id != null) {
     const message =
-      "`correlation_id` is ignored: a stream_buffer publisher goes by the `correlation_id` of each message";
-    return [{ level: "warning", path, code: "MQB_STANDARD_STREAM_ID_IGNORED", message, hint: "leave it out" }];
+      "`correlation_id` is ignored: a stream_buffer publisher uses the `correlation_id` of each message";
+    return [{ level: "warning", path, code: "MQB_STANDARD_STREAM_ID_IGNORED", message, hint: "remove it" }];
   }
   return [];
 }

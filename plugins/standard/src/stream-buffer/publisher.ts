@@ -82,7 +82,7 @@ export class StreamBufferPublisher implements Publisher {
   }
 }
 
-/** Sends to one stream, for as long as it is there. */
+/** Sends to one stream until it is removed. */
 class StreamSender implements Publisher {
   private readonly streams: Streams;
   private readonly stream: Stream;
@@ -94,7 +94,7 @@ class StreamSender implements Publisher {
     this.stream = stream;
     this.inner = new MemoryPublisher(stream.topic, context);
     this.left = left;
-    stream.leaving.add(this.leave);
+    stream.onRemoved.add(this.leave);
   }
 
   async send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
@@ -103,13 +103,13 @@ class StreamSender implements Publisher {
       this.streams.touch(this.stream);
       return outcomes;
     } catch (error) {
-      if (!this.stream.gone) throw error;
+      if (!this.stream.removed) throw error;
       throw errors.STREAM_DISCARDED({ stream: this.stream.topic.name }, { cause: error });
     }
   }
 
   async close(): Promise<void> {
-    this.stream.leaving.delete(this.leave);
+    this.stream.onRemoved.delete(this.leave);
     await this.inner.close();
   }
 
@@ -119,7 +119,7 @@ class StreamSender implements Publisher {
   };
 }
 
-/** The positions of each correlation id, in their order; those without one under undefined. */
+/** Groups indices by correlation id, preserving order. Messages without one have the key `undefined`. */
 function positionsById(batch: MessageBatch): Map<string | undefined, number[]> {
   const positions = new Map<string | undefined, number[]>();
   for (let index = 0; index < batch.length; index++) {

@@ -1,25 +1,25 @@
 import type { Clock } from "@mqb/core/plugin";
 import { Topic } from "../memory/topic.ts";
 
-/** The least time between two looks for streams to discard, so that many of them are discarded together. */
-const LEAST_PAUSE_MS = 1_000;
+/** Minimum interval between expiry scans, so that streams expire in bulk. */
+const MIN_SCAN_INTERVAL_MS = 1_000;
 
-/** One stream: what was sent with one correlation id. */
+/** The messages of one correlation id. */
 export interface Stream {
   readonly id: string;
   readonly topic: Topic;
-  /** Set when it is discarded or done: a new one takes its place. */
-  gone: boolean;
-  /** Called when it goes. */
-  readonly leaving: Set<() => void>;
-  /** When something was added, and for how long it stays without a reader after that; 0 = for ever. */
+  /** Whether the stream was removed; later messages create a new one. */
+  removed: boolean;
+  /** Called on removal. */
+  readonly onRemoved: Set<() => void>;
+  /** Time of the last write. Without a reader, the stream expires one TTL later, unless the TTL is 0. */
   touched: number;
   ttlMs: number;
 }
 
 /**
- * The streams of one buffer, by correlation id. A stream is made by whoever comes first. It goes when its last reader has
- * read all of it and closes, or when nobody reads it and nothing is added for its time to live.
+ * The streams of one buffer, by correlation id. A stream is created on first use. It is removed when its last reader
+ * has drained it and closes, or when it has no reader and its TTL expires.
  */
 export class Streams {
   private readonly name: string;
@@ -37,7 +37,7 @@ export class Streams {
     return this.byId.size;
   }
 
-  /** Somebody uses the buffer: only then a timer runs. */
+  /** Registers a user of the buffer. The expiry timer runs only while there is one. */
   enter(): void {
     this.open++;
     this.lookLater();
@@ -54,7 +54,7 @@ export class Streams {
     let stream = this.byId.get(id);
     if (!stream) {
       const topic = new Topic(`${this.name}/${id}`);
-      stream = { id, topic, gone: false, leaving: new Set(), touched: 0, ttlMs };
+      stream = { id, topic, removed: false, onRemoved: new Set(), touched: 0, ttlMs };
       this.byId.set(id, stream);
     }
     stream.topic.grow(capacity);
@@ -63,23 +63,23 @@ export class Streams {
     return stream;
   }
 
-  /** Something was added. */
+  /** Records a write. */
   touch(stream: Stream): void {
     stream.touched = this.clock.monotonic();
     if (stream.topic.readers === 0) this.lookLater();
   }
 
-  /** A reader has closed. What is left is kept for another one: its route may only be reconnecting. */
+  /** Called when a reader closes. Unread messages are retained, because its route may be reconnecting. */
   closed(stream: Stream): void {
     if (stream.topic.readers === 0 && stream.topic.pending === 0) this.discard(stream);
     else this.touch(stream);
   }
 
   private discard(stream: Stream): void {
-    if (stream.gone) return;
-    stream.gone = true;
+    if (stream.removed) return;
+    stream.removed = true;
     this.byId.delete(stream.id);
-    for (const leave of stream.leaving) leave();
+    for (const leave of stream.onRemoved) leave();
   }
 
   private lookLater(): void {
@@ -87,7 +87,7 @@ export class Streams {
     let next = Number.POSITIVE_INFINITY;
     for (const stream of this.byId.values()) next = Math.min(next, expiryOf(stream));
     if (next === Number.POSITIVE_INFINITY) return;
-    this.cancel = this.clock.timer(Math.max(next - this.clock.monotonic(), LEAST_PAUSE_MS), () => {
+    this.cancel = this.clock.timer(Math.max(next - this.clock.monotonic(), MIN_SCAN_INTERVAL_MS), () => {
       this.cancel = undefined;
       const now = this.clock.monotonic();
       for (const stream of this.byId.values()) if (expiryOf(stream) <= now) this.discard(stream);

@@ -1,6 +1,6 @@
 import type { OutputCapabilities, ResolvedChild } from "@mqb/core/plugin";
 
-/** What a sink can do that consists of others: promises what all of them promise, asks for what one of them asks for. */
+/** A composite sink offers the guarantees that all children share, and has the requirements of any child. */
 export function combined(children: readonly ResolvedChild[]): OutputCapabilities {
   const all = children.map((child) => child.output).filter((one) => one !== undefined);
   const requiresPositions = all.find((one) => one.requiresPositions !== undefined)?.requiresPositions;

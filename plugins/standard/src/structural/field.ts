@@ -1,7 +1,7 @@
 import type { FieldMeta } from "@mqb/sdk";
 import * as z from "zod";
 
-/** A field that holds an endpoint of the output side; null stands for the `null` endpoint. */
+/** Schema of a nested output endpoint; null selects the `null` endpoint. */
 export function outputField(meta: FieldMeta) {
   return z
     .unknown()

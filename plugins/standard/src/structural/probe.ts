@@ -1,6 +1,6 @@
 import type { ProbeResult } from "@mqb/core/plugin";
 
-/** For endpoints that reach nothing themselves: what they are made of is looked at by itself. */
+/** Probe for composite endpoints, whose children are probed separately. */
 export async function probeNothing(): Promise<readonly ProbeResult[]> {
-  return [{ check: "reachable", ok: true, detail: "its endpoints are looked at one by one" }];
+  return [{ check: "reachable", ok: true, detail: "its endpoints are probed separately" }];
 }

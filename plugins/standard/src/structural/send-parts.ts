@@ -1,20 +1,20 @@
 import { type Clock, failed, type MessageBatch, type Outcome, type Publisher } from "@mqb/core/plugin";
 import { errors } from "../errors.ts";
 
-/** What one of several publishers has to send. */
+/** A batch and the publisher that sends it. */
 export interface Part {
   readonly publisher: Publisher;
-  /** Where it stands in the configuration, for errors. */
+  /** The configuration path, for errors. */
   readonly path: string;
   readonly batch: MessageBatch;
 }
 
-/** How long parts that were told to stop are waited for; shorter than a route waits for the whole. */
+/** Grace period after an abort; shorter than the route's own. */
 const STOP_MS = 150;
 
 /**
- * Sends the parts at the same time. One result per part, as of `send`; one that threw failed for each of its messages. A
- * part that hears nothing of the signal does not keep the results of the others: it counts as failed a moment later.
+ * Sends the parts concurrently and returns one result per part. A part that throws, or that ignores an abort beyond the
+ * grace period, fails for all of its messages.
  */
 export async function sendParts(
   parts: readonly Part[],
@@ -38,7 +38,7 @@ export async function sendParts(
 
 const OPEN: unique symbol = Symbol("not settled");
 
-/** As `send`, but does not reject: what it throws, each message has failed with. */
+/** Like `send`, but converts a rejection into a failed outcome for each message. */
 export async function sendPart(
   { publisher, path, batch }: Part,
   signal: AbortSignal,
@@ -56,7 +56,7 @@ function allFailed(batch: MessageBatch, error: unknown): readonly Outcome[] {
   return new Array<Outcome>(batch.length).fill(failed(error));
 }
 
-/** Resolves when the work is done, or `STOP_MS` after the signal. The work does not reject. */
+/** Resolves when `work` completes, or `STOP_MS` after an abort. `work` must not reject. */
 function unlessStopped(work: Promise<unknown>, signal: AbortSignal, clock: Clock): Promise<void> {
   return new Promise((resolve) => {
     let cancel = (): void => {};

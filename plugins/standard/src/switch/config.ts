@@ -8,11 +8,11 @@ export const switchSchema = z
       .string()
       .min(1, { error: "expected the name of a metadata key" })
       .nullish()
-      .meta({ description: "The metadata key whose value picks the case.", examples: ["kind", "http_status_code"] }),
+      .meta({ description: "The metadata key whose value selects the case.", examples: ["kind", "http_status_code"] }),
     cases: z
-      .record(z.string(), outputField({ description: "Where messages with this value go." }))
+      .record(z.string(), outputField({ description: "Destination for messages with this value." }))
       .nullish()
-      .meta({ description: "Where messages go, by the exact value of `metadata_key`." }),
+      .meta({ description: "Destinations by the exact value of `metadata_key`." }),
     when: z
       .array(
         z.strictObject({
@@ -20,17 +20,17 @@ export const switchSchema = z
             .string({ error: "expected an expression" })
             .min(1, { error: "expected an expression" })
             .meta({
-              description: "True for the messages that go here; the first entry that is true counts.",
+              description: "Condition for this destination; the first matching entry wins.",
               examples: ["amount > 100"],
             }),
-          to: outputField({ description: "Where the messages go for which `if` is true." }),
+          to: outputField({ description: "Destination for messages that match `if`." }),
         }),
       )
       .min(1, { error: "expected at least one entry" })
       .nullish()
-      .meta({ description: "Expressions in the order in which they are tried, each with where its messages go." }),
+      .meta({ description: "Conditions and their destinations, in evaluation order." }),
     default: z.unknown().optional().meta({
-      description: "Where messages go that match nothing. Without it they are dropped, with a warning.",
+      description: "Destination for unmatched messages. Without it, they are dropped with a warning.",
       "x-mqb-endpoint": "output",
     }),
   })
@@ -40,14 +40,14 @@ export const switchSchema = z
     if (byValue && when != null)
       return refuse([], "a switch works by value (`metadata_key` and `cases`) or by expressions (`when`), not by both");
     if (!byValue && when == null)
-      return refuse([], "a switch needs `metadata_key` with `cases`, or `when`, to know where messages go");
+      return refuse([], "a switch needs `metadata_key` with `cases`, or `when`");
     if (!byValue) return;
     if (key == null) refuse(["metadata_key"], "`cases` needs `metadata_key` beside it");
     if (Object.keys(cases ?? {}).length === 0) refuse(["cases"], "`metadata_key` needs at least one case");
   })
   .meta({ "x-mqb-splits": true });
 
-/** A switch as written: `metadata_key` with `cases`, or `when`. */
+/** Switch configuration: `metadata_key` with `cases`, or `when`. */
 export interface SwitchConfig {
   readonly metadata_key?: string | null;
   readonly cases?: Readonly<Record<string, EndpointConfig<"output"> | null>> | null;

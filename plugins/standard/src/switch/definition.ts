@@ -1,6 +1,6 @@
 import { type CheckContext, type Diagnostic, defineEndpoint, isMqbError, type OpenContext } from "@mqb/core/plugin";
 import { combined } from "../structural/capabilities.ts";
-import { openAll } from "../structural/ends.ts";
+import { openAll } from "../structural/lifecycle.ts";
 import { probeNothing } from "../structural/probe.ts";
 import { type SwitchSettings, switchSchema } from "./config.ts";
 import { destinationsOf } from "./destinations.ts";
@@ -30,7 +30,7 @@ async function open(settings: SwitchSettings, context: OpenContext): Promise<Swi
   return new SwitchPublisher({ router, destinations, route, clock, log, draining });
 }
 
-/** Compiles every expression; what is wrong with one is said where it stands. */
+/** Compiles every expression and reports errors at its configuration path. */
 function check({ when }: SwitchSettings, context: CheckContext): Diagnostic[] {
   return (when ?? []).flatMap((one, index): Diagnostic[] => {
     try {

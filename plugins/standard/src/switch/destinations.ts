@@ -1,7 +1,7 @@
 import type { ChildEndpoint } from "@mqb/core/plugin";
 import type { SwitchSettings } from "./config.ts";
 
-/** The destinations in the order of the configuration, the default last. Routers name them by their position here. */
+/** Returns the destinations in configuration order, with the default last. Routers refer to them by index. */
 export function destinationsOf({ cases, when, default: other }: SwitchSettings): ChildEndpoint[] {
   const side = "output";
   return [

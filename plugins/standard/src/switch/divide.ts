@@ -1,4 +1,4 @@
-/** The positions that go to each of `count` destinations, in their order; `each` holds the destination by position. */
+/** Groups message indices by destination, preserving order. `each` holds the destination of each message. */
 export function divide(each: Int32Array, count: number): Uint32Array[] {
   const lengths = new Uint32Array(count);
   for (let index = 0; index < each.length; index++) if (each[index]! >= 0) lengths[each[index]!]! += 1;

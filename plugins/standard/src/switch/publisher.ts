@@ -9,25 +9,25 @@ import {
   type Outcome,
   type Publisher,
 } from "@mqb/core/plugin";
-import { closeAll, flushAll, statusOf } from "../structural/ends.ts";
+import { closeAll, flushAll, statusOf } from "../structural/lifecycle.ts";
 import { type Part, sendParts } from "../structural/send-parts.ts";
 import { divide } from "./divide.ts";
 import { NOWHERE, type Routed, type Router } from "./router.ts";
 
 export interface SwitchSetup {
   readonly router: Router;
-  /** By their paths, in the order of the router. */
+  /** By configuration path, in router order. */
   readonly destinations: ReadonlyMap<string, Publisher>;
   readonly route: string;
   readonly clock: Clock;
   readonly log: Logger;
-  /** The close is the end of everything that there was. */
+  /** Whether closing marks the end of input. */
   readonly draining: boolean;
 }
 
 type Split = Exclude<Routed, { readonly all: number }>;
 
-/** Divides each batch by destination and sends the parts at the same time, each in the order of the batch. */
+/** Splits each batch by destination and sends the parts concurrently, preserving order within each. */
 export class SwitchPublisher implements Publisher {
   private readonly setup: SwitchSetup;
   private readonly paths: readonly string[];
@@ -92,7 +92,7 @@ export class SwitchPublisher implements Publisher {
     return outcomes;
   }
 
-  /** Says so at the first message and each time that there are ten times as many. */
+  /** Warns at the first dropped message and at each tenfold increase. */
   private drop(count: number): void {
     if (count === 0) return;
     this.unmatched += count;

@@ -3,18 +3,18 @@ import { range } from "../batch/range.ts";
 import { MissingFields } from "../expressions/missing-fields.ts";
 import type { SwitchSettings } from "./config.ts";
 
-/** Where the messages of a batch go: to one destination, or each to its own. */
+/** The routing of a batch: one destination for all messages, or one per message. */
 export type Routed =
   | { readonly all: number }
   | {
-      /** The destination by position. */
+      /** The destination of each message. */
       readonly each: Int32Array;
-      /** Messages that an expression could not be evaluated for; they go nowhere. */
+      /** Messages for which evaluation failed; they are not sent. */
       readonly failed?: readonly { readonly index: number; readonly error: unknown }[];
     };
 
 export interface Router {
-  /** Picks destinations by their position in `destinationsOf`. */
+  /** Selects destinations by their index in `destinationsOf`. */
   readonly route: (batch: MessageBatch) => Routed;
   /** A warning for each expression that reads a field which no sampled message has. */
   readonly missingFields: () => readonly string[];
@@ -23,7 +23,7 @@ export interface Router {
 /** No destination: dropped. */
 export const NOWHERE = -1;
 
-/** Throws what the compiler throws. */
+/** @throws If an expression does not compile. */
 export function routerOf(settings: SwitchSettings, expressions: () => ExpressionCompiler): Router {
   const { metadata_key: key, cases, when, default: other } = settings;
   const fallback = (before: number): number => (other === undefined ? NOWHERE : before);
@@ -62,7 +62,7 @@ function byValue(batch: MessageBatch, key: string, values: ReadonlyMap<string, n
   return { each };
 }
 
-/** The first predicate that is true counts; a later one does not see the message. */
+/** The first matching predicate wins; later ones are not evaluated for that message. */
 function byExpression(batch: MessageBatch, cases: readonly Case[], other: number): Routed {
   const each = new Int32Array(batch.length).fill(other);
   const failed: { index: number; error: unknown }[] = [];

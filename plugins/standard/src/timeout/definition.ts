@@ -7,24 +7,24 @@ import { timeoutPublisher } from "./publisher.ts";
 export const timeoutSchema = z
   .strictObject({
     timeout_ms: milliseconds(1).meta({
-      description: "Longest time that one send may take; what has no answer then failed, and may be sent again.",
+      description: "Timeout for one send. Messages that are unconfirmed by then fail with a retryable error.",
       examples: [30_000],
       "x-mqb-gives-up": true,
     }),
   })
   .meta({
     "x-mqb-order": [
-      { side: "output", others: ["retry"], handles: "after", otherwise: "all attempts together get the time of one" },
+      { side: "output", others: ["retry"], handles: "after", otherwise: "all attempts share one timeout" },
     ],
   });
 
 export type TimeoutConfig = z.input<typeof timeoutSchema>;
 
 export const timeout = defineMiddleware({
-  description: "Fails a send that does not finish in time, as one that may be tried again",
+  description: "Fails a send with a retryable error if it does not finish in time",
   schema: timeoutSchema,
   preservesPayload: true,
-  // A send that is late keeps what it has, but its messages are nacked then, and nacked messages are not given back.
+  // A late send still references its buffers, but its messages are nacked, and nacked buffers are not recycled.
   unsafeBufferReuse: true,
   output: (inner, settings, context) => timeoutPublisher(inner, settings.timeout_ms, context),
 });

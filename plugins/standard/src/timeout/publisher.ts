@@ -12,8 +12,8 @@ import { errors } from "../errors.ts";
 import { TimeLimit } from "./time-limit.ts";
 
 /**
- * Bounds each send. A sink that is out of time is told to stop, and has a moment to say what it took; what it does not say
- * failed for a time. A sink that takes one batch after another gets no other one while it still works on the last.
+ * Limits the duration of each send. On timeout the sink is aborted and has a grace period to report outcomes; the other
+ * messages fail as retryable. An ordered sink receives no new batch until the previous send has settled.
  */
 export function timeoutPublisher(
   inner: Publisher,
@@ -22,10 +22,10 @@ export function timeoutPublisher(
 ): Publisher {
   let late: Promise<unknown> | undefined;
   let closed = false;
-  // Of sends that were in time.
-  const spare: TimeLimit[] = [];
+  // Reusable limits of sends that finished in time.
+  const pool: TimeLimit[] = [];
   const limitOf = (signal: AbortSignal): TimeLimit => {
-    const limit = spare.pop();
+    const limit = pool.pop();
     if (limit?.outer === signal) return limit;
     limit?.close();
     return new TimeLimit(clock, ms, signal);
@@ -47,24 +47,24 @@ export function timeoutPublisher(
       } catch (error) {
         throw limit.isOver && !isFinal(error) ? timedOut(error) : error;
       } finally {
-        if (limit.end() && !closed) spare.push(limit);
+        if (limit.end() && !closed) pool.push(limit);
         else limit.close();
       }
     },
     close() {
       closed = true;
-      for (const limit of spare.splice(0)) limit.close();
+      for (const limit of pool.splice(0)) limit.close();
       return inner.close();
     },
   });
 }
 
-/** What a sink says of a message after it was told to stop. */
+/** Maps an outcome that the sink reported after the abort. */
 function inTime(outcome: Outcome, timedOut: (cause: unknown) => Error): Outcome {
   return outcome.type === "failed" && !isFinal(outcome.error) ? failed(timedOut(outcome.error)) : outcome;
 }
 
-/** Says something about the message or the configuration, not about the time. */
+/** Whether the error is caused by the message or the configuration, rather than by the timeout. */
 function isFinal(error: unknown): boolean {
   const kind = kindOf(error, "retryable");
   return kind === "permanent" || kind === "config" || kind === "end" || isExhausted(error);

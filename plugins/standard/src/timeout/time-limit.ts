@@ -1,12 +1,11 @@
 import type { Clock } from "@mqb/core/plugin";
 import { errors } from "../errors.ts";
 
-/** How long somebody who was told to stop has to answer all the same. */
-const LAST_WORD_MS = 100;
+/** Grace period for a call to settle after its signal aborts. */
+const GRACE_MS = 100;
 
 /**
- * The time that one call has, and after it another one: as long as nobody was told to stop, only the timer is new. Its signal
- * aborts when the time is over, and when the outer one does.
+ * A timeout for one call at a time, reusable until it aborts. Its signal aborts on timeout or with the outer signal.
  */
 export class TimeLimit {
   isOver = false;
@@ -36,13 +35,13 @@ export class TimeLimit {
     this.cancel = clock.timer(ms, () => {
       this.isOver = true;
       this.stop.abort(errors.SEND_TIMEOUT({ ms }));
-      this.cancel = clock.timer(LAST_WORD_MS, () => this.giveUp());
+      this.cancel = clock.timer(GRACE_MS, () => this.giveUp());
     });
   }
 
-  /** What the promise gives; undefined when the time, and a moment more, are over before that. */
+  /** Returns the promise's value, or undefined if the timeout and the grace period expire first. */
   within<T>(promise: Promise<T>): Promise<{ readonly value: T } | undefined> {
-    // Not a race with one promise for all calls, which would remember each of them.
+    // `Promise.race` with a shared promise would leak a reaction per call.
     return new Promise((resolve, reject) => {
       this.giveUp = () => resolve(undefined);
       promise.then((value) => resolve({ value }), reject);
@@ -55,7 +54,7 @@ export class TimeLimit {
     return !this.stop.signal.aborted;
   }
 
-  /** It is not used again. */
+  /** Releases the limit permanently. */
   close(): void {
     this.outer.removeEventListener("abort", this.passOn);
   }

@@ -22,7 +22,7 @@ export class BenthosReader implements FrameReader {
     this.end = end;
     this.count = this.word("the count");
     const room = Math.floor((end - this.at) / WORD);
-    if (this.count > room) throw this.damaged(`it says that it holds ${this.count} messages, and has room for ${room}`);
+    if (this.count > room) throw this.damaged(`it declares ${this.count} messages, but its size allows at most ${room}`);
   }
 
   next(): void {
@@ -30,7 +30,7 @@ export class BenthosReader implements FrameReader {
     const length = this.word("the length of a payload");
     this.payloadStart = this.at;
     if (length > this.end - this.at)
-      throw this.damaged(`a payload of ${length} bytes, of which ${this.end - this.at} are there`);
+      throw this.damaged(`a payload of ${length} bytes, of which ${this.end - this.at} are present`);
     this.at += length;
     this.payloadEnd = this.at;
   }

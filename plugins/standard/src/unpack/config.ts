@@ -3,16 +3,16 @@ import * as z from "zod";
 import { FRAME_FORMATS } from "../pack/config.ts";
 
 export const unpackSchema = z.strictObject({
-  format: field(z.enum(FRAME_FORMATS), "mqb", { description: "Layout of the packed messages; that of the sender." }),
+  format: field(z.enum(FRAME_FORMATS), "Frame format; must match the sender's.", { description: "Layout of the packed messages; that of the sender." }),
   max_messages: integer(0)
     .nullish()
     .meta({
-      description: "Refuse a packed message that holds more than this many. Default: as many as fit into its bytes.",
+      description: "Reject a packed message that contains more messages than this. By default, only its size limits the count.",
       examples: [100_000],
     }),
   on_error: field(z.enum(["fail", "drop"]), "fail", {
     description:
-      "A message that is not a packed one, or over `max_messages`: `fail` stops the route, `drop` drops it, with everything inside, with a warning.",
+      "Action for an invalid packed message or one over `max_messages`: `fail` stops the route, `drop` drops all of it with a warning.",
   }),
 });
 

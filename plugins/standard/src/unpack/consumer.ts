@@ -16,12 +16,12 @@ import { type Frames, HeldDelivery } from "./held.ts";
 
 export type UnpackContext = Pick<OpenContext, "accounting" | "clock" | "log" | "route">;
 
-/** How many packed messages are asked for before it is known how many messages lie in one. */
+/** Number of frames to request until the average frame size is known. */
 const FIRST_FRAMES = 16;
 
 /**
- * Hands out the messages in packed messages, in batches of the size that it is asked for; what is over is held. A delivery
- * of the source is looked at as a whole before anything of it is handed out.
+ * Unpacks messages into batches of the requested size and buffers the remainder. A delivery is validated completely
+ * before any of its messages is returned.
  */
 export class UnpackingConsumer implements Consumer {
   readonly status?: () => EndpointStatus;
@@ -31,7 +31,7 @@ export class UnpackingConsumer implements Consumer {
   private readonly reader: FrameReader;
   private readonly dropped: Summed<unknown>;
   private held: HeldDelivery | undefined;
-  /** Messages that the last packed messages held, on average; unknown at first. */
+  /** Average number of messages per frame in the last delivery. */
   private perFrame: number | undefined;
 
   constructor(inner: Consumer, settings: UnpackSettings, context: UnpackContext) {
@@ -64,7 +64,9 @@ export class UnpackingConsumer implements Consumer {
     await this.inner.close();
   }
 
-  /** No more than fill the batch: packed messages are large, and those that wait are nobody's bytes in flight. */
+  /**
+   * Requests only enough frames to fill the batch, because buffered frames do not count against the in-flight limit.
+   */
   private framesFor(max: number): number {
     if (this.perFrame === undefined) return Math.min(max, FIRST_FRAMES);
     return Math.max(1, Math.floor(max / this.perFrame));
@@ -81,7 +83,7 @@ export class UnpackingConsumer implements Consumer {
     let firstId = "";
     for (let index = 0; index < batch.length; index++) {
       try {
-        const count = this.look(frames, index);
+        const count = this.validateFrame(frames, index);
         frames.counts[index] = count;
         total += count;
         if (count > 0) filled += 1;
@@ -104,8 +106,8 @@ export class UnpackingConsumer implements Consumer {
     return new HeldDelivery(delivery, frames, this.reader);
   }
 
-  /** Walks over one frame to its end; returns how many messages it holds. */
-  private look({ bytes, starts, ends }: Frames, index: number): number {
+  /** Validates one frame and returns its message count. */
+  private validateFrame({ bytes, starts, ends }: Frames, index: number): number {
     const { reader } = this;
     const { format, max_messages: limit } = this.settings;
     const end = ends[index]!;
@@ -120,7 +122,7 @@ export class UnpackingConsumer implements Consumer {
   }
 }
 
-/** The payloads in one buffer: a slab as it is, others copied together. */
+/** Returns the payloads in one buffer, copying them unless they are a slab. */
 function oneBuffer(batch: MessageBatch): Omit<Frames, "counts"> {
   if (batch.unsafeSlab) return batch.unsafeSlab;
   const starts = new Uint32Array(batch.length);

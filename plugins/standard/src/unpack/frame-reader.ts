@@ -3,17 +3,17 @@ import { BenthosReader } from "./benthos-reader.ts";
 import { MqbReader } from "./mqb-reader.ts";
 
 /**
- * Walks over the records of frames, one frame after another. Throws `permanent` errors that say where a frame is damaged.
- * Believes no number: nothing is looked at, and no memory taken, beyond the bytes that are there.
+ * Iterates over the records of a frame. Counts and lengths are untrusted and checked against the available bytes.
+ * Throws `permanent` errors with the offset of invalid data.
  */
 export interface FrameReader {
-  /** Messages that the opened frame says it holds; there are bytes for as many. */
+  /** The declared message count, already checked against the frame size. */
   readonly count: number;
-  /** What its records have, as in `pack/layout.ts`. */
+  /** See `pack/layout.ts`. */
   readonly flags: number;
-  /** Where the next record begins; behind the last one: where the frame has to end. */
+  /** Offset of the next record; after the last record, the expected end of the frame. */
   at: number;
-  /** Of the record that was passed last. */
+  /** Offsets of the current record. */
   recordStart: number;
   payloadStart: number;
   payloadEnd: number;

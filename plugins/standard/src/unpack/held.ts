@@ -3,42 +3,42 @@ import { type Slab, slabBatch } from "@mqb/core/unstable";
 import type { FrameReader } from "./frame-reader.ts";
 import { fieldsOf } from "./record-fields.ts";
 
-/** The packed messages of one delivery, of which each has been found sound or was refused. */
+/** The frames of one delivery, each validated or rejected. */
 export interface Frames extends Pick<Slab, "bytes" | "starts" | "ends"> {
-  /** Messages in each; 0 also for those that were refused. */
+  /** Message count per frame; 0 for rejected frames. */
   readonly counts: Uint32Array;
 }
 
-/** A run of messages that lie in one packed message. */
+/** Consecutive messages of one frame. */
 interface Run {
   readonly frame: number;
   readonly count: number;
 }
 
 /**
- * A delivery whose messages are handed out in parts. The source hears of it once, when every part has settled: a packed
- * message is acked when all in it are, and nacked when one is.
+ * A delivery whose messages are returned in parts. It is committed once all parts are settled: a frame is acked if all
+ * of its messages are, and nacked otherwise.
  */
 export class HeldDelivery {
-  /** Messages that are not handed out yet. */
+  /** Number of messages not returned yet. */
   left = 0;
   private readonly delivery: Delivery;
   private readonly frames: Frames;
   private readonly reader: FrameReader;
-  /** What becomes of each packed message; undefined = acked. */
-  private readonly fates: (Disposition | undefined)[];
+  /** The disposition of each frame; undefined means ack. */
+  private readonly frameDispositions: (Disposition | undefined)[];
   /** Messages that are not settled yet. */
   private open = 0;
   private frame = -1;
-  /** Messages of the present frame that are not handed out yet. */
+  /** Number of messages of the current frame not returned yet. */
   private leftInFrame = 0;
 
-  /** `reader` belongs to this delivery until everything is handed out. */
+  /** This delivery uses `reader` exclusively until all messages are returned. */
   constructor(delivery: Delivery, frames: Frames, reader: FrameReader) {
     this.delivery = delivery;
     this.frames = frames;
     this.reader = reader;
-    this.fates = new Array<Disposition | undefined>(frames.counts.length);
+    this.frameDispositions = new Array<Disposition | undefined>(frames.counts.length);
     for (const count of frames.counts) this.open += count;
     this.left = this.open;
   }
@@ -85,7 +85,7 @@ export class HeldDelivery {
     if (this.leftInFrame > 0) this.reader.open(bytes, starts[this.frame]!, ends[this.frame]!);
   }
 
-  /** Resolves at once unless it is the last part: what is not settled yet may wait for the commit of this one. */
+  /** Resolves immediately except for the last part, because other parts may wait for this commit. */
   private async settle(
     runs: readonly Run[],
     count: number,
@@ -94,9 +94,9 @@ export class HeldDelivery {
     if (dispositions) this.fold(runs, dispositions);
     this.open -= count;
     if (this.open > 0) return;
-    const { fates } = this;
-    const allAcked = fates.every((fate) => fate === undefined);
-    await this.delivery.commit(allAcked ? undefined : Array.from(fates, (fate) => fate ?? ACK));
+    const { frameDispositions } = this;
+    const allAcked = frameDispositions.every((fate) => fate === undefined);
+    await this.delivery.commit(allAcked ? undefined : Array.from(frameDispositions, (fate) => fate ?? ACK));
   }
 
   private fold(runs: readonly Run[], dispositions: readonly Disposition[]): void {
@@ -105,10 +105,10 @@ export class HeldDelivery {
       for (const end = at + count; at < end; at++) {
         const disposition = dispositions[at]!;
         if (disposition.type === "nack") {
-          if (this.fates[frame]?.type !== "nack") this.fates[frame] = disposition;
+          if (this.frameDispositions[frame]?.type !== "nack") this.frameDispositions[frame] = disposition;
         } else if (disposition.type === "reply" && this.frames.counts[frame] === 1) {
-          // Alone in its packed message, it may answer for it.
-          this.fates[frame] = reply(disposition.message);
+          // Only a frame with a single message can carry a reply.
+          this.frameDispositions[frame] = reply(disposition.message);
         }
       }
     }

@@ -3,7 +3,7 @@ import { errors } from "../errors.ts";
 import { HAS_IDS, HAS_METADATA, HEADER_BYTES, ID_BYTES, MAGIC, VERSION } from "../pack/layout.ts";
 import type { FrameReader } from "./frame-reader.ts";
 
-/** A number of 64 bits takes at most as many. */
+/** Maximum LEB128 size of a 64-bit number. */
 const LEB_MAX = 10;
 
 /** Frames of the layout `mqb`. */
@@ -34,7 +34,7 @@ export class MqbReader implements FrameReader {
     this.count = this.number("the count");
     const least = 1 + (this.flags & HAS_IDS ? ID_BYTES : 0) + (this.flags & HAS_METADATA ? 1 : 0);
     const room = Math.floor((end - this.at) / least);
-    if (this.count > room) throw this.damaged(`it says that it holds ${this.count} messages, and has room for ${room}`);
+    if (this.count > room) throw this.damaged(`it declares ${this.count} messages, but its size allows at most ${room}`);
   }
 
   next(): void {
@@ -49,16 +49,16 @@ export class MqbReader implements FrameReader {
 
   private passMetadata(): void {
     const pairs = this.number("the number of metadata pairs");
-    if (pairs * 2 > this.end - this.at) throw this.damaged(`${pairs} metadata pairs, for which there is no room`);
+    if (pairs * 2 > this.end - this.at) throw this.damaged(`${pairs} metadata pairs exceed the frame`);
     for (let i = 0; i < 2 * pairs; i++) {
-      const length = this.number("the length of a metadata text");
+      const length = this.number("the length of a metadata string");
       const from = this.at;
-      this.pass(length, "a metadata text");
+      this.pass(length, "a metadata string");
       if (!this.isText(from)) throw this.damaged("metadata that is not UTF-8");
     }
   }
 
-  /** Whether the bytes from `from` to here are UTF-8; mostly they are ASCII. */
+  /** Whether the bytes from `from` to the current offset are valid UTF-8, with a fast path for ASCII. */
   private isText(from: number): boolean {
     const { bytes, at } = this;
     for (let i = from; i < at; i++) if (bytes[i]! > 127) return isUtf8(bytes.subarray(from, at));
@@ -81,7 +81,7 @@ export class MqbReader implements FrameReader {
       if (byte < 128) return value;
       unit *= 128;
     }
-    throw this.damaged(`${what} is no number`);
+    throw this.damaged(`${what} is not a valid number`);
   }
 
   private damaged(reason: string): Error {

@@ -5,16 +5,16 @@ import { HAS_IDS, HAS_METADATA, ID_BYTES } from "../pack/layout.ts";
 const DIGITS = Buffer.from("0123456789abcdef");
 const HYPHEN = 45;
 
-/** Where the records of a batch lie, as a `FrameReader` has found them. */
+/** Record offsets, as found by a `FrameReader`. */
 export interface Records {
   readonly bytes: Buffer;
   readonly starts: Uint32Array;
-  /** Ends of the payloads, behind which the metadata stands. */
+  /** The end of each payload, where its metadata starts. */
   readonly payloadEnds: Uint32Array;
   readonly flags: Uint8Array;
 }
 
-/** Ids and metadata of records, read out of the frames when somebody asks; undefined when none of them has any. */
+/** Returns lazy accessors for ids and metadata, or undefined if no record has any. */
 export function fieldsOf(records: Records): SlabFields | undefined {
   let all = 0;
   for (const flags of records.flags) all |= flags;
@@ -44,7 +44,7 @@ function writeId({ bytes, starts, flags }: Records, index: number, into: Uint8Ar
   return true;
 }
 
-/** The frame has been walked over, so that every number fits. */
+/** The frame was validated, so all lengths are in bounds. */
 function metadataOf({ bytes, payloadEnds, flags }: Records, index: number): Metadata {
   if (!(flags[index]! & HAS_METADATA)) return NO_METADATA;
   let at = payloadEnds[index]!;

@@ -9,12 +9,12 @@ import {
   isEndOfInput,
   type MiddlewareContext,
 } from "@mqb/core/plugin";
-import { Ahead } from "../batch/ahead.ts";
+import { ReadAhead } from "../batch/read-ahead.ts";
 import { errors } from "../errors.ts";
 import { Pauses } from "../pause.ts";
 import type { WeakJoinSettings } from "./config.ts";
 import type { Group, Groups, Joined, JoinMemory } from "./groups.ts";
-import { HeldBatches } from "./held.ts";
+import { CommitTracker } from "./commit-tracker.ts";
 import { Joiner } from "./joined.ts";
 
 export type JoinContext = Pick<
@@ -26,21 +26,21 @@ const TOLERATED = { log: false, tolerated: true };
 const NOTHING_CAME: Delivery = { batch: batchOf([]), commit: async () => {} };
 
 /**
- * Hands on groups instead of messages. Reads at most once per call, so that a source that is busy with groups that are not
- * whole does not look silent, unless it knows its end; the end of a group's time does not end a read.
+ * Emits one message per group. Unless the source is bounded, each call reads at most once, so that a source with only
+ * incomplete groups does not appear idle. A group timeout does not abort a read.
  */
 export class JoinConsumer implements Consumer {
   private readonly inner: Consumer;
   private readonly settings: WeakJoinSettings;
   private readonly groups: Groups;
   private readonly context: JoinContext;
-  private readonly ahead: Ahead;
+  private readonly ahead: ReadAhead;
   private readonly pauses: Pauses;
-  private readonly held: HeldBatches;
+  private readonly held: CommitTracker;
   private readonly joiner = new Joiner();
   private readonly ready: Joined[];
   private readonly outlives: boolean;
-  /** A drain has come to its end: what is not whole will not become it. */
+  /** The input has ended, so incomplete groups cannot be completed. */
   private ended = false;
   private told = false;
   private warnedOfUtf8 = false;
@@ -58,10 +58,10 @@ export class JoinConsumer implements Consumer {
     this.ready = ready;
     this.outlives = outlives;
     this.context = context;
-    this.ahead = new Ahead(inner, context.clock, context.below);
+    this.ahead = new ReadAhead(inner, context.clock, context.below);
     this.pauses = new Pauses(context.clock);
-    this.held = new HeldBatches(context.below.orderedCommit);
-    // They were received by the opening before this one.
+    this.held = new CommitTracker(context.below.orderedCommit);
+    // These messages were received before the reconnect.
     context.accounting.receive(groups.messages + ready.length);
   }
 
@@ -90,7 +90,7 @@ export class JoinConsumer implements Consumer {
     const { groups, ready } = this;
     if (groups.messages + ready.length > 0 && this.outlives) {
       const what = `${groups.messages} message(s) of open groups and ${ready.length} joined one(s)`;
-      const why = this.settings.ack === "on_receive" ? "are acknowledged" : "are not given again by their source";
+      const why = this.settings.ack === "on_receive" ? "are acknowledged" : "are not redelivered by their source";
       const text = `${what} ${why}, and lost unless the input is opened again`;
       this.context.log.warn(`weak_join: ${text}`, { route: this.context.route });
     }
@@ -110,14 +110,14 @@ export class JoinConsumer implements Consumer {
     return { ...inner, details: { ...inner.details, ...own } };
   }
 
-  /** Undefined when the time of the oldest group is over first. */
+  /** Returns undefined if the oldest group times out first. */
   private async read(max: number, signal: AbortSignal): Promise<Delivery | undefined> {
     const { groups, ahead, context } = this;
     const deadline = groups.nextDeadline;
     if (deadline === undefined) return ahead.receive(max, signal);
     const left = deadline - context.clock.monotonic();
     if (this.isFull()) {
-      await this.room(left, signal);
+      await this.waitForCapacity(left, signal);
       return undefined;
     }
     const delivery = await ahead.within(left, max, signal);
@@ -128,15 +128,15 @@ export class JoinConsumer implements Consumer {
     return Math.max(this.groups.bytes, this.held.bytes) >= this.settings.max_open_bytes;
   }
 
-  /** Waits until a batch is committed, for so long at most. */
-  private async room(ms: number, signal: AbortSignal): Promise<void> {
+  /** Waits up to `ms` for a batch to be committed. */
+  private async waitForCapacity(ms: number, signal: AbortSignal): Promise<void> {
     const freed = new AbortController();
     this.held.onFreed = () => freed.abort();
     await this.pauses.wait(ms, AbortSignal.any([signal, freed.signal]));
     this.held.onFreed = undefined;
   }
 
-  /** Tells the source to stop waiting too; what it still gives is taken. */
+  /** Aborts the read, but accepts any messages that it still returns. */
   private async lastRead(max: number, signal: AbortSignal): Promise<Delivery> {
     try {
       return await this.ahead.receive(max, signal);
@@ -146,7 +146,7 @@ export class JoinConsumer implements Consumer {
     }
   }
 
-  /** Undefined = there is nothing to hand on, and more is to be read. */
+  /** Returns undefined if no group is ready yet. */
   private async absorb(delivery: Delivery, max: number): Promise<Delivery | undefined> {
     const { groups, context } = this;
     const { batch } = delivery;
@@ -163,7 +163,7 @@ export class JoinConsumer implements Consumer {
     return held && context.draining && context.below.bounded ? undefined : this.nothing();
   }
 
-  /** Ends the groups whose time is over; true when there was one that is discarded. */
+  /** Closes timed-out groups. Returns true if one was discarded. */
   private expire(now: number): boolean {
     let discarded = 0;
     for (let group = this.groups.takeDue(now); group; group = this.groups.takeDue(now)) {
@@ -176,22 +176,22 @@ export class JoinConsumer implements Consumer {
       }
     }
     if (discarded > 0)
-      this.context.log.warn(`weak_join: ${discarded} group(s) were not whole in time and are discarded`, {
+      this.context.log.warn(`weak_join: ${discarded} group(s) were incomplete at their timeout and are discarded`, {
         route: this.context.route,
       });
     return discarded > 0;
   }
 
-  private join(group: Group, isWhole: boolean): void {
+  private join(group: Group, isComplete: boolean): void {
     const { branch_by } = this.settings;
-    const message = branch_by == null ? this.joiner.byCount(group) : this.joiner.byBranch(group, isWhole);
+    const message = branch_by == null ? this.joiner.byCount(group) : this.joiner.byBranch(group, isComplete);
     this.ready.push({ message, group });
     const { accounting, log, route } = this.context;
     const { members } = group;
     const superseded = branch_by == null ? 0 : members.length - new Set(members.map(({ branch }) => branch)).size;
     if (superseded > 0)
       accounting.reject(superseded, members[0]!.message.id, errors.JOIN_SUPERSEDED({}), { tolerated: true });
-    // The joined message takes the place of its members.
+    // The joined message replaces its members.
     accounting.settle("filtered", members.length - 1 - superseded);
     if (this.joiner.invalidUtf8 === 0 || this.warnedOfUtf8) return;
     this.warnedOfUtf8 = true;
@@ -216,7 +216,7 @@ export class JoinConsumer implements Consumer {
     return { batch: batchOf([]), commit };
   }
 
-  /** Every member ends as the joined message did. */
+  /** Applies the joined message's disposition to every member. */
   private settle({ members }: Group, disposition: Disposition): void {
     for (const { held, index } of members) if (held) this.held.settle(held, index, disposition);
   }

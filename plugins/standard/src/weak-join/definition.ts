@@ -1,15 +1,15 @@
 import { type Diagnostic, defineMiddleware, type InputCapabilities, type MiddlewareContext } from "@mqb/core/plugin";
 import { type WeakJoinSettings, weakJoinSchema } from "./config.ts";
 import { JoinConsumer } from "./consumer.ts";
-import { forgetBatches, Groups, type JoinMemory } from "./groups.ts";
+import { detachBatches, Groups, type JoinMemory } from "./groups.ts";
 
 export const weakJoin = defineMiddleware({
-  description: "Joins messages that belong together to one",
+  description: "Joins related messages into one",
   schema: weakJoinSchema,
   input: (inner, settings, context) => new JoinConsumer(inner, settings, memoryOf(settings, context), context),
   inputCapabilities: (below, { ack }) => ({
     ...below,
-    // Batches of the source are committed in their order here, whatever the order of the joined messages is.
+    // Source batches are committed in order here, regardless of the order of joined messages.
     orderedCommit: false,
     stableIds: false,
     positions: "none",
@@ -18,13 +18,13 @@ export const weakJoin = defineMiddleware({
   check,
 });
 
-/** Messages that their source has forgotten are kept over a reconnect; others come again. */
+/** Groups survive a reconnect only if the source does not redeliver their messages. */
 function memoryOf(settings: WeakJoinSettings, { session, below }: MiddlewareContext<InputCapabilities>): JoinMemory {
   const before = session.get("weak_join") as JoinMemory | undefined;
   if (before) {
-    // The batches that they came in belong to a source that is closed.
-    before.groups.forgetBatches();
-    for (const { group } of before.ready) forgetBatches(group);
+    // Their batches belong to the closed consumer.
+    before.groups.detachBatches();
+    for (const { group } of before.ready) detachBatches(group);
     return before;
   }
   const redelivers = below.redelivery !== "none";
@@ -44,7 +44,7 @@ function check({ required, branch_by }: WeakJoinSettings): Diagnostic[] {
       level: "warning",
       path: ["required"],
       code: "MQB_STANDARD_JOIN_NO_BRANCHES",
-      message: "`required` has no effect without `branch_by`: groups are whole by their number of messages",
+      message: "`required` has no effect without `branch_by`: groups are completed by message count",
       hint: "name the metadata key of the branch in `branch_by`",
     },
   ];

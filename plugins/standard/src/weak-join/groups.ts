@@ -1,8 +1,8 @@
 import type { Message } from "@mqb/core/plugin";
 import type { WeakJoinSettings } from "./config.ts";
-import type { Held } from "./held.ts";
+import type { PendingBatch } from "./commit-tracker.ts";
 
-/** What a message costs besides its payload. */
+/** Estimated memory per message, excluding the payload. */
 const OVERHEAD_BYTES = 256;
 const NO_KEY = "default";
 
@@ -10,8 +10,8 @@ const NO_KEY = "default";
 export interface Member {
   readonly message: Message;
   readonly branch: string;
-  /** The batch of the source that it came in, and where; undefined when that is acknowledged already. */
-  held: Held | undefined;
+  /** The message's source batch; undefined if it is already acknowledged. */
+  held: PendingBatch | undefined;
   readonly index: number;
 }
 
@@ -19,32 +19,32 @@ export interface Group {
   readonly members: Member[];
   readonly deadline: number;
   readonly branches: Set<string>;
-  /** Messages, or branches, without which it is not whole. */
+  /** Number of messages or branches still required. */
   missing: number;
   bytes: number;
 }
 
-/** A group that has become one message. */
+/** A group and its joined message. */
 export interface Joined {
   readonly message: Message;
   readonly group: Group;
 }
 
-/** What a weak_join keeps. */
+/** The state of a `weak_join`. */
 export interface JoinMemory {
   readonly groups: Groups;
-  /** Not handed on yet. */
+  /** Joined messages that are not delivered yet. */
   readonly ready: Joined[];
-  /** It is kept over a reconnect: nobody else has the messages. */
+  /** Whether the state survives reconnects, because the source does not redeliver. */
   readonly outlives: boolean;
 }
 
-/** What becomes of the members is of no interest to anybody any more. */
-export function forgetBatches(group: Group): void {
+/** Detaches the members from their source batches, which can no longer be committed. */
+export function detachBatches(group: Group): void {
   for (const member of group.members) member.held = undefined;
 }
 
-/** The groups that are not whole yet, the oldest first. All wait equally long, so the oldest is the next to time out. */
+/** The incomplete groups, oldest first. All have the same timeout, so the oldest expires next. */
 export class Groups {
   private readonly settings: WeakJoinSettings;
   private readonly byKey = new Map<string, Group>();
@@ -52,7 +52,7 @@ export class Groups {
   /** Messages, and bytes, of all open groups. */
   messages = 0;
   bytes = 0;
-  /** Messages that did not say what group they belong to. */
+  /** Number of messages without the group key. */
   withoutKey = 0;
 
   constructor(settings: WeakJoinSettings) {
@@ -69,8 +69,8 @@ export class Groups {
     return undefined;
   }
 
-  /** Adds a message; returns its group when that is whole now, and forgets it. */
-  add(message: Message, now: number, held: Held | undefined, index: number): Group | undefined {
+  /** Adds a message. If that completes its group, removes and returns the group. */
+  add(message: Message, now: number, held: PendingBatch | undefined, index: number): Group | undefined {
     const { group_by, branch_by, timeout_ms } = this.settings;
     const given = message.metadata.get(group_by);
     if (given === undefined) this.withoutKey += 1;
@@ -87,11 +87,11 @@ export class Groups {
     return group.missing <= 0 ? this.remove(key, group) : undefined;
   }
 
-  forgetBatches(): void {
-    for (const group of this.byKey.values()) forgetBatches(group);
+  detachBatches(): void {
+    for (const group of this.byKey.values()) detachBatches(group);
   }
 
-  /** Takes out the oldest group when its time is over by then. */
+  /** Removes and returns the oldest group if it has timed out. */
   takeDue(now: number): Group | undefined {
     for (const [key, group] of this.byKey) return group.deadline <= now ? this.remove(key, group) : undefined;
     return undefined;
@@ -109,7 +109,7 @@ export class Groups {
     };
   }
 
-  /** Whether it is the first message of a branch that counts. */
+  /** Whether this is the first message of a branch that counts toward completion. */
   private isNew({ branches }: Group, branch: string): boolean {
     if (branches.has(branch)) return false;
     branches.add(branch);

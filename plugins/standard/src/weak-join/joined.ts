@@ -6,20 +6,20 @@ import type { Group } from "./groups.ts";
 const LINE_FEED = 0x0a;
 const CARRIAGE_RETURN = 0x0d;
 
-/** Makes one message of a group: its payload is JSON in one line, with the metadata of the first member and a fresh id. */
+/** Builds a group's message: single-line JSON with the first member's metadata and a new id. */
 export class Joiner {
   /** The number of payloads in which bytes were replaced by U+FFFD. */
   invalidUtf8 = 0;
   private readonly document = compileFields([]);
 
-  /** An array of the payloads, in the order in which they came. */
+  /** An array of the payloads in arrival order. */
   byCount({ members }: Group): Message {
     const values = members.map(({ message }) => this.jsonOf(message.payload));
     return new Message(list("[", values, "]"), members[0]!.message.metadata);
   }
 
-  /** An object by branch, in alphabetical order; of a branch that came twice, the last message. */
-  byBranch({ members }: Group, isWhole: boolean): Message {
+  /** An object keyed by branch in alphabetical order. The last message of each branch wins. */
+  byBranch({ members }: Group, isComplete: boolean): Message {
     const last = new Map(members.map(({ branch, message }) => [branch, message]));
     const branches = [...last.keys()].sort();
     const fields = branches.map((branch) =>
@@ -27,11 +27,11 @@ export class Joiner {
     );
     const metadata = new Map(members[0]!.message.metadata)
       .set("join_branches", branches.join(","))
-      .set("join_complete", String(isWhole));
+      .set("join_complete", String(isComplete));
     return new Message(list("{", fields, "}"), metadata);
   }
 
-  /** JSON as it is, unless it has several lines; what is no JSON, or nested too deeply, as a JSON text. */
+  /** Returns JSON on a single line. Invalid or too deeply nested JSON is encoded as a string. */
   private jsonOf(payload: Uint8Array): Uint8Array {
     if (!isUtf8(payload)) this.invalidUtf8 += 1;
     else if (this.document.find(payload, 0, payload.length)) {

@@ -1,7 +1,7 @@
 import type { Consumer, Delivery } from "@mqb/core/plugin";
 import { FakeClock, messageBatch, ScriptedConsumer, texts, within } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { Ahead } from "../../src/batch/ahead.ts";
+import { ReadAhead } from "../../src/batch/read-ahead.ts";
 import { cut } from "../failures.ts";
 import { NEVER } from "../opened.ts";
 
@@ -10,7 +10,7 @@ function setUp(durable: boolean, source: Consumer = new ScriptedConsumer()) {
   return {
     clock,
     source: source as ScriptedConsumer,
-    ahead: new Ahead(source, clock, { redelivery: durable ? "durable" : "none" }),
+    ahead: new ReadAhead(source, clock, { redelivery: durable ? "durable" : "none" }),
   };
 }
 

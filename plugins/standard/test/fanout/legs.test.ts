@@ -77,7 +77,7 @@ it("answers with the first leg in the list that answers, and warns once of other
       "one: message 1",
     ]);
   }
-  expect(context.log.at("warn")).toEqual([expect.stringContaining("only the first answer counts")]);
+  expect(context.log.at("warn")).toEqual([expect.stringContaining("only the first reply is used")]);
   expect(context.log.at("debug")).toHaveLength(1);
 });
 

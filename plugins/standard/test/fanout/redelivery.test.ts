@@ -1,7 +1,7 @@
 import { ACCEPTED, batchOf, Message } from "@mqb/core/plugin";
 import { messageBatch, messages, texts } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { Taken } from "../../src/fanout/taken.ts";
+import { AcceptedCache } from "../../src/fanout/accepted-cache.ts";
 import { busy, cut, rejected } from "../failures.ts";
 import { NEVER } from "../opened.ts";
 import { setUp, types } from "./setup.ts";
@@ -89,11 +89,11 @@ it("does not keep what is dropped permanently", async () => {
   const { sinks, publisher, session } = await setUp();
   sinks[1]!.failAt([0], rejected);
   await publisher.send(messageBatch(1), NEVER);
-  expect((session.get("fanout taken") as Taken).size).toBe(0);
+  expect((session.get("fanout taken") as AcceptedCache).size).toBe(0);
 });
 
 it("keeps no more than so many messages, the younger ones", () => {
-  const taken = new Taken();
+  const taken = new AcceptedCache();
   for (let n = 0; n < 70_000; n++) taken.remember(`key ${n}`, [ACCEPTED, undefined], 0);
   expect(taken.size).toBeLessThanOrEqual(65_536);
   expect(taken.get("key 69999")).toEqual([ACCEPTED, undefined]);
@@ -104,7 +104,7 @@ it("keeps nothing that does not come again within a quarter of an hour", async (
   const { sinks, publisher, session, clock } = await setUp();
   sinks[1]!.rejectNext(busy);
   await publisher.send(messageBatch(3), NEVER);
-  const taken = session.get("fanout taken") as Taken;
+  const taken = session.get("fanout taken") as AcceptedCache;
   expect(taken.size).toBe(3);
   await clock.advance(16 * 60_000);
   await publisher.send(messageBatch(1), NEVER);
@@ -112,7 +112,7 @@ it("keeps nothing that does not come again within a quarter of an hour", async (
 });
 
 it("keeps no more than so many bytes of answers", () => {
-  const taken = new Taken();
+  const taken = new AcceptedCache();
   const answer = { type: "replied", message: new Message(Buffer.alloc(1024 * 1024)) } as const;
   for (let n = 0; n < 100; n++) taken.remember(`key ${n}`, [answer, undefined], 0);
   expect(taken.size).toBeLessThan(33);

@@ -3,7 +3,7 @@ import { type FakeContext, isPending, messageBatch, texts, within } from "@mqb/t
 import { describe, expect, it } from "vitest";
 import { NEVER, TestBridge } from "../opened.ts";
 
-it("makes the sender wait while all slots are taken, and lets waiting senders in by turn", async () => {
+it("makes the sender wait while all slots are full, and lets waiting senders in by turn", async () => {
   const bridge = new TestBridge();
   const publisher = await bridge.publisher({ memory: { topic: "t", capacity: 2 } });
   await publisher.send(messageBatch(100, { from: 0 }), NEVER);

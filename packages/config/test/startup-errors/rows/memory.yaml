@@ -28,7 +28,7 @@
   error: ["memory.topic"]
 - what: "a second consumer on a live socket (given: another process listens on it)"
   yaml: '{input: {memory: {url: "ipc:///tmp/q.sock"}}}'
-  error: ["another consumer listens at the socket"]
+  error: ["another consumer is listening on the socket"]
   start: plugins/standard/test/memory/ipc/processes.nightly.test.ts
 - what: ".. in an ipc:// name"
   yaml: '{input: {memory: {url: "ipc://../q"}}}'

@@ -1,4 +1,4 @@
-/** Where messages pass between processes: a socket file, a name that stands for one, or a named pipe of Windows. */
+/** An IPC address: a socket path, a socket name, or a Windows named pipe. */
 export type IpcAddress = { readonly url: string } & (
   | { readonly kind: "path"; readonly path: string }
   | { readonly kind: "name"; readonly name: string }
@@ -7,12 +7,12 @@ export type IpcAddress = { readonly url: string } & (
 
 export const IPC_SCHEMES: readonly string[] = ["ipc", "unix", "pipe"];
 
-/** Most bytes of a socket's path: the system keeps it in a field of this length, with a NUL at its end. */
+/** Maximum socket path length in bytes, limited by the NUL-terminated `sun_path` field. */
 export function longestPath(platform: NodeJS.Platform): number {
   return (platform === "linux" || platform === "android" ? 108 : 104) - 1;
 }
 
-/** Reads what stands behind `ipc://`, `unix://` or `pipe://`. `refused` says why it cannot be used. */
+/** Parses the part after `ipc://`, `unix://` or `pipe://`, or returns the reason why it is invalid. */
 export function parseIpc(
   url: string,
   scheme: string,
@@ -21,17 +21,17 @@ export function parseIpc(
 ): IpcAddress | { readonly refused: string } {
   const windows = platform === "win32";
   const refuse = (reason: string) => ({ refused: `"${url}": ${reason}` });
-  if (rest === "") return refuse(`${scheme}:// needs a name behind it`);
-  if (rest.includes("\0")) return refuse("a name cannot hold NUL");
+  if (rest === "") return refuse(`${scheme}:// must be followed by a name`);
+  if (rest.includes("\0")) return refuse("a name cannot contain NUL");
   if (scheme === "pipe") {
     if (!windows) return refuse(`pipe:// is a named pipe of Windows, and this is ${platform}; use ipc://`);
-    if (/[\\/]/.test(rest)) return refuse("the name of a pipe cannot hold a slash or backslash");
+    if (/[\\/]/.test(rest)) return refuse("the name of a pipe cannot contain a slash or backslash");
     return { url, kind: "pipe", path: `\\\\.\\pipe\\${rest}` };
   }
   if (rest.startsWith("/")) {
     if (windows)
       return refuse(`socket files work on Unix only, and this is ${platform}; use ipc://NAME or pipe://NAME`);
-    if (rest.endsWith("/")) return refuse("it names a folder, not a socket file");
+    if (rest.endsWith("/")) return refuse("it names a directory, not a socket file");
     const bytes = Buffer.byteLength(rest);
     const limit = longestPath(platform);
     if (bytes > limit) return refuse(`the path of a socket has at most ${limit} bytes, and this one has ${bytes}`);
@@ -47,6 +47,6 @@ export function parseIpc(
     );
   }
   if (!windows) return { url, kind: "name", name: rest };
-  if (/[\\/]/.test(rest)) return refuse("on Windows a name cannot hold a slash or backslash");
+  if (/[\\/]/.test(rest)) return refuse("on Windows a name cannot contain a slash or backslash");
   return { url, kind: "pipe", path: `\\\\.\\pipe\\mq-bridge-${rest}` };
 }

@@ -7,26 +7,24 @@ import { acquireFileLock, type FileLockResult } from "@mqb/state";
 import { errors } from "../../errors.ts";
 import { longestPath } from "./address.ts";
 
-/** Connections that wait to be accepted. */
 const BACKLOG = 511;
-/** How long somebody else may take who is opening the same socket. */
+/** How long to wait for another process that is opening the same socket. */
 const LOCK_MS = 2_000;
 const NAME_BYTES = 8;
 
-/** A listening server whose socket file is where publishers look for it. */
+/** A listening server with a published socket file. */
 export interface Claim {
-  /** Takes the socket file away, if it is still ours. */
+  /** Removes the socket file unless another process has replaced it. */
   release(): Promise<void>;
 }
 
 /**
- * Makes a server listen at a path. A socket file that nobody listens at is replaced, in one step and by one of several who
- * try at the same time; one that somebody listens at, and a file that is no socket, are refused. `goesPublic` is called when
- * the next connection can be one of a publisher.
+ * Listens on a socket path. A stale socket file is replaced atomically, under a lock; a live socket or another kind of
+ * file is an error. `onPublish` is called just before publishers can connect.
  */
-export async function claim(server: Server, path: string, goesPublic: () => void = () => {}): Promise<Claim> {
+export async function claim(server: Server, path: string, onPublish: () => void = () => {}): Promise<Claim> {
   if (path.startsWith("\\\\")) {
-    goesPublic();
+    onPublish();
     await listen(server, path);
     return { release: async () => {} };
   }
@@ -34,19 +32,19 @@ export async function claim(server: Server, path: string, goesPublic: () => void
   const own = join(dirname(path), temporaryName(path));
   try {
     await refuseUnlessFree(path);
-    // Under another name first: publishers find it only when it listens and has its rights.
+    // Listen on a temporary name, so that publishers only find a socket that is ready and has its permissions.
     await listen(server, own);
-    return await publish(own, path, goesPublic);
+    return await publish(own, path, onPublish);
   } finally {
     await lock.release();
   }
 }
 
-async function publish(own: string, path: string, goesPublic: () => void): Promise<Claim> {
+async function publish(own: string, path: string, onPublish: () => void): Promise<Claim> {
   try {
     await chmod(own, 0o600);
     const { ino, dev } = await lstat(own);
-    goesPublic();
+    onPublish();
     await rename(own, path);
     return { release: () => removeOwn(path, ino, dev) };
   } catch (cause) {
@@ -55,7 +53,7 @@ async function publish(own: string, path: string, goesPublic: () => void): Promi
   }
 }
 
-/** Whether somebody listens at a path. Tells by a connection that is closed at once. */
+/** Tests for a listener by connecting and disconnecting. */
 export async function isListening(path: string): Promise<boolean> {
   const socket = connect(path);
   try {
@@ -64,7 +62,7 @@ export async function isListening(path: string): Promise<boolean> {
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === "ECONNREFUSED" || code === "ENOENT") return false;
-    // So many wait already that nobody more is taken.
+    // The listener's backlog is full.
     if (code === "EAGAIN") return true;
     throw error;
   } finally {
@@ -106,7 +104,7 @@ async function listen(server: Server, path: string): Promise<void> {
   }
 }
 
-/** A name in the same folder; shorter where the system's limit for paths leaves less room. */
+/** Returns a name in the same directory, shortened to fit the socket path limit. */
 function temporaryName(path: string): string {
   const folder = dirname(path);
   const room = longestPath(process.platform) - Buffer.byteLength(folder === "/" ? folder : `${folder}/`);

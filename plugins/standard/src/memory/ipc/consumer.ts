@@ -2,8 +2,8 @@ import type { Consumer, Delivery, EndpointStatus, OpenContext } from "@mqb/core/
 import { DEFAULT_CAPACITY } from "../capacity.ts";
 import { MemoryConsumer } from "../consumer.ts";
 import type { IpcAddress } from "./address.ts";
-import { Intake } from "./intake.ts";
-import { placeToListen, type Surroundings } from "./place.ts";
+import { ReceiveBuffer } from "./receive-buffer.ts";
+import { resolveListenPath, type SocketEnvironment } from "./socket-path.ts";
 import { FrameServer } from "./server.ts";
 
 export interface IpcConsumerSettings {
@@ -11,17 +11,17 @@ export interface IpcConsumerSettings {
   readonly enableNack: boolean;
 }
 
-/** Reads what publishers of other processes send: it is the server, and they connect to it. */
+/** Listens on a socket and reads the messages of publishers in other processes. */
 export class IpcConsumer implements Consumer {
   private readonly server: FrameServer;
-  private readonly intake: Intake;
+  private readonly receiveBuffer: ReceiveBuffer;
   private readonly inner: MemoryConsumer;
   private readonly context: OpenContext;
   private closing: Promise<void> | undefined;
 
-  private constructor(server: FrameServer, intake: Intake, inner: MemoryConsumer, context: OpenContext) {
+  private constructor(server: FrameServer, receiveBuffer: ReceiveBuffer, inner: MemoryConsumer, context: OpenContext) {
     this.server = server;
-    this.intake = intake;
+    this.receiveBuffer = receiveBuffer;
     this.inner = inner;
     this.context = context;
   }
@@ -30,27 +30,27 @@ export class IpcConsumer implements Consumer {
     address: IpcAddress,
     { capacity = DEFAULT_CAPACITY, enableNack }: IpcConsumerSettings,
     context: OpenContext,
-    around?: Surroundings,
+    around?: SocketEnvironment,
   ): Promise<IpcConsumer> {
-    const path = await placeToListen(address, around);
+    const path = await resolveListenPath(address, around);
     const { route, log, clock } = context;
-    // What was not settled when a consumer closed is read by the next one.
-    const intake = context.local(`memory ipc ${path}`, () => new Intake(address.url));
-    intake.grow(capacity);
-    const server = await FrameServer.listen({ path, intake, route, log, clock });
+    // The next consumer receives the messages that are unsettled on close.
+    const receiveBuffer = context.local(`memory ipc ${path}`, () => new ReceiveBuffer(address.url));
+    receiveBuffer.grow(capacity);
+    const server = await FrameServer.listen({ path, receiveBuffer, route, log, clock });
     let told = false;
-    const unanswered = (): void => {
+    const onUnmatchedReply = (): void => {
       if (told) return;
       told = true;
       log.warn(
-        `answers to messages of ${address.url} go nowhere: a socket leads from the publisher to the consumer only`,
+        `replies to messages of ${address.url} are discarded: IPC is one-way`,
         {
           route,
         },
       );
     };
-    const inner = new MemoryConsumer(intake, intake, { enableNack, route, log, unanswered });
-    return new IpcConsumer(server, intake, inner, context);
+    const inner = new MemoryConsumer(receiveBuffer, receiveBuffer, { enableNack, route, log, onUnmatchedReply });
+    return new IpcConsumer(server, receiveBuffer, inner, context);
   }
 
   receive(max: number, signal: AbortSignal): Promise<Delivery> {
@@ -70,11 +70,11 @@ export class IpcConsumer implements Consumer {
   private async shut(): Promise<void> {
     await this.inner.close();
     await this.server.close();
-    const left = this.intake.length;
-    if (left === 0 || this.intake.readers > 0) return;
+    const left = this.receiveBuffer.length;
+    if (left === 0 || this.receiveBuffer.readers > 0) return;
     const { log, route } = this.context;
     log.warn(
-      `${left} message(s) that were read from ${this.intake.name} are not settled: the next route of this process that reads it gets them, and they are lost with the process`,
+      `${left} message(s) that were read from ${this.receiveBuffer.name} are not settled: they are redelivered to the next route that reads it, or lost if the process exits`,
       { route, left },
     );
   }

@@ -4,15 +4,15 @@ import { dirname } from "node:path";
 import { describeError, type ProbeContext, type ProbeResult } from "@mqb/core/plugin";
 import type { IpcAddress } from "./address.ts";
 import { isListening } from "./claim.ts";
-import { placeToConnect, type Surroundings, surroundings } from "./place.ts";
+import { resolveConnectPath, type SocketEnvironment, socketEnvironment } from "./socket-path.ts";
 
-/** Whether the socket can be listened at or connected to. Makes no folder and leaves no connection. */
+/** Checks whether the socket is usable, without creating directories or leaving a connection open. */
 export async function probeIpc(
   address: IpcAddress,
   { side }: Pick<ProbeContext, "side">,
-  around: Surroundings = surroundings(),
+  around: SocketEnvironment = socketEnvironment(),
 ): Promise<readonly ProbeResult[]> {
-  const path = await placeToConnect(address, around).catch(() => undefined);
+  const path = await resolveConnectPath(address, around).catch(() => undefined);
   const identity = `memory ${path ?? address.url}`;
   let live: boolean;
   try {
@@ -21,28 +21,28 @@ export async function probeIpc(
     return [{ check: "reachable", ok: false, detail: `${path}: ${describeError(error)}`, identity }];
   }
   if (side === "output") {
-    const detail = live ? `somebody listens at ${path}` : `nobody listens at ${path ?? address.url}`;
+    const detail = live ? `a consumer is listening on ${path}` : `no consumer is listening on ${path ?? address.url}`;
     const hint = "start the route that reads it first: the input listens, the output connects";
     return [{ check: "reachable", ok: live, detail, identity, ...(live ? {} : { hint }) }];
   }
   if (live) {
     const hint = "a socket has one consumer: use another address, or stop the other one";
-    return [{ check: "free", ok: false, detail: `another consumer listens at ${path}`, hint, identity }];
+    return [{ check: "free", ok: false, detail: `another consumer is listening on ${path}`, hint, identity }];
   }
   if (path === undefined || address.kind === "pipe") {
-    return [{ check: "free", ok: true, detail: `nobody listens at ${address.url}`, identity }];
+    return [{ check: "free", ok: true, detail: `no consumer is listening on ${address.url}`, identity }];
   }
   return [{ ...(await writable(path)), identity }];
 }
 
 async function writable(path: string): Promise<ProbeResult> {
   const found = await lstat(path).catch(() => undefined);
-  if (found && !found.isSocket()) return { check: "free", ok: false, detail: `${path} is a file and no socket` };
+  if (found && !found.isSocket()) return { check: "free", ok: false, detail: `${path} exists and is not a socket` };
   let folder = dirname(path);
   for (;;) {
     try {
       await access(folder, constants.W_OK | constants.X_OK);
-      return { check: "writable", ok: true, detail: `a socket can be made at ${path}` };
+      return { check: "writable", ok: true, detail: `a socket can be created at ${path}` };
     } catch (error) {
       const missing = (error as NodeJS.ErrnoException).code === "ENOENT";
       if (!missing || folder === dirname(folder)) {

@@ -14,16 +14,16 @@ import { DONE } from "../delivery.ts";
 import type { IpcAddress } from "./address.ts";
 import { encodeFrame } from "./frame.ts";
 import { MAX_WRITTEN_BYTES } from "./limits.ts";
-import { placeToConnect, type Surroundings } from "./place.ts";
+import { resolveConnectPath, type SocketEnvironment } from "./socket-path.ts";
 
-/** After so long it is said that the consumer does not read. */
-const SAY_AFTER_MS = 5_000;
+/** Delay before warning that the consumer is not reading. */
+const STALL_WARNING_MS = 5_000;
 
 type Context = Pick<OpenContext, "clock" | "log" | "route" | "signal">;
 
 /**
- * Sends to the consumer of a socket. A batch is one frame, and accepted when the system has all of it; when the consumer
- * does not read, the send waits. Frames go out in the order of the calls.
+ * Sends each batch as a frame, in call order. A batch is accepted once the operating system has all of it, so a send
+ * blocks while the consumer is not reading.
  */
 export class IpcPublisher implements Publisher {
   private readonly address: IpcAddress;
@@ -31,12 +31,12 @@ export class IpcPublisher implements Publisher {
   private readonly socket: Socket;
   private readonly context: Context;
   private readonly limit: number | undefined;
-  private readonly waiting = new Set<Sending>();
-  /** Why nothing can be sent any more. */
+  private readonly waiting = new Set<PendingWrite>();
+  /** Set when the connection is no longer usable. */
   private broken: { readonly cause?: unknown } | undefined;
   private closing: Promise<void> | undefined;
   private accepted = 0;
-  private cancelLook: (() => void) | undefined;
+  private cancelStallWarning: (() => void) | undefined;
 
   constructor(address: IpcAddress, path: string, socket: Socket, context: Context, limit?: number) {
     this.address = address;
@@ -44,22 +44,22 @@ export class IpcPublisher implements Publisher {
     this.socket = socket;
     this.context = context;
     this.limit = limit;
-    // The consumer sends nothing; its end says that it reads nothing more.
+    // The consumer sends no data, but reading detects when it closes.
     socket.resume();
     socket.on("end", () => {
       this.broken ??= {};
     });
-    socket.on("error", (cause) => this.cut(cause));
-    socket.on("close", () => this.cut());
+    socket.on("error", (cause) => this.disconnect(cause));
+    socket.on("close", () => this.disconnect());
   }
 
-  /** Throws a `connection` error when nobody listens. */
+  /** @throws A `connection` error if no consumer is listening. */
   static async connect(
     address: IpcAddress,
     context: Context,
-    { around, limit }: { readonly around?: Surroundings; readonly limit?: number } = {},
+    { around, limit }: { readonly around?: SocketEnvironment; readonly limit?: number } = {},
   ): Promise<IpcPublisher> {
-    const path = await placeToConnect(address, around);
+    const path = await resolveConnectPath(address, around);
     const socket = connect(path);
     try {
       await once(socket, "connect", { signal: context.signal });
@@ -79,13 +79,13 @@ export class IpcPublisher implements Publisher {
     const { frames, refused } = this.framesOf(batch);
     if (frames.length === 0) return Promise.resolve(refused);
     return new Promise((resolve, reject) => {
-      const sending = new Sending(frames.length, signal, () => this.giveUp(), {
+      const sending = new PendingWrite(frames.length, signal, () => this.abortSend(), {
         resolve: () => resolve(refused),
         reject,
       });
       this.waiting.add(sending);
       for (const frame of frames) this.socket.write(frame, (error) => this.written(sending, error));
-      this.lookLater();
+      this.scheduleStallWarning();
     });
   }
 
@@ -102,8 +102,8 @@ export class IpcPublisher implements Publisher {
   }
 
   /**
-   * The batch as frames: one, unless it is larger than a frame may be. A message that fits into none is refused: then there
-   * are outcomes, by position.
+   * Encodes the batch as one frame, or several if it exceeds the frame limit. Returns per-message outcomes if a message
+   * is too large for any frame.
    */
   private framesOf(batch: MessageBatch): { frames: Buffer[]; refused: Outcome[] | undefined } {
     const frames: Buffer[] = [];
@@ -125,27 +125,24 @@ export class IpcPublisher implements Publisher {
     return { frames, refused };
   }
 
-  private written(sending: Sending, error: Error | null | undefined): void {
-    // A write that was cut off by a destroyed socket reports no error.
+  private written(sending: PendingWrite, error: Error | null | undefined): void {
+    // A write that is interrupted by a destroyed socket reports no error.
     if (error || this.socket.destroyed) {
-      this.cut(error ?? undefined);
+      this.disconnect(error ?? undefined);
       return;
     }
     this.accepted += 1;
     if (sending.done()) this.waiting.delete(sending);
   }
 
-  /** The connection is gone. What was not written whole is not accepted: a consumer drops half a frame. */
-  private cut(cause?: unknown): void {
+  /** Fails all incomplete writes. The consumer discards a partial frame. */
+  private disconnect(cause?: unknown): void {
     const why = (this.broken ??= cause === undefined ? {} : { cause });
     this.failAll(this.lost(why));
   }
 
-  /**
-   * Somebody has given up waiting. Half a frame may be on its way, and neither can it be taken back nor anything be sent
-   * behind it: the connection ends.
-   */
-  private giveUp(): void {
+  /** Closes the connection after an abort, because a partly written frame can be neither retracted nor followed. */
+  private abortSend(): void {
     this.broken ??= {};
     for (const sending of this.waiting) if (sending.signal.aborted) sending.fail(this.givenUp());
     this.failAll(this.lost(this.broken));
@@ -153,40 +150,40 @@ export class IpcPublisher implements Publisher {
   }
 
   private failAll(error: Error): void {
-    this.cancelLook?.();
-    this.cancelLook = undefined;
+    this.cancelStallWarning?.();
+    this.cancelStallWarning = undefined;
     for (const sending of this.waiting) sending.fail(error);
     this.waiting.clear();
   }
 
   private async shut(): Promise<void> {
     const { socket } = this;
-    this.cancelLook?.();
+    this.cancelStallWarning?.();
     if (this.waiting.size > 0) {
       this.failAll(errors.MEMORY_CLOSED({ topic: this.address.url }));
       socket.destroy();
     }
     if (socket.closed) return;
     const closed = once(socket, "close");
-    // What the system has taken reaches the consumer also when the socket is gone.
+    // Data in the socket buffer still reaches the consumer.
     socket.destroySoon();
     await closed.catch(() => {});
   }
 
-  /** A consumer that is connected and does not read holds its publishers up for ever, without a failure. */
-  private lookLater(): void {
-    if (this.cancelLook) return;
+  /** Schedules a warning, because a stalled consumer blocks its publishers without an error. */
+  private scheduleStallWarning(): void {
+    if (this.cancelStallWarning) return;
     const before = this.accepted;
-    this.cancelLook = this.context.clock.timer(SAY_AFTER_MS, () => {
-      this.cancelLook = undefined;
+    this.cancelStallWarning = this.context.clock.timer(STALL_WARNING_MS, () => {
+      this.cancelStallWarning = undefined;
       if (this.waiting.size === 0) return;
       if (this.accepted === before) {
-        this.context.log.warn(`the consumer of ${this.address.url} has read nothing for ${SAY_AFTER_MS} ms: waiting`, {
+        this.context.log.warn(`the consumer of ${this.address.url} has read nothing for ${STALL_WARNING_MS} ms: waiting`, {
           route: this.context.route,
           socket: this.path,
         });
       }
-      this.lookLater();
+      this.scheduleStallWarning();
     });
   }
 
@@ -203,23 +200,23 @@ function unreachable(path: string, cause: unknown): Error {
   const { code } = cause as NodeJS.ErrnoException;
   if (code === "ENOENT") return errors.IPC_UNREACHABLE({ target: path, reason: "there is no socket" }, { cause });
   if (code === "ECONNREFUSED") {
-    return errors.IPC_UNREACHABLE({ target: path, reason: "nobody listens at the socket" }, { cause });
+    return errors.IPC_UNREACHABLE({ target: path, reason: "no process is listening on the socket" }, { cause });
   }
   if (code === "EACCES" || code === "EPERM") {
-    const hint = "a socket can be used by the user alone who runs its consumer, and by root";
-    return errors.IPC_UNREACHABLE({ target: path, reason: "its owner does not let us" }, { cause, hint });
+    const hint = "only root and the user who runs the consumer can use the socket";
+    return errors.IPC_UNREACHABLE({ target: path, reason: "permission denied" }, { cause, hint });
   }
   return errors.IPC_UNREACHABLE({ target: path, reason: code ?? "no connection" }, { cause });
 }
 
-/** A batch that the system has not taken yet. */
-class Sending {
+/** A batch that is not completely written yet. */
+class PendingWrite {
   readonly signal: AbortSignal;
   private left: number;
   private readonly aborted: () => void;
   private readonly settle: { readonly resolve: () => void; readonly reject: (error: Error) => void };
 
-  constructor(frames: number, signal: AbortSignal, aborted: () => void, settle: Sending["settle"]) {
+  constructor(frames: number, signal: AbortSignal, aborted: () => void, settle: PendingWrite["settle"]) {
     this.left = frames;
     this.signal = signal;
     this.aborted = aborted;
@@ -227,7 +224,7 @@ class Sending {
     signal.addEventListener("abort", aborted, { once: true });
   }
 
-  /** One frame is written. True when that was the last one. */
+  /** Records a written frame. Returns true for the last one. */
   done(): boolean {
     if (--this.left > 0) return false;
     this.signal.removeEventListener("abort", this.aborted);

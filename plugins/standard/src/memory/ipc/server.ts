@@ -5,42 +5,44 @@ import { errors } from "../../errors.ts";
 import { type Claim, claim } from "./claim.ts";
 import { InvalidFrameError } from "./frame.ts";
 import { FrameStream } from "./frame-stream.ts";
-import type { Intake } from "./intake.ts";
+import type { ReceiveBuffer } from "./receive-buffer.ts";
 
-/** How long publishers have to finish the frame that they are writing when the consumer closes. */
-const LEAVE_MS = 500;
-/** What a connection may still bring in then: more than the system holds for it, so that no whole frame is lost. */
-const LEAVE_BYTES = 8 * 1024 * 1024;
+/** Grace period on close for publishers to finish their current frame. */
+const CLOSE_GRACE_MS = 500;
+/**
+ * Bytes accepted per connection during the grace period. This exceeds the socket buffer, so no complete frame is lost.
+ */
+const CLOSE_GRACE_BYTES = 8 * 1024 * 1024;
 
 export interface ServerSettings {
   readonly path: string;
-  readonly intake: Intake;
+  readonly receiveBuffer: ReceiveBuffer;
   readonly route: string;
   readonly log: Logger;
   readonly clock: Clock;
 }
 
-/** Takes the connections of publishers at a socket, all of them at once, and puts what they send into the intake. */
+/** Accepts publisher connections and writes their messages to the receive buffer. */
 export class FrameServer {
-  /** Frames that were none; each has cost a connection. */
+  /** Number of invalid frames; each one closed its connection. */
   refused = 0;
   private readonly settings: ServerSettings;
   private readonly server: Server;
   private readonly connections = new Set<Connection>();
   private readonly stopListening: () => void;
   private claim: Claim | undefined;
-  /** Publishers can find the socket. */
+  /** Whether the socket file is published. */
   private public = false;
 
   private constructor(settings: ServerSettings) {
     this.settings = settings;
     this.server = createServer({ allowHalfOpen: true }, (socket) => this.accept(socket));
-    this.stopListening = settings.intake.onRoom(() => {
+    this.stopListening = settings.receiveBuffer.onCapacity(() => {
       for (const connection of this.connections) connection.resume();
     });
   }
 
-  /** Throws `config` errors when the socket has a consumer already or cannot be made, `connection` ones for the rest. */
+  /** @throws A `config` error if the socket is in use or cannot be created, otherwise a `connection` error. */
   static async listen(settings: ServerSettings): Promise<FrameServer> {
     const server = new FrameServer(settings);
     try {
@@ -52,7 +54,7 @@ export class FrameServer {
       server.server.close();
       throw error;
     }
-    server.server.on("error", (error) => server.warn(`a connection could not be taken: ${describeError(error)}`));
+    server.server.on("error", (error) => server.warn(`failed to accept a connection: ${describeError(error)}`));
     return server;
   }
 
@@ -60,20 +62,17 @@ export class FrameServer {
     return this.connections.size;
   }
 
-  /**
-   * Takes the socket away, lets publishers finish what they are writing, and closes their connections. What they have
-   * brought in by then is in the intake.
-   */
+  /** Removes the socket file, lets publishers finish their current frame, and closes their connections. */
   async close(): Promise<void> {
     this.stopListening();
     await this.claim?.release();
-    // Who has connected already is taken too: the system holds what it has sent.
+    // Accept pending connections too, because they may have sent data already.
     await loopTurn();
     await loopTurn();
     const closed = once(this.server, "close");
     this.server.close();
-    for (const connection of this.connections) connection.leave(LEAVE_BYTES);
-    const cancel = this.settings.clock.timer(LEAVE_MS, () => {
+    for (const connection of this.connections) connection.leave(CLOSE_GRACE_BYTES);
+    const cancel = this.settings.clock.timer(CLOSE_GRACE_MS, () => {
       for (const connection of this.connections) connection.destroy();
     });
     await closed;
@@ -81,12 +80,12 @@ export class FrameServer {
   }
 
   private accept(socket: Socket): void {
-    // Before the socket file has its rights nobody is meant to know of it.
+    // Reject connections made before the socket file had its permissions.
     if (!this.public) {
       socket.destroy();
       return;
     }
-    const connection = new Connection(socket, this.settings.intake, (fault) => this.drop(fault));
+    const connection = new Connection(socket, this.settings.receiveBuffer, (fault) => this.drop(fault));
     this.connections.add(connection);
     socket.once("close", () => this.connections.delete(connection));
   }
@@ -107,22 +106,22 @@ function loopTurn(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
 
-/** One publisher. */
+/** The connection of one publisher. */
 class Connection {
   private readonly socket: Socket;
-  private readonly intake: Intake;
+  private readonly receiveBuffer: ReceiveBuffer;
   private readonly frames = new FrameStream();
   private readonly dropped: (fault: InvalidFrameError) => void;
-  /** How much more it may bring in; counted only while the consumer closes. */
+  /** Remaining byte allowance; finite only while closing. */
   private allowed = Number.POSITIVE_INFINITY;
 
-  constructor(socket: Socket, intake: Intake, dropped: (fault: InvalidFrameError) => void) {
+  constructor(socket: Socket, receiveBuffer: ReceiveBuffer, dropped: (fault: InvalidFrameError) => void) {
     this.socket = socket;
-    this.intake = intake;
+    this.receiveBuffer = receiveBuffer;
     this.dropped = dropped;
     socket.on("data", (chunk: Buffer) => this.take(chunk));
     socket.on("end", () => this.ended());
-    // A publisher that is gone in the middle has not been told that its frame was taken.
+    // A publisher that disconnects mid-frame has not had that frame accepted.
     socket.on("error", () => socket.destroy());
     this.pauseIfFull();
   }
@@ -131,7 +130,7 @@ class Connection {
     if (this.socket.isPaused()) this.socket.resume();
   }
 
-  /** Says that nothing more is read soon, and reads on what is on its way. */
+  /** Half-closes the connection and continues to read the data in flight. */
   leave(bytes: number): void {
     this.allowed = bytes;
     this.socket.end();
@@ -157,7 +156,7 @@ class Connection {
   }
 
   private readonly pass = (batch: MessageBatch): void => {
-    this.intake.append({ batch, from: 0, returns: 0 });
+    this.receiveBuffer.append({ batch, from: 0, returns: 0 });
   };
 
   private ended(): void {
@@ -166,6 +165,6 @@ class Connection {
   }
 
   private pauseIfFull(): void {
-    if (this.intake.full) this.socket.pause();
+    if (this.receiveBuffer.full) this.socket.pause();
   }
 }

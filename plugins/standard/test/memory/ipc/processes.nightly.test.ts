@@ -93,7 +93,7 @@ it("a socket at which another process listens is refused by name", async () => {
   await once(server, "listening");
   await using child = consumer(`ipc://${path}`, dir.file("out"), "stay");
   expect(await child.ended).toMatchObject({ code: 1 });
-  expect(child.stderr).toContain(`another consumer listens at the socket ${path}`);
+  expect(child.stderr).toContain(`another consumer is listening on the socket ${path}`);
   const closed = once(server, "close");
   server.close();
   await closed;

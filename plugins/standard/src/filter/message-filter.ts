@@ -9,15 +9,15 @@ import { errors } from "../errors.ts";
 import { MissingFields } from "../expressions/missing-fields.ts";
 import type { FilterSettings } from "./config.ts";
 
-export interface Sifted {
+export interface FilterResult {
   /** The indices to keep; `undefined` keeps all. */
   readonly kept: Uint32Array | undefined;
   /** The messages that `on_error: drop` removed. */
   readonly rejected: readonly { readonly index: number; readonly error: unknown }[];
 }
 
-/** The compiled expression of a filter, with what happens to messages that it cannot be evaluated for. */
-export class Sieve {
+/** A compiled filter expression and its error policy. */
+export class MessageFilter {
   private readonly predicate: Predicate;
   private readonly missing: MissingFields;
   private readonly settings: FilterSettings;
@@ -26,7 +26,7 @@ export class Sieve {
   private readonly draining: boolean;
   private ended = false;
 
-  /** Throws what the compiler throws. */
+  /** @throws If the expression does not compile. */
   constructor(settings: FilterSettings, compiler: ExpressionCompiler, log: Logger, route: string, draining: boolean) {
     this.draining = draining;
     this.predicate = compiler.predicate(settings.expression);
@@ -37,7 +37,7 @@ export class Sieve {
   }
 
   /** @throws FILTER_FAILED, which fails the route, with `on_error: fail`. */
-  keep(batch: MessageBatch): Sifted {
+  keep(batch: MessageBatch): FilterResult {
     const { matched, failed } = this.predicate.test(batch);
     this.missing.note(batch, matched.length);
     if (!this.draining && this.missing.hasFullSample) this.end();

@@ -1,16 +1,16 @@
 import type { Clock, Consumer, Delivery, InputCapabilities } from "@mqb/core/plugin";
 
 /**
- * Reads from a source without waiting for long. A read that does not come in time stays open and is the answer to the next
- * call, where the source delivers again what nobody has committed; elsewhere it is ended, since what an open one brings
- * would be lost at a stop or a reconnect. The source never sees two reads at once. Calls are made one after another.
+ * Reads from a source with a timeout. If the source redelivers uncommitted messages, a read that times out stays
+ * pending and serves the next call. Otherwise it is aborted, because its messages would be lost on a stop or reconnect.
+ * The source never sees concurrent reads. Calls must not overlap.
  */
-export class Ahead {
+export class ReadAhead {
   private readonly inner: Consumer;
   private readonly clock: Clock;
   private readonly keepsReads: boolean;
-  /** A read whose answer nobody has taken yet. */
-  private open: { readonly answer: Promise<Delivery>; readonly reading: AbortController } | undefined;
+  /** The pending read. */
+  private open: { readonly result: Promise<Delivery>; readonly reading: AbortController } | undefined;
 
   constructor(inner: Consumer, clock: Clock, below: Pick<InputCapabilities, "redelivery">) {
     this.inner = inner;
@@ -18,7 +18,7 @@ export class Ahead {
     this.keepsReads = below.redelivery === "durable";
   }
 
-  /** The answer of the open read, else a read of its own. An open read may bring as much as it was asked for. */
+  /** Returns the result of the pending read, which may exceed `max`, or starts a new read. */
   async receive(max: number, signal: AbortSignal): Promise<Delivery> {
     const { open } = this;
     if (!open) return this.inner.receive(max, signal);
@@ -26,14 +26,14 @@ export class Ahead {
     signal.addEventListener("abort", stop, { once: true });
     if (signal.aborted) stop();
     try {
-      return await open.answer;
+      return await open.result;
     } finally {
       signal.removeEventListener("abort", stop);
       this.open = undefined;
     }
   }
 
-  /** What comes within `ms`, or with the end of the read after that; undefined when nothing does, or the signal aborts. */
+  /** Waits up to `ms` for a delivery. Returns undefined on timeout or abort. */
   async within(ms: number, max: number, signal: AbortSignal): Promise<Delivery | undefined> {
     const delivery = await this.inTime(ms, max, signal);
     if (delivery || this.keepsReads) return delivery;
@@ -42,19 +42,19 @@ export class Ahead {
 
   /** The next `receive` rejects with this error. */
   failNext(error: unknown): void {
-    const answer = Promise.reject<Delivery>(error);
-    answer.catch(() => {});
-    this.open = { answer, reading: new AbortController() };
+    const result = Promise.reject<Delivery>(error);
+    result.catch(() => {});
+    this.open = { result, reading: new AbortController() };
   }
 
   close(): void {
     this.open?.reading.abort();
   }
 
-  /** Undefined = the read is open. */
+  /** Resolves to undefined if the read is still pending. */
   private inTime(ms: number, max: number, signal: AbortSignal): Promise<Delivery | undefined> {
     if (signal.aborted) return Promise.resolve(undefined);
-    const { answer } = (this.open ??= this.start(max));
+    const { result } = (this.open ??= this.start(max));
     return new Promise((resolve, reject) => {
       let settled = false;
       const settle = (): boolean => {
@@ -74,20 +74,20 @@ export class Ahead {
         this.open = undefined;
         then();
       };
-      answer.then(
+      result.then(
         (delivery) => came(() => resolve(delivery)),
         (error: unknown) => came(() => reject(error as Error)),
       );
     });
   }
 
-  /** What came of the open read. */
+  /** Aborts the pending read and returns its result. */
   private async endRead(): Promise<Delivery | undefined> {
     const { open } = this;
     if (!open) return undefined;
     open.reading.abort();
     try {
-      return await open.answer;
+      return await open.result;
     } catch (error) {
       if ((error as { name?: unknown } | null | undefined)?.name !== "AbortError") this.failNext(error);
       return undefined;
@@ -96,11 +96,11 @@ export class Ahead {
     }
   }
 
-  private start(max: number): { readonly answer: Promise<Delivery>; readonly reading: AbortController } {
+  private start(max: number): { readonly result: Promise<Delivery>; readonly reading: AbortController } {
     const reading = new AbortController();
-    const answer = this.inner.receive(max, reading.signal);
-    // Nobody may be waiting when it fails; whoever takes the answer sees it.
-    answer.catch(() => {});
-    return { answer, reading };
+    const result = this.inner.receive(max, reading.signal);
+    // Avoids an unhandled rejection; the next caller receives the error.
+    result.catch(() => {});
+    return { result, reading };
   }
 }

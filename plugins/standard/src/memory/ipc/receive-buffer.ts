@@ -4,15 +4,15 @@ import { Replies } from "../replies.ts";
 import { READ_AHEAD_BYTES } from "./limits.ts";
 
 /**
- * What was read from a socket and waits for the route: a few batches, so that the socket is read while the route works.
- * It outlives the consumer, so that nothing is lost when the route reconnects.
+ * Buffers a few batches, so that the socket is read while the route is busy. It outlives the consumer, so that a
+ * reconnect loses nothing.
  */
-export class Intake implements Lane {
+export class ReceiveBuffer implements Lane {
   readonly exclusive = true;
-  /** The address, as messages call it. */
+  /** The address, for logs and errors. */
   readonly name: string;
   readonly mode = "transport";
-  /** Nobody waits for an answer at the other end of a socket. */
+  /** Always empty, because IPC is one-way. */
   readonly replies = new Replies();
   readers = 0;
   private slots = 1;
@@ -25,7 +25,7 @@ export class Intake implements Lane {
     this.name = name;
   }
 
-  /** Batches that are read ahead at most. */
+  /** Maximum number of buffered batches. */
   get capacity(): number {
     return this.slots;
   }
@@ -38,12 +38,12 @@ export class Intake implements Lane {
     return this.queue.pending;
   }
 
-  /** Messages that wait. */
+  /** Number of buffered messages. */
   get length(): number {
     return this.messages;
   }
 
-  /** Nothing more should be read for now. */
+  /** Whether reading should pause. */
   get full(): boolean {
     return this.queue.pending >= this.slots || this.bytes >= READ_AHEAD_BYTES;
   }
@@ -77,8 +77,8 @@ export class Intake implements Lane {
 
   leave(): void {}
 
-  /** Calls back whenever it is no longer full. Returns what ends that. */
-  onRoom(listener: () => void): () => void {
+  /** Calls `listener` whenever capacity becomes available. Returns a function that unsubscribes. */
+  onCapacity(listener: () => void): () => void {
     this.listeners.add(listener);
     return () => this.listeners.delete(listener);
   }

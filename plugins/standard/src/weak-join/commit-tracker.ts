@@ -1,8 +1,8 @@
 import { ACK, type Delivery, type Disposition } from "@mqb/core/plugin";
 import { Deque } from "../batch/deque.ts";
 
-/** A batch of the source of which messages are not settled yet. */
-export class Held {
+/** A source batch with unsettled messages. */
+export class PendingBatch {
   private readonly delivery: Delivery;
   private open: number;
   private dispositions: Disposition[] | undefined;
@@ -12,7 +12,7 @@ export class Held {
     this.open = delivery.batch.length;
   }
 
-  /** What is kept in memory until it is committed. */
+  /** Memory retained until the commit. */
   get bytes(): number {
     return this.delivery.batch.byteLength;
   }
@@ -33,52 +33,52 @@ export class Held {
   }
 }
 
-/** Commits batches of a source when every message of them is settled: in the order of receipt where the source needs it. */
-export class HeldBatches {
-  /** Of the batches that are not committed yet. */
+/** Commits each source batch once all of its messages are settled, in receive order if the source requires it. */
+export class CommitTracker {
+  /** Size of the uncommitted batches. */
   bytes = 0;
-  /** Called when there are fewer of them. */
+  /** Called when `bytes` decreases. */
   onFreed: (() => void) | undefined;
   private readonly inOrder: boolean;
-  /** In the order of receipt, where that counts. */
-  private readonly queue = new Deque<Held>();
-  /** Settled and not committed, where it does not. */
-  private settled: Held[] = [];
-  private turn: Promise<void> = Promise.resolve();
+  /** Batches in receive order, for ordered commits. */
+  private readonly queue = new Deque<PendingBatch>();
+  /** Settled batches, for unordered commits. */
+  private settled: PendingBatch[] = [];
+  private committing: Promise<void> = Promise.resolve();
 
   constructor(inOrder: boolean) {
     this.inOrder = inOrder;
   }
 
-  add(delivery: Delivery): Held {
-    const held = new Held(delivery);
+  add(delivery: Delivery): PendingBatch {
+    const held = new PendingBatch(delivery);
     this.bytes += held.bytes;
     if (this.inOrder) this.queue.push(held);
     else if (held.isSettled) this.settled.push(held);
     return held;
   }
 
-  settle(held: Held, index: number, disposition: Disposition): void {
+  settle(held: PendingBatch, index: number, disposition: Disposition): void {
     held.settle(index, disposition);
     if (held.isSettled && !this.inOrder) this.settled.push(held);
   }
 
-  /** Resolves when what can be committed is. Behind a commit that failed nothing is committed any more, where order counts. */
+  /** Commits all batches that are ready. With ordered commits, a failure blocks all later commits. */
   async commitSettled(): Promise<void> {
     if (!this.inOrder) {
       await Promise.all(this.settled.splice(0).map((held) => this.commit(held)));
       return;
     }
-    const turn = this.turn.then(async () => {
+    const committing = this.committing.then(async () => {
       while (this.queue.at(0)?.isSettled) await this.commit(this.queue.shift()!);
     });
-    this.turn = turn;
-    // Those who come later fail with it too.
-    turn.catch(() => {});
-    await turn;
+    this.committing = committing;
+    // Later callers receive the rejection too.
+    committing.catch(() => {});
+    await committing;
   }
 
-  private async commit(held: Held): Promise<void> {
+  private async commit(held: PendingBatch): Promise<void> {
     await held.commit();
     this.bytes -= held.bytes;
     this.onFreed?.();

@@ -1,10 +1,10 @@
 import type { Outcome } from "@mqb/core/plugin";
 
-/** How many messages are remembered, how many bytes they and their answers take at most, and for how long. */
+/** Cache limits. The byte limit includes replies. */
 const LIMITS = { entries: 65_536, bytes: 32 * 1024 * 1024, ms: 15 * 60_000 };
 const BYTES_PER_ENTRY = 256;
 
-/** The outcome of a message at each leg; undefined where the leg has not taken it. */
+/** The outcome of a message per leg; undefined if the leg has not accepted it. */
 export type Legs = readonly (Outcome | undefined)[];
 
 interface Entry {
@@ -14,10 +14,10 @@ interface Entry {
 }
 
 /**
- * What some legs took of messages that failed at another one. When such a message comes again, from a retry or from its
- * source, only the legs that have not taken it get it. What does not come again is forgotten, as is the oldest of too many.
+ * Records which legs accepted a message that failed on another leg, so that a retry or redelivery goes only to the
+ * remaining legs. Entries expire, and the oldest are evicted when the cache is full.
  */
-export class Taken {
+export class AcceptedCache {
   private readonly entries = new Map<string, Entry>();
   private bytes = 0;
 
@@ -34,7 +34,7 @@ export class Taken {
     this.entries.delete(key);
   }
 
-  /** Of two messages that cannot be told apart, only what both have is known. */
+  /** For identical messages, only the legs that accepted both are recorded. */
   remember(key: string, legs: Legs, now: number): void {
     const twin = this.entries.get(key)?.legs;
     this.forget(key);
@@ -42,11 +42,11 @@ export class Taken {
     const bytes = known.reduce((sum, one) => sum + (one?.type === "replied" ? one.message.payload.length : 0), 0);
     this.entries.set(key, { legs: known, bytes: bytes + BYTES_PER_ENTRY, until: now + LIMITS.ms });
     this.bytes += bytes + BYTES_PER_ENTRY;
-    this.tidy(now);
+    this.evict(now);
   }
 
-  /** Forgets what is too old; of too much the older part, since one by one would cost a walk over the gaps each time. */
-  tidy(now: number): void {
+  /** Removes expired entries. Evicts in bulk when full, because each single eviction would rescan deleted map slots. */
+  evict(now: number): void {
     const share = this.entries.size > LIMITS.entries || this.bytes > LIMITS.bytes ? 7 / 8 : 1;
     for (const [key, { until }] of this.entries) {
       const fits = this.entries.size <= LIMITS.entries * share && this.bytes <= LIMITS.bytes * share;

@@ -1,6 +1,6 @@
 import type { EndpointStatus, Publisher } from "@mqb/core/plugin";
 
-/** Opens all of them at the same time. When one cannot be opened, the others are closed again and its error is thrown. */
+/** Opens publishers concurrently. If one fails, closes the others and throws its error. */
 export async function openAll(openings: readonly Promise<Publisher>[]): Promise<Publisher[]> {
   const settled = await Promise.allSettled(openings);
   const opened = settled.flatMap((one) => (one.status === "fulfilled" ? [one.value] : []));
@@ -10,12 +10,12 @@ export async function openAll(openings: readonly Promise<Publisher>[]): Promise<
   throw refused.reason;
 }
 
-/** Flushes all of them, also when one fails; then throws the first error. */
+/** Flushes all publishers, then throws the first error, if any. */
 export function flushAll(publishers: readonly Publisher[]): Promise<void> {
   return eachOne(publishers, async (one) => one.flush?.());
 }
 
-/** Closes all of them, also when one fails; then throws the first error. */
+/** Closes all publishers, then throws the first error, if any. */
 export function closeAll(publishers: readonly Publisher[]): Promise<void> {
   return eachOne(publishers, (one) => one.close());
 }
@@ -26,7 +26,7 @@ async function eachOne(publishers: readonly Publisher[], act: (one: Publisher) =
   if (refused) throw refused.reason;
 }
 
-/** The state of a whole by those of its parts, which are named as in the configuration. */
+/** Combines the statuses of child endpoints, keyed by configuration path. */
 export function statusOf(
   kind: string,
   parts: ReadonlyMap<string, Publisher>,

@@ -4,50 +4,50 @@ import { dirname, join } from "node:path";
 import { errors } from "../../errors.ts";
 import { type IpcAddress, longestPath } from "./address.ts";
 
-/** Where names are looked for; the parts of it that tests replace. */
-export interface Surroundings {
-  /** [/run] */
+/** The environment in which socket names are resolved; tests override it. */
+export interface SocketEnvironment {
+  /** Default: `/run`. */
   readonly run: string;
   /** `XDG_RUNTIME_DIR`. */
   readonly runtimeDir: string | undefined;
-  /** [/tmp] */
+  /** Default: `/tmp`. */
   readonly tmp: string;
-  /** Our user; undefined on systems without. */
+  /** The process's user id; undefined on systems without one. */
   readonly user: number | undefined;
 }
 
-export function surroundings(): Surroundings {
+export function socketEnvironment(): SocketEnvironment {
   return { run: "/run", runtimeDir: process.env["XDG_RUNTIME_DIR"], tmp: "/tmp", user: process.getuid?.() };
 }
 
-/** The socket path on which a consumer listens. Makes the folder, for its owner alone, where there is none. */
-export async function placeToListen(address: IpcAddress, around: Surroundings = surroundings()): Promise<string> {
+/** Returns the socket path for a consumer, creating a private directory if necessary. */
+export async function resolveListenPath(address: IpcAddress, environment: SocketEnvironment = socketEnvironment()): Promise<string> {
   if (address.kind === "pipe") return address.path;
   if (address.kind === "path") {
     const folder = dirname(address.path);
     try {
-      await makeFolder(folder);
+      await createDirectory(folder);
     } catch (cause) {
       throw errors.IPC_FOLDER({ url: address.url, folder }, { cause });
     }
     return address.path;
   }
   const tried: string[] = [];
-  for (const candidate of candidates(address.name, around)) {
-    const reason = await whyUnusable(candidate.folder, candidate.own, around, true);
+  for (const candidate of candidates(address.name, environment)) {
+    const reason = await whyUnusable(candidate.folder, candidate.own, environment, true);
     if (reason === undefined) return fitting(address.url, candidate.path);
     tried.push(`${candidate.folder} ${reason}`);
   }
   throw errors.IPC_NO_FOLDER({ url: address.url, tried });
 }
 
-/** The socket path to which a publisher connects: the first place of the name where there is a socket, else where one would be. */
-export async function placeToConnect(address: IpcAddress, around: Surroundings = surroundings()): Promise<string> {
+/** Returns the socket path for a publisher: the first candidate that has a socket, otherwise the expected path. */
+export async function resolveConnectPath(address: IpcAddress, environment: SocketEnvironment = socketEnvironment()): Promise<string> {
   if (address.kind !== "name") return address.path;
-  const places = candidates(address.name, around);
+  const places = candidates(address.name, environment);
   for (const { path, folder, own } of places) {
     if (!(await isSocket(path))) continue;
-    const reason = await whyUnusable(folder, own, around, false);
+    const reason = await whyUnusable(folder, own, environment, false);
     if (reason === undefined) return fitting(address.url, path);
     throw errors.IPC_FOREIGN({ url: address.url, path, reason: `${folder} ${reason}` });
   }
@@ -59,13 +59,13 @@ export async function placeToConnect(address: IpcAddress, around: Surroundings =
 
 interface Candidate {
   readonly path: string;
-  /** The folder of all names. */
+  /** The directory of named sockets. */
   readonly folder: string;
-  /** It must be ours: it stands where others may make folders, too. */
+  /** Whether this user must own the directory, because its parent is world-writable. */
   readonly own: boolean;
 }
 
-function candidates(name: string, { run, runtimeDir, tmp }: Surroundings): Candidate[] {
+function candidates(name: string, { run, runtimeDir, tmp }: SocketEnvironment): Candidate[] {
   const at = (base: string, own: boolean): Candidate => {
     const folder = join(base, "mq-bridge");
     return { folder, path: join(folder, `${name}.sock`), own };
@@ -73,17 +73,17 @@ function candidates(name: string, { run, runtimeDir, tmp }: Surroundings): Candi
   return [at(run, false), ...(runtimeDir?.startsWith("/") ? [at(runtimeDir, true)] : []), at(tmp, true)];
 }
 
-/** Why a folder does not do, or undefined. With `make` it is made where it is missing, and must be writable. */
+/** Returns why a directory is unusable, or undefined. With `make`, it is created if missing and must be writable. */
 async function whyUnusable(
   folder: string,
   own: boolean,
-  { user }: Surroundings,
+  { user }: SocketEnvironment,
   make: boolean,
 ): Promise<string | undefined> {
   try {
-    if (make) await makeFolder(folder);
+    if (make) await createDirectory(folder);
     const { uid } = await stat(folder);
-    // Whoever owns the folder can put another socket in the place of ours.
+    // The directory's owner could replace the socket.
     if (own && user !== undefined && uid !== user && uid !== 0) return `belongs to another user (${uid})`;
     if (make) await access(folder, constants.W_OK | constants.X_OK);
     return undefined;
@@ -93,8 +93,8 @@ async function whyUnusable(
   }
 }
 
-/** Only folders that are made here get our rights: one that is there, such as /tmp, stays as it is. */
-async function makeFolder(folder: string): Promise<void> {
+/** Sets permissions only on directories that it creates, not on existing ones such as /tmp. */
+async function createDirectory(folder: string): Promise<void> {
   await mkdir(folder, { recursive: true, mode: 0o700 });
 }
 

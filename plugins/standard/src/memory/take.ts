@@ -3,12 +3,12 @@ import { joinBatches } from "../batch/join.ts";
 import { range } from "../batch/range.ts";
 import type { Slot } from "./lane.ts";
 
-/** Batches up to this size are joined when several wait; larger ones travel as they are. */
+/** Queued batches up to this size are merged. */
 const SMALL = 64;
 
 /**
- * Takes at most `max` messages from the front of a queue of slots: a large batch is cut, several small ones are joined.
- * Messages that were given back travel alone, so that their count of returns stays theirs.
+ * Takes up to `max` messages from the front of the queue, splitting a large batch or merging small ones. Requeued
+ * messages are not merged, which preserves their nack count.
  */
 export function takeFrom(slots: Deque<Slot>, max: number): Slot | undefined {
   const first = slots.shift();
@@ -16,10 +16,10 @@ export function takeFrom(slots: Deque<Slot>, max: number): Slot | undefined {
   const length = first.batch.length - first.from;
   if (length > max) {
     slots.unshift({ batch: first.batch, from: first.from + max, returns: first.returns });
-    return whole(first, max);
+    return sliceSlot(first, max);
   }
-  if (length > SMALL || first.returns > 0 || !fits(slots.at(0), max - length)) return whole(first, length);
-  const parts = [whole(first, length).batch];
+  if (length > SMALL || first.returns > 0 || !fits(slots.at(0), max - length)) return sliceSlot(first, length);
+  const parts = [sliceSlot(first, length).batch];
   let room = max - length;
   for (let next = slots.at(0); fits(next, room); next = slots.at(0)) {
     slots.shift();
@@ -29,8 +29,8 @@ export function takeFrom(slots: Deque<Slot>, max: number): Slot | undefined {
   return { batch: joinBatches(parts), from: 0, returns: 0 };
 }
 
-/** `length` messages of a slot as a slot of its own; the batch itself when that is all of it. */
-export function whole(slot: Slot, length: number): Slot {
+/** Returns `length` messages of a slot as a new slot, reusing the batch if it is complete. */
+export function sliceSlot(slot: Slot, length: number): Slot {
   if (slot.from === 0 && length === slot.batch.length) return slot;
   return { batch: slot.batch.select(range(slot.from, slot.from + length)), from: 0, returns: slot.returns };
 }
