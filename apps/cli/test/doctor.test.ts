@@ -128,7 +128,7 @@ describe("mqb doctor", () => {
 
   it("probes the state stores that the route uses", async () => {
     const good = await looked('{ say: now, checkpoints: "file:state/s.json" }');
-    expect(good.stdout).toMatch(/ok {5}input\.patient\.checkpoints exists: .*s\.json is made by the first write/);
+    expect(good.stdout).toMatch(/ok {5}input\.patient\.checkpoints exists: .*s\.json is created by the first write/);
     expect(good.code).toBe(0);
     folder.write("s.json", "no json");
     expect((await looked('{ say: now, checkpoints: "file:s.json" }')).stdout).toMatch(

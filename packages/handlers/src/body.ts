@@ -2,11 +2,11 @@ import { Message, type MessageId, type Metadata } from "@mqb/core/plugin";
 import { errors } from "./errors.ts";
 import { stringify } from "./json.ts";
 
-/** What code gives in the place of a message: the message, its payload as text or bytes, or a value to write as JSON. */
+/** A message, a payload as a string or bytes, or a value to serialize as JSON. */
 export type Body = Message | Uint8Array | string | number | boolean | object;
 
 export interface JsonMessageOptions {
-  /** Sets the metadata `kind`, by which `handlerByKind` picks. */
+  /** Sets the metadata `kind`, on which `handlerByKind` dispatches. */
   readonly kind?: string;
   readonly metadata?: Metadata | Readonly<Record<string, string>>;
   /** Default: a fresh id. It is never taken from the value, because events about one entity share its `id`. */
@@ -25,8 +25,8 @@ export function jsonMessage(value: unknown, options: JsonMessageOptions = {}): M
 }
 
 /**
- * The message that a body stands for. A payload without a message takes id and metadata from `like`, the message that it
- * came of. `where` is for the error, of kind `permanent`, when no message can be made of it.
+ * Converts a body to a message. A bare payload inherits the id and metadata of `like`.
+ * @throws A `permanent` error that names `where` if the body cannot be converted.
  */
 export function messageOf(body: unknown, where: string, like?: Message): Message {
   if (isMessage(body)) return body;

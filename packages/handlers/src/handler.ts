@@ -6,18 +6,20 @@ import { parsePayload } from "./json.ts";
 // biome-ignore lint/suspicious/noConfusingVoidType: an async function without a return has a promise of void
 type Nothing = undefined | null | void;
 
-/** What a command makes of a message: what is published or answered, or nothing when it is done with. */
+/** The result of a command: a body to publish or reply with, or nothing. */
 export type CommandResult = Body | Nothing;
 
 export interface TypedOptions {
-  /** Payload to value, before the schema sees it. Default: JSON, with a `bigint` for each integer that a `number` would round. */
+  /**
+   * Parses the payload before validation. Default: JSON, with a `bigint` for each integer that a `number` would round.
+   */
   readonly parse?: (message: Message) => unknown;
 }
 
 /**
- * A handler that makes at most one message of each: it is published, or answers the sender. What is no `Message` yet
- * becomes one with the id and the metadata of the message that it came of. With a schema (any Standard Schema: zod, valibot,
- * arktype, …) the function gets the payload as a value of its type; what does not fit is refused permanently.
+ * Creates a handler that returns at most one message per input, to be published or sent as the reply. A result that is
+ * not a `Message` inherits the input's id and metadata. With a Standard Schema (zod, valibot, arktype, …), the function
+ * receives the validated payload, and invalid payloads fail permanently.
  */
 export function command(handle: (message: Message) => MaybePromise<CommandResult>): Handler;
 export function command<Value>(
@@ -32,7 +34,7 @@ export function command(...given: readonly unknown[]): Handler {
   return (message) => then(handle(message), (result) => finish(result, message));
 }
 
-/** A handler that only looks at messages: each is acknowledged when it is done, and nothing is published. */
+/** Creates a handler that publishes nothing. Each message is acknowledged when the function completes. */
 export function event(handle: (message: Message) => unknown): Handler;
 export function event<Value>(
   schema: ConfigSchema<Value>,
@@ -52,10 +54,10 @@ function functionOf<Result>(given: readonly unknown[]): (message: Message) => Ma
     const typed = handle as (value: unknown, message: Message) => MaybePromise<Result>;
     return withValue(schema as ConfigSchema, typed, options as TypedOptions | undefined);
   }
-  throw new TypeError("a handler is made of a function, or of a Standard Schema and a function");
+  throw new TypeError("a handler requires a function, or a Standard Schema and a function");
 }
 
-/** The function with the payload as a value that fits the schema. */
+/** Wraps a function so that it receives the validated payload. */
 function withValue<Value, Result>(
   schema: ConfigSchema<Value>,
   handle: (value: Value, message: Message) => MaybePromise<Result>,
@@ -86,7 +88,7 @@ function issueText({ path = [], message }: SchemaIssue): string {
   return steps.length > 0 ? `${steps.join(".")}: ${message}` : message;
 }
 
-/** Goes on with a result; at once when it is no promise, so that a handler that does not wait makes none. */
+/** Like `Promise.then`, but synchronous for a plain value, so that synchronous handlers allocate no promise. */
 function then<A, B>(result: MaybePromise<A>, go: (value: A) => MaybePromise<B>): MaybePromise<B> {
   return isThenable(result) ? result.then(go) : go(result);
 }

@@ -1,4 +1,6 @@
-/** Your own code in mqb: handlers of a route, sending and receiving without one, endpoints and middlewares made of functions. */
+/**
+ * APIs for application code: route handlers, standalone senders and receivers, and custom endpoints and middlewares.
+ */
 
 export { type Body, type JsonMessageOptions, jsonMessage } from "./body.ts";
 export { handlerByKind, type KindHandlerOptions } from "./by-kind.ts";

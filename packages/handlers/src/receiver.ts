@@ -18,18 +18,18 @@ import {
 import { errors } from "./errors.ts";
 
 export interface ReceiveOptions {
-  /** Most messages that are taken at once [512]. */
+  /** Maximum batch size. Default: 512. */
   readonly max?: number;
-  /** How long to wait for the first message [for ever]. */
+  /** Timeout for the first message. Default: none. */
   readonly timeoutMs?: number;
-  /** Stop waiting. */
+  /** Aborts the wait. */
   readonly signal?: AbortSignal;
 }
 
 export interface IterateOptions {
-  /** Most messages that are taken at once [512]. */
+  /** Maximum batch size. Default: 512. */
   readonly max?: number;
-  /** The iteration ends when nothing has come for so long [never]. */
+  /** Ends the iteration after this idle time. Default: never. */
   readonly idleMs?: number;
   /** Ends the iteration. */
   readonly signal?: AbortSignal;
@@ -37,7 +37,7 @@ export interface IterateOptions {
 
 const DEFAULT_MAX = 512;
 
-/** Opens a source for code to read, with the middlewares of its configuration. */
+/** Opens a source, including its middlewares, for reading from application code. */
 export async function openReceiver(
   bridge: Pick<Bridge, "openConsumer">,
   endpoint: EndpointConfig<"input"> | UriConfig,
@@ -47,8 +47,7 @@ export async function openReceiver(
 }
 
 /**
- * An open source. It is read by one call or loop at a time. Nothing opens it again when its connection is lost: where that
- * matters, let a route with a handler read it.
+ * An open source, to be read by one call or loop at a time. It does not reconnect; use a route with a handler for that.
  */
 export class Receiver {
   private readonly consumer: Consumer;
@@ -56,13 +55,13 @@ export class Receiver {
   private busy = false;
   private closed = false;
 
-  /** Made by `openReceiver`. */
+  /** Use `openReceiver`. */
   constructor(consumer: Consumer, clock: Clock) {
     this.consumer = consumer;
     this.clock = clock;
   }
 
-  /** The next messages; none after `timeoutMs`, an aborted signal, or when the source has nothing for now. */
+  /** Receives the next batch, which is empty on timeout, on abort, or if the source is idle. */
   async receive({ max = DEFAULT_MAX, timeoutMs, signal }: ReceiveOptions = {}): Promise<ReceivedBatch> {
     if (this.closed) throw errors.CLOSED({ what: "receiver" });
     if (this.busy) throw new TypeError("a receiver is read by one call at a time");
@@ -74,7 +73,7 @@ export class Receiver {
     const cancel = timeoutMs === undefined ? undefined : this.clock.timer(timeoutMs, () => stop.abort());
     try {
       const delivery = await this.consumer.receive(max, stop.signal);
-      // Nothing is there to be settled by anybody else.
+      // The caller has nothing to settle.
       if (delivery.batch.length === 0) await delivery.commit();
       return new ReceivedBatch(delivery);
     } catch (error) {
@@ -87,7 +86,7 @@ export class Receiver {
     }
   }
 
-  /** Batch after batch, until the source is finished. Each is settled by whoever gets it. */
+  /** Yields batches until the source ends. The caller must settle each one. */
   async *batches({ max, idleMs, signal }: IterateOptions = {}): AsyncGenerator<ReceivedBatch, void, undefined> {
     let quietSince = this.clock.monotonic();
     while (!signal?.aborted && !this.closed) {
@@ -115,8 +114,8 @@ export class Receiver {
   }
 
   /**
-   * Message after message, until the source is finished. A message is acknowledged when the loop asks for the next one; when
-   * the loop is left, by `break` or by a throw, the message that it had and those behind it return to the source.
+   * Yields messages until the source ends. A message is acknowledged when the loop requests the next one. On `break` or
+   * a throw, the current message and the rest of its batch are nacked.
    */
   async *messages(options: IterateOptions = {}): AsyncGenerator<Message, void, undefined> {
     for await (const batch of this.batches(options)) {
@@ -141,7 +140,7 @@ export class Receiver {
     return this.consumer.status?.();
   }
 
-  /** Idempotent. Ends what waits; what is not settled returns to the source. */
+  /** Aborts pending reads and returns unsettled messages to the source. Idempotent. */
   async close(): Promise<void> {
     this.closed = true;
     await this.consumer.close();
@@ -151,7 +150,7 @@ export class Receiver {
     await this.close();
   }
 
-  /** A source that has nothing for now may say so at once, again and again. */
+  /** Avoids a busy loop if an idle source returns immediately. */
   private pause(): Promise<void> {
     return new Promise((resolve) => {
       this.clock.timer(EMPTY_PAUSE_MS, resolve);
@@ -185,17 +184,17 @@ export class ReceivedBatch implements Iterable<Message> {
     return [...this.delivery.batch];
   }
 
-  /** Resolves when the source has taken it. */
+  /** Acknowledges all messages. Resolves when the source has committed them. */
   ack(): Promise<void> {
     return this.commit();
   }
 
-  /** Gives all of them back to the source. */
+  /** Nacks all messages. */
   nack(error?: unknown): Promise<void> {
     return this.commit(new Array<Disposition>(this.length).fill(error === undefined ? NACK : nack(error)));
   }
 
-  /** One disposition per message, by position; left out = all of them acknowledged. A second call changes nothing. */
+  /** Commits one disposition per message; by default, acknowledges all. Later calls have no effect. */
   commit(dispositions?: readonly Disposition[]): Promise<void> {
     if (dispositions && dispositions.length !== this.length) {
       throw new TypeError(`${dispositions.length} dispositions for ${this.length} messages`);

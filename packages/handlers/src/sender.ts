@@ -14,11 +14,14 @@ import { type Body, messageOf } from "./body.ts";
 import { errors } from "./errors.ts";
 
 export interface SendOptions {
-  /** Stop waiting: what is not accepted then has failed. */
+  /** Aborts the send; messages that are not accepted by then fail. */
   readonly signal?: AbortSignal;
 }
 
-/** Opens a sink for code to send to, with the middlewares of its configuration. `{ ref: name }` opens one of the bridge's. */
+/**
+ * Opens a sink, including its middlewares, for sending from application code. `{ ref: name }` opens a registered
+ * endpoint.
+ */
 export async function openSender(
   bridge: Pick<Bridge, "openPublisher">,
   endpoint: EndpointConfig<"output"> | UriConfig,
@@ -28,26 +31,26 @@ export async function openSender(
   return sender;
 }
 
-/** An open sink. After a connection error it is opened anew by the next call. */
+/** An open sink. After a connection error, the next call reconnects. */
 export class Sender {
   private readonly connect: () => Promise<Publisher>;
   private held: Promise<Publisher> | undefined;
   private closed = false;
 
-  /** Made by `openSender`. */
+  /** Use `openSender`. */
   constructor(connect: () => Promise<Publisher>) {
     this.connect = connect;
   }
 
-  /** Sends one message. Rejects with the reason when the sink does not take it. */
+  /** Sends one message. Rejects if the sink does not accept it. */
   async send(body: Body, options?: SendOptions): Promise<void> {
     const [outcome] = await this.sendBatch([body], options);
     if (outcome!.type === "failed") throw outcome!.error;
   }
 
-  /** Sends several at once. One outcome per message, by position. Rejects only when the sink cannot be opened. */
+  /** Sends a batch and returns one outcome per message. Rejects only if the sink cannot be opened. */
   async sendBatch(bodies: readonly Body[], { signal = NEVER }: SendOptions = {}): Promise<readonly Outcome[]> {
-    const batch = batchOf(bodies.map((body) => messageOf(body, "the code that sends")));
+    const batch = batchOf(bodies.map((body) => messageOf(body, "the caller")));
     if (batch.length === 0) return [];
     const holding = this.open();
     const publisher = await holding;
@@ -61,25 +64,25 @@ export class Sender {
     }
   }
 
-  /** Sends a message and waits for its answer. Rejects when it is not taken, or taken without an answer. */
+  /** Sends a message and returns its reply. Rejects if it fails or is accepted without a reply. */
   async request(body: Body, options?: SendOptions): Promise<Message> {
-    const message = messageOf(body, "the code that sends");
+    const message = messageOf(body, "the caller");
     const [outcome] = await this.sendBatch([message], options);
     if (outcome!.type === "replied") return outcome!.message;
     throw outcome!.type === "failed" ? outcome!.error : errors.NO_REPLY({ id: message.id });
   }
 
-  /** Resolves when everything accepted is as durable as the endpoint makes it. */
+  /** Resolves when all accepted messages are as durable as the endpoint supports. */
   async flush(): Promise<void> {
     await (await this.held)?.flush?.();
   }
 
-  /** The state of the sink; undefined while it is not open, or where it has none to tell. */
+  /** The sink's status; undefined if it is not open or reports none. */
   async status(): Promise<EndpointStatus | undefined> {
     return (await this.held?.catch(() => undefined))?.status?.();
   }
 
-  /** Idempotent. Writes what is held back first. */
+  /** Flushes buffered messages and closes the sink. Idempotent. */
   async close(): Promise<void> {
     if (this.closed) return;
     this.closed = true;

@@ -132,7 +132,7 @@ describe("an endpoint made of functions", () => {
     expect(result.outcome).toBe("failed");
     expect(codeOf(result.error)).toBe("MQB_HANDLERS_NO_METHOD");
     expect(describeError(result.error)).toContain(
-      '"shelf" cannot be an output: what its factory made has no sendBatch',
+      '"shelf" cannot be an output: the object from its factory has no sendBatch',
     );
     expect(from.closed).toBe(1);
   });

@@ -5,7 +5,7 @@ import { compileFields, type FieldFinder, FieldKind } from "./fields.ts";
 import type { JsonPath } from "./path.ts";
 import { plainNumber } from "./plain-number.ts";
 
-/** With fewer messages a walk over each costs less than a call of the kernel. */
+/** For smaller batches, scanning in JavaScript is cheaper than a kernel call. */
 const FEW = 4;
 const KIND = 7;
 const LOOSE = FIELD_FLAGS.blanks | FIELD_FLAGS.repeated;
@@ -14,40 +14,40 @@ const NO_BYTES = new Uint8Array(0);
 
 export interface BatchFieldsOptions {
   readonly engine?: Engine;
-  /** Paths, by position, whose values are read as numbers too. */
+  /** Indices of the paths whose values are also parsed as numbers. */
   readonly numbers?: readonly number[];
 }
 
 /**
- * Finds several fields in every message of a batch, as `compileFields` finds them in one document: nearly always with one
- * call of the kernel for the whole batch. Called once per place at start; not shared between places that run at the same time.
+ * Like `compileFields`, but for every message of a batch, usually with one kernel call. Call once at startup. The
+ * result is stateful and must not be shared between concurrent users.
  */
 export function compileBatchFields(paths: readonly JsonPath[], options: BatchFieldsOptions = {}): BatchFields {
   return new BatchFields(paths, options);
 }
 
 /**
- * The fields of the batch that it was turned to. Of message `m` and path `p` they lie in the arrays at `m * width + p`, as
- * in those of a `FieldFinder`; `at` turns to one message, for those who go from one to the next.
+ * The fields of the current batch. The entry for message `m` and path `p` is at index `m * width + p` of arrays like
+ * those of a `FieldFinder`. Use `at` to iterate over messages.
  */
 export class BatchFields {
   readonly width: number;
-  /** Good until the next `begin`, which may put others in their place. */
+  /** Valid until the next `begin`, which may replace the arrays. */
   kinds = new Uint8Array(0);
   starts = new Uint32Array(0);
   ends = new Uint32Array(0);
   /**
-   * What `plainNumber` reads from the values of the paths that were asked for, in strings too; NaN for every other one. That
-   * of message `m` and the nth of those paths is at `m * numberWidth + n`.
+   * The result of `plainNumber` for each path in `numbers`, including numeric strings; otherwise NaN. The entry for
+   * message `m` and the nth such path is at index `m * numberWidth + n`.
    */
   numbers = new Float64Array(0);
   readonly numberWidth: number;
-  /** By message, as the kernel gives them; see `root`. */
+  /** The kernel's flags per message; see `root`. */
   roots = new Uint8Array(0);
-  /** Where the positions of the message lie that `at` turned to, and where its fields begin in the arrays. */
+  /** The buffer of the message selected by `at`, and the index of its first field. */
   bytes: Uint8Array = NO_BYTES;
   base = 0;
-  /** Every message of the batch is an object; false also where nobody has looked. */
+  /** Whether every message is known to be an object. */
   areObjects = false;
   private readonly finder: FieldFinder;
   private readonly paths: readonly JsonPath[];
@@ -65,7 +65,7 @@ export class BatchFields {
     this.finder = compileFields(paths);
   }
 
-  /** Turns to a batch; to the same one again at no cost. */
+  /** Selects a batch. Selecting the current batch again is free. */
   begin(batch: MessageBatch): void {
     if (batch === this.batch) return;
     this.batch = undefined;
@@ -97,24 +97,24 @@ export class BatchFields {
     this.batch = batch;
   }
 
-  /** Turns to one message of the batch. */
+  /** Selects a message of the batch. */
   at(index: number): void {
     this.base = index * this.width;
     if (!this.batch!.unsafeSlab) this.bytes = this.batch!.payload(index);
   }
 
-  /** The kind of a message's document; `absent` where it is none. */
+  /** The kind of a message's root value; `absent` for invalid JSON. */
   root(index: number): number {
     return this.roots[index]! & KIND;
   }
 
-  /** No blanks stand between the tokens of the objects that paths lead through, and none of the fields came twice. */
+  /** Whether the objects on the paths have no whitespace between tokens and no duplicate of a requested field. */
   isTight(index: number): boolean {
     const root = this.roots[index]!;
     return (root & LOOSE) === 0 && (root & KIND) !== FieldKind.absent;
   }
 
-  /** None of the strings that were found has an escape in it: each is the text between its quotes. */
+  /** Whether none of the found strings contains an escape sequence. */
   isPlain(index: number): boolean {
     return (this.roots[index]! & FIELD_FLAGS.escapes) === 0;
   }

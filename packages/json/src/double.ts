@@ -1,11 +1,11 @@
 /**
- * A double as mq-bridge writes it to JSON: with a point or an exponent always, the latter from 1e16 up and below 1e-5.
- * `value` must be finite.
+ * Formats a finite double as mq-bridge does: always with a decimal point or an exponent, the latter from 1e16 and below
+ * 1e-5.
  */
 export function doubleText(value: number): string {
   const size = Math.abs(value);
   if (size < 1e16 && size >= 1e-5) return Number.isInteger(value) ? `${value}.0` : String(value);
   if (value === 0) return Object.is(value, -0) ? "-0.0" : "0.0";
-  // In between JavaScript writes all digits.
+  // Within that range, JavaScript uses no exponent.
   return value.toExponential();
 }

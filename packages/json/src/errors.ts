@@ -1,6 +1,6 @@
 import { defineErrors, errorRow } from "@mqb/core/plugin";
 
-/** Every error of reading JSON. They speak of offsets only: payloads never stand in a message. */
+/** JSON errors. They contain offsets, but never payload data. */
 export const jsonErrors = defineErrors("MQB_JSON", {
   MALFORMED: errorRow<{ offset: number; expected: string }>({
     kind: "permanent",
@@ -26,11 +26,11 @@ export const jsonErrors = defineErrors("MQB_JSON", {
   }),
   DUPLICATE_KEY: errorRow<{ offset: number }>({
     kind: "permanent",
-    message: (p) => `a key at byte ${p.offset} of the JSON was there before in the same object`,
+    message: (p) => `duplicate key at byte ${p.offset} of the JSON`,
   }),
   PATH: errorRow<{ path: string; reason: string }>({
     kind: "config",
-    message: (p) => `"${p.path}" is no path to a field: ${p.reason}`,
-    hint: "write field, a.b or items[0], with $. before it or not",
+    message: (p) => `"${p.path}" is not a valid field path: ${p.reason}`,
+    hint: "write field, a.b or items[0], optionally prefixed with $.",
   }),
 });

@@ -2,39 +2,38 @@ import { MAX_JSON_DEPTH, scanJsonString, scanJsonValue, skipJsonBlank } from "@m
 import type { JsonPath } from "./path.ts";
 import { readString } from "./read.ts";
 
-/** What kind of value a field has. */
+/** The JSON type of a field. */
 export const FieldKind = { absent: 0, null: 1, true: 2, false: 3, number: 4, string: 5, object: 6, array: 7 } as const;
 
 /**
- * Finds several fields of one document in one pass over its bytes, without a tree. The whole document is checked to be
- * JSON (its UTF-8 is not). Of a key that is there twice the last one counts. The arrays hold the answer of the last
- * `find` and are written over by the next: one finder per place that uses it, for any number of documents.
+ * Locates several fields of a document in one pass, without building a tree. It validates the JSON syntax but not the
+ * UTF-8 encoding. The last duplicate key wins. Each `find` overwrites the arrays, so a finder must not be shared.
  */
 export interface FieldFinder {
-  /** False when `bytes[start .. end)` is not one JSON document; everything is absent then. */
+  /** Returns false, with all fields absent, if `bytes[start, end)` is not exactly one JSON document. */
   find(bytes: Uint8Array, start: number, end: number): boolean;
-  /** The kind of the document itself; `absent` after a `find` that was false. */
+  /** The kind of the root value; `absent` after a failed `find`. */
   readonly root: number;
-  /** By the position of the path: one of `FieldKind`. */
+  /** The `FieldKind` of each path. */
   readonly kinds: Uint8Array;
-  /** Where each value lies, quotes of a string included; meaningless for what is absent. */
+  /** The byte range of each value, including a string's quotes. Unspecified for absent fields. */
   readonly starts: Uint32Array;
   readonly ends: Uint32Array;
 }
 
-/** Makes a finder for these paths. Called at start; a finder is not shared between places that run at the same time. */
+/** Creates a finder for these paths. Call once at startup; do not share the result between concurrent users. */
 export function compileFields(paths: readonly JsonPath[]): FieldFinder {
   return new Finder(paths);
 }
 
-/** One step of the paths: which keys or positions lead on, and which paths end here. */
+/** A node of the path trie: its child keys and indices, and the paths that end here. */
 interface Step {
   readonly texts: string[];
   readonly keys: Buffer[];
   readonly inside: Step[];
   readonly positions: Map<number, Step>;
   readonly ending: number[];
-  /** Every path that ends here or further in. */
+  /** The paths that end at this node or a descendant. */
   readonly below: number[];
 }
 
@@ -79,7 +78,7 @@ class Finder implements FieldFinder {
     return true;
   }
 
-  /** Each of these takes a position and returns the one behind what stands there, or a negative number. */
+  /** These methods return the offset after the value at `at`, or a negative number on error. */
   #value(at: number, step: Step): number {
     const bytes = this.#bytes;
     const first = at < this.#end ? bytes[at]! : 0;
@@ -143,7 +142,7 @@ class Finder implements FieldFinder {
 
   #inside(at: number, step: Step | undefined): number {
     if (step === undefined) return scanJsonValue(this.#bytes, at, this.#end, this.#stack);
-    // An earlier one with the same key does not count any more, also when this one lacks the rest of the path.
+    // Discard the results of an earlier duplicate key, even if this value lacks the rest of the path.
     for (let i = 0; i < step.below.length; i++) this.kinds[step.below[i]!] = FieldKind.absent;
     return this.#value(at, step);
   }

@@ -1,6 +1,6 @@
 /**
- * Lossless JSON. Values keep the text of their numbers; fields of a payload are found, read and replaced in its bytes
- * without making a tree of it.
+ * Lossless JSON. Numbers preserve their source text, and fields can be located, read and replaced in a payload's bytes
+ * without building a tree.
  */
 export { type BatchFields, type BatchFieldsOptions, compileBatchFields } from "./batch-fields.ts";
 export { Decimal, powerOfTen } from "./decimal.ts";

@@ -1,47 +1,53 @@
-/** A number of exact value: `digits` × 10^`exponent`. No zeros at either end; zero itself is empty. */
+/**
+ * `digits` × 10^`exponent`, without leading or trailing zeros; zero has no digits. Unlike `Decimal`, its exponent is
+ * unbounded.
+ */
 interface Normalized {
   readonly negative: boolean;
   readonly digits: string;
-  /** Of the last digit. */
+  /** The exponent of the last digit. */
   readonly exponent: bigint;
 }
 
 const PARTS = /^(-?)(\d+)(?:\.(\d+))?(?:[eE]([+-]?\d+))?$/;
-/** Up to this many digits a canonical integer is written out. */
-const WRITTEN_OUT = 40n;
+/** Canonical integers with more digits use an exponent. */
+const MAX_PLAIN_DIGITS = 40n;
 
 /**
- * A JSON number that keeps the text it was written with: `1.0`, `1e400`, `-0` and integers of any length stay
- * themselves. Comparing is exact, by decimal value; only `toNumber` rounds.
+ * A JSON number that preserves its source text, including `1.0`, `1e400`, `-0` and integers of any length. Comparisons
+ * are exact; only `toNumber` rounds.
  */
 export class JsonNumber {
   readonly text: string;
   #decimal: Normalized | undefined;
 
-  /** `text` must be a number as JSON writes it. Throws a TypeError for anything else. */
+  /** @throws A TypeError if `text` is not a JSON number. */
   constructor(text: string) {
     if (!/^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/.test(text)) throw new TypeError("not a JSON number");
     this.text = text;
   }
 
-  /** A number for a double or an integer. Throws a TypeError for NaN and the infinities, which JSON does not have. */
+  /**
+   * Converts a double or an integer.
+   * @throws A TypeError for NaN and the infinities.
+   */
   static of(value: number | bigint): JsonNumber {
     if (typeof value === "number" && !Number.isFinite(value)) throw new TypeError("JSON has no such number");
     return new JsonNumber(Object.is(value, -0) ? "-0" : String(value).replace("e+", "e"));
   }
 
-  /** The nearest double; beyond its range an infinity, as JavaScript reads the text. */
+  /** Returns the nearest double, or an infinity if the value is out of range. */
   toNumber(): number {
     return Number(this.text);
   }
 
-  /** Whether the value is whole, however it is written: `1.0` and `1e2` are. */
+  /** Whether the value is an integer, in any notation, such as `1.0` or `1e2`. */
   isInteger(): boolean {
     const { digits, exponent } = this.#value();
     return digits === "" || exponent >= 0n;
   }
 
-  /** The value as an integer; undefined when it is not whole, or has more than 10,000 digits when written out. */
+  /** Returns undefined if the value is not an integer or has more than 10,000 digits. */
   toBigInt(): bigint | undefined {
     if (/^-?\d+$/.test(this.text) && this.text.length <= 10_000) return BigInt(this.text);
     const { negative, digits, exponent } = this.#value();
@@ -64,15 +70,15 @@ export class JsonNumber {
   }
 
   /**
-   * One text for all writings of a value: `-0` is `0`, `1.0` is `1`, `1e2` is `100`. Very large and very small values
-   * have one digit before the point, and an exponent.
+   * Returns the canonical form: `-0` is `0`, `1.0` is `1`, `1e2` is `100`. Very large and very small values use
+   * scientific notation.
    */
   canonical(): string {
     const { negative, digits, exponent } = this.#value();
     if (digits === "") return "0";
     const sign = negative ? "-" : "";
     const point = exponent + BigInt(digits.length);
-    if (exponent >= 0n && point <= WRITTEN_OUT) return `${sign}${digits}${"0".repeat(Number(exponent))}`;
+    if (exponent >= 0n && point <= MAX_PLAIN_DIGITS) return `${sign}${digits}${"0".repeat(Number(exponent))}`;
     if (exponent < 0n && point > 0n) {
       const at = Number(point);
       return `${sign}${digits.slice(0, at)}.${digits.slice(at)}`;
@@ -100,7 +106,7 @@ function decimalOf(text: string): Normalized {
   return { negative: sign === "-", digits, exponent: digits === "" ? 0n : scale };
 }
 
-/** Where the zeros at the end begin. By hand: a pattern would look at runs of zeros again and again. */
+/** Returns the start of the trailing zeros. A regular expression would take quadratic time. */
 function endOfDigits(digits: string): number {
   let end = digits.length;
   while (end > 0 && digits.charCodeAt(end - 1) === 48) end--;
@@ -114,6 +120,6 @@ function signOf({ negative, digits }: Normalized): number {
 function compareMagnitudes(a: Normalized, b: Normalized): number {
   const [pointA, pointB] = [a.exponent + BigInt(a.digits.length), b.exponent + BigInt(b.digits.length)];
   if (pointA !== pointB) return pointA < pointB ? -1 : 1;
-  // Digits begin at the same place, and none ends in a zero: the order of the texts is that of the values.
+  // The digits are aligned and have no trailing zeros, so string order is numeric order.
   return a.digits === b.digits ? 0 : a.digits < b.digits ? -1 : 1;
 }

@@ -7,11 +7,11 @@ import { readNumberText, readString } from "./read.ts";
 import type { JsonValue } from "./value.ts";
 
 export interface ParseOptions {
-  /** Levels of arrays and objects; default 512. */
+  /** Maximum nesting depth. Default: 512. */
   readonly maxDepth?: number;
-  /** Default: no limit besides that of the payload. */
+  /** Maximum document size. Default: unlimited. */
   readonly maxBytes?: number;
-  /** What counts of a key that is there twice; default `last`, as the original and JavaScript have it. */
+  /** How duplicate keys are handled. Default: `last`, as in mq-bridge and JavaScript. */
   readonly duplicateKeys?: "last" | "first" | "refuse";
 }
 
@@ -25,8 +25,8 @@ const OPEN_OBJECT = 0x7b;
 const CLOSE_OBJECT = 0x7d;
 
 /**
- * Parses one JSON document (RFC 8259) to values that keep every digit. A byte order mark is refused. Throws `permanent`
- * errors with the offset, never a part of the text.
+ * Parses one JSON document (RFC 8259) without losing digits. A byte order mark is invalid.
+ * @throws A `permanent` error with the offset, but no payload data.
  */
 export function parseJson(bytes: Uint8Array, options: ParseOptions = {}): JsonValue {
   const { maxBytes = Number.POSITIVE_INFINITY } = options;
@@ -52,9 +52,9 @@ class Parser {
   }
 
   document(): JsonValue {
-    this.blank();
+    this.skipWhitespace();
     const value = this.value(0);
-    this.blank();
+    this.skipWhitespace();
     if (this.at < this.end) throw this.expected("the end");
     return value;
   }
@@ -81,20 +81,20 @@ class Parser {
   private object(depth: number): JsonValue {
     this.descend(depth);
     const members = new Map<string, JsonValue>();
-    if (this.takes(CLOSE_OBJECT)) return members;
+    if (this.consume(CLOSE_OBJECT)) return members;
     for (;;) {
       const offset = this.at;
       if (this.bytes[offset] !== QUOTE) throw this.expected("a key");
       const key = this.text();
-      this.blank();
-      if (!this.takes(COLON)) throw this.expected("a colon");
+      this.skipWhitespace();
+      if (!this.consume(COLON)) throw this.expected("a colon");
       const value = this.value(depth);
       const known = members.has(key);
       if (known && this.duplicates === "refuse") throw jsonErrors.DUPLICATE_KEY({ offset });
       if (!known || this.duplicates === "last") members.set(key, value);
-      this.blank();
+      this.skipWhitespace();
       if (this.bytes[this.at] === CLOSE_OBJECT) break;
-      if (!this.takes(COMMA)) throw this.expected("a comma or }");
+      if (!this.consume(COMMA)) throw this.expected("a comma or }");
     }
     this.at++;
     return members;
@@ -103,12 +103,12 @@ class Parser {
   private array(depth: number): JsonValue {
     this.descend(depth);
     const items: JsonValue[] = [];
-    if (this.takes(CLOSE_ARRAY)) return items;
+    if (this.consume(CLOSE_ARRAY)) return items;
     for (;;) {
       items.push(this.value(depth));
-      this.blank();
+      this.skipWhitespace();
       if (this.bytes[this.at] === CLOSE_ARRAY) break;
-      if (!this.takes(COMMA)) throw this.expected("a comma or ]");
+      if (!this.consume(COMMA)) throw this.expected("a comma or ]");
     }
     this.at++;
     return items;
@@ -117,7 +117,7 @@ class Parser {
   private descend(depth: number): void {
     if (depth > this.maxDepth) throw jsonErrors.TOO_DEEP({ offset: this.at, limit: this.maxDepth });
     this.at++;
-    this.blank();
+    this.skipWhitespace();
   }
 
   private text(): string {
@@ -143,15 +143,15 @@ class Parser {
     return value;
   }
 
-  /** Takes one byte, and the blanks behind it, when it is there. */
-  private takes(byte: number): boolean {
+  /** Consumes `byte` and any following whitespace, if it is next. */
+  private consume(byte: number): boolean {
     if (this.bytes[this.at] !== byte) return false;
     this.at++;
-    if (byte === COMMA || byte === COLON) this.blank();
+    if (byte === COMMA || byte === COLON) this.skipWhitespace();
     return true;
   }
 
-  private blank(): void {
+  private skipWhitespace(): void {
     this.at = skipJsonBlank(this.bytes, this.at, this.end);
   }
 

@@ -4,9 +4,8 @@ const SHORT = 15;
 const POWERS = Float64Array.from({ length: SHORT }, (_, exponent) => 10 ** exponent);
 
 /**
- * The number that these bytes write with up to 15 characters: digits, perhaps with a sign before them and a point between.
- * The same double that their text gives, since numerator and power of ten are exact; NaN for everything else. Zero has no
- * sign.
+ * Parses up to 15 characters of digits with an optional sign and decimal point; returns NaN for anything else. The
+ * result is correctly rounded, because the numerator and the power of ten are exact. Zero is unsigned.
  */
 export function plainNumber(bytes: Uint8Array, start: number, end: number): number {
   const first = bytes[start] === MINUS ? start + 1 : start;

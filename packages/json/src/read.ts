@@ -2,13 +2,10 @@ import { asBuffer } from "@mqb/core/plugin";
 
 const BACKSLASH = 0x5c;
 const NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/;
-/** Longer texts are read in one piece only when they are numbers. */
+/** Initial window for reading a number; it is extended only for longer numbers. */
 const USUAL = 64;
 
-/**
- * The text of a string value: `start` is its opening quote, `end` behind the closing one, as a finder or a scan gave
- * them. An escaped lone surrogate stays one.
- */
+/** Decodes a string value. The range includes both quotes. An escaped lone surrogate is preserved. */
 export function readString(bytes: Uint8Array, start: number, end: number): string {
   const buffer = asBuffer(bytes);
   let ascii = true;
@@ -20,9 +17,9 @@ export function readString(bytes: Uint8Array, start: number, end: number): strin
   return buffer.toString(ascii ? "latin1" : "utf8", start + 1, end - 1);
 }
 
-/** The double that a number value stands for. */
+/** Parses a number value as a double. */
 export function readNumber(bytes: Uint8Array, start: number, end: number): number {
-  // Most numbers of payloads are short and whole.
+  // Fast path for short integers.
   if (end - start <= 9) {
     let value = 0;
     for (let at = start; ; at++) {
@@ -35,12 +32,12 @@ export function readNumber(bytes: Uint8Array, start: number, end: number): numbe
   return Number(asBuffer(bytes).toString("latin1", start, end));
 }
 
-/** A number value as it is written. */
+/** Returns the source text of a number value. */
 export function numberText(bytes: Uint8Array, start: number, end: number): string {
   return asBuffer(bytes).toString("latin1", start, end);
 }
 
-/** The number that begins at `at`, as written; undefined when none does. */
+/** Returns the source text of the number at `at`, or undefined if there is none. */
 export function readNumberText(bytes: Uint8Array, at: number, end: number): string | undefined {
   const buffer = asBuffer(bytes);
   const near = Math.min(at + USUAL, end);

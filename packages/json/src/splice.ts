@@ -4,17 +4,17 @@ import { jsonErrors } from "./errors.ts";
 import type { JsonPath } from "./path.ts";
 import { readString } from "./read.ts";
 
-/** One change of a document: the new value as JSON, or `undefined` to take the field out. */
+/** An edit of one field: its new value as JSON, or `undefined` to remove it. */
 export interface FieldEdit {
   readonly path: JsonPath;
   readonly value: Uint8Array | undefined;
 }
 
-/** The edits of one place of the document: its own, and those further in. */
-interface Place {
+/** A node of the edit tree: its own edit and those of its children. */
+interface EditNode {
   edit?: FieldEdit;
-  readonly members: Map<string, Place>;
-  readonly items: Map<number, Place>;
+  readonly members: Map<string, EditNode>;
+  readonly items: Map<number, EditNode>;
 }
 
 const QUOTE = 0x22;
@@ -27,30 +27,31 @@ const CLOSE_OBJECT = 0x7d;
 const NONE = Buffer.alloc(0);
 
 /**
- * A copy of `bytes[start .. end)` with some fields set or taken out; every other byte stays as it is. A field that is
- * absent is added at the end of its object, objects on the way to it are made, and what is in the way and no object is
- * replaced by one. Where a key is there twice, the last one is changed, and one that is taken out goes each time. A
- * position that an array does not have is left alone, an item that is taken out becomes null. Of two edits of one path
- * the later counts; one inside of what another replaces does not. Throws `permanent` errors when the bytes are not JSON.
+ * Returns a copy of `bytes[start, end)` with fields set or removed and all other bytes unchanged.
+ * - A missing field is appended to its object. Missing or non-object parents become objects.
+ * - For a duplicate key, the last occurrence is set, and all occurrences are removed.
+ * - An out-of-range index is ignored, and a removed array item becomes null.
+ * - The last edit of a path wins, and edits inside a replaced value are ignored.
+ * @throws A `permanent` error if the bytes are not JSON.
  */
 export function spliceFields(bytes: Uint8Array, start: number, end: number, edits: readonly FieldEdit[]): Buffer {
   const splicer = new Splicer(asBuffer(bytes), start, end);
   const at = skipJsonBlank(bytes, start, end);
-  const behind = splicer.value(at, placesOf(edits));
+  const behind = splicer.value(at, buildEditTree(edits));
   if (skipJsonBlank(bytes, behind, end) !== end)
     throw jsonErrors.MALFORMED({ offset: behind - start, expected: "the end" });
   splicer.copyTo(end);
   return splicer.result();
 }
 
-/** Walks over a document and remembers what is to be written: pieces of it, and new bytes between them. */
+/** Scans a document and collects the output as source ranges and new bytes. */
 class Splicer {
   private readonly bytes: Buffer;
   private readonly start: number;
   private readonly end: number;
   private readonly stack = new Uint8Array(MAX_JSON_DEPTH);
   private readonly parts: Uint8Array[] = [];
-  /** Everything before is in `parts`, or left out. */
+  /** All bytes before this offset are in `parts` or omitted. */
   private copied: number;
 
   constructor(bytes: Buffer, start: number, end: number) {
@@ -69,31 +70,31 @@ class Splicer {
     return Buffer.concat(this.parts);
   }
 
-  /** Writes the value at `at` with the edits of `place`; returns the position behind it. */
-  value(at: number, place: Place): number {
+  /** Writes the value at `at` with the edits of `node`, and returns the offset after it. */
+  value(at: number, node: EditNode): number {
     const first = this.bytes[at];
-    if (place.edit) {
+    if (node.edit) {
       const behind = this.skip(at);
-      this.replace(at, behind, place.edit.value ?? NONE);
+      this.replace(at, behind, node.edit.value ?? NONE);
       return behind;
     }
-    if (first === OPEN_OBJECT && place.members.size > 0) return this.object(at, place);
-    if (first === OPEN_ARRAY && place.items.size > 0) return this.array(at, place);
+    if (first === OPEN_OBJECT && node.members.size > 0) return this.object(at, node);
+    if (first === OPEN_ARRAY && node.items.size > 0) return this.array(at, node);
     const behind = this.skip(at);
-    if (place.members.size > 0) {
-      const made = fresh(place);
+    if (node.members.size > 0) {
+      const made = createValue(node);
       if (made) this.replace(at, behind, made);
     }
     return behind;
   }
 
-  private object(open: number, place: Place): number {
+  private object(open: number, node: EditNode): number {
     const members = this.membersOf(open);
     const last = new Map(members.list.map((member, index) => [member.key, index]));
     let kept = 0;
     let from = open + 1;
     for (const [index, member] of members.list.entries()) {
-      const inside = place.members.get(member.key);
+      const inside = node.members.get(member.key);
       if (inside?.edit && inside.edit.value === undefined) {
         this.copyTo(from);
         this.copied = member.behind;
@@ -101,7 +102,7 @@ class Splicer {
         continue;
       }
       if (kept++ === 0 && index > 0) {
-        // What stood before it is gone, and its comma with it.
+        // The preceding member was removed, including its comma.
         this.copyTo(from);
         this.copied = member.start;
       }
@@ -109,9 +110,9 @@ class Splicer {
       from = member.behind;
     }
     this.copyTo(from);
-    for (const [key, inside] of place.members) {
+    for (const [key, inside] of node.members) {
       if (last.has(key)) continue;
-      const value = inside.edit ? inside.edit.value : fresh(inside);
+      const value = inside.edit ? inside.edit.value : createValue(inside);
       if (value === undefined) continue;
       this.parts.push(Buffer.from(`${kept++ > 0 ? "," : ""}${JSON.stringify(key)}:`), value);
     }
@@ -120,41 +121,41 @@ class Splicer {
 
   private membersOf(open: number): { list: Member[]; behind: number } {
     const list: Member[] = [];
-    let at = this.blank(open + 1);
+    let at = this.skipWhitespace(open + 1);
     if (this.bytes[at] === CLOSE_OBJECT && at < this.end) return { list, behind: at + 1 };
     for (;;) {
       const start = at;
       const close = this.bytes[at] === QUOTE && at < this.end ? scanJsonString(this.bytes, at + 1, this.end) : -1;
       if (close < 0) throw this.malformed(at, "a key");
-      at = this.blank(close + 1);
+      at = this.skipWhitespace(close + 1);
       if (this.bytes[at] !== COLON || at >= this.end) throw this.malformed(at, "a colon");
-      const value = this.blank(at + 1);
+      const value = this.skipWhitespace(at + 1);
       const behind = this.skip(value);
       list.push({ key: readString(this.bytes, start, close + 1), start, value, behind });
-      at = this.blank(behind);
+      at = this.skipWhitespace(behind);
       if (at >= this.end) throw this.malformed(at, "a comma or }");
       if (this.bytes[at] === CLOSE_OBJECT) return { list, behind: at + 1 };
       if (this.bytes[at] !== COMMA) throw this.malformed(at, "a comma or }");
-      at = this.blank(at + 1);
+      at = this.skipWhitespace(at + 1);
     }
   }
 
-  private array(open: number, place: Place): number {
-    let at = this.blank(open + 1);
+  private array(open: number, node: EditNode): number {
+    let at = this.skipWhitespace(open + 1);
     if (this.bytes[at] === CLOSE_ARRAY && at < this.end) return at + 1;
     for (let position = 0; ; position++) {
-      const inside = place.items.get(position);
-      // Taking an item out would move the others; it becomes null.
+      const inside = node.items.get(position);
+      // A removed item becomes null, which preserves the other indices.
       if (inside?.edit && inside.edit.value === undefined) {
         const behind = this.skip(at);
         this.replace(at, behind, Buffer.from("null"));
         at = behind;
       } else at = inside ? this.value(at, inside) : this.skip(at);
-      at = this.blank(at);
+      at = this.skipWhitespace(at);
       if (at >= this.end) throw this.malformed(at, "a comma or ]");
       if (this.bytes[at] === CLOSE_ARRAY) return at + 1;
       if (this.bytes[at] !== COMMA) throw this.malformed(at, "a comma or ]");
-      at = this.blank(at + 1);
+      at = this.skipWhitespace(at + 1);
     }
   }
 
@@ -170,7 +171,7 @@ class Splicer {
     return behind;
   }
 
-  private blank(at: number): number {
+  private skipWhitespace(at: number): number {
     return skipJsonBlank(this.bytes, at, this.end);
   }
 
@@ -186,34 +187,34 @@ interface Member {
   readonly behind: number;
 }
 
-/** A new value that holds what the edits set; undefined when they only take out. */
-function fresh(place: Place): Buffer | undefined {
+/** Builds a new value from the edits; undefined if they only remove fields. */
+function createValue(node: EditNode): Buffer | undefined {
   const parts: Uint8Array[] = [];
-  for (const [key, inside] of place.members) {
-    const value = inside.edit ? inside.edit.value : fresh(inside);
+  for (const [key, inside] of node.members) {
+    const value = inside.edit ? inside.edit.value : createValue(inside);
     if (value === undefined) continue;
     parts.push(Buffer.from(`${parts.length > 0 ? "," : "{"}${JSON.stringify(key)}:`), value);
   }
   return parts.length > 0 ? Buffer.concat([...parts, Buffer.from("}")]) : undefined;
 }
 
-function placesOf(edits: readonly FieldEdit[]): Place {
-  const root = noPlace();
+function buildEditTree(edits: readonly FieldEdit[]): EditNode {
+  const root = createNode();
   for (const edit of edits) {
-    let place = root;
+    let node = root;
     for (const step of edit.path)
-      place = typeof step === "number" ? inside(place.items, step) : inside(place.members, step);
-    place.edit = edit;
+      node = typeof step === "number" ? inside(node.items, step) : inside(node.members, step);
+    node.edit = edit;
   }
   return root;
 }
 
-function inside<K>(places: Map<K, Place>, step: K): Place {
-  const place = places.get(step) ?? noPlace();
-  places.set(step, place);
-  return place;
+function inside<K>(places: Map<K, EditNode>, step: K): EditNode {
+  const node = places.get(step) ?? createNode();
+  places.set(step, node);
+  return node;
 }
 
-function noPlace(): Place {
+function createNode(): EditNode {
   return { members: new Map(), items: new Map() };
 }

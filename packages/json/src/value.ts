@@ -3,7 +3,7 @@ import type { JsonNumber } from "./number.ts";
 /** A parsed JSON value. Numbers keep their text; objects are maps, so that no key can reach a prototype. */
 export type JsonValue = null | boolean | string | JsonNumber | readonly JsonValue[] | JsonObject;
 
-/** Members in the order of the text. */
+/** Members in source order. */
 export type JsonObject = ReadonlyMap<string, JsonValue>;
 
 export function isJsonObject(value: JsonValue | undefined): value is JsonObject {

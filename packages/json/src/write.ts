@@ -1,7 +1,7 @@
 import { JsonNumber } from "./number.ts";
 import { isJsonArray, isJsonObject, type JsonValue } from "./value.ts";
 
-/** The value as JSON without blanks; numbers as they were written. */
+/** Serializes a value without whitespace, preserving the text of numbers. */
 export function writeJson(value: JsonValue): Buffer {
   return Buffer.from(
     textOf(
@@ -12,7 +12,7 @@ export function writeJson(value: JsonValue): Buffer {
   );
 }
 
-/** The same bytes for equal values: keys sorted by UTF-16 code units, one writing for each number. */
+/** Serializes equal values identically: keys are sorted by UTF-16 code units, and numbers are canonical. */
 export function canonicalJson(value: JsonValue): Buffer {
   return Buffer.from(
     textOf(

@@ -6,31 +6,31 @@ export const MAX_RATIO = 1000;
 
 const positive = (error: string) => z.int({ error }).min(1, { error });
 
-/** What a user writes under `compression:`. Types, checks, defaults, the JSON Schema and the reference come from it. */
+/** The options of the `compression` middleware. */
 export const compressionSchema = z
   .strictObject({
     algorithm: z
       .enum(CODEC_NAMES)
       .nullish()
-      .meta({ default: "zstd", description: "The codec, the same on both sides; `none` leaves payloads as they are" }),
+      .meta({ default: "zstd", description: "The codec, which must match on both sides; `none` leaves payloads unchanged" }),
     max_decompressed_bytes: positive("expected a number of bytes, of at least 1")
       .nullish()
       .meta({
         default: MAX_DECOMPRESSED_BYTES,
-        description: "Input: refuse a payload that would become larger than this",
+        description: "Input: reject a payload whose decompressed size exceeds this",
         examples: [67_108_864],
         "x-mqb-side": "input",
       }),
     max_ratio: positive("expected an integer of at least 1").nullish().meta({
       default: MAX_RATIO,
       description:
-        "Input: refuse a payload that would become larger than 16 MiB and larger than this many times its compressed size",
+        "Input: reject a payload whose decompressed size exceeds both 16 MiB and this multiple of its compressed size",
       "x-mqb-side": "input",
     }),
     on_error: z.enum(["fail", "drop"]).nullish().meta({
       default: "fail",
       description:
-        "Input: a payload that cannot be decompressed, or not within the limits: `fail` stops the route, `drop` drops the message with a warning",
+        "Input: action for an invalid or oversized payload: `fail` stops the route, `drop` drops the message with a warning",
       "x-mqb-side": "input",
     }),
   })
@@ -46,7 +46,7 @@ export const compressionSchema = z
     ],
   });
 
-/** A compression as written. */
+/** The options before defaults are applied. */
 export type CompressionConfig = z.input<typeof compressionSchema>;
 
 declare module "@mqb/core/plugin" {

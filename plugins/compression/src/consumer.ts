@@ -2,15 +2,15 @@ import type { Consumer, Delivery, EndpointStatus, OpenContext } from "@mqb/core/
 import { type DecompressSettings, Portions } from "./portions.ts";
 
 /**
- * Around a consumer: hands out what it gives with decompressed payloads. A batch that unfolds far is handed out in portions,
- * so that its size in memory depends on the limits and not on what somebody has sent.
+ * Decompresses received payloads. A batch that expands greatly is delivered in portions, so that memory use is bounded
+ * by the limits rather than by the input.
  */
 export class DecompressingConsumer implements Consumer {
   readonly status?: () => EndpointStatus;
   private readonly inner: Consumer;
   private readonly settings: DecompressSettings;
   private readonly context: Pick<OpenContext, "accounting" | "log" | "route">;
-  /** A delivery of which not everything is handed out. */
+  /** A partly delivered batch. */
   private rest: Portions | undefined;
 
   constructor(
@@ -40,7 +40,7 @@ export class DecompressingConsumer implements Consumer {
     const { rest } = this;
     this.rest = undefined;
     try {
-      await rest?.giveBack();
+      await rest?.nackRemaining();
     } finally {
       await this.inner.close();
     }

@@ -8,24 +8,24 @@ export interface DecompressSettings {
   readonly algorithm: string;
   readonly codec: PayloadCodec;
   readonly limits: DecompressionLimits;
-  /** Whether a payload that cannot be decompressed is dropped; else it ends the route. */
+  /** Whether an invalid payload is dropped instead of failing the route. */
   readonly drops: boolean;
 }
 
-/** A portion ends with the payload that passes this, or before one that ends the route. */
+/** A portion ends with the payload that exceeds this size, or before one that fails the route. */
 const PORTION_BYTES = 32 * 1024 * 1024;
 
-/** One delivery, decompressed portion by portion; mostly there is one. The source hears of it when all have settled. */
+/** A delivery that is decompressed in portions, usually one. It is committed when all portions are settled. */
 export class Portions {
-  /** Messages that are not handed out yet. */
+  /** Number of messages not delivered yet. */
   left: number;
   private readonly delivery: Delivery;
   private readonly settings: DecompressSettings;
   private readonly context: Pick<OpenContext, "accounting" | "log" | "route">;
   private readonly payloads: Payloads;
-  /** Of several portions: what becomes of each message; what is still open goes back to the source. */
-  private fates: Disposition[] | undefined;
-  /** Messages whose fate is open. */
+  /** With several portions, the disposition of each message. Unsettled messages are nacked. */
+  private results: Disposition[] | undefined;
+  /** Number of unsettled messages. */
   private open: number;
   private committed = false;
 
@@ -42,7 +42,10 @@ export class Portions {
     this.open = this.left;
   }
 
-  /** The next messages, at most `max`. Throws a `permanent` error for a payload that ends the route. */
+  /**
+   * Returns up to `max` messages.
+   * @throws A `permanent` error for a payload that fails the route.
+   */
   next(max: number): Delivery {
     const { batch } = this.delivery;
     const from = batch.length - this.left;
@@ -51,16 +54,16 @@ export class Portions {
     const whole = kept.length === to - from && kept.length === batch.length;
     const decompressed = slabBatch({ bytes, starts, ends }, fieldsFrom(batch, whole ? undefined : kept), batch.shared);
     if (from === 0 && this.left === 0) return this.only(decompressed, whole ? undefined : kept);
-    this.fates ??= new Array<Disposition>(batch.length).fill(NACK);
+    this.results ??= new Array<Disposition>(batch.length).fill(NACK);
     return {
       batch: decompressed,
       commit: (own) => this.settle(from, to, kept, own),
     };
   }
 
-  /** Tells the source what was settled, and to take the rest back. For the end, when nothing more is handed out. */
-  async giveBack(): Promise<void> {
-    if (this.fates && !this.committed && this.open < this.delivery.batch.length) await this.commit(this.fates);
+  /** Commits the settled messages and nacks the rest. Called when no more portions will be delivered. */
+  async nackRemaining(): Promise<void> {
+    if (this.results && !this.committed && this.open < this.delivery.batch.length) await this.commit(this.results);
   }
 
   private only(batch: Delivery["batch"], kept: Uint32Array | undefined): Delivery {
@@ -68,7 +71,7 @@ export class Portions {
     const { length } = delivery.batch;
     return {
       batch,
-      // Ids and metadata are read out of the batch that was received until nobody looks at this one any more.
+      // Ids and metadata are read from the received batch until this one is recycled.
       ...(delivery.unsafeRecycle ? { unsafeRecycle: () => delivery.unsafeRecycle!() } : {}),
       commit: (own) => delivery.commit(own && kept ? scatter<Disposition>(length, kept, own, ACK, ACK) : own),
     };
@@ -80,20 +83,20 @@ export class Portions {
     kept: Uint32Array,
     own: readonly Disposition[] | undefined,
   ): Promise<void> {
-    const fates = this.fates!;
-    fates.fill(ACK, from, to);
-    if (own) for (let i = 0; i < kept.length; i++) fates[kept[i]!] = own[i]!;
+    const results = this.results!;
+    results.fill(ACK, from, to);
+    if (own) for (let i = 0; i < kept.length; i++) results[kept[i]!] = own[i]!;
     this.open -= to - from;
-    if (this.open === 0) await this.commit(fates.every((fate) => fate === ACK) ? undefined : fates);
+    if (this.open === 0) await this.commit(results.every((fate) => fate === ACK) ? undefined : results);
   }
 
-  private async commit(fates: readonly Disposition[] | undefined): Promise<void> {
+  private async commit(results: readonly Disposition[] | undefined): Promise<void> {
     if (this.committed) return;
     this.committed = true;
-    await this.delivery.commit(fates);
+    await this.delivery.commit(results);
   }
 
-  /** From `from` on, before `limit`, until there is enough for a portion. */
+  /** Decompresses the messages in `[from, limit)` until the portion is full. */
   private decompress(from: number, limit: number) {
     const { codec, limits, drops, algorithm } = this.settings;
     const { payloads } = this;
@@ -112,7 +115,7 @@ export class Portions {
         codec.decompress(payloads.bytes, payloads.starts[index]!, payloads.ends[index]!, limits, out);
       } catch (cause) {
         const error = errors.UNREADABLE({ id: this.delivery.batch.id(index), algorithm }, { cause });
-        // What stands before it goes first; the route ends at the next call.
+        // Deliver the preceding messages first; the next call fails the route.
         if (!drops && index > from) break;
         if (!drops) throw error;
         first ??= error;

@@ -3,7 +3,7 @@ import type { Publisher } from "@mqb/core/plugin";
 import { fieldsFrom, slabBatch } from "@mqb/core/unstable";
 import { payloadsOf } from "@mqb/formats";
 
-/** Around a publisher: sends the same messages with compressed payloads. */
+/** Compresses each payload before sending. */
 export function compressSent(inner: Publisher, codec: PayloadCodec): Publisher {
   return {
     close: () => inner.close(),

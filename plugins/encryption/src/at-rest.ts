@@ -9,12 +9,12 @@ import { checkKeys, type Keyring, openKeyring } from "./keys/keyring.ts";
 import { Nonces } from "./nonces.ts";
 import { keyOf, unknownKey } from "./opener.ts";
 
-/** Longest frame that is read: it has to be held in memory as a whole before any of it is known to be authentic. */
+/** Maximum frame size. A frame must be buffered completely before it can be authenticated. */
 const FRAME_MAX = 1024 * 1024 * 1024;
 const LENGTH_BYTES = 8;
 const NOTHING = Buffer.alloc(0);
 
-/** Frames of `encryption:` blocks: eight bytes of length, the highest first, then an envelope of version 1. */
+/** Encryption at rest. Each frame is a 64-bit big-endian length followed by a version 1 envelope. */
 export const atRest: AtRestEncryption = {
   check: checkKeys,
   open: (settings, baseDir) => new FrameCipher(openKeyring(settings, baseDir)),
@@ -52,7 +52,7 @@ class FrameCipher implements AtRestCipher {
   }
 }
 
-/** Gives what is in each frame once it is known to be authentic as a whole. */
+/** Returns the plaintext of each frame after authenticating it. */
 class FrameReader implements Decompressor {
   private readonly keys: readonly Key[];
   private readonly source: string;
@@ -89,7 +89,7 @@ class FrameReader implements Decompressor {
     this.input = new InputQueue();
   }
 
-  /** Undefined until it is there. */
+  /** Undefined until the length prefix is complete. */
   private length(): number | undefined {
     const length = this.input.peek(LENGTH_BYTES)?.readBigUInt64BE();
     if (length === undefined) return undefined;
@@ -105,7 +105,7 @@ class FrameReader implements Decompressor {
     const key = keyOf(this.keys, header);
     if (!key) throw unknownKey(what, header);
     const body = header.size + nonceBytes(header.cipher);
-    const bytes = Buffer.allocUnsafeSlow(envelope.length - header.least);
+    const bytes = Buffer.allocUnsafeSlow(envelope.length - header.minSize);
     const nonce = envelope.subarray(header.size, body);
     if (key.cipher(header.cipher).open(nonce, NOTHING, envelope.subarray(body), bytes)) return bytes;
     throw errors.NOT_AUTHENTIC({ what, metadata: false });

@@ -3,7 +3,7 @@ import * as z from "zod";
 
 const { cipher, key_id, key, decrypt_keys } = encryptionConfig.shape;
 
-/** What a user writes under `encryption:` in a list of middlewares. */
+/** The options of the `encryption` middleware. */
 export const encryptionSchema = z
   .strictObject({
     cipher,
@@ -38,7 +38,7 @@ export const encryptionSchema = z
     ],
   });
 
-/** The middleware as written. */
+/** The options before defaults are applied. */
 export type EncryptionConfig = z.input<typeof encryptionSchema>;
 
 declare module "@mqb/core/plugin" {

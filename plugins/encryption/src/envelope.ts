@@ -1,7 +1,7 @@
 import type { CipherName } from "./keys/key.ts";
 import { TAG_BYTES } from "./cipher.ts";
 
-/** Version 1 authenticates the payload alone, version 2 also the header and what the caller binds to it. */
+/** Version 1 authenticates only the payload; version 2 also the header and additional data. */
 export type Version = 1 | 2;
 
 const CIPHERS: readonly CipherName[] = ["xchacha20poly1305", "aes256gcm"];
@@ -12,30 +12,30 @@ export function nonceBytes(cipher: CipherName): number {
   return NONCE_BYTES[cipher];
 }
 
-/** What an envelope begins with: version, cipher, the length of the key's id, and that id. */
+/** Creates an envelope header: version, cipher, key id length and key id. */
 export function headerOf(version: Version, cipher: CipherName, id: Uint8Array): Buffer {
   return Buffer.from([version, CIPHERS.indexOf(cipher), id.length, ...id]);
 }
 
-/** Where the parts of an envelope lie. */
+/** The layout of an envelope. */
 export interface Header {
   readonly version: Version;
   readonly cipher: CipherName;
   readonly id: Buffer;
   /** Bytes before the nonce. */
   readonly size: number;
-  /** The shortest envelope that begins so: one of an empty payload. */
-  readonly least: number;
+  /** The envelope size for an empty payload. */
+  readonly minSize: number;
 }
 
-/** Undefined when no whole envelope stands there. */
+/** Returns undefined if the bytes are not a complete envelope. */
 export function parseHeader(bytes: Uint8Array, start: number, end: number): Header | undefined {
   if (end - start < FIXED) return undefined;
   const version = bytes[start];
   const cipher = CIPHERS[bytes[start + 1]!];
   if ((version !== 1 && version !== 2) || cipher === undefined) return undefined;
   const size = FIXED + bytes[start + 2]!;
-  const least = size + NONCE_BYTES[cipher] + TAG_BYTES;
-  if (end - start < least) return undefined;
-  return { version, cipher, id: Buffer.from(bytes.subarray(start + FIXED, start + size)), size, least };
+  const minSize = size + NONCE_BYTES[cipher] + TAG_BYTES;
+  if (end - start < minSize) return undefined;
+  return { version, cipher, id: Buffer.from(bytes.subarray(start + FIXED, start + size)), size, minSize };
 }

@@ -1,67 +1,67 @@
 import { defineErrors, errorRow } from "@mqb/core/plugin";
 
-interface OfField {
-  /** As written: `key`, `decrypt_keys.old`. */
+interface FieldParams {
+  /** The configuration field, such as `key` or `decrypt_keys.old`. */
   readonly field: string;
 }
 
-interface OfEnvelope {
-  /** What was to be decrypted: `the payload`, or a frame with its file and offset. */
+interface EnvelopeParams {
+  /** The subject of the error: `the payload`, or a frame with its file and offset. */
   readonly what: string;
 }
 
-/** Every error of this package. None of them shows a key, nor what is encrypted. */
+/** These errors never contain keys or plaintext. */
 export const errors = defineErrors("MQB_ENCRYPTION", {
-  KEY_TEXT: errorRow<OfField>({
+  KEY_TEXT: errorRow<FieldParams>({
     kind: "config",
     message: (p) => `${p.field} is not base64 of 32 bytes`,
-    hint: "openssl rand -base64 32 makes a key; ${env:NAME} and ${file:path} read it from elsewhere",
+    hint: "generate a key with openssl rand -base64 32; load it with ${env:NAME} or ${file:path}",
   }),
-  KEY_LENGTH: errorRow<OfField & { bytes: number }>({
+  KEY_LENGTH: errorRow<FieldParams & { bytes: number }>({
     kind: "config",
     message: (p) => `${p.field} holds ${p.bytes} bytes in base64; a key has 32 bytes`,
-    hint: "openssl rand -base64 32 makes one",
+    hint: "generate a key with openssl rand -base64 32",
   }),
-  KEY_VARIABLE: errorRow<OfField & { variable: string }>({
+  KEY_VARIABLE: errorRow<FieldParams & { variable: string }>({
     kind: "config",
     message: (p) => `${p.field} is read from the environment variable ${p.variable}, which is not set`,
   }),
-  KEY_FILE: errorRow<OfField & { file: string }>({
+  KEY_FILE: errorRow<FieldParams & { file: string }>({
     kind: "config",
     message: (p) => `${p.field} is read from the file ${p.file}, which cannot be read`,
-    hint: "a relative path begins at the folder that mqb was started in",
+    hint: "a relative path starts at the working directory",
   }),
-  KEY_ID: errorRow<OfField & { bytes: number }>({
+  KEY_ID: errorRow<FieldParams & { bytes: number }>({
     kind: "config",
     message: (p) => `${p.field} has ${p.bytes} bytes; the name of a key has 1 to 255`,
   }),
-  KEY_SHADOWED: errorRow<OfField & { id: string }>({
+  KEY_SHADOWED: errorRow<FieldParams & { id: string }>({
     kind: "config",
     message: (p) => `${p.field} is never used: "${p.id}" is key_id, and key is another key`,
     hint: "give the new key another key_id, and list the old one in decrypt_keys under its own",
   }),
-  NOT_SEALED: errorRow<OfEnvelope>({
+  NOT_SEALED: errorRow<EnvelopeParams>({
     kind: "permanent",
-    message: (p) => `${p.what} is no whole envelope of the encryption: cut off, or not encrypted at all`,
-    hint: "the list of the reader must be the mirror of the writer's",
+    message: (p) => `${p.what} is not a complete encryption envelope: it is truncated or not encrypted`,
+    hint: "check that the reader's middlewares match the writer's",
   }),
-  UNKNOWN_KEY: errorRow<OfEnvelope & { id: string | undefined }>({
+  UNKNOWN_KEY: errorRow<EnvelopeParams & { id: string | undefined }>({
     kind: "permanent",
     message: (p) =>
       `${p.what} was encrypted with a key whose name is ${p.id === undefined ? "not printable" : `"${p.id}"`}, and no such key is configured`,
     hint: "list it in decrypt_keys under that name",
   }),
-  METADATA_BOUND: errorRow<OfEnvelope>({
+  METADATA_BOUND: errorRow<EnvelopeParams>({
     kind: "permanent",
     message: (p) => `${p.what} is bound to metadata, but no authenticate_metadata is set here`,
     hint: "set the same authenticate_metadata as the writer",
   }),
-  METADATA_NOT_BOUND: errorRow<OfEnvelope>({
+  METADATA_NOT_BOUND: errorRow<EnvelopeParams>({
     kind: "permanent",
-    message: (p) => `${p.what} is bound to no metadata, but authenticate_metadata is set here`,
-    hint: "read what was written before that with a route of its own",
+    message: (p) => `${p.what} is not bound to metadata, but authenticate_metadata is set here`,
+    hint: "read older messages with a separate route without authenticate_metadata",
   }),
-  NOT_AUTHENTIC: errorRow<OfEnvelope & { metadata: boolean }>({
+  NOT_AUTHENTIC: errorRow<EnvelopeParams & { metadata: boolean }>({
     kind: "permanent",
     message: (p) =>
       `${p.what} failed authentication: the key is wrong, or the data${p.metadata ? " or the metadata in authenticate_metadata" : ""} was modified`,
@@ -75,12 +75,12 @@ export const errors = defineErrors("MQB_ENCRYPTION", {
     kind: "permanent",
     message: (p) =>
       `${p.source}, byte ${p.offset}: the encrypted frame that begins here lacks its last ${p.missing} bytes`,
-    hint: "the file was cut off; what stood before has been delivered",
+    hint: "the file is truncated; the preceding records were delivered",
   }),
   FRAME_LENGTH: errorRow<{ source: string; offset: number; limit: number }>({
     kind: "permanent",
     message: (p) =>
       `${p.source}, byte ${p.offset}: no encrypted frame begins here, or one of more than ${p.limit} bytes`,
-    hint: "is the file written with encryption, and by nobody else?",
+    hint: "check that the file is encrypted and that no other program writes to it",
   }),
 });

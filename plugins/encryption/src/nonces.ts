@@ -1,12 +1,11 @@
 import { randomFillSync } from "node:crypto";
 
 /**
- * Nonces that begin at a random number and are counted up, as one number with its highest byte first. Within one life none
- * comes twice; two lives would have to begin within each other's reach: with 12 bytes as unlikely as any two random
- * nonces meeting, and less.
+ * A big-endian nonce counter with a random start. An instance never repeats a nonce, and two instances collide only if
+ * their ranges overlap, which is no more likely than a collision of random nonces.
  */
 export class Nonces {
-  /** The next one. */
+  /** The next nonce. */
   readonly bytes: Buffer;
 
   constructor(size: number) {

@@ -89,7 +89,7 @@ export class Opener {
     if (header.version === 1 && bound) return failure(index, () => errors.METADATA_NOT_BOUND({ what: WHAT }));
     const body = header.size + nonceBytes(header.cipher);
     const additional = bound?.additionalData(envelope.subarray(0, body), batch.metadata(index)) ?? NOTHING;
-    const payload = out.subarray(at, at + envelope.length - header.least);
+    const payload = out.subarray(at, at + envelope.length - header.minSize);
     if (
       !key
         .cipher(header.cipher)

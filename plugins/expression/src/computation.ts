@@ -7,7 +7,10 @@ import { MessageSource } from "./message-source.ts";
 import { parseExpression } from "./syntax/parser.ts";
 import { fromJson, toExactJson, toJson, type Value } from "./value.ts";
 
-/** Compiles a computation on messages and on values beside them. Throws `config` errors. */
+/**
+ * Compiles an expression over a message and additional variables.
+ * @throws A `config` error.
+ */
 export function compileComputation(source: string, given: readonly string[]): Computation {
   const fields = new Fields();
   const code = compile(parseExpression(source), { source, fields, given: new Set(given) });
@@ -16,7 +19,7 @@ export function compileComputation(source: string, given: readonly string[]): Co
   return {
     compute(batch: MessageBatch, index: number, values: readonly unknown[]): Value {
       from.begin(batch);
-      from.turnTo(index);
+      from.select(index);
       frame.reset();
       for (let i = 0; i < given.length; i++) frame.locals.set(given[i]!, values[i] as Value);
       return code(frame);

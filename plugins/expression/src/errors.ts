@@ -1,16 +1,16 @@
 import { defineErrors, errorRow } from "@mqb/core/plugin";
 
-/** Of a long expression this many characters around the fault are shown. */
+/** Number of characters of a long expression that are shown around the error. */
 const SHOWN = 160;
 
-/** Every error of the expression language. Those of evaluation hold no value of a message. */
+/** Evaluation errors never contain message values. */
 export const expressionErrors = defineErrors("MQB_EXPRESSION", {
   SYNTAX: errorRow<{ source: string; at: number; reason: string; near?: string }>({
     kind: "config",
     message: ({ source, at, reason, near }) => {
       const from = Math.max(0, at - SHOWN / 2);
       const line = source.slice(from, from + SHOWN).replace(/[\r\n\t]/g, " ");
-      // Before the line, where a hint would stand behind the mark.
+      // The suggestion precedes the source line, because a hint would follow the caret.
       const meant = near === undefined ? "" : `; did you mean "${near}"?`;
       const of = reason.startsWith("the expression ") ? "" : " of the expression";
       return `${reason}, at column ${at + 1}${of}${meant}\n  ${line}\n  ${" ".repeat(at - from)}^`;
@@ -18,8 +18,8 @@ export const expressionErrors = defineErrors("MQB_EXPRESSION", {
   }),
   INDEXED: errorRow<{ source: string; path: string }>({
     kind: "config",
-    message: (p) => `the expression "${p.source}" reads ${p.path}: positions in lists are not supported here`,
-    hint: "some(list, # == value) looks at every item",
+    message: (p) => `the expression "${p.source}" reads ${p.path}: array indices are not supported here`,
+    hint: "some(list, # == value) tests every item",
   }),
   NO_TEST: errorRow<{ source: string }>({
     kind: "config",
@@ -33,11 +33,11 @@ export const expressionErrors = defineErrors("MQB_EXPRESSION", {
   NOT_AN_OBJECT: errorRow<Record<string, never>>({
     kind: "permanent",
     message: () => "the expression requires a structured JSON object as payload",
-    hint: "name only meta. fields in it, or take such messages out before",
+    hint: "use only meta. fields, or filter out such messages first",
   }),
   NOT_A_BOOLEAN: errorRow<{ type: string }>({
     kind: "permanent",
-    message: (p) => `the expression gives a ${p.type}, not true or false`,
+    message: (p) => `the expression returns a ${p.type}, not true or false`,
   }),
   TOO_MUCH: errorRow<{ limit: number }>({
     kind: "permanent",
@@ -45,7 +45,7 @@ export const expressionErrors = defineErrors("MQB_EXPRESSION", {
   }),
 });
 
-/** Shorthand for what cannot be computed. */
-export function cannot(reason: string): Error {
+/** Creates an evaluation error. */
+export function evaluationError(reason: string): Error {
   return expressionErrors.EVALUATION({ reason });
 }

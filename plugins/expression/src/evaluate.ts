@@ -7,9 +7,9 @@ import { parseExpression, parseUnary } from "./syntax/parser.ts";
 import type { Node } from "./syntax/tree.ts";
 import { fromJson, toJson, type Value } from "./value.ts";
 
-/** A compiled expression over plain JSON: for tools and tests, where no message is at hand. */
+/** A compiled expression over plain JSON instead of messages, for tools and tests. */
 export interface Expression {
-  /** The value as JSON text. `context` is an object, whose members are the names; `$` and `meta` come from it as well. */
+  /** Returns the value as JSON. The members of `context` provide all names, including `$` and `meta`. */
   evaluate(context: JsonValue): string;
 }
 

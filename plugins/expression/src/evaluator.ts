@@ -12,7 +12,7 @@ import { toJson, type Value } from "./value.ts";
 export function compileEvaluator(source: string): Required<Evaluator> {
   const fields = new Fields();
   const { code, writer } = compileWriter(parseExpression(source), { source, fields, given: new Set() });
-  // Whatever it reads, the payload has to be an object, as for every expression on messages.
+  // The payload must be an object, even if the expression does not read it.
   const from = new MessageSource(fields);
   const frame = new Frame(from);
   const digits = numberScratch();
@@ -23,18 +23,18 @@ export function compileEvaluator(source: string): Required<Evaluator> {
   return {
     evaluate(message: Message): Uint8Array {
       from.begin(batchOf([message]));
-      from.turnTo(0);
+      from.select(0);
       return Buffer.from(toJson(compute()));
     },
     begin: (batch) => from.begin(batch),
     write(index, into) {
-      from.turnTo(index);
+      from.select(index);
       const mark = into.length;
       frame.reset();
       try {
         if (writer(frame, from, into)) return;
       } catch {
-        // Computed in another order than it is written in: the error that comes first there is to be thrown.
+        // The writer evaluates in a different order; fall back to the closures for the first error in source order.
       }
       into.length = mark;
       writeValue(compute(), into, digits);

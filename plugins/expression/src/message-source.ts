@@ -15,13 +15,13 @@ import {
 } from "@mqb/json";
 import type { Fields } from "./compile/fields.ts";
 import type { Source } from "./compile/frame.ts";
-import { cannot, expressionErrors } from "./errors.ts";
+import { evaluationError, expressionErrors } from "./errors.ts";
 import { readNumberText } from "./number/text.ts";
 import { fromJson, type Value } from "./value.ts";
 
 const BACKSLASH = 0x5c;
 
-/** Whether a string is written just so; undefined when it has escapes, with which the same text can be written. */
+/** Compares a JSON string with raw bytes. Returns undefined if it has escapes, which need decoding. */
 export function isQuoted(bytes: Uint8Array, start: number, end: number, quoted: Buffer): boolean | undefined {
   const length = end - start;
   for (let at = 0; at < length; at++) {
@@ -33,20 +33,19 @@ export function isQuoted(bytes: Uint8Array, start: number, end: number, quoted: 
 }
 
 /**
- * The values of one message of a batch, read from its bytes when the expression asks for them. An expression that
- * names no field of the payload never looks at it.
+ * Lazily reads the values of one message of a batch. The payload is not scanned unless the expression reads a field.
  */
 export class MessageSource implements Source {
-  /** Where the fields of the batch lie. */
+  /** The located fields of the batch. */
   readonly found: BatchFields;
   readonly #reads: boolean;
-  /** By slot: its place among the values that are read as numbers, or -1. */
+  /** Each slot's index among the numeric slots, or -1. */
   readonly #columns: readonly number[];
   #batch!: MessageBatch;
   #index = 0;
   #isReadable: boolean | undefined;
   #root: Value | undefined;
-  /** Lists and objects of this message that were asked for, by slot. */
+  /** The parsed arrays and objects of the current message, by slot. */
   readonly #parsed: Value[] = [];
 
   constructor(fields: Fields) {
@@ -55,15 +54,18 @@ export class MessageSource implements Source {
     this.#reads = fields.paths.length > 0 || fields.whole;
   }
 
-  /** Turns to a batch, before its messages. */
+  /** Selects a batch. */
   begin(batch: MessageBatch): void {
     this.#batch = batch;
     this.#isReadable = undefined;
     if (this.#reads) this.found.begin(batch);
   }
 
-  /** Turns to a message. Throws a `permanent` error when the expression reads the payload and it is no JSON object. */
-  turnTo(index: number): void {
+  /**
+   * Selects a message.
+   * @throws A `permanent` error if the expression reads a payload that is not a JSON object.
+   */
+  select(index: number): void {
     this.#index = index;
     this.#root = undefined;
     if (this.#parsed.length > 0) this.#parsed.length = 0;
@@ -74,28 +76,28 @@ export class MessageSource implements Source {
     this.found.at(index);
   }
 
-  /** All payloads of the batch are UTF-8; looked at when first asked for. False where that would be much to look at. */
+  /** Whether all payloads of the batch are UTF-8. Computed lazily; false if the check would be expensive. */
   get isReadable(): boolean {
     this.#isReadable ??= isReadable(this.#batch);
     return this.#isReadable;
   }
 
-  /** No string of the message that the expression reads has an escape in it; false where nobody has looked. */
+  /** Whether the strings that the expression reads are known to have no escapes. */
   get isPlain(): boolean {
     return this.found.isPlain(this.#index);
   }
 
-  /** A message that `turnTo` does not refuse. */
+  /** Whether `select` accepts the message. */
   isObject(index: number): boolean {
     return !this.#reads || this.found.root(index) === FieldKind.object;
   }
 
-  /** `turnTo` refuses no message of the batch. False where nobody has looked. */
+  /** Whether `select` is known to accept every message of the batch. */
   get areObjects(): boolean {
     return !this.#reads || this.found.areObjects;
   }
 
-  /** What kind of value a field has in the message; the answer costs nothing. */
+  /** Returns the kind of a field without decoding it. */
   kind(slot: number): number {
     return this.found.kinds[this.found.base + slot]!;
   }
@@ -118,7 +120,7 @@ export class MessageSource implements Source {
         return false;
       case FieldKind.object:
       case FieldKind.array:
-        // A loop may ask for it once for each of its elements.
+        // Cached, because a loop may read it for each element.
         return (this.#parsed[slot] ??= fromJson(parseJson(checkUtf8(bytes.subarray(start, end)))));
       default:
         return null;
@@ -163,7 +165,7 @@ export class MessageSource implements Source {
 
 function checkUtf8(bytes: Uint8Array): Uint8Array {
   if (isUtf8(bytes)) return bytes;
-  throw cannot("a field is not valid UTF-8");
+  throw evaluationError("a field is not valid UTF-8");
 }
 
 function parseObject(payload: Uint8Array): JsonObject {
@@ -172,7 +174,7 @@ function parseObject(payload: Uint8Array): JsonObject {
   throw framingError(payload) ?? expressionErrors.NOT_AN_OBJECT({});
 }
 
-/** In one piece: what lies between the payloads of a batch is little, and is text where they are. */
+/** Checks the slab in one call; the separators between payloads are small and valid UTF-8. */
 function isReadable({ unsafeSlab: slab }: MessageBatch): boolean {
   if (!slab || slab.starts.length === 0) return false;
   let first = slab.starts[0]!;

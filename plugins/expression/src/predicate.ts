@@ -1,6 +1,6 @@
 import { isMqbError, type Matches, type MessageBatch, type Predicate } from "@mqb/core/plugin";
 import { FieldKind } from "@mqb/json";
-import { type BulkTest, Verdict } from "./compile/bulk.ts";
+import { type BulkTest, TestResult } from "./compile/bulk.ts";
 import { compileTest } from "./compile/compile.ts";
 import { Fields, shownPath } from "./compile/fields.ts";
 import { type Code, Frame } from "./compile/frame.ts";
@@ -10,9 +10,10 @@ import { parseExpression } from "./syntax/parser.ts";
 import { isList, isObject, typeName } from "./value.ts";
 
 /**
- * Compiles a test of messages. A field that is absent is null. Where the expression cannot be computed because a field
- * that it reads is absent, null, a list or an object, the message does not match; where it cannot for another reason,
- * gives no boolean, or the payload is no JSON object, the message has failed. Throws `config` errors.
+ * Compiles a message predicate. A missing field is null. If evaluation fails because a field is missing, null, an array
+ * or an object, the message does not match. Any other error, a non-boolean result, or a payload that is not a JSON
+ * object fails the message.
+ * @throws A `config` error.
  */
 export function compilePredicate(source: string): Predicate {
   const fields = new Fields();
@@ -24,8 +25,8 @@ export function compilePredicate(source: string): Predicate {
   return new Test(code, bulk, fields);
 }
 
-/** The values do not fit: not that too much was to be computed, or that the payload cannot be read. */
-function isOfValues(error: unknown): boolean {
+/** Whether the error is a type mismatch, as opposed to an exceeded limit or an unreadable payload. */
+function isTypeMismatch(error: unknown): boolean {
   return isMqbError(error) && error.code === expressionErrors.EVALUATION.code;
 }
 
@@ -58,21 +59,21 @@ class Test implements Predicate {
     const { verdicts } = this;
     if (bulk) bulk(source.found, batch, verdicts);
     if (bulk && source.areObjects) {
-      // The usual case, without a branch on what nobody could foresee.
+      // The common case, without unpredictable branches.
       let all = 0;
       for (let index = 0; index < length; index++) {
         const verdict = verdicts[index]!;
         all |= verdict;
         matched[count] = index;
-        count += verdict & Verdict.yes;
+        count += verdict & TestResult.yes;
       }
-      if (all <= Verdict.yes) return { matched: matched.subarray(0, count) };
+      if (all <= TestResult.yes) return { matched: matched.subarray(0, count) };
       count = 0;
     }
     for (let index = 0; index < length; index++) {
-      const verdict = bulk && source.isObject(index) ? verdicts[index] : Verdict.unknown;
-      if (verdict === Verdict.yes) matched[count++] = index;
-      if (verdict !== Verdict.unknown) continue;
+      const verdict = bulk && source.isObject(index) ? verdicts[index] : TestResult.unknown;
+      if (verdict === TestResult.yes) matched[count++] = index;
+      if (verdict !== TestResult.unknown) continue;
       try {
         if (this.matches(index)) matched[count++] = index;
       } catch (error) {
@@ -88,28 +89,28 @@ class Test implements Predicate {
     const metadata = batch.metadata(index);
     const keys = [...fields.meta].filter((key) => !metadata.has(key)).map((key) => `meta.${key}`);
     source.begin(batch);
-    // A payload that is no object is what `test` tells of, and it has no field.
+    // A non-object payload has no fields; `test` reports it.
     if (!source.isObject(index)) return keys;
-    source.turnTo(index);
+    source.select(index);
     return [...fields.paths.filter((_, slot) => source.kind(slot) === FieldKind.absent).map(shownPath), ...keys];
   }
 
   private matches(index: number): boolean {
-    this.source.turnTo(index);
+    this.source.select(index);
     this.frame.reset();
     try {
       const value = this.code(this.frame);
       if (typeof value === "boolean") return value;
-      // The field itself is what was asked for, and it is none.
+      // The expression is a single field that is not a scalar.
       if (value === null || isList(value) || isObject(value)) return false;
       throw expressionErrors.NOT_A_BOOLEAN({ type: typeName(value) });
     } catch (error) {
-      if (isOfValues(error) && this.lacksScalar()) return false;
+      if (isTypeMismatch(error) && this.lacksScalar()) return false;
       throw error;
     }
   }
 
-  /** A field that the expression reads is absent, null, a list or an object. */
+  /** Whether a field that the expression reads is missing, null, an array or an object. */
   private lacksScalar(): boolean {
     for (let slot = 0; slot < this.slots; slot++) {
       const kind = this.source.kind(slot);

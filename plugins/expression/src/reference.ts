@@ -2,15 +2,15 @@ import { LOOPS } from "./compile/loops.ts";
 import { METHODS } from "./dates/methods.ts";
 import { FUNCTIONS } from "./functions/index.ts";
 
-/** One function of the language, for its reference. */
+/** The reference entry of a function. */
 export interface Described {
   readonly name: string;
-  /** How many inputs it takes at least and at most; those of a method come after the time that it is called on. */
+  /** The minimum and maximum number of arguments, excluding a method's receiver. */
   readonly inputs: readonly [number, number];
-  /** What it gives, in words. */
+  /** A description of the result. */
   readonly gives: string;
   readonly example: string;
-  /** What the example gives, as JSON. */
+  /** The example's result as JSON. */
   readonly result: string;
 }
 
@@ -24,8 +24,8 @@ type Words = Readonly<Record<string, readonly [gives: string, example: string, r
 type Inputs = Readonly<Record<string, { readonly inputs: readonly [number, number] }>>;
 
 /**
- * Every function that the compiler knows, with what it gives and an example. Only for whoever writes documentation: nothing
- * else imports it. Throws when one has no words, or words have no function.
+ * Returns the reference entries of all functions, for the documentation generator.
+ * @throws If the descriptions and the functions do not match.
  */
 export function describedLanguage(): DescribedLanguage {
   const loops: Inputs = Object.fromEntries(Object.keys(LOOPS).map((name) => [name, { inputs: [2, 2] as const }]));
@@ -41,7 +41,7 @@ function described(table: Inputs, words: Words): Described[] {
     (name) => !Object.hasOwn(words, name) || !Object.hasOwn(table, name),
   );
   if (without.length > 0)
-    throw new Error(`functions without words, or words without a function: ${without.join(", ")}`);
+    throw new Error(`undocumented or unknown functions: ${without.join(", ")}`);
   return Object.entries(table).map(([name, { inputs }]) => {
     const [gives, example, result] = words[name]!;
     return { name, inputs, gives, example, result };
@@ -49,14 +49,14 @@ function described(table: Inputs, words: Words): Described[] {
 }
 
 const FUNCTION_WORDS: Words = {
-  upper: ["the text in capitals", "upper('abc')", '"ABC"'],
-  lower: ["the text in small letters", "lower('ABC')", '"abc"'],
-  trim: ["the text without blanks around it", "trim(' a b ')", '"a b"'],
-  startsWith: ["whether the text begins with the other one", "startsWith('orders.eu', 'orders.')", "true"],
-  endsWith: ["whether the text ends with the other one", "endsWith('rows.csv', '.csv')", "true"],
-  split: ["the parts of the text between separators", "split('a,b,c', ',')", '["a","b","c"]'],
+  upper: ["the string in upper case", "upper('abc')", '"ABC"'],
+  lower: ["the string in lower case", "lower('ABC')", '"abc"'],
+  trim: ["the string without surrounding whitespace", "trim(' a b ')", '"a b"'],
+  startsWith: ["whether the string begins with the other one", "startsWith('orders.eu', 'orders.')", "true"],
+  endsWith: ["whether the string ends with the other one", "endsWith('rows.csv', '.csv')", "true"],
+  split: ["the parts of the string between separators", "split('a,b,c', ',')", '["a","b","c"]'],
   matches: [
-    "whether the regular expression (RE2) is found in the text",
+    "whether the regular expression (RE2) is found in the string",
     "matches('EU-123', '^[A-Z]+-[0-9]+$')",
     "true",
   ],
@@ -65,31 +65,31 @@ const FUNCTION_WORDS: Words = {
     "extract('EU-123', '([A-Z]+)-([0-9]+)')",
     '["EU-123","EU","123"]',
   ],
-  contains: ["whether the text holds the other one, or the list the value", "contains([1, 2], 2)", "true"],
+  contains: ["whether the string contains the substring, or the array contains the value", "contains([1, 2], 2)", "true"],
   fuzzyMatch: [
-    "how alike the texts are, from 0 to 1; for a list one figure each",
+    "the similarity of the strings, from 0 to 1; one score per item for an array",
     "fuzzyMatch('hello', 'hallo')",
     "0.8",
   ],
-  len: ["the bytes of the text in UTF-8, or the items of the list", "len([4, 5, 6])", "3"],
+  len: ["the length of the string in UTF-8 bytes, or of the array", "len([4, 5, 6])", "3"],
   abs: ["the number without its sign", "abs(-2.5)", "2.5"],
-  floor: ["the whole number below", "floor(2.7)", "2"],
-  ceil: ["the whole number above", "ceil(2.1)", "3"],
-  round: ["the number rounded, to so many places; a half goes away from zero", "round(2.345, 2)", "2.35"],
-  trunc: ["the number cut off, after so many places", "trunc(2.789, 1)", "2.7"],
+  floor: ["the number rounded down", "floor(2.7)", "2"],
+  ceil: ["the number rounded up", "ceil(2.1)", "3"],
+  round: ["the number rounded to the given decimal places, with ties away from zero", "round(2.345, 2)", "2.35"],
+  trunc: ["the number truncated to the given decimal places", "trunc(2.789, 1)", "2.7"],
   sum: ["the sum of the numbers in the list", "sum([1, 2, 3.5])", "6.5"],
   avg: ["their average", "avg([1, 2, 6])", "3"],
-  median: ["the one in the middle", "median([3, 1, 2])", "2"],
-  mode: ["the one that is there most often; of several the least", "mode([1, 2, 2])", "2"],
-  min: ["the least of the numbers, or of the times", "min([3, 1, 2])", "1"],
-  max: ["the greatest of them", "max([3, 1, 2])", "3"],
-  rand: ["a random whole number from 1 to this one", "rand(1)", "1"],
+  median: ["the median", "median([3, 1, 2])", "2"],
+  mode: ["the most frequent number; the smallest on a tie", "mode([1, 2, 2])", "2"],
+  min: ["the smallest number or date", "min([3, 1, 2])", "1"],
+  max: ["the largest number or date", "max([3, 1, 2])", "3"],
+  rand: ["a random integer from 1 to the argument", "rand(1)", "1"],
   type: ["the type: null, bool, number, string, array, object, interval or date", "type('a')", '"string"'],
-  number: ["the number that the text writes, also for a number or true and false", "number('12.50') + 1", "13.5"],
-  string: ["the value as text", "string(12.5)", '"12.5"'],
-  bool: ["the value as true or false: false for null, 0 and any text but 'true' and ''", "bool(1)", "true"],
-  isNumeric: ["whether it is a number, or a text that writes one", "isNumeric('12a')", "false"],
-  keys: ["the names of the members, or the positions in the list", "keys({a: 1})", '["a"]'],
+  number: ["the string, number or boolean as a number", "number('12.50') + 1", "13.5"],
+  string: ["the value as a string", "string(12.5)", '"12.5"'],
+  bool: ["the value as true or false: false for null, 0 and any string except 'true' and ''", "bool(1)", "true"],
+  isNumeric: ["whether it is a number, or a numeric string", "isNumeric('12a')", "false"],
+  keys: ["the keys of the object, or the indices of the array", "keys({a: 1})", '["a"]'],
   values: ["the values of the members", "values({a: 1})", "[1]"],
   flatten: ["the array with the items of nested arrays, one level deep", "flatten([[1, 2], 3])", "[1,2,3]"],
   merge: [
@@ -102,9 +102,9 @@ const FUNCTION_WORDS: Words = {
     "mergeDeep([{a: {b: 1}}, {a: {c: 2}}])",
     '{"a":{"b":1,"c":2}}',
   ],
-  date: ["Unix seconds of the text, in UTC", "date('2024-03-15 10:20:30')", "1710498030"],
+  date: ["Unix seconds of the string, in UTC", "date('2024-03-15 10:20:30')", "1710498030"],
   time: ["seconds since midnight", "time('10:20:30')", "37230"],
-  duration: ["seconds of the length of time", "duration('1h 30m')", "5400"],
+  duration: ["the duration in seconds", "duration('1h 30m')", "5400"],
   year: ["the year of the time", "year('2024-03-15')", "2024"],
   dayOfWeek: ["the day of the week, 1 is Monday", "dayOfWeek('2024-03-15')", "5"],
   dayOfMonth: ["the day of the month", "dayOfMonth('2024-03-15')", "15"],
@@ -113,7 +113,7 @@ const FUNCTION_WORDS: Words = {
   monthOfYear: ["the month, 1 to 12", "monthOfYear('2024-03-15')", "3"],
   monthString: ["the month's short name", "monthString('2024-03-15')", '"Mar"'],
   weekdayString: ["the day's short name", "weekdayString('2024-03-15')", '"Fri"'],
-  dateString: ["the time as text, in UTC", "dateString(1710498030)", '"2024-03-15 10:20:30"'],
+  dateString: ["the time as a string, in UTC", "dateString(1710498030)", '"2024-03-15 10:20:30"'],
   startOf: [
     "Unix seconds of the start of the second, minute, hour, day, week, month or year",
     "dateString(startOf('2024-03-15 10:20:30', 'month'))",
@@ -121,36 +121,36 @@ const FUNCTION_WORDS: Words = {
   ],
   endOf: ["Unix seconds of its end", "dateString(endOf('2024-03-15 10:20:30', 'day'))", '"2024-03-15 23:59:59"'],
   d: [
-    "a time with methods, from a text or Unix milliseconds; now without inputs; the second input is the time zone of a text without one",
+    "a date with methods, from a string or Unix milliseconds, or the current time; the second argument is the time zone for a string without an offset",
     "d('2024-03-15 10:20', 'Europe/Berlin').timestamp()",
     "1710494400000",
   ],
 };
 
 const LOOP_WORDS: Words = {
-  map: ["a list with what each item gives", "map([1, 2, 3], # * 2)", "[2,4,6]"],
-  flatMap: ["the same, with lists laid end to end", "flatMap([1, 2], [#, #])", "[1,1,2,2]"],
+  map: ["an array of the expression's result for each item", "map([1, 2, 3], # * 2)", "[2,4,6]"],
+  flatMap: ["like map, with array results concatenated", "flatMap([1, 2], [#, #])", "[1,1,2,2]"],
   filter: ["the items for which the test is true", "filter([1, 2, 3], # > 1)", "[2,3]"],
-  some: ["whether it is true for one at least", "some([1, 2, 3], # > 2)", "true"],
+  some: ["whether it is true for at least one item", "some([1, 2, 3], # > 2)", "true"],
   all: ["whether it is true for all", "all([1, 2, 3], # > 2)", "false"],
   none: ["whether it is true for none", "none([1, 2, 3], # > 3)", "true"],
   one: ["whether it is true for exactly one", "one([1, 2, 3], # > 2)", "true"],
-  count: ["for how many it is true", "count([1, 2, 3], # > 1)", "2"],
+  count: ["the number of items for which it is true", "count([1, 2, 3], # > 1)", "2"],
 };
 
 const AT = "d('2024-03-15T10:20:30Z')";
 const METHOD_WORDS: Words = {
   add: [
-    "the time so much later: an amount and a unit, or `'1d 2h'`",
+    "the time plus a duration: an amount and a unit, or `'1d 2h'`",
     `${AT}.add(1, 'month').format('%Y-%m-%d')`,
     '"2024-04-15"',
   ],
-  sub: ["the time so much earlier", `${AT}.sub('1d').format('%Y-%m-%d')`, '"2024-03-14"'],
+  sub: ["the time minus a duration", `${AT}.sub('1d').format('%Y-%m-%d')`, '"2024-03-14"'],
   set: ["the time with this part changed", `${AT}.set('day', 1).format('%Y-%m-%d')`, '"2024-03-01"'],
   startOf: ["the start of its unit", `${AT}.startOf('month').format('%Y-%m-%d')`, '"2024-03-01"'],
   endOf: ["the end of its unit", `${AT}.endOf('month').format('%Y-%m-%d')`, '"2024-03-31"'],
   diff: ["milliseconds since the other time, or whole units", `${AT}.diff('2024-03-14T10:20:30Z', 'hour')`, "24"],
-  format: ["the time as text, by a pattern of strftime", `${AT}.format('%d.%m.%Y')`, '"15.03.2024"'],
+  format: ["the time formatted with a strftime pattern", `${AT}.format('%d.%m.%Y')`, '"15.03.2024"'],
   tz: ["the same moment in another time zone", `${AT}.tz('Asia/Tokyo').hour()`, "19"],
   isSame: ["whether it is the same time, or in the same unit", `${AT}.isSame('2024-03-01', 'month')`, "true"],
   isBefore: ["whether it is before the other time", `${AT}.isBefore('2024-03-16')`, "true"],

@@ -4,7 +4,7 @@ import { compare, toDouble } from "./number/arithmetic.ts";
 import type { ZenNumber } from "./number/decimal.ts";
 import { exactNumberText, jsonNumberText, readNumberText } from "./number/text.ts";
 
-/** What an expression computes with. Objects keep the order of their members. */
+/** A runtime value. Objects preserve member order. */
 export type Value =
   | null
   | boolean
@@ -53,7 +53,7 @@ export function isObject(value: Value): value is ReadonlyMap<string, Value> {
   return value instanceof Map;
 }
 
-/** As `type()` names it. */
+/** Returns the name that `type()` reports. */
 export function typeName(value: Value): string {
   if (value === null) return "null";
   if (typeof value === "boolean") return "bool";
@@ -64,7 +64,7 @@ export function typeName(value: Value): string {
   return value instanceof Interval ? "interval" : "date";
 }
 
-/** `==` of the language: of equal type and value. Lists and objects are never equal. */
+/** The `==` operator: same type and value. Arrays and objects are never equal. */
 export function isEqual(a: Value, b: Value): boolean {
   if (a === b) return a === null || typeof a !== "object";
   if (isNumber(a) && isNumber(b)) return compare(a, b) === 0;
@@ -79,12 +79,12 @@ export function fromJson(value: JsonValue): Value {
   return value;
 }
 
-/** JSON without blanks, as messages carry it. A range is a text. */
+/** Serializes a value as compact JSON. A range becomes a string. */
 export function toJson(value: Value): string {
   return jsonOf(value, jsonNumberText);
 }
 
-/** The same with every digit of a computed number, so that `fromJson` gives the value again. */
+/** Like `toJson`, but with all digits of computed numbers, so that `fromJson` restores the value. */
 export function toExactJson(value: Value): string {
   return jsonOf(value, exactNumberText);
 }

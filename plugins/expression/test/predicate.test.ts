@@ -125,7 +125,7 @@ describe("an expression that cannot be compiled", () => {
     ["foo(amount)", 'no function "foo"'],
     ["len(a, b)", "len takes 1 input, not 2"],
     ["matches(a, '(')", "invalid regular expression"],
-    ["'abc", "a text that is not closed"],
+    ["'abc", "a string that is not closed"],
     ["", "the expression ends too early"],
     [`${"(".repeat(5000)}1${")".repeat(5000)}`, "nests too deep"],
     [`${"not ".repeat(5000)}true`, "nests too deep"],

@@ -12,19 +12,19 @@ function failure(source: string, payload: string, metadata?: Record<string, stri
 const ROW = '{"amount":"s3cr3t","limit":"100","order":{"total":"n/a"},"count":3}';
 
 test.each([
-  ["amount > 100", "amount is a text that writes no number, and > compares it with one"],
-  ["100 <= order.total", "order.total is a text that writes no number, and <= compares it with one"],
-  ["meta.size > 1", "meta.size is a text that writes no number, and > compares it with one"],
+  ["amount > 100", "amount is a non-numeric string, and > compares it with one"],
+  ["100 <= order.total", "order.total is a non-numeric string, and <= compares it with one"],
+  ["meta.size > 1", "meta.size is a non-numeric string, and > compares it with one"],
   [
     "amount > limit",
-    "amount and limit are texts, and > takes numbers: write number(amount) > number(limit), or d(…) on both sides for times",
+    "amount and limit are strings, and > takes numbers: write number(amount) > number(limit), or d(…) on both sides for times",
   ],
-  ["amount > count", "amount is a text, and > takes numbers: write number(amount) > count"],
-  ["count < limit", "limit is a text, and < takes numbers: write count < number(limit)"],
-  ["amount * 2 > 100", "amount is a text, and * takes numbers: write number(amount) * 2"],
-  ["count + limit > 100", "limit is a text, and + takes numbers: write count + number(limit)"],
-  ["some(['a'], # > count)", "# is a text, and > takes numbers: write number(#) > count"],
-  ["lower(amount) - 1 > 0", "… is a text, and - takes numbers: write number(…) - 1"],
+  ["amount > count", "amount is a string, and > takes numbers: write number(amount) > count"],
+  ["count < limit", "limit is a string, and < takes numbers: write count < number(limit)"],
+  ["amount * 2 > 100", "amount is a string, and * takes numbers: write number(amount) * 2"],
+  ["count + limit > 100", "limit is a string, and + takes numbers: write count + number(limit)"],
+  ["some(['a'], # > count)", "# is a string, and > takes numbers: write number(#) > count"],
+  ["lower(amount) - 1 > 0", "… is a string, and - takes numbers: write number(…) - 1"],
 ])("%s on texts says which field is one, and what to write", (source, message) => {
   expect(failure(source, ROW, { size: "big" })).toMatchObject({ code: "MQB_EXPRESSION_EVALUATION", message });
 });

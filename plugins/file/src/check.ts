@@ -4,10 +4,10 @@ import { checkDestination, isTemplate, literalsOf } from "@mqb/sdk";
 import { DEFAULT_MAX_MESSAGE, deletes, type FileConfig, modeOf, writesParts } from "./config.ts";
 import type { problemCodes } from "./problem-codes.ts";
 
-/** `${payload:id}`, `${now:date}`, `${env:X}`: what message templates replace. */
+/** A message template token, such as `${payload:id}` or `${env:X}`. */
 const MESSAGE_TOKEN = /\$\{[A-Za-z_][\w.]*:[^}]*\}/;
 
-/** Faults of a configuration that its shape alone does not show. Looks at no file. */
+/** Validates constraints that the schema cannot express, without accessing the file system. */
 export function checkFile(config: FileConfig, context: Pick<CheckContext, "side" | "service">): Diagnostic[] {
   const findings: Diagnostic[] = [];
   const add: Add = (level, path, code, message, hint) => {
@@ -17,7 +17,7 @@ export function checkFile(config: FileConfig, context: Pick<CheckContext, "side"
   for (const field of ["path", "group_id"] as const) {
     const token = MESSAGE_TOKEN.exec(field === "path" ? literalsOf(config.path).join("") : (config[field] ?? ""))?.[0];
     if (token === undefined) continue;
-    const message = `file.${field} holds ${token}, which is not supported here and would become part of the file name`;
+    const message = `file.${field} contains ${token}, which is not supported here and would become part of the file name`;
     add("error", [field], "TEMPLATE", message, "a variable is written ${NAME}, without a colon");
   }
   findings.push(...checkDestination(config.path, "path", context.side));
@@ -47,7 +47,7 @@ export function checkFile(config: FileConfig, context: Pick<CheckContext, "side"
   return findings;
 }
 
-/** Fields that one side alone looks at, and the value that says as much as nothing. */
+/** Fields that apply to only one side, and their no-op values. */
 const ONE_SIDED: readonly { field: keyof FileConfig; side: Side; unset?: unknown }[] = [
   { field: "mode", side: "input" },
   { field: "delete", side: "input", unset: false },
@@ -139,13 +139,13 @@ function checkSource(config: FileConfig, add: Add): void {
   if (config.mode === undefined) {
     for (const field of ["delete", "group_id", "read_from_tail"] as const) {
       if (config[field] == null || config[field] === false) continue;
-      // Refused below, mode or not.
+      // Reported below, regardless of the mode.
       if (field === "delete" && (config.compression !== "none" || config.encryption != null)) continue;
       add(
         "warning",
         [field],
         "MODE_MISSING",
-        `file.${field} has no effect without a written file.mode`,
+        `file.${field} has no effect without an explicit file.mode`,
         modeHint(field),
       );
     }
@@ -160,14 +160,14 @@ function checkSource(config: FileConfig, add: Add): void {
   if (config.compression !== "none") checkPacked("compression", "compressed", config, add);
   if (config.encryption != null) checkPacked("encryption", "encrypted", config, add);
   if (config.format === "csv" && mode === "subscribe" && deletes(config))
-    add("error", ["delete"], "CSV_DELETE", "file.format: csv does not go with mode: subscribe and delete: true");
+    add("error", ["delete"], "CSV_DELETE", "file.format: csv cannot be combined with mode: subscribe and delete: true");
   if (config.format === "csv" && config.on_oversize === "skip")
     add(
       "error",
       ["on_oversize"],
       "OVERSIZE_CSV",
-      "file.on_oversize: skip does not go with format: csv",
-      "a row that is too long mostly is a quote that is never closed",
+      "file.on_oversize: skip cannot be combined with format: csv",
+      "an oversized row is usually caused by an unclosed quote",
     );
 }
 
@@ -177,11 +177,11 @@ function checkPacked(field: "compression" | "encryption", done: string, config: 
   if (mode !== "consume")
     add("error", [field], code, `file.${field} works with mode: consume only, not with mode: ${mode}`);
   if (config.delete === true)
-    add("error", [field], code, `file.${field} does not go with delete: true: nothing can be cut from ${done} data`);
+    add("error", [field], code, `file.${field} cannot be combined with delete: true: records cannot be removed from ${done} data`);
 }
 
 function modeHint(field: string): string {
-  return field === "delete" ? "write mode: consume beside it" : "write mode: group_subscribe beside it";
+  return field === "delete" ? "add mode: consume" : "add mode: group_subscribe";
 }
 
 function checkSink(config: FileConfig, add: Add): void {
@@ -190,7 +190,7 @@ function checkSink(config: FileConfig, add: Add): void {
       "warning",
       ["idempotency"],
       "DEPRECATED",
-      "file.idempotency is the old spelling of file.name_by",
+      "file.idempotency is a deprecated alias of file.name_by",
       config.idempotency ? "write name_by: source_position" : "write name_by: write_time",
     );
   }
@@ -199,7 +199,7 @@ function checkSink(config: FileConfig, add: Add): void {
       "error",
       ["format"],
       "CSV_PARTS",
-      "file.format: csv does not go with name_by: source_position: each part would need its own header",
+      "file.format: csv cannot be combined with name_by: source_position: each part would need its own header",
     );
   if (config.fsync_interval_ms != null && config.fsync !== "periodic")
     add(

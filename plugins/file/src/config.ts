@@ -18,7 +18,7 @@ import {
 } from "@mqb/formats";
 import * as z from "zod";
 
-/** A CSV header is looked for in so many bytes of a file. */
+/** Maximum size of a CSV header. */
 export const HEADER_MAX = 1024 * 1024;
 
 export const DEFAULT_MAX_MESSAGE = 64 * 1024 * 1024;
@@ -38,17 +38,17 @@ export const fileConfig = z
     mode: z.enum(["consume", "subscribe", "group_subscribe"]).optional().meta({
       "x-mqb-side": "input",
       description:
-        "Source: `consume` (default) reads from the start, `subscribe` what is appended from now on, `group_subscribe` goes on where `group_id` has stopped.",
+        "Source: `consume` (default) reads from the start, `subscribe` reads only newly appended records, and `group_subscribe` resumes at the stored position of `group_id`.",
     }),
     delete: z.boolean().nullish().meta({
       "x-mqb-side": "input",
       description:
-        "Source, with `mode: consume` or `subscribe` written out: acknowledged records are cut from the file. Its writers must open the file anew for each write.",
+        "Source, with an explicit `mode: consume` or `subscribe`: remove acknowledged records from the file. Writers must reopen the file for each write.",
       default: false,
     }),
     group_id: z.string().min(1).nullish().meta({
       "x-mqb-side": "input",
-      description: "Source, `group_subscribe`: name of the position, kept in `<path>.<group_id>.offset`.",
+      description: "Source, `group_subscribe`: name of the position, which is stored in `<path>.<group_id>.offset`.",
     }),
     read_from_tail: z.boolean().nullish().meta({
       "x-mqb-side": "input",
@@ -58,12 +58,12 @@ export const fileConfig = z
     name_by: z.enum(["auto", "write_time", "source_position"]).default("auto").meta({
       "x-mqb-side": "output",
       description:
-        "Sink: `write_time` (what `auto` means) appends to `path`; `source_position` writes part files named after the positions of their records, so that a repeated batch is recognised.",
+        "Sink: `write_time` (the meaning of `auto`) appends to `path`; `source_position` writes part files named after their records' source positions, so that redelivered records are not written twice.",
     }),
     idempotency: z.boolean().nullish().meta({
       "x-mqb-side": "output",
       description:
-        "Sink: old spelling of `name_by`; `true` is `source_position`, `false` `write_time`. `name_by` wins.",
+        "Sink: deprecated alias of `name_by`; `true` is `source_position` and `false` is `write_time`. `name_by` takes precedence.",
       deprecated: true,
     }),
     delimiter: delimiterConfig,
@@ -83,13 +83,13 @@ export const fileConfig = z
     encryption: encryptionConfig.nullish().meta({ description: "Encryption of the file at rest." }),
     source_metadata: z.boolean().nullish().meta({
       "x-mqb-side": "input",
-      description: "Source: give each message its position as `mqb.src.file_path`, `mqb.src.file_record`.",
+      description: "Source: add each message's position as the metadata `mqb.src.file_path` and `mqb.src.file_record`.",
       default: false,
     }),
     fsync: z.enum(["off", "batch", "periodic"]).nullish().meta({
       "x-mqb-side": "output",
       description:
-        "Sink: when written data is forced to the disk: left to the system, before a batch is acknowledged, or every `fsync_interval_ms`.",
+        "Sink: when data is synced to disk: when the operating system decides, before each batch is acknowledged, or every `fsync_interval_ms`.",
       default: "off",
     }),
     fsync_interval_ms: z.int().min(1).max(3_600_000).nullish().meta({
@@ -102,23 +102,23 @@ export const fileConfig = z
       .min(1)
       .max(1024 * 1024 * 1024)
       .default(DEFAULT_MAX_MESSAGE)
-      .meta({ "x-mqb-side": "input", description: "Source: longest record in bytes, before decoding." }),
+      .meta({ "x-mqb-side": "input", description: "Source: maximum record size in bytes, before decoding." }),
     on_oversize: z.enum(["fail", "skip"]).default("fail").meta({
       "x-mqb-side": "input",
       description:
-        "Source: a longer record ends the route with its offset, or is passed over and logged with its size. `csv` can only fail.",
+        "Source: action for an oversized record: fail the route with its offset, or skip it and log its size. `csv` only supports failing.",
     }),
   })
   .meta({ "x-mqb-source": { named: ["path"], alone: ["delete"], apart: ["group_id"] } });
 
-/** A checked configuration. */
+/** A validated configuration. */
 export type FileConfig = z.output<typeof fileConfig>;
-/** A configuration as written. */
+/** The configuration before defaults are applied. */
 export type FileOptions = z.input<typeof fileConfig>;
 
 export type SourceMode = "consume" | "subscribe" | "group_subscribe";
 
-/** What both sides take from a checked configuration. */
+/** Record settings shared by the source and the sink. */
 export interface RecordSettings {
   readonly format: RecordFormat;
   readonly delimiter: Buffer;
@@ -128,21 +128,24 @@ export interface RecordSettings {
   readonly isPacked: boolean;
 }
 
-/** Reads the keys. Throws `config` errors. Once per opening. */
+/**
+ * Resolves the settings and loads encryption keys. Call once per open.
+ * @throws A `config` error.
+ */
 export function recordSettings(config: FileConfig, context: Pick<OpenContext, "service" | "baseDir">): RecordSettings {
   const compression = config.compression === "none" ? undefined : config.compression;
   const cipher = openEncryption(config.encryption, context);
   return {
     format: formatOf(config.format as FormatName),
     delimiter: parseDelimiter(config.delimiter)!,
-    // Of another format the block has no effect, whatever stands in it.
+    // The `csv` block is ignored for other formats.
     csv: csvSettings(config.format === "csv" ? (config.csv ?? undefined) : undefined),
     packing: { compression, cipher },
     isPacked: compression !== undefined || cipher !== undefined,
   };
 }
 
-/** The path from the root; a relative one begins in the bridge's base folder: of the command, the working directory. */
+/** Returns the absolute path. Relative paths start at the bridge's base directory. */
 export function pathOf(config: FileConfig, { baseDir }: { readonly baseDir: string }): string {
   return resolve(baseDir, config.path);
 }
@@ -151,7 +154,7 @@ export function modeOf(config: FileConfig): SourceMode {
   return config.mode ?? "consume";
 }
 
-/** Whether acked records are cut from the file. As in the original, only beside a written `mode`. */
+/** Whether acked records are removed from the file. As in mq-bridge, this requires an explicit `mode`. */
 export function deletes(config: FileConfig): boolean {
   return config.mode !== undefined && config.delete === true;
 }

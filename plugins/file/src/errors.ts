@@ -2,11 +2,10 @@ import { defineErrors, errorRow } from "@mqb/core/plugin";
 
 interface OnPath {
   readonly path: string;
-  /** What the system says, e.g. `ENOSPC: no space left on device`. */
+  /** The system error, e.g. `ENOSPC: no space left on device`. */
   readonly reason: string;
 }
 
-/** Every error of the file endpoint. */
 export const fileErrors = defineErrors("MQB_FILE", {
   IS_DIRECTORY: errorRow<{ path: string }>({
     kind: "config",
@@ -42,12 +41,12 @@ export const fileErrors = defineErrors("MQB_FILE", {
   NOT_READABLE: errorRow<OnPath>({
     kind: "connection",
     message: (p) => `${p.path} cannot be read: ${p.reason}`,
-    hint: (p) => hintFor(p.reason, "is the name right?"),
+    hint: (p) => hintFor(p.reason, "check the path;"),
   }),
   NOT_WRITABLE: errorRow<OnPath>({
     kind: "config",
     message: (p) => `${p.path} cannot be opened for writing: ${p.reason}`,
-    hint: (p) => hintFor(p.reason, "is there a folder for it?"),
+    hint: (p) => hintFor(p.reason, "check that its directory exists;"),
   }),
   NO_ROOM: errorRow<OnPath>({
     kind: "connection",
@@ -56,7 +55,7 @@ export const fileErrors = defineErrors("MQB_FILE", {
   OTHER_CODEC: errorRow<{ path: string; found: string; wanted: string }>({
     kind: "config",
     message: (p) =>
-      `${p.path} holds ${p.found}, and ${p.wanted} would be appended: nothing could read both as one file`,
+      `${p.path} holds ${p.found}, and ${p.wanted} would be appended, which would make the file unreadable`,
     hint: "set compression and encryption to what the file was written with, or write to another file",
   }),
   OTHER_KEY: errorRow<{ path: string }>({
@@ -67,12 +66,12 @@ export const fileErrors = defineErrors("MQB_FILE", {
   OTHER_RECORDS: errorRow<{ path: string }>({
     kind: "config",
     message: (p) =>
-      `${p.path} is written to by another output already, in another format, with another delimiter, compression or encryption`,
+      `${p.path} is already used by another output with a different format, delimiter, compression or encryption`,
     hint: "give both the same settings, or write to two files",
   }),
   GROUP_TWICE: errorRow<{ path: string; group: string }>({
     kind: "config",
-    message: (p) => `the group "${p.group}" reads ${p.path} already: two readers would overwrite each other's position`,
+    message: (p) => `the group "${p.group}" already reads ${p.path}: two readers would overwrite each other's position`,
     hint: "give each its own group_id",
   }),
   FOREIGN_PARQUET: errorRow<{ path: string }>({
@@ -92,7 +91,7 @@ export const fileErrors = defineErrors("MQB_FILE", {
   }),
   PART_NAME_TOO_LONG: errorRow<{ path: string; part: string }>({
     kind: "config",
-    message: (p) => `the part ${p.part} has a longer name than the file system of ${p.path} takes`,
+    message: (p) => `the part ${p.part} has a name that is too long for the file system of ${p.path}`,
   }),
   OVERSIZE_SKIPPED: errorRow<{ path: string; offset: number; size: number }>({
     kind: "permanent",
@@ -106,11 +105,11 @@ export const fileErrors = defineErrors("MQB_FILE", {
   WRITE_FAILED: errorRow<OnPath & { partial: boolean }>({
     kind: "connection",
     message: (p) =>
-      `writing to ${p.path} failed: ${p.reason}${p.partial ? "; part of the batch stands in the file, which another program has appended to since" : ""}`,
+      `writing to ${p.path} failed: ${p.reason}${p.partial ? "; part of the batch remains in the file, because another program has appended to it since" : ""}`,
   }),
   SYNC_FAILED: errorRow<OnPath>({
     kind: "connection",
-    message: (p) => `forcing ${p.path} to the disk failed: ${p.reason}`,
+    message: (p) => `syncing ${p.path} to disk failed: ${p.reason}`,
     hint: "data written since the last successful sync may be missing after a power failure",
   }),
   PIPE_CLOSED: errorRow<{ path: string }>({
@@ -119,7 +118,7 @@ export const fileErrors = defineErrors("MQB_FILE", {
   }),
   NO_READER: errorRow<{ path: string }>({
     kind: "connection",
-    message: (p) => `nobody has opened the pipe ${p.path} for reading`,
+    message: (p) => `no process has opened the pipe ${p.path} for reading`,
   }),
   STREAM_ENDED: errorRow<{ path: string }>({
     kind: "end",
@@ -153,8 +152,8 @@ export const fileErrors = defineErrors("MQB_FILE", {
   }),
   POSITION_UNUSABLE: errorRow<OnPath>({
     kind: "config",
-    message: (p) => `the position of the group cannot be kept in ${p.path}: ${p.reason}`,
-    hint: "it is kept beside the file that is read: this user has to be allowed to write to that folder",
+    message: (p) => `the position of the group cannot be stored in ${p.path}: ${p.reason}`,
+    hint: "it is stored next to the input file, so this user needs write permission for that directory",
   }),
   CLOSED: errorRow<{ path: string }>({
     kind: "connection",
@@ -174,11 +173,11 @@ export const fileErrors = defineErrors("MQB_FILE", {
 
 function hintFor(reason: string, absent: string): string | undefined {
   if (reason.startsWith("ENOENT")) return `${absent} a relative path starts at the working directory`;
-  if (reason.startsWith("EACCES")) return "the permissions of the file, or of a folder above it, do not let this user";
+  if (reason.startsWith("EACCES")) return "check the permissions of the file and its parent directories";
   return undefined;
 }
 
-/** The system's words for an error, without the path, which whoever reports it names anyway. */
+/** Returns the system error message without the path, which callers report themselves. */
 export function reasonOf(error: unknown): string {
   const { message, syscall, path } = error as { message?: unknown; syscall?: unknown; path?: unknown };
   if (typeof message !== "string") return String(error);

@@ -1,6 +1,6 @@
 import * as fs from "node:fs";
 
-// The callback API on plain descriptors: per call it costs half of what the promise API of FileHandle does.
+// Uses the callback API on raw descriptors, which costs half as much per call as `FileHandle`.
 
 const SEARCH = 64 * 1024;
 
@@ -16,7 +16,7 @@ export function close(fd: number): Promise<void> {
   });
 }
 
-/** Bytes read into `buffer[offset ..)`; fewer than asked for only before the end of the file. */
+/** Reads into `buffer` at `offset` and returns the byte count, which is short only at the end of the file. */
 export function read(fd: number, buffer: Buffer, offset: number, length: number, position: number): Promise<number> {
   return new Promise((resolve, reject) => {
     fs.read(fd, buffer, offset, length, position, (error, bytes) => (error ? reject(error) : resolve(bytes)));
@@ -35,20 +35,20 @@ export async function readAt(fd: number, position: number, length: number): Prom
   return buffer.subarray(0, filled);
 }
 
-/** The position behind the last `what` in `[from .. to)`; undefined when there is none. */
-export async function endOfLast(fd: number, what: Uint8Array, from: number, to: number): Promise<number | undefined> {
+/** Returns the offset after the last occurrence of `needle` in `[from, to)`, or undefined. */
+export async function endOfLast(fd: number, needle: Uint8Array, from: number, to: number): Promise<number | undefined> {
   for (let end = to; end > from; ) {
     const start = Math.max(from, end - SEARCH);
-    const found = (await readAt(fd, start, end - start)).lastIndexOf(what);
-    if (found >= 0) return start + found + what.length;
+    const found = (await readAt(fd, start, end - start)).lastIndexOf(needle);
+    if (found >= 0) return start + found + needle.length;
     if (start === from) return undefined;
-    // It may lie across two pieces.
-    end = start + what.length - 1;
+    // A match may span two chunks.
+    end = start + needle.length - 1;
   }
   return undefined;
 }
 
-/** One write call for all chunks; returns how many bytes were taken. */
+/** Writes all chunks with one call and returns the number of bytes written. */
 export function write(fd: number, chunks: readonly Buffer[], position: number | null): Promise<number> {
   return new Promise((resolve, reject) => {
     const done = (error: NodeJS.ErrnoException | null, bytes: number): void => (error ? reject(error) : resolve(bytes));
@@ -58,7 +58,7 @@ export function write(fd: number, chunks: readonly Buffer[], position: number | 
   });
 }
 
-/** Writes all of it, with as many calls as it takes, at the descriptor's own position. */
+/** Writes all bytes at the current file position, continuing after short writes. */
 export async function writeAll(fd: number, bytes: Buffer): Promise<void> {
   for (let written = 0; written < bytes.length; ) written += await write(fd, [bytes.subarray(written)], null);
 }
@@ -70,7 +70,7 @@ export function fstat(fd: number): Promise<fs.BigIntStats> {
 }
 
 /** Undefined when there is no such file. */
-export function statIfThere(path: string): Promise<fs.BigIntStats | undefined> {
+export function statIfExists(path: string): Promise<fs.BigIntStats | undefined> {
   return new Promise((resolve, reject) => {
     fs.stat(path, { bigint: true }, (error, stats) => {
       if (!error) resolve(stats);
@@ -92,7 +92,7 @@ export function sync(fd: number): Promise<void> {
   });
 }
 
-/** Makes names in a directory durable: files made, renamed or removed there. */
+/** Makes file creations, renames and removals in a directory durable. */
 export async function syncDirectory(path: string): Promise<void> {
   const fd = await open(path, "r");
   try {
@@ -102,10 +102,10 @@ export async function syncDirectory(path: string): Promise<void> {
   }
 }
 
-/** Gives a file the mode and owner of another one. Rejects when the system does not let this user. */
-export async function takeOver(fd: number, stats: Pick<fs.BigIntStats, "mode" | "uid" | "gid">): Promise<void> {
+/** Sets the mode and owner of a file. Rejects if the user lacks permission. */
+export async function copyOwnership(fd: number, stats: Pick<fs.BigIntStats, "mode" | "uid" | "gid">): Promise<void> {
   const own = await fstat(fd);
-  // The owner first: a change of owner takes set-id bits away.
+  // Change the owner first, because that clears the set-id bits.
   if (own.uid !== stats.uid || own.gid !== stats.gid) {
     await new Promise<void>((resolve, reject) => {
       fs.fchown(fd, Number(stats.uid), Number(stats.gid), (error) => (error ? reject(error) : resolve()));

@@ -30,7 +30,7 @@ export const file = defineEndpoint<FileConfig>({
   retainedLog,
   input: {
     capabilities: (config) => ({
-      // What a subscription has not settled when the process dies, and what a pipe has given away, is not read again.
+      // After a crash, neither a subscription nor a pipe can redeliver unsettled records.
       redelivery: modeOf(config) !== "subscribe" && !isStdin(config.path) ? "durable" : "in-process",
       orderedCommit: true,
       replies: false,

@@ -1,8 +1,8 @@
 import type { OpenContext } from "@mqb/core/plugin";
 
-/** Keeps a file's appenders and whoever rewrites it apart, within one bridge. */
+/** Mutual exclusion between appending to a file and rewriting it, within one bridge. */
 export class PathLock {
-  /** Raised when another file has taken the name, so that appenders open it anew. */
+  /** Incremented when the file is replaced, so that appenders reopen it. */
   version = 0;
   private last: Promise<unknown> = Promise.resolve();
 

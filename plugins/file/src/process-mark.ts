@@ -1,9 +1,9 @@
 import { readFileSync } from "node:fs";
 
-/** A process, told apart from a later one with the same pid. */
+/** Identifies a process despite pid reuse. */
 export interface ProcessMark {
   readonly pid: number;
-  /** When it began, in Unix milliseconds. */
+  /** Start time in Unix milliseconds. */
   readonly began: number;
 }
 
@@ -11,7 +11,7 @@ export function thisProcess(): ProcessMark {
   return { pid: process.pid, began: Math.round(performance.timeOrigin) };
 }
 
-/** Whether the process runs still. One whose pid cannot be seen from here, in another container, counts as gone. */
+/** Whether the process is still running. A process in another pid namespace counts as exited. */
 export function isAlive({ pid, began }: ProcessMark): boolean {
   const own = thisProcess();
   if (pid === own.pid) return began === own.began;
@@ -23,11 +23,11 @@ export function isAlive({ pid, began }: ProcessMark): boolean {
   }
 }
 
-/** It was killed, and nobody has asked for its end yet: in a container whose first process never does, it stays for ever. */
+/** A killed process remains a zombie indefinitely in a container whose init process does not reap it. */
 function isZombie(pid: number): boolean {
   try {
     const fields = readFileSync(`/proc/${pid}/stat`, "latin1");
-    // Behind the name in brackets, which may hold blanks.
+    // The state follows the parenthesized name, which may contain spaces.
     return /^[ZX]/.test(fields.slice(fields.lastIndexOf(")") + 2));
   } catch {
     return false;

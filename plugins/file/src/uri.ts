@@ -23,7 +23,7 @@ export const fileScheme: SchemeDefinition = {
   uri(config) {
     const { path, compression } = config as { readonly path?: unknown; readonly compression?: unknown };
     if (typeof path !== "string") return undefined;
-    // The name would set a codec that the configuration does not have.
+    // The extension would otherwise imply a codec that is not configured.
     const isPlain = compression === undefined && codecOfPath(path) !== undefined;
     const body = path.replace(/[%?#]/g, encodeURIComponent);
     return {
@@ -45,11 +45,11 @@ function pathOf(uri: EndpointUri): string {
     const slash = body.indexOf("/", 2);
     const host = slash < 0 ? body.slice(2) : body.slice(2, slash);
     if (host !== "" && host !== "localhost" && host !== ".") {
-      // A user and a password may stand before the host, with any character in them.
+      // Omit credentials before the host, which may contain any character.
       throw fileErrors.REMOTE_HOST({ host: /^[^/:]*/.exec(body.slice(Math.max(1, body.lastIndexOf("@")) + 1))![0] });
     }
     if (slash < 0) throw fileErrors.NO_PATH({ uri: `file:${body}` });
-    // `file://./name` is a relative path, as the original takes it.
+    // As in mq-bridge, `file://./name` is a relative path.
     body = host === "." ? `.${body.slice(slash)}` : body.slice(slash);
   }
   const path = decode(body);

@@ -23,18 +23,18 @@ const ruleSchema = z.union([
   z.strictObject({
     path: z
       .string({ error: PATH })
-      .meta({ description: "Where the value is: `field`, `a.b`, `items[0]`; `$.` may stand before it" }),
-    default: z.unknown().optional().meta({ description: "The value when the field is absent; a null is not absent" }),
+      .meta({ description: "The source field: `field`, `a.b` or `items[0]`, optionally prefixed with `$.`" }),
+    default: z.unknown().optional().meta({ description: "The value for a missing field. A null value is not missing" }),
     required: z
       .boolean()
       .nullish()
-      .meta({ default: false, description: "A message without the field is in error, unless there is a default" }),
+      .meta({ default: false, description: "Fail a message that lacks the field, unless there is a default" }),
   }),
 ]);
 
 const schemaSchema = z.record(z.string(), z.unknown(), { error: "expected an object" });
 
-/** What a user writes under `transform:`. Types, checks, defaults, the JSON Schema and the reference come from it. */
+/** The options of the `transform` middleware. */
 export const transformSchema = z
   .strictObject({
     mapping: z
@@ -42,7 +42,7 @@ export const transformSchema = z
       .nullish()
       .meta({
         description:
-          "Builds a new document: for each of its fields (dots nest) the path of a field of the payload, or a rule. Runs first.",
+          "Builds a new document. Maps each output field (dots create nested objects) to a payload path or a rule. Runs first.",
         examples: [{ firstName: "$.first_name", "address.city": { path: "$.city", default: "unknown" } }],
       }),
     expression: z
@@ -51,12 +51,12 @@ export const transformSchema = z
       .nullish()
       .meta({
         description:
-          "An expression that computes the new document; runs on what the mapping built. Needs @mqb/expression.",
+          "An expression that computes the new document from the mapping's result. Requires @mqb/expression.",
         examples: ["{ fullName: first + ' ' + last, source: meta.source }"],
       }),
     schema: schemaSchema.nullish().meta({
       description:
-        "A JSON Schema that the document is made to fit. Looks at `type`, `properties`, `required`, `default`, `items`, `nullable`, `enum`, `contentMediaType` and `contentSchema`. Runs last.",
+        "A JSON Schema that the document is coerced to and validated against. Supports `type`, `properties`, `required`, `default`, `items`, `nullable`, `enum`, `contentMediaType` and `contentSchema`. Runs last.",
       examples: [{ type: "object", properties: { id: { type: "integer" } }, required: ["id"] }],
       "x-mqb-text-hint": "write the schema itself, or name a file that holds it with schema_file",
     }),
@@ -65,16 +65,16 @@ export const transformSchema = z
       .min(1, { error: "expected a path" })
       .nullish()
       .meta({
-        description: "A file with that schema instead; read once at the start",
+        description: "A file that contains the schema; read once at startup",
         examples: ["schemas/user.json"],
       }),
     coerce: flag(true, 'Convert values without loss to the type that the schema asks for: `"7"` to `7`, `7` to `"7"`'),
-    apply_defaults: flag(true, "Put in the schema's defaults for fields that are absent or null"),
-    coerce_empty_as_null: flag(false, "Read an empty string as null wherever the schema looks"),
+    apply_defaults: flag(true, "Apply the schema's defaults to missing or null fields"),
+    coerce_empty_as_null: flag(false, "Treat an empty string as null in the fields that the schema describes"),
     on_error: z.enum(["reject", "pass_through"]).nullish().meta({
       default: "reject",
       description:
-        "A message that cannot be transformed: `reject` fails it on an output (a dlq takes it) and drops it on an input; `pass_through` hands it on as it is, with the reason in the metadata key `mqb.transform_error`",
+        "Action for a message that cannot be transformed: `reject` fails it on an output (so that a dlq receives it) and drops it on an input; `pass_through` forwards it unchanged, with the reason in the metadata key `mqb.transform_error`",
     }),
   })
   .meta({
@@ -83,9 +83,9 @@ export const transformSchema = z
   });
 
 export type TransformSettings = z.output<typeof transformSchema>;
-/** A mapping rule as written. */
+/** A mapping rule. */
 export type MappingRule = z.output<typeof ruleSchema>;
-/** A transform as written. */
+/** The options before defaults are applied. */
 export type TransformConfig = z.input<typeof transformSchema>;
 
 declare module "@mqb/core/plugin" {

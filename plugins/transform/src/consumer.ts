@@ -5,7 +5,7 @@ import { failureText, type Transformer } from "./transformer.ts";
 
 export type TransformContext = Pick<MiddlewareContext<unknown>, "accounting" | "log" | "route">;
 
-/** Around a consumer: what is rejected is taken out of the batch and acked at the source. */
+/** Transforms received messages. Rejected messages are removed from the batch and acked. */
 export function transformReceived(inner: Consumer, transformer: Transformer, context: TransformContext): Consumer {
   return {
     close: () => inner.close(),

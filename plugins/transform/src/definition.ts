@@ -29,7 +29,7 @@ export const transform = defineMiddleware({
   check,
 });
 
-/** Undefined when nothing is to be done: the payload is not even looked at then. */
+/** Returns undefined if no stage is configured, so that payloads are not parsed. */
 async function open(settings: TransformSettings, context: OpenContext): Promise<Transformer | undefined> {
   const { mapping, expression, on_error } = settings;
   const schema = await schemaOf(settings, context);
@@ -52,7 +52,7 @@ async function schemaOf(settings: TransformSettings, context: OpenContext): Prom
   return compiled;
 }
 
-/** Reads the file once for the life of the route: a reconnect does not change what the route does. */
+/** Reads the file once per run, so that a reconnect does not change the schema. */
 async function readSchema(file: string, { baseDir, session }: OpenContext): Promise<JsonValue> {
   const known = session.get("schema") as JsonValue | undefined;
   if (known !== undefined) return known;
@@ -72,31 +72,31 @@ async function readSchema(file: string, { baseDir, session }: OpenContext): Prom
   return schema;
 }
 
-/** Looks at no file: that of the schema may be on another machine. */
+/** Does not read the schema file, which may exist only on the deployment machine. */
 function check(settings: TransformSettings, context: CheckContext): readonly Diagnostic[] {
-  const findings: Diagnostic[] = [];
+  const diagnostics: Diagnostic[] = [];
   const attempt = (path: readonly string[], compile: () => void): void => {
     try {
       compile();
     } catch (error) {
-      findings.push(findingOf(path, error));
+      diagnostics.push(toDiagnostic(path, error));
     }
   };
   const { mapping, expression, schema, schema_file } = settings;
-  if (schema != null && schema_file != null) findings.push(findingOf([], errors.TWO_SCHEMAS({})));
+  if (schema != null && schema_file != null) diagnostics.push(toDiagnostic([], errors.TWO_SCHEMAS({})));
   for (const [key, rule] of Object.entries(mapping ?? {})) attempt(["mapping", key], () => checkRule(key, rule));
   if (expression != null) attempt(["expression"], () => context.expressions().evaluator(expression));
   if (schema != null) {
     attempt(["schema"], () => {
       const { ignored } = compileSchema(jsonValueOf(schema), optionsOf(settings));
       if (ignored.length === 0) return;
-      findings.push({ ...findingOf(["schema"], errors.SCHEMA_IGNORED({ keywords: ignored })), level: "note" });
+      diagnostics.push({ ...toDiagnostic(["schema"], errors.SCHEMA_IGNORED({ keywords: ignored })), level: "note" });
     });
   }
-  return findings;
+  return diagnostics;
 }
 
-function findingOf(path: readonly string[], error: unknown): Diagnostic {
+function toDiagnostic(path: readonly string[], error: unknown): Diagnostic {
   if (!isMqbError(error)) throw error;
   const { code, message, hint } = error;
   return { level: "error", path, code, message, ...(hint === undefined ? {} : { hint }) };

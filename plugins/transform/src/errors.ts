@@ -2,7 +2,7 @@ import { defineErrors, errorRow } from "@mqb/core/plugin";
 
 type None = Record<string, never>;
 
-/** Every error of this package. Those of messages name fields and types, never a value. */
+/** Errors about messages contain field names and types, but never values. */
 export const errors = defineErrors("MQB_TRANSFORM", {
   FAILED: errorRow<{ path: string; reason: string; text: string }>({
     kind: "permanent",
@@ -59,20 +59,20 @@ export const errors = defineErrors("MQB_TRANSFORM", {
   SCHEMA_DEFAULT: errorRow<{ path: string; reason: string; file?: string | undefined }>({
     kind: "config",
     message: (p) =>
-      `a default of the schema${p.file === undefined ? "" : ` in ${p.file}`} does not fit the schema itself: at ${p.path}, ${p.reason}`,
+      `a default of the schema${p.file === undefined ? "" : ` in ${p.file}`} does not match the schema: at ${p.path}, ${p.reason}`,
   }),
   SCHEMA_IGNORED: errorRow<{ keywords: readonly string[] }>({
     kind: "config",
-    message: (p) => `the schema says more than transform looks at: ${p.keywords.join(", ")} will not be checked`,
+    message: (p) => `the schema has unsupported keywords: ${p.keywords.join(", ")} will not be checked`,
   }),
   SCHEMA_FILE: errorRow<{ file: string }>({
     kind: "config",
     message: (p) => `the schema file ${p.file} cannot be read`,
-    hint: "a relative path begins at the folder that mqb was started in",
+    hint: "a relative path starts at the working directory",
   }),
   SCHEMA_FILE_JSON: errorRow<{ file: string }>({
     kind: "config",
-    message: (p) => `the schema file ${p.file} does not hold JSON`,
+    message: (p) => `the schema file ${p.file} does not contain valid JSON`,
   }),
   MAPPING_KEY: errorRow<{ key: string }>({
     kind: "config",

@@ -18,25 +18,25 @@ export class ExpressionStage {
   failure: Failure | undefined;
   private batch: MessageBatch = batchOf([]);
   private readonly evaluator: Evaluator;
-  /** For expressions that read only metadata: the payload has to be an object for them too, and nobody else looks. */
-  private readonly looks: FieldFinder | undefined;
+  /** Checks that the payload is an object, for expressions that read only metadata. */
+  private readonly rootFinder: FieldFinder | undefined;
 
-  /** Throws what the compiler throws. */
+  /** @throws If the expression does not compile. */
   constructor(source: string, compiler: ExpressionCompiler) {
     this.evaluator = compiler.evaluator(source);
-    this.looks = refusesNoObject(this.evaluator) ? undefined : compileFields([]);
+    this.rootFinder = refusesNoObject(this.evaluator) ? undefined : compileFields([]);
   }
 
-  /** Turns to a batch, for `write`. */
+  /** Selects the batch for `write`. */
   begin(batch: MessageBatch): void {
     this.batch = batch;
-    if (!this.looks) this.evaluator.begin?.(batch);
+    if (!this.rootFinder) this.evaluator.begin?.(batch);
   }
 
-  /** Appends the new document of a message of the batch; false when there is none. Undefined: use `apply`. */
+  /** Appends a message's new document. Returns false on failure, or undefined if `apply` must be used. */
   write(index: number, out: ByteSink): boolean | undefined {
-    const { evaluator, looks } = this;
-    if (looks || !evaluator.write) return undefined;
+    const { evaluator, rootFinder } = this;
+    if (rootFinder || !evaluator.write) return undefined;
     try {
       evaluator.write(index, out);
       return true;
@@ -46,12 +46,12 @@ export class ExpressionStage {
     }
   }
 
-  /** The new document; undefined when there is none, and `failure` says why. */
+  /** Returns the new document, or undefined and sets `failure`. */
   apply(message: Message): Uint8Array | undefined {
     const { payload } = message;
-    if (this.looks) {
-      this.looks.find(payload, 0, payload.length);
-      if (this.looks.root !== FieldKind.object) return this.fail(payload, NO_OBJECT);
+    if (this.rootFinder) {
+      this.rootFinder.find(payload, 0, payload.length);
+      if (this.rootFinder.root !== FieldKind.object) return this.fail(payload, NO_OBJECT);
     }
     try {
       return this.evaluator.evaluate(message);

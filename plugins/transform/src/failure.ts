@@ -1,10 +1,10 @@
 import { isMqbError } from "@mqb/core/plugin";
 import { parseJson } from "@mqb/json";
 
-/** What went wrong, as `mqb.transform_error` and the dead letters spell it. */
+/** The failure reason, as it appears in `mqb.transform_error` and dead letters. */
 export type Reason = "coercion" | "enum" | "type_mismatch" | "missing_required" | "content" | "parse" | "expression";
 
-/** Why one message cannot be transformed. Holds no value of it. */
+/** Why a message cannot be transformed. Contains no payload values. */
 export interface Failure {
   readonly path: string;
   readonly reason: Reason;
@@ -13,7 +13,7 @@ export interface Failure {
 
 const DEPTH = 1024;
 
-/** Why these bytes are not JSON; undefined when they are. For failures only: makes a tree. */
+/** Returns the JSON syntax error, if any. Builds a tree, so use it only after a failure. */
 export function whyNotJson(bytes: Uint8Array): string | undefined {
   try {
     parseJson(bytes, { maxDepth: DEPTH });
@@ -23,7 +23,7 @@ export function whyNotJson(bytes: Uint8Array): string | undefined {
   }
 }
 
-/** The failure of a payload that is not JSON; undefined when it is. */
+/** Returns the failure for an invalid payload, or undefined for valid JSON. */
 export function parseFailure(payload: Uint8Array): Failure | undefined {
   const why = whyNotJson(payload);
   return why === undefined ? undefined : { path: "$", reason: "parse", text: `payload is not valid JSON: ${why}` };

@@ -1,6 +1,6 @@
 import { JsonNumber, type JsonValue } from "@mqb/json";
 
-/** A value of a configuration as JSON; what JSON does not have (a function, undefined) is null. */
+/** Converts a configuration value to JSON. Functions and undefined become null. */
 export function jsonValueOf(value: unknown): JsonValue {
   if (typeof value === "string" || typeof value === "boolean") return value;
   if (typeof value === "bigint" || (typeof value === "number" && Number.isFinite(value))) return JsonNumber.of(value);

@@ -20,21 +20,21 @@ import { Output } from "./output.ts";
 interface Rule {
   readonly key: string;
   readonly parts: readonly string[];
-  /** As written. */
+  /** The path as configured. */
   readonly path: string;
   readonly default: Buffer | undefined;
   readonly required: boolean;
 }
 
-/** A field of the new document, with its rule or with the fields inside it, or with both. */
-interface Place {
+/** An output field with a rule, child fields, or both. */
+interface OutputField {
   readonly name: string;
   /** `"name":`, and the same after a brace and after a comma. */
   readonly first: Buffer;
   readonly opening: Buffer;
   readonly next: Buffer;
   rule: number;
-  readonly inside: Place[];
+  readonly inside: OutputField[];
 }
 
 const OPEN = 0x7b;
@@ -42,7 +42,7 @@ const CLOSE = 0x7d;
 const NO_RULE = -1;
 const KINDS = ["", "null", "boolean", "boolean", "number", "string", "object", "array"];
 
-/** Compiles a mapping. Throws a `config` error for the first rule that cannot be used. */
+/** @throws A `config` error for the first invalid rule. */
 export function compileMapping(mapping: Readonly<Record<string, MappingRule>>): Mapping {
   return new Mapping(Object.entries(mapping).map(([key, rule]) => compileRule(key, rule)));
 }
@@ -52,31 +52,31 @@ export function checkRule(key: string, rule: MappingRule): void {
   compileRule(key, rule);
 }
 
-/** Builds documents out of fields of payloads. Values are copied byte for byte; no tree is made. */
+/** Builds documents from payload fields. Values are copied as bytes, without building a tree. */
 export class Mapping {
   failure: Failure | undefined;
   private readonly rules: readonly Rule[];
   private readonly obliged: readonly number[];
   private readonly found: BatchFields;
-  private readonly places: readonly Place[];
-  /** No field of the new document has fields set inside it. */
+  private readonly outputFields: readonly OutputField[];
+  /** Whether no output field has children. */
   private readonly isFlat: boolean;
   private readonly scratch = new Output(0);
 
   constructor(rules: readonly (Rule & { readonly steps: ReturnType<typeof parsePath> })[]) {
     this.rules = rules;
     this.found = compileBatchFields(rules.map(({ steps }) => steps));
-    this.places = placesOf(rules);
-    this.isFlat = this.places.every(({ inside }) => inside.length === 0);
+    this.outputFields = buildOutputFields(rules);
+    this.isFlat = this.outputFields.every(({ inside }) => inside.length === 0);
     this.obliged = [...rules.keys()].filter((index) => rules[index]!.required && rules[index]!.default === undefined);
   }
 
-  /** Turns to a batch, before its messages. */
+  /** Selects the batch for `apply`. */
   begin(batch: MessageBatch): void {
     this.found.begin(batch);
   }
 
-  /** Appends the new document of a message. False when it cannot; `failure` says why then. */
+  /** Appends a message's new document. On failure, returns false and sets `failure`. */
   apply(batch: MessageBatch, index: number, out: ByteSink): boolean {
     const { found } = this;
     if (found.root(index) === FieldKind.absent) {
@@ -91,17 +91,17 @@ export class Mapping {
     if (this.isFlat) return this.flat(out);
     const { scratch } = this;
     scratch.length = 0;
-    if (!this.object(this.places, "$", scratch)) return false;
+    if (!this.object(this.outputFields, "$", scratch)) return false;
     out.copy(scratch.bytes, 0, scratch.length);
     return true;
   }
 
   private flat(out: ByteSink): boolean {
-    const { places, found, rules } = this;
+    const { outputFields, found, rules } = this;
     const { bytes, base, kinds, starts, ends } = found;
     let count = 0;
-    for (let i = 0; i < places.length; i++) {
-      const { rule, opening, next } = places[i]!;
+    for (let i = 0; i < outputFields.length; i++) {
+      const { rule, opening, next } = outputFields[i]!;
       const at = base + rule;
       const isThere = kinds[at] !== FieldKind.absent;
       const fallback = isThere ? undefined : rules[rule]!.default;
@@ -115,37 +115,37 @@ export class Mapping {
     return true;
   }
 
-  private object(places: readonly Place[], path: string, out: Output): boolean {
+  private object(outputFields: readonly OutputField[], path: string, out: Output): boolean {
     out.byte(OPEN);
     let count = 0;
-    for (let i = 0; i < places.length; i++) {
-      const place = places[i]!;
-      if (!this.has(place)) continue;
-      out.put(count++ === 0 ? place.first : place.next);
-      if (!this.value(place, path, out)) return false;
+    for (let i = 0; i < outputFields.length; i++) {
+      const outputField = outputFields[i]!;
+      if (!this.has(outputField)) continue;
+      out.put(count++ === 0 ? outputField.first : outputField.next);
+      if (!this.value(outputField, path, out)) return false;
     }
     out.byte(CLOSE);
     return true;
   }
 
-  private has(place: Place): boolean {
-    if (this.hasOwn(place)) return true;
-    for (let i = 0; i < place.inside.length; i++) if (this.has(place.inside[i]!)) return true;
+  private has(outputField: OutputField): boolean {
+    if (this.hasOwn(outputField)) return true;
+    for (let i = 0; i < outputField.inside.length; i++) if (this.has(outputField.inside[i]!)) return true;
     return false;
   }
 
-  private hasOwn({ rule }: Place): boolean {
+  private hasOwn({ rule }: OutputField): boolean {
     if (rule === NO_RULE) return false;
     return this.kind(rule) !== FieldKind.absent || this.rules[rule]!.default !== undefined;
   }
 
-  private value(place: Place, path: string, out: Output): boolean {
-    if (!this.hasOwn(place)) return this.object(place.inside, path, out);
-    if (place.inside.length === 0 || !place.inside.some((inside) => this.has(inside))) {
-      this.own(place.rule, out);
+  private value(outputField: OutputField, path: string, out: Output): boolean {
+    if (!this.hasOwn(outputField)) return this.object(outputField.inside, path, out);
+    if (outputField.inside.length === 0 || !outputField.inside.some((inside) => this.has(inside))) {
+      this.own(outputField.rule, out);
       return true;
     }
-    return this.extended(place, `${path}${keySegment(place.name)}`, out);
+    return this.extended(outputField, `${path}${keySegment(outputField.name)}`, out);
   }
 
   private own(rule: number, out: Output): void {
@@ -158,19 +158,19 @@ export class Mapping {
     return this.found.kinds[this.found.base + rule]!;
   }
 
-  /** A field that is copied and has fields set inside it. Rare, so not made to be fast. */
-  private extended(place: Place, path: string, out: Output): boolean {
+  /** Slow path for a copied field that also has mapped children. */
+  private extended(outputField: OutputField, path: string, out: Output): boolean {
     const mark = out.length;
-    this.own(place.rule, out);
+    this.own(outputField.rule, out);
     const copied = out.since(mark);
     if (copied[0] !== OPEN) {
-      const child = place.inside.find((inside) => this.has(inside))!;
+      const child = outputField.inside.find((inside) => this.has(inside))!;
       const text = `cannot set '${child.name}': parent is a ${kindName(copied)}`;
       this.failure = { path: path + keySegment(child.name), reason: "type_mismatch", text };
       return false;
     }
     const edits: FieldEdit[] = [];
-    for (const inside of place.inside) {
+    for (const inside of outputField.inside) {
       if (!this.has(inside)) continue;
       const from = out.length;
       if (!this.value(inside, path, out)) return false;
@@ -198,29 +198,29 @@ function compileRule(key: string, written: MappingRule): Rule & { readonly steps
   return { key, parts, path: rule.path, steps, default: fallback, required };
 }
 
-function placesOf(rules: readonly Rule[]): Place[] {
-  const roots: Place[] = [];
+function buildOutputFields(rules: readonly Rule[]): OutputField[] {
+  const roots: OutputField[] = [];
   for (const [index, { parts }] of rules.entries()) {
     let level = roots;
-    let place: Place | undefined;
+    let outputField: OutputField | undefined;
     for (const name of parts) {
-      place = level.find((one) => one.name === name);
-      if (!place) level.push((place = newPlace(name)));
-      level = place.inside;
+      outputField = level.find((one) => one.name === name);
+      if (!outputField) level.push((outputField = createOutputField(name)));
+      level = outputField.inside;
     }
-    place!.rule = index;
+    outputField!.rule = index;
   }
-  sortPlaces(roots);
+  sortOutputFields(roots);
   return roots;
 }
 
-/** By the bytes of the names, as the original writes them. */
-function sortPlaces(places: Place[]): void {
-  places.sort((a, b) => Buffer.compare(Buffer.from(a.name), Buffer.from(b.name)));
-  for (const { inside } of places) sortPlaces(inside);
+/** Sorts by the bytes of the names, as mq-bridge does. */
+function sortOutputFields(outputFields: OutputField[]): void {
+  outputFields.sort((a, b) => Buffer.compare(Buffer.from(a.name), Buffer.from(b.name)));
+  for (const { inside } of outputFields) sortOutputFields(inside);
 }
 
-function newPlace(name: string): Place {
+function createOutputField(name: string): OutputField {
   const first = Buffer.from(`${JSON.stringify(name)}:`);
   const [opening, next] = [Buffer.from(`{${first}`), Buffer.from(`,${first}`)];
   return { name, first, opening, next, rule: NO_RULE, inside: [] };

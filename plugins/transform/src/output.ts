@@ -1,16 +1,16 @@
 import type { ByteSink } from "@mqb/core/plugin";
 
-/** Above this the system copies faster than a loop of words. */
+/** Above this size, a native copy is faster than a loop. */
 const SHORT = 256;
 const WORD = 4;
 const LEAST = 1024;
 
-/** Bytes that are written one after another into a buffer that grows. */
+/** A growable byte buffer. */
 export class Output implements ByteSink {
   length = 0;
   #bytes: Buffer;
   #view: DataView;
-  /** What was copied from last, which is mostly what is copied from next. */
+  /** The last copy source, cached because it usually repeats. */
   #source: Uint8Array | undefined;
   #sourceView: DataView;
 
@@ -20,7 +20,7 @@ export class Output implements ByteSink {
     this.#sourceView = this.#view;
   }
 
-  /** What was written; valid until the next write. */
+  /** The written bytes; valid until the next write. */
   get bytes(): Buffer {
     return this.#bytes;
   }
@@ -61,12 +61,12 @@ export class Output implements ByteSink {
     for (let i = 0; i < text.length; i++) this.#bytes[this.length++] = text.charCodeAt(i);
   }
 
-  /** What was written since `from`, as a copy that nothing writes over. */
+  /** Returns a copy of the bytes written since `from`. */
   since(from: number): Buffer {
     return Buffer.from(this.#bytes.subarray(from, this.length));
   }
 
-  /** Words at a time, which is several times as fast as bytes. */
+  /** Copying words is several times faster than copying bytes. */
   #copyWords(source: DataView, from: number, to: number): void {
     const size = to - from;
     if (this.length + size + WORD > this.#bytes.length) this.#grow(size + WORD);
@@ -77,7 +77,7 @@ export class Output implements ByteSink {
       return;
     }
     const into = this.#view;
-    // The last word may reach beyond; what it writes there is written over.
+    // The last word may overrun the range; later writes overwrite the excess.
     const whole = Math.min(to, source.byteLength - WORD + 1);
     let i = from;
     for (; i < whole; i += WORD, at += WORD) into.setUint32(at, source.getUint32(i, true), true);

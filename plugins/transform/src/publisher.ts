@@ -11,15 +11,15 @@ import type {} from "@mqb/core/unstable";
 import { errors } from "./errors.ts";
 import type { Transformed, Transformer } from "./transformer.ts";
 
-/** What is made of a batch, or why nothing can be. */
+/** The result of transforming a batch, or the error. */
 interface Prepared {
   readonly transformed?: Transformed;
   readonly error?: unknown;
 }
 
-/** Around a publisher: what is rejected fails permanently at its position, so that a `dlq` takes it. */
+/** Transforms messages before sending. Rejected messages fail permanently, so that a `dlq` receives them. */
 export function transformSent(inner: Publisher, transformer: Transformer, below: OutputCapabilities): Publisher {
-  /** Batches that wait for their turn. */
+  /** Results for prepared batches that are not sent yet. */
   const ahead = new WeakMap<MessageBatch, Prepared>();
   return {
     unsafePrepareSend(batch) {
@@ -32,7 +32,7 @@ export function transformSent(inner: Publisher, transformer: Transformer, below:
     ...(inner.status ? { status: () => inner.status!() } : {}),
     async send(given, signal) {
       const { transformed, error } = ahead.get(given) ?? prepared(transformer, given);
-      // Sent once more, it is transformed once more: its memory is used again by then.
+      // A retry transforms the batch again, because the result's buffer is recycled.
       ahead.delete(given);
       if (!transformed) throw error;
       const { batch, kept, rejected, release } = transformed;

@@ -8,7 +8,7 @@ import type { Mapping } from "./mapping.ts";
 import { Output } from "./output.ts";
 import type { SchemaStage } from "./schema/stage.ts";
 
-/** What a transform does, in this order. */
+/** The stages of a transform, in order. */
 export interface Stages {
   readonly mapping?: Mapping | undefined;
   readonly expression?: ExpressionStage | undefined;
@@ -17,11 +17,11 @@ export interface Stages {
 
 export interface Transformed {
   readonly batch: MessageBatch;
-  /** The positions that `batch` holds; undefined = all. */
+  /** The original indices of the messages in `batch`; undefined if all are present. */
   readonly kept: Uint32Array | undefined;
-  /** Those that it does not hold, in ascending order. */
+  /** The rejected messages, in index order. */
   readonly rejected: readonly Rejected[];
-  /** Nobody looks at `batch` any more: its memory may be written over. */
+  /** Recycles the memory of `batch`, which must no longer be referenced. */
   release(): void;
 }
 
@@ -32,21 +32,21 @@ export interface Rejected {
 
 const ERROR_KEY = "mqb.transform_error";
 const LINE_BREAK = 10;
-/** As many buffers as batches are on their way at once, and none of those of a batch that was larger than others. */
-const MOST_SPARE = 4;
-const LARGEST_SPARE = 16 * 1024 * 1024;
+/** The pool holds one buffer per batch in flight, and no oversized buffers. */
+const POOL_SIZE = 4;
+const MAX_POOLED_BYTES = 16 * 1024 * 1024;
 const ROOM = 1.05;
 const LEAST = 1024;
 const NONE = Buffer.alloc(0);
 
-/** Transforms batches: one slab out of one batch, no message made unless an expression asks for it. */
+/** Transforms each batch into one slab. Message objects are created only if an expression needs them. */
 export class Transformer {
   private readonly stages: Stages;
   private readonly passThrough: boolean;
   private readonly scratch = new Output(0);
   private readonly pieces = new Pieces();
-  /** What later batches are written to. */
-  private readonly spare: ArrayBufferLike[] = [];
+  /** Recycled output buffers. */
+  private readonly pool: ArrayBufferLike[] = [];
   private failure: Failure | undefined;
 
   constructor(stages: Stages, onError: "reject" | "pass_through") {
@@ -98,15 +98,15 @@ export class Transformer {
     const memory = written.bytes.buffer;
     const release = (): void => {
       poisonRecycled(new Uint8Array(memory));
-      if (this.spare.length < MOST_SPARE && memory.byteLength <= LARGEST_SPARE) this.spare.push(memory);
+      if (this.pool.length < POOL_SIZE && memory.byteLength <= MAX_POOLED_BYTES) this.pool.push(memory);
     };
     return { batch: slabBatch(written, fieldsOf(batch, kept, reasons), batch.shared), kept, rejected, release };
   }
 
   private readonly allocate = (size: number): Buffer => {
-    const memory = this.spare.pop();
+    const memory = this.pool.pop();
     if (memory && memory.byteLength >= size) return Buffer.from(memory, 0, size);
-    // Somewhat more, so that the next batch, which is of about the same size, fits.
+    // Over-allocate, so that the next batch of similar size fits.
     return Buffer.allocUnsafeSlow(Math.ceil(size * ROOM) + LEAST).subarray(0, size);
   };
 
@@ -157,13 +157,13 @@ export function failureText({ path, reason, text }: Failure): string {
   return `transform failed at ${path} [${reason}]: ${text}`;
 }
 
-/** Nothing that a stage writes holds a line break, unless the payload held it. */
+/** A stage only writes a line break if the payload contained one. */
 function endsInLineBreaks(slab: Slab | undefined): boolean {
   const { terminator = NONE } = slab ?? {};
   return terminator.length === 1 && terminator[0] === LINE_BREAK;
 }
 
-/** Whether all payloads are UTF-8, looked at in one piece. */
+/** Whether all payloads are valid UTF-8, checked in one call. */
 function isReadable({ bytes, starts, ends }: Slab): boolean {
   if (starts.length === 0) return true;
   let first = starts[0]!;

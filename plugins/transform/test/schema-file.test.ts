@@ -51,7 +51,7 @@ describe("schema_file", () => {
     await writeFile(dir.file("notes.txt"), "some text");
     const error = await failureOf({ schema_file: "notes.txt" }, dir.path);
     expect(error).toMatchObject({ code: "MQB_TRANSFORM_SCHEMA_FILE_JSON", kind: "config" });
-    expect(error).toMatchObject({ message: expect.stringContaining("notes.txt does not hold JSON") });
+    expect(error).toMatchObject({ message: expect.stringContaining("notes.txt does not contain valid JSON") });
     expect(error).toMatchObject({ cause: { message: expect.stringContaining("at byte 0") } });
   });
 });

@@ -4,24 +4,24 @@ import { type EndpointFactory, type EndpointOptions, endpointOf } from "./endpoi
 import { type MiddlewareFactory, type MiddlewareOptions, middlewareOf } from "./middleware.ts";
 
 /**
- * A registry that takes endpoints and middlewares made of functions, beside those of plugins. They are used by their name, as
- * `{ shelf: config }` or `{ custom: { name: "shelf", config } }`; an endpoint also as a URI, whose scheme is its name. Routes
- * that were made before see nothing of a change.
+ * A registry that also accepts endpoints and middlewares defined by functions. They are referenced by name, as `{
+ * shelf: config }` or `{ custom: { name: "shelf", config } }`; an endpoint's name is also a URI scheme. Changes do not
+ * affect existing routes.
  */
 export interface CodeRegistry extends Registry {
-  /** Throws a TypeError when the factory is no function, a `config` error when the name is taken; the first one stays. */
+  /** @throws A TypeError if the factory is not a function, or a `config` error if the name is already registered. */
   registerEndpoint<Config = unknown>(name: string, factory: EndpointFactory<Config>, options?: EndpointOptions): void;
   registerMiddleware<Config = unknown>(
     name: string,
     factory: MiddlewareFactory<Config>,
     options?: MiddlewareOptions,
   ): void;
-  /** Returns whether there was one that was registered by `registerEndpoint`. */
+  /** Removes an endpoint added by `registerEndpoint`. Returns whether it existed. */
   unregisterEndpoint(name: string): boolean;
   unregisterMiddleware(name: string): boolean;
 }
 
-/** As `createRegistry` of `@mqb/core`. */
+/** Takes the same arguments as `createRegistry` in `@mqb/core`. */
 export function createCodeRegistry(plugins: readonly unknown[] = [], options: RegistryOptions = {}): CodeRegistry {
   const endpoints = new Map<string, Plugin>();
   const middlewares = new Map<string, Plugin>();
@@ -56,7 +56,7 @@ export function createCodeRegistry(plugins: readonly unknown[] = [], options: Re
     registerEndpoint(name, factory, made) {
       mustBeFunction("registerEndpoint", name, factory);
       const definition = endpointOf(name, factory as EndpointFactory, made);
-      // Names that no URI can begin with are only known by their key.
+      // A name that is not a valid URI scheme is only usable as a configuration key.
       const schemes = /^[a-z][a-z0-9+.-]*$/.test(name) ? { [name]: schemeOf(name) } : {};
       add(endpoints, name, pluginOf("registerEndpoint", name, { endpoints: { [name]: definition }, schemes }));
     },

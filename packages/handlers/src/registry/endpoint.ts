@@ -24,21 +24,20 @@ import { errors } from "../errors.ts";
 import { ANY_CONFIG, type FactoryContext, factoryContext } from "./factory.ts";
 
 /**
- * An endpoint made of functions. A source has `receiveBatch`, a sink `sendBatch`. A throw with a boolean `retryable` member is
- * retryable or permanent by it; any other makes the route reconnect (a source) or is retryable (a sink).
+ * An endpoint defined by functions. A source implements `receiveBatch`, a sink `sendBatch`. A thrown error with a
+ * boolean `retryable` property is classified by it; any other error causes a reconnect (source) or a retry (sink).
  */
 export interface CodeEndpoint {
   /**
-   * The next messages, at most `max`. Nothing or an empty list = nothing for now, which a drain takes for the end; throwing
-   * an `EndOfStream` = the source is finished. When `signal` aborts (the route stops or closes
-   * it) it should resolve soon. Never called twice at a time.
+   * Returns up to `max` messages. An empty result means that the source is idle, which ends a drain; throw
+   * `EndOfStream` to end the source. Should resolve promptly when `signal` aborts. Never called concurrently.
    */
   receiveBatch?(max: number, signal: AbortSignal): MaybePromise<Iterable<Body> | null | undefined>;
-  /** Settles a batch: one word per message of it. Called once for each that had any, in their order. */
+  /** Settles a batch with one disposition per message. Called once per non-empty batch, in order. */
   commit?(dispositions: readonly ("ack" | "nack")[], messages: readonly Message[]): MaybePromise<void>;
   /**
-   * Takes messages. Returns nothing when all are accepted, else a list with an entry per message: nothing (accepted), a
-   * `Message` (the answer to it), or an `Error` (it has failed). A throw fails all of them.
+   * Sends messages. Returns nothing if all are accepted, otherwise one entry per message: nothing (accepted), a
+   * `Message` (the reply) or an `Error` (failed). Throwing fails all messages.
    */
   sendBatch?(
     messages: readonly Message[],
@@ -47,29 +46,29 @@ export interface CodeEndpoint {
   ): MaybePromise<readonly SendResult[] | null | undefined | void>;
   flush?(): MaybePromise<void>;
   status?(): EndpointStatus;
-  /** Called once, also when the endpoint could not be used for its side. */
+  /** Called once, even if the endpoint does not support the side that it was opened for. */
   close?(): MaybePromise<void>;
 }
 
 export type SendResult = Message | Error | null | undefined;
 
-/** Called at each opening, once per place in a route that names the endpoint. */
+/** Called each time a route opens the endpoint, once per occurrence in the route. */
 export type EndpointFactory<Config = unknown> = (
   route: string,
   config: Config,
   context: FactoryContext,
 ) => MaybePromise<CodeEndpoint>;
 
-/** What the endpoint can do, where that is not what is assumed. */
+/** Overrides the endpoint's default capabilities. */
 export interface EndpointOptions {
   readonly description?: string;
-  /** [acknowledges, commits in order, knows its end; the rest not] */
+  /** Default: acknowledges, commits in order and reports its end. */
   readonly input?: Partial<InputCapabilities>;
-  /** [acknowledges, can answer; the rest not] */
+  /** Default: confirms sends and can reply. */
   readonly output?: Partial<OutputCapabilities>;
 }
 
-/** Thrown by `receiveBatch`: the source is finished permanently. */
+/** Throw from `receiveBatch` to end the source permanently. */
 export class EndOfStream extends MqbError {
   constructor() {
     const { code, kind, message } = errors.END_OF_STREAM({});
@@ -98,7 +97,7 @@ export function endpointOf(name: string, factory: EndpointFactory, options: Endp
     return made;
   };
   return defineEndpoint({
-    description: options.description ?? "Made by code of the host",
+    description: options.description ?? "Defined by the host application",
     schema: ANY_CONFIG,
     input: {
       capabilities: () => ({ ...INPUT, ...options.input }),
@@ -116,7 +115,7 @@ export function endpointOf(name: string, factory: EndpointFactory, options: Endp
   });
 }
 
-class CodeEnd {
+class CodeEndpointAdapter {
   protected readonly name: string;
   protected readonly code: CodeEndpoint;
   private closing: Promise<void> | undefined;
@@ -139,7 +138,7 @@ class CodeEnd {
   }
 }
 
-class CodeConsumer extends CodeEnd implements Consumer {
+class CodeConsumer extends CodeEndpointAdapter implements Consumer {
   private waiting: AbortController | undefined;
   private readonly endsWhenEmpty: boolean;
 
@@ -155,12 +154,12 @@ class CodeConsumer extends CodeEnd implements Consumer {
     return {
       batch: batchOf(messages),
       commit: async (dispositions) => {
-        if (messages.length > 0) await this.code.commit?.(wordsOf(messages.length, dispositions), messages);
+        if (messages.length > 0) await this.code.commit?.(dispositionNames(messages.length, dispositions), messages);
       },
     };
   }
 
-  /** Ends a wait first. */
+  /** Aborts a pending receive first. */
   override close(): Promise<void> {
     this.waiting?.abort();
     return super.close();
@@ -181,7 +180,7 @@ class CodeConsumer extends CodeEnd implements Consumer {
   }
 }
 
-/** A text and bytes can be gone through as well, but each is one message and not a list of them. */
+/** Strings and bytes are iterable, but each is one message, not a list. */
 function listOf(given: unknown, endpoint: string): Iterable<unknown> {
   if (given === undefined || given === null) return [];
   if (typeof given === "object" && Symbol.iterator in given && !ArrayBuffer.isView(given))
@@ -189,11 +188,11 @@ function listOf(given: unknown, endpoint: string): Iterable<unknown> {
   throw errors.NO_LIST({ endpoint, what: describe(given) });
 }
 
-function wordsOf(length: number, dispositions: readonly Disposition[] | undefined): ("ack" | "nack")[] {
+function dispositionNames(length: number, dispositions: readonly Disposition[] | undefined): ("ack" | "nack")[] {
   return Array.from({ length }, (_, i) => (dispositions?.[i]?.type === "nack" ? "nack" : "ack"));
 }
 
-class CodePublisher extends CodeEnd implements Publisher {
+class CodePublisher extends CodeEndpointAdapter implements Publisher {
   async send(batch: Iterable<Message>, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
     const messages = [...batch];
     if (messages.length === 0) return undefined;

@@ -1,14 +1,14 @@
 import type { ConfigSchema, Logger, OpenContext, Side } from "@mqb/core/plugin";
 
-/** What a factory gets beside the route's name and the configuration. */
+/** The context passed to a factory, in addition to the route name and configuration. */
 export interface FactoryContext {
-  /** Where in the route it stands, e.g. `output` or `input.middlewares[0].mask`. */
+  /** The configuration path in the route, e.g. `output` or `input.middlewares[0].mask`. */
   readonly path: string;
   readonly side: Side;
   readonly log: Logger;
-  /** Aborted when the start is given up, and after the route's ends were closed. */
+  /** Aborted when startup is canceled, and after the route's endpoints are closed. */
   readonly signal: AbortSignal;
-  /** Relative paths are relative to this folder. */
+  /** The base directory for relative paths. */
   readonly baseDir: string;
   /** The route ends at the first empty batch. */
   readonly draining: boolean;
@@ -18,7 +18,7 @@ export function factoryContext({ path, side, log, signal, baseDir, draining }: O
   return { path, side, log, signal, baseDir, draining };
 }
 
-/** What is made by code reads its configuration itself. */
+/** Factories validate their own configuration. */
 export const ANY_CONFIG: ConfigSchema = {
   "~standard": {
     version: 1,

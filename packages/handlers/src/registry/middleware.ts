@@ -19,30 +19,30 @@ import { errors } from "../errors.ts";
 import { ANY_CONFIG, type FactoryContext, factoryContext } from "./factory.ts";
 
 /**
- * A middleware made of functions. Each gets the messages of a batch and returns a list of the same length: the message or what
- * to put in its place (a payload keeps id and metadata), or `null` to drop it. A dropped message is acknowledged at its source
- * and counts as filtered. A function that is missing lets everything pass.
+ * A middleware defined by functions. Each receives a batch and returns an array of the same length, whose entries are
+ * the message, a replacement (a bare payload inherits id and metadata), or `null` to drop it. Dropped messages are
+ * acknowledged and count as filtered. An omitted function passes all messages through.
  */
 export interface CodeMiddleware {
   onReceive?(messages: readonly Message[]): MaybePromise<readonly (Body | null | undefined)[]>;
   onSend?(messages: readonly Message[]): MaybePromise<readonly (Body | null | undefined)[]>;
-  /** Called once, after the end that it stands before is closed. */
+  /** Called once, after the wrapped endpoint is closed. */
   close?(): MaybePromise<void>;
 }
 
-/** Called at each opening, once per place in a route that names the middleware. */
+/** Called each time a route opens the middleware, once per occurrence in the route. */
 export type MiddlewareFactory<Config = unknown> = (
   route: string,
   config: Config,
   context: FactoryContext,
 ) => MaybePromise<CodeMiddleware>;
 
-/** What the middleware promises, where that is not what is assumed. */
+/** Overrides the middleware's default guarantees. */
 export interface MiddlewareOptions {
   readonly description?: string;
   /**
-   * What `onReceive` gives in the place of a message has the id of that message, whatever id it was made with [false]. Without
-   * it nobody knows whether a message that is read again gets the same id, and no route is `effectively_once` by its ids.
+   * Gives each replacement from `onReceive` the id of the original message. Without this, ids are not known to be
+   * stable across redeliveries, so the route cannot be `effectively_once` by id. Default: false.
    */
   readonly keepIds?: boolean;
 }
@@ -50,7 +50,7 @@ export interface MiddlewareOptions {
 export function middlewareOf(
   name: string,
   factory: MiddlewareFactory,
-  { description = "Made by code of the host", keepIds = false }: MiddlewareOptions = {},
+  { description = "Defined by the host application", keepIds = false }: MiddlewareOptions = {},
 ): MiddlewareDefinition {
   const make = async (config: unknown, context: OpenContext): Promise<CodeMiddleware> => {
     const made = await factory(context.route, config, factoryContext(context));
@@ -63,40 +63,40 @@ export function middlewareOf(
     inputCapabilities: (inner) => (keepIds ? inner : withoutIdentity(inner)),
     async input(inner, config, context) {
       const made = await make(config, context);
-      const sift = sieve(name, "onReceive", made, keepIds);
-      return changedConsumer(inner, sift, closeOnce(inner, made), (count) => {
+      const mapMessages = createMapper(name, "onReceive", made, keepIds);
+      return changedConsumer(inner, mapMessages, closeOnce(inner, made), (count) => {
         context.accounting.settle("filtered", count);
       });
     },
     async output(inner, config, context) {
       const made = await make(config, context);
-      return changedPublisher(inner, sieve(name, "onSend", made, false), closeOnce(inner, made));
+      return changedPublisher(inner, createMapper(name, "onSend", made, false), closeOnce(inner, made));
     },
   });
 }
 
-/** Positions are there as long as the code keeps the metadata, but with other ids they make nothing repeat. */
+/** Positions survive if the code preserves metadata, but with new ids they no longer identify redeliveries. */
 function withoutIdentity(inner: InputCapabilities): InputCapabilities {
   const positions = inner.positions === "none" ? "none" : "transient";
   return { ...inner, stableIds: false, positions };
 }
 
-/** What is left of a batch. */
-interface Sifted {
+/** The messages that remain in a batch. */
+interface MappedBatch {
   readonly messages: readonly Message[];
-  /** Where they stood. */
+  /** Their indices in the original batch. */
   readonly positions: Uint32Array;
 }
 
-type Sieve = (messages: readonly Message[]) => Promise<Sifted>;
+type BatchMapper = (messages: readonly Message[]) => Promise<MappedBatch>;
 
-/** Undefined where there is no function: everything passes. */
-function sieve(
+/** Returns undefined if there is no function, so that all messages pass. */
+function createMapper(
   name: string,
   method: "onReceive" | "onSend",
   made: CodeMiddleware,
   keepIds: boolean,
-): Sieve | undefined {
+): BatchMapper | undefined {
   if (!made[method]) return undefined;
   return async (before) => {
     const after = await made[method]!(before);
@@ -116,7 +116,7 @@ function sieve(
   };
 }
 
-/** Closes the inner end, then what the factory made. */
+/** Closes the inner endpoint, then the middleware. */
 function closeOnce(inner: Consumer | Publisher, made: CodeMiddleware): () => Promise<void> {
   let closing: Promise<void> | undefined;
   const close = async (): Promise<void> => {
@@ -131,7 +131,7 @@ function closeOnce(inner: Consumer | Publisher, made: CodeMiddleware): () => Pro
 
 function changedConsumer(
   inner: Consumer,
-  sift: Sieve | undefined,
+  mapMessages: BatchMapper | undefined,
   close: () => Promise<void>,
   dropped: (count: number) => void,
 ): Consumer {
@@ -139,8 +139,8 @@ function changedConsumer(
     async receive(max, signal): Promise<Delivery> {
       const delivery = await inner.receive(max, signal);
       const { length } = delivery.batch;
-      if (length === 0 || !sift) return delivery;
-      const { messages, positions } = await sift([...delivery.batch]);
+      if (length === 0 || !mapMessages) return delivery;
+      const { messages, positions } = await mapMessages([...delivery.batch]);
       if (messages.length < length) dropped(length - messages.length);
       const batch = batchOf(messages);
       if (messages.length === 0) return { batch, commit: () => delivery.commit() };
@@ -152,12 +152,12 @@ function changedConsumer(
   };
 }
 
-function changedPublisher(inner: Publisher, sift: Sieve | undefined, close: () => Promise<void>): Publisher {
+function changedPublisher(inner: Publisher, mapMessages: BatchMapper | undefined, close: () => Promise<void>): Publisher {
   return {
     async send(batch, signal) {
       const { length } = batch;
-      if (length === 0 || !sift) return inner.send(batch, signal);
-      const { messages, positions } = await sift([...batch]);
+      if (length === 0 || !mapMessages) return inner.send(batch, signal);
+      const { messages, positions } = await mapMessages([...batch]);
       if (messages.length === 0) return new Array(length).fill(FILTERED);
       const sent = await inner.send(batchOf(messages), signal);
       return messages.length === length ? sent : scatter(length, positions, sent, ACCEPTED, FILTERED);

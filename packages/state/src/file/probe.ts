@@ -17,7 +17,7 @@ async function contents(path: string): Promise<ProbeResult> {
     return { check: "exists", ok: true, detail: `${path} holds ${entries.size} entries` };
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === "ENOENT")
-      return { check: "exists", ok: true, detail: `${path} is made by the first write` };
+      return { check: "exists", ok: true, detail: `${path} is created by the first write` };
     return {
       check: "exists",
       ok: false,

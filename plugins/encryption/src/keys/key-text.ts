@@ -8,8 +8,9 @@ const ELSEWHERE = /^\$\{(env|file):([^}]+)\}$/;
 const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
 
 /**
- * The 32 bytes that a key's text stands for: base64, `${env:NAME}` or `${file:path}`. A file may hold the 32 bytes
- * themselves, too. Throws `config` errors that name `field`. Without `baseDir` no file is read: undefined then.
+ * Resolves base64, `${env:NAME}` or `${file:path}` to a 32-byte key. A file may also contain the raw bytes. Without
+ * `baseDir`, returns undefined for a file.
+ * @throws A `config` error that names `field`.
  */
 export function readKey(field: string, text: string, baseDir: string | undefined): Buffer | undefined {
   const [, from, name] = ELSEWHERE.exec(text.trim()) ?? [];

@@ -4,7 +4,7 @@ import { errors } from "../errors.ts";
 import { type CipherName, Key } from "./key.ts";
 import { readKey } from "./key-text.ts";
 
-/** What says which keys there are, the same for payloads and for files. */
+/** Key options shared by payload and file encryption. */
 export interface KeySettings {
   readonly cipher: CipherName;
   readonly key_id: string;
@@ -12,15 +12,18 @@ export interface KeySettings {
   readonly decrypt_keys?: Readonly<Record<string, string>> | null | undefined;
 }
 
-/** The keys of one place: the one that encrypts, and all that decrypt. */
+/** The encryption key and all decryption keys. */
 export interface Keyring {
   readonly cipher: CipherName;
   readonly own: Key;
-  /** Among them `own`. */
+  /** Includes `own`. */
   readonly all: readonly Key[];
 }
 
-/** Reads all keys, also from the environment and from files. Throws `config` errors. Once per opening. */
+/**
+ * Loads all keys, including those from the environment and files. Call once per open.
+ * @throws A `config` error.
+ */
 export function openKeyring(settings: KeySettings, baseDir: string): Keyring {
   const key = (field: string, id: string, text: string): Key =>
     new Key(checkId(field, id), readKey(field, text, baseDir)!);
@@ -31,16 +34,16 @@ export function openKeyring(settings: KeySettings, baseDir: string): Keyring {
   return { cipher: settings.cipher, own, all: [own, ...others] };
 }
 
-/** What is wrong with the keys. Looks at the environment, and at no file: that may be on another machine. */
+/** Validates the keys. Key files are not read, because they may exist only on the deployment machine. */
 export function checkKeys(settings: KeySettings): Diagnostic[] {
-  const findings: Diagnostic[] = [];
+  const diagnostics: Diagnostic[] = [];
   const attempt = (path: readonly string[], run: () => void): void => {
     try {
       run();
     } catch (error) {
       if (!isMqbError(error)) throw error;
       const { code, message, hint } = error;
-      findings.push({ level: "error", path, code, message, ...(hint === undefined ? {} : { hint }) });
+      diagnostics.push({ level: "error", path, code, message, ...(hint === undefined ? {} : { hint }) });
     }
   };
   attempt(["key_id"], () => checkId("key_id", settings.key_id));
@@ -55,10 +58,10 @@ export function checkKeys(settings: KeySettings): Diagnostic[] {
       const bytes = readKey(field, text, undefined);
       if (id !== settings.key_id || !own || !bytes || bytes.equals(own)) return;
       const { code, message, hint } = errors.KEY_SHADOWED({ field, id });
-      findings.push({ level: "warning", path: ["decrypt_keys", id], code, message, ...(hint ? { hint } : {}) });
+      diagnostics.push({ level: "warning", path: ["decrypt_keys", id], code, message, ...(hint ? { hint } : {}) });
     });
   }
-  return findings;
+  return diagnostics;
 }
 
 function checkId(field: string, id: string): string {

@@ -6,23 +6,26 @@ import { negate } from "../number/arithmetic.ts";
 import { readNumberText } from "../number/text.ts";
 import type { Node } from "../syntax/tree.ts";
 
-/** What a test says of a message. `unfit`: it cannot be computed, as a field that it reads has no plain value; `unknown`: ask its closures. */
-export const Verdict = { no: 0, yes: 1, unknown: 2, unfit: 3 } as const;
+/**
+ * The result of a test for one message. `unfit`: a field that it reads is not a scalar; `unknown`: evaluate the
+ * closures instead.
+ */
+export const TestResult = { no: 0, yes: 1, unknown: 2, unfit: 3 } as const;
 
-/** Writes the verdict about each message of the batch; `found` has turned to it. */
+/** Writes the result for each message of the batch selected in `found`. */
 export type BulkTest = (found: BatchFields, batch: MessageBatch, verdicts: Uint8Array) => void;
 
-/** What the compiler knows of names. */
+/** Name resolution provided by the compiler. */
 export interface Names {
-  /** The slot of the payload's field that a node reads; undefined when it reads something else. */
+  /** Returns the slot of the payload field that a node reads, if any. */
   slotOf(node: Node): number | undefined;
-  /** Has the values of a slot read as numbers; their place among those that are. */
+  /** Registers a slot for numeric parsing and returns its index among the numeric slots. */
   numberOf(slot: number): number;
 }
 
 type Binary = Extract<Node, { type: "binary" }>;
 
-/** By comparison: what it says of less, equal and greater. */
+/** The result of each comparison operator for less, equal and greater. */
 const ORDERS: Readonly<Record<string, readonly [number, number, number]>> = {
   "==": [0, 1, 0],
   "!=": [1, 0, 1],
@@ -31,12 +34,12 @@ const ORDERS: Readonly<Record<string, readonly [number, number, number]>> = {
   ">": [0, 0, 1],
   ">=": [0, 1, 1],
 };
-/** The same with the sides changed. */
-const TURNED: Readonly<Record<string, string>> = { "<": ">", "<=": ">=", ">": "<", ">=": "<=" };
+/** The equivalent operator for swapped operands. */
+const SWAPPED: Readonly<Record<string, string>> = { "<": ">", "<=": ">=", ">": "<", ">=": "<=" };
 
 /**
- * Tests of fields against constants, and what joins them, for whole batches and straight from the bytes; undefined for
- * everything else. What it says is what the closures of the same node say.
+ * Compiles comparisons of fields with constants, and their logical combinations, to a test on the bytes of a whole
+ * batch. The results equal those of the closures. Returns undefined for other expressions.
  */
 export function bulkTest(node: Node, names: Names): BulkTest | undefined {
   if (node.type === "name" || node.type === "member") return flag(node, names);
@@ -44,22 +47,22 @@ export function bulkTest(node: Node, names: Names): BulkTest | undefined {
   if (node.type !== "binary") return undefined;
   const { operator, left, right } = node;
   if (operator === "and" || operator === "or")
-    return joined(bulkTest(left, names), bulkTest(right, names), operator === "and" ? Verdict.yes : Verdict.no);
+    return joined(bulkTest(left, names), bulkTest(right, names), operator === "and" ? TestResult.yes : TestResult.no);
   if (operator === "in" || operator === "not in") return membership(node, names);
   if (!ORDERS[operator]) return undefined;
   return textTest(operator, left, right, names) ?? numberTest(node, names);
 }
 
-/** A field that is a boolean itself. */
+/** A field used directly as a boolean. */
 function flag(node: Node, names: Names): BulkTest | undefined {
   const slot = names.slotOf(node);
   if (slot === undefined) return undefined;
   return ({ kinds, width }, { length }, verdicts) => {
     for (let i = 0, at = slot; i < length; i++, at += width) {
       const kind = kinds[at];
-      if (kind === FieldKind.true) verdicts[i] = Verdict.yes;
-      else if (kind === FieldKind.false) verdicts[i] = Verdict.no;
-      else verdicts[i] = kind === FieldKind.number || kind === FieldKind.string ? Verdict.unknown : Verdict.unfit;
+      if (kind === FieldKind.true) verdicts[i] = TestResult.yes;
+      else if (kind === FieldKind.false) verdicts[i] = TestResult.no;
+      else verdicts[i] = kind === FieldKind.number || kind === FieldKind.string ? TestResult.unknown : TestResult.unfit;
     }
   };
 }
@@ -68,11 +71,11 @@ function inverse(test: BulkTest | undefined): BulkTest | undefined {
   if (!test) return undefined;
   return (found, batch, verdicts) => {
     test(found, batch, verdicts);
-    for (let i = 0; i < batch.length; i++) if (verdicts[i]! <= Verdict.yes) verdicts[i] = 1 - verdicts[i]!;
+    for (let i = 0; i < batch.length; i++) if (verdicts[i]! <= TestResult.yes) verdicts[i] = 1 - verdicts[i]!;
   };
 }
 
-/** The second side decides where the first one says `open`. */
+/** The second operand decides where the first one yields `open`. */
 function joined(first: BulkTest | undefined, second: BulkTest | undefined, open: number): BulkTest | undefined {
   if (!first || !second) return undefined;
   let others = new Uint8Array(0);
@@ -95,7 +98,7 @@ function membership({ operator, left, right }: Binary, names: Names): BulkTest |
   return isOneOf(right.items, names.slotOf(left), operator === "in" ? 1 : 0, operator === "in" ? 0 : 1, true);
 }
 
-/** Whether a field is one of some constant texts. `reads`: its value is made also where it is no text, which can fail. */
+/** Tests whether a field is one of the constant strings. With `reads`, other values are decoded too, which can fail. */
 function isOneOf(
   texts: readonly Node[],
   slot: number | undefined,
@@ -113,7 +116,7 @@ function isOneOf(
     for (let i = 0, at = slot; i < length; i++, at += width) {
       const kind = kinds[at]!;
       if (kind !== FieldKind.string) {
-        verdicts[i] = reads && (kind === FieldKind.number || kind >= FieldKind.object) ? Verdict.unknown : no;
+        verdicts[i] = reads && (kind === FieldKind.number || kind >= FieldKind.object) ? TestResult.unknown : no;
         continue;
       }
       verdicts[i] = no;
@@ -121,14 +124,14 @@ function isOneOf(
       for (let t = 0; t < quoted.length; t++) {
         const same = isQuoted(bytes, starts[at]!, ends[at]!, quoted[t]!);
         if (same === false) continue;
-        verdicts[i] = same ? yes : Verdict.unknown;
+        verdicts[i] = same ? yes : TestResult.unknown;
         break;
       }
     }
   };
 }
 
-/** A field, or `number(field)`, against a number. */
+/** Compares a field, or `number(field)`, with a number. */
 function numberTest({ operator, left, right }: Binary, names: Names): BulkTest | undefined {
   const [of, literal, turned] =
     numeral(right) === undefined ? [right, numeral(left), true] : [left, numeral(right), false];
@@ -136,17 +139,16 @@ function numberTest({ operator, left, right }: Binary, names: Names): BulkTest |
   const made = of.type === "call" && of.name === "number" && of.inputs.length === 1;
   const slot = names.slotOf(made ? of.inputs[0]! : of);
   if (slot === undefined) return undefined;
-  const name = turned ? (TURNED[operator] ?? operator) : operator;
+  const name = turned ? (SWAPPED[operator] ?? operator) : operator;
   const [less, equal, greater] = ORDERS[name]!;
   const isEquality = name === "==" || name === "!=";
-  // What is said of an absent field and a null; of a list and an object, in which something may be that cannot be read;
-  // and of a boolean.
-  const bare = made || !isEquality ? Verdict.unfit : less;
-  const nested = made || !isEquality ? Verdict.unfit : Verdict.unknown;
-  const truth = made || !isEquality ? Verdict.unknown : less;
+  // The results for a missing or null field, for an array or object (which may be unreadable), and for a boolean.
+  const bare = made || !isEquality ? TestResult.unfit : less;
+  const nested = made || !isEquality ? TestResult.unfit : TestResult.unknown;
+  const truth = made || !isEquality ? TestResult.unknown : less;
   const column = names.numberOf(slot);
   return ({ kinds, width, numbers, numberWidth }, { length }, verdicts) => {
-    // Nothing branches on the outcome, which nobody could foresee.
+    // Branchless, because the outcome is unpredictable.
     let others = 0;
     for (let i = 0, at = column; i < length; i++, at += numberWidth) {
       const value = numbers[at]!;
@@ -159,7 +161,7 @@ function numberTest({ operator, left, right }: Binary, names: Names): BulkTest |
     for (let i = 0, at = column; others > 0 && i < length; i++, at += numberWidth) {
       if (Number.isNaN(numbers[at]!)) {
         const kind = kinds[i * width + slot]!;
-        if (kind === FieldKind.number || kind === FieldKind.string) verdicts[i] = Verdict.unknown;
+        if (kind === FieldKind.number || kind === FieldKind.string) verdicts[i] = TestResult.unknown;
         else if (kind === FieldKind.true || kind === FieldKind.false) verdicts[i] = truth;
         else verdicts[i] = kind >= FieldKind.object ? nested : bare;
       }
@@ -167,7 +169,7 @@ function numberTest({ operator, left, right }: Binary, names: Names): BulkTest |
   };
 }
 
-/** The constant that a node is, when a double is all of it. */
+/** Returns a numeric literal's value if a double represents it exactly. */
 function numeral(node: Node): number | undefined {
   if (node.type === "unary" && node.operator !== "not") {
     const of = node.of.type === "number" ? numeral(node.of) : undefined;

@@ -13,42 +13,45 @@ import { type BulkTest, bulkTest } from "./bulk.ts";
 import { chainOf, type Fields } from "./fields.ts";
 import type { Code, Frame } from "./frame.ts";
 import { elementsOf, LOOPS } from "./loops.ts";
-import { namingTexts } from "./misfit.ts";
+import { withOperandErrors } from "./operand-errors.ts";
 import { OPERATORS, unsupported } from "./operators.ts";
 import { fieldWriter, objectWriter, valueWriter, type Writer } from "./writer.ts";
 
 export interface Compilation {
   readonly source: string;
   readonly fields: Fields;
-  /** Values that stand beside the payload, by name, e.g. the state of an aggregate. */
+  /** Names of variables outside the payload, such as the state of an aggregate. */
   readonly given: ReadonlySet<string>;
 }
 
-/** Makes closures of a tree. Throws `config` errors for functions that do not exist and wrong numbers of inputs. */
+/**
+ * Compiles a syntax tree to closures.
+ * @throws A `config` error for an unknown function or a wrong argument count.
+ */
 export function compile(node: Node, to: Compilation): Code {
   return new Compiler(to).code(node);
 }
 
-/** The same with a writer, for expressions whose value goes out as JSON. */
+/** Like `compile`, and also creates a writer for JSON output. */
 export function compileWriter(node: Node, to: Compilation): { code: Code; writer: Writer } {
   const compiler = new Compiler(to);
   const code = compiler.code(node);
   return { code, writer: compiler.writer(node, code) };
 }
 
-/** The same with a test for whole batches, where there is one that needs no closures. */
+/** Like `compile`, and also creates a batch test if the expression allows it. */
 export function compileTest(node: Node, to: Compilation): { code: Code; bulk: BulkTest | undefined } {
   const compiler = new Compiler(to);
   return { code: compiler.code(node), bulk: bulkTest(node, compiler) };
 }
 
-/** Names that are no fields of the payload. */
-const OWN_NAMES = new Set(["#", "$", "$root", "meta"]);
+/** Reserved names, which do not refer to payload fields. */
+const RESERVED_NAMES = new Set(["#", "$", "$root", "meta"]);
 const COMPARISONS = new Set(["==", "!=", "<", ">", "<=", ">="]);
 
 class Compiler {
   private readonly to: Compilation;
-  /** Names that assignments have made so far. */
+  /** Names defined by earlier assignments. */
   private readonly locals = new Set<string>();
 
   /** The element names of the enclosing loops, outermost first. */
@@ -106,7 +109,7 @@ class Compiler {
     }
   }
 
-  /** Writes the value of a node that `code` computes. */
+  /** Creates a JSON writer for the node that `code` evaluates. */
   writer(node: Node, code: Code): Writer {
     const slot = this.slotOf(node);
     if (slot !== undefined) return fieldWriter(slot);
@@ -118,7 +121,7 @@ class Compiler {
     return objectWriter(node.members.map(([, value], at) => [keys[at]!, this.writer(value, this.code(value))]));
   }
 
-  /** A name or a member: of the payload, the metadata, an element, or any other value. */
+  /** Compiles a name or member access on the payload, the metadata, a loop element or another value. */
   private reading(node: Node): Code {
     const slot = this.slotOf(node);
     if (slot !== undefined) return (frame) => frame.source.field(slot);
@@ -128,10 +131,10 @@ class Compiler {
     return metadata(chain.path);
   }
 
-  /** The slot of the payload's field that a node reads; undefined when it reads something else. */
+  /** Returns the slot of the payload field that a node reads, if any. */
   slotOf(node: Node): number | undefined {
     const chain = chainOf(node);
-    if (!chain || OWN_NAMES.has(chain.name) || this.isVariable(chain.name)) return undefined;
+    if (!chain || RESERVED_NAMES.has(chain.name) || this.isVariable(chain.name)) return undefined;
     return this.to.fields.slot([chain.name, ...chain.path]);
   }
 
@@ -139,7 +142,7 @@ class Compiler {
     return this.locals.has(name) || this.aliases.includes(name) || this.to.given.has(name);
   }
 
-  /** Has the values of a slot read as numbers; their place among those that are. */
+  /** Registers a slot for numeric parsing and returns its index among the numeric slots. */
   numberOf(slot: number): number {
     return this.to.fields.number(slot);
   }
@@ -205,17 +208,18 @@ class Compiler {
         return contains(value, container);
       };
     }
-    // Metadata, CSV fields and many columns are text: a numeric literal says that the other side is meant as a number.
+    // Metadata, CSV fields and many columns are strings: a numeric literal implies that the other side is meant as a
+    // number.
     const compares = COMPARISONS.has(operator);
     const [leftRead, rightRead] = [isReading(left) && isNumeral(right), isReading(right) && isNumeral(left)];
     const asNumbers = compares && (leftRead || rightRead);
-    const compute = namingTexts(OPERATORS[operator]!, { operator, left, right, asNumbers });
+    const compute = withOperandErrors(OPERATORS[operator]!, { operator, left, right, asNumbers });
     if (compares && leftRead) return (frame) => compute(asNumber(a(frame)), b(frame));
     if (compares && rightRead) return (frame) => compute(a(frame), asNumber(b(frame)));
     return (frame) => compute(a(frame), b(frame));
   }
 
-  /** A field of the payload compared with a text: the commonest test. */
+  /** Fast path for comparing a payload field with a string. */
   private textTest(field: Node, text: Node): ((frame: Frame) => boolean) | undefined {
     if (text.type !== "literal" || typeof text.value !== "string") return undefined;
     const slot = this.slotOf(field);
@@ -229,14 +233,14 @@ class Compiler {
     const pairs = members.map(([key, value]) => [this.code(key), this.code(value)] as const);
     return (frame) => {
       const values = pairs.map(([key, value]) => [toText(key(frame)), value(frame)] as const);
-      // In reverse, as the original writes it; of one key written twice the first counts.
+      // Reversed, as in mq-bridge; the first duplicate key wins.
       return new Map(values.reverse());
     };
   }
 
   private call({ name, inputs, alias, at }: CallNode): Code {
     if (Object.hasOwn(LOOPS, name)) {
-      if (inputs.length !== 2) throw this.fault(at, `${name} takes 2 inputs, not ${inputs.length}`);
+      if (inputs.length !== 2) throw this.syntaxError(at, `${name} takes 2 inputs, not ${inputs.length}`);
       const list = this.code(inputs[0]!);
       this.aliases.push(alias);
       const inside = this.code(inputs[1]!);
@@ -245,8 +249,8 @@ class Compiler {
       return (frame) => loop(elementsOf(list(frame), frame), inside, frame);
     }
     const found = Object.hasOwn(FUNCTIONS, name) ? FUNCTIONS[name]! : undefined;
-    if (!found) throw this.fault(at, `there is no function "${name}"`);
-    if (alias !== undefined) throw this.fault(at, `${name} is not a loop, so it does not support "as"`);
+    if (!found) throw this.syntaxError(at, `there is no function "${name}"`);
+    if (alias !== undefined) throw this.syntaxError(at, `${name} is not a loop, so it does not support "as"`);
     this.checkCount(name, found.inputs, inputs.length, at);
     const codes = inputs.map((input) => this.code(input));
     const constants = inputs.map((input) => (input.type === "literal" ? input.value : undefined));
@@ -264,7 +268,7 @@ class Compiler {
 
   private method(name: string, of: Code, inputs: readonly Node[], at: number): Code {
     const found = Object.hasOwn(METHODS, name) ? METHODS[name]! : undefined;
-    if (!found) throw this.fault(at, `there is no method "${name}"`);
+    if (!found) throw this.syntaxError(at, `there is no method "${name}"`);
     this.checkCount(name, found.inputs, inputs.length, at);
     const codes = inputs.map((input) => this.code(input));
     return (frame) => {
@@ -277,7 +281,7 @@ class Compiler {
     };
   }
 
-  /** Without a final expression, the value is an object of what was assigned. */
+  /** Without a final expression, the value is an object of the assigned names. */
   private block(sets: readonly Assignment[], result: Node | undefined): Code {
     const steps = sets.map(([path, node]) => {
       const [name, ...keys] = path;
@@ -301,19 +305,19 @@ class Compiler {
   private checkCount(name: string, [least, most]: readonly [number, number], count: number, at: number): void {
     if (count >= least && count <= most) return;
     const takes = least === most ? String(least) : `${least} to ${most}`;
-    throw this.fault(at, `${name} takes ${takes} input${takes === "1" ? "" : "s"}, not ${count}`);
+    throw this.syntaxError(at, `${name} takes ${takes} input${takes === "1" ? "" : "s"}, not ${count}`);
   }
 
-  /** What a constant input makes impossible is a fault of the expression. */
+  /** An invalid constant argument is a compile error. */
   private prepared<T>(prepare: () => T, at: number): T {
     try {
       return prepare();
     } catch (error) {
-      throw this.fault(at, (error as Error).message);
+      throw this.syntaxError(at, (error as Error).message);
     }
   }
 
-  private fault(at: number, reason: string): Error {
+  private syntaxError(at: number, reason: string): Error {
     return expressionErrors.SYNTAX({ source: this.to.source, at, reason });
   }
 }
@@ -352,7 +356,7 @@ function isReading(node: Node): boolean {
   return chainOf(node) !== undefined;
 }
 
-/** A text that names a number, as that number; anything else as it is. */
+/** Converts a numeric string to a number and returns other values unchanged. */
 function asNumber(value: Value): Value {
   return typeof value === "string" ? (numberFromText(value) ?? value) : value;
 }

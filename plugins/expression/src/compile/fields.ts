@@ -1,14 +1,14 @@
 import type { JsonPath } from "@mqb/json";
 import type { Node } from "../syntax/tree.ts";
 
-/** What an expression reads of a message, each field of the payload once; collected while it is compiled. */
+/** The distinct message fields that an expression reads, collected during compilation. */
 export class Fields {
   readonly paths: JsonPath[] = [];
-  /** The slots whose values are asked for as numbers. */
+  /** The slots that are parsed as numbers. */
   readonly numbers: number[] = [];
-  /** Keys of the metadata that it reads. */
+  /** The metadata keys that are read. */
   readonly meta = new Set<string>();
-  /** It reads `$root`, the payload as a whole. */
+  /** Whether `$root`, the entire payload, is read. */
   whole = false;
 
   /** The slot of a path. */
@@ -19,20 +19,20 @@ export class Fields {
     return known >= 0 ? known : this.paths.push(path) - 1;
   }
 
-  /** Where among `numbers` a slot is. */
+  /** Returns a slot's index in `numbers`. */
   number(slot: number): number {
     const known = this.numbers.indexOf(slot);
     return known >= 0 ? known : this.numbers.push(slot) - 1;
   }
 }
 
-/** Where a chain of members begins, and its constant keys: `order.items[0]` is `order` and two steps. */
+/** The root and constant keys of a member chain: `order.items[0]` is `order` and two steps. */
 export interface Chain {
   readonly name: string;
   readonly path: (string | number)[];
 }
 
-/** The chain that a node is; undefined for anything else. */
+/** Returns the node as a member chain, or undefined. */
 export function chainOf(node: Node): Chain | undefined {
   if (node.type === "name") return { name: node.name, path: [] };
   if (node.type !== "member") return undefined;
@@ -49,7 +49,7 @@ function constantStep(key: Node): string | number | undefined {
   return undefined;
 }
 
-/** `a.b[0]`, for messages. */
+/** Formats a path for error messages: `a.b[0]`. */
 export function shownPath(path: JsonPath): string {
   return path.map((step, at) => (typeof step === "number" ? `[${step}]` : `${at > 0 ? "." : ""}${step}`)).join("");
 }

@@ -1,18 +1,18 @@
 import { expressionErrors } from "../errors.ts";
 import type { Value } from "../value.ts";
 
-/** Steps of loops that one evaluation may take. */
+/** Maximum number of loop steps per evaluation. */
 export const MAX_STEPS = 1_000_000;
 
-/** Where an expression gets its values from; one per compiled expression, filled anew for each message. */
+/** Provides the values of the current message. There is one per compiled expression. */
 export interface Source {
   /** The field that was compiled to this slot. */
   field(slot: number): Value;
-  /** Whether the field is this text, whose JSON has no escapes: compared as bytes, without making a text of it. */
+  /** Compares a field's bytes with a string whose JSON has no escapes, without decoding the field. */
   isText(slot: number, text: string, quoted: Buffer): boolean;
-  /** The field where it is a number, or a text that writes one, and all of that is a double; undefined for the rest. */
+  /** Returns a number or numeric string if a double represents it exactly, otherwise undefined. */
   plainNumber(slot: number): number | undefined;
-  /** A metadata value as text, or null. */
+  /** Returns a metadata value, or null. */
   meta(key: string): Value;
   wholeMeta(): Value;
   /** `$root`, the whole payload. */
@@ -22,7 +22,7 @@ export interface Source {
 /** The state of one evaluation. */
 export class Frame {
   readonly source: Source;
-  /** Elements of the loops that are running, the innermost last. */
+  /** The current elements of the active loops, innermost last. */
   readonly elements: Value[] = [];
   readonly locals = new Map<string, Value>();
   private steps = 0;
@@ -33,7 +33,7 @@ export class Frame {
 
   reset(): void {
     this.steps = 0;
-    // Asked first: even what is empty costs more to empty than the rest of a small expression.
+    // Check first, because clearing an empty collection costs more than evaluating a small expression.
     if (this.elements.length > 0) this.elements.length = 0;
     if (this.locals.size > 0) this.locals.clear();
   }

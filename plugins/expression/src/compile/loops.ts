@@ -6,7 +6,7 @@ import { unsupported } from "./operators.ts";
 
 type Loop = (items: readonly Value[], inside: Code, frame: Frame) => Value;
 
-/** Functions that compute their second input for every element of the first, which is `#` in it. */
+/** Functions that evaluate their second argument for each element of the first, which is bound to `#`. */
 export const LOOPS: Readonly<Record<string, Loop>> = {
   map: (items, inside, frame) => items.map((item) => within(item, inside, frame)),
   flatMap: (items, inside, frame) => {
@@ -21,14 +21,14 @@ export const LOOPS: Readonly<Record<string, Loop>> = {
   count: (items, inside, frame) => items.filter((item) => holds(item, inside, frame)).length,
 };
 
-/** The elements of a list, or the whole numbers of a range. */
+/** Returns the elements of an array, or the integers of a range. */
 export function elementsOf(value: Value, frame: Frame): readonly Value[] {
   if (isList(value)) return value;
   if (!(value instanceof Interval) || value.times) throw unsupported("Begin");
   const first = Math.trunc(toDouble(value.from)) + (value.closed[0] ? 0 : 1);
   const last = toDouble(roundTo(value.to, 0, "trunc")) - (value.closed[1] || value.to instanceof Decimal ? 0 : 1);
   const count = Math.max(0, Math.floor(last) - first + 1);
-  // A range may name a billion numbers; they count before they are made.
+  // Charge the steps before allocating, because a range can be huge.
   frame.step(count);
   return Array.from({ length: count }, (_, index) => first + index);
 }

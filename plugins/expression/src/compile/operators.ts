@@ -1,11 +1,11 @@
 import { Moment } from "../dates/moment.ts";
-import { cannot } from "../errors.ts";
+import { evaluationError } from "../errors.ts";
 import { add, compare, divide, modulo, multiply, power, subtract } from "../number/arithmetic.ts";
 import { Interval, isEqual, isList, isNumber, isObject, type Value } from "../value.ts";
 
 export type Operator = (left: Value, right: Value) => Value;
 
-/** Operators that look at both sides. */
+/** Operators that evaluate both operands. */
 export const OPERATORS: Readonly<Record<string, Operator>> = {
   "==": isEqual,
   "!=": (left, right) => !isEqual(left, right),
@@ -24,7 +24,7 @@ export const OPERATORS: Readonly<Record<string, Operator>> = {
 };
 
 export function unsupported(what: string): Error {
-  return cannot(`${what}: unsupported type`);
+  return evaluationError(`${what}: unsupported type`);
 }
 
 function arithmetic(what: string, compute: (a: never, b: never) => Value): Operator {

@@ -7,23 +7,23 @@ const MINUS = 45;
 const POINT = 46;
 const ZERO = 48;
 
-/** A place for the digits of one number; whoever writes many has one. */
+/** Creates a reusable scratch buffer for the digits of a number. */
 export function numberScratch(): Uint8Array {
   return new Uint8Array(SIZE);
 }
 
-/** Appends a number as JavaScript writes it, the usual ones digit by digit. */
+/** Appends a number in JavaScript's format, with a fast path for common values. */
 export function writeNumber(value: number, into: ByteSink, digits: Uint8Array): void {
   const size = Math.abs(value);
   const millionths = Math.round(size * MICRO);
-  // Of two decimals with up to 15 digits no two are one double, so the one that is found is the shortest.
+  // Decimals of up to 15 digits map to distinct doubles, so a match is the shortest form.
   if (!(millionths < SMALL) || millionths / MICRO !== size) {
     into.ascii(String(value));
     return;
   }
   let at = SIZE;
   const whole = Math.floor(millionths / MICRO);
-  // As small integers, with which the processor computes several times as fast.
+  // Small-integer arithmetic is several times faster.
   let rest = (millionths - whole * MICRO) | 0;
   if (rest > 0) {
     let places = 6;
@@ -37,7 +37,7 @@ export function writeNumber(value: number, into: ByteSink, digits: Uint8Array): 
     }
     digits[--at] = POINT;
   }
-  // Below 10^9, as SMALL says.
+  // Below 10^9, because of the SMALL check.
   let left = whole | 0;
   do {
     digits[--at] = ZERO + (left % 10);

@@ -7,8 +7,8 @@ import type { Code, Frame } from "./frame.ts";
 import { numberScratch, writeNumber } from "./write-number.ts";
 
 /**
- * Appends the value of a node as JSON, without making it first. What it has appended when it throws, or finds that it
- * cannot, is the caller's to take back, who asks the closures then: they compute in the order in which it is written.
+ * Appends the value of a node as JSON without materializing it. If it throws or declines, the caller must discard the
+ * partial output and use the closures, which evaluate in source order.
  */
 export type Writer = (frame: Frame, source: MessageSource, into: ByteSink) => boolean;
 
@@ -16,7 +16,7 @@ const BACKSLASH = 0x5c;
 const OPEN = 0x7b;
 const CLOSE = 0x7d;
 
-/** Any value, computed by closures. */
+/** Writes any value by evaluating its closures. */
 export function valueWriter(code: Code): Writer {
   const digits = numberScratch();
   return (frame, _, into) => {
@@ -25,7 +25,7 @@ export function valueWriter(code: Code): Writer {
   };
 }
 
-/** A field of the payload: copied where it is written as it would be written. */
+/** Writes a payload field, copying its bytes if they are already in output form. */
 export function fieldWriter(slot: number): Writer {
   const digits = numberScratch();
   return (_, source, into) => {
@@ -53,7 +53,7 @@ export function fieldWriter(slot: number): Writer {
   };
 }
 
-/** An object with constant keys, each of them once, in reverse, as the original writes it. */
+/** Writes an object with distinct constant keys, in reverse order as in mq-bridge. */
 export function objectWriter(members: readonly (readonly [key: string, value: Writer])[]): Writer {
   const parts = members
     .toReversed()

@@ -1,4 +1,4 @@
-import { cannot } from "../errors.ts";
+import { evaluationError } from "../errors.ts";
 
 export type Unit = "second" | "minute" | "hour" | "day" | "week" | "month" | "quarter" | "year";
 
@@ -23,20 +23,20 @@ export const MILLISECONDS: Readonly<Partial<Record<Unit, number>>> = {
 
 export function unitOf(name: string): Unit {
   const found = (Object.keys(NAMES) as Unit[]).find((unit) => NAMES[unit].includes(name));
-  if (!found) throw cannot(`"${name.slice(0, 20)}" is no unit of time`);
+  if (!found) throw evaluationError(`"${name.slice(0, 20)}" is not a unit of time`);
   return found;
 }
 
-/** Amounts and units of a text such as `1d 2h`. */
+/** Parses amounts and units, such as `1d 2h`. */
 export function amountsOf(text: string): readonly { readonly amount: number; readonly unit: Unit }[] {
-  if (text.length > 200) throw cannot("duration: the text is too long");
+  if (text.length > 200) throw evaluationError("duration: the string is too long");
   const parts = [...text.matchAll(/\s*(\d+)\s*([A-Za-z]+)/gy)];
   const read = parts.reduce((sum, [part]) => sum + part.length, 0);
-  if (parts.length === 0 || text.slice(read).trim() !== "") throw cannot("duration: expected e.g. 1d 2h");
+  if (parts.length === 0 || text.slice(read).trim() !== "") throw evaluationError("duration: expected e.g. 1d 2h");
   return parts.map(([, amount, unit]) => ({ amount: Number(amount), unit: unitOf(unit!) }));
 }
 
-/** Times here are those that a clock shows, as if it stood in UTC. */
+/** The functions below take wall-clock times, represented as if they were UTC. */
 
 export function shifted(wall: number, amount: number, unit: Unit): number {
   const fixed = MILLISECONDS[unit];
@@ -69,7 +69,7 @@ export function endOf(wall: number, unit: Unit): number {
   return shifted(startOf(wall, unit), 1, unit) - 1000;
 }
 
-/** Whole units from one time to another. */
+/** Returns the number of complete units between two times. */
 export function unitsBetween(from: number, to: number, unit: Unit): number {
   const fixed = MILLISECONDS[unit];
   if (fixed !== undefined) return Math.trunc((to - from) / fixed);

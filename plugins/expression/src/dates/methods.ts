@@ -1,4 +1,4 @@
-import { cannot } from "../errors.ts";
+import { evaluationError } from "../errors.ts";
 import { toDouble } from "../number/arithmetic.ts";
 import { isNumber, type Value } from "../value.ts";
 import {
@@ -15,7 +15,7 @@ import {
   unitsBetween,
   weekday,
 } from "./calendar.ts";
-import { makeMoment } from "./make.ts";
+import { createMoment } from "./create.ts";
 import { Moment } from "./moment.ts";
 import { offsetAt } from "./zone.ts";
 
@@ -31,7 +31,7 @@ const part = (compute: (wall: number) => Value): Method => ({
 const test = (holds: (a: number, b: number) => boolean): Method => ({
   inputs: [1, 2],
   call(of, [other = null, unit]) {
-    const right = makeMoment(other);
+    const right = createMoment(other);
     if (unit === undefined) return holds(of.epoch, right.epoch);
     const start = unitOf(text(unit));
     return holds(startOf(of.wall, start), startOf(right.wall, start));
@@ -89,16 +89,16 @@ export const METHODS: Readonly<Record<string, Method>> = {
   isTomorrow: onDay(1),
 };
 
-/** Milliseconds, or whole units. */
+/** The difference in milliseconds or complete units. */
 function difference(of: Moment, [other = null, unit]: readonly Value[]): Value {
-  const right = makeMoment(other);
+  const right = createMoment(other);
   if (Number.isNaN(of.epoch) || Number.isNaN(right.epoch)) return null;
   return unit === undefined ? of.epoch - right.epoch : unitsBetween(right.wall, of.wall, unitOf(text(unit)));
 }
 
 function changed(wall: number, name: string, to: Value): number {
   const unit = unitOf(name);
-  if (!isNumber(to)) throw cannot("set: the value is not a number");
+  if (!isNumber(to)) throw evaluationError("set: the value is not a number");
   const value = Math.trunc(toDouble(to));
   const date = new Date(wall);
   if (unit === "year") return shifted(wall, value - date.getUTCFullYear(), "year");
@@ -109,7 +109,7 @@ function changed(wall: number, name: string, to: Value): number {
     hour: date.getUTCHours(),
     day: date.getUTCDate(),
   };
-  if (!(unit in now)) throw cannot(`set: not for ${unit}s`);
+  if (!(unit in now)) throw evaluationError(`set: not for ${unit}s`);
   return wall + (value - now[unit as keyof typeof now]) * MILLISECONDS[unit]!;
 }
 
@@ -126,11 +126,11 @@ export function knownZone(zone: string): string {
     offsetAt(0, zone);
     return zone;
   } catch {
-    throw cannot("there is no such time zone");
+    throw evaluationError("there is no such time zone");
   }
 }
 
 function text(value: Value): string {
   if (typeof value === "string") return value;
-  throw cannot("expected a text");
+  throw evaluationError("expected a string");
 }

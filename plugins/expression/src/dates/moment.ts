@@ -1,9 +1,9 @@
 import { offsetText, strftime } from "./format.ts";
 import { epochOf, offsetAt, UTC } from "./zone.ts";
 
-/** What `d(…)` gives: a moment, seen in a time zone. */
+/** The result of `d(…)`: an instant with a time zone. */
 export class Moment {
-  /** Unix milliseconds; NaN for a text that is no time. */
+  /** Unix milliseconds; NaN for an invalid date. */
   readonly epoch: number;
   readonly zone: string;
   /** Nanoseconds within the millisecond. They are only formatted, not compared. */
@@ -15,7 +15,7 @@ export class Moment {
     this.zone = zone;
   }
 
-  /** What the clocks of its zone show. */
+  /** The wall-clock time in its zone. */
   get wall(): number {
     return this.epoch + this.offset;
   }

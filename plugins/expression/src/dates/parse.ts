@@ -2,10 +2,10 @@ const DATE =
   /^\s*(\d{4})-(\d{1,2})-(\d{1,2})(?:[T ](\d{1,2}):(\d{2})(?::(\d{2})(?:\.(\d+))?)?)?\s*(Z|[+-]\d{2}:?\d{2})?\s*$/i;
 const TIME = /^\s*(\d{1,2}):(\d{2})(?::(\d{2}))?\s*$/;
 
-/** Blanks around are allowed, and looking for their end must not take long. */
+/** Maximum input length, which bounds the cost of skipping whitespace. */
 const LONGEST = 64;
 
-/** The time that a text names, as a clock shows it, and its offset when one is written. Undefined for no such time. */
+/** Parses a wall-clock time and its optional offset. Returns undefined if it is invalid. */
 export function parseTime(
   text: string,
 ): { readonly wall: number; readonly nanos: number; readonly offset?: number } | undefined {

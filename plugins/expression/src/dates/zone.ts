@@ -1,4 +1,7 @@
-/** The offset of a time zone from UTC at a moment, in milliseconds. Throws a RangeError for a zone nobody knows. */
+/**
+ * Returns a zone's UTC offset at an instant, in milliseconds.
+ * @throws A RangeError for an unknown zone.
+ */
 export function offsetAt(epoch: number, zone: string): number {
   if (zone === UTC || !Number.isFinite(epoch)) return 0;
   const fields = new Map(
@@ -11,13 +14,13 @@ export function offsetAt(epoch: number, zone: string): number {
   return wall - Math.floor(epoch / 1000) * 1000;
 }
 
-/** The moment at which the clocks of a zone show this time. */
+/** Converts a wall-clock time in a zone to Unix milliseconds. */
 export function epochOf(wall: number, zone: string): number {
   const first = wall - offsetAt(wall, zone);
   return wall - offsetAt(first, zone);
 }
 
-/** As the original calls it. */
+/** The name that mq-bridge uses for UTC. */
 export const UTC = "Etc/UTC";
 
 function formatter(timeZone: string): Intl.DateTimeFormat {

@@ -1,4 +1,4 @@
-import { cannot } from "../errors.ts";
+import { evaluationError } from "../errors.ts";
 import { isList, isObject, type Value } from "../value.ts";
 import { listAt, type Steps, type ZenFunction } from "./arguments.ts";
 
@@ -11,7 +11,7 @@ export const COLLECTIONS: Readonly<Record<string, ZenFunction>> = {
     call(inputs, steps) {
       const items = listAt(inputs, 0).filter((item) => item !== null);
       if (items.length > 0 && items.every(isList)) return flatten(items, steps);
-      if (!items.every(isObject)) throw cannot("merge: expected an array of objects or an array of arrays");
+      if (!items.every(isObject)) throw evaluationError("merge: expected an array of objects or an array of arrays");
       return mergeObjects(items, steps, (_, later) => later);
     },
   },
@@ -19,7 +19,7 @@ export const COLLECTIONS: Readonly<Record<string, ZenFunction>> = {
     inputs: [1, 1],
     call(inputs, steps) {
       const items = listAt(inputs, 0).filter((item) => item !== null);
-      if (!items.every(isObject)) throw cannot("mergeDeep: expected an array of objects");
+      if (!items.every(isObject)) throw evaluationError("mergeDeep: expected an array of objects");
       const combine = (earlier: Value, later: Value): Value => {
         if (isObject(earlier) && isObject(later)) return mergeObjects([earlier, later], steps, combine);
         return isList(earlier) && isList(later) ? flatten([earlier, later], steps) : later;

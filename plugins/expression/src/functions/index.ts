@@ -1,13 +1,13 @@
 import type { ZenFunction } from "./arguments.ts";
 import { COLLECTIONS } from "./collections.ts";
 import { NUMBERS } from "./numbers.ts";
-import { TEXTS } from "./texts.ts";
+import { STRINGS } from "./strings.ts";
 import { TIMES } from "./times.ts";
 import { TYPES } from "./types.ts";
 
-/** Every function of the language besides the loops, which take a test and not a value. */
+/** All built-in functions except loops, which take an expression instead of a value. */
 export const FUNCTIONS: Readonly<Record<string, ZenFunction>> = {
-  ...TEXTS,
+  ...STRINGS,
   ...NUMBERS,
   ...TYPES,
   ...COLLECTIONS,

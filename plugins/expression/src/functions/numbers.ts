@@ -1,5 +1,5 @@
 import { Moment } from "../dates/moment.ts";
-import { cannot } from "../errors.ts";
+import { evaluationError } from "../errors.ts";
 import { add, compare, divide, negate, roundTo } from "../number/arithmetic.ts";
 import type { ZenNumber } from "../number/decimal.ts";
 import { isNumber, type Value } from "../value.ts";
@@ -32,12 +32,12 @@ export const NUMBERS: Readonly<Record<string, ZenFunction>> = {
   max: { inputs: [1, 1], call: (inputs) => extreme(inputs, 1) },
   rand: one((number) => {
     const limit = typeof number === "number" ? Math.trunc(number) : 0;
-    if (limit < 1) throw cannot("rand: takes a number of at least 1");
+    if (limit < 1) throw evaluationError("rand: takes a number of at least 1");
     return 1 + Math.floor(Math.random() * limit);
   }),
 };
 
-/** The least or greatest of numbers, or of times. */
+/** Returns the minimum or maximum of numbers or dates. */
 function extreme(inputs: readonly Value[], sign: number): Value {
   const items = listAt(inputs, 0);
   if (items.length > 0 && items.every((item) => item instanceof Moment)) {
@@ -53,7 +53,7 @@ function median(numbers: ZenNumber[]): Value {
   return divide(add(sorted[middle - 1]!, sorted[middle]!), 2);
 }
 
-/** The number that is there most often; of several the least. */
+/** Returns the most frequent number; the smallest one on a tie. */
 function mode(numbers: ZenNumber[]): Value {
   const sorted = some(numbers).toSorted(compare);
   let [best, most, run] = [sorted[0]!, 0, 0];
@@ -65,11 +65,11 @@ function mode(numbers: ZenNumber[]): Value {
 }
 
 function some(numbers: ZenNumber[]): ZenNumber[] {
-  if (numbers.length === 0) throw cannot("the array is empty");
+  if (numbers.length === 0) throw evaluationError("the array is empty");
   return numbers;
 }
 
 function places(number: Value): number {
   if (isNumber(number) && typeof number === "number" && Number.isInteger(number) && number >= 0) return number;
-  throw cannot("the number of digits is not a whole number");
+  throw evaluationError("the number of digits is not an integer");
 }

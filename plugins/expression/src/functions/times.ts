@@ -1,15 +1,15 @@
 import { amountsOf, dayOfYear, endOf, isoWeek, startOf, type Unit, unitOf, weekday } from "../dates/calendar.ts";
 import { dayName, monthName, strftime } from "../dates/format.ts";
-import { makeMoment } from "../dates/make.ts";
+import { createMoment } from "../dates/create.ts";
 import { knownZone } from "../dates/methods.ts";
 import { parseTime, parseTimeOfDay } from "../dates/parse.ts";
 import { UTC } from "../dates/zone.ts";
-import { cannot } from "../errors.ts";
+import { evaluationError } from "../errors.ts";
 import { toDouble } from "../number/arithmetic.ts";
 import { isNumber, typeName, type Value } from "../value.ts";
 import { textAt, type ZenFunction } from "./arguments.ts";
 
-/** Seconds of units without a fixed length, as the original counts them. */
+/** Seconds per unit. Variable-length units use the values of mq-bridge. */
 const SECONDS: Readonly<Record<Unit, number>> = {
   second: 1,
   minute: 60,
@@ -30,7 +30,7 @@ const edge = (compute: (wall: number, unit: Unit) => number): ZenFunction => ({
   call: (inputs) => compute(secondsOf(inputs[0] ?? null) * 1000, edgeUnit(textAt(inputs, 1))) / 1000,
 });
 
-/** Functions on times as Unix seconds, in UTC; each also takes the text of a time. */
+/** Functions on Unix seconds in UTC. Each also accepts a date string. */
 export const TIMES: Readonly<Record<string, ZenFunction>> = {
   date: of((wall) => wall / 1000),
   time: { inputs: [1, 1], call: ([value = null]) => timeOfDay(value) },
@@ -50,19 +50,19 @@ export const TIMES: Readonly<Record<string, ZenFunction>> = {
     inputs: [0, 2],
     call: (inputs) => {
       const zone = inputs.length > 1 ? knownZone(textAt(inputs, 1)) : UTC;
-      return makeMoment(inputs.length === 0 ? Date.now() : inputs[0]!, zone);
+      return createMoment(inputs.length === 0 ? Date.now() : inputs[0]!, zone);
     },
   },
 };
 
-/** The original reads `d("2024-03-15 10:20")`, but not the same in `date(…)`. */
+/** mq-bridge accepts `"2024-03-15 10:20"` in `d(…)` but not in `date(…)`. */
 const WITHOUT_SECONDS = /[T ]\d{1,2}:\d{2}(?!:)/;
 
 function secondsOf(value: Value): number {
   if (isNumber(value)) return Math.trunc(toDouble(value));
-  if (typeof value !== "string") throw cannot(`date: a ${typeName(value)} is no date`);
+  if (typeof value !== "string") throw evaluationError(`date: a ${typeName(value)} is not a date`);
   const time = parseTime(value);
-  if (!time || WITHOUT_SECONDS.test(value)) throw cannot("date: not a date and time");
+  if (!time || WITHOUT_SECONDS.test(value)) throw evaluationError("date: not a date and time");
   return Math.floor((time.wall - (time.offset ?? 0)) / 1000);
 }
 
@@ -74,12 +74,12 @@ function timeOfDay(value: Value): Value {
 
 function duration(value: Value): Value {
   if (isNumber(value)) return value;
-  if (typeof value !== "string") throw cannot(`duration: a ${typeName(value)} is no duration`);
+  if (typeof value !== "string") throw evaluationError(`duration: a ${typeName(value)} is not a duration`);
   return amountsOf(value).reduce((sum, { amount, unit }) => sum + amount * SECONDS[unit], 0);
 }
 
 function edgeUnit(name: string): Unit {
   const unit = unitOf(name);
-  if (unit === "quarter") throw cannot("not for quarters");
+  if (unit === "quarter") throw evaluationError("quarters are not supported");
   return unit;
 }

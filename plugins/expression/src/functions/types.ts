@@ -1,4 +1,4 @@
-import { cannot } from "../errors.ts";
+import { evaluationError } from "../errors.ts";
 import { numberFromText, numberText } from "../number/text.ts";
 import { isList, isNumber, isObject, typeName, type Value } from "../value.ts";
 import type { ZenFunction } from "./arguments.ts";
@@ -17,25 +17,25 @@ export const TYPES: Readonly<Record<string, ZenFunction>> = {
   keys: one(keys),
   values: one((value) => {
     if (isObject(value)) return [...value.values()];
-    throw cannot(`values: a ${typeName(value)} has no values`);
+    throw evaluationError(`values: a ${typeName(value)} has no values`);
   }),
 };
 
 function toNumber(value: Value): Value {
   if (isNumber(value)) return value;
   if (typeof value === "boolean") return value ? 1 : 0;
-  if (typeof value !== "string") throw cannot(`number: a ${typeName(value)} cannot be a number`);
+  if (typeof value !== "string") throw evaluationError(`number: a ${typeName(value)} cannot be a number`);
   const number = numberFromText(value);
-  if (number === undefined) throw cannot("number: invalid number");
+  if (number === undefined) throw evaluationError("number: invalid number");
   return number;
 }
 
-/** How a value reads in a text; also what templates put in. */
+/** Converts a value to a string, also for template interpolation. */
 export function toText(value: Value): string {
   if (typeof value === "string") return value;
   if (isNumber(value)) return numberText(value);
   if (value === null || typeof value === "boolean") return String(value);
-  throw cannot(`string: a ${typeName(value)} cannot be a string`);
+  throw evaluationError(`string: a ${typeName(value)} cannot be a string`);
 }
 
 function toBool(value: Value): boolean {
@@ -49,5 +49,5 @@ function toBool(value: Value): boolean {
 function keys(value: Value): Value {
   if (isObject(value)) return [...value.keys()];
   if (isList(value)) return value.map((_, index) => index);
-  throw cannot(`keys: a ${typeName(value)} has no keys`);
+  throw evaluationError(`keys: a ${typeName(value)} has no keys`);
 }

@@ -1,8 +1,8 @@
 import { Decimal, powerOfTen } from "@mqb/json";
-import { cannot } from "../errors.ts";
-import { divideRounded, magnitude, makeNumber, toDecimal, type ZenNumber } from "./decimal.ts";
+import { evaluationError } from "../errors.ts";
+import { divideRounded, magnitude, createNumber, toDecimal, type ZenNumber } from "./decimal.ts";
 
-/** Below this, whole millionths are exact as doubles, and so are their sums. */
+/** Below SMALL, integer counts of millionths and their sums are exact doubles. */
 const MICRO = 1_000_000;
 const SMALL = 1_000_000_000_000_000;
 
@@ -43,14 +43,14 @@ export function divide(a: ZenNumber, b: ZenNumber): ZenNumber | null {
     if (a % b === 0) return a / b + 0;
   }
   const [x, y] = [exact(a, "Divide"), exact(b, "Divide")];
-  // As many digits as the result can hold, and some to round by.
+  // Compute the maximum precision plus guard digits for rounding.
   const shift = Math.max(0, 40 - digitsOf(x.coefficient) + digitsOf(y.coefficient));
   const quotient = divideRounded(x.coefficient * powerOfTen(shift), y.coefficient);
   const scale = x.scale + shift - y.scale;
   return scale < 0 ? made(quotient * powerOfTen(-scale), 0, "Divide", a, b) : made(quotient, scale, "Divide", a, b);
 }
 
-/** The rest has the sign of the first number. Null for a division by zero. */
+/** The remainder has the sign of the dividend. Returns null for a division by zero. */
 export function modulo(a: ZenNumber, b: ZenNumber): ZenNumber | null {
   if (b === 0) return null;
   if (typeof a === "number" && typeof b === "number" && Number.isSafeInteger(a) && Number.isSafeInteger(b)) {
@@ -61,14 +61,14 @@ export function modulo(a: ZenNumber, b: ZenNumber): ZenNumber | null {
 }
 
 export function power(a: ZenNumber, b: ZenNumber): ZenNumber {
-  const failed = (): Error => cannot("the power cannot be computed");
+  const failed = (): Error => evaluationError("the power cannot be computed");
   const exponent = typeof b === "number" ? b : Number.NaN;
   if (Number.isInteger(exponent) && Math.abs(exponent) <= 1000) {
     const { coefficient, scale } = exact(a, "Exponent");
     const times = Math.abs(exponent);
-    // 0 and ±1 stay what they are; every other one is too large long before.
+    // Any base other than 0 and ±1 overflows well before this limit.
     if (magnitude(coefficient) > 1n && digitsOf(coefficient) * times > 400) throw failed();
-    const raisedUp = makeNumber(coefficient ** BigInt(times), scale * times, isApproximate(a));
+    const raisedUp = createNumber(coefficient ** BigInt(times), scale * times, isApproximate(a));
     if (raisedUp === undefined) throw failed();
     return exponent < 0 ? (divide(1, raisedUp) ?? raise(failed())) : raisedUp;
   }
@@ -88,7 +88,7 @@ export function compare(a: ZenNumber, b: ZenNumber): number {
   return x.compare(y);
 }
 
-/** Rounds to `places` digits behind the point. `floor` and `ceil` go down and up, `half` away from zero at the middle. */
+/** Rounds to `places` fractional digits. `half` rounds ties away from zero. */
 export function roundTo(a: ZenNumber, places: number, how: "floor" | "ceil" | "trunc" | "half"): ZenNumber {
   if (typeof a === "number" && Number.isInteger(a)) return a;
   const { coefficient, scale } = exact(a, how);
@@ -105,7 +105,7 @@ export function toDouble(a: ZenNumber): number {
   return typeof a === "number" ? a : Number(a.coefficient) / 10 ** a.scale;
 }
 
-/** The number in millionths, when it is a whole number of them. */
+/** Returns the number in millionths if that is an integer. */
 function micros(a: number): number | undefined {
   const scaled = Math.round(a * MICRO);
   return Math.abs(scaled) < SMALL && scaled / MICRO === a ? scaled : undefined;
@@ -113,13 +113,13 @@ function micros(a: number): number | undefined {
 
 function exact(a: ZenNumber, what: string): Decimal {
   const parts = toDecimal(a);
-  return parts ?? raise(cannot(`${what}: the number is too large to compute with`));
+  return parts ?? raise(evaluationError(`${what}: the number is too large to compute with`));
 }
 
 function made(coefficient: bigint, scale: number, what: string, a: ZenNumber = 0, b: ZenNumber = 0): ZenNumber {
   return (
-    makeNumber(coefficient, scale, isApproximate(a) || isApproximate(b)) ??
-    raise(cannot(`${what}: the result is too large`))
+    createNumber(coefficient, scale, isApproximate(a) || isApproximate(b)) ??
+    raise(evaluationError(`${what}: the result is too large`))
   );
 }
 

@@ -6,12 +6,12 @@ import { Decimal, powerOfTen } from "@mqb/json";
  */
 export type ZenNumber = number | Decimal;
 
-/** As in the original: a 96-bit coefficient, and up to 28 digits behind the point. */
+/** The limits of mq-bridge: a 96-bit coefficient and 28 fractional digits. */
 export const MAX_COEFFICIENT = (1n << 96n) - 1n;
 export const MAX_SCALE = 28;
 
-/** The plainest form of a value. Rounds, half to even, what has too many digits behind the point; undefined = too large. */
-export function makeNumber(coefficient: bigint, scale: number, approximate = false): ZenNumber | undefined {
+/** Normalizes a value, rounding excess fractional digits half to even. Returns undefined on overflow. */
+export function createNumber(coefficient: bigint, scale: number, approximate = false): ZenNumber | undefined {
   let [value, digits] = [coefficient, scale];
   const tooMany = Math.max(digits - MAX_SCALE, 0);
   if (tooMany > 0) [value, digits] = [divideRounded(value, powerOfTen(tooMany)), MAX_SCALE];

@@ -1,6 +1,6 @@
 import { Decimal, doubleText, JsonNumber, powerOfTen } from "@mqb/json";
-import { cannot } from "../errors.ts";
-import { decimalOf, makeNumber, type ZenNumber } from "./decimal.ts";
+import { evaluationError } from "../errors.ts";
+import { decimalOf, createNumber, type ZenNumber } from "./decimal.ts";
 
 const SHORT = 15;
 const LONG = 400;
@@ -11,28 +11,30 @@ const LONG = 400;
  */
 export function readNumberText(text: string): ZenNumber {
   if (text.length <= SHORT) return exactDouble(text);
-  if (text.length > LONG) throw cannot(`a number has more than ${LONG} characters`);
+  if (text.length > LONG) throw evaluationError(`a number has more than ${LONG} characters`);
   const decimal = decimalOf(text);
   if (!decimal) return exactDouble(text);
-  const number = makeNumber(decimal.coefficient, decimal.scale);
+  const number = createNumber(decimal.coefficient, decimal.scale);
   if (typeof number === "number" && isSame(number, decimal)) return number;
   return new Decimal(decimal.coefficient, decimal.scale, text);
 }
 
 function exactDouble(text: string): number {
   const number = Number(text);
-  if (!Number.isFinite(number)) throw cannot("a number is too large");
+  if (!Number.isFinite(number)) throw evaluationError("a number is too large");
   // Up to 15 digits survive in a double, unless it is subnormal.
   if (text.length <= SHORT && Math.abs(number) > 1e-300) return number;
   const exact =
     number === 0
       ? !/^[^eE]*[1-9]/.test(text)
       : JsonNumber.of(number).equals(new JsonNumber(text.replace(/^(-?)0+(?=\d)/, "$1")));
-  if (!exact) throw cannot("a number is too large or too small to keep its digits");
+  if (!exact) throw evaluationError("a number is too large or too small to keep its digits");
   return number + 0;
 }
 
-/** What makes a number of a text, as the original's `number()`: blanks around are no harm. Undefined = no number. */
+/**
+ * Parses a string like `number()` in mq-bridge, ignoring surrounding whitespace. Returns undefined if it is invalid.
+ */
 export function numberFromText(text: string): ZenNumber | undefined {
   if (isPlain(text)) return Number(text) + 0;
   const trimmed = text.trim();
@@ -45,7 +47,7 @@ export function numberFromText(text: string): ZenNumber | undefined {
   return readNumberText(plain);
 }
 
-/** Digits with perhaps a sign before and a point between them, few enough for a double: the usual number. */
+/** Whether the string is a short decimal, with an optional sign and point, that a double represents exactly. */
 function isPlain(text: string): boolean {
   if (text.length === 0 || text.length > SHORT) return false;
   let points = 0;
@@ -58,7 +60,7 @@ function isPlain(text: string): boolean {
   return points <= 1 && text.length > first;
 }
 
-/** How a number reads in a text: `string(x)` and templates. */
+/** Formats a number for `string(x)` and templates. */
 export function numberText(value: ZenNumber): string {
   if (typeof value === "number") return plainText(value);
   const digits = String(value.coefficient < 0n ? -value.coefficient : value.coefficient).padStart(value.scale + 1, "0");
@@ -83,16 +85,16 @@ export function jsonNumberText(value: ZenNumber): string {
   const text = numberText(value);
   const double = Number(text);
   if (value.approximate ? Math.abs(double) >= 1e15 : !isSame(double, value)) return text;
-  // A fraction that a double has no room for still shows that it was there.
+  // Show that the value has a fraction, even if the double cannot represent it.
   return Number.isInteger(double) ? doubleText(double) : String(double);
 }
 
-/** As JSON, with all digits that the value has. */
+/** Formats a number as JSON with all of its digits. */
 export function exactNumberText(value: ZenNumber): string {
   return typeof value === "number" ? String(value) : (value.text ?? numberText(value));
 }
 
-/** Never with an exponent. */
+/** Formats a number without an exponent. */
 function plainText(value: number): string {
   const text = String(value);
   if (!text.includes("e")) return text;

@@ -2,11 +2,11 @@ import { expressionErrors } from "../errors.ts";
 
 export interface Token {
   readonly kind: "number" | "text" | "name" | "operator" | "template" | "end";
-  /** The operator or name, the content of a text, a number without its underscores. */
+  /** The operator, name, string contents, or number without underscores. */
   readonly text: string;
   /** Offset in the source. */
   readonly at: number;
-  /** Texts and expressions of a template, in turn, beginning and ending with a text. */
+  /** A template's alternating literals and expressions, starting and ending with a literal. */
   readonly parts?: readonly (string | { readonly source: string; readonly at: number })[];
 }
 
@@ -16,7 +16,10 @@ const BLANK = /\s*/y;
 const NUMBER = /\d[\d_]*(?:\.(?!\.)[\d_]*)?(?:e[+-]?\d+)?/y;
 const NAME = /[A-Za-z_$#][\w$#]*/y;
 
-/** Takes a source apart. The last token is `end`. Throws a `config` error that shows the place. */
+/**
+ * Tokenizes an expression. The last token is `end`.
+ * @throws A `config` error that shows the location.
+ */
 export function tokenize(source: string): Token[] {
   const tokens: Token[] = [];
   let at = 0;
@@ -35,7 +38,7 @@ function tokenAt(source: string, at: number): [Token, number] {
   const first = source[at]!;
   if (first === '"' || first === "'") {
     const close = source.indexOf(first, at + 1);
-    if (close < 0) throw unexpected(source, at, "a text that is not closed");
+    if (close < 0) throw unexpected(source, at, "a string that is not closed");
     return [{ kind: "text", text: source.slice(at + 1, close), at }, close + 1];
   }
   if (first === "`") return template(source, at);
@@ -54,7 +57,7 @@ function tokenAt(source: string, at: number): [Token, number] {
     const shown = String.fromCodePoint(source.codePointAt(at)!);
     throw unexpected(source, at, `"${shown}" is not expected here`);
   }
-  // The spelling of other languages.
+  // Accept the C-style aliases.
   const text = operator === "&&" ? "and" : operator === "||" ? "or" : operator === "!" ? "not" : operator;
   return [{ kind: "operator", text, at }, at + operator.length];
 }

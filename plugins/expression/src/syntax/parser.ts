@@ -2,7 +2,7 @@ import { expressionErrors } from "../errors.ts";
 import { type Token, tokenize } from "./lexer.ts";
 import type { Assignment, Node } from "./tree.ts";
 
-/** How tightly each operator holds; those of one level are read from the left, `^` from the right. */
+/** Operator precedence. All operators are left-associative except `^`. */
 const LEVELS: Readonly<Record<string, number>> = {
   or: 1,
   and: 2,
@@ -22,23 +22,26 @@ const LEVELS: Readonly<Record<string, number>> = {
   "^": 7,
   "??": 8,
 };
-/** `not` takes a sum, but no comparison. */
-const NOT_TAKES = 4;
+/** `not` binds more loosely than addition and more tightly than comparisons. */
+const NOT_PRECEDENCE = 4;
 const SIGN_TAKES = 9;
 const MAX_DEPTH = 200;
-/** Each is a call within a call; `in [ … ]` takes lists of any length. */
+/** Each operator nests a closure call. `in [ … ]` has no length limit. */
 const MAX_CHAIN = 1000;
 
 const WORD_OPERATORS = ["and", "or", "in"];
 
-/** Parses a standard expression. Throws a `config` error that shows the place. */
+/**
+ * Parses a standard expression.
+ * @throws A `config` error that shows the location.
+ */
 export function parseExpression(source: string): Node {
   return new Parser(source, tokenize(source), 0).program();
 }
 
 /**
- * Parses a unary expression, which is about one value, `$`: tests joined by `and`, `or` or commas, which mean `or`. A
- * test is a comparison without its left side (`> 5`, `in ["a"]`), a range, any expression with `$` in it, or a value.
+ * Parses a unary expression about the value `$`: tests joined by `and`, `or` or commas (meaning `or`). A test is a
+ * comparison without a left operand (`> 5`, `in ["a"]`), a range, an expression with `$`, or a value.
  */
 export function parseUnary(source: string): Node {
   return new Parser(source, tokenize(source), 0).tests();
@@ -121,7 +124,7 @@ class Parser {
   }
 
   private expression(): Node {
-    if (++this.depth > MAX_DEPTH) throw this.fault(this.token.at, "it nests too deep");
+    if (++this.depth > MAX_DEPTH) throw this.syntaxError(this.token.at, "it nests too deep");
     const node = this.choice();
     this.depth--;
     return node;
@@ -140,7 +143,7 @@ class Parser {
     for (let count = 0; ; count++) {
       const operator = this.infix();
       if (operator === undefined || LEVELS[operator]! < level) return left;
-      if (count === MAX_CHAIN) throw this.fault(this.token.at, `more than ${MAX_CHAIN} operators in a row`);
+      if (count === MAX_CHAIN) throw this.syntaxError(this.token.at, `more than ${MAX_CHAIN} operators in a row`);
       const { at } = this.token;
       this.takeInfix(operator);
       const right = this.binary(operator === "^" ? LEVELS[operator]! : LEVELS[operator]! + 1);
@@ -163,9 +166,9 @@ class Parser {
   private unary(): Node {
     const { at, kind, text } = this.token;
     if (kind !== "operator" || (text !== "not" && text !== "-" && text !== "+")) return this.postfix();
-    if (++this.depth > MAX_DEPTH) throw this.fault(at, "it nests too deep");
+    if (++this.depth > MAX_DEPTH) throw this.syntaxError(at, "it nests too deep");
     this.take();
-    const of = this.binary(text === "not" ? NOT_TAKES : SIGN_TAKES);
+    const of = this.binary(text === "not" ? NOT_PRECEDENCE : SIGN_TAKES);
     this.depth--;
     return { type: "unary", at, operator: text, of };
   }
@@ -302,7 +305,7 @@ class Parser {
     return items;
   }
 
-  /** An expression inside of a template; its tokens are placed in the whole source. */
+  /** Parses an expression in a template, with offsets relative to the entire source. */
   private inside(source: string, offset: number): Node {
     const tokens = tokenize(" ".repeat(offset) + source);
     const parser = new Parser(this.source, tokens, this.depth + 1);
@@ -352,23 +355,23 @@ class Parser {
 
   private unexpected(expected?: string): Error {
     const { kind, text, at } = this.token;
-    if (kind === "end") return this.fault(at, "the expression ends too early");
+    if (kind === "end") return this.syntaxError(at, "the expression ends too early");
     const found = kind === "template" ? text : `"${text}"`;
-    // Between two values an operator is missing, which may be written wrongly.
+    // An operator is missing between two values; it may be misspelled.
     const near =
-      kind === "name" && expected === "the end" ? WORD_OPERATORS.find((one) => isSlip(text, one)) : undefined;
+      kind === "name" && expected === "the end" ? WORD_OPERATORS.find((one) => isTypo(text, one)) : undefined;
     const wanted = expected === undefined || expected === "the end" ? "" : `, but ${expected}`;
-    return this.fault(at, `${found} is not expected here${wanted}`, near);
+    return this.syntaxError(at, `${found} is not expected here${wanted}`, near);
   }
 
-  private fault(at: number, reason: string, near?: string): Error {
+  private syntaxError(at: number, reason: string, near?: string): Error {
     const place = { source: this.source, at: Math.min(at, this.source.length) };
     return expressionErrors.SYNTAX({ ...place, reason, ...(near === undefined ? {} : { near }) });
   }
 }
 
-/** The word in capitals, with two letters swapped, or with one too many or too few. */
-function isSlip(text: string, word: string): boolean {
+/** Whether `text` is `word` in another case, or with one transposition, insertion or deletion. */
+function isTypo(text: string, word: string): boolean {
   const lower = text.toLowerCase();
   if ([...lower].sort().join("") === [...word].sort().join("")) return true;
   const [short, long] = lower.length < word.length ? [lower, word] : [word, lower];

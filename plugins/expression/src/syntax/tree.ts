@@ -46,7 +46,7 @@ export interface IntervalNode {
   readonly at: number;
   readonly from: Node;
   readonly to: Node;
-  /** Whether each end belongs to it. */
+  /** Whether each end is inclusive. */
   readonly closed: readonly [boolean, boolean];
 }
 

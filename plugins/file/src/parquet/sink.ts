@@ -24,10 +24,10 @@ import {
   endOfLast,
   fstat,
   open,
-  statIfThere,
+  statIfExists,
   sync,
   syncDirectory,
-  takeOver,
+  copyOwnership,
   truncate,
   writeAll,
 } from "../fs-calls.ts";
@@ -43,7 +43,7 @@ const READ_BATCH = 1024;
 export async function openParquetPublisher(config: FileConfig, context: OpenContext): Promise<Publisher> {
   const given = pathOf(config, context);
   const path = await realpath(given).catch(() => given);
-  const stats = await statIfThere(path).catch(() => undefined);
+  const stats = await statIfExists(path).catch(() => undefined);
   if (stats?.isDirectory()) throw fileErrors.IS_DIRECTORY({ path: config.path });
   if (isStdout(given) || (stats && !stats.isFile()))
     throw fileErrors.NEEDS_REGULAR_FILE({ path: config.path, field: "format: parquet" });
@@ -192,7 +192,7 @@ class JournaledParquet {
       try {
         if (!this.journal) {
           // An empty input yields a file without rows, but an input that was rejected completely yields none.
-          const isDue = (await sizeOf(this.path)) ? await statIfThere(journalOf(this.path)) : !this.hasRejected;
+          const isDue = (await sizeOf(this.path)) ? await statIfExists(journalOf(this.path)) : !this.hasRejected;
           if (!isDue) return;
         }
         this.journal ??= await this.openJournal();
@@ -234,7 +234,7 @@ class JournaledParquet {
   /** A journal belongs to a file with content, so that deleting or emptying the file also discards its journal. */
   private async openJournal(): Promise<NonNullable<JournaledParquet["journal"]>> {
     const name = journalOf(this.config.path);
-    const stats = await statIfThere(this.path);
+    const stats = await statIfExists(this.path);
     const fd = await open(journalOf(this.path), "a+", stats ? Number(stats.mode) & 0o777 : 0o666);
     try {
       const found = Number((await fstat(fd)).size);
@@ -284,8 +284,8 @@ class JournaledParquet {
     const draft = `${journalOf(this.path)}.tmp`;
     const fd = await open(draft, "w");
     try {
-      const stats = await statIfThere(this.path);
-      if (stats) await takeOver(fd, stats);
+      const stats = await statIfExists(this.path);
+      if (stats) await copyOwnership(fd, stats);
       this.writer.begin(schema);
       let rows: JsonObject[] = [];
       let bytes = 0;
@@ -313,5 +313,5 @@ class JournaledParquet {
 }
 
 async function sizeOf(path: string): Promise<number> {
-  return Number((await statIfThere(path))?.size ?? 0);
+  return Number((await statIfExists(path))?.size ?? 0);
 }

@@ -2,8 +2,8 @@ import { ParquetReader } from "@mqb/parquet";
 import { acquireClient, batchOf, type Consumer, cursorSource, type MessageBatch, type OpenContext } from "@mqb/sdk";
 import { type FileConfig, pathOf } from "../config.ts";
 import { fileErrors, reasonOf } from "../errors.ts";
-import { close, fstat, open, readAt, statIfThere } from "../fs-calls.ts";
-import { makeStamp } from "../source/stamp.ts";
+import { close, fstat, open, readAt, statIfExists } from "../fs-calls.ts";
+import { createStamp } from "../source/stamp.ts";
 import { isStdin } from "../source/stream-input.ts";
 
 /** An open Parquet file. */
@@ -44,7 +44,7 @@ const source = cursorSource<FileConfig, ParquetFile>({
   capabilities: () => ({}),
   async open({ config, client: { reader, version }, positions }) {
     const stamping = { path: config.path, positions: positions || config.source_metadata === true };
-    const stamp = makeStamp({ ...stamping, epoch: undefined, offsets: false });
+    const stamp = createStamp({ ...stamping, epoch: undefined, offsets: false });
     const withPositions = (batch: MessageBatch, first: number): MessageBatch =>
       batchOf(
         Array.from(batch, (message, index) => {
@@ -69,11 +69,11 @@ const source = cursorSource<FileConfig, ParquetFile>({
 /** Reads a Parquet file once, and then completes the route. */
 export async function openParquetConsumer(config: FileConfig, context: OpenContext): Promise<Consumer> {
   const path = pathOf(config, context);
-  const stats = await statIfThere(path).catch(() => undefined);
+  const stats = await statIfExists(path).catch(() => undefined);
   if (stats?.isDirectory()) throw fileErrors.IS_DIRECTORY({ path: config.path });
   if (isStdin(path) || (stats && !stats.isFile()))
     throw fileErrors.NEEDS_REGULAR_FILE({ path: config.path, field: "format: parquet" });
-  if (await statIfThere(journalOf(path)).catch(() => undefined))
+  if (await statIfExists(journalOf(path)).catch(() => undefined))
     context.log.warn(`${config.path} is unfinished: the rows in ${journalOf(config.path)} are not read`);
   const client = { connect: () => openParquetFile(path, config.path), close: (file: ParquetFile) => file.close() };
   return source.open(config, context, () =>

@@ -5,51 +5,51 @@ import type { OpenContext, Shared } from "@mqb/core/plugin";
 import { codeOfSystem, fileErrors, reasonOf } from "../errors.ts";
 import { close, fstat, open, sync, syncDirectory, truncate, write } from "../fs-calls.ts";
 import { type PathLock, pathLock } from "../path-lock.ts";
-import { cutTornTail, TailMark } from "./torn-tail.ts";
+import { truncateTornTail, TailMark } from "./torn-tail.ts";
 
-/** What a file holds when its next records are encoded. */
+/** The state of a file when its next records are encoded. */
 export interface FileState {
   readonly size: number;
-  /** Columns of its CSV rows, once known; forgotten when another file takes the name. */
+  /** The CSV columns, once known. Reset when the file is replaced. */
   columns: readonly string[] | undefined;
 }
 
-/** How the records of a file are written: all that write to it have to agree. */
-export interface Writing {
-  /** Ends a record; undefined where records are compressed. */
+/** The record encoding, which all writers of a file must share. */
+export interface WriteFormat {
+  /** The record terminator; undefined for compressed records. */
   readonly terminator: Uint8Array | undefined;
-  /** Format, delimiter and codec, compared as text. */
-  readonly manner: string;
+  /** Format, delimiter and codec as a comparable string. */
+  readonly signature: string;
 }
 
-/** A file that is appended to; one for all sinks of a bridge that write to the same real path. */
+/** A file opened for appending, shared by all sinks of a bridge with the same real path. */
 export class AppendFile {
   private readonly path: string;
   private readonly lock: PathLock;
   private readonly mark: TailMark;
-  private readonly manner: string;
+  private readonly signature: string;
   private fd: number | undefined;
   private version: number;
   private size = 0;
   private ino = 0n;
   private dev = 0n;
   private columns: readonly string[] | undefined;
-  /** Another file has the name by now: the next append opens it. */
+  /** Whether the file was replaced, so that the next append must reopen it. */
   private moved = false;
 
-  private constructor(path: string, lock: PathLock, manner: string) {
+  private constructor(path: string, lock: PathLock, signature: string) {
     this.path = path;
     this.lock = lock;
-    this.manner = manner;
+    this.signature = signature;
     this.mark = new TailMark(path);
     this.version = lock.version;
   }
 
   /**
-   * Opens the file, makes it and its folders where they are missing. Half a record that a killed process left behind is
-   * cut off. Rejects with a `config` error, or a `connection` error where another time it may do.
+   * Opens the file, creating it and its directories if necessary, and truncates a partial record left by a crash.
+   * Rejects with a `config` error, or a `connection` error if the failure may be transient.
    */
-  static async share(path: string, writing: Writing, context: OpenContext): Promise<Shared<AppendFile>> {
+  static async share(path: string, writing: WriteFormat, context: OpenContext): Promise<Shared<AppendFile>> {
     const fd = await openToAppend(path);
     let unused = true;
     try {
@@ -59,17 +59,17 @@ export class AppendFile {
       const shared = await context.share(
         `file:sink:${real}`,
         async () => {
-          const cut = await cutTornTail(real, fd, writing.terminator);
+          const cut = await truncateTornTail(real, fd, writing.terminator);
           if (cut > 0)
-            context.log.warn(`${path}: cut off ${cut} bytes of a record that a killed process left unfinished`);
-          const file = new AppendFile(real, lock, writing.manner);
+            context.log.warn(`${path}: truncated ${cut} bytes of a partial record after an unclean shutdown`);
+          const file = new AppendFile(real, lock, writing.signature);
           await file.use(fd);
           unused = false;
           return file;
         },
         (file) => file.close(),
       );
-      if (shared.value.manner === writing.manner) return shared;
+      if (shared.value.signature === writing.signature) return shared;
       await shared.release();
       throw fileErrors.OTHER_RECORDS({ path });
     } finally {
@@ -78,14 +78,13 @@ export class AppendFile {
   }
 
   /**
-   * Appends what `encode` makes, with one write call, while nobody else of this bridge writes. After a failed write the
-   * file has its old length again, unless another program has appended meanwhile. Resolves when the system has taken
-   * all of it. Rejects with `connection` errors.
+   * Appends the result of `encode` with one write, under the path lock. A failed write is rolled back unless another
+   * program has appended in the meantime. Rejects with `connection` errors.
    */
   append(encode: (state: FileState) => Promise<readonly Buffer[]> | readonly Buffer[]): Promise<void> {
     return this.lock.run(async () => {
       for (;;) {
-        this.look();
+        this.refresh();
         await this.reopenIfMoved();
         const state: FileState = { size: this.size, columns: this.columns };
         const chunks = await encode(state);
@@ -97,7 +96,7 @@ export class AppendFile {
     });
   }
 
-  /** Finds the columns that the file has, before the first row is encoded. */
+  /** Determines the file's existing columns before the first row is encoded. */
   learn(find: (state: FileState) => Promise<void>): Promise<void> {
     return this.lock.run(async () => {
       await this.reopenIfMoved();
@@ -107,7 +106,7 @@ export class AppendFile {
     });
   }
 
-  /** Forces everything appended so far to the disk. */
+  /** Syncs all appended data to disk. */
   sync(): Promise<void> {
     return this.lock.run(async () => {
       try {
@@ -155,16 +154,16 @@ export class AppendFile {
     try {
       await this.use(await openToAppend(this.path));
     } catch (cause) {
-      // A route that runs does not end because somebody moves files about: the next try may find all in order.
+      // Retryable, because another process may be in the middle of rotating the file.
       throw fileErrors.WRITE_FAILED({ path: this.path, reason: reasonOf(cause), partial: false }, { cause });
     }
   }
 
   /**
-   * What others have done with the file since the last batch: renamed or deleted it, appended, or emptied it, so that its
-   * header is gone. Synchronous, as the mark of `writeAll` is: it costs microseconds, a turn of the thread pool many times that.
+   * Detects whether another process renamed, deleted, appended to or truncated the file since the last batch.
+   * Synchronous, because the call is much cheaper than a round trip through the thread pool.
    */
-  private look(): void {
+  private refresh(): void {
     const named = statOf(this.path);
     if (named === undefined || named.ino !== this.ino || named.dev !== this.dev) {
       this.moved = true;
@@ -174,7 +173,7 @@ export class AppendFile {
     if (this.size === 0) this.columns = undefined;
   }
 
-  /** Whether the file was deleted after `look`, and with it what was just written. */
+  /** Whether the file, including the last write, was deleted after `refresh`. */
   private wasDeleted(): boolean {
     return fstatSync(this.fd!).nlink === 0;
   }
@@ -188,7 +187,7 @@ export class AppendFile {
       while (left.length > 0) {
         const count = await write(fd, left, null);
         written += count;
-        left = behind(left, count);
+        left = skipBytes(left, count);
       }
     } catch (cause) {
       const partial = await this.undo(fd, written);
@@ -197,7 +196,7 @@ export class AppendFile {
     this.size += written;
   }
 
-  /** Takes back what was written of a batch. True when that is not possible. */
+  /** Rolls back a partial write. Returns true if that is not possible. */
   private async undo(fd: number, written: number): Promise<boolean> {
     try {
       const { size } = await fstat(fd);
@@ -211,10 +210,10 @@ export class AppendFile {
   }
 }
 
-/** Faults of the machine, not of the configuration. */
-const NO_ROOM = new Set(["EMFILE", "ENFILE", "ENOSPC", "EDQUOT", "EIO", "ENOMEM"]);
+/** Resource errors, as opposed to configuration errors. */
+const RESOURCE_ERRORS = new Set(["EMFILE", "ENFILE", "ENOSPC", "EDQUOT", "EIO", "ENOMEM"]);
 
-/** Undefined also where the path cannot be followed any more: opening it says why. */
+/** Also returns undefined for an inaccessible path; opening it reports the cause. */
 function statOf(path: string): BigIntStats | undefined {
   try {
     return statSync(path, { bigint: true, throwIfNoEntry: false });
@@ -234,7 +233,7 @@ async function openToAppend(path: string): Promise<number> {
   } catch (cause) {
     const code = codeOfSystem(cause);
     if (code === "EISDIR") throw fileErrors.IS_DIRECTORY({ path });
-    if (NO_ROOM.has(code ?? "")) throw fileErrors.NO_ROOM({ path, reason: reasonOf(cause) }, { cause });
+    if (RESOURCE_ERRORS.has(code ?? "")) throw fileErrors.NO_ROOM({ path, reason: reasonOf(cause) }, { cause });
     throw fileErrors.NOT_WRITABLE({ path, reason: reasonOf(cause) }, { cause });
   }
 }
@@ -245,8 +244,8 @@ function lengthOf(chunks: readonly Buffer[]): number {
   return length;
 }
 
-/** What is left of the chunks behind `count` bytes. */
-function behind(chunks: readonly Buffer[], count: number): Buffer[] {
+/** Returns the chunks without their first `count` bytes. */
+function skipBytes(chunks: readonly Buffer[], count: number): Buffer[] {
   const left: Buffer[] = [];
   for (const chunk of chunks) {
     if (count >= chunk.length) count -= chunk.length;

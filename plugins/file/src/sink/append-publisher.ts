@@ -25,7 +25,7 @@ import { close, fstat, open, readAt } from "../fs-calls.ts";
 import { Losses } from "../losses.ts";
 import { AppendFile, type FileState } from "./append-file.ts";
 import { readHead, readHeader } from "./csv-header.ts";
-import { endsCut } from "./cut-member.ts";
+import { endsTruncated } from "./truncated-member.ts";
 import { compressed, outcomesOf } from "./encode.ts";
 import { PeriodicSync } from "./periodic-sync.ts";
 
@@ -35,8 +35,8 @@ export async function openAppendPublisher(config: FileConfig, path: string, cont
   const compressor = await openPacker(settings.packing);
   const { format, delimiter, csv } = settings;
   const { compression, encryption = null } = config;
-  const manner = [format, delimiter.toString("hex"), compression, encryption, format === "csv" ? csv : null];
-  const writing = { terminator: compressor ? undefined : delimiter, manner: JSON.stringify(manner) };
+  const signature = [format, delimiter.toString("hex"), compression, encryption, format === "csv" ? csv : null];
+  const writing = { terminator: compressor ? undefined : delimiter, signature: JSON.stringify(signature) };
   const shared = await AppendFile.share(path, writing, context);
   const publisher = new AppendPublisher(config, path, settings, compressor, shared, context);
   try {
@@ -48,7 +48,7 @@ export async function openAppendPublisher(config: FileConfig, path: string, cont
   }
 }
 
-/** Appends the records of each batch with one write call; with a codec as members of their own, encrypted as one frame. */
+/** Appends each batch with one write. A batch is compressed as separate members and encrypted as one frame. */
 class AppendPublisher implements Publisher {
   private readonly config: FileConfig;
   private readonly path: string;
@@ -89,12 +89,12 @@ class AppendPublisher implements Publisher {
     }
   }
 
-  /** Finds out at start what could make every batch fail. */
+  /** Detects at startup the conditions that would fail every batch. */
   async prepare(): Promise<void> {
-    await refuseOtherCodec(this.config, this.path, this.settings);
-    await refuseOtherKey(this.config, this.path, this.settings);
+    await checkCodec(this.config, this.path, this.settings);
+    await checkKey(this.config, this.path, this.settings);
     if (this.rows) await this.file.learn((state) => this.learnColumns(state));
-    await this.file.learn((state) => this.lookAtEnd(state));
+    await this.file.learn((state) => this.checkEnd(state));
     if (this.config.fsync === "batch" || this.config.fsync === "periodic") await this.file.syncName();
   }
 
@@ -146,7 +146,7 @@ class AppendPublisher implements Publisher {
     }
   }
 
-  /** Rows depend on what the file holds: header and columns are settled while nobody else writes. */
+  /** Encoding depends on the file's header, so it happens under the path lock. */
   private async sendRows(batch: MessageBatch, rows: CsvEncoder): Promise<readonly Refused[]> {
     let encoded: EncodedRows | undefined;
     try {
@@ -163,16 +163,16 @@ class AppendPublisher implements Publisher {
     }
   }
 
-  /** A missing last line break is never mended, as in the original; the record that suffers is not to do so in silence. */
-  private async lookAtEnd(state: FileState): Promise<void> {
+  /** Warns about a missing final delimiter. Like mq-bridge, the sink does not add it. */
+  private async checkEnd(state: FileState): Promise<void> {
     const { delimiter } = this.settings;
     if (state.size === 0) return;
     const fd = await open(this.path, "r").catch(() => undefined);
-    // Not every file that takes records can be read.
+    // A writable file is not necessarily readable.
     if (fd === undefined) return;
     try {
       if (this.compressor) {
-        await this.lookForCut(fd, state.size);
+        await this.warnIfTruncated(fd, state.size);
         return;
       }
       const from = Math.max(0, state.size - delimiter.length);
@@ -185,13 +185,13 @@ class AppendPublisher implements Publisher {
     );
   }
 
-  /** What others have cut short is not mended either, but readers get no further than there. */
-  private async lookForCut(fd: number, size: number): Promise<void> {
+  /** Warns about a truncated member or frame, after which readers cannot continue. */
+  private async warnIfTruncated(fd: number, size: number): Promise<void> {
     const { packing } = this.settings;
-    if (!(await endsCut(fd, size, packing))) return;
+    if (!(await endsTruncated(fd, size, packing))) return;
     const what = packing.cipher ? "an encrypted frame" : `${packing.compression} data`;
     this.context.log.warn(
-      `${this.config.path} was cut off within ${what}: what is appended cannot be read behind it; write to another file, or cut this one back to its last whole batch`,
+      `${this.config.path} was cut off within ${what}: appended data will be unreadable; write to another file, or truncate this one to its last complete batch`,
     );
   }
 
@@ -204,8 +204,8 @@ class AppendPublisher implements Publisher {
   }
 }
 
-/** What would be appended to a file that begins otherwise could not be read with it. */
-async function refuseOtherCodec(config: FileConfig, path: string, settings: RecordSettings): Promise<void> {
+/** Rejects an existing file with a different compression or encryption, because the result would be unreadable. */
+async function checkCodec(config: FileConfig, path: string, settings: RecordSettings): Promise<void> {
   const fd = await open(path, "r").catch(() => undefined);
   if (fd === undefined) return;
   let head: Buffer;
@@ -231,7 +231,7 @@ async function refuseOtherCodec(config: FileConfig, path: string, settings: Reco
   }
   const found = sniffCodec(head);
   if (found === compression) return;
-  // A raw payload may begin like anything, and compressed members may have padding or a skippable frame before them.
+  // A raw payload may start with any bytes, and compressed data may start with padding or a skippable frame.
   if (compression ? found === undefined && isFiller(head) : format === "raw") return;
   throw fileErrors.OTHER_CODEC({
     path: config.path,
@@ -241,7 +241,7 @@ async function refuseOtherCodec(config: FileConfig, path: string, settings: Reco
 }
 
 /** Two keys under one `key_id` would make the file unreadable as a whole. A different `key_id` is a rotation. */
-async function refuseOtherKey(config: FileConfig, path: string, settings: RecordSettings): Promise<void> {
+async function checkKey(config: FileConfig, path: string, settings: RecordSettings): Promise<void> {
   const { cipher } = settings.packing;
   if (!cipher) return;
   await readHead(path, { cipher, compression: undefined }).catch((cause: unknown) => {

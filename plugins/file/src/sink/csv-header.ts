@@ -4,8 +4,8 @@ import { reasonOf } from "../errors.ts";
 import { close, open, readAt } from "../fs-calls.ts";
 
 /**
- * The columns that a file's header names. Rejects with a `connection` error when there is something that cannot be read:
- * a second header, or rows below the wrong one, could not be told from data later.
+ * Returns the columns of a file's header. Rejects with a `connection` error if it is unreadable, because appending a
+ * second header or mismatched rows would corrupt the file.
  */
 export async function readHeader(path: string, settings: RecordSettings): Promise<readonly string[]> {
   const { csv, delimiter } = settings;

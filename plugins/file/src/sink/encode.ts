@@ -2,7 +2,7 @@ import type { Compressor } from "@mqb/codecs";
 import { ACCEPTED, failed, isMqbError, type MessageBatch, MqbError, type Outcome } from "@mqb/core/plugin";
 import type { Refused } from "@mqb/formats";
 
-/** One outcome per message, or undefined when none was refused. */
+/** Returns one outcome per message, or undefined if none was rejected. */
 export function outcomesOf(
   batch: MessageBatch,
   refused: readonly Refused[],
@@ -14,7 +14,7 @@ export function outcomesOf(
   return outcomes;
 }
 
-/** The chunks as members of the codec; as they are without one. */
+/** Compresses the chunks as members, if there is a codec. */
 export async function compressed(
   chunks: readonly Buffer[],
   compressor: Compressor | undefined,

@@ -1,7 +1,7 @@
 import { isTemplate, type OpenContext, type Publisher, pathProblem, TemplatedPublisher } from "@mqb/sdk";
 import { type FileConfig, pathOf, writesParts } from "../config.ts";
 import { fileErrors } from "../errors.ts";
-import { statIfThere } from "../fs-calls.ts";
+import { statIfExists } from "../fs-calls.ts";
 import { outputPaths } from "../output-paths.ts";
 import { openParquetPublisher } from "../parquet/sink.ts";
 import { openAppendPublisher } from "./append-publisher.ts";
@@ -24,7 +24,7 @@ async function openPublisher(config: FileConfig, context: OpenContext): Promise<
   if (config.format === "parquet") return openParquetPublisher(config, context);
   const path = pathOf(config, context);
   if (writesParts(config)) return openPartPublisher(config, path, context);
-  const stats = isStdout(path) ? undefined : await statIfThere(path).catch(() => undefined);
+  const stats = isStdout(path) ? undefined : await statIfExists(path).catch(() => undefined);
   if (stats?.isDirectory()) throw fileErrors.IS_DIRECTORY({ path: config.path });
   const isStream = isStdout(path) || (stats !== undefined && !stats.isFile());
   if (config.format === "json_array") return openJsonArrayPublisher(config, path, isStream, context);

@@ -25,13 +25,13 @@ import {
 } from "@mqb/formats";
 import { type FileConfig, recordSettings } from "../config.ts";
 import { codeOfSystem, fileErrors, reasonOf } from "../errors.ts";
-import { close, open, statIfThere, sync, syncDirectory, writeAll } from "../fs-calls.ts";
+import { close, open, statIfExists, sync, syncDirectory, writeAll } from "../fs-calls.ts";
 import { Losses } from "../losses.ts";
 import { compressed } from "./encode.ts";
 
 const STAGE = ".stage-";
 const STALE_MS = 60_000;
-/** Parts of one batch that are written at the same time. */
+/** Maximum number of parts written concurrently. */
 const PARALLEL = 8;
 
 /** Opens a directory of part files. */
@@ -55,8 +55,8 @@ export async function openPartPublisher(config: FileConfig, path: string, contex
 }
 
 /**
- * Writes each run of consecutive source positions as one immutable file, named after the positions. What is there
- * already, found by one listing, is not written again, however a repeated batch is cut.
+ * Writes each range of consecutive source positions as an immutable file named after the range. Positions covered by
+ * existing parts are skipped, regardless of batch boundaries.
  */
 class PartPublisher implements Publisher {
   private readonly target: string;
@@ -68,7 +68,7 @@ class PartPublisher implements Publisher {
   private readonly covered = new CoveredRanges();
   private listed = false;
   private closed = false;
-  /** Messages that stood in parts already. */
+  /** Number of messages that existing parts already covered. */
   private recognised = 0;
 
   constructor(
@@ -97,7 +97,7 @@ class PartPublisher implements Publisher {
       this.context.log.warn(
         `${this.target}: ${plan.repeated.length} messages repeat a source position and are dropped`,
       );
-    if (plan.covered > 0) this.recognise(plan.covered);
+    if (plan.covered > 0) this.noteDuplicates(plan.covered);
     const waiting = [...plan.parts];
     const written: PlannedPart[] = [];
     const worker = async (): Promise<void> => {
@@ -119,17 +119,17 @@ class PartPublisher implements Publisher {
     return { healthy: !this.closed, target: this.target, details };
   }
 
-  /** A repetition is wanted; a source that counts other records by the same numbers is not, and looks the same from here. */
-  private recognise(count: number): void {
+  /** Logs skipped records, because a redelivery is indistinguishable from a rewritten source that reuses positions. */
+  private noteDuplicates(count: number): void {
     if (this.recognised === 0)
       this.context.log.warn(
-        `${this.target}: records whose positions stand in part files already are not written again; if the source was written anew since, use another directory`,
+        `${this.target}: records whose positions are already in part files are skipped; if the source has been rewritten, use another directory`,
         { records: count },
       );
     this.recognised += count;
   }
 
-  /** A failed listing is tried again with the next batch; until then only equal names are recognised. */
+  /** A failed listing is retried with the next batch; until then, only identical part names are detected. */
   private async list(): Promise<void> {
     try {
       for (const name of await readdir(this.directory)) {
@@ -161,7 +161,7 @@ class PartPublisher implements Publisher {
     }
   }
 
-  /** Writes to a staging name, then gives it the real one, unless that is taken. */
+  /** Writes a staging file and links it to its final name, unless that exists. */
   private async publish(chunks: readonly Buffer[], path: string): Promise<void> {
     const stage = join(this.directory, `${STAGE}${randomUUID()}`);
     try {
@@ -194,7 +194,7 @@ function fail(outcomes: Outcome[], part: PlannedPart, error: unknown): void {
   for (const index of part.indices) if (outcomes[index]!.type !== "failed") outcomes[index] = failed(error);
 }
 
-/** A name that is taken already is left alone. */
+/** Never overwrites an existing part. */
 async function nameOnce(stage: string, path: string): Promise<void> {
   try {
     await link(stage, path);
@@ -203,17 +203,17 @@ async function nameOnce(stage: string, path: string): Promise<void> {
     if (code === "EEXIST") return;
     // File systems without hard links.
     if (code !== "EPERM" && code !== "ENOTSUP" && code !== "EOPNOTSUPP" && code !== "ENOSYS") throw error;
-    if ((await statIfThere(path)) === undefined) await rename(stage, path);
+    if ((await statIfExists(path)) === undefined) await rename(stage, path);
   }
 }
 
-/** Removes what a process that died has left behind. */
+/** Removes the staging files of crashed processes. */
 async function removeStale(directory: string, context: OpenContext): Promise<void> {
   const names = await readdir(directory).catch(() => []);
   for (const name of names) {
     if (!name.startsWith(STAGE)) continue;
     const path = join(directory, name);
-    const stats = await statIfThere(path).catch(() => undefined);
+    const stats = await statIfExists(path).catch(() => undefined);
     if (stats && context.clock.now() - Number(stats.mtimeMs) > STALE_MS) await unlink(path).catch(() => {});
   }
 }

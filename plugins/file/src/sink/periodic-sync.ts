@@ -1,6 +1,6 @@
 import type { Clock } from "@mqb/core/plugin";
 
-/** Syncs a while after something was written; the failure of a sync is told to whoever writes next. */
+/** Syncs at an interval after writes. A failed sync is reported to the next writer. */
 export class PeriodicSync {
   private readonly clock: Clock;
   private readonly intervalMs: number;
@@ -15,7 +15,7 @@ export class PeriodicSync {
     this.sync = sync;
   }
 
-  /** Something was written. Throws what the last sync failed with, once. */
+  /** Schedules a sync. Throws the error of the last sync, once. */
   written(): void {
     this.cancel ??= this.clock.timer(this.intervalMs, () => {
       this.cancel = undefined;
@@ -26,7 +26,7 @@ export class PeriodicSync {
     this.throwFailure();
   }
 
-  /** Syncs now what was written since the last time. */
+  /** Syncs pending writes immediately. */
   async flush(): Promise<void> {
     await this.running;
     const due = this.cancel !== undefined;

@@ -13,7 +13,7 @@ import {
 import { CsvEncoder, createEncoder, openPacker, type RecordEncoder } from "@mqb/formats";
 import { type FileConfig, type RecordSettings, recordSettings } from "../config.ts";
 import { codeOfSystem, fileErrors, reasonOf } from "../errors.ts";
-import { close, open, statIfThere, writeAll } from "../fs-calls.ts";
+import { close, open, statIfExists, writeAll } from "../fs-calls.ts";
 import { Losses } from "../losses.ts";
 import { compressed, outcomesOf } from "./encode.ts";
 
@@ -104,13 +104,13 @@ class StreamPublisher implements Publisher {
 
 function stdoutTarget(path: string): Target {
   const { stdout } = process;
-  // An error without a listener would end the process; each write has the error in its callback as well.
+  // An unhandled `error` event would terminate the process; each write's callback receives the error too.
   if (!stdout.listeners("error").includes(ignore)) stdout.on("error", ignore);
   return { write: (chunks) => writeToStream(stdout, chunks, path), close: async () => {} };
 }
 
 async function openTarget(config: FileConfig, path: string, context: OpenContext): Promise<Target> {
-  const stats = await statIfThere(path);
+  const stats = await statIfExists(path);
   if (stats?.isFIFO()) {
     const stream = new Socket({ fd: await openFifo(config, path, context), readable: false, writable: true });
     stream.on("error", ignore);

@@ -4,7 +4,7 @@ import { setTimeout as wait } from "node:timers/promises";
 import { close, endOfLast, fstat, open, truncate } from "../fs-calls.ts";
 import { isAlive, type ProcessMark, thisProcess } from "../process-mark.ts";
 
-/** What is being appended: by whom, to which file, behind which size, how many bytes. */
+/** An append in progress: the process, the inode, the previous size and the length. */
 interface Append extends ProcessMark {
   readonly ino: string;
   readonly size: number;
@@ -13,13 +13,12 @@ interface Append extends ProcessMark {
 
 const SETTLE_MS = 20;
 const MARK_LENGTH = 128;
-/** The name can be foreseen: a link that somebody has put there is not followed. */
+/** The name is predictable, so symbolic links are not followed. */
 const MARK_FLAGS = fs.constants.O_WRONLY | fs.constants.O_CREAT | fs.constants.O_TRUNC | (fs.constants.O_NOFOLLOW ?? 0);
 
 /**
- * A small hidden file beside a file that is appended to. It says before every write what is about to be written: a
- * process that is killed in the middle of a write leaves half a record, and the next one to append would merge its first
- * record with it. The mark is taken away on a clean close, and makes the half record recognisable otherwise.
+ * A hidden file that records each write before it happens. After a crash, it identifies a partial record, which would
+ * otherwise be merged with the next appended record. It is removed on a clean close.
  */
 export class TailMark {
   private readonly path: string;
@@ -30,7 +29,9 @@ export class TailMark {
     this.path = markOf(path);
   }
 
-  /** Called before every write. Synchronous: it costs a few microseconds, a turn of the thread pool many times that. */
+  /**
+   * Called before every write. Synchronous, because the call is much cheaper than a round trip through the thread pool.
+   */
   begin(ino: bigint, size: number, length: number): void {
     if (this.unusable) return;
     try {
@@ -39,7 +40,7 @@ export class TailMark {
       const append: Append = { pid, began, ino: String(ino), size, length };
       fs.writeSync(this.fd, JSON.stringify(append).padEnd(MARK_LENGTH), 0);
     } catch {
-      // A folder that takes no new files: the records themselves are still appended.
+      // Appending still works if the directory is read-only.
       this.unusable = true;
     }
   }
@@ -53,14 +54,13 @@ export class TailMark {
 }
 
 /**
- * Cuts off what a killed process wrote of a batch without finishing it: back to its last whole record, or all of it
- * where `terminator` is undefined (compressed members). Touches nothing unless a mark of a process that is gone says
- * that exactly this write was not finished. Returns how many bytes were cut off.
+ * Truncates an unfinished write to its last complete record, or entirely if `terminator` is undefined (compressed
+ * data). Does nothing unless the mark of an exited process matches this write. Returns the number of bytes removed.
  */
-export async function cutTornTail(path: string, fd: number, terminator: Uint8Array | undefined): Promise<number> {
+export async function truncateTornTail(path: string, fd: number, terminator: Uint8Array | undefined): Promise<number> {
   const before = torn(readMark(path), await fstat(fd));
   if (!before) return 0;
-  // A writer whose pid cannot be seen from here, in another container, would have gone on by now.
+  // A live writer in another pid namespace would make progress during this wait.
   await wait(SETTLE_MS);
   const now = await fstat(fd);
   const mark = torn(readMark(path), now);
@@ -77,7 +77,9 @@ function torn(mark: Append | undefined, stats: fs.BigIntStats): (Append & { read
   return cut > 0 && cut < mark.length ? { ...mark, cut } : undefined;
 }
 
-/** The end of the last record in `[from, to)`, or `from`. The descriptor of an appender cannot be read from. */
+/**
+ * Returns the end of the last record in `[from, to)`, or `from`. Reopens the file, because appenders are write-only.
+ */
 async function lastRecordEnd(path: string, from: number, to: number, terminator: Uint8Array): Promise<number> {
   const reader = await open(path, "r");
   try {

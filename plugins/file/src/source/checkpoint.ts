@@ -6,7 +6,7 @@ import { codeOfSystem, fileErrors, reasonOf } from "../errors.ts";
 
 const DIGITS = 20;
 
-/** The position of a group, in `<path>.<group>.offset`. Other modes keep none. */
+/** The position of a group, stored in `<path>.<group>.offset`. Other modes have no checkpoint. */
 export function groupCheckpoint(config: FileConfig, { baseDir }: CheckpointContext): Checkpoint | undefined {
   if (modeOf(config) !== "group_subscribe") return undefined;
   const path = resolve(baseDir, config.path);
@@ -29,7 +29,7 @@ export function groupCheckpoint(config: FileConfig, { baseDir }: CheckpointConte
       if (size !== undefined && BigInt(digits) > BigInt(size)) {
         throw fileErrors.POSITION_VALUE({ value, reason: `the file has ${size} bytes` });
       }
-      // Without it the offset counts in whichever file is there now.
+      // Without the identity file, the offset applies to the current file.
       await rm(`${position}.id`, { force: true });
       await writeFile(position, BigInt(digits).toString().padStart(DIGITS, "0"));
     },

@@ -21,13 +21,13 @@ import { fileErrors } from "../errors.ts";
 import type { Losses } from "../losses.ts";
 import { FedChunk } from "./fed-chunk.ts";
 import type { ByteInput, Chunk } from "./input.ts";
-import { type Acked, Ledger } from "./ledger.ts";
+import { type Acked, AckTracker } from "./ack-tracker.ts";
 import type { Generation, RegularInput } from "./regular-input.ts";
 
-/** An input that is ready to be read, and where its records are decoded from. */
+/** An open input and the position at which decoding starts. */
 export interface OpenInput {
   readonly input: ByteInput;
-  /** The file behind it; undefined for pipes and terminals. */
+  /** The underlying file; undefined for pipes and terminals. */
   readonly regular: RegularInput | undefined;
   readonly offset: number;
   readonly header: CsvStreamHeader | undefined;
@@ -41,19 +41,19 @@ export interface ConsumerOptions {
   readonly accounting: Accounting;
   readonly losses: Losses;
   readonly decoder: Omit<DecoderOptions, "offset" | "header">;
-  /** Records of earlier connections of this run. */
+  /** Number of records read by earlier connections of this run. */
   readonly records: number;
-  /** What a record is stamped with, or undefined. `record` is its index in this run. */
+  /** Adds position metadata, if configured. `record` is the record's index in this run. */
   readonly stamp: ((record: number, offsetAfter: number, into: Map<string, string>) => void) | undefined;
-  /** Opens the input; undefined when there is nothing to open yet. */
+  /** Opens the input; undefined if the file does not exist yet. */
   open(): Promise<OpenInput | undefined>;
   /** Waits a moment for the file to appear. */
   waitForFile(signal: AbortSignal): Promise<void>;
-  /** Makes the bytes of the generation that begins now: decompression starts anew with each. */
+  /** Creates the byte stream for a new generation, restarting decompression. */
   reopen(regular: RegularInput): Promise<ByteInput>;
-  /** The acked position has moved. Resolves when it is kept. */
+  /** Called when the acked position advances. Resolves when it is stored. */
   acked(acked: Acked<Generation | undefined>, header: CsvStreamHeader | undefined): Promise<void>;
-  /** Frees what belongs to the consumer besides its input. */
+  /** Releases resources other than the input. */
   closed(): Promise<void>;
 }
 
@@ -62,48 +62,48 @@ const NOTHING: Delivery = { batch: batchOf([]), commit: async () => {} };
 
 /** Reads records from a file or a stream, one chunk ahead. */
 export class FileConsumer implements Consumer {
-  readonly ledger: Ledger<Generation | undefined>;
+  readonly acks: AckTracker<Generation | undefined>;
   private readonly options: ConsumerOptions;
   private opened: OpenInput | undefined;
   private input: ByteInput | undefined;
   private decoder: RecordDecoder | undefined;
   private generation: Generation | undefined;
   private records: number;
-  /** The header of a CSV was looked at. */
+  /** Whether the CSV header was checked. */
   private sawHeader = false;
-  /** The next chunk, read while this one is worked on. */
-  private ahead: Promise<Chunk | "end"> | undefined;
-  /** What the decoder works on. */
+  /** The prefetched chunk. */
+  private prefetched: Promise<Chunk | "end"> | undefined;
+  /** The chunk being decoded. */
   private fed: FedChunk | undefined;
-  /** The file was replaced: after what is held of the old one, the new one begins. */
+  /** Whether the file was replaced. The new file starts after the buffered bytes of the old one. */
   private replaced = false;
-  /** The decoder has got its last byte. */
+  /** Whether the decoder has received all input. */
   private ended = false;
   private isClosed = false;
   private failure: unknown;
-  /** Since when the file has ended within a record. */
+  /** Set while the file ends in an unterminated record. */
   private idle: { readonly since: number; warned: boolean } | undefined;
   private preparing = false;
   private lastMax = 0;
   /** The end of the acknowledged records in the decoded stream. */
   private ackedOffset = 0;
-  /** Ends the present wait. */
+  /** Interrupts the current wait. */
   private interrupt: (() => void) | undefined;
 
   constructor(options: ConsumerOptions, opened: OpenInput | undefined) {
     this.options = options;
     this.records = options.records;
-    this.ledger = new Ledger((acked) => {
+    this.acks = new AckTracker((acked) => {
       if (acked.generation === this.generation) this.ackedOffset = acked.offset;
       return this.options.acked(acked, this.header());
     });
-    this.ledger.onSettled = () => this.settled();
+    this.acks.onSettled = () => this.settled();
     if (opened) this.begin(opened);
   }
 
   async receive(max: number, signal: AbortSignal): Promise<Delivery> {
     while (!this.isClosed && !signal.aborted) {
-      const delivery = this.ledger.next(max);
+      const delivery = this.acks.next(max);
       if (delivery) {
         this.prepareNext(max);
         return delivery;
@@ -111,7 +111,7 @@ export class FileConsumer implements Consumer {
       const decoded = this.take(max);
       if (decoded) await this.accept(decoded);
       else if (this.replaced) await this.beginReplacement();
-      else if (!(await this.more(signal))) break;
+      else if (!(await this.fill(signal))) break;
     }
     return NOTHING;
   }
@@ -123,18 +123,17 @@ export class FileConsumer implements Consumer {
     this.opened?.regular?.wake();
     await this.options.closed();
     const { fed, input, opened } = this;
-    // Nobody decodes any more.
     this.fed = undefined;
     fed?.usedUp();
-    // A stream goes on after `resume` with all that was read of it.
-    if (opened?.regular) this.ledger.giveBack();
+    // A stream retains its buffered records for `resume`.
+    if (opened?.regular) this.acks.releasePending();
     await input?.close();
-    if (input?.recycle) await this.giveBackAhead(input);
+    if (input?.recycle) await this.recyclePrefetched(input);
   }
 
-  /** Makes a closed consumer of a stream usable again: what was not acked comes out first, then the stream goes on. */
+  /** Reopens a closed stream consumer. Unacked records are redelivered first. */
   resume(): void {
-    this.ledger.takeBack();
+    this.acks.requeueInFlight();
     this.isClosed = false;
   }
 
@@ -155,7 +154,7 @@ export class FileConsumer implements Consumer {
     };
   }
 
-  /** The stream's CSV header, as far as it is known. */
+  /** The stream's CSV header, if known. */
   header(): CsvStreamHeader | undefined {
     return (this.decoder as { header?: CsvStreamHeader } | undefined)?.header;
   }
@@ -177,7 +176,7 @@ export class FileConsumer implements Consumer {
     this.input = opened.input;
     this.generation = opened.regular?.generation;
     this.ackedOffset = opened.offset;
-    this.decoder = this.makeDecoder(opened.offset, opened.header);
+    this.decoder = this.createDecoder(opened.offset, opened.header);
     void this.readAhead();
   }
 
@@ -192,10 +191,10 @@ export class FileConsumer implements Consumer {
     }
   }
 
-  /** The chunk that was read for nobody. */
-  private async giveBackAhead(input: ByteInput): Promise<void> {
-    const chunk = await this.ahead?.catch(() => {});
-    this.ahead = undefined;
+  /** Recycles the unused prefetched chunk. */
+  private async recyclePrefetched(input: ByteInput): Promise<void> {
+    const chunk = await this.prefetched?.catch(() => {});
+    this.prefetched = undefined;
     if (chunk && chunk !== "end") input.recycle!(chunk.bytes);
   }
 
@@ -209,20 +208,20 @@ export class FileConsumer implements Consumer {
     return stamp && ((index, offsetAfter, into) => stamp(first + index, offsetAfter, into));
   }
 
-  /** Decodes one more batch while the sink writes this one, where batches are asked for in one size. */
+  /** Decodes the next batch while the sink writes this one, if the requested size is constant. */
   private prepareNext(max: number): void {
     const steady = max === this.lastMax;
     this.lastMax = max;
-    if (!steady || this.preparing || this.ledger.waiting) return;
+    if (!steady || this.preparing || this.acks.waiting) return;
     this.preparing = true;
     setImmediate(() => {
       this.preparing = false;
-      if (this.isClosed || this.ledger.waiting) return;
+      if (this.isClosed || this.acks.waiting) return;
       try {
         const decoded = this.take(max);
         if (decoded) this.accept(decoded).catch((error: unknown) => this.fail(error));
       } catch {
-        // Whoever asks next is told.
+        // The next receive reports the error.
       }
     });
   }
@@ -237,16 +236,16 @@ export class FileConsumer implements Consumer {
       accounting.receive(1);
       accounting.reject(1, freshId(), error, { log: false, tolerated: true });
       this.records += 1;
-      await this.ledger.pass(decoded.offset, this.generation, this.records);
+      await this.acks.pass(decoded.offset, this.generation, this.records);
       return;
     }
-    if (!this.sawHeader) this.lookAtHeader();
+    if (!this.sawHeader) this.checkHeader();
     this.records += decoded.batch.length;
-    this.ledger.add(decoded, this.generation, this.records);
+    this.acks.add(decoded, this.generation, this.records);
   }
 
-  /** A header that is one column with another separator in it was probably meant to be several. */
-  private lookAtHeader(): void {
+  /** Warns about a single-column header that contains another common separator. */
+  private checkHeader(): void {
     this.sawHeader = true;
     const [only, second] = this.header()?.columns ?? [];
     const mark = second === undefined ? /[;\t|,]/.exec(only ?? "")?.[0] : undefined;
@@ -257,14 +256,14 @@ export class FileConsumer implements Consumer {
     );
   }
 
-  /** Gets the decoder more to work on. False when there is nothing for now. */
-  private async more(signal: AbortSignal): Promise<boolean> {
+  /** Feeds the decoder. Returns false if no data is available. */
+  private async fill(signal: AbortSignal): Promise<boolean> {
     if (this.ended) return this.afterEnd(signal);
     if (!this.opened) return this.openLater(signal);
     const chunk = await this.wait(this.readAhead(), signal);
-    // What comes in the turn of the close stays ahead: `close` gives it back, or a stream goes on with it.
-    if (chunk === undefined || this.isClosed) return this.goesOn(signal);
-    this.ahead = undefined;
+    // A chunk that arrives during `close` stays prefetched, to be recycled or used by a resumed stream.
+    if (chunk === undefined || this.isClosed) return this.shouldContinue(signal);
+    this.prefetched = undefined;
     if (chunk !== "end") {
       this.feed(chunk);
       void this.readAhead();
@@ -276,7 +275,7 @@ export class FileConsumer implements Consumer {
       return true;
     }
     const followed = await regular.follow(signal);
-    // The decoder's chunk has been given back.
+    // The decoder's chunk was recycled.
     if (this.isClosed) return false;
     switch (followed) {
       case "more":
@@ -292,7 +291,7 @@ export class FileConsumer implements Consumer {
       case "nothing":
         if (this.options.draining && !(await this.finishInput())) this.end();
         else this.warnIfUnterminated();
-        return this.goesOn(signal);
+        return this.shouldContinue(signal);
     }
   }
 
@@ -303,7 +302,7 @@ export class FileConsumer implements Consumer {
     this.decoder!.feed(chunk.bytes, chunk.start, chunk.end);
   }
 
-  /** No more bytes come: gets what the input has held back until that was sure. False when there was nothing. */
+  /** Flushes data that the input withheld until its end. Returns false if there is none. */
   private async finishInput(): Promise<boolean> {
     try {
       const rest = await this.input!.finish?.();
@@ -316,7 +315,7 @@ export class FileConsumer implements Consumer {
     }
   }
 
-  /** What a file that has been replaced lacks at its end will not come any more: the new one is read all the same. */
+  /** A replaced file will never be completed, so an incomplete end must not block the new file. */
   private async finishReplaced(): Promise<void> {
     try {
       const rest = await this.input!.finish?.();
@@ -332,14 +331,14 @@ export class FileConsumer implements Consumer {
     this.ended = true;
   }
 
-  /** What was read of a stream may come back still; only when it is settled the source is finished. */
+  /** A stream ends only when all of its records are settled, because they may be nacked. */
   private async afterEnd(signal: AbortSignal): Promise<boolean> {
     if (this.options.draining) throw endOfInput();
     if (this.opened!.regular) return false;
-    if (this.ledger.empty) throw fileErrors.STREAM_ENDED({ path: this.options.path });
+    if (this.acks.empty) throw fileErrors.STREAM_ENDED({ path: this.options.path });
     // Any commit ends the wait.
     await this.wait(new Promise<never>(() => {}), signal);
-    return this.goesOn(signal);
+    return this.shouldContinue(signal);
   }
 
   /** A record without its delimiter may still be growing, so it is withheld; the operator should know. */
@@ -355,14 +354,14 @@ export class FileConsumer implements Consumer {
     );
   }
 
-  /** After each commit: what came back is not to wait for more of the source, nor the end of a stream. */
+  /** Wakes a waiting receive after each commit, for redeliveries and for the end of a stream. */
   private settled(): void {
-    if (!this.ended && !this.ledger.waiting) return;
+    if (!this.ended && !this.acks.waiting) return;
     this.interrupt?.();
     this.opened?.regular?.wake();
   }
 
-  private goesOn(signal: AbortSignal): boolean {
+  private shouldContinue(signal: AbortSignal): boolean {
     return !this.isClosed && !signal.aborted;
   }
 
@@ -374,7 +373,7 @@ export class FileConsumer implements Consumer {
       return true;
     }
     await this.wait(this.options.waitForFile(signal), signal);
-    return this.goesOn(signal);
+    return this.shouldContinue(signal);
   }
 
   private async beginReplacement(): Promise<void> {
@@ -384,15 +383,15 @@ export class FileConsumer implements Consumer {
     this.ackedOffset = 0;
     const before = this.input;
     this.input = await this.options.reopen(regular!);
-    before?.letGo?.();
-    this.decoder = this.makeDecoder(0, undefined);
+    before?.releaseBuffers?.();
+    this.decoder = this.createDecoder(0, undefined);
   }
 
-  private makeDecoder(offset: number, header: CsvStreamHeader | undefined): RecordDecoder {
+  private createDecoder(offset: number, header: CsvStreamHeader | undefined): RecordDecoder {
     return createDecoder({ ...this.options.decoder, offset, ...(header ? { header } : {}) });
   }
 
-  /** The value, or undefined when the signal aborts or the consumer is closed first. Leaves no listener behind. */
+  /** Resolves to the value, or to undefined on abort or close. Always removes its listener. */
   private async wait<T>(value: Promise<T>, signal: AbortSignal): Promise<T | undefined> {
     let giveUp: (() => void) | undefined;
     const given = new Promise<undefined>((resolve) => {
@@ -409,11 +408,11 @@ export class FileConsumer implements Consumer {
   }
 
   private readAhead(): Promise<Chunk | "end"> {
-    if (!this.ahead) {
-      this.ahead = this.input!.next();
-      // Whoever asks next gets the rejection.
-      this.ahead.catch(() => {});
+    if (!this.prefetched) {
+      this.prefetched = this.input!.next();
+      // The next caller receives the rejection.
+      this.prefetched.catch(() => {});
     }
-    return this.ahead;
+    return this.prefetched;
   }
 }

@@ -3,7 +3,7 @@ import type { DecoderOptions } from "@mqb/formats";
 import type { FileConfig, RecordSettings } from "../config.ts";
 import { Losses } from "../losses.ts";
 
-/** How a configuration's records are decoded, and what is said about odd ones. */
+/** Creates the decoder options, including warnings for malformed records. */
 export function decoderOptions(
   config: FileConfig,
   settings: RecordSettings,

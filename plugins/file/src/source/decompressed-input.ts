@@ -5,9 +5,9 @@ import type { ByteInput, Chunk } from "./input.ts";
 export class DecompressedInput implements ByteInput {
   private readonly inner: ByteInput;
   private readonly decompressor: Decompressor;
-  /** Decoded bytes to pass over: they were read before. */
+  /** Number of decompressed bytes to skip, because they were already read. */
   private skip: number;
-  /** The next compressed bytes, read while these are worked on. */
+  /** The prefetched compressed chunk. */
   private ahead: Promise<Chunk | "end"> | undefined;
 
   constructor(inner: ByteInput, decompressor: Decompressor, skip: number) {
@@ -35,11 +35,11 @@ export class DecompressedInput implements ByteInput {
   }
 
   async close(): Promise<void> {
-    this.letGo();
+    this.releaseBuffers();
     await this.inner.close();
   }
 
-  letGo(): void {
+  releaseBuffers(): void {
     this.decompressor.close();
   }
 

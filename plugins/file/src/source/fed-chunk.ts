@@ -1,14 +1,14 @@
 import type { DecodedBatch } from "@mqb/formats";
 import type { ByteInput } from "./input.ts";
 
-/** A chunk that was given to the decoder. Its buffer goes back once: from then on it may be another's. */
+/** A chunk passed to the decoder. Its buffer is recycled exactly once, when nothing references it. */
 export class FedChunk {
   private readonly bytes: Buffer;
-  /** Where it goes when it is free. */
+  /** The input that recycles the buffer. */
   private readonly from: ByteInput;
-  /** The decoder is done with it. */
+  /** Whether the decoder has consumed the chunk. */
   private isUsedUp = false;
-  /** Batches that may look into it, less those that were released. */
+  /** Number of unreleased batches that reference the chunk. */
   private lent = 0;
   private isGivenBack = false;
 
@@ -17,7 +17,7 @@ export class FedChunk {
     this.from = from;
   }
 
-  /** A batch that may look into it: both are free when it is released. */
+  /** Retains the chunk until the batch is released. */
   lend(decoded: DecodedBatch): DecodedBatch {
     this.lent += 1;
     let isReleased = false;

@@ -3,7 +3,7 @@ import { isAbsolute, join, resolve } from "node:path";
 import type { OpenContext } from "@mqb/sdk";
 import { type FileConfig, pathOf } from "../config.ts";
 import { fileErrors, reasonOf } from "../errors.ts";
-import { statIfThere } from "../fs-calls.ts";
+import { statIfExists } from "../fs-calls.ts";
 
 export interface ListedFile {
   /** Relative to the base directory, unless the configured path is absolute. */
@@ -19,7 +19,7 @@ export async function listFiles(
   config: FileConfig,
   { baseDir, draining }: Pick<OpenContext, "baseDir" | "draining">,
 ): Promise<ListedFile[] | undefined> {
-  const stats = await statIfThere(pathOf(config, { baseDir })).catch(() => undefined);
+  const stats = await statIfExists(pathOf(config, { baseDir })).catch(() => undefined);
   // A continuous route waits for a missing file, whose name may contain brackets.
   const isPattern = !stats && (draining ? /[*?[{]/ : /\*/).test(config.path);
   if (!isPattern && !stats?.isDirectory()) return undefined;

@@ -1,26 +1,26 @@
-/** Bytes of an input, `bytes[start .. end)`. They belong to whoever got them. */
+/** The bytes `bytes[start, end)` of an input, owned by the caller. */
 export interface Chunk {
   readonly bytes: Buffer;
   readonly start: number;
   readonly end: number;
 }
 
-/** The bytes of a source in their order, read piece by piece. Calls do not overlap. */
+/** A sequential source of chunks. Calls must not overlap. */
 export interface ByteInput {
-  /** The next bytes, or `end`: there are no more now. Rejects with coded errors. */
+  /** Returns the next chunk, or `end` if no data is available. Rejects with coded errors. */
   next(): Promise<Chunk | "end">;
   /**
-   * Called behind an `end` when no more bytes are to come: what is left, if anything. Rejects with a coded error when what
-   * was read is incomplete. More may come all the same, by `next`.
+   * Called after `end` when no more data is expected. Returns any buffered remainder, or rejects with a coded error if
+   * the data is incomplete. `next` may still return data afterwards.
    */
   finish?(): Promise<Chunk | "end">;
-  /** Takes a chunk's buffer back that nobody looks at any more, to be filled again. */
+  /** Recycles the buffer of a chunk that is no longer referenced. */
   recycle?(bytes: Buffer): void;
-  /** Frees what it holds besides the file, which is read on by another input. */
-  letGo?(): void;
+  /** Releases all resources except the file, which another input continues to read. */
+  releaseBuffers?(): void;
   /** Idempotent. */
   close(): Promise<void>;
 }
 
-/** Largest piece that is read at once. */
+/** Maximum size of one read. */
 export const CHUNK_BYTES = 1024 * 1024;

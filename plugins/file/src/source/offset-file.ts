@@ -9,29 +9,29 @@ import type { FileIdentity } from "./identity.ts";
 
 export interface StoredPosition {
   readonly offset: number;
-  /** Of the file that the offset counts in; undefined when another program has stored the offset. */
+  /** The file that the offset refers to; undefined if another program stored the offset. */
   readonly identity: FileIdentity | undefined;
 }
 
-interface Wanted {
+interface PendingPosition {
   readonly offset: number;
   readonly file: { readonly identity: FileIdentity };
 }
 
 /**
- * The position of a group: `<path>.<group>.offset` holds 20 decimal digits, written in place with one call, as the
- * original reads and writes it. `<path>.<group>.offset.id` beside it says which file they count in.
+ * The position of a group. `<path>.<group>.offset` contains 20 decimal digits, overwritten with one write, as in
+ * mq-bridge. `<path>.<group>.offset.id` identifies the file that the offset refers to.
  */
 export class OffsetFile {
   private readonly path: string;
   private readonly idPath: string;
   private readonly log: Logger;
   private fd: number | undefined;
-  /** The identity that is stored, as it stands there. */
+  /** The serialized identity on disk. */
   private stored: string | undefined;
-  /** The file that the last position was of. */
-  private file: Wanted["file"] | undefined;
-  private wanted: Wanted | undefined;
+  /** The file of the last stored position. */
+  private file: PendingPosition["file"] | undefined;
+  private wanted: PendingPosition | undefined;
   private waiters: { resolve: () => void; reject: (error: unknown) => void }[] = [];
   private running: Promise<void> | undefined;
 
@@ -42,8 +42,8 @@ export class OffsetFile {
   }
 
   /**
-   * Looks whether positions can be stored, and writes nothing. Rejects with a `config` error: without it everything would
-   * be delivered before the first one could not be stored, and again after each reconnect.
+   * Checks, without writing, that positions can be stored; otherwise every reconnect would redeliver the whole file.
+   * Rejects with a `config` error.
    */
   async checkUsable(): Promise<void> {
     for (const path of [this.path, this.idPath]) {
@@ -61,19 +61,19 @@ export class OffsetFile {
     }
   }
 
-  /** What is stored; undefined when there is nothing, or nothing that can be used. */
+  /** Returns the stored position, or undefined if it is missing or invalid. */
   async load(): Promise<StoredPosition | undefined> {
     const text = await this.readIfThere(this.path);
     if (text === undefined) return undefined;
     if (!/^\s*\d{1,20}\s*$/.test(text)) {
-      this.log.warn(`${this.path} holds no offset; starting anew`);
+      this.log.warn(`${this.path} contains no valid offset; ignoring it`);
       return undefined;
     }
     this.stored = await this.readIfThere(this.idPath);
     return { offset: Number(text), identity: parseIdentity(this.stored) };
   }
 
-  /** Stores a position. Calls that come while one is being written share the next write. Rejects with a coded error. */
+  /** Stores a position. Calls during a write are coalesced into the next one. Rejects with a coded error. */
   store(offset: number, file: { readonly identity: FileIdentity }): Promise<void> {
     this.wanted = { offset, file };
     const stored = new Promise<void>((resolve, reject) => {
@@ -83,7 +83,7 @@ export class OffsetFile {
     return stored;
   }
 
-  /** Makes what was stored durable, and frees the file. */
+  /** Syncs and closes the file. */
   async close(): Promise<void> {
     await this.running;
     if (this.fd === undefined) return;
@@ -111,12 +111,12 @@ export class OffsetFile {
     this.running = undefined;
   }
 
-  private async write({ offset, file }: Wanted): Promise<void> {
+  private async write({ offset, file }: PendingPosition): Promise<void> {
     const identity = JSON.stringify(file.identity);
     if (identity !== this.stored) {
-      // A crash between these steps finds offset 0, whichever file is named: the file is read from its start.
+      // A crash between these steps leaves offset 0, so either file is read from its start.
       if (file !== this.file) await this.writeOffset(0);
-      // A name that nobody can have put a link under, and that no other process uses.
+      // A random name prevents symbolic link attacks and collisions.
       const temporary = `${this.idPath}.${randomUUID()}.tmp`;
       try {
         await writeFile(temporary, identity, { flag: "wx" });

@@ -7,7 +7,7 @@ import { close, endOfLast, fstat, open, readAt } from "../fs-calls.ts";
 import { compareIdentity, type FileIdentity, identityOf } from "./identity.ts";
 import { findRenamed } from "./siblings.ts";
 
-/** Where an earlier reader has stopped. */
+/** The position of an earlier reader. */
 export interface Resume {
   readonly offset: number;
   readonly identity: FileIdentity | undefined;
@@ -18,13 +18,13 @@ export type Start = { readonly at: "start" } | { readonly at: "end" } | ({ reado
 export interface OpenedFile {
   readonly fd: number;
   readonly identity: FileIdentity;
-  /** Offset in the file, or in its decompressed contents, to go on at. */
+  /** The offset at which to resume, in the file or its decompressed contents. */
   readonly offset: number;
 }
 
 /**
- * Opens a regular file at the place where reading is to begin. A stored position in a file that has been truncated or
- * replaced since is given up with a warning; a replaced one that still lies beside the path is read to its end first.
+ * Opens a regular file at its start position. If the file was truncated or replaced, a stored position is discarded
+ * with a warning. A rotated file in the same directory is read to its end first.
  */
 export async function openRegular(
   path: string,
@@ -42,22 +42,22 @@ export async function openRegular(
     await refuseOtherData(fd, path, size, settings);
     if (start.at === "start") return { fd, identity: await identityOf(fd), offset: 0 };
     if (start.at === "end") {
-      // Behind the last delimiter, so that reading never begins within a record.
+      // Start after the last delimiter, never within a record.
       const offset = draining ? size : ((await endOfLast(fd, settings.delimiter, 0, size)) ?? 0);
       return { fd, identity: await identityOf(fd), offset };
     }
-    const verdict = start.identity ? await compareIdentity(start.identity, fd) : "same";
+    const comparison = start.identity ? await compareIdentity(start.identity, fd) : "same";
     // An offset in unpacked contents cannot be compared with the size.
-    if (verdict === "same" && (settings.isPacked || start.offset <= size))
+    if (comparison === "same" && (settings.isPacked || start.offset <= size))
       return { fd, identity: await identityOf(fd), offset: start.offset };
-    if (verdict === "replaced") {
+    if (comparison === "replaced") {
       const before = await findRenamed(path, start.identity!);
       if (before !== undefined) {
         keep = before;
         await close(fd);
         return { fd: before, identity: await identityOf(before), offset: start.offset };
       }
-      log.warn(`${path} is another file than the stored position belongs to; reading it from the start`);
+      log.warn(`${path} was replaced since its position was stored; reading it from the start`);
     } else
       log.warn(`${path} was truncated since its position was stored; reading it again from the start`, {
         size,
@@ -70,7 +70,7 @@ export async function openRegular(
   }
 }
 
-/** The header of a CSV file that is taken up behind its start. */
+/** Reads the header of a CSV file that is resumed at a later offset. */
 export async function headerOf(fd: number, path: string, settings: RecordSettings): Promise<CsvStreamHeader> {
   const head = await readAt(fd, 0, HEADER_MAX);
   const header = readStreamHeader(settings.csv, settings.delimiter, head, head.length < HEADER_MAX);
@@ -90,11 +90,11 @@ async function openToRead(path: string): Promise<number> {
 async function refuseOtherData(fd: number, path: string, size: number, settings: RecordSettings): Promise<void> {
   if (settings.isPacked) return;
   const head = await readAt(fd, 0, SNIFF_BYTES);
-  refuseHead(head, size, path);
+  checkHead(head, size, path);
 }
 
-/** Refuses data that would be delivered as garbage: compressed or encrypted without being declared so. */
-export function refuseHead(head: Uint8Array, size: number, source: string): void {
+/** Rejects data that is compressed or encrypted but not configured as such. */
+export function checkHead(head: Uint8Array, size: number, source: string): void {
   const codec = sniffCodec(head);
   if (codec) throw formatErrors.COMPRESSED({ source, codec });
   if (looksSealed(head, size)) throw formatErrors.SEALED({ source });

@@ -7,11 +7,11 @@ import { FileConsumer } from "./consumer.ts";
 import { decoderOptions } from "./decoder-options.ts";
 import { DecompressedInput } from "./decompressed-input.ts";
 import type { ByteInput, Chunk } from "./input.ts";
-import { refuseHead } from "./open-regular.ts";
-import { epochOf, makeStamp } from "./stamp.ts";
+import { checkHead } from "./open-regular.ts";
+import { epochOf, createStamp } from "./stamp.ts";
 import { StreamInput } from "./stream-input.ts";
 
-/** What was read of a stream cannot be read again: it is kept between the connections of one run. */
+/** Stream state that survives reconnects, because a stream cannot be reread. */
 interface StreamSession extends AsyncDisposable {
   readonly input: StreamInput;
   readonly consumer: FileConsumer;
@@ -40,7 +40,7 @@ async function makeConsumer(config: FileConfig, stream: StreamInput, context: Op
   const settings = recordSettings(config, context);
   const unpacker = await openUnpacker(settings.packing, config.path);
   const bytes = unpacker ? new DecompressedInput(stream, unpacker, 0) : new SniffedInput(stream, config.path);
-  // Closing lets go of the stream only: what is half decoded goes on after a reconnect.
+  // Closing only pauses the stream; decoding continues after a reconnect.
   const input: ByteInput = {
     next: () => bytes.next(),
     finish: async () => ("finish" in bytes ? bytes.finish() : "end"),
@@ -56,7 +56,7 @@ async function makeConsumer(config: FileConfig, stream: StreamInput, context: Op
       losses: new Losses(config.path, context),
       decoder: decoderOptions(config, settings, context),
       records: 0,
-      stamp: makeStamp({
+      stamp: createStamp({
         path: config.path,
         positions: config.source_metadata === true || context.positions,
         epoch: epochOf(context),
@@ -72,7 +72,7 @@ async function makeConsumer(config: FileConfig, stream: StreamInput, context: Op
   );
 }
 
-/** Looks at the first bytes of a stream that is declared as plain. */
+/** Checks the first bytes of a stream that is configured as uncompressed and unencrypted. */
 class SniffedInput implements Pick<ByteInput, "next"> {
   private readonly inner: ByteInput;
   private readonly path: string;
@@ -88,7 +88,7 @@ class SniffedInput implements Pick<ByteInput, "next"> {
     if (chunk !== "end" && !this.seen) {
       this.seen = true;
       const { bytes, start, end } = chunk;
-      refuseHead(bytes.subarray(start, Math.min(end, start + SNIFF_BYTES)), Number.MAX_SAFE_INTEGER, this.path);
+      checkHead(bytes.subarray(start, Math.min(end, start + SNIFF_BYTES)), Number.MAX_SAFE_INTEGER, this.path);
     }
     return chunk;
   }

@@ -12,24 +12,24 @@ import {
   type SourceMode,
 } from "../config.ts";
 import { codeOfSystem, fileErrors } from "../errors.ts";
-import { readAt, statIfThere } from "../fs-calls.ts";
+import { readAt, statIfExists } from "../fs-calls.ts";
 import { Losses } from "../losses.ts";
 import { pathLock } from "../path-lock.ts";
 import { FileConsumer, type OpenInput } from "./consumer.ts";
-import { type CuttingReader, FrontCutter } from "./cut.ts";
+import { type CompactingReader, FileCompactor } from "./compactor.ts";
 import { decoderOptions } from "./decoder-options.ts";
 import { DecompressedInput } from "./decompressed-input.ts";
 import type { ByteInput } from "./input.ts";
-import type { Acked } from "./ledger.ts";
+import type { Acked } from "./ack-tracker.ts";
 import { OffsetFile } from "./offset-file.ts";
 import { headerOf, openRegular, type Resume, type Start } from "./open-regular.ts";
 import { openStream } from "./open-stream.ts";
 import { type Generation, KERNEL_BUFFERS_MAX, type KernelBuffers, RegularInput } from "./regular-input.ts";
-import { epochOf, makeStamp } from "./stamp.ts";
+import { epochOf, createStamp } from "./stamp.ts";
 import { isStdin } from "./stream-input.ts";
-import { recover } from "./succession.ts";
+import { recover } from "./file-swap.ts";
 
-/** What a source remembers between the connections of one run. */
+/** Source state that survives reconnects. */
 interface Session {
   acked: Acked<Generation | undefined> | undefined;
   header: CsvStreamHeader | undefined;
@@ -41,15 +41,15 @@ const WAIT_FOR_FILE_MS = 250;
 
 export async function openConsumer(config: FileConfig, context: OpenContext): Promise<Consumer> {
   const path = pathOf(config, context);
-  // Also where the shell has given a file: it is read on from where it stands.
+  // Also applies to a redirected file, which is read from its current position.
   if (isStdin(path)) return openStream(config, path, context);
-  const stats = await statIfThere(path).catch(() => undefined);
+  const stats = await statIfExists(path).catch(() => undefined);
   if (stats?.isDirectory()) throw fileErrors.IS_DIRECTORY({ path: config.path });
   if (stats && !stats.isFile()) return openStream(config, path, context);
   return new FileSource(config, path, context).open();
 }
 
-/** Everything that one opened file source is made of. */
+/** The state of one open file source. */
 class FileSource {
   private readonly config: FileConfig;
   private readonly path: string;
@@ -58,8 +58,8 @@ class FileSource {
   private readonly mode: SourceMode;
   private readonly session: Session;
   private readonly offsets: OffsetFile | undefined;
-  private cutter: Shared<FrontCutter> | undefined;
-  private cutting: CuttingReader | undefined;
+  private compactor: Shared<FileCompactor> | undefined;
+  private cutting: CompactingReader | undefined;
   private group: { holder: FileSource | undefined } | undefined;
   private appeared = false;
   private warned = false;
@@ -78,12 +78,12 @@ class FileSource {
 
   async open(): Promise<Consumer> {
     const { config, context, settings, session } = this;
-    this.holdGroup();
+    this.acquireGroup();
     let opened: OpenInput | undefined;
     try {
       opened = await this.openInput();
     } catch (error) {
-      this.letGoOfGroup();
+      this.releaseGroup();
       throw error;
     }
     const startsAtZero = this.mode === "consume" && !deletes(config);
@@ -97,7 +97,7 @@ class FileSource {
         losses: new Losses(config.path, context),
         decoder: decoderOptions(config, settings, context),
         records: session.acked?.records ?? 0,
-        stamp: makeStamp({
+        stamp: createStamp({
           path: config.path,
           positions: config.source_metadata === true || context.positions,
           epoch: startsAtZero ? undefined : session.epoch,
@@ -116,8 +116,8 @@ class FileSource {
     );
   }
 
-  /** The position belongs to one reader of this bridge. */
-  private holdGroup(): void {
+  /** Only one reader per bridge may use a group's position. */
+  private acquireGroup(): void {
     const { config, context, path } = this;
     if (!this.offsets) return;
     const group = context.local<{ holder: FileSource | undefined }>(`file:group:${config.group_id}:${path}`, () => ({
@@ -128,7 +128,7 @@ class FileSource {
     this.group = group;
   }
 
-  private letGoOfGroup(): void {
+  private releaseGroup(): void {
     if (this.group?.holder === this) this.group.holder = undefined;
   }
 
@@ -184,11 +184,11 @@ class FileSource {
       if (stored) return { at: "offset", ...(stored satisfies Resume) };
       return { at: this.config.read_from_tail === true && !this.appeared ? "end" : "start" };
     }
-    // What a file holds that appears only after the subscription is new, too.
+    // A file that is created after the subscription is read from its start.
     return { at: this.mode === "subscribe" && !this.appeared ? "end" : "start" };
   }
 
-  /** What was read and not acked before a first ack must not be passed over by beginning at the end once more. */
+  /** Stores the start position, so that a restart before the first ack does not skip unacked records. */
   private async rememberStart(regular: RegularInput, offset: number): Promise<void> {
     const { generation } = regular;
     this.session.acked ??= { generation, offset, records: 0 };
@@ -210,23 +210,23 @@ class FileSource {
     const { context } = this;
     const real = await realpath(this.path);
     const lock = pathLock(context, real);
-    this.cutter = await context.share(
+    this.compactor = await context.share(
       `file:cutter:${real}`,
-      async () => new FrontCutter(real, lock, context.clock, context.log),
+      async () => new FileCompactor(real, lock, context.clock, context.log),
       async () => {},
     );
     const { generation } = regular;
     this.cutting = {
       input: regular,
       acked: { generation, offset: start },
-      // What stood in the file before a subscription stays.
+      // Records that precede a subscription are retained.
       before: { generation, length: this.mode === "subscribe" ? start : 0 },
       headerLength: (fd) => this.headerLength(fd),
     };
-    this.cutter.value.join(this.cutting);
+    this.compactor.value.join(this.cutting);
   }
 
-  /** As the decoder has read it: a header that was told otherwise would be cut in two. */
+  /** Uses the decoder's header length, because a different parse could split the header. */
   private async headerLength(fd: number): Promise<number | undefined> {
     const { csv, delimiter, format } = this.settings;
     if (format !== "csv") return 0;
@@ -236,7 +236,7 @@ class FileSource {
     if (end !== undefined || this.warnedOfHeader) return end;
     this.warnedOfHeader = true;
     const path = this.config.path;
-    this.context.log.warn(`${path}: nothing is cut, since its CSV header does not end within ${HEADER_MAX} bytes`);
+    this.context.log.warn(`${path}: no records are removed, because its CSV header does not end within ${HEADER_MAX} bytes`);
     return undefined;
   }
 
@@ -247,16 +247,16 @@ class FileSource {
     if (this.offsets) await this.offsets.store(offset, generation!);
     if (!this.cutting) return;
     this.cutting.acked = { generation: generation!, offset };
-    await this.cutter!.value.advanced();
+    await this.compactor!.value.advanced();
   }
 
   private async close(): Promise<void> {
-    if (this.cutting) await this.cutter!.value.leave(this.cutting);
-    await this.cutter?.release();
+    if (this.cutting) await this.compactor!.value.leave(this.cutting);
+    await this.compactor?.release();
     try {
       await this.offsets?.close();
     } finally {
-      this.letGoOfGroup();
+      this.releaseGroup();
     }
   }
 }

@@ -3,28 +3,28 @@ import type { Clock, Logger } from "@mqb/core/plugin";
 import { poisonRecycled } from "@mqb/core/unstable";
 import { giveBackKernelBuffer, isKernelBuffer, takeKernelBuffer } from "@mqb/formats";
 import { fileErrors, reasonOf } from "../errors.ts";
-import { close, fstat, open, read, readAt, statIfThere } from "../fs-calls.ts";
-import { Growth, POLL_MS } from "./growth.ts";
+import { close, fstat, open, read, readAt, statIfExists } from "../fs-calls.ts";
+import { ChangeWatcher, POLL_MS } from "./change-watcher.ts";
 import { compareIdentity, type FileIdentity, HEAD_BYTES, identityOf } from "./identity.ts";
 import { type ByteInput, CHUNK_BYTES, type Chunk } from "./input.ts";
 import { sameInode, warnOfSkipped } from "./siblings.ts";
 
-/** One content of one file under the path, until it is truncated or another file takes its place. */
+/** The contents of a file until it is truncated or replaced. */
 export interface Generation {
   identity: FileIdentity;
-  /** Bytes that were cut off the front since; file position = offset - shift. */
+  /** Bytes removed from the front; file position = offset - shift. */
   shift: number;
 }
 
-/** What `follow` found out. */
+/** The result of `follow`. */
 export type Followed =
   /** There is more to read. */
   | "more"
-  /** The rest belongs to another file: what was held of the old one is its last record. */
+  /** Another file follows; the buffered bytes of the old one are its last record. */
   | "replaced"
-  /** The file begins anew: what was held of it is gone. */
+  /** The file restarts; its buffered bytes are obsolete. */
   | "truncated"
-  /** Nothing for now. */
+  /** No data is available. */
   | "nothing";
 
 export interface RegularInputOptions {
@@ -32,16 +32,15 @@ export interface RegularInputOptions {
   readonly draining: boolean;
   readonly clock: Clock;
   readonly log: Logger;
-  /** Room to leave before each chunk, for the record that is carried over. */
+  /** Space reserved before each chunk for a partial record from the previous one. */
   readonly headroom: number;
-  /** Buffers that it may still have of the kernel, counted over all connections of a run; default: its own count. */
+  /** The kernel buffer quota, shared by all connections of a run. Default: a separate quota. */
   readonly kernelBuffers?: KernelBuffers;
 }
 
 /**
- * A route gets no more of the kernel's few buffers than this in one run. What came back from a sink, or was cut off in
- * flight, is never given back, since somebody may look at it still: a route that fails again and again loses its own
- * share that way, not that of the others.
+ * A route's quota of kernel buffers. Buffers of nacked or aborted batches are never recycled, because they may still be
+ * referenced, so the quota keeps a failing route from exhausting the shared pool.
  */
 export interface KernelBuffers {
   left: number;
@@ -49,15 +48,15 @@ export interface KernelBuffers {
 
 export const KERNEL_BUFFERS_MAX = 5;
 
-/** A replaced file is read on until it has been quiet for this long: its writer may hold it open still. */
+/** A replaced file is read until it has been idle this long, because its writer may still have it open. */
 const QUIET_MS = 1000;
 const SMALL = 4096;
-const SPARES = 4;
-/** A reader that was held up for so long looks whether the file is still the same. */
+const POOL_SIZE = 4;
+/** After a pause this long, the reader checks whether the file was rewritten. */
 const PAUSE_MS = 100;
-/** Times of files are coarse: a later change may bear the same one for so long. */
+/** Worst-case granularity of file modification times. */
 const TIME_GRAIN_MS = 2000n;
-/** Files that are kept open because they have had the name meanwhile. */
+/** Maximum number of rotated files that are held open. */
 const SUCCESSORS_MAX = 100;
 
 /** The result of the last check for a rewrite. */
@@ -77,17 +76,17 @@ interface Successor {
 export class RegularInput implements ByteInput {
   generation: Generation;
   /**
-   * Set while another file has the name and yet this one is not to be left at its end: whoever set it moves the input
-   * on. A drain, which does not wait, calls it at the end.
+   * Set while the compactor has replaced the file and is responsible for switching this input. A drain calls it at the
+   * end of the file instead of waiting.
    */
   stay: (() => Promise<void>) | undefined;
   private readonly options: RegularInputOptions;
-  private readonly growth: Growth;
+  private readonly growth: ChangeWatcher;
   private fd: number;
-  /** Offset of the next byte to read, in the generation's count. */
+  /** Offset of the next byte in the generation. */
   private offset: number;
   private size: number;
-  /** The file has contents and no size, as those of /proc. */
+  /** Whether the file reports size 0 despite having contents, as in /proc. */
   private sizeless = false;
   private end: End | undefined;
   /** The last bytes before `position` as they were read, to detect a rewrite that keeps the head and the length. */
@@ -95,14 +94,14 @@ export class RegularInput implements ByteInput {
   private lastRead = 0;
   private told = false;
   private cancelSearch: (() => void) | undefined;
-  /** Files that have had the name since, in their order: opened at once, so that none is missed. */
+  /** Later files at this path, in order. They are opened immediately, so that none is missed. */
   private readonly successors: Successor[] = [];
-  /** Since when another file has had the name. */
+  /** When the replacement was first detected. */
   private replacedSince: number | undefined;
   private busy: Promise<unknown> = Promise.resolve();
   private closed = false;
-  /** Buffers to read into, that were given back. */
-  private readonly spares: Buffer[] = [];
+  /** Recycled read buffers. */
+  private readonly pool: Buffer[] = [];
   private readonly kernelBuffers: KernelBuffers;
 
   constructor(fd: number, identity: FileIdentity, offset: number, options: RegularInputOptions) {
@@ -112,7 +111,7 @@ export class RegularInput implements ByteInput {
     this.size = 0;
     this.options = options;
     this.kernelBuffers = options.kernelBuffers ?? { left: KERNEL_BUFFERS_MAX };
-    this.growth = new Growth(options.path, options.clock, () => this.nameLost());
+    this.growth = new ChangeWatcher(options.path, options.clock, () => this.onRenamed());
     if (!options.draining) this.growth.listen();
   }
 
@@ -120,18 +119,18 @@ export class RegularInput implements ByteInput {
     return this.exclusively(() => this.readChunk());
   }
 
-  /** Who gives buffers back gets such as the kernel looks into without a copy. */
+  /** Callers that recycle buffers receive kernel buffers, which avoid a copy. */
   recycle(bytes: Buffer): void {
     poisonRecycled(bytes);
-    this.keep(isKernelBuffer(bytes) || this.closed ? bytes : (this.takeOfKernel(bytes.length) ?? bytes));
+    this.keep(isKernelBuffer(bytes) || this.closed ? bytes : (this.takeKernelBuffer(bytes.length) ?? bytes));
   }
 
-  /** Called at the end: finds out what comes after it. Waits once for a change when there is nothing. */
+  /** Called at the end of the file to detect growth, truncation or replacement. Waits once if nothing has changed. */
   async follow(signal: AbortSignal): Promise<Followed> {
-    let found = await this.exclusively(() => this.look());
+    let found = await this.exclusively(() => this.inspect());
     if (found === "nothing" && this.options.draining && this.stay) {
       await this.stay();
-      found = await this.exclusively(() => this.look());
+      found = await this.exclusively(() => this.inspect());
     }
     if (found !== "nothing" || this.options.draining || this.closed) return found;
     if (!this.growth.listening) this.growth.listen();
@@ -145,8 +144,8 @@ export class RegularInput implements ByteInput {
   }
 
   /**
-   * Goes on reading in another file, where what comes next stands `by` bytes nearer to the start. Takes the descriptor
-   * over. To be called within `whileIdle` only.
+   * Switches to another file, in which the next byte is `by` bytes earlier, and takes ownership of `fd`. Only call
+   * within `whileIdle`.
    */
   async moveTo(fd: number, by: number): Promise<void> {
     const before = this.fd;
@@ -165,7 +164,7 @@ export class RegularInput implements ByteInput {
     return this.fd;
   }
 
-  /** The number of the file that is read. */
+  /** The inode of the current file. */
   get ino(): string {
     return this.generation.identity.ino;
   }
@@ -175,7 +174,7 @@ export class RegularInput implements ByteInput {
     return this.offset - this.generation.shift;
   }
 
-  /** Bytes behind what was read, as far as known. */
+  /** Number of unread bytes, as far as known. */
   get pending(): number {
     return Math.max(0, this.size - this.position);
   }
@@ -197,7 +196,7 @@ export class RegularInput implements ByteInput {
     this.cancelSearch?.();
     this.growth.close();
     await this.busy.catch(() => {});
-    for (const spare of this.spares.splice(0)) this.giveBack(spare);
+    for (const spare of this.pool.splice(0)) this.releasePending(spare);
     for (const { fd } of this.successors.splice(0)) await close(fd);
     await close(this.fd);
   }
@@ -224,7 +223,7 @@ export class RegularInput implements ByteInput {
     }
   }
 
-  /** Bytes read behind the headroom; a buffer into which none came is kept for the next. */
+  /** Reads after the headroom and returns the byte count. An unused buffer is pooled. */
   private async readInto(bytes: Buffer, length: number, position: number): Promise<number> {
     let count = 0;
     try {
@@ -239,33 +238,33 @@ export class RegularInput implements ByteInput {
   }
 
   private bufferOf(size: number): Buffer {
-    const at = this.spares.findIndex((spare) => spare.length >= size);
-    if (at >= 0) return this.spares.splice(at, 1)[0]!;
-    // All are too small: one makes room for what comes back in its place.
-    const small = this.spares.pop();
-    if (small) this.giveBack(small);
+    const at = this.pool.findIndex((spare) => spare.length >= size);
+    if (at >= 0) return this.pool.splice(at, 1)[0]!;
+    // All pooled buffers are too small; evict one to make space for a larger one.
+    const small = this.pool.pop();
+    if (small) this.releasePending(small);
     return Buffer.allocUnsafeSlow(size);
   }
 
-  /** Keeps a buffer that nobody looks at, to be filled again. */
+  /** Pools an unreferenced buffer. */
   private keep(bytes: Buffer): void {
-    if (this.spares.includes(bytes)) return;
-    if (this.spares.length < SPARES && !this.closed) this.spares.push(bytes);
-    else this.giveBack(bytes);
+    if (this.pool.includes(bytes)) return;
+    if (this.pool.length < POOL_SIZE && !this.closed) this.pool.push(bytes);
+    else this.releasePending(bytes);
   }
 
-  private takeOfKernel(size: number): Buffer | undefined {
+  private takeKernelBuffer(size: number): Buffer | undefined {
     if (this.kernelBuffers.left === 0) return undefined;
     const bytes = takeKernelBuffer(size);
     if (bytes) this.kernelBuffers.left -= 1;
     return bytes;
   }
 
-  private giveBack(bytes: Buffer): void {
+  private releasePending(bytes: Buffer): void {
     if (giveBackKernelBuffer(bytes)) this.kernelBuffers.left += 1;
   }
 
-  /** Whether other contents have come into the file while nobody read it; what they are is for `look` to find out. */
+  /** Whether the file was rewritten during a pause; `inspect` determines how. */
   private async changedInPause(): Promise<boolean> {
     const now = performance.now();
     const paused = this.lastRead > 0 && now - this.lastRead > PAUSE_MS;
@@ -273,7 +272,7 @@ export class RegularInput implements ByteInput {
     return paused && !this.sizeless && (await compareIdentity(this.generation.identity, this.fd)) !== "same";
   }
 
-  private async look(): Promise<Followed> {
+  private async inspect(): Promise<Followed> {
     if (this.closed) return "nothing";
     const stats = await fstat(this.fd);
     const size = Number(stats.size);
@@ -281,14 +280,14 @@ export class RegularInput implements ByteInput {
     if (size > 0) this.sizeless = false;
     if (!this.sizeless) {
       if (size < position || (await this.isRewritten(stats))) return this.beginAgain(size);
-      await this.learnHead();
+      await this.extendHead();
     }
     if (size > position) {
       this.size = size;
       if (this.replacedSince !== undefined) this.replacedSince = this.options.clock.monotonic();
       return "more";
     }
-    await this.noticeName();
+    await this.openSuccessor();
     if (this.successors.length === 0) return "nothing";
     const now = this.options.clock.monotonic();
     this.replacedSince ??= now;
@@ -296,7 +295,7 @@ export class RegularInput implements ByteInput {
     return this.takeNewFile(stats);
   }
 
-  /** Whether what was read does not stand in the file any more, as far as its first and last bytes tell. */
+  /** Whether the bytes already read have changed, judging by the first and last of them. */
   private async isRewritten(stats: BigIntStats): Promise<boolean> {
     const { position, end } = this;
     const modified = stats.mtimeNs;
@@ -315,7 +314,7 @@ export class RegularInput implements ByteInput {
   private async beginAgain(size: number): Promise<Followed> {
     const { log, path } = this.options;
     const data = { size, read: this.offset };
-    const text = `${path} was truncated or written anew; reading it again from the start`;
+    const text = `${path} was truncated or rewritten; reading it again from the start`;
     if (this.told) log.info(text, data);
     else log.warn(text, data);
     this.told = true;
@@ -323,28 +322,28 @@ export class RegularInput implements ByteInput {
     return "truncated";
   }
 
-  /** Looks for the new file whether or not anybody waits: by the next look at the end the name may have moved on twice. */
-  private nameLost(): void {
+  /** Opens the new file immediately, because the path may be rotated again before the next check. */
+  private onRenamed(): void {
     this.cancelSearch?.();
     this.cancelSearch = undefined;
     const search = async (): Promise<void> => {
-      if ((await this.noticeName()) || this.closed) return;
-      this.cancelSearch = this.options.clock.timer(POLL_MS, () => this.nameLost());
+      if ((await this.openSuccessor()) || this.closed) return;
+      this.cancelSearch = this.options.clock.timer(POLL_MS, () => this.onRenamed());
     };
     this.exclusively(search).catch(() => {});
   }
 
-  /** Keeps the file open that has the name now, if it is another one. False when none has it at the moment. */
-  private async noticeName(): Promise<boolean> {
+  /** Opens the file at the path if it is a new one. Returns false if the path does not exist. */
+  private async openSuccessor(): Promise<boolean> {
     const { path } = this.options;
-    // Once more after each: the name may have moved on before the new file was listened to.
+    // Repeat, because the path may be rotated again before the new file is watched.
     while (!this.closed && !this.stay && this.successors.length < SUCCESSORS_MAX) {
       const last = this.successors.at(-1)?.stats ?? (await fstat(this.fd));
-      const named = await statIfThere(path);
+      const named = await statIfExists(path);
       if (named === undefined) return false;
       if (sameInode(named, last) || !named.isFile()) return true;
       const fd = await open(path, "r").catch(() => undefined);
-      // Between two renames, or not readable yet: the next look decides.
+      // Between two renames, or not readable yet; retry at the next check.
       if (fd === undefined) return false;
       this.successors.push({ fd, stats: await fstat(fd) });
       if (!this.options.draining) this.growth.listen();
@@ -374,8 +373,8 @@ export class RegularInput implements ByteInput {
     this.sizeless = false;
   }
 
-  /** A file is known the better the longer its head is. Only after what is known of it was compared. */
-  private async learnHead(): Promise<void> {
+  /** Extends the identity's head as the file grows. Call only after verifying the existing head. */
+  private async extendHead(): Promise<void> {
     if (this.generation.identity.head.length < HEAD_BYTES) this.generation.identity = await identityOf(this.fd);
   }
 

@@ -2,12 +2,12 @@ import type { BigIntStats } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import type { Logger } from "@mqb/core/plugin";
-import { close, open, statIfThere } from "../fs-calls.ts";
-import { compareIdentity, type FileIdentity, keepsBirth } from "./identity.ts";
+import { close, open, statIfExists } from "../fs-calls.ts";
+import { compareIdentity, type FileIdentity, hasBirthTime } from "./identity.ts";
 
 const MAX_SIBLINGS = 10_000;
 
-/** The file that had the path when the position was stored, by now under another name beside it. */
+/** Finds the file of a stored position after it was renamed within its directory. */
 export async function findRenamed(path: string, identity: FileIdentity): Promise<number | undefined> {
   for (const { name, stats } of await siblings(path, () => true)) {
     if (String(stats.ino) !== identity.ino) continue;
@@ -20,18 +20,18 @@ export async function findRenamed(path: string, identity: FileIdentity): Promise
 }
 
 /**
- * Warns of files that have had the path between two others and were never seen under it: rotated twice while nobody
- * looked. Recognised by a name as rotations give it (`path.1`, `path-2026…`) and the time of birth.
+ * Warns about files that were rotated through the path without being observed. They are recognized by name (`path.1`,
+ * `path-2026…`) and birth time.
  */
 export async function warnOfSkipped(path: string, before: BigIntStats, after: BigIntStats, log: Logger): Promise<void> {
-  if (!keepsBirth(before)) return;
+  if (!hasBirthTime(before)) return;
   const own = basename(path);
   const rotated = await siblings(path, (name) => name.startsWith(own) && /^[.-]\d/.test(name.slice(own.length)));
   for (const { name, stats } of rotated) {
     if (sameInode(stats, before) || sameInode(stats, after) || stats.size === 0n) continue;
     if (stats.birthtimeNs < before.birthtimeNs || stats.birthtimeNs > after.birthtimeNs) continue;
     log.warn(
-      `${path} was replaced more than once while nobody looked: ${name} is NOT read; read it with a route of its own (mode: consume)`,
+      `${path} was replaced more than once between checks: ${name} is NOT read; read it with a route of its own (mode: consume)`,
     );
   }
 }
@@ -50,7 +50,7 @@ async function siblings(
   for (const entry of (await readdir(directory).catch(() => [])).slice(0, MAX_SIBLINGS)) {
     if (entry === own || !wanted(entry)) continue;
     const name = join(directory, entry);
-    const stats = await statIfThere(name).catch(() => undefined);
+    const stats = await statIfExists(name).catch(() => undefined);
     if (stats?.isFile()) found.push({ name, stats });
   }
   return found;

@@ -1,16 +1,16 @@
 import type { OpenContext } from "@mqb/core/plugin";
 
 export interface StampOptions {
-  /** As configured: part names hold its hash. */
+  /** The path as configured; part names contain its hash. */
   readonly path: string;
   readonly positions: boolean;
-  /** Of sources whose record numbers do not repeat in another run. */
+  /** Set for sources whose record numbers differ between runs. */
   readonly epoch: number | undefined;
   readonly offsets: boolean;
 }
 
-/** Puts the position of a record into its metadata; undefined when nothing is asked for. */
-export function makeStamp(
+/** Creates a function that adds a record's position to its metadata; undefined if not configured. */
+export function createStamp(
   options: StampOptions,
 ): ((record: number, offsetAfter: number, into: Map<string, string>) => void) | undefined {
   const { path, positions, epoch, offsets } = options;
@@ -24,7 +24,7 @@ export function makeStamp(
   };
 }
 
-/** The start time of a run in milliseconds; later runs of a bridge have larger ones. */
+/** The start time of a run in milliseconds, strictly increasing within a bridge. */
 export function epochOf(context: Pick<OpenContext, "local" | "clock">): number {
   const last = context.local("file:epoch", () => ({ value: 0 }));
   last.value = Math.max(last.value + 1, context.clock.now());

@@ -14,14 +14,14 @@ export function isStdin(path: string): boolean {
 }
 
 /**
- * A pipe, a FIFO, a terminal, another character device or standard input: read once, never sought in. `close` lets it rest,
- * so that whoever writes waits as before a full pipe, and the route can take it up again with `resume` after a reconnect; a
- * `next` that waits goes on waiting then, and nothing that was read is lost. `dispose` lets go of it permanently.
+ * A non-seekable input: a pipe, FIFO, character device or standard input. `close` only pauses it, applying backpressure
+ * to the writer, and `resume` continues after a reconnect without losing data; a pending `next` stays pending.
+ * `dispose` releases it permanently.
  */
 export class StreamInput implements ByteInput {
   private readonly path: string;
   private stream: Readable | undefined;
-  private resting: Readable | undefined;
+  private paused: Readable | undefined;
   private failure: Error | undefined;
   private ended = false;
   private wake: (() => void) | undefined;
@@ -30,12 +30,12 @@ export class StreamInput implements ByteInput {
     this.path = path;
   }
 
-  /** Opens the stream, or takes it up again. Does not wait for a FIFO's writer: reading does. */
+  /** Opens or resumes the stream, without waiting for a FIFO's writer. */
   async resume(): Promise<void> {
     if (this.stream || this.ended) return;
-    const stream = this.resting ?? (isStdin(this.path) ? process.stdin : await openStream(this.path));
+    const stream = this.paused ?? (isStdin(this.path) ? process.stdin : await openStream(this.path));
     this.stream = stream;
-    this.resting = undefined;
+    this.paused = undefined;
     this.failure = stream.errored ?? undefined;
     if (stream.readableEnded || stream.destroyed) this.ended = true;
     stream.on("readable", this.signal);
@@ -71,13 +71,13 @@ export class StreamInput implements ByteInput {
     stream.on("error", ignore);
     stream.pause();
     (stream as Partial<Socket>).unref?.();
-    this.resting = stream;
+    this.paused = stream;
   }
 
-  /** After `close`, at the end of the route. Standard input stays the process's. */
+  /** Called after `close` when the route ends. Standard input stays open. */
   dispose(): void {
-    const stream = this.resting;
-    this.resting = undefined;
+    const stream = this.paused;
+    this.paused = undefined;
     if (stream && stream !== process.stdin) stream.destroy();
   }
 
@@ -110,5 +110,5 @@ async function openStream(path: string): Promise<Readable> {
   }
 }
 
-/** Without a listener an error of a stream that rests would end the process. */
+/** An unhandled `error` event of a paused stream would terminate the process. */
 function ignore(): void {}

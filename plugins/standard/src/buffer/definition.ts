@@ -19,7 +19,7 @@ export const bufferSchema = z
     }),
   })
   .meta({
-    "batches may reach the destination out of order": "batches may reach the destination in another order than they were read in",
+    "x-mqb-one-worker": "batches may reach the destination in another order than they were read in",
     "x-mqb-order": [
       {
         side: "output",

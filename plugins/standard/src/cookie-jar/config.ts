@@ -11,7 +11,7 @@ export const cookieJarSchema = z.strictObject({
       description: "Jars with the same scope share their entries. By default, each middleware has its own jar.",
       examples: ["login-session"],
     }),
-  cookie_metadata_key: field(key, "Metadata key for outgoing cookies.", { description: "Metadata key that cookies are sent under." }),
+  cookie_metadata_key: field(key, "cookie", { description: "Metadata key for outgoing cookies." }),
   set_cookie_metadata_key: field(key, "set-cookie", {
     description: "Metadata key for incoming cookies, one per line.",
   }),

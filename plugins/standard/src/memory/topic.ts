@@ -1,7 +1,7 @@
 import type { MessageBatch } from "@mqb/core/plugin";
 import { errors } from "../errors.ts";
 import { DEFAULT_CAPACITY } from "./capacity.ts";
-import { whole } from "./take.ts";
+import { sliceSlot } from "./take.ts";
 import { EventLog, Subscriber } from "./log.ts";
 import { Queue } from "./queue.ts";
 import { Replies } from "./replies.ts";
@@ -67,7 +67,7 @@ export class Topic {
     if (this.decided) {
       throw errors.MEMORY_TOPIC_MODE({ topic: this.name, is: "shared queue", wanted: "topic with subscribers" });
     }
-    const batches = this.queue.drain().map((slot) => whole(slot, slot.batch.length - slot.from).batch);
+    const batches = this.queue.drain().map((slot) => sliceSlot(slot, slot.batch.length - slot.from).batch);
     this.log = new EventLog(batches, () => this.admit());
     return this.log;
   }

@@ -3,7 +3,7 @@ import * as z from "zod";
 import { FRAME_FORMATS } from "../pack/config.ts";
 
 export const unpackSchema = z.strictObject({
-  format: field(z.enum(FRAME_FORMATS), "Frame format; must match the sender's.", { description: "Layout of the packed messages; that of the sender." }),
+  format: field(z.enum(FRAME_FORMATS), "mqb", { description: "Frame format; must match the sender's." }),
   max_messages: integer(0)
     .nullish()
     .meta({

@@ -8,22 +8,25 @@ import { type SchemaOptions, SchemaStage } from "./stage.ts";
 
 export interface CompiledSchema {
   readonly node: SchemaNode;
-  /** Keywords that would check something and are not looked at, with their places. */
+  /** Unsupported validation keywords, with their locations. */
   readonly ignored: readonly string[];
 }
 
 const TYPES: readonly string[] = ["null", "boolean", "integer", "number", "string", "array", "object"];
-const HONOURED: readonly string[] = [
+const SUPPORTED: readonly string[] = [
   ...["type", "properties", "required", "default", "items", "nullable", "enum"],
   ...["contentMediaType", "contentSchema", "contentEncoding"],
 ];
-/** These only describe. */
+/** Keywords that do not validate. */
 const ANNOTATIONS: readonly string[] = [
   ...["$schema", "$id", "$comment", "$anchor", "$defs", "$vocabulary", "definitions", "id", "title", "description"],
   ...["examples", "example", "deprecated", "readOnly", "writeOnly", "format", "xml", "externalDocs", "discriminator"],
 ];
 
-/** Compiles a schema. Throws a `config` error that names the place in the schema; `file` is where it was read from. */
+/**
+ * Compiles a schema.
+ * @throws A `config` error with the location in the schema and its `file`.
+ */
 export function compileSchema(schema: JsonValue, options: SchemaOptions, file?: string): CompiledSchema {
   const compiler = new SchemaCompiler(options, file);
   const node = compiler.node(schema, "$");
@@ -41,9 +44,9 @@ class SchemaCompiler {
   }
 
   node(schema: JsonValue, path: string): SchemaNode {
-    if (!isJsonObject(schema)) throw this.refuse(path, "a schema must be an object");
+    if (!isJsonObject(schema)) throw this.invalid(path, "a schema must be an object");
     for (const keyword of schema.keys()) {
-      const known = HONOURED.includes(keyword) || ANNOTATIONS.includes(keyword) || keyword.startsWith("x-");
+      const known = SUPPORTED.includes(keyword) || ANNOTATIONS.includes(keyword) || keyword.startsWith("x-");
       if (!known) this.ignored.push(`${keyword} at ${path}`);
     }
     const { type, nullable } = this.type(schema, path);
@@ -66,12 +69,12 @@ class SchemaCompiler {
     const written = schema.get("type");
     const names = written === undefined ? [] : isJsonArray(written) ? written : [written];
     for (const name of names) {
-      if (typeof name !== "string") throw this.refuse(path, "its type must be a text or a list of texts");
-      if (!TYPES.includes(name)) throw this.refuse(path, `its type is "${name}"; there are: ${TYPES.join(", ")}`);
+      if (typeof name !== "string") throw this.invalid(path, "its type must be a string or a list of strings");
+      if (!TYPES.includes(name)) throw this.invalid(path, `its type is "${name}"; there are: ${TYPES.join(", ")}`);
     }
     const types = (names as TypeName[]).filter((name) => name !== "null");
-    if (types.length > 1) throw this.refuse(path, `its type lists more than one beside null: ${types.join(", ")}`);
-    // An empty list is how the original reads it: any type, and null.
+    if (types.length > 1) throw this.invalid(path, `its type lists more than one non-null type: ${types.join(", ")}`);
+    // As in mq-bridge, an empty list allows any type, including null.
     const listed = written === "null" || (isJsonArray(written) && (names.length === 0 || names.includes("null")));
     return {
       type: types[0] ?? (written === "null" ? "null" : undefined),
@@ -82,7 +85,7 @@ class SchemaCompiler {
   private enum(schema: JsonObject, path: string): EnumValues | undefined {
     const values = schema.get("enum");
     if (values === undefined) return undefined;
-    if (!isJsonArray(values)) throw this.refuse(path, "its enum must be a list");
+    if (!isJsonArray(values)) throw this.invalid(path, "its enum must be a list");
     const written = values.map((value) => writeJson(value));
     return { values, written, text: writeJson(values).toString() };
   }
@@ -90,9 +93,9 @@ class SchemaCompiler {
   private members(schema: JsonObject, path: string): Members | undefined {
     const properties = schema.get("properties") ?? new Map<string, JsonValue>();
     const required = schema.get("required") ?? [];
-    if (!isJsonObject(properties)) throw this.refuse(path, "its properties must be an object");
+    if (!isJsonObject(properties)) throw this.invalid(path, "its properties must be an object");
     if (!isJsonArray(required) || !required.every((key) => typeof key === "string"))
-      throw this.refuse(path, "its required must be a list of texts");
+      throw this.invalid(path, "its required must be a list of strings");
     const keys = [...new Set([...properties.keys(), ...(required as readonly string[])])].sort((a, b) =>
       Buffer.compare(Buffer.from(a), Buffer.from(b)),
     );
@@ -108,9 +111,9 @@ class SchemaCompiler {
   private content(schema: JsonObject, path: string): Content | undefined {
     const media = schema.get("contentMediaType");
     if (media !== undefined && typeof media !== "string")
-      throw this.refuse(path, "its contentMediaType must be a text");
+      throw this.invalid(path, "its contentMediaType must be a string");
     const inside = schema.get("contentSchema");
-    // Compiled in any case: a fault in it is a fault.
+    // Always compiled, so that errors in it are reported.
     const node = inside === undefined ? undefined : this.node(inside, `${path}(content)`);
     return media !== undefined && isJsonMedia(media) && !schema.has("contentEncoding") ? { schema: node } : undefined;
   }
@@ -125,7 +128,7 @@ class SchemaCompiler {
     throw errors.SCHEMA_DEFAULT({ path: `${path}${at.slice(1)}`, reason: text, file: this.file });
   }
 
-  private refuse(path: string, reason: string): Error {
+  private invalid(path: string, reason: string): Error {
     return errors.SCHEMA({ path, reason, file: this.file });
   }
 }

@@ -7,19 +7,19 @@ const ZERO = 48;
 const NINE = 57;
 const POWERS = Float64Array.from({ length: 15 }, (_, exponent) => 10 ** exponent);
 
-/** What the usual object asks of a schema: each named field is kept as it is, or loses the quotes around its number. */
+/** Fast path for flat objects in which each field is either unchanged or a numeric string that loses its quotes. */
 export class FlatSchema {
   private readonly found: BatchFields;
-  /** By field: its place among those that are read as numbers, or -1. */
+  /** Each field's index among the numeric fields, or -1. */
   private readonly columns: Int32Array;
   private readonly nodes: readonly (SchemaNode | undefined)[];
-  /** By field: a bit for each kind of value that stays as it is, whatever it is. */
+  /** For each field, a bit mask of the value kinds that are always valid. */
   private readonly kept: Uint32Array;
   private readonly expected: readonly number[];
   private readonly coerce: boolean;
-  /** The fields as they follow each other in the documents. */
+  /** The fields in document order. */
   private readonly order: Uint32Array;
-  /** Where the value ends that is to be written without its quotes, by field; 0 = it stays as it is. */
+  /** For each field, the end of the value to unquote; 0 if it is unchanged. */
   private readonly bare: Uint32Array;
 
   private constructor(
@@ -42,7 +42,7 @@ export class FlatSchema {
     this.bare = new Uint32Array(keys.length);
   }
 
-  /** Undefined for schemas that say nothing of the fields of objects. */
+  /** Returns undefined for a schema without object properties. */
   static of(
     { type, enum: listed, content, members }: SchemaNode,
     options: { readonly coerce: boolean; readonly emptyAsNull: boolean },
@@ -55,10 +55,7 @@ export class FlatSchema {
     this.found.begin(batch);
   }
 
-  /**
-   * Appends the document of a message that lies in `bytes[start .. end)`; false when there is more to do than that, and
-   * nothing is written then.
-   */
+  /** Appends the document in `bytes[start, end)`. Returns false, without writing, if it needs the general path. */
   apply(index: number, bytes: Uint8Array, start: number, end: number, out: ByteSink): boolean {
     const { found, expected, order, bare, nodes, kept } = this;
     if (found.root(index) !== FieldKind.object || !found.isTight(index)) return false;
@@ -79,7 +76,7 @@ export class FlatSchema {
       last = starts[at]!;
       if ((kept[field]! >>> kind) & 1) continue;
       const node = nodes[field]!;
-      if (this.stays(node, kind, bytes, last, ends[at]!)) continue;
+      if (this.isValidUnchanged(node, kind, bytes, last, ends[at]!)) continue;
       const column = this.columns[field]!;
       const isPlain =
         column >= 0 &&
@@ -101,8 +98,8 @@ export class FlatSchema {
     return true;
   }
 
-  /** Whether a value of another kind fits as it is written. False also where it takes more than a look. */
-  private stays(
+  /** Whether a value of another kind is valid unchanged. Returns false if that cannot be decided cheaply. */
+  private isValidUnchanged(
     { type, enum: listed, content }: SchemaNode,
     kind: number,
     bytes: Uint8Array,
@@ -114,7 +111,7 @@ export class FlatSchema {
     return kind === FieldKind.number && type === "integer" && isInteger(bytes, start, end);
   }
 
-  /** Where the number ends in a string that is to be one; -1 for everything else. */
+  /** Returns the end of the number in a string that must be coerced, or -1. */
   private bareEnd(
     { type, enum: listed }: SchemaNode,
     kind: number,
@@ -127,7 +124,7 @@ export class FlatSchema {
     return type === "number" ? plainNumberEnd(bytes, start + 1, end - 1) : -1;
   }
 
-  /** Puts the fields into the order of a document; those that it lacks come last. */
+  /** Sorts the fields into document order, with missing fields last. */
   private sort(base: number): void {
     const { kinds, starts } = this.found;
     const place = (field: number): number =>
@@ -140,7 +137,10 @@ function isNumeric(node: SchemaNode | undefined): boolean {
   return (node?.type === "integer" || node?.type === "number") && !node.enum;
 }
 
-/** Whether the text of a `number`, NaN if it is none, is what JSON would write. False also where it takes more than a look. */
+/**
+ * Whether the text of `number` (NaN if invalid) is already in JSON form. Returns false if that cannot be decided
+ * cheaply.
+ */
 function isWrittenPlainly(
   { type }: SchemaNode,
   number: number,
@@ -155,7 +155,7 @@ function isWrittenPlainly(
   return bytes[end - 1] !== ZERO;
 }
 
-/** A bit for each kind of value that stays as it is, whatever it is. */
+/** Returns a bit mask of the value kinds that are always valid. */
 function kindsKept(node: SchemaNode | undefined, emptyAsNull: boolean): number {
   if (!node) return -1;
   const { type, nullable, enum: listed, members, items, content } = node;

@@ -10,22 +10,22 @@ export interface Member {
   readonly required: boolean;
 }
 
-/** The fields that a schema names in one object. Remembers which of them the object at hand has. */
+/** The properties of an object schema. Tracks which of them the current object has. */
 export class Members {
   readonly nodes: readonly (SchemaNode | undefined)[];
   readonly required: readonly boolean[];
-  /** How each is appended to an error's path. */
+  /** Each property's segment in an error path. */
   readonly segments: readonly string[];
   /** `"key":` of each. */
   readonly labels: readonly Buffer[];
-  /** Those that an object must not lack: required, or with a default. */
+  /** Properties that are required or have a default. */
   readonly expected: readonly number[];
   readonly texts: readonly string[];
   private readonly keys: readonly Buffer[];
   private readonly byLength: (number[] | undefined)[] = [];
   private readonly seen: Uint32Array;
   private object = 0;
-  /** Objects mostly have their fields in the same order. */
+  /** The predicted next property, because objects usually share their field order. */
   private next = 0;
 
   constructor(members: readonly Member[]) {
@@ -40,7 +40,7 @@ export class Members {
     for (const [index, { length }] of this.keys.entries()) (this.byLength[length] ??= []).push(index);
   }
 
-  /** Turns to the next object: nothing is seen. */
+  /** Resets the state for the next object. */
   begin(): void {
     if (this.object === 0xffffffff) {
       this.object = 0;
@@ -50,7 +50,7 @@ export class Members {
     this.next = 0;
   }
 
-  /** Marks a field as seen; false when it was before. */
+  /** Marks a field as seen. Returns false for a duplicate. */
   see(index: number): boolean {
     if (this.seen[index] === this.object) return false;
     this.seen[index] = this.object;
@@ -61,7 +61,7 @@ export class Members {
     return this.seen[index] === this.object;
   }
 
-  /** A required field that an object does not have, and no default stands in for; -1 = none. */
+  /** Returns a missing required field that has no default, or -1. */
   missingIn(object: JsonObject, applyDefaults: boolean): number {
     const lacks = (index: number): boolean =>
       this.required[index]! &&
@@ -70,7 +70,7 @@ export class Members {
     return this.expected.find(lacks) ?? -1;
   }
 
-  /** Which field the key between the quotes at `open` and `close` names; -1 = none of them. */
+  /** Returns the field whose key is between the quotes at `open` and `close`, or -1. */
   find(bytes: Uint8Array, open: number, close: number): number {
     const start = open + 1;
     const length = close - start;

@@ -3,29 +3,29 @@ import type { Members } from "./members.ts";
 
 export type TypeName = "null" | "boolean" | "integer" | "number" | "string" | "array" | "object";
 
-/** A compiled schema. A tree: each node belongs to one place of a document. */
+/** A node of a compiled schema. Each node corresponds to one location in a document. */
 export interface SchemaNode {
-  /** Undefined = any. */
+  /** Undefined allows any type. */
   readonly type: TypeName | undefined;
   readonly nullable: boolean;
   readonly enum: EnumValues | undefined;
-  /** As JSON, already made to fit the schema. */
+  /** The default as JSON, already coerced to the schema. */
   default: Buffer | undefined;
-  /** Undefined = objects are not looked into. */
+  /** Undefined if object members are not validated. */
   readonly members: Members | undefined;
-  /** Undefined = arrays are not looked into. */
+  /** Undefined if array items are not validated. */
   readonly items: SchemaNode | undefined;
   readonly content: Content | undefined;
 }
 
-/** Strings hold a JSON document; what its schema is, if any. */
+/** Describes strings that contain a JSON document, with an optional schema. */
 export interface Content {
   readonly schema: SchemaNode | undefined;
 }
 
 export interface EnumValues {
   readonly values: readonly JsonValue[];
-  /** Of the usual values the bytes: equal bytes are equal values. */
+  /** Serialized values, for a fast byte comparison. */
   readonly written: readonly Buffer[];
   readonly text: string;
 }

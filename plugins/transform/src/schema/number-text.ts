@@ -1,16 +1,16 @@
 import { JsonNumber } from "@mqb/json";
-import { trimBlanks } from "./blanks.ts";
+import { trimWhitespace } from "./whitespace.ts";
 
 const MINUS = 45;
 const POINT = 46;
 const ZERO = 48;
-/** Integers of so many digits fit 64 bits, decimals of so many are the text of their double. */
+/** Digit counts that always fit a 64-bit integer, and that round-trip through a double. */
 const INTEGER_DIGITS = 18;
 const DECIMAL_DIGITS = 15;
 const LEAST = -(2n ** 63n);
 const MOST = 2n ** 64n - 1n;
 
-/** Whether a JSON number is an integer as the original knows them: without point and exponent, of 64 bits, not `-0`. */
+/** Whether mq-bridge treats a JSON number as an integer: 64 bits, no point or exponent, and not `-0`. */
 export function isInteger(bytes: Uint8Array, start: number, end: number): boolean {
   const first = bytes[start] === MINUS ? start + 1 : start;
   for (let at = first; at < end; at++) if (!isDigit(bytes[at]!)) return false;
@@ -18,7 +18,7 @@ export function isInteger(bytes: Uint8Array, start: number, end: number): boolea
   return end - first <= INTEGER_DIGITS || fits(Buffer.from(bytes.subarray(start, end)).toString("latin1"));
 }
 
-/** Whether a text, without its quotes, is an integer just as JSON writes it. */
+/** Whether a string's contents are an integer in JSON syntax. */
 export function isPlainInteger(bytes: Uint8Array, start: number, end: number): boolean {
   const first = bytes[start] === MINUS ? start + 1 : start;
   const digits = end - first;
@@ -29,8 +29,7 @@ export function isPlainInteger(bytes: Uint8Array, start: number, end: number): b
 }
 
 /**
- * Where the number ends that a text, without its quotes, begins with when it is one that only zeros follow: `12.50` is
- * `12.5`. -1 when it is not written that plainly.
+ * Returns the end of a plain number in a string, excluding trailing zeros (`12.50` is `12.5`), or -1 for other forms.
  */
 export function plainNumberEnd(bytes: Uint8Array, start: number, end: number): number {
   if (isPlainInteger(bytes, start, end)) return end;
@@ -48,9 +47,9 @@ export function plainNumberEnd(bytes: Uint8Array, start: number, end: number): n
   return last;
 }
 
-/** The integer that a text stands for, as JSON; undefined = none of 64 bits. */
+/** Converts a string to a JSON integer; undefined unless it is a 64-bit integer. */
 export function integerOfText(text: string): string | undefined {
-  const trimmed = trimBlanks(text);
+  const trimmed = trimWhitespace(text);
   const signed = trimmed.startsWith("-") || trimmed.startsWith("+");
   const written = signed ? trimmed.slice(1) : trimmed;
   if (!/^\d+$/.test(written)) return undefined;
@@ -60,11 +59,11 @@ export function integerOfText(text: string): string | undefined {
 }
 
 /**
- * The number that a text stands for, as JSON. Integers of any length stay as they are; others are written as the original
- * does where that has the same value, else with the digits that they have. Undefined = no number, or beyond all doubles.
+ * Converts a string to a JSON number. Integers are unchanged; other values use the format of mq-bridge if that is
+ * lossless, and otherwise their own digits. Returns undefined if it is invalid or out of the double range.
  */
 export function numberOfText(text: string): string | undefined {
-  const parts = /^([+-]?)(\d*)(?:(\.)(\d*))?(?:[eE]([+-]?\d+))?$/.exec(trimBlanks(text));
+  const parts = /^([+-]?)(\d*)(?:(\.)(\d*))?(?:[eE]([+-]?\d+))?$/.exec(trimWhitespace(text));
   if (!parts) return undefined;
   const [, sign, whole = "", point, fraction = "", exponent] = parts;
   if (whole === "" && fraction === "") return undefined;
@@ -76,7 +75,7 @@ export function numberOfText(text: string): string | undefined {
   return Number.isFinite(double) ? shorter(double, exact) : undefined;
 }
 
-/** The text that a JSON number becomes: that of the original where it has the same value, else the number as written. */
+/** Converts a JSON number to a string, in the format of mq-bridge if that is lossless. */
 export function textOfNumber(number: string): string {
   if (number === "-0") return "-0.0";
   if (/^-?\d+$/.test(number)) return number;
@@ -89,7 +88,7 @@ function shorter(double: number, exact: string): string {
   return new JsonNumber(text).equals(new JsonNumber(exact)) ? text : exact;
 }
 
-/** A double as the original writes it: `100.0`, `1e+16`, `0.00001`, `1e-6`. */
+/** Formats a double as mq-bridge does: `100.0`, `1e+16`, `0.00001`, `1e-6`. */
 function textOfDouble(double: number): string {
   if (double === 0) return Object.is(double, -0) ? "-0.0" : "0.0";
   const [, sign, first, rest = "", power] = /^(-?)(\d)(?:\.(\d+))?e([+-]\d+)$/.exec(double.toExponential())!;
@@ -101,7 +100,7 @@ function textOfDouble(double: number): string {
   return `${sign}${whole}.${digits.slice(exponent + 1) || "0"}`;
 }
 
-/** Digits without zeros before them. By hand: a pattern would look at runs of zeros again and again. */
+/** Removes leading zeros. A regular expression would take quadratic time. */
 function withoutZeros(digits: string): string {
   let first = 0;
   while (first < digits.length - 1 && digits.charCodeAt(first) === ZERO) first++;

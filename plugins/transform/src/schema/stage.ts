@@ -3,12 +3,12 @@ import { type JsonObject, jsonEquals, numberText, parseJson, readString, writeJs
 import { MAX_JSON_DEPTH, scanJsonString, scanJsonValue, skipJsonBlank } from "@mqb/kernel";
 import { type Failure, parseFailure, type Reason, whyNotJson } from "../failure.ts";
 import { Output } from "../output.ts";
-import { trimBlanks } from "./blanks.ts";
+import { trimWhitespace } from "./whitespace.ts";
 import { FlatSchema } from "./flat.ts";
 import type { Members } from "./members.ts";
 import { ANYTHING, type Content, type EnumValues, type SchemaNode } from "./node.ts";
 import { integerOfText, isInteger, isPlainInteger, numberOfText, plainNumberEnd, textOfNumber } from "./number-text.ts";
-import { withoutRepeats } from "./repeats.ts";
+import { withoutDuplicateKeys } from "./duplicate-keys.ts";
 
 export interface SchemaOptions {
   readonly coerce: boolean;
@@ -27,13 +27,13 @@ const FAILED = -1;
 const NULL = Buffer.from("null");
 
 /**
- * Makes documents fit a schema in one pass over their bytes. What the schema does not change is copied as it stands, in
- * pieces as large as possible; only blanks between the members and items that it looks at are left out.
+ * Coerces and validates documents in one pass over their bytes. Unchanged ranges are copied in bulk; only whitespace
+ * between inspected members and items is removed.
  */
 export class SchemaStage {
   failure: Failure | undefined;
   private readonly root: SchemaNode;
-  /** For documents that need little; undefined where the schema asks for more. */
+  /** The fast path; undefined if the schema does not allow it. */
   private readonly flat: FlatSchema | undefined;
   private readonly options: SchemaOptions;
   private readonly stack = new Uint8Array(MAX_JSON_DEPTH);
@@ -41,9 +41,9 @@ export class SchemaStage {
   private bytes: Uint8Array = NULL;
   private end = 0;
   private out!: Output;
-  /** Everything before is written, or left out. */
+  /** All bytes before this offset are written or omitted. */
   private from = 0;
-  /** From the field that failed outwards. */
+  /** The error path, built from the failing field outwards. */
   private trail = "";
   private reason: Reason = "parse";
   private text = "";
@@ -54,17 +54,17 @@ export class SchemaStage {
     this.options = options;
   }
 
-  /** Turns to a batch, for `applyTo`. */
+  /** Selects the batch for `applyTo`. */
   begin(batch: MessageBatch): void {
     this.flat?.begin(batch);
   }
 
-  /** `apply` for a message of the batch, which lies in `bytes[start .. end)`. */
+  /** Like `apply`, for the batch's message in `bytes[start, end)`. */
   applyTo(index: number, bytes: Uint8Array, start: number, end: number, out: ByteSink): boolean {
     return this.flat?.apply(index, bytes, start, end, out) || this.applyAlone(bytes, start, end, out);
   }
 
-  /** Appends the document `bytes[start .. end)` as the schema has it. False when it cannot; `failure` says why then. */
+  /** Appends the coerced document. On failure, returns false and sets `failure`. */
   applyAlone(bytes: Uint8Array, start: number, end: number, out: ByteSink): boolean {
     const { scratch } = this;
     scratch.length = 0;
@@ -73,7 +73,7 @@ export class SchemaStage {
     return true;
   }
 
-  /** The same to bytes that can be looked at again. */
+  /** Like `applyAlone`, for bytes that stay valid for a second pass. */
   apply(bytes: Uint8Array, start: number, end: number, out: Output): boolean {
     this.bytes = bytes;
     this.end = end;
@@ -90,23 +90,23 @@ export class SchemaStage {
   private document(node: SchemaNode, start: number): boolean {
     const first = skipJsonBlank(this.bytes, start, this.end);
     this.from = first;
-    const behind = this.value(node, first);
-    if (behind < 0) return false;
-    this.flush(behind);
-    if (skipJsonBlank(this.bytes, behind, this.end) === this.end) return true;
+    const valueEnd = this.value(node, first);
+    if (valueEnd < 0) return false;
+    this.flush(valueEnd);
+    if (skipJsonBlank(this.bytes, valueEnd, this.end) === this.end) return true;
     this.malformed();
     return false;
   }
 
-  /** Each of these takes the position of a value and returns the one behind it, or FAILED. */
+  /** These methods return the offset after the value at `at`, or FAILED. */
   private value(node: SchemaNode, at: number): number {
     if (node.enum === undefined) return this.shaped(node, at);
     this.flush(at);
     const mark = this.out.length;
-    const behind = this.shaped(node, at);
-    if (behind < 0) return behind;
-    this.flush(behind);
-    return this.isListed(node, node.enum, mark) ? behind : this.fail("enum", `value is not one of ${node.enum.text}`);
+    const valueEnd = this.shaped(node, at);
+    if (valueEnd < 0) return valueEnd;
+    this.flush(valueEnd);
+    return this.isListed(node, node.enum, mark) ? valueEnd : this.fail("enum", `value is not one of ${node.enum.text}`);
   }
 
   private isListed({ nullable }: SchemaNode, { written, values }: EnumValues, mark: number): boolean {
@@ -134,19 +134,19 @@ export class SchemaStage {
         if (type !== undefined && type !== "boolean") return this.mismatch(node, "boolean");
         return this.skip(at);
       case 0x6e: {
-        const behind = this.skip(at);
-        return behind < 0 ? behind : this.nothing(node, at, behind, false);
+        const valueEnd = this.skip(at);
+        return valueEnd < 0 ? valueEnd : this.nullValue(node, at, valueEnd, false);
       }
       default:
         return this.number(node, at);
     }
   }
 
-  /** A null, or an empty string that stands for one. */
-  private nothing(node: SchemaNode, at: number, behind: number, empty: boolean): number {
+  /** Handles null, or an empty string that is treated as null. */
+  private nullValue(node: SchemaNode, at: number, valueEnd: number, empty: boolean): number {
     const fallback = this.options.applyDefaults ? node.default : undefined;
-    if (!node.nullable && fallback) return this.replace(at, behind, fallback);
-    if (node.nullable || node.type === undefined) return empty ? this.replace(at, behind, NULL) : behind;
+    if (!node.nullable && fallback) return this.replace(at, valueEnd, fallback);
+    if (node.nullable || node.type === undefined) return empty ? this.replace(at, valueEnd, NULL) : valueEnd;
     const what = empty ? "an empty string, read as null by coerce_empty_as_null," : "null";
     const lacks = node.default ? "apply_defaults is off" : "has no default";
     return this.fail("type_mismatch", `field is ${what} but is not nullable and ${lacks}`);
@@ -156,40 +156,40 @@ export class SchemaStage {
     const { bytes } = this;
     const close = scanJsonString(bytes, at + 1, this.end);
     if (close < 0) return this.malformed();
-    const behind = close + 1;
-    if (close === at + 1 && this.options.emptyAsNull) return this.nothing(node, at, behind, true);
+    const valueEnd = close + 1;
+    if (close === at + 1 && this.options.emptyAsNull) return this.nullValue(node, at, valueEnd, true);
     const { type } = node;
     if (type === undefined || type === "string") {
-      return node.content ? this.content(node.content, at, behind, undefined) : behind;
+      return node.content ? this.content(node.content, at, valueEnd, undefined) : valueEnd;
     }
     if (!this.options.coerce) return this.mismatch(node, "string");
     if (type === "integer") {
-      if (isPlainInteger(bytes, at + 1, close)) return this.unquote(at, close, behind);
-      return this.replaceText(node, at, behind, integerOfText(readString(bytes, at, behind)));
+      if (isPlainInteger(bytes, at + 1, close)) return this.unquote(at, close, valueEnd);
+      return this.replaceText(node, at, valueEnd, integerOfText(readString(bytes, at, valueEnd)));
     }
     if (type === "number") {
       const end = plainNumberEnd(bytes, at + 1, close);
-      if (end >= 0) return this.unquote(at, end, behind);
-      return this.replaceText(node, at, behind, numberOfText(readString(bytes, at, behind)));
+      if (end >= 0) return this.unquote(at, end, valueEnd);
+      return this.replaceText(node, at, valueEnd, numberOfText(readString(bytes, at, valueEnd)));
     }
     if (type !== "boolean") return this.mismatch(node, "string");
-    const text = trimBlanks(readString(bytes, at, behind));
+    const text = trimWhitespace(readString(bytes, at, valueEnd));
     const truth = text === "true" || text === "1" ? "true" : text === "false" || text === "0" ? "false" : undefined;
-    return this.replaceText(node, at, behind, truth);
+    return this.replaceText(node, at, valueEnd, truth);
   }
 
   private number(node: SchemaNode, at: number): number {
-    const behind = this.skip(at);
-    if (behind < 0) return behind;
+    const valueEnd = this.skip(at);
+    if (valueEnd < 0) return valueEnd;
     const { type } = node;
-    if (type === undefined || type === "number") return behind;
+    if (type === undefined || type === "number") return valueEnd;
     if (type === "string" && this.options.coerce) {
-      const text = textOfNumber(numberText(this.bytes, at, behind));
-      if (node.content) return this.content(node.content, at, behind, text);
-      return this.replaceText(node, at, behind, `"${text}"`);
+      const text = textOfNumber(numberText(this.bytes, at, valueEnd));
+      if (node.content) return this.content(node.content, at, valueEnd, text);
+      return this.replaceText(node, at, valueEnd, `"${text}"`);
     }
-    const whole = isInteger(this.bytes, at, behind);
-    if (whole && type === "integer") return behind;
+    const whole = isInteger(this.bytes, at, valueEnd);
+    if (whole && type === "integer") return valueEnd;
     return this.mismatch(node, whole ? "integer" : "number");
   }
 
@@ -197,33 +197,33 @@ export class SchemaStage {
     const { bytes, end, from, out } = this;
     const mark = out.length;
     members.begin();
-    let at = this.blank(open + 1);
+    let at = this.skipWhitespace(open + 1);
     let count = 0;
     if (at < end && bytes[at] === CLOSE_OBJECT) return this.complete(members, at, 0);
     for (;;) {
       const close = at < end && bytes[at] === QUOTE ? scanJsonString(bytes, at + 1, end) : -1;
       if (close < 0) return this.malformed();
       const index = members.find(bytes, at, close);
-      at = this.blank(close + 1);
+      at = this.skipWhitespace(close + 1);
       if (at >= end || bytes[at] !== COLON) return this.malformed();
-      at = this.blank(at + 1);
+      at = this.skipWhitespace(at + 1);
       if (index < 0) at = this.skip(at);
       else if (members.see(index)) {
         const node = members.nodes[index];
         at = node ? this.value(node, at) : this.skip(at);
         if (at < 0) return this.inside(members, index, open, mark, from);
-      } else return this.repeating(members, open, mark, from);
+      } else return this.retryWithoutDuplicates(members, open, mark, from);
       if (at < 0) return at;
       count++;
-      at = this.blank(at);
+      at = this.skipWhitespace(at);
       if (at >= end) return this.malformed();
       if (bytes[at] === CLOSE_OBJECT) return this.complete(members, at, count);
       if (bytes[at] !== COMMA) return this.malformed();
-      at = this.blank(at + 1);
+      at = this.skipWhitespace(at + 1);
     }
   }
 
-  /** Adds what the object lacks, before its closing brace. */
+  /** Appends defaults for missing fields before the closing brace. */
   private complete(members: Members, close: number, count: number): number {
     const { expected } = members;
     for (let i = 0; i < expected.length; i++) {
@@ -247,13 +247,13 @@ export class SchemaStage {
     return FAILED;
   }
 
-  /** A field of the object failed. It may come again; and that a required one is missing is said first. */
+  /** Handles a failed field. A later duplicate may override it, and a missing required field takes precedence. */
   private inside(members: Members, index: number, open: number, mark: number, from: number): number {
     this.trail = members.segments[index]! + this.trail;
-    const behind = scanJsonValue(this.bytes, open, this.end, this.stack);
-    if (behind < 0) return FAILED;
-    const text = this.bytes.subarray(open, behind);
-    if (withoutRepeats(text)) return this.repeating(members, open, mark, from);
+    const valueEnd = scanJsonValue(this.bytes, open, this.end, this.stack);
+    if (valueEnd < 0) return FAILED;
+    const text = this.bytes.subarray(open, valueEnd);
+    if (withoutDuplicateKeys(text)) return this.retryWithoutDuplicates(members, open, mark, from);
     const object = parseJson(text, { maxDepth: MAX_JSON_DEPTH }) as JsonObject;
     const missing = members.missingIn(object, this.options.applyDefaults);
     return missing < 0 ? FAILED : this.missing(members, missing);
@@ -261,7 +261,7 @@ export class SchemaStage {
 
   private array(items: SchemaNode, open: number): number {
     const { bytes, end } = this;
-    let at = this.blank(open + 1);
+    let at = this.skipWhitespace(open + 1);
     if (at < end && bytes[at] === CLOSE_ARRAY) return at + 1;
     for (let position = 0; ; position++) {
       at = this.value(items, at);
@@ -269,33 +269,36 @@ export class SchemaStage {
         this.trail = `[${position}]${this.trail}`;
         return at;
       }
-      at = this.blank(at);
+      at = this.skipWhitespace(at);
       if (at >= end) return this.malformed();
       if (bytes[at] === CLOSE_ARRAY) return at + 1;
       if (bytes[at] !== COMMA) return this.malformed();
-      at = this.blank(at + 1);
+      at = this.skipWhitespace(at + 1);
     }
   }
 
-  /** The object has a field twice, so it is done again without the earlier ones: the last one counts. */
-  private repeating(members: Members, open: number, mark: number, from: number): number {
-    const behind = this.skip(open);
-    if (behind < 0) return behind;
+  /** Reprocesses an object with duplicate keys, using the last value of each. */
+  private retryWithoutDuplicates(members: Members, open: number, mark: number, from: number): number {
+    const valueEnd = this.skip(open);
+    if (valueEnd < 0) return valueEnd;
     this.out.length = mark;
     this.from = from;
-    return this.instead(open, behind, withoutRepeats(this.bytes.subarray(open, behind))!, () => {
+    return this.substitute(open, valueEnd, withoutDuplicateKeys(this.bytes.subarray(open, valueEnd))!, () => {
       const end = this.object(members, 0);
       if (end >= 0) this.flush(end);
       return end >= 0;
     });
   }
 
-  /** A string that holds a document. Line breaks between its values would break up records of lines. */
-  private content(content: Content, at: number, behind: number, text: string | undefined): number {
-    let inner: Buffer = Buffer.from(text ?? readString(this.bytes, at, behind));
+  /**
+   * Handles a string that contains a JSON document. Line breaks are removed, because they would split line-based
+   * records.
+   */
+  private content(content: Content, at: number, valueEnd: number, text: string | undefined): number {
+    let inner: Buffer = Buffer.from(text ?? readString(this.bytes, at, valueEnd));
     const broken = inner.includes(10) || inner.includes(13);
     if (broken && whyNotJson(inner) === undefined) inner = writeJson(parseJson(inner, { maxDepth: MAX_JSON_DEPTH }));
-    return this.instead(at, behind, inner, () => {
+    return this.substitute(at, valueEnd, inner, () => {
       if (this.document(content.schema ?? ANYTHING, 0)) return true;
       const why = whyNotJson(inner);
       if (why !== undefined) this.fail("content", `contentMediaType is JSON but the string does not parse: ${why}`);
@@ -303,8 +306,8 @@ export class SchemaStage {
     });
   }
 
-  /** Writes something else in the place of `[at .. behind)`: what `write` makes of `bytes`. */
-  private instead(at: number, behind: number, bytes: Buffer, write: () => boolean): number {
+  /** Replaces `[at, valueEnd)` with the result of `write` for `bytes`. */
+  private substitute(at: number, valueEnd: number, bytes: Buffer, write: () => boolean): number {
     this.flush(at);
     const outer = { bytes: this.bytes, end: this.end };
     this.bytes = bytes;
@@ -313,31 +316,31 @@ export class SchemaStage {
     const written = write();
     this.bytes = outer.bytes;
     this.end = outer.end;
-    this.from = behind;
-    return written ? behind : FAILED;
+    this.from = valueEnd;
+    return written ? valueEnd : FAILED;
   }
 
-  private unquote(at: number, end: number, behind: number): number {
+  private unquote(at: number, end: number, valueEnd: number): number {
     this.flush(at);
     this.from = at + 1;
     this.flush(end);
-    this.from = behind;
-    return behind;
+    this.from = valueEnd;
+    return valueEnd;
   }
 
-  private replace(at: number, behind: number, value: Uint8Array): number {
+  private replace(at: number, valueEnd: number, value: Uint8Array): number {
     this.flush(at);
     this.out.put(value);
-    this.from = behind;
-    return behind;
+    this.from = valueEnd;
+    return valueEnd;
   }
 
-  private replaceText(node: SchemaNode, at: number, behind: number, value: string | undefined): number {
+  private replaceText(node: SchemaNode, at: number, valueEnd: number, value: string | undefined): number {
     if (value === undefined) return this.mismatch(node, "string");
     this.flush(at);
     this.out.ascii(value);
-    this.from = behind;
-    return behind;
+    this.from = valueEnd;
+    return valueEnd;
   }
 
   private flush(at: number): void {
@@ -346,19 +349,19 @@ export class SchemaStage {
   }
 
   private skip(at: number): number {
-    const behind = scanJsonValue(this.bytes, at, this.end, this.stack);
-    return behind < 0 ? this.malformed() : behind;
+    const valueEnd = scanJsonValue(this.bytes, at, this.end, this.stack);
+    return valueEnd < 0 ? this.malformed() : valueEnd;
   }
 
-  /** Leaves out blanks. */
-  private blank(at: number): number {
+  /** Skips whitespace and omits it from the output. */
+  private skipWhitespace(at: number): number {
     if (at >= this.end || this.bytes[at]! > 0x20) return at;
-    const behind = skipJsonBlank(this.bytes, at, this.end);
-    if (behind > at) {
+    const valueEnd = skipJsonBlank(this.bytes, at, this.end);
+    if (valueEnd > at) {
       this.flush(at);
-      this.from = behind;
+      this.from = valueEnd;
     }
-    return behind;
+    return valueEnd;
   }
 
   private mismatch({ type }: SchemaNode, found: string): number {
@@ -366,7 +369,7 @@ export class SchemaStage {
     return this.fail("type_mismatch", `expected ${type}, found ${found}`);
   }
 
-  /** What exactly is wrong is found out by whoever reports it. */
+  /** The caller determines the exact syntax error. */
   private malformed(): number {
     return this.fail("parse", "");
   }

@@ -3,12 +3,12 @@ import { codeOf } from "@mqb/core/plugin";
 import type { Packing } from "@mqb/formats";
 import { readAt } from "../fs-calls.ts";
 
-/** Where the last member may begin: what a batch becomes is mostly a small part of it. */
+/** How much of the end of the file is searched for the last member. */
 const TAIL_BYTES = 4 * 1024 * 1024;
-/** So much at most is unfolded to find out. */
-const UNFOLDED_MAX = 256 * 1024 * 1024;
-/** Members at most that are tried, from the last one on. */
-const TRIED = 16;
+/** Decompression limit for the check. */
+const MAX_DECOMPRESSED_BYTES = 256 * 1024 * 1024;
+/** Maximum number of candidate members, tried from the end. */
+const MAX_CANDIDATES = 16;
 const FRAMES_MAX = 20_000;
 const LENGTH_BYTES = 8;
 const STARTS: Readonly<Record<CodecName, Buffer>> = {
@@ -18,10 +18,10 @@ const STARTS: Readonly<Record<CodecName, Buffer>> = {
 };
 
 /**
- * Whether compressed or encrypted data ends within a member or frame, so that nothing that is appended could be read.
- * False also where its end does not tell: a member that is longer than the tail which is looked at.
+ * Whether compressed or encrypted data ends within a member or frame, which would make appended data unreadable.
+ * Returns false if the last member is larger than the searched range.
  */
-export async function endsCut(fd: number, size: number, { compression, cipher }: Packing): Promise<boolean> {
+export async function endsTruncated(fd: number, size: number, { compression, cipher }: Packing): Promise<boolean> {
   if (cipher) return endsWithinFrame(fd, size);
   return compression !== undefined && endsWithinMember(fd, size, compression);
 }
@@ -38,13 +38,15 @@ async function endsWithinFrame(fd: number, size: number): Promise<boolean> {
   return false;
 }
 
-/** What looks like the start of a member may be anything within one; what can be unfolded to the end of the file is none. */
+/**
+ * Magic bytes can also occur inside a member, so each candidate is verified by decompressing to the end of the file.
+ */
 async function endsWithinMember(fd: number, size: number, codec: CodecName): Promise<boolean> {
   const from = Math.max(0, size - TAIL_BYTES);
   const tail = await readAt(fd, from, size - from);
   let isCut = false;
   let tried = 0;
-  for (let at = tail.lastIndexOf(STARTS[codec]); at >= 0 && tried < TRIED; tried++) {
+  for (let at = tail.lastIndexOf(STARTS[codec]); at >= 0 && tried < MAX_CANDIDATES; tried++) {
     const end = await unfold(codec, tail.subarray(at));
     if (end === "whole") return false;
     if (end === "cut") isCut = true;
@@ -55,11 +57,11 @@ async function endsWithinMember(fd: number, size: number, codec: CodecName): Pro
 
 async function unfold(codec: CodecName, bytes: Buffer): Promise<"whole" | "cut" | "other"> {
   const decompressor = await openDecompressor(codec, "");
-  let unfolded = 0;
+  let decompressed = 0;
   const drain = async (): Promise<boolean> => {
     for (let piece = await decompressor.pull(); piece; piece = await decompressor.pull()) {
-      unfolded += piece.length;
-      if (unfolded > UNFOLDED_MAX) return false;
+      decompressed += piece.length;
+      if (decompressed > MAX_DECOMPRESSED_BYTES) return false;
     }
     return true;
   };

@@ -2,13 +2,13 @@ import { batchOf, type Delivery, type Disposition, type MessageBatch } from "@mq
 import type {} from "@mqb/core/unstable";
 import type { DecodedBatch } from "@mqb/formats";
 
-/** How far a source was acknowledged without a gap. */
+/** The end of the contiguous acknowledged prefix of a source. */
 export interface Acked<G> {
-  /** The file that it counts in. */
+  /** The file that the offset refers to. */
   readonly generation: G;
-  /** Offset in the decoded stream behind the last acked record. */
+  /** Offset in the decoded stream after the last acked record. */
   readonly offset: number;
-  /** Records up to there, in this run. */
+  /** Number of records up to the offset, in this run. */
   readonly records: number;
 }
 
@@ -16,63 +16,63 @@ interface Entry<G> {
   readonly batch: MessageBatch;
   readonly generation: G;
   readonly offsetAfter: (index: number) => number;
-  /** Offset behind the whole entry. */
+  /** Offset after the entry. */
   readonly end: number;
-  /** Index of the record behind the entry. */
+  /** Index of the first record after the entry. */
   readonly records: number;
-  /** Frees the batch's memory; gone where it may have been looked at in more than one way. */
+  /** Releases the batch's memory. Cleared if an earlier delivery may still reference it. */
   release?: (() => void) | undefined;
   state: "out" | "acked" | "back";
 }
 
 /**
- * Keeps what was read in the order of the source until it is acked. From its first nacked record on, a delivery
- * goes back and comes out again before anything newer; the acked position moves over a prefix without gaps only.
+ * Tracks records in source order until they are acked. A delivery is requeued from its first nacked record and
+ * redelivered before newer records. The acked position only advances over a contiguous prefix.
  */
-export class Ledger<G> {
+export class AckTracker<G> {
   private readonly entries: Entry<G>[] = [];
   private readonly advanced: (acked: Acked<G>) => Promise<void>;
-  /** Entries that wait to come out. */
-  private back = 0;
-  /** Told after each commit. */
+  /** Number of entries awaiting delivery. */
+  private queued = 0;
+  /** Called after each commit. */
   onSettled: () => void = () => {};
 
   constructor(advanced: (acked: Acked<G>) => Promise<void>) {
     this.advanced = advanced;
   }
 
-  /** Nothing is out and nothing waits to come out. */
+  /** Whether no entry is queued or in flight. */
   get empty(): boolean {
     return this.entries.length === 0;
   }
 
-  /** Something waits to come out. */
+  /** Whether an entry awaits delivery. */
   get waiting(): boolean {
-    return this.back > 0;
+    return this.queued > 0;
   }
 
-  /** Takes in what was read last; it comes out after everything older. `records` counts up to its end. */
+  /** Enqueues a decoded batch. `records` is the total record count at its end. */
   add(decoded: DecodedBatch, generation: G, records: number): void {
     const { batch, offsetAfter, offset: end, release } = decoded;
     this.entries.push({ batch, generation, offsetAfter, end, records, release, state: "back" });
-    this.back += 1;
+    this.queued += 1;
   }
 
-  /** Records the end of something that nobody is to see, e.g. a record that was passed over. */
+  /** Advances past data that is not delivered, such as a skipped record. */
   async pass(offset: number, generation: G, records: number): Promise<void> {
     this.entries.push({ batch: NOTHING, generation, offsetAfter: () => offset, end: offset, records, state: "acked" });
     await this.advance();
   }
 
-  /** The oldest records that are not out, at most `max`. */
+  /** Delivers up to `max` of the oldest queued records. */
   next(max: number): Delivery | undefined {
-    if (this.back === 0) return undefined;
+    if (this.queued === 0) return undefined;
     const at = this.entries.findIndex((entry) => entry.state === "back");
     const entry = this.entries[at]!;
     if (entry.batch.length > max) this.split(at, max);
     const first = this.entries[at]!;
     first.state = "out";
-    this.back -= 1;
+    this.queued -= 1;
     return {
       batch: first.batch,
       commit: (dispositions) => this.commit(first, dispositions),
@@ -80,19 +80,19 @@ export class Ledger<G> {
     };
   }
 
-  /** Frees what has not come out, and never will. */
-  giveBack(): void {
+  /** Releases the entries that will never be delivered. */
+  releasePending(): void {
     for (const entry of this.entries) if (entry.state === "back") this.release(entry);
   }
 
-  /** Takes everything back that is out: whoever had it will not commit it any more. */
-  takeBack(): void {
+  /** Requeues all in-flight entries, whose deliveries will not be committed. */
+  requeueInFlight(): void {
     for (const entry of this.entries) {
       if (entry.state !== "out") continue;
       entry.state = "back";
-      // Whoever had it may be about to write it still.
+      // The sink may still be writing it.
       entry.release = undefined;
-      this.back += 1;
+      this.queued += 1;
     }
   }
 
@@ -103,12 +103,12 @@ export class Ledger<G> {
   }
 
   private async commit(entry: Entry<G>, dispositions: readonly Disposition[] | undefined): Promise<void> {
-    // Taken back before it was committed: it comes out again.
+    // The entry was requeued before this commit.
     if (entry.state !== "out") return;
     const nacked = dispositions?.findIndex((one) => one.type === "nack") ?? -1;
     if (nacked < 0) entry.state = "acked";
     else {
-      // Whoever had it may look at it still, now and after it has come out again.
+      // The sink may still reference it, even after redelivery.
       entry.release = undefined;
       const at = this.entries.indexOf(entry);
       let sent = entry;
@@ -118,7 +118,7 @@ export class Ledger<G> {
         sent = this.entries[at + 1]!;
       }
       sent.state = "back";
-      this.back += 1;
+      this.queued += 1;
     }
     try {
       await this.advance();
@@ -127,13 +127,13 @@ export class Ledger<G> {
     }
   }
 
-  /** Cuts an entry in two: the first `count` messages and the others. */
+  /** Splits an entry after its first `count` messages. */
   private split(at: number, count: number): void {
     const entry = this.entries[at]!;
     const { batch, generation, offsetAfter, end, records, state } = entry;
     const rest = batch.length - count;
-    const release = entry.release && inHalves(entry.release);
-    if (state === "back") this.back += 1;
+    const release = entry.release && releaseAfterBoth(entry.release);
+    if (state === "back") this.queued += 1;
     this.entries.splice(
       at,
       1,
@@ -170,8 +170,8 @@ export class Ledger<G> {
 
 const NOTHING = batchOf([]);
 
-/** What both parts of a batch call once: the memory is free when nobody looks at either. */
-function inHalves(release: () => void): () => void {
+/** Returns a function that calls `release` on its second call, when both halves are released. */
+function releaseAfterBoth(release: () => void): () => void {
   let left = 2;
   return () => {
     left -= 1;

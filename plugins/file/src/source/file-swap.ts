@@ -5,25 +5,25 @@ import { basename, dirname, join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Clock, Logger } from "@mqb/core/plugin";
 import { reasonOf } from "../errors.ts";
-import { close, fstat, open, readAt, statIfThere, sync, syncDirectory, takeOver, writeAll } from "../fs-calls.ts";
+import { close, fstat, open, readAt, statIfExists, sync, syncDirectory, copyOwnership, writeAll } from "../fs-calls.ts";
 import { isAlive, thisProcess } from "../process-mark.ts";
 
-/** Bytes of an open file, `[from .. to)`; to its end where `to` is left out. */
+/** The bytes `[from, to)` of an open file; to its end if `to` is omitted. */
 export interface FileRange {
   readonly fd: number;
   readonly from: number;
   readonly to?: number;
 }
 
-/** What a new file is made of, and what it replaces. */
+/** The contents of a new file and the file that it replaces. */
 export interface Replacement {
   /** The real path. */
   readonly path: string;
-  /** The file that has the path now. */
+  /** The inode of the current file. */
   readonly ino: bigint;
-  /** The last one is a range of the present file, to its end. */
+  /** The last range extends to the end of the current file. */
   readonly parts: readonly FileRange[];
-  /** Descriptors to read the new file with. */
+  /** Number of read descriptors to open for the new file. */
   readonly readers: number;
   readonly clock: Clock;
   readonly log: Logger;
@@ -37,74 +37,73 @@ const TAIL = 256 * 1024;
 export const QUIET_MS = 50;
 
 /**
- * A file that has taken the place of another one. Whoever opened the old one before may write to it still: it is kept,
- * with a hidden name of its own, until it has been quiet, so that nothing of that is lost, also if this process dies.
+ * The replacement of one file by another. Other processes may still write to the old file, so it is retained under a
+ * hidden name until it is idle. Those writes can therefore be recovered, even after a crash.
  */
-export class Succession {
+export class FileSwap {
   readonly path: string;
   /** The old file, open for reading. */
   readonly fd: number;
   readonly ino: bigint;
-  /** Of the new file. */
   readonly newIno: bigint;
-  /** Size of the new file before anybody else has written to it. */
+  /** Initial size of the new file. */
   readonly base: number;
   /** The old file's bytes up to here are in the new one or were acked. Later bytes belong at `base` of the new file. */
   accounted: number;
-  /** Descriptors of the new file that nobody has taken yet. */
+  /** Unclaimed descriptors of the new file. */
   readonly fresh: number[];
   private readonly clock: Clock;
   private hiddenName: string | undefined;
   private size: number;
   private changed: number;
 
-  private constructor(of: Replacement, fd: number, made: Made, hiddenName: string | undefined) {
+  private constructor(of: Replacement, fd: number, staged: StagedFile, hiddenName: string | undefined) {
     this.path = of.path;
     this.clock = of.clock;
     this.fd = fd;
     this.ino = of.ino;
-    this.newIno = made.ino;
-    this.base = made.size;
-    this.fresh = made.fresh;
-    this.accounted = made.copied;
-    this.size = made.copied;
+    this.newIno = staged.ino;
+    this.base = staged.size;
+    this.fresh = staged.fresh;
+    this.accounted = staged.copied;
+    this.size = staged.copied;
     this.changed = of.clock.monotonic();
     this.hiddenName = hiddenName;
   }
 
-  /** Puts the new file in the place of the old one. Undefined when the path belongs to another file by now. */
-  static async begin(of: Replacement): Promise<Succession | undefined> {
+  /** Replaces the old file. Returns undefined if the path names a different file by now. */
+  static async begin(of: Replacement): Promise<FileSwap | undefined> {
     const { path } = of;
     const fd = await open(path, "r");
-    let made: Made | undefined;
+    let staged: StagedFile | undefined;
     let kept: string | undefined;
     try {
       const stats = await fstat(fd);
       if (stats.ino === of.ino) {
-        made = await makeFile(of, stats);
+        staged = await makeFile(of, stats);
         // No awaits from the last copy to the rename, so that writers rarely get in between.
-        const tail = copyTailSync(fd, made);
-        kept = hide(path, made);
+        const tail = copyTailSync(fd, staged);
+        kept = hide(path, staged);
         if (statSync(path, { bigint: true, throwIfNoEntry: false })?.ino === of.ino) {
-          renameSync(made.name, path);
+          renameSync(staged.name, path);
           of.onRenamed?.();
-          if (tail > 0) await sync(made.out);
+          if (tail > 0) await sync(staged.out);
           await syncDirectory(dirname(path));
-          return new Succession(of, fd, made, kept);
+          return new FileSwap(of, fd, staged, kept);
         }
       }
     } catch (error) {
-      await discard(fd, made, kept);
+      await discard(fd, staged, kept);
       throw error;
     } finally {
-      if (made) await close(made.out);
+      if (staged) await close(staged.out);
     }
-    await discard(fd, made, kept);
+    await discard(fd, staged, kept);
     return undefined;
   }
 
-  /** The size of the old file now. */
-  async look(): Promise<number> {
+  /** Returns the current size of the old file. */
+  async poll(): Promise<number> {
     const size = Number((await fstat(this.fd)).size);
     if (size !== this.size) this.changed = this.clock.monotonic();
     this.size = size;
@@ -116,9 +115,9 @@ export class Succession {
     return this.clock.monotonic() - this.changed;
   }
 
-  /** Appends to the path what was written to the old file since. Returns how many bytes. */
+  /** Appends the old file's late writes to the path and returns their size. */
   async rescue(): Promise<number> {
-    const size = await this.look();
+    const size = await this.poll();
     if (size <= this.accounted) return 0;
     const count = await appendTo(this.path, { fd: this.fd, from: this.accounted });
     this.account(this.accounted + count);
@@ -138,7 +137,7 @@ export class Succession {
     }
   }
 
-  /** Lets go of the old file. */
+  /** Closes and removes the old file. */
   async end(): Promise<void> {
     for (const fd of this.fresh.splice(0)) await close(fd);
     await close(this.fd);
@@ -178,18 +177,18 @@ export async function recover(path: string, clock: Clock, log: Logger): Promise<
 
 /** Inserts `late` at offset `at`. Returns false if the path names a different file by now. */
 async function splice(target: Omit<Replacement, "parts" | "readers">, at: number, late: FileRange): Promise<boolean> {
-  if ((await statIfThere(target.path))?.ino !== target.ino) return false;
+  if ((await statIfExists(target.path))?.ino !== target.ino) return false;
   const fd = await open(target.path, "r");
   const parts = [{ fd, from: 0, to: at }, late, { fd, from: at }];
-  let files: Succession | undefined;
+  let files: FileSwap | undefined;
   try {
-    files = await Succession.begin({ ...target, parts, readers: 0 });
+    files = await FileSwap.begin({ ...target, parts, readers: 0 });
   } finally {
     await close(fd);
   }
   if (!files) return false;
   await delay(QUIET_MS);
-  const size = await files.look();
+  const size = await files.poll();
   if (size > files.accounted) {
     const next = { ...target, ino: files.newIno, onRenamed: () => files.account(size) };
     await splice(next, files.base, { fd: files.fd, from: files.accounted, to: size });
@@ -199,7 +198,7 @@ async function splice(target: Omit<Replacement, "parts" | "readers">, at: number
   return true;
 }
 
-interface Made {
+interface StagedFile {
   readonly name: string;
   readonly ino: bigint;
   /** Open for writing. */
@@ -210,12 +209,12 @@ interface Made {
   copied: number;
 }
 
-async function makeFile(of: Replacement, stats: Awaited<ReturnType<typeof fstat>>): Promise<Made> {
+async function makeFile(of: Replacement, stats: Awaited<ReturnType<typeof fstat>>): Promise<StagedFile> {
   const name = join(dirname(of.path), `${hiddenPrefix(of.path)}${ownMark()}-${randomUUID()}`);
   const out = await open(name, "wx", 0o600);
   const fresh: number[] = [];
   try {
-    await takeOver(out, stats).catch((error: unknown) => {
+    await copyOwnership(out, stats).catch((error: unknown) => {
       of.log.warn(`${of.path}: mode and owner cannot be kept: ${reasonOf(error)}; other users may be locked out`);
     });
     let copied = 0;
@@ -233,24 +232,27 @@ async function makeFile(of: Replacement, stats: Awaited<ReturnType<typeof fstat>
 }
 
 /** Copies what was appended while the new file was being synced, up to one buffer. Returns the number of bytes. */
-function copyTailSync(fd: number, made: Made): number {
+function copyTailSync(fd: number, staged: StagedFile): number {
   const buffer = Buffer.allocUnsafe(TAIL);
-  const count = readSync(fd, buffer, 0, TAIL, made.copied);
-  const written = count > 0 ? writeSync(made.out, buffer, 0, count) : 0;
-  made.copied += written;
-  made.size += written;
+  const count = readSync(fd, buffer, 0, TAIL, staged.copied);
+  const written = count > 0 ? writeSync(staged.out, buffer, 0, count) : 0;
+  staged.copied += written;
+  staged.size += written;
   return written;
 }
 
-async function discard(fd: number, made: Made | undefined, kept: string | undefined): Promise<void> {
+async function discard(fd: number, staged: StagedFile | undefined, kept: string | undefined): Promise<void> {
   await close(fd);
-  for (const one of made?.fresh ?? []) await close(one);
-  if (made) await unlink(made.name).catch(() => {});
+  for (const one of staged?.fresh ?? []) await close(one);
+  if (staged) await unlink(staged.name).catch(() => {});
   if (kept !== undefined) await unlink(kept).catch(() => {});
 }
 
-/** A second name for the old file; undefined on file systems without hard links, where a kill may lose its last bytes. */
-function hide(path: string, { copied, size, ino }: Made): string | undefined {
+/**
+ * Hard-links the old file to a hidden name. Returns undefined without hard link support; a crash may then lose late
+ * writes.
+ */
+function hide(path: string, { copied, size, ino }: StagedFile): string | undefined {
   const name = join(dirname(path), `${hiddenPrefix(path)}${ownMark()}-${randomUUID()}-${copied}-${size}-${ino}`);
   try {
     linkSync(path, name);

@@ -1,26 +1,26 @@
 import { type FSWatcher, watch } from "node:fs";
 import type { Clock } from "@mqb/core/plugin";
 
-/** A file is looked at this often although nothing was heard: not every file system tells of changes. */
+/** Poll interval, because not every file system reports changes. */
 export const POLL_MS = 250;
 
 /** Waits until a file may have changed. */
-export class Growth {
+export class ChangeWatcher {
   private readonly path: string;
   private readonly clock: Clock;
   private readonly renamed: () => void;
   private watcher: FSWatcher | undefined;
-  private heard = false;
+  private changed = false;
   private wake: (() => void) | undefined;
 
-  /** `renamed` is told at once when the file has probably lost its name. */
+  /** `renamed` is called immediately when the file may have been renamed or deleted. */
   constructor(path: string, clock: Clock, renamed: () => void) {
     this.path = path;
     this.clock = clock;
     this.renamed = renamed;
   }
 
-  /** Begins to listen. What happens from now on makes the next `wait` resolve at once. Also after the name got a new file. */
+  /** Starts watching the file that is currently at the path. A later change resolves the next `wait` immediately. */
   listen(): void {
     this.watcher?.close();
     try {
@@ -30,7 +30,7 @@ export class Growth {
       });
       this.watcher.on("error", () => this.unlisten());
     } catch {
-      // No such file yet, no more watches, or a file system without them: the poll goes on.
+      // Fall back to polling if the file is missing or cannot be watched.
       this.watcher = undefined;
     }
   }
@@ -39,9 +39,9 @@ export class Growth {
     return this.watcher !== undefined;
   }
 
-  /** Resolves when something was heard since the last call, after the poll interval, or when the signal aborts. */
+  /** Resolves on a change since the last call, after the poll interval, or on abort. */
   async wait(signal: AbortSignal): Promise<void> {
-    if (!this.heard && !signal.aborted) {
+    if (!this.changed && !signal.aborted) {
       await new Promise<void>((resolve) => {
         const finish = (): void => {
           cancel();
@@ -54,12 +54,12 @@ export class Growth {
         this.wake = finish;
       });
     }
-    this.heard = false;
+    this.changed = false;
   }
 
-  /** Makes the present or next `wait` resolve. */
+  /** Resolves the current or next `wait`. */
   signal(): void {
-    this.heard = true;
+    this.changed = true;
     this.wake?.();
   }
 

@@ -1,5 +1,5 @@
 import { RE2JS, RE2JSSyntaxException } from "re2js";
-import { cannot } from "../errors.ts";
+import { evaluationError } from "../errors.ts";
 import { isEqual, isList, typeName, type Value } from "../value.ts";
 import { type Steps, textAt, type ZenFunction } from "./arguments.ts";
 
@@ -12,7 +12,7 @@ const two = (compute: (text: string, other: string) => Value): ZenFunction => ({
   call: (inputs) => compute(textAt(inputs, 0), textAt(inputs, 1)),
 });
 
-export const TEXTS: Readonly<Record<string, ZenFunction>> = {
+export const STRINGS: Readonly<Record<string, ZenFunction>> = {
   upper: one((text) => text.toUpperCase()),
   lower: one((text) => text.toLowerCase()),
   trim: one((text) => text.trim()),
@@ -29,16 +29,16 @@ export const TEXTS: Readonly<Record<string, ZenFunction>> = {
 function length(of: Value): number {
   if (typeof of === "string") return Buffer.byteLength(of);
   if (isList(of)) return of.length;
-  throw cannot(`len: a ${typeName(of)} has no length`);
+  throw evaluationError(`len: a ${typeName(of)} has no length`);
 }
 
 function contains(of: Value, part: Value): boolean {
   if (typeof of === "string" && typeof part === "string") return of.includes(part);
   if (isList(of)) return of.some((item) => isEqual(item, part));
-  throw cannot(`contains: not for ${typeName(of)} and ${typeName(part)}`);
+  throw evaluationError(`contains: not for ${typeName(of)} and ${typeName(part)}`);
 }
 
-/** The whole match and its groups; what a group did not match is left out. */
+/** Returns the match and its groups, omitting groups that did not match. */
 function extract(text: string, pattern: RE2JS): Value {
   const matcher = pattern.matcher(text);
   if (!matcher.find()) return [];
@@ -50,7 +50,7 @@ function extract(text: string, pattern: RE2JS): Value {
   return groups;
 }
 
-/** A function of a text and a pattern, which is usually constant. RE2 runs in linear time, whatever the text. */
+/** Creates a function of a string and a usually constant pattern. RE2 guarantees linear time. */
 function withPattern(compute: (text: string, pattern: RE2JS) => Value): ZenFunction {
   return {
     inputs: [2, 2],
@@ -68,14 +68,14 @@ function compiled(pattern: string): RE2JS {
     return RE2JS.compile(pattern);
   } catch (error) {
     if (!(error instanceof RE2JSSyntaxException)) throw error;
-    throw cannot("invalid regular expression");
+    throw evaluationError("invalid regular expression");
   }
 }
 
 const MAX_FUZZY = 1000;
 const CELLS_PER_STEP = 10;
 
-/** How alike texts are, 0 to 1, by the edits that lead from one to the other. A list gives one figure for each item. */
+/** Returns the similarity, 0 to 1, by edit distance. An array yields one score per item. */
 function fuzzyMatch(inputs: readonly Value[], steps: Steps): Value {
   const other = textAt(inputs, 1);
   const [of = null] = inputs;
@@ -87,11 +87,11 @@ function likeness(a: string, b: string, steps: Steps): number {
   const [x, y] = [[...a], [...b]];
   const longest = Math.max(x.length, y.length);
   steps.step(Math.ceil((x.length * y.length) / CELLS_PER_STEP));
-  if (longest > MAX_FUZZY) throw cannot(`fuzzyMatch: a text has more than ${MAX_FUZZY} characters`);
+  if (longest > MAX_FUZZY) throw evaluationError(`fuzzyMatch: a string has more than ${MAX_FUZZY} characters`);
   return longest === 0 ? 1 : Number((1 - edits(x, y) / longest).toPrecision(15));
 }
 
-/** Damerau-Levenshtein distance, where no part is changed twice. */
+/** The restricted Damerau-Levenshtein (optimal string alignment) distance. */
 function edits(a: readonly string[], b: readonly string[]): number {
   let before: number[] = [];
   let row = Array.from({ length: b.length + 1 }, (_, index) => index);

@@ -5,7 +5,7 @@ import { parseTime } from "./parse.ts";
 import { epochOf, offsetAt, UTC } from "./zone.ts";
 
 /** `d(value)`: a time in the zone, Unix milliseconds, or a zone name for the current time there. Otherwise an invalid date. */
-export function makeMoment(value: Value, zone: string = UTC): Moment {
+export function createMoment(value: Value, zone: string = UTC): Moment {
   if (value instanceof Moment) return value;
   if (isNumber(value)) return new Moment(Math.trunc(toDouble(value)), zone);
   const parsed = typeof value === "string" ? parseTime(value) : undefined;

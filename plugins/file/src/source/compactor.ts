@@ -1,51 +1,50 @@
 import { setTimeout as wait } from "node:timers/promises";
 import type { Clock, Logger } from "@mqb/core/plugin";
 import { reasonOf } from "../errors.ts";
-import { fstat, statIfThere } from "../fs-calls.ts";
+import { fstat, statIfExists } from "../fs-calls.ts";
 import type { PathLock } from "../path-lock.ts";
 import type { Generation, RegularInput } from "./regular-input.ts";
-import { type FileRange, QUIET_MS, Succession } from "./succession.ts";
+import { type FileRange, QUIET_MS, FileSwap } from "./file-swap.ts";
 
-/** One consumer that cuts what it has acked off the front of a file. */
-export interface CuttingReader {
+/** A consumer that removes its acked records from the front of a file. */
+export interface CompactingReader {
   readonly input: RegularInput;
-  /** Where the acked records end, and in which generation of the input's file. */
+  /** The end of the acked records, and its generation. */
   acked: { readonly generation: Generation; readonly offset: number };
-  /** Bytes at the start of the file that are none of its business. */
+  /** The prefix of the file that this reader must not remove. */
   before: { readonly generation: Generation; readonly length: number };
-  /** Bytes of the CSV header, which stays; undefined when its end is not known, so that nothing can be cut. */
+  /** Returns the size of the CSV header, which is retained. If it is unknown, nothing can be removed. */
   headerLength(fd: number): Promise<number | undefined>;
 }
 
 const LOOK_AGAIN_MAX = 1000;
-/** Who was held up between opening and writing for longer than that is not heard of any more. */
+/** How long a replaced file is watched for writes by a process that opened it earlier. */
 const LATE_MS = 2000;
-/** The same when a route ends, in real time. */
+/** The same interval when a route stops, in real time. */
 const CLOSING_MS = 25;
-const CLOSING_LOOKS = 40;
+const CLOSING_CHECKS = 40;
 
 /**
- * Cuts a file for all consumers of its path in one process: what every one of them has acked goes. A cut costs a copy of
- * what is left, so it waits until at least as much can go. A file is never shortened in place, since that would take
- * away what another program appends meanwhile: a new file takes the name, the readers read the old one to its end, and
- * then go on in the new one.
+ * Removes the records that all consumers of a path in this process have acked. This copies the remainder, so it waits
+ * until at least as much can be removed. Truncating in place could lose concurrent appends, so the file is replaced
+ * instead; readers finish the old file and continue in the new one.
  */
-export class FrontCutter {
+export class FileCompactor {
   private readonly path: string;
   private readonly lock: PathLock;
   private readonly clock: Clock;
   private readonly log: Logger;
-  private readonly readers = new Set<CuttingReader>();
+  private readonly readers = new Set<CompactingReader>();
   private running: Promise<void> = Promise.resolve();
   private warned = false;
-  /** The file that readers have still to leave. */
-  private succession: { readonly files: Succession; readonly from: number; readonly to: number } | undefined;
-  /** Files that were left a moment ago. */
-  private late: Succession[] = [];
+  /** The replacement whose old file readers are still reading. */
+  private swap: { readonly files: FileSwap; readonly from: number; readonly to: number } | undefined;
+  /** Replaced files that are still watched for late writes. */
+  private late: FileSwap[] = [];
   private cancelAlarm: (() => void) | undefined;
   private lookAgain = QUIET_MS;
 
-  /** `path` is the real one: a rename must not replace a symbolic link. */
+  /** `path` must be the real path, so that the rename does not replace a symbolic link. */
   constructor(path: string, lock: PathLock, clock: Clock, log: Logger) {
     this.path = path;
     this.lock = lock;
@@ -53,12 +52,12 @@ export class FrontCutter {
     this.log = log;
   }
 
-  join(reader: CuttingReader): void {
+  join(reader: CompactingReader): void {
     this.readers.add(reader);
   }
 
-  /** Cuts what can go permanently, and forgets the reader. */
-  async leave(reader: CuttingReader): Promise<void> {
+  /** Removes all removable records and unregisters the reader. */
+  async leave(reader: CompactingReader): Promise<void> {
     if (!this.readers.has(reader)) return;
     const last = this.readers.size === 1;
     await this.run(async () => {
@@ -69,7 +68,7 @@ export class FrontCutter {
     this.readers.delete(reader);
   }
 
-  /** Called after a reader's `acked` has moved. Never rejects: what could not be cut is cut later. */
+  /** Called after a reader's `acked` advances. Never rejects; a failed removal is retried later. */
   advanced(): Promise<void> {
     return this.run(() => this.cutLocked(false));
   }
@@ -79,7 +78,7 @@ export class FrontCutter {
       try {
         await this.lock.run(work);
       } catch (error) {
-        if (!this.warned) this.log.warn(`acknowledged records cannot be cut from ${this.path}: ${reasonOf(error)}`);
+        if (!this.warned) this.log.warn(`acknowledged records cannot be removed from ${this.path}: ${reasonOf(error)}`);
         this.warned = true;
       }
     });
@@ -89,13 +88,13 @@ export class FrontCutter {
   private async cutLocked(always: boolean): Promise<void> {
     await this.whileAllIdle(async () => {
       await this.leaveOld(false);
-      if (!this.succession) await this.cut(always);
+      if (!this.swap) await this.cut(always);
     });
-    await this.rescueLate();
+    await this.recoverLateWrites();
     this.setAlarm();
   }
 
-  /** Runs `work` while no reader reads. */
+  /** Runs `work` while all readers are paused. */
   private async whileAllIdle(work: () => Promise<void>): Promise<void> {
     const inputs = Array.from(this.readers, ({ input }) => input);
     const from = async (index: number): Promise<void> => {
@@ -111,8 +110,8 @@ export class FrontCutter {
     if (!first) return;
     const fd = first.input.descriptor;
     const stats = await fstat(fd);
-    // A file that has lost its name is only read to its end.
-    if ((await statIfThere(this.path))?.ino !== stats.ino) return;
+    // An unlinked or renamed file is only read to its end.
+    if ((await statIfExists(this.path))?.ino !== stats.ino) return;
     if (readers.some(({ input }) => input.ino !== first.input.ino)) return;
     const header = await first.headerLength(fd);
     if (header === undefined) return;
@@ -126,7 +125,7 @@ export class FrontCutter {
     ]);
   }
 
-  /** `from` and `to`: what is left out of the readers' present file. */
+  /** `from` and `to` delimit the range to omit from the current file. */
   private async replace(
     from: number,
     to: number,
@@ -135,23 +134,23 @@ export class FrontCutter {
   ): Promise<void> {
     const ino = (await fstat(parts.at(-1)!.fd)).ino;
     const { path, clock, log } = this;
-    const files = await Succession.begin({ path, ino, parts, readers: this.readers.size, clock, log, onRenamed });
+    const files = await FileSwap.begin({ path, ino, parts, readers: this.readers.size, clock, log, onRenamed });
     if (!files) return;
     this.lock.version += 1;
-    this.succession = { files, from, to };
+    this.swap = { files, from, to };
     this.lookAgain = QUIET_MS;
-    for (const { input } of this.readers) if (input.ino === String(files.ino)) input.stay = () => this.hurry();
+    for (const { input } of this.readers) if (input.ino === String(files.ino)) input.stay = () => this.finishEarly();
   }
 
-  /** Lets the readers go on in the new file, once the old one is read to its end and has been quiet. */
+  /** Switches readers to the new file once the old one is fully read and idle. */
   private async leaveOld(isQuiet: boolean): Promise<void> {
-    if (!this.succession) return;
-    const { files } = this.succession;
-    const size = await files.look();
+    if (!this.swap) return;
+    const { files } = this.swap;
+    const size = await files.poll();
     if (!isQuiet && files.quiet < QUIET_MS) return;
     const here = this.onOld(files);
     if (here.some(({ input }) => input.position < size)) return;
-    await this.moveOn(here, size, here.length > 0 && size > files.accounted);
+    await this.switchReaders(here, size, here.length > 0 && size > files.accounted);
   }
 
   /**
@@ -159,8 +158,8 @@ export class FrontCutter {
    * with the unacked bytes of the old file in their place. A record may continue in the new file, so late bytes can
    * neither wait for their ack nor be appended.
    */
-  private async moveOn(readers: readonly CuttingReader[], size: number, rewrite: boolean): Promise<void> {
-    const { files, from, to } = this.succession!;
+  private async switchReaders(readers: readonly CompactingReader[], size: number, rewrite: boolean): Promise<void> {
+    const { files, from, to } = this.swap!;
     const shift = size - files.base;
     const acked = Math.max(to, Math.min(...readers.map(ackedPosition)));
     const fd = files.fresh.at(-1)!;
@@ -170,11 +169,11 @@ export class FrontCutter {
       { fd: files.fd, from: Math.max(acked, files.accounted), to: size },
       { fd, from: files.base },
     ];
-    const left = this.succession;
+    const left = this.swap;
     // If this throws, the readers stay in the old file and the next check tries again.
     if (rewrite) await this.replace(from, acked - shift, parts, () => files.account(size));
-    if (this.succession === left) {
-      this.succession = undefined;
+    if (this.swap === left) {
+      this.swap = undefined;
       // Another file has taken the path, so unacked bytes are appended to it.
       if (rewrite) files.account(Math.max(acked, files.accounted));
     }
@@ -184,17 +183,17 @@ export class FrontCutter {
       await reader.input.moveTo(files.fresh.pop()!, shift);
       const { generation } = reader.input;
       reader.before = { generation, length: length <= from ? length : Math.max(from, length - (to - from)) };
-      reader.input.stay = this.succession && (() => this.hurry());
+      reader.input.stay = this.swap && (() => this.finishEarly());
       reader.input.wake();
     }
   }
 
-  private onOld(files: Succession): CuttingReader[] {
+  private onOld(files: FileSwap): CompactingReader[] {
     return [...this.readers].filter(({ input }) => input.ino === String(files.ino));
   }
 
-  /** A draining reader has read the old file to its end and does not wait for long. */
-  private hurry(): Promise<void> {
+  /** Shortens the wait for a draining reader that has reached the end of the old file. */
+  private finishEarly(): Promise<void> {
     return this.run(async () => {
       await wait(CLOSING_MS);
       await this.whileAllIdle(() => this.leaveOld(true));
@@ -202,20 +201,20 @@ export class FrontCutter {
     });
   }
 
-  /** The last reader leaves: everything that is still under way comes to its end. */
+  /** Completes all pending replacements when the last reader leaves. */
   private async finishAll(): Promise<void> {
     this.cancelAlarm?.();
     this.cancelAlarm = undefined;
     do {
-      if (this.succession || this.late.length > 0) await this.untilQuiet();
+      if (this.swap || this.late.length > 0) await this.untilQuiet();
       await this.whileAllIdle(async () => {
         // A succession that `leaveOld` starts needs its own quiet period.
-        const before = this.succession;
+        const before = this.swap;
         await this.leaveOld(true);
-        if (before && this.succession === before) await this.putBack();
-        if (!this.succession) await this.cut(true);
+        if (before && this.swap === before) await this.restoreUnacked();
+        if (!this.swap) await this.cut(true);
       });
-    } while (this.succession);
+    } while (this.swap);
     await this.untilQuiet();
     for (const files of this.late.splice(0)) {
       try {
@@ -227,25 +226,25 @@ export class FrontCutter {
   }
 
   private async untilQuiet(): Promise<void> {
-    const all = this.succession ? [...this.late, this.succession.files] : this.late;
-    for (let looks = 0; looks < CLOSING_LOOKS; looks++) {
+    const all = this.swap ? [...this.late, this.swap.files] : this.late;
+    for (let looks = 0; looks < CLOSING_CHECKS; looks++) {
       const before = await sizes(all);
       await wait(CLOSING_MS);
       if ((await sizes(all)) === before) return;
     }
   }
 
-  /** Puts what was not acked of the old file before what others have written to the new one. */
-  private async putBack(): Promise<void> {
-    const { files, to } = this.succession!;
-    const size = await files.look();
+  /** Inserts the old file's unacked bytes before the bytes that other processes appended to the new one. */
+  private async restoreUnacked(): Promise<void> {
+    const { files, to } = this.swap!;
+    const size = await files.poll();
     const here = this.onOld(files);
     const isCurrent = size === files.accounted && here.every((reader) => ackedPosition(reader) <= to);
-    await this.moveOn(here, size, here.length > 0 && !isCurrent);
+    await this.switchReaders(here, size, here.length > 0 && !isCurrent);
   }
 
-  /** Takes over what was written to an old file although it had been quiet. */
-  private async rescueLate(): Promise<void> {
+  /** Recovers bytes that were written to an old file after its idle period. */
+  private async recoverLateWrites(): Promise<void> {
     for (const files of [...this.late]) {
       await files.rescue();
       if (files.quiet < LATE_MS) continue;
@@ -255,9 +254,9 @@ export class FrontCutter {
   }
 
   private setAlarm(): void {
-    if (this.cancelAlarm || (!this.succession && this.late.length === 0)) return;
-    const due = this.succession ? this.lookAgain : LATE_MS;
-    if (this.succession) this.lookAgain = Math.min(LOOK_AGAIN_MAX, due * 2);
+    if (this.cancelAlarm || (!this.swap && this.late.length === 0)) return;
+    const due = this.swap ? this.lookAgain : LATE_MS;
+    if (this.swap) this.lookAgain = Math.min(LOOK_AGAIN_MAX, due * 2);
     this.cancelAlarm = this.clock.timer(due, () => {
       this.cancelAlarm = undefined;
       if (this.readers.size > 0) void this.advanced();
@@ -265,15 +264,15 @@ export class FrontCutter {
   }
 }
 
-function lengthBefore({ input, before }: CuttingReader): number {
+function lengthBefore({ input, before }: CompactingReader): number {
   return before.generation === input.generation ? before.length : 0;
 }
 
-/** Nothing of a file that has just taken the place of another is acked. */
-function ackedPosition({ input, acked }: CuttingReader): number {
+/** Nothing is acked yet in a new generation. */
+function ackedPosition({ input, acked }: CompactingReader): number {
   return acked.generation === input.generation ? acked.offset - acked.generation.shift : 0;
 }
 
-async function sizes(all: readonly Succession[]): Promise<string> {
-  return (await Promise.all(all.map((files) => files.look()))).join();
+async function sizes(all: readonly FileSwap[]): Promise<string> {
+  return (await Promise.all(all.map((files) => files.poll()))).join();
 }

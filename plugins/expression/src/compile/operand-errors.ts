@@ -1,20 +1,20 @@
-import { cannot } from "../errors.ts";
+import { evaluationError } from "../errors.ts";
 import type { Node } from "../syntax/tree.ts";
 import { isNumber, type Value } from "../value.ts";
 import { chainOf, shownPath } from "./fields.ts";
 import type { Operator } from "./operators.ts";
 
-/** An operator between two nodes, by their sides. */
+/** A binary operator and its operand nodes. */
 interface Sides {
   readonly operator: string;
   readonly left: Node;
   readonly right: Node;
-  /** A text that writes a number was taken for one already. */
+  /** Whether numeric strings were already converted. */
   readonly asNumbers: boolean;
 }
 
-/** The same operator, which says of texts that it takes for numbers where they are and what to write. No value is named. */
-export function namingTexts(compute: Operator, sides: Sides): Operator {
+/** Wraps an operator so that type errors name the string operands and suggest a fix, without revealing values. */
+export function withOperandErrors(compute: Operator, sides: Sides): Operator {
   return (left, right) => {
     try {
       return compute(left, right);
@@ -33,16 +33,16 @@ function textsOf({ operator, left, right, asNumbers }: Sides, a: Value, b: Value
   const takesTexts = sides.every(({ value }) => typeof value === "string" || isNumber(value));
   if (texts.length === 0 || !takesTexts) return undefined;
   const what = texts.join(" and ");
-  if (asNumbers) return cannot(`${what} is a text that writes no number, and ${operator} compares it with one`);
+  if (asNumbers) return evaluationError(`${what} is a non-numeric string, and ${operator} compares it with one`);
   const written = sides.map(({ node, value }) =>
     typeof value === "string" ? `number(${nameOf(node)})` : nameOf(node),
   );
   const dates = texts.length === 2 && "<>=".includes(operator[0]!) ? ", or d(…) on both sides for times" : "";
-  const are = texts.length === 2 ? "are texts" : "is a text";
-  return cannot(`${what} ${are}, and ${operator} takes numbers: write ${written.join(` ${operator} `)}${dates}`);
+  const are = texts.length === 2 ? "are strings" : "is a string";
+  return evaluationError(`${what} ${are}, and ${operator} takes numbers: write ${written.join(` ${operator} `)}${dates}`);
 }
 
-/** `order.amount`, or `…` for what is computed. */
+/** Returns a name such as `order.amount`, or `…` for a computed operand. */
 function nameOf(node: Node): string {
   if (node.type === "number") return node.text;
   const chain = chainOf(node);

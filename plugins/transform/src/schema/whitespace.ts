@@ -1,13 +1,13 @@
-/** The text without blanks (Unicode's White_Space) around it. By hand: a pattern would look at runs of blanks again and again. */
-export function trimBlanks(text: string): string {
+/** Trims Unicode White_Space. A regular expression would take quadratic time. */
+export function trimWhitespace(text: string): string {
   let start = 0;
   let end = text.length;
-  while (start < end && isBlank(text.charCodeAt(start))) start++;
-  while (end > start && isBlank(text.charCodeAt(end - 1))) end--;
+  while (start < end && isWhitespace(text.charCodeAt(start))) start++;
+  while (end > start && isWhitespace(text.charCodeAt(end - 1))) end--;
   return text.slice(start, end);
 }
 
-function isBlank(code: number): boolean {
+function isWhitespace(code: number): boolean {
   if (code <= 0x20) return code === 0x20 || (code >= 9 && code <= 13);
   if (code < 0x85) return false;
   if (code === 0x85 || code === 0xa0 || code === 0x1680) return true;

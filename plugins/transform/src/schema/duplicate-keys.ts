@@ -3,10 +3,10 @@ import { jsonErrors, parseJson, writeJson } from "@mqb/json";
 import { MAX_JSON_DEPTH } from "@mqb/kernel";
 
 /**
- * A well-made document with each key of each object once: at its first place, with its last value. Undefined when it is so
- * already. All levels at once, so that nobody comes back for those further in.
+ * Removes duplicate keys at all levels of a valid document, using each key's first position and last value. Returns
+ * undefined if there are none.
  */
-export function withoutRepeats(document: Uint8Array): Buffer | undefined {
+export function withoutDuplicateKeys(document: Uint8Array): Buffer | undefined {
   try {
     parseJson(document, { maxDepth: MAX_JSON_DEPTH, duplicateKeys: "refuse" });
     return undefined;
