@@ -14,14 +14,14 @@ function thrown(run: () => unknown): unknown {
   return expect.unreachable();
 }
 
-describe("a handler by kind", () => {
-  it("picks by the metadata `kind`", async () => {
+describe("handlerByKind", () => {
+  it("dispatches on the metadata `kind`", async () => {
     const handle = handlerByKind(handlers);
     expect(((await handle(of("a"))) as Message).text()).toBe("from a");
     expect(await handle(of("b"))).toBeUndefined();
   });
 
-  it("fails messages of an unknown kind, and of none, so that nothing is lost in silence", () => {
+  it("fails messages with an unknown or missing kind", () => {
     const handle = handlerByKind(handlers);
     const unknown = thrown(() => handle(of("c")));
     expect(kindOf(unknown, "retryable")).toBe("permanent");
@@ -34,13 +34,13 @@ describe("a handler by kind", () => {
     expect(thrown(() => handle(of("constructor")))).toMatchObject({ code: "MQB_HANDLERS_UNKNOWN_KIND" });
   });
 
-  it("passes or drops them when it is told to", () => {
+  it("passes or drops them if configured", () => {
     const message = of("c");
     expect(handlerByKind(handlers, { onUnknownKind: "pass" })(message)).toBe(message);
     expect(handlerByKind(handlers, { onUnknownKind: "drop" })(message)).toBeUndefined();
   });
 
-  it("gives them to the fallback first", () => {
+  it("prefers the fallback", () => {
     const fallback = new Message("fallback");
     const handle = handlerByKind(handlers, { fallback: () => fallback, onUnknownKind: "drop" });
     expect(handle(of("c"))).toBe(fallback);

@@ -12,7 +12,7 @@ interface Settings {
 const texts = (messages: readonly Message[]): string[] => messages.map((message) => message.text());
 const open = (registry = createCodeRegistry([standard])) => ({ registry, bridge: createBridge({ registry }) });
 
-/** Gives each list once, then nothing. */
+/** Returns each batch once, then nothing. */
 function listed(...batches: unknown[][]): CodeEndpoint & { words: string[][]; closed: number } {
   const endpoint = {
     words: [] as string[][],
@@ -38,8 +38,8 @@ async function run(bridge: ReturnType<typeof open>["bridge"], route: object) {
   return await made.done;
 }
 
-describe("an endpoint made of functions", () => {
-  it("drains into one: the factories get the route and the configuration, once per place", async () => {
+describe("a custom endpoint", () => {
+  it("drains a route and calls each factory once with the route and configuration", async () => {
     const { registry, bridge } = open();
     const calls: unknown[] = [];
     const from = listed([new Message("a"), "b"], [Buffer.from("c"), { d: 1 }]);
@@ -66,7 +66,7 @@ describe("an endpoint made of functions", () => {
     ]);
   });
 
-  it("tells by position what has failed, and answers", async () => {
+  it("reports failures and replies by index", async () => {
     const { registry, bridge } = open();
     const bad = Object.assign(new Error("bad"), { retryable: false });
     registry.registerEndpoint("sink", () => ({
@@ -81,7 +81,7 @@ describe("an endpoint made of functions", () => {
     await publisher.close();
   });
 
-  it("that throws dead-letters its messages when it says that they are bad", async () => {
+  it("dead-letters messages after a non-retryable error", async () => {
     const { registry, bridge } = open();
     registry.registerEndpoint("from", () => listed(["a", "b"]));
     registry.registerEndpoint("to", () => ({
@@ -97,7 +97,7 @@ describe("an endpoint made of functions", () => {
     expect(dead.got).toHaveLength(2);
   });
 
-  it("is finished permanently when it says so", async () => {
+  it("ends permanently on EndOfStream", async () => {
     const { registry, bridge } = open();
     const batches = [["a"]];
     registry.registerEndpoint("from", () => ({
@@ -111,7 +111,7 @@ describe("an endpoint made of functions", () => {
     expect(result).toMatchObject({ outcome: "completed", accounting: { delivered: 1 } });
   });
 
-  it("gets its messages back by position when the sink refuses some", async () => {
+  it("receives nacks by index when the sink rejects messages", async () => {
     const { registry, bridge } = open();
     const from = listed(["a", "b"], ["b"]);
     registry.registerEndpoint("from", () => from);
@@ -124,7 +124,7 @@ describe("an endpoint made of functions", () => {
     expect(result.accounting).toMatchObject({ delivered: 2, nacked: 1 });
   });
 
-  it("is refused for a side that it has no function for, by the name of that, and is closed", async () => {
+  it("is rejected and closed if it lacks the method for its side", async () => {
     const { registry, bridge } = open();
     const from = listed();
     registry.registerEndpoint("shelf", () => from);
@@ -144,7 +144,7 @@ describe("an endpoint made of functions", () => {
     ["bytes in the place of a list", () => ({ receiveBatch: () => Buffer.from("abc") }), "MQB_HANDLERS_NO_LIST"],
     ["a number in the place of a list", () => ({ receiveBatch: () => 3 }), "MQB_HANDLERS_NO_LIST"],
     ["what is no message", () => ({ receiveBatch: () => [() => {}] }), "MQB_HANDLERS_NO_MESSAGE"],
-  ])("is refused for %s", async (_, factory, code) => {
+  ])("is rejected for %s", async (_, factory, code) => {
     const { registry, bridge } = open();
     registry.registerEndpoint("shelf", factory as never);
     const result = await run(bridge, { input: { shelf: {} } });
@@ -152,7 +152,7 @@ describe("an endpoint made of functions", () => {
     expect(codeOf(result.error)).toBe(code);
   });
 
-  it("whose close ends a wait that heeds its signal", async () => {
+  it("aborts a pending receive on close", async () => {
     const { registry, bridge } = open();
     registry.registerEndpoint("shelf", () => ({
       receiveBatch: (_, signal) =>
@@ -164,7 +164,7 @@ describe("an endpoint made of functions", () => {
     expect((await waiting).batch.length).toBe(0);
   });
 
-  it("declares what it can do", () => {
+  it("declares its capabilities", () => {
     const { registry, bridge } = open();
     registry.registerEndpoint("plain", () => ({}));
     registry.registerEndpoint("lossy", () => ({}), { input: { redelivery: "none" }, output: { idempotent: true } });
@@ -186,7 +186,7 @@ describe("an endpoint made of functions", () => {
   });
 });
 
-describe("a middleware made of functions", () => {
+describe("a custom middleware", () => {
   const upper = (messages: readonly Message[]) =>
     messages.map((one) => (one.text().startsWith("x") ? null : one.text().toUpperCase()));
 
@@ -215,7 +215,7 @@ describe("a middleware made of functions", () => {
     });
   });
 
-  it("lets everything pass where it has no function for the side", async () => {
+  it("passes all messages if it has no function for the side", async () => {
     const { to } = await with_("input", { onSend: upper }, ["a", "x"]);
     expect(to.got).toEqual(["a", "x"]);
   });
@@ -223,15 +223,15 @@ describe("a middleware made of functions", () => {
   it.each([
     ["too short a list", (messages: readonly Message[]) => messages.slice(1)],
     ["nothing", () => undefined],
-  ])("fails the route when it gives %s", async (_, onReceive) => {
+  ])("fails the route when it returns %s", async (_, onReceive) => {
     const { result, from } = await with_("input", { onReceive }, ["a", "b"]);
     expect(result.outcome).toBe("failed");
     expect(codeOf(result.error)).toBe("MQB_HANDLERS_WRONG_COUNT");
-    expect(describeError(result.error)).toContain('onReceive of "change" must give a list of 2');
+    expect(describeError(result.error)).toContain('onReceive of "change" must return an array of 2');
     expect(from.words).toEqual([]);
   });
 
-  it("is closed once, after the end that it stands before", async () => {
+  it("is closed once, after the inner endpoint", async () => {
     const { registry, bridge } = open();
     const order: string[] = [];
     registry.registerEndpoint(
@@ -261,7 +261,7 @@ describe("a middleware made of functions", () => {
       return plan?.guarantee.level;
     };
 
-    it("makes no promise of what is taken once, unless it keeps the ids", () => {
+    it("is not effectively-once unless it preserves ids", () => {
       expect(level(undefined, "input")).toBe("at_least_once");
       expect(level(false, "input")).toBe("at_least_once");
       expect(level(true, "input")).toBe("effectively_once");
@@ -269,7 +269,7 @@ describe("a middleware made of functions", () => {
     });
   });
 
-  it("is no hindrance for a sink that names by positions", () => {
+  it("works with a sink that names by position", () => {
     const { registry, bridge } = open();
     registry.registerEndpoint("from", () => ({}), { input: { positions: "replayable" } });
     registry.registerEndpoint("to", () => ({}), {
@@ -281,7 +281,7 @@ describe("a middleware made of functions", () => {
     expect([problems, plan?.guarantee.level]).toEqual([[], "at_least_once"]);
   });
 
-  it.each([true, false])("gives what it makes the id of the message before, when it keeps ids: %s", async (keepIds) => {
+  it.each([true, false])("gives replacements the original id with keepIds: %s", async (keepIds) => {
     const { registry, bridge } = open();
     const sent = [new Message("a"), new Message("b"), new Message("c")];
     const own = new Message("B", new Map([["own", "yes"]]));
@@ -314,7 +314,7 @@ describe("a middleware made of functions", () => {
 });
 
 describe("names", () => {
-  it("are taken once: a second one is refused, and the first stays", () => {
+  it("cannot be registered twice", () => {
     const registry = createCodeRegistry([standard]);
     const first = () => ({});
     registry.registerEndpoint("shelf", first);
@@ -330,7 +330,7 @@ describe("names", () => {
     expect(registry.middleware("shelf")?.name).toBe("shelf");
   });
 
-  it("are given free, and it is said whether there was one", () => {
+  it("can be unregistered, which reports whether they existed", () => {
     const registry = createCodeRegistry([standard]);
     registry.registerEndpoint("shelf", () => ({}));
     registry.registerMiddleware("mask", () => ({}));

@@ -27,7 +27,7 @@ describe("a command", () => {
     ["a list", [1, 2], "[1,2]"],
     ["a number", 7, "7"],
     ["false", false, "false"],
-  ])("publishes %s as a message with the id and the metadata of the one that it came of", async (_, given, payload) => {
+  ])("publishes %s with the input's id and metadata", async (_, given, payload) => {
     const made = (await command(() => given)(received)) as Message;
     expect(made.text()).toBe(payload);
     expect(made.id).toBe(received.id);
@@ -41,13 +41,13 @@ describe("a command", () => {
     expect(await command(async () => {})(received)).toBeUndefined();
   });
 
-  it("makes no promise when the function makes none", () => {
+  it("stays synchronous for a synchronous function", () => {
     expect(command(() => "x")(received)).toBeInstanceOf(Message);
     expect(command(order, () => undefined)(received)).toBeUndefined();
     expect(command(async () => "x")(received)).toBeInstanceOf(Promise);
   });
 
-  it("fails permanently when no message can be made of what it returns", async () => {
+  it("fails permanently if its result cannot be converted to a message", async () => {
     const circle: Record<string, unknown> = {};
     circle["self"] = circle;
     for (const wrong of [() => {}, circle]) {
@@ -57,7 +57,7 @@ describe("a command", () => {
     }
   });
 
-  it("fails as the function does", async () => {
+  it("propagates errors", async () => {
     const cause = Object.assign(new Error("no"), { retryable: false });
     expect(await failure(() => command(() => Promise.reject(cause))(received))).toBe(cause);
     expect(await failure(() => event(() => Promise.reject(cause))(received))).toBe(cause);
@@ -65,7 +65,7 @@ describe("a command", () => {
 });
 
 describe("an event handler", () => {
-  it("publishes nothing, whatever it returns, and waits for its end", async () => {
+  it("publishes nothing and awaits the function", async () => {
     const seen: string[] = [];
     expect(event((message) => seen.push(message.text()))(received)).toBeUndefined();
     const late = event(async (message) => {
@@ -88,7 +88,7 @@ describe("a handler with a schema", () => {
     expect(((await handle(received)) as Message).text()).toBe("1 a t");
   });
 
-  it("may change the value, and take time for it", async () => {
+  it("supports transforming and asynchronous schemas", async () => {
     const later = z.object({ id: z.number() }).transform(async ({ id }) => id * 2);
     const seen: number[] = [];
     await event(later, (doubled) => {
@@ -99,10 +99,10 @@ describe("a handler with a schema", () => {
   });
 
   it.each([
-    ["not json", "MQB_HANDLERS_NOT_JSON", /no JSON/],
+    ["not json", "MQB_HANDLERS_NOT_JSON", /not valid JSON/],
     ['{"id":"1","items":[2]}', "MQB_HANDLERS_INVALID", /id: .*items\.0: /],
     ['{"id":1,"items":[],"more":1}', "MQB_HANDLERS_INVALID", /more/],
-  ])("refuses %s permanently, and says why", async (payload, code, reason) => {
+  ])("rejects %s permanently with the reason", async (payload, code, reason) => {
     const message = new Message(payload);
     const error = await failure(() => command(order, () => expect.unreachable())(message));
     expect(codeOf(error)).toBe(code);
@@ -111,13 +111,13 @@ describe("a handler with a schema", () => {
     expect(describeError(error)).toContain(message.id);
   });
 
-  it("parses the payload as it is told to", async () => {
+  it("uses a custom parser", async () => {
     const parse = (message: Message) => ({ id: Number(message.text()), items: [] });
     const handle = command(order, ({ id }) => `${id}`, { parse });
     expect(((await handle(new Message("12"))) as Message).text()).toBe("12");
   });
 
-  it("is picked by the kind of a message", async () => {
+  it("works with handlerByKind", async () => {
     const handle = handlerByKind({
       order: command(order, ({ id }) => jsonMessage({ done: id }, { kind: "done" })),
       ping: event(() => {}),
@@ -129,7 +129,7 @@ describe("a handler with a schema", () => {
     expect(codeOf(await failure(() => handle(jsonMessage({}, { kind: "other" }))))).toBe("MQB_HANDLERS_UNKNOWN_KIND");
   });
 
-  it("is checked by the compiler, and where there is none when it is made", () => {
+  it("validates its arguments at compile time and at runtime", () => {
     // @ts-expect-error the value has no such member
     command(order, (value) => value.total);
     // @ts-expect-error a schema is needed
@@ -143,7 +143,7 @@ describe("a handler with a schema", () => {
   });
 });
 
-describe("a message made of a value", () => {
+describe("jsonMessage", () => {
   it.each(["id", "_id", "message_id"])("does not take its id from the member %s", (name) => {
     expect(jsonMessage({ [name]: 7, s: "created" }).id).not.toBe(jsonMessage({ [name]: 7, s: "paid" }).id);
   });

@@ -14,7 +14,7 @@ async function filled(...texts: string[]) {
 }
 
 describe("a receiver", () => {
-  it("gives batches, which are acked, nacked or settled one by one", async () => {
+  it("returns batches that can be acked, nacked or settled per message", async () => {
     const { bridge } = await filled("a", "b", "c");
     await using receiver = await openReceiver(bridge, INPUT);
     const first = await receiver.receive({ max: 1 });
@@ -30,7 +30,7 @@ describe("a receiver", () => {
     expect((await receiver.receive({ timeoutMs: 0 })).length).toBe(0);
   });
 
-  it("waits as long as it is told to, and leaves no timer behind", async () => {
+  it("times out without leaking a timer", async () => {
     const { bridge, sender } = await filled();
     const clock = new FakeClock();
     await using receiver = await openReceiver(bridge, INPUT, { clock });
@@ -61,7 +61,7 @@ describe("a receiver", () => {
 });
 
 describe("a loop over messages", () => {
-  it("acknowledges each when it asks for the next, and ends when nothing comes any more", async () => {
+  it("acknowledges each message when the next is requested, and ends when idle", async () => {
     const { bridge } = await filled("a", "b", "c");
     await using receiver = await openReceiver(bridge, INPUT);
     const texts: string[] = [];
@@ -73,7 +73,7 @@ describe("a loop over messages", () => {
     expect((await receiver.receive({ timeoutMs: 0 })).length).toBe(0);
   });
 
-  it.each(["a break", "a throw"])("gives back the message that it had and those behind it at %s", async (how) => {
+  it.each(["a break", "a throw"])("nacks the current and remaining messages on %s", async (how) => {
     const { bridge } = await filled("a", "b", "c");
     await using receiver = await openReceiver(bridge, INPUT);
     const loop = async (): Promise<void> => {
@@ -102,7 +102,7 @@ describe("a loop over messages", () => {
   });
 });
 
-/** A source that gives what the test says, in order. */
+/** A scripted source. */
 function source(...steps: (string[] | Error)[]) {
   const commits: (readonly Disposition[] | undefined)[] = [];
   const consumer: Consumer = {
@@ -122,7 +122,7 @@ function source(...steps: (string[] | Error)[]) {
   return { bridge: { openConsumer: async () => consumer }, commits };
 }
 
-/** A source that rejects when it is to stop waiting. */
+/** A source that rejects on abort. */
 function waiting(rejection: (signal: AbortSignal) => unknown) {
   const consumer: Consumer = {
     receive: (_, signal) =>
@@ -138,12 +138,12 @@ function waiting(rejection: (signal: AbortSignal) => unknown) {
 
 const abortError = (): Error => Object.assign(new Error("stopped"), { name: "AbortError" });
 
-describe("a source that rejects when it is to stop waiting", () => {
+describe("a source that rejects on abort", () => {
   it.each<[string, (signal: AbortSignal) => unknown]>([
     ["the reason of the signal", (signal) => signal.reason],
     ["an abort error of its own", abortError],
     ["a DOMException", () => new DOMException("stopped", "AbortError")],
-  ])("gives nothing: %s", async (_, rejection) => {
+  ])("returns an empty batch: %s", async (_, rejection) => {
     const clock = new FakeClock();
     await using receiver = await openReceiver(waiting(rejection), INPUT, { clock });
     const late = receiver.receive({ timeoutMs: 1000 });
@@ -157,7 +157,7 @@ describe("a source that rejects when it is to stop waiting", () => {
     expect(clock.pending).toBe(0);
   });
 
-  it("fails with any other error, and with an abort error that nobody asked for", async () => {
+  it("propagates other errors and unexpected abort errors", async () => {
     const cut = new MqbError("TEST_CUT", "connection", "cut");
     const failing = await openReceiver(
       waiting(() => cut),
@@ -172,7 +172,7 @@ describe("a source that rejects when it is to stop waiting", () => {
 });
 
 describe("a loop over batches", () => {
-  it("passes over nothing, and ends with the source", async () => {
+  it("skips empty batches and ends with the source", async () => {
     const { bridge, commits } = source(["a"], [], ["b"]);
     await using receiver = await openReceiver(bridge, INPUT);
     const texts: string[] = [];
@@ -182,11 +182,11 @@ describe("a loop over batches", () => {
       await batch.nack();
     }
     expect(texts).toEqual(["a", "b"]);
-    // The empty one is settled too; a second word about a batch changes nothing.
+    // The empty batch is settled too; settling a batch twice has no effect.
     expect(commits).toEqual([undefined, undefined, undefined]);
   });
 
-  it("fails as the source does", async () => {
+  it("propagates source errors", async () => {
     const cut = new MqbError("TEST_CUT", "connection", "cut");
     const { bridge } = source(["a"], cut);
     await using receiver = await openReceiver(bridge, INPUT);
@@ -196,7 +196,7 @@ describe("a loop over batches", () => {
     await expect(loop()).rejects.toBe(cut);
   });
 
-  it("refuses a wrong number of dispositions", async () => {
+  it("rejects a wrong number of dispositions", async () => {
     const { bridge } = source(["a", "b"]);
     await using receiver = await openReceiver(bridge, INPUT);
     const batch = await receiver.receive();

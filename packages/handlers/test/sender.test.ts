@@ -5,7 +5,7 @@ import { bridgeOf, contents } from "./setup.ts";
 
 const TOPIC = { memory: { topic: "t" } };
 
-it("sends messages, texts, bytes and values", async () => {
+it("sends messages, strings, bytes and values", async () => {
   const bridge = bridgeOf();
   await using sender = await openSender(bridge, TOPIC);
   await sender.send("text");
@@ -31,7 +31,7 @@ it("goes through the middlewares of its configuration, and finds endpoints of th
   expect(await contents(bridge, TOPIC)).toHaveLength(1);
 });
 
-it("gets the answer to a request", async () => {
+it("returns the reply to a request", async () => {
   const bridge = bridgeOf();
   await using sender = await openSender(bridge, { memory: { topic: "t", request_reply: true } });
   await using receiver = await openReceiver(bridge, TOPIC);
@@ -45,7 +45,7 @@ it("gets the answer to a request", async () => {
   await expect(none).rejects.toMatchObject({ code: "MQB_HANDLERS_NO_REPLY" });
 });
 
-/** A sink that does what the test says. */
+/** A scripted sink. */
 function sinks(behaviours: ((batch: MessageBatch) => Promise<readonly Outcome[] | undefined>)[]) {
   const opened: { closed: boolean; flushed: number }[] = [];
   const bridge = {
@@ -70,7 +70,7 @@ function sinks(behaviours: ((batch: MessageBatch) => Promise<readonly Outcome[] 
 const cut = new MqbError("TEST_CUT", "connection", "cut");
 const bad = new MqbError("TEST_BAD", "permanent", "bad");
 
-it("rejects a message that the sink does not take, and tells of several by position", async () => {
+it("rejects a failed message and reports batch outcomes by index", async () => {
   const { bridge, opened } = sinks([
     async (batch) => Array.from(batch, (one) => (one.text() === "bad" ? failed(bad) : { type: "accepted" })),
   ]);
@@ -93,7 +93,7 @@ it("opens the sink again after its connection was lost", async () => {
   expect(opened.map(({ closed }) => closed)).toEqual([true, true, true]);
 });
 
-it("is refused after its close, which may be called again", async () => {
+it("rejects after close, which is idempotent", async () => {
   const sender = await openSender(bridgeOf(), TOPIC);
   await Promise.all([sender.close(), sender.close()]);
   await expect(sender.send("x")).rejects.toMatchObject({ code: "MQB_HANDLERS_CLOSED" });

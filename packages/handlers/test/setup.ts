@@ -9,7 +9,7 @@ export function bridgeOf(registry: Registry = createCodeRegistry([standard])): B
   return createBridge({ registry });
 }
 
-/** Runs messages through a route with a handler, and gives what comes out of it. */
+/** Runs messages through a route with a handler and returns the output. */
 export async function through(run: RouteRunOptions, messages: readonly Message[]) {
   const bridge = bridgeOf();
   const input = await bridge.openPublisher({ memory: { topic: "in" } });
@@ -24,7 +24,7 @@ export async function through(run: RouteRunOptions, messages: readonly Message[]
   return { bridge, result, out: await contents(bridge, { memory: { topic: "out" } }) };
 }
 
-/** What waits in a topic. */
+/** Returns the messages queued in a topic. */
 export async function contents(bridge: Bridge, endpoint: EndpointConfig): Promise<readonly Message[]> {
   const consumer = await bridge.openConsumer(endpoint);
   const { batch } = await consumer.receive(1000, AbortSignal.abort());

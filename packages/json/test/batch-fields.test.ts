@@ -48,7 +48,7 @@ describe.each(["auto", "js"] as const)("the fields of a batch (%s)", (engine) =>
     expect(TEXTS.map((_, index) => found(fields, index))).toEqual(EXPECTED);
   });
 
-  it("are those of the batch at hand, however many messages the one before had", () => {
+  it("belong to the current batch, regardless of the previous batch's size", () => {
     const fields = compileBatchFields(PATHS, { engine });
     for (const count of [5, 300, 2, 70]) {
       const texts = Array.from({ length: count }, (_, i) => `{"a":${i + count}}`);
@@ -57,7 +57,7 @@ describe.each(["auto", "js"] as const)("the fields of a batch (%s)", (engine) =>
     }
   });
 
-  it("are found in a batch that the kernel has no room for at once", () => {
+  it("are found in a batch that exceeds the kernel's buffer", () => {
     const fields = compileBatchFields(PATHS, { engine });
     const long = "y".repeat(700_000);
     const texts = ["1", `"${long}"`, "2", `"${long}${long}"`, "3", "4", "5"].map(
@@ -75,7 +75,7 @@ describe("a document is tight", () => {
     return fields.isTight(3);
   };
 
-  it("when there are no blanks where paths lead and no field of theirs comes twice", () => {
+  it("without whitespace or duplicate keys on the paths", () => {
     expect(tight('{"a":1,"b":{"c":2},"x":[1, 2],"x":{ }}')).toBe(true);
     expect(tight("{}")).toBe(true);
   });

@@ -1,4 +1,4 @@
-/** Texts that are JSON, each hard in its own way. */
+/** Valid JSON edge cases. */
 export const GOOD: readonly string[] = [
   "null",
   " true ",
@@ -34,7 +34,7 @@ export const GOOD: readonly string[] = [
   `0.${"1".repeat(3000)}`,
 ];
 
-/** Texts that are no JSON. */
+/** Invalid JSON. */
 export const BAD: readonly string[] = [
   "",
   " ",

@@ -44,7 +44,7 @@ describe("a finder", () => {
     ).toEqual(["1.0", '"x\\n"', '{"d":[ 1, 2 ]}', "[ 1, 2 ]", "2", "null", undefined]);
   });
 
-  test("of a key that is there twice takes the last, also when it lacks the rest of the path", () => {
+  test("uses the last duplicate key, even if it lacks the rest of the path", () => {
     expect(find('{"a":1,"a":2}', "a")).toEqual(["2"]);
     expect(find('{"a":{"b":1},"a":{"c":2}}', "a.b", "a.c")).toEqual([undefined, "2"]);
     expect(find('{"a":{"b":1},"a":3}', "a.b", "a")).toEqual([undefined, "3"]);
@@ -58,18 +58,18 @@ describe("a finder", () => {
     expect(find('{"a":1}', "__proto__", "constructor", "toString.name")).toEqual([undefined, undefined, undefined]);
   });
 
-  test.each(BAD)("refuses %j, wherever the fault is", (text) => {
+  test.each(BAD)("rejects %j, wherever the error is", (text) => {
     expect(find(text, "a")).toEqual(["malformed"]);
     expect(find(`{"a":1,"b":${text}}`, "a")).toEqual(["malformed"]);
     expect(find(`{"b":${text},"a":1}`, "a")).toEqual(["malformed"]);
   });
 
-  test.each(GOOD.map((text) => [text.slice(0, 40), text]))("passes over %s", (_, text) => {
+  test.each(GOOD.map((text) => [text.slice(0, 40), text]))("skips %s", (_, text) => {
     expect(find(`{"b":${text},"a":7}`, "a")).toEqual(["7"]);
     expect(find(text, "$")).toEqual([text.trim()]);
   });
 
-  test("tells the kinds apart", () => {
+  test("distinguishes value kinds", () => {
     const text = '{"o":{},"a":[],"s":"","n":-1,"t":true,"f":false,"z":null}';
     const finder = compileFields(["o", "a", "s", "n", "t", "f", "z", "x"].map(parsePath));
     expect(finder.find(Buffer.from(text), 0, text.length)).toBe(true);
@@ -81,7 +81,7 @@ describe("a finder", () => {
     );
   });
 
-  test("looks only between start and end", () => {
+  test("reads only between start and end", () => {
     const bytes = Buffer.from('{"a":1}{"a":2}{"a":3}');
     const finder = compileFields([["a"]]);
     expect(finder.find(bytes, 7, 14)).toBe(true);
@@ -90,7 +90,7 @@ describe("a finder", () => {
     expect(finder.kinds[0]).toBe(FieldKind.absent);
   });
 
-  test("gives up at the kernel's limit of depth instead of overflowing", () => {
+  test("stops at the kernel's depth limit instead of overflowing", () => {
     expect(find(`{"a":${"[".repeat(100_000)}`, "a")).toEqual(["malformed"]);
   });
 });

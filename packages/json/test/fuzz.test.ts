@@ -9,7 +9,7 @@ test("finding, parsing, writing and splicing agree with JSON.parse on random doc
   expect(malformed).toBeLessThan(4800);
 });
 
-test("the fields of a whole batch are those that the walk over each of its documents finds", () => {
+test("batch field lookup agrees with per-document lookup", () => {
   const { documents, malformed, tight, plain } = fuzzBatches(4000, 20_261_130);
   expect(malformed).toBeGreaterThan(documents / 20);
   expect(malformed).toBeLessThan(documents / 2);

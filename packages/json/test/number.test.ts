@@ -71,7 +71,7 @@ describe("a JSON number", () => {
     if (value !== undefined) expect(number(text).isInteger()).toBe(true);
   });
 
-  test("is made of doubles and integers", () => {
+  test("converts doubles and integers", () => {
     expect([-0, 1.5, 1e300, 5e-324, 2n ** 70n].map((value) => JsonNumber.of(value).text)).toEqual([
       "-0",
       "1.5",
@@ -82,7 +82,7 @@ describe("a JSON number", () => {
     expect(() => JsonNumber.of(Number.NaN)).toThrow(TypeError);
   });
 
-  test("with an exponent of many digits costs nothing to compare", () => {
+  test("compares huge exponents cheaply", () => {
     const huge = number(`1e${"9".repeat(1000)}`);
     expect(huge.compare(number("2"))).toBeGreaterThan(0);
     expect(huge.isInteger()).toBe(true);

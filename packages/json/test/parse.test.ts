@@ -5,16 +5,16 @@ import { BAD, GOOD, ILL_FORMED } from "./corpus.ts";
 const parse = (text: string): JsonValue => parseJson(Buffer.from(text));
 
 describe("parsing", () => {
-  test.each(GOOD.map((text) => [text.slice(0, 40), text]))("takes %s as JSON.parse does", (_, text) => {
+  test.each(GOOD.map((text) => [text.slice(0, 40), text]))("parses %s like JSON.parse", (_, text) => {
     expect(plain(parse(text))).toEqual(JSON.parse(text));
   });
 
-  test.each(BAD)("refuses %j", (text) => {
+  test.each(BAD)("rejects %j", (text) => {
     expect(() => JSON.parse(text)).toThrow();
     expect(() => parse(text)).toThrow(expect.objectContaining({ code: "MQB_JSON_MALFORMED" }));
   });
 
-  test.each(ILL_FORMED)("refuses bytes that are not UTF-8: %j", (bytes) => {
+  test.each(ILL_FORMED)("rejects bytes that are not UTF-8: %j", (bytes) => {
     expect(() => parseJson(bytes)).toThrow(expect.objectContaining({ code: "MQB_JSON_ILL_FORMED_UTF8" }));
   });
 
@@ -27,7 +27,7 @@ describe("parsing", () => {
     expect(writeJson(parse(text)).toString()).toBe(text);
   });
 
-  test("ends at the limit of depth", () => {
+  test("enforces the depth limit", () => {
     const nested = (depth: number): string => "[".repeat(depth) + "]".repeat(depth);
     expect(() => parseJson(Buffer.from(nested(9)), { maxDepth: 8 })).toThrow(
       expect.objectContaining({ code: "MQB_JSON_TOO_DEEP" }),
@@ -36,7 +36,7 @@ describe("parsing", () => {
     expect(() => parse(nested(100_000))).toThrow(expect.objectContaining({ code: "MQB_JSON_TOO_DEEP" }));
   });
 
-  test("ends at the limit of size before it looks at the bytes", () => {
+  test("enforces the size limit before parsing", () => {
     expect(() => parseJson(Buffer.from("[1,2,3"), { maxBytes: 5 })).toThrow(
       expect.objectContaining({ code: "MQB_JSON_TOO_LARGE" }),
     );
@@ -45,11 +45,11 @@ describe("parsing", () => {
   test.each([
     ["last", '{"a":2}'],
     ["first", '{"a":1}'],
-  ] as const)("of a key that is there twice the %s counts", (duplicateKeys, expected) => {
+  ] as const)("uses the %s duplicate key", (duplicateKeys, expected) => {
     expect(writeJson(parseJson(Buffer.from('{"a":1,"a":2}'), { duplicateKeys })).toString()).toBe(expected);
   });
 
-  test("refuses a key that is there twice when asked to", () => {
+  test("rejects duplicate keys if configured", () => {
     expect(() => parseJson(Buffer.from('{"a":1,"\\u0061":2}'), { duplicateKeys: "refuse" })).toThrow(
       expect.objectContaining({ code: "MQB_JSON_DUPLICATE_KEY" }),
     );

@@ -1,6 +1,6 @@
 import { FieldKind, type JsonPath } from "@mqb/json";
 
-/** What a finder is to answer, the slow way: by JSON.parse, on texts whose numbers are harmless. */
+/** Reference implementation of a finder, using JSON.parse. Numbers must be exact as doubles. */
 export function findSlowly(text: string, paths: readonly JsonPath[]): { kind: number; text?: string }[] | undefined {
   let document: unknown;
   try {
@@ -19,7 +19,7 @@ export function findSlowly(text: string, paths: readonly JsonPath[]): { kind: nu
   });
 }
 
-/** The document after the edits, the slow way. Only for edits of distinct paths none of which leads into another. */
+/** Reference implementation of splicing, for non-overlapping paths. */
 export function spliceSlowly(
   text: string,
   edits: readonly { readonly path: JsonPath; readonly value: string | undefined }[],

@@ -47,16 +47,16 @@ test.each([
   expect(splice(text, ...edits)).toBe(expected);
 });
 
-test.each(['{"a":1', '{"a" 1}', '{"a":1}}', '{"a":[1,]}', "", '{"a":1,}', "{a:1}"])("refuses %j", (text) => {
+test.each(['{"a":1', '{"a" 1}', '{"a":1}}', '{"a":[1,]}', "", '{"a":1,}', "{a:1}"])("rejects %j", (text) => {
   expect(() => splice(text, edit("a", "2"))).toThrow(expect.objectContaining({ code: "MQB_JSON_MALFORMED" }));
 });
 
-test("counts the offset of a fault from the beginning of the document", () => {
+test("reports error offsets relative to the document", () => {
   expect(() => splice('{"a":}', edit("a", "1"))).toThrow(/byte 5$/);
   expect(() => splice('{"a":1}}', edit("a", "1"))).toThrow(/byte 7$/);
 });
 
-test("gives bytes of its own", () => {
+test("returns a copy", () => {
   const bytes = Buffer.from('{"a":1}');
   const copy = spliceFields(bytes, 0, bytes.length, []);
   bytes.fill(0);

@@ -40,7 +40,7 @@ describe.each(CODECS)("a bomb of many members in %s", (algorithm) => {
 });
 
 it(
-  "a batch that unfolds far comes in portions, of which each is bounded",
+  "delivers a highly compressed batch in bounded portions",
   async () => {
     const [large] = await compressedMessages("zstd", [new Message(Buffer.alloc(6 * MIB))]);
     const { source, consumer } = await decompressedSource({ algorithm: "zstd" });

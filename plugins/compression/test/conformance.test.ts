@@ -18,7 +18,7 @@ for (const algorithm of CODECS) {
   };
   testMiddleware(runner, common);
 
-  // On an input what cannot be decompressed is taken out.
+  // An input drops invalid payloads.
   const { output: _, ...input } = plugin.middlewares!["compression"]!;
   testMiddleware(runner, {
     ...common,
@@ -28,5 +28,5 @@ for (const algorithm of CODECS) {
   });
 }
 
-// Nothing to do: it must not be in the way.
+// A no-op must be transparent.
 testMiddleware(runner, { plugin, middleware: "compression", config: { algorithm: "none" } });

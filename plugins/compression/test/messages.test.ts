@@ -11,7 +11,7 @@ describe.each(CODECS)("with %s", (algorithm) => {
   it.each([
     ["messages", batchOf],
     ["a slab", slabOf],
-  ])("messages come out of the other side as they were: %s", async (_, make) => {
+  ])("round-trips messages: %s", async (_, make) => {
     const sent = [
       ...messages(20, { metadata: true }),
       new Message("", new Map([["k", ""]])),
@@ -27,7 +27,7 @@ describe.each(CODECS)("with %s", (algorithm) => {
     expect(parts((await consumer.receive(100, NEVER)).batch)).toEqual(parts(sent));
   });
 
-  it("a payload that is no such data ends the route permanently, and no payload is quoted", async () => {
+  it("fails the route on an invalid payload without quoting it", async () => {
     const { source, consumer } = await decompressedSource({ algorithm });
     const [good] = await compressedMessages(algorithm, messages(1));
     const bad = new Message("secret words");
@@ -45,7 +45,7 @@ describe.each(CODECS)("with %s", (algorithm) => {
     expect(source.commits[0]!.dispositions?.map(({ type }) => type)).toEqual(["ack", "nack", "nack"]);
   });
 
-  it("it is dropped with on_error: drop, acked, and the others go on at their places", async () => {
+  it("drops and acks it with on_error: drop, preserving the other indices", async () => {
     const { source, context, consumer } = await decompressedSource({ algorithm, on_error: "drop" });
     const [a, b] = await compressedMessages(algorithm, messages(2, { metadata: true }));
     context.accounting.receive(5);
@@ -63,7 +63,7 @@ describe.each(CODECS)("with %s", (algorithm) => {
   });
 });
 
-it("the memory of what was received is given back when nobody looks at what came out of it", async () => {
+it("recycles the received batch when the decompressed one is recycled", async () => {
   const release = vi.fn();
   const { source, consumer } = await decompressedSource({ algorithm: "gzip" }, (inner) => ({
     receive: async (max, signal) => ({ ...(await inner.receive(max, signal)), unsafeRecycle: release }),
@@ -77,14 +77,14 @@ it("the memory of what was received is given back when nobody looks at what came
   expect(release).toHaveBeenCalledOnce();
 });
 
-it("algorithm none leaves everything as it is, and is not even in the way", async () => {
+it("algorithm none is a no-op", async () => {
   const { source, consumer } = await decompressedSource({ algorithm: "none" });
   expect(consumer).toBe(source);
   const { sink, publisher } = await compressedSink({ algorithm: "none" });
   expect(publisher).toBe(sink);
 });
 
-it("zstd is what is meant when nothing is said", async () => {
+it("defaults to zstd", async () => {
   const { sink, publisher } = await compressedSink();
   await publisher.send(batchOf(messages(1)), NEVER);
   expect(Buffer.from(sink.messages[0]!.payload.subarray(0, 4)).toString("hex")).toBe("28b52ffd");

@@ -26,7 +26,7 @@ async function receiveAll(consumer: { receive(max: number, signal: AbortSignal):
 }
 
 it(
-  "the source hears of a delivery once, with the fate of each message at its place",
+  "commits a delivery once, with each message's disposition",
   async () => {
     const { source, consumer } = await inPortions();
     source.push(compressed);
@@ -43,7 +43,7 @@ it(
 );
 
 it(
-  "no more than asked for is handed out of what is left",
+  "returns at most the requested number of messages",
   async () => {
     const { source, consumer } = await inPortions();
     source.push(compressed);
@@ -57,7 +57,7 @@ it(
 );
 
 it(
-  "at the end the source keeps what has settled, and takes the rest back",
+  "commits settled messages and nacks the rest on close",
   async () => {
     const { source, consumer } = await inPortions();
     source.push(compressed);
@@ -71,7 +71,7 @@ it(
 );
 
 it(
-  "at the end nothing is said of a delivery of which nothing has settled",
+  "does not commit an entirely unsettled delivery on close",
   async () => {
     const { source, consumer } = await inPortions();
     source.push(compressed);
@@ -83,7 +83,7 @@ it(
 );
 
 it(
-  "a payload that ends the route is met after the portions before it",
+  "delivers earlier portions before an invalid payload fails the route",
   async () => {
     const { source, consumer } = await inPortions();
     source.push([...compressed.slice(0, 2), new Message("no frame")]);
@@ -97,7 +97,7 @@ it(
 );
 
 it(
-  "what is dropped in a portion is acked with it, and an emptied portion is not the end",
+  "acks dropped messages with their portion and continues after an empty portion",
   async () => {
     const { source, context, consumer } = await inPortions({ on_error: "drop" });
     context.accounting.receive(3);

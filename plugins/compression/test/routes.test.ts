@@ -25,7 +25,7 @@ function setUp() {
 const all = { outcome: "completed", accounting: { received: 2000, delivered: 2000, inFlight: 0 } };
 
 describe.each([1, 8])("with a concurrency of %i", (concurrency) => {
-  it.each(CODECS)("what one route compresses with %s another one decompresses, in order", async (algorithm) => {
+  it.each(CODECS)("round-trips %s between two routes, in order", async (algorithm) => {
     const { sink, run } = setUp();
     const memory = { topic: "between", capacity: 100 };
     const middlewares = [{ compression: { algorithm } }];

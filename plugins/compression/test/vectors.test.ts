@@ -8,12 +8,12 @@ import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
 import plugin from "../src/index.ts";
 
-/** Recorded runs of the original: a configuration, its input, and what it wrote. */
+/** Recorded runs of mq-bridge: a configuration, its input, and what it wrote. */
 const vectors = new URL("./vectors/", import.meta.url);
 const names = (await readdir(vectors)).sort();
 const registry = createRegistry([standard, file, plugin]);
 
-describe("recorded runs of the original", () => {
+describe("recorded runs of mq-bridge", () => {
   it.each(names)("%s", async (name) => {
     await using dir = await TempDir.make();
     const source = new URL(`${name}/`, vectors);

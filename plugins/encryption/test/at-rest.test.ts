@@ -14,7 +14,7 @@ const ROWS = Array.from({ length: 2500 }, (_, n) => `{"n":${n},"text":"row ${n} 
 
 type Settings = Readonly<Record<string, unknown>>;
 
-/** Copies one file to another; what the route ended with. */
+/** Copies one file to another and returns the route's result. */
 async function copy(dir: TempDir, input: Settings, output: Settings, more: Settings = {}) {
   const bridge = createBridge({ registry, baseDir: dir.path });
   const config = { input: { file: input }, output: { file: output }, exit_on_empty: true, batch_size: 1000, ...more };
@@ -71,7 +71,7 @@ describe.each(CIPHERS)("a file that is encrypted with %s", (cipher) => {
     expect(await read(dir, { path: "f", format: "raw", encryption: next })).toEqual(["a", "b"]);
   });
 
-  it("of which any byte is another gives what stood before and ends the route, without a word of what is in it", async () => {
+  it("delivers earlier frames and fails without leaking plaintext if any byte is modified", async () => {
     const content = "attack at dawn";
     const settings = { cipher, key_id: "k", key: KEY };
     const first = atRest.open(settings, "/").seal(Buffer.from("first"));
@@ -102,7 +102,7 @@ const encryption = { key: KEY };
 const settings = { path: "f.enc", format: "raw", encryption };
 
 describe("an encrypted file", () => {
-  it("that was cut off within a frame gives the frames before it, then fails", async () => {
+  it("delivers the frames before a truncated one, then fails", async () => {
     await using dir = await TempDir.make();
     const bytes = await write(dir, settings);
     await truncate(dir.file("f.enc"), bytes.length - 1);
@@ -130,7 +130,7 @@ describe("an encrypted file", () => {
     expect(await readFile(dir.file(settings.path))).toEqual(before);
   });
 
-  it("that others have cut off is warned of when it is appended to", async () => {
+  it("logs a warning when appending to a truncated file", async () => {
     await using dir = await TempDir.make();
     const settings = { path: "out.enc", format: "raw", encryption: { ...encryption, cipher: CIPHERS[0], key_id: "k" } };
     const context = () => fakeContext({ baseDir: dir.path, side: "output", path: "output", plugins: [plugin] });
@@ -148,7 +148,7 @@ describe("an encrypted file", () => {
     expect(await opened()).toHaveLength(1);
   });
 
-  it("is told from one that is not", async () => {
+  it("is distinguished from a plain file", async () => {
     await using dir = await TempDir.make();
     await write(dir, settings);
     await write(dir, { path: "plain", format: "raw" }, ["plain"]);
@@ -176,10 +176,10 @@ describe("an encrypted file", () => {
       await expect(copy(dir, input, output)).rejects.toMatchObject({ code: "MQB_FILE_OTHER_CODEC", kind: "config" });
   });
 
-  it("goes on behind what a killed process has left of a frame", async () => {
+  it("recovers from a partial frame after a crash", async () => {
     await using dir = await TempDir.make();
     const whole = await write(dir, settings, ["a"]);
-    // What a writer that was killed leaves beside the file: it was about to append a frame of 500 bytes.
+    // The mark of a writer that was killed while appending a 500-byte frame.
     const { ino } = await import("node:fs").then(({ statSync }) => statSync(dir.file("f.enc"), { bigint: true }));
     const mark = { pid: 2 ** 22 + 1, began: 1, ino: String(ino), size: whole.length, length: 500 };
     await writeFile(dir.file(".f.enc.mqb-tail"), JSON.stringify(mark).padEnd(128));
@@ -188,7 +188,7 @@ describe("an encrypted file", () => {
     expect(await read(dir, settings)).toEqual(["a", "b"]);
   });
 
-  it("of CSV is appended to below its own header, however long its first frame is", async () => {
+  it("reuses its CSV header, regardless of the first frame's size", async () => {
     await using dir = await TempDir.make();
     const csv = { path: "f.csv.enc", format: "csv", encryption };
     const long = JSON.stringify({ b: "x".repeat(1_500_000), a: 1 });
@@ -200,7 +200,7 @@ describe("an encrypted file", () => {
     expect(rows[1]!.b).toBe("y");
   });
 
-  it("that grows is read on", async () => {
+  it("is followed as it grows", async () => {
     await using dir = await TempDir.make();
     const sealed = atRest.open({ cipher: "aes256gcm", key_id: "default", key: KEY }, "/");
     const second = sealed.seal(Buffer.from("second\n"));
@@ -220,7 +220,7 @@ describe("an encrypted file", () => {
     expect(await dir.read("back")).toBe("first\nsecond\n");
   });
 
-  it("is written as part files with .enc behind their names", async () => {
+  it("is written as part files with the suffix .enc", async () => {
     await using dir = await TempDir.make();
     await dir.write("rows", "a\nb\n");
     const output = { path: "parts", format: "raw", name_by: "source_position", compression: "gzip", encryption };
@@ -234,14 +234,14 @@ describe("an encrypted file", () => {
   it.each([
     [{ mode: "subscribe" }, "file.encryption works with mode: consume only, not with mode: subscribe"],
     [{ mode: "group_subscribe", group_id: "g" }, "file.encryption works with mode: consume only"],
-    [{ mode: "consume", delete: true }, "file.encryption does not go with delete: true"],
-    [{ delete: true }, "file.encryption does not go with delete: true"],
+    [{ mode: "consume", delete: true }, "file.encryption cannot be combined with delete: true"],
+    [{ delete: true }, "file.encryption cannot be combined with delete: true"],
   ])("is not read with %j", (more, says) => {
     const bridge = createBridge({ registry });
     expect(() => bridge.route("r", { input: { file: { ...settings, ...more } } })).toThrow(says);
   });
 
-  it("is refused where nothing encrypts", async () => {
+  it("is rejected without the encryption plugin", async () => {
     await using dir = await TempDir.make();
     await dir.write("rows", "a\n");
     const bridge = createBridge({ registry: createRegistry([file]), baseDir: dir.path });

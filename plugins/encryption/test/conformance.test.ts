@@ -16,7 +16,7 @@ for (const cipher of CIPHERS) {
     const common = { plugin, middleware: "encryption", config, message, transforms: true };
     testMiddleware({ describe, it }, { ...common, inspectsMessages: authenticate_metadata.length > 0 });
 
-    // On an input what is not authentic is taken out.
+    // An input drops messages that fail authentication.
     const { output: _, ...input } = plugin.middlewares!["encryption"]!;
     const removed = (n: number) => new Message(`no envelope ${n}`, METADATA);
     testMiddleware(

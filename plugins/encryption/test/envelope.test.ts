@@ -21,7 +21,7 @@ describe.each(CIPHERS)("an envelope of %s", (cipher) => {
   it.each([
     ["a slab", linesOf],
     ["a list", listOf],
-  ])("is opened to what was sealed, out of %s", (_, batchOf) => {
+  ])("round-trips %s", (_, batchOf) => {
     const batch = sealer({ cipher }).seal(batchOf(contents));
     const { batch: back, kept, failure } = opener({ cipher }).open(batch);
     expect(failure).toBeUndefined();
@@ -36,18 +36,18 @@ describe.each(CIPHERS)("an envelope of %s", (cipher) => {
     expect(envelope.length).toBe(5 + nonce + 4 + 16);
   });
 
-  it("never has a nonce twice, over batches and openings", () => {
+  it("never repeats a nonce across batches and opens", () => {
     const nonceOf = (envelope: Buffer): string =>
       envelope.subarray(10, cipher === "aes256gcm" ? 22 : 34).toString("hex");
     const one = sealer({ cipher });
-    // Large ones go another way.
+    // Large payloads use a different code path.
     const many = Array.from({ length: 3000 }, (_, i) => (i % 700 === 0 ? "x".repeat(20_000) : "x"));
     const sealed = [one.seal(listOf(many)), one.seal(linesOf(many)), sealer({ cipher }).seal(listOf(many))];
     const nonces = sealed.flatMap(payloads).map(nonceOf);
     expect(new Set(nonces).size).toBe(9000);
   });
 
-  it("keeps ids and metadata of the message, and its place", () => {
+  it("preserves ids, metadata and order", () => {
     const batch = listOf(["a", "b"], new Map([["k", "v"]]));
     const sealed = sealer({ cipher }).seal(batch);
     expect(sealed.id(1)).toBe(batch.id(1));
@@ -59,20 +59,20 @@ describe.each(CIPHERS)("an envelope of %s", (cipher) => {
 });
 
 describe("rotation of keys", () => {
-  it.each(CIPHERS)("reads what older keys of %s have written, each by its name, in one batch", (cipher) => {
+  it.each(CIPHERS)("decrypts a batch with several older %s keys, by key id", (cipher) => {
     const old = { cipher, key: OTHER_KEY, key_id: "2023" };
     const now: Options = { cipher, key: KEY, key_id: "2024", decrypt_keys: { "2023": OTHER_KEY } };
     const envelopes = ["a", "b", "c", "d"].map((text, i) => sealOne(text, i % 2 ? old : now));
     expect(texts(opener(now).open(listOf(envelopes)).batch)).toEqual(["a", "b", "c", "d"]);
   });
 
-  it("reads both ciphers, whichever the own one is", () => {
+  it("decrypts both ciphers, regardless of the configured one", () => {
     const envelopes = CIPHERS.map((cipher) => sealOne(cipher, { cipher }));
     for (const cipher of CIPHERS)
       expect(texts(opener({ cipher }).open(linesOf(envelopes)).batch)).toEqual([...CIPHERS]);
   });
 
-  it("takes the own key where decrypt_keys has another one of its name", () => {
+  it("prefers key over a decrypt_keys entry with the same id", () => {
     const options = { key_id: "k", decrypt_keys: { k: OTHER_KEY } };
     expect(texts(openOne(sealOne("x", { key_id: "k" }), options).batch)).toEqual(["x"]);
   });

@@ -15,7 +15,7 @@ const memory = { memory: { topic: "t" } };
 
 afterEach(() => vi.unstubAllEnvs());
 
-/** What the check says, at the middleware and at the file: `level CODE path: message`. */
+/** Returns the diagnostics for the middleware and the file endpoint as `level CODE path: message`. */
 function problems(encryption: unknown): string[] {
   const routes = [
     { input: memory, output: { ...memory, middlewares: [{ encryption }] } },
@@ -35,7 +35,7 @@ describe("a key", () => {
   it.each([
     ["32 bytes in base64", KEY],
     ["with spaces around it", ` ${KEY}\n`],
-  ])("is taken: %s", (_, key) => {
+  ])("is accepted: %s", (_, key) => {
     expect(problems({ key })).toEqual([]);
   });
 
@@ -47,7 +47,7 @@ describe("a key", () => {
     ["base64 for URLs", KEY.replace("A", "-"), "KEY_TEXT encryption.key"],
     ["empty", "", "KEY_TEXT encryption.key"],
     ["part of a text", `x\${env:MQB_TEST_KEY}`, "KEY_TEXT encryption.key"],
-  ])("is refused at the check: %s", (_, key, says) => {
+  ])("is rejected at the check: %s", (_, key, says) => {
     const [one, ...more] = problems({ key });
     expect(more).toEqual([]);
     expect(one).toContain(`error MQB_ENCRYPTION_${says}`);
@@ -86,11 +86,11 @@ describe("a key", () => {
     expect(() => openKeyring({ cipher: "aes256gcm", key_id: "k", key: "${file:nokey}" }, dir.path)).toThrow(
       "key is read from the file nokey, which cannot be read",
     );
-    // It may be on another machine than the one that checks.
+    // The file may exist only on the deployment machine.
     expect(problems({ key: "${file:nokey}" })).toEqual([]);
   });
 
-  it("that is listed is looked at like the own one", () => {
+  it("in decrypt_keys is validated too", () => {
     expect(problems({ key: KEY, decrypt_keys: { old: "zzz", older: "AAAA", fine: OTHER_KEY } })).toEqual([
       "error MQB_ENCRYPTION_KEY_TEXT encryption.decrypt_keys.old: decrypt_keys.old is not base64 of 32 bytes",
       "error MQB_ENCRYPTION_KEY_LENGTH encryption.decrypt_keys.older: decrypt_keys.older holds 3 bytes in base64; a key has 32 bytes",
@@ -110,14 +110,14 @@ describe("a key", () => {
     expect(problems({ key: KEY, key_id: "ä".repeat(127) })).toEqual([]);
   });
 
-  it("that the own one hides is warned of", () => {
+  it("causes a warning if it is shadowed", () => {
     expect(problems({ key: KEY, key_id: "k", decrypt_keys: { k: OTHER_KEY } })).toEqual([
       expect.stringContaining("warning MQB_ENCRYPTION_KEY_SHADOWED encryption.decrypt_keys.k"),
     ]);
     expect(problems({ key: KEY, key_id: "k", decrypt_keys: { k: KEY } })).toEqual([]);
   });
 
-  it("shows itself to nobody", () => {
+  it("is never revealed", () => {
     const hex = Buffer.from(KEY, "base64").toString("hex");
     for (const shown of [inspectable(keyring()), inspect(sealer(), { depth: 9 }), inspect(opener(), { depth: 9 })]) {
       expect(shown).not.toContain(KEY);

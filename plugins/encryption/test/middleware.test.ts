@@ -23,7 +23,7 @@ async function received(messages: readonly Message[], more: Partial<EncryptionCo
 describe("on an input", () => {
   const messages = () => [sealOne("a"), "plain", sealOne("b")].map((payload) => new Message(payload));
 
-  it("what cannot be decrypted is dropped permanently by default: acked, and the route is told which, how many and why", async () => {
+  it("drops, acks and reports invalid messages by default", async () => {
     const all = messages();
     const { source, context, drop, delivery } = await received(all);
     const { batch, commit } = await delivery;
@@ -96,7 +96,7 @@ describe("on an input", () => {
   });
 });
 
-it("the memory of what was received is given back when nobody looks at what came out of it", async () => {
+it("recycles the received batch when the decrypted one is recycled", async () => {
   for (const payloads of [[sealOne("a")], [sealOne("a"), "plain"]]) {
     const release = vi.fn();
     const source = new ScriptedConsumer();
@@ -115,7 +115,7 @@ it("the memory of what was received is given back when nobody looks at what came
 });
 
 describe("on an output", () => {
-  it("outcomes stay where they are", async () => {
+  it("preserves outcome indices", async () => {
     const outcomes = [ACCEPTED, failed(new Error("no"))];
     const sent: Buffer[] = [];
     const sink: Publisher = {

@@ -9,7 +9,7 @@ import plugin from "../src/index.ts";
 import { CIPHERS, KEY } from "./sealing.ts";
 
 const registry = createRegistry([standard, file, compression, plugin]);
-/** A recorded run of the original: four messages, packed, compressed and encrypted into one. */
+/** A recorded run of mq-bridge: four messages, packed, compressed and encrypted into one. */
 const recorded = new URL("./stack/", import.meta.url);
 
 const stack = (cipher: string) => ({
@@ -43,8 +43,8 @@ const letters = (lines: string): unknown[] =>
     .split("\n")
     .map((line) => JSON.parse(line) as unknown);
 
-describe("the whole stack of a wire", () => {
-  it("reads what the original has written", async () => {
+describe("pack, compression and encryption combined", () => {
+  it("reads what mq-bridge has written", async () => {
     await using dir = await TempDir.make();
     await dir.write("in", await readFile(new URL("expected.out.jsonl", recorded)));
     const { reader } = stack("xchacha20poly1305");
@@ -54,7 +54,7 @@ describe("the whole stack of a wire", () => {
     expect(letters(await dir.read("out"))).toEqual(want);
   });
 
-  it.each(CIPHERS)("is undone by its mirror: %s", async (cipher) => {
+  it.each(CIPHERS)("round-trips with the reversed list: %s", async (cipher) => {
     await using dir = await TempDir.make();
     const input = await readFile(new URL("input.jsonl", recorded), "utf8");
     await dir.write("in", input);

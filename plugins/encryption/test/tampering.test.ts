@@ -10,7 +10,7 @@ const METADATA = new Map([
 ]);
 const BOUND = { authenticate_metadata: ["tenant", "missing", "empty"] };
 
-/** Of whatever is wrong with it: nothing comes out, and what is said shows neither key nor payload. */
+/** Asserts that decryption fails without revealing the key or the payload. */
 function refused(envelope: Uint8Array, options: Options = {}, metadata?: ReadonlyMap<string, string>): string {
   const { batch, kept, failure } = opener(options).open(listOf([envelope], metadata));
   const shown = inspectable(failure);
@@ -23,7 +23,7 @@ describe.each(CIPHERS)("an envelope of %s", (cipher) => {
   it.each([
     ["version 1", {}],
     ["version 2", BOUND],
-  ])("of which any byte is another is not opened: %s", (_, more) => {
+  ])("is rejected if any byte is modified: %s", (_, more) => {
     const options = { cipher, ...more };
     const envelope = sealOne(SECRET, options, METADATA);
     const codes = new Set<string>();
@@ -39,7 +39,7 @@ describe.each(CIPHERS)("an envelope of %s", (cipher) => {
     ]);
   });
 
-  it("that is cut off anywhere, or has something behind it, is not opened", () => {
+  it("is rejected if truncated or followed by extra bytes", () => {
     const envelope = sealOne(SECRET, { cipher });
     for (let length = 0; length < envelope.length; length++) refused(envelope.subarray(0, length), { cipher });
     expect(refused(envelope.subarray(0, 12), { cipher })).toBe("MQB_ENCRYPTION_NOT_SEALED");
@@ -101,14 +101,14 @@ describe.each(CIPHERS)("an envelope of %s", (cipher) => {
     expect(texts(openOne(envelope, { cipher, ...BOUND }, more).batch)).toEqual([SECRET]);
   });
 
-  it("that is bound to metadata needs the list, and one that is not is refused with it", () => {
+  it("that is bound to metadata needs the list, and one that is not is rejected with it", () => {
     const bound = { cipher, ...BOUND };
     expect(refused(sealOne(SECRET, bound, METADATA), { cipher }, METADATA)).toBe("MQB_ENCRYPTION_METADATA_BOUND");
     expect(refused(sealOne(SECRET, { cipher }), bound, METADATA)).toBe("MQB_ENCRYPTION_METADATA_NOT_BOUND");
   });
 });
 
-describe("what is no envelope", () => {
+describe("an invalid envelope", () => {
   it.each([
     ["nothing", ""],
     ["text", "just a line of text that is long enough to be one"],
@@ -116,17 +116,17 @@ describe("what is no envelope", () => {
     ["the start of one", "\u0001\u0000\u0007default"],
     ["one of a later version", `\u0003\u0000\u0007default${"x".repeat(60)}`],
     ["one of a cipher that there is not", `\u0001\u0002\u0007default${"x".repeat(60)}`],
-  ])("is told from one: %s", (_, payload) => {
+  ])("is detected: %s", (_, payload) => {
     expect(refused(Buffer.from(payload))).toBe("MQB_ENCRYPTION_NOT_SEALED");
   });
 
-  it("does not get into an error as the name of a key", () => {
+  it("is not quoted as a key id in errors", () => {
     const text = `\u0001\u0000\u0014${SECRET}${"x".repeat(60)}`;
     expect(refused(Buffer.from(text))).toBe("MQB_ENCRYPTION_UNKNOWN_KEY");
   });
 });
 
-it("takes out of a batch what cannot be opened, and nothing else", () => {
+it("is the only message removed from its batch", () => {
   const bad = sealOne("bad");
   bad[bad.length - 1]! ^= 1;
   const envelopes = [sealOne("a"), bad, sealOne("b"), Buffer.from("no envelope"), sealOne("c"), Buffer.alloc(0)];

@@ -11,7 +11,7 @@ import { atRest } from "../src/at-rest.ts";
 import plugin from "../src/index.ts";
 import { KEY, opener } from "./sealing.ts";
 
-/** Recorded runs of the original: a configuration, its input, and what it wrote. */
+/** Recorded runs of mq-bridge: a configuration, its input, and what it wrote. */
 const vectors = new URL("./vectors/", import.meta.url);
 
 interface Vector {
@@ -20,13 +20,13 @@ interface Vector {
 }
 
 const names = (await readdir(vectors)).sort();
-/** Runs that dropped what they could not decrypt: the original ends with 0, as docs/compatibility.md says. */
+/** Runs that dropped what they could not decrypt: mq-bridge ends with 0, as docs/compatibility.md says. */
 const DROPPING = /^(378|381|382|383)-/;
 const registry = createRegistry([standard, file, plugin]);
 /** All of them were written with this key, under one of these names. */
 const keys = { key: KEY, decrypt_keys: { k1: KEY } };
 
-describe("recorded runs of the original", () => {
+describe("recorded runs of mq-bridge", () => {
   it.each(names)("%s", async (name) => {
     await using dir = await TempDir.make();
     const source = new URL(`${name}/`, vectors);
@@ -58,7 +58,7 @@ async function run(config: unknown, baseDir: string): Promise<number> {
   }
 }
 
-/** What is in each line, decrypted; of the envelope what does not change with the nonce. */
+/** Decrypts each line and returns the parts that do not depend on the nonce. */
 function letters(lines: Buffer): unknown[] {
   return lines
     .toString()
@@ -72,7 +72,7 @@ function letters(lines: Buffer): unknown[] {
     });
 }
 
-/** What is in each frame, decrypted and decompressed; of the envelope what does not change with nonce and compressor. */
+/** Decrypts and decompresses each frame and returns the parts that depend on neither nonce nor compressor. */
 async function frames(bytes: Buffer): Promise<unknown[]> {
   const found: unknown[] = [];
   for (let at = 0; at < bytes.length; ) {
@@ -92,7 +92,7 @@ async function frames(bytes: Buffer): Promise<unknown[]> {
   return found;
 }
 
-it("what was bound to metadata is opened with the same list and metadata", async () => {
+it("decrypts with the same authenticated metadata", async () => {
   const input = await readFile(new URL("382-mw-decryption-aad-order/input.jsonl", vectors), "utf8");
   const { payload_base64, metadata } = JSON.parse(input) as {
     payload_base64: string;

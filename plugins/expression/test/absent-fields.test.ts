@@ -17,11 +17,11 @@ test.each<[string, readonly string[]]>([
   ["meta.kind == 'a' or meta.knd == 'a'", ["meta.knd"]],
   ['meta["kind"] == "a" and amount > 1', []],
   ["$root.amount > 1", []],
-])("%s reads what a message has not: %j", (source, names) => {
+])("%s reports missing fields: %j", (source, names) => {
   const payload = '{"amount":5,"order":{"status":"new"},"note":null,"tags":[]}';
   expect(absent(source, payload)).toEqual(names);
 });
 
-test("a payload that is no object is asked for metadata alone", () => {
+test("checks only metadata for a non-object payload", () => {
   expect(absent("amount > 3 and meta.x == 'a'", "[1]")).toEqual(["meta.x"]);
 });

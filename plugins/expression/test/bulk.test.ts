@@ -99,10 +99,10 @@ const JOINS = [
 
 const [asMessages, asSlab] = bothForms(ROWS);
 
-/** The same test where a constant among its parts leaves it to the closures. */
+/** The same test with a constant operand, which forces closure evaluation. */
 const slowly = (source: string): string => `(${source}) or false`;
 
-test.each([...TESTS, ...JOINS])("%s says of a whole batch what it says of each message", (source) => {
+test.each([...TESTS, ...JOINS])("%s has the same results per batch and per message", (source) => {
   const expected = predicate(slowly(source)).test(asSlab!);
   for (const batch of [asMessages!, asSlab!]) {
     const { matched, failed } = predicate(source).test(batch);

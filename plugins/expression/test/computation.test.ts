@@ -12,21 +12,21 @@ function shown(source: string, state: unknown = null): string {
   return compiled.write(compiled.compute(batch, 0, [state]));
 }
 
-describe("a computation with values beside the message", () => {
+describe("a computation with variables", () => {
   test("reads fields, metadata and the values by their names, which hide fields", () => {
     expect(shown("{ v: v, s: state, m: meta.m }", 5)).toBe('{"m":"x","s":5,"v":1}');
     expect(shown("state.total ?? 0")).toBe("0");
     expect(shown("$root.state")).toBe("9");
   });
 
-  test("goes on with its own values, message by message", () => {
+  test("carries state from message to message", () => {
     const compiled = computation("{ total: (state.total ?? 0) + v }", ["state"]);
     const first = compiled.compute(batch, 0, [null]);
     expect(compiled.write(compiled.compute(batch, 1, [first]))).toBe('{"total":1.1}');
     expect(compiled.write(first)).toBe('{"total":1}');
   });
 
-  test("writes every digit of a value that is computed with again, and reads it back", () => {
+  test("round-trips every digit of a computed value", () => {
     const compiled = computation("state + 0.1", ["state"]);
     const state = compiled.read(Buffer.from("9007199254740993"));
     const sum = compiled.compute(batch, 0, [state]);
@@ -51,7 +51,7 @@ describe("a computation with values beside the message", () => {
     expect(compiled.write(compiled.compute(batch, 0, [one, two]))).toBe("3");
   });
 
-  test("throws permanent errors for what cannot be computed, and config errors for what cannot be compiled", () => {
+  test("throws permanent errors on evaluation and config errors on compilation", () => {
     const compiled = computation("state + v", ["state"]);
     expect(() => compiled.compute(batch, 0, [compiled.read(Buffer.from('"x"'))])).toThrow(
       expect.objectContaining({ kind: "permanent" }),

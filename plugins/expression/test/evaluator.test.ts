@@ -7,12 +7,12 @@ const evaluate = (source: string, payload: string, metadata: Record<string, stri
   Buffer.from(evaluator(source).evaluate(new Message(payload, new Map(Object.entries(metadata))))).toString();
 
 describe("a computed document", () => {
-  test("has the members of an object literal in reverse, as the original writes them", () => {
+  test("has the members of an object literal in reverse, as mq-bridge writes them", () => {
     const source = "{ n: null, t: true, s: 'str', arr: [1, 'a', null], o: { k: 1, l: 2 } }";
     expect(evaluate(source, "{}")).toBe('{"o":{"l":2,"k":1},"arr":[1,"a",null],"s":"str","t":true,"n":null}');
   });
 
-  test("of one key written twice has the first", () => {
+  test("uses the first duplicate key", () => {
     expect(evaluate("{ a: 1, a: 2 }", "{}")).toBe('{"a":1}');
   });
 
@@ -85,7 +85,7 @@ describe("hostile input", () => {
     expect(evaluate('matches(name, "^(a+)+$")', JSON.stringify({ name: text }))).toBe("false");
   });
 
-  test("a range of a billion numbers ends at the budget before it is made", () => {
+  test("stops a huge range at the step limit before allocating it", () => {
     expect(() => evaluate("count([1..1000000000], # > 1)", "{}")).toThrow(
       expect.objectContaining({ code: "MQB_EXPRESSION_TOO_MUCH" }),
     );
@@ -98,7 +98,7 @@ describe("hostile input", () => {
     );
   });
 
-  test("a number of a million digits is passed on, and not computed with", () => {
+  test("copies a million-digit number but does not compute with it", () => {
     const digits = "9".repeat(1_000_000);
     expect(() => evaluate("x + 1", `{"x":${digits}}`)).toThrow(
       expect.objectContaining({ code: "MQB_EXPRESSION_EVALUATION" }),
@@ -114,7 +114,7 @@ describe("hostile input", () => {
     ["a number with underscores", "isNumeric(x)", `1${"_".repeat(5_000_000)}x`],
     ["a compared text", "x > 100", `${"1".repeat(5_000_000)}x`],
     ["a text of blanks", 'trim(x) == ""', " ".repeat(5_000_000)],
-  ])("%s of millions of characters is answered, right or wrong, without looking at it twice", (_, source, text) => {
+  ])("handles %s of millions of characters in linear time", (_, source, text) => {
     let ended = false;
     try {
       evaluate(source, JSON.stringify({ x: text }));
@@ -122,7 +122,7 @@ describe("hostile input", () => {
     } catch (error) {
       ended = (error as { code?: string }).code === "MQB_EXPRESSION_EVALUATION";
     }
-    // What takes quadratic time takes hours here, and the test would end by its limit.
+    // A quadratic implementation would exceed the test timeout.
     expect(ended).toBe(true);
   });
 

@@ -10,12 +10,12 @@ const TABLE_CONTEXT = {
   ...{ o: { k: "v", z: 1 }, arr: [1, 2, 3], sa: ["x", "y"], nest: { x: { y: [{ z: 1 }, { z: 2 }] } } },
 };
 
-test("every rule of the table is that of the original's engine", async () => {
+test("every rule matches the ZEN engine", async () => {
   const questions = TABLE.map((source) => ({ source, context: TABLE_CONTEXT }));
   expect(differences(questions, await askEngine(questions))).toEqual([]);
 });
 
-test("6,000 random expressions give what the original's engine gives, errors included", async () => {
+test("6,000 random expressions match the ZEN engine, including errors", async () => {
   const questions = generate(6000, 1).map((source) => ({ source, context: CONTEXT }));
   const answers = await askEngine(questions);
   expect(differences(questions, answers)).toEqual([]);
@@ -30,13 +30,13 @@ test("unary tests hold for the same values", async () => {
   expect(differences(questions, await askEngine(questions))).toEqual([]);
 });
 
-// Kept, and said in docs/compatibility.md: this fails when one of them is there no more.
+// A deliberate difference, listed in docs/compatibility.md.
 test.each([
   ["string(3 / 2)", "1.5", "1.50"],
   ["`${(1 + 2.5) / 2}`", "1.75", "1.750"],
   ["string(avg([1, 2]))", "1.5", "1.50"],
   ["string(median([1, 2.5]))", "1.75", "1.750"],
-])("a quotient as a text has no zeros that nobody wrote: %s", async (source, ours, theirs) => {
+])("formats a quotient without trailing zeros: %s", async (source, ours, theirs) => {
   expect(evaluate(source, {})).toEqual({ value: ours });
   expect(await askEngine([{ source, context: {} }])).toEqual([{ value: theirs }]);
 });
@@ -56,7 +56,7 @@ function evaluate(source: string, context: unknown, unary = false): { value: unk
     const expression = unary ? compileUnary(source) : compileExpression(source);
     return { value: JSON.parse(expression.evaluate(parseJson(Buffer.from(JSON.stringify(context))))) };
   } catch (error) {
-    // Anything but a coded error is a fault of ours, and thrown.
+    // An uncoded error is a bug, so it is rethrown.
     if ((error as { code?: string }).code?.startsWith("MQB_EXPRESSION_")) return { error: (error as Error).message };
     throw error;
   }

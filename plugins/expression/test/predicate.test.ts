@@ -17,7 +17,7 @@ function matching(source: string, payloads: readonly string[]): number[] {
   return [...found[0]!.matched].map((index) => index + 1);
 }
 
-describe("a test of messages", () => {
+describe("a predicate", () => {
   test.each([
     ["amount>100", [2]],
     ["amount>=50", [2, 3]],
@@ -51,13 +51,13 @@ describe("a test of messages", () => {
     expect(matching("id <= 1780921717355446271", ids)).toEqual([1]);
   });
 
-  test("takes all writings of a number for the same, and no text for a number in a list", () => {
+  test("treats all notations of a number as equal, but does not coerce strings in a list", () => {
     const rows = ['{"status":0}', '{"status":0.0}', '{"status":-0.0}', '{"status":"0"}', '{"status":2e0}'];
     expect(matching("status in [0, 2]", rows)).toEqual([1, 2, 3, 5]);
     expect(matching("status == 0", rows)).toEqual([1, 2, 3, 4]);
   });
 
-  test("reads metadata as text, which a numeric literal makes a number", () => {
+  test("reads metadata as strings and coerces them for a numeric literal", () => {
     const message = (metadata: Record<string, string>) => new Message("no json", new Map(Object.entries(metadata)));
     const batch = batchOf([
       message({ code: "404", kind: "a" }),
@@ -92,7 +92,7 @@ describe("a test of messages", () => {
     }
   });
 
-  test("fails where it gives no boolean, and where a text is no number", () => {
+  test("fails for a non-boolean result or a non-numeric string", () => {
     const [batch] = bothForms(['{"amount":1}', '{"amount":"abc"}']);
     expect(predicate("amount + 1").test(batch!).failed).toHaveLength(2);
     expect(predicate("amount > 20").test(batch!).failed).toEqual([
@@ -100,7 +100,7 @@ describe("a test of messages", () => {
     ]);
   });
 
-  test("fails for too much work and for no boolean, whatever else a field lacks", () => {
+  test("fails on the step limit or a non-boolean result, even if a field is missing", () => {
     const [batch] = bothForms(['{"tags":["a"],"amount":1}']);
     expect(predicate("count([1..2000000], # > 0) > 5 and tags != null").test(batch!).failed).toEqual([
       { index: 0, error: expect.objectContaining({ code: "MQB_EXPRESSION_TOO_MUCH" }) },
@@ -130,7 +130,7 @@ describe("an expression that cannot be compiled", () => {
     [`${"(".repeat(5000)}1${")".repeat(5000)}`, "nests too deep"],
     [`${"not ".repeat(5000)}true`, "nests too deep"],
     [`true${" or true".repeat(6000)}`, "more than 1000 operators in a row"],
-  ])("%s names the place", (source, reason) => {
+  ])("%s reports the location", (source, reason) => {
     expect(() => predicate(source)).toThrow(
       expect.objectContaining({
         code: "MQB_EXPRESSION_SYNTAX",
@@ -140,7 +140,7 @@ describe("an expression that cannot be compiled", () => {
     );
   });
 
-  test("shows the part of a long one that is wrong", () => {
+  test("shows the relevant part of a long expression", () => {
     const source = `${"amount > 1 and ".repeat(500)} x y`;
     let message = "";
     try {
@@ -158,7 +158,7 @@ describe("an expression that cannot be compiled", () => {
     );
   });
 
-  test("a single = compares nothing and is refused", () => {
+  test("a single = compares nothing and is rejected", () => {
     expect(() => predicate("amount = 100")).toThrow(
       expect.objectContaining({
         code: "MQB_EXPRESSION_NO_TEST",
@@ -169,7 +169,7 @@ describe("an expression that cannot be compiled", () => {
     expect(() => predicate("limit = 100; amount > limit")).not.toThrow();
   });
 
-  test.each(["items[0].qty > 1", "a.b[2] == null"])("positions in lists are refused: %s", (source) => {
+  test.each(["items[0].qty > 1", "a.b[2] == null"])("array indices are rejected: %s", (source) => {
     expect(() => predicate(source)).toThrow(
       expect.objectContaining({ code: "MQB_EXPRESSION_INDEXED", kind: "config" }),
     );

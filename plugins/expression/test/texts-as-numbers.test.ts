@@ -25,15 +25,15 @@ test.each([
   ["count + limit > 100", "limit is a string, and + takes numbers: write count + number(limit)"],
   ["some(['a'], # > count)", "# is a string, and > takes numbers: write number(#) > count"],
   ["lower(amount) - 1 > 0", "… is a string, and - takes numbers: write number(…) - 1"],
-])("%s on texts says which field is one, and what to write", (source, message) => {
+])("%s on strings names the field and suggests a fix", (source, message) => {
   expect(failure(source, ROW, { size: "big" })).toMatchObject({ code: "MQB_EXPRESSION_EVALUATION", message });
 });
 
-test("what is written then works", () => {
+test("the suggested fix works", () => {
   const row = '{"amount":"250","limit":"100"}';
   expect([...predicate("number(amount) > number(limit)").test(batchOf([new Message(row)])).matched]).toEqual([0]);
 });
 
-test("other misfits keep their own message", () => {
+test("other type errors are unchanged", () => {
   expect(failure("active > 1", '{"active":true}')).toMatchObject({ message: "Compare: unsupported type" });
 });

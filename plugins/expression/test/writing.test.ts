@@ -79,7 +79,7 @@ function said(work: () => string): string {
   }
 }
 
-test.each(SOURCES)("%s is written into a buffer as it is made for each message", (source) => {
+test.each(SOURCES)("%s has the same result with the writer and the closures", (source) => {
   const one = evaluator(source);
   one.begin!(batch);
   for (const [index, row] of ROWS.entries()) {

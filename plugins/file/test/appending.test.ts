@@ -10,7 +10,7 @@ const raw = { path: "out.txt", format: "raw" } as const;
 const message = (text: string) => new Message(text);
 
 describe("a sink that appends", () => {
-  it("makes the file and its folders, and leaves what a file holds", async () => {
+  it("creates the file and its directories, and preserves existing contents", async () => {
     await using bench = await Workbench.make();
     const sink = await bench.sink({ ...raw, path: "a/b/out.txt" });
     await sink.send(message("one"), message("two"));
@@ -19,14 +19,14 @@ describe("a sink that appends", () => {
     expect(await bench.dir.read("a/b/out.txt")).toBe("one\ntwo\nthree\n");
   });
 
-  it("never mends a missing last line break", async () => {
+  it("does not add a missing final line break", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("out.txt", "begun");
     await (await bench.sink(raw)).send(message("x"));
     expect(await bench.dir.read("out.txt")).toBe("begunx\n");
   });
 
-  it("refuses a message that has no record alone, and writes the others", async () => {
+  it("rejects only the message that cannot be encoded", async () => {
     await using bench = await Workbench.make();
     const sink = await bench.sink({ path: "out.txt" });
     const bad = new Message("b", new Map([["k", "\udc00"]]));
@@ -55,7 +55,7 @@ describe("a sink that appends", () => {
     expect((await bench.dir.read("real/out.csv")).trimEnd().split("\n")).toHaveLength(4);
   });
 
-  it("gives the file its old length when a write fails half way, and takes the batch again", async () => {
+  it("rolls back a partial write and accepts the retry", async () => {
     await using bench = await Workbench.make();
     const sink = await bench.sink(raw);
     await sink.send(message("first"));
@@ -74,7 +74,7 @@ describe("a sink that appends", () => {
     expect(sink.publisher.status?.()).toMatchObject({ healthy: true });
   });
 
-  it("takes a failed batch back behind what another program had appended before", async () => {
+  it("preserves another program's earlier append on rollback", async () => {
     await using bench = await Workbench.make();
     const sink = await bench.sink(raw);
     await sink.send(message("first"));
@@ -85,17 +85,17 @@ describe("a sink that appends", () => {
     expect(await bench.dir.read("out.txt")).toBe("first\nforeign\n");
   });
 
-  it("leaves what another program appends during a write, and says that part of the batch stays", async () => {
+  it("does not roll back after a concurrent append, and reports it", async () => {
     await using bench = await Workbench.make();
     const sink = await bench.sink(raw);
     await sink.send(message("first"));
     using calls = new FailingCalls();
     calls.write("ENOSPC", 4).beforeWrite(() => appendFileSync(bench.dir.file("out.txt"), "foreign\n"));
-    await expect(sink.send(message("second"))).rejects.toThrow(/part of the batch stands in the file/);
+    await expect(sink.send(message("second"))).rejects.toThrow(/part of the batch remains in the file/);
     expect(await bench.dir.read("out.txt")).toBe("first\nforeign\nseco");
   });
 
-  it("goes on in a new file when the old one was renamed", async () => {
+  it("continues in a new file when the old one was renamed", async () => {
     await using bench = await Workbench.make();
     const sink = await bench.sink(raw);
     await sink.send(message("one"));
@@ -125,7 +125,7 @@ describe("a sink that appends", () => {
     expect(await bench.dir.read("out.txt")).toBe("two\n");
   });
 
-  it("fails a send for the time being when the file cannot be opened anew, and goes on when it can", async () => {
+  it("fails with a retryable error until the file can be reopened", async () => {
     await using bench = await Workbench.make();
     const sink = await bench.sink(raw);
     await sink.send(message("one"));
@@ -142,14 +142,14 @@ describe("a sink that appends", () => {
     expect([await bench.dir.read("out.txt.1"), await bench.dir.read("out.txt")]).toEqual(["one\n", "two\n"]);
   });
 
-  it.each(["EMFILE", "ENOSPC"])("tries again later when the machine cannot open the file (%s)", async (code) => {
+  it.each(["EMFILE", "ENOSPC"])("retries after the resource error %s", async (code) => {
     await using bench = await Workbench.make();
     using calls = new FailingCalls();
     calls.open(code);
     await expect(bench.sink(raw)).rejects.toMatchObject({ code: "MQB_FILE_NO_ROOM", kind: "connection" });
   });
 
-  it("refuses a directory, and a place where no file can be", async () => {
+  it("rejects a directory or an impossible path", async () => {
     await using bench = await Workbench.make();
     await expect(bench.sink({ path: "." })).rejects.toMatchObject({ code: "MQB_FILE_IS_DIRECTORY", kind: "config" });
     await bench.dir.write("plain", "");
@@ -159,7 +159,7 @@ describe("a sink that appends", () => {
     });
   });
 
-  it("takes nothing after its closing, which may come twice", async () => {
+  it("rejects sends after close, which is idempotent", async () => {
     await using bench = await Workbench.make();
     const sink = await bench.sink(raw);
     await sink.close();
@@ -215,7 +215,7 @@ describe("a CSV sink", () => {
     expect(await bench.dir.read("out.csv")).toBe("a\n2\n3\n");
   });
 
-  it("refuses configured columns that are not those of the file", async () => {
+  it("rejects configured columns that are not those of the file", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("out.csv", "a,b\n");
     await expect(bench.sink({ ...csv, csv: { columns: ["a", "c"] } })).rejects.toMatchObject({

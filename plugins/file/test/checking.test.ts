@@ -5,7 +5,7 @@ import { fileConfig } from "../src/config.ts";
 
 const KEY = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=";
 
-/** What is said about a configuration: the level and the text, with the names of the fields. */
+/** Returns the level and message of each diagnostic. */
 function said(side: Side, config: Record<string, unknown>): string[] {
   const parsed = fileConfig.safeParse(config);
   if (!parsed.success) return parsed.error.issues.map((issue) => `error ${issue.path.join(".")}: ${issue.message}`);
@@ -234,7 +234,7 @@ describe("a configuration", () => {
     ["a group", "input", { path: "f", mode: "group_subscribe", group_id: "g", read_from_tail: true }],
     ["old spellings of formats", "output", { path: "f", format: "envelope_json" }],
     ["name_by over idempotency", "output", { path: "f", name_by: "write_time" }],
-  ])("with %s is taken", (_, side, config) => {
+  ])("with %s is accepted", (_, side, config) => {
     expect(said(side, config)).toEqual([]);
   });
 });

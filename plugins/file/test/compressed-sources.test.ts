@@ -23,7 +23,7 @@ describe.each(codecs)("a file in %s", (compression) => {
     expect(await (await bench.source(config)).drain()).toEqual(["a", "bc", "d"]);
   });
 
-  it("that was cut off fails with its offset after the whole records", async () => {
+  it("fails with the offset after the complete records if it is truncated", async () => {
     await using bench = await Workbench.make();
     const second = await member(compression, lines(0, 1000));
     const cut = Buffer.concat([await member(compression, "a\nb\n"), second.subarray(0, second.length - 12)]);
@@ -49,7 +49,7 @@ describe.each(codecs)("a file in %s", (compression) => {
     expect([...texts(delivery.batch), ...(await source.drain())]).toEqual(["a", "b"]);
   });
 
-  it("with something else behind its members delivers what they hold", async () => {
+  it("delivers its members before trailing garbage", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write(
       "in",
@@ -60,7 +60,7 @@ describe.each(codecs)("a file in %s", (compression) => {
     await expect(source.receive()).rejects.toMatchObject({ code: "MQB_CODECS_CORRUPT" });
   });
 
-  it("that is replaced before a member is whole says so, and the new file is read", async () => {
+  it("logs a warning and reads the new file if it is replaced mid-member", async () => {
     await using bench = await Workbench.make();
     const second = await member(compression, lines(0, 100));
     const path = await bench.dir.write("in", Buffer.concat([await member(compression, "a\n"), second.subarray(0, -9)]));
@@ -76,7 +76,7 @@ describe.each(codecs)("a file in %s", (compression) => {
     );
   });
 
-  it("of another codec is refused permanently", async () => {
+  it("of another codec is rejected permanently", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("in", "plain text that is long enough\n");
     const source = await bench.source(config);
@@ -94,7 +94,7 @@ describe.each(codecs)("a file in %s", (compression) => {
     expect(await source.take()).toEqual(["b"]);
   });
 
-  it("goes on behind what was acked after a reconnect", async () => {
+  it("resumes after the acked records on reconnect", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("in", await member(compression, lines(0, 6)));
     const context = bench.context({ draining: true });
@@ -120,7 +120,7 @@ describe.each(codecs)("a file in %s", (compression) => {
   });
 });
 
-it("CSV in gzip has its names after a reconnect too", async () => {
+it("retains the header of a gzip CSV across a reconnect", async () => {
   await using bench = await Workbench.make();
   await bench.dir.write("in.csv.gz", gzipSync("id,name\n1,a\n2,b\n"));
   const context = bench.context({ draining: true });

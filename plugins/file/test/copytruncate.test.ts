@@ -4,7 +4,7 @@ import { lines, Workbench } from "./support.ts";
 
 const config = { path: "app.log", format: "raw", mode: "group_subscribe", group_id: "g" } as const;
 
-it("a log that is copied and truncated, while it is read and while nobody reads, is delivered line by line, once", async () => {
+it("delivers each line once with copytruncate, both while running and while stopped", async () => {
   await using bench = await Workbench.make();
   await bench.append("app.log", lines(0, 1000));
   const context = bench.context();

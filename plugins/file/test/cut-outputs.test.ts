@@ -7,7 +7,7 @@ import { Workbench } from "./support.ts";
 
 const CODECS = ["gzip", "zstd", "lz4"] as const;
 
-/** Appends a batch of each payload with a run of its own, to a file that is cut or changed before. */
+/** Appends each payload in a separate run, truncating or modifying the file beforehand. */
 async function warnings(compression: (typeof CODECS)[number], between: (path: string, batch: number) => void) {
   await using bench = await Workbench.make();
   const path = bench.dir.file("out");
@@ -23,22 +23,22 @@ async function warnings(compression: (typeof CODECS)[number], between: (path: st
   return said;
 }
 
-it.each(CODECS)("a file in %s that others have cut short is warned of when it is appended to", async (codec) => {
+it.each(CODECS)("warns when appending to a truncated %s file", async (codec) => {
   for (const bytes of [1, 5, 1500]) {
     const cut = (path: string, batch: number): void => {
       if (batch === 2) truncateSync(path, readFileSync(path).length - bytes);
     };
     expect(await warnings(codec, cut), `${bytes} bytes cut off`).toEqual([
-      expect.stringMatching(new RegExp(`^out was cut off within ${codec} data: what is appended cannot be read`)),
+      expect.stringMatching(new RegExp(`^out was cut off within ${codec} data: appended data will be unreadable`)),
     ]);
   }
 });
 
-it.each(CODECS)("a whole file in %s is not", async (codec) => {
+it.each(CODECS)("does not warn for a complete %s file", async (codec) => {
   expect(await warnings(codec, () => {})).toEqual([]);
 });
 
-it("what only looks like the start of a member, within the last one, does not count", async () => {
+it("ignores magic bytes inside the last member", async () => {
   const content = Buffer.from("1f8b08000000000000031f8b08000000000000030a", "hex");
   const replaced = (path: string): void => writeFileSync(path, gzipSync(content, { level: 0 }));
   expect(await warnings("gzip", replaced)).toEqual([]);

@@ -35,7 +35,7 @@ describe("a source that deletes while another program appends", () => {
     expect(await readdir(bench.dir.path)).toEqual(["q.txt"]);
   });
 
-  it("takes over what comes when the old file has been left", async () => {
+  it("recovers late writes to the old file", async () => {
     await using bench = await Workbench.make();
     const path = await bench.dir.write("q.txt", "first\n");
     const source = await bench.source(config, bench.context({ clock: systemClock as never }));

@@ -6,8 +6,8 @@ import { lines, OpenToAppend, texts, Workbench } from "./support.ts";
 
 const config = { path: "q.txt", format: "raw", mode: "consume", delete: true } as const;
 
-describe("a source that deletes what is acked", () => {
-  it("leaves an empty file when everything was", async () => {
+describe("a source with delete: true", () => {
+  it("leaves an empty file when all records are acked", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("q.txt", "a\nbb\nccc\n");
     const source = await bench.source(config);
@@ -15,7 +15,7 @@ describe("a source that deletes what is acked", () => {
     expect(await bench.dir.read("q.txt")).toBe("");
   });
 
-  it("leaves what was not acked, for the next run", async () => {
+  it("leaves unacked records for the next run", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("q.txt", lines(0, 10));
     const source = await bench.source(config);
@@ -26,7 +26,7 @@ describe("a source that deletes what is acked", () => {
     expect(await (await bench.source(config)).drain()).toHaveLength(8);
   });
 
-  it("cuts while it reads on, and keeps its place", async () => {
+  it("compacts while reading without losing its position", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("q.txt", lines(0, 10));
     const source = await bench.source(config, bench.context());
@@ -76,7 +76,7 @@ describe("a source that deletes what is acked", () => {
     }
   });
 
-  it("cuts nothing where a header is too long to be known, and says so once", async () => {
+  it("removes nothing and warns once if the header is too long", async () => {
     await using bench = await Workbench.make();
     const content = `${"a".repeat(1024 * 1024)},b\n1,2\n3,4\n`;
     await bench.dir.write("q.csv", content);
@@ -85,7 +85,7 @@ describe("a source that deletes what is acked", () => {
     expect([...(await source.take(1)), ...(await source.take(1))]).toHaveLength(2);
     await source.close();
     expect(await bench.dir.read("q.csv")).toBe(content);
-    expect(context.log.entries.filter(({ message }) => message.includes("nothing is cut"))).toHaveLength(1);
+    expect(context.log.entries.filter(({ message }) => message.includes("no records are removed"))).toHaveLength(1);
   });
 
   it.runIf(process.getuid?.() === 0)("keeps mode and owner of the file", async () => {
@@ -102,7 +102,7 @@ describe("a source that deletes what is acked", () => {
     }
   });
 
-  it("delivers what a writer appends to the file that it had opened before the cut", async () => {
+  it("delivers writes to a descriptor that was opened before the compaction", async () => {
     await using bench = await Workbench.make();
     const path = await bench.dir.write("q.txt", lines(0, 3));
     const source = await bench.source(config, bench.context());
@@ -116,7 +116,7 @@ describe("a source that deletes what is acked", () => {
     expect(await bench.dir.read("q.txt")).toBe("");
   });
 
-  it("puts what was not acked of the old file before what the new one holds", async () => {
+  it("puts the old file's unacked records before the new file's records", async () => {
     await using bench = await Workbench.make();
     const path = await bench.dir.write("q.txt", lines(0, 6));
     const source = await bench.source(config, bench.context());
@@ -166,7 +166,7 @@ describe("a source that deletes what is acked", () => {
     expect(await restarted.drain()).toEqual(["2 a b", "3 a b"]);
   });
 
-  it("takes up what a killed process has left, and removes it", async () => {
+  it("recovers and removes the files of a killed process", async () => {
     await using bench = await Workbench.make();
     const gone = "999999999-1700000000000-00000000-0000-4000-8000-000000000000";
     await bench.dir.write("q.txt", "a\n");
@@ -178,7 +178,7 @@ describe("a source that deletes what is acked", () => {
     expect(await readdir(bench.dir.path)).toEqual(["q.txt"]);
   });
 
-  it("goes on after a reconnect without reading anything twice", async () => {
+  it("continues after a reconnect without reading anything twice", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("q.txt", lines(0, 6));
     const context = bench.context({ draining: true });
@@ -191,7 +191,7 @@ describe("a source that deletes what is acked", () => {
     expect(await bench.dir.read("q.txt")).toBe("");
   });
 
-  it("delivers nothing twice in one run although the file cannot be cut", async () => {
+  it("delivers no duplicates in one run if compaction fails", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("q.txt", lines(0, 4));
     const context = bench.context({ draining: true });
@@ -206,7 +206,7 @@ describe("a source that deletes what is acked", () => {
     expect(await readdir(bench.dir.path)).toEqual(["q.txt"]);
   });
 
-  it("takes nothing from a new file for what was acked of the old one", async () => {
+  it("does not apply the old file's acks to a new file", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("q.txt", lines(0, 4));
     const source = await bench.source(config, bench.context());
@@ -246,8 +246,8 @@ describe("a source that deletes what is acked", () => {
   });
 });
 
-describe("subscriptions that delete what is acked", () => {
-  it("take a record away only when all of them have acked it, and leave what stood before", async () => {
+describe("subscriptions with delete: true", () => {
+  it("remove a record only when all have acked it, and retain earlier records", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("q.txt", "before\n");
     const { scope, clock } = bench.context();

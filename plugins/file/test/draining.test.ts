@@ -11,7 +11,7 @@ describe("a draining source", () => {
     expect(await source.take()).toEqual([]);
   });
 
-  it("reads files larger than what it reads at once, record by record", async () => {
+  it("reads files larger than one chunk", async () => {
     await using bench = await Workbench.make();
     const text = lines(0, 300_000);
     await bench.dir.write("in.txt", text);
@@ -32,12 +32,12 @@ describe("a draining source", () => {
     expect((error as Error).message).toMatch(/nowhere\.txt.*ENOENT/);
   });
 
-  it("refuses a directory", async () => {
+  it("rejects a directory", async () => {
     await using bench = await Workbench.make();
     await expect(bench.source({ path: "." })).rejects.toMatchObject({ code: "MQB_FILE_NO_FILES", kind: "config" });
   });
 
-  it("refuses compressed and encrypted files that are not declared, before the first message", async () => {
+  it("rejects compressed and encrypted files that are not declared, before the first message", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("in.gz", Buffer.from("1f8b080000000000", "hex"));
     await expect(bench.source({ path: "in.gz" })).rejects.toMatchObject({
@@ -53,7 +53,7 @@ describe("a draining source", () => {
     });
   });
 
-  it("passes over records that are too long when that is asked for, and goes on behind them", async () => {
+  it("skips oversized records if configured", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("in.txt", `0123456789\n${"x".repeat(3 << 20)}\n${"y".repeat(9 << 20)}\n9876543210\n`);
     const context = bench.context({ draining: true });
@@ -65,7 +65,7 @@ describe("a draining source", () => {
     );
   });
 
-  it("ends with the place of a record that is too long, after the records before it", async () => {
+  it("fails with the offset of an oversized record after delivering earlier ones", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("in.txt", `ab\n${"x".repeat(100)}\n`);
     const source = await bench.source({ path: "in.txt", format: "raw", max_message_bytes: 50 });
@@ -73,7 +73,7 @@ describe("a draining source", () => {
     await expect(source.receive()).rejects.toMatchObject({ code: "MQB_FORMATS_RECORD_TOO_LONG", kind: "permanent" });
   });
 
-  it("says once that records are no envelopes", async () => {
+  it("warns once about records that are not envelopes", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("in.txt", "x\ny\n");
     const context = bench.context({ draining: true });
@@ -82,7 +82,7 @@ describe("a draining source", () => {
     expect(context.log.entries.filter(({ level }) => level === "warn")).toHaveLength(1);
   });
 
-  it("takes at most as many as are asked for, without waiting for more", async () => {
+  it("returns at most the requested number without waiting for more", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("in.txt", lines(0, 3));
     const source = await bench.source({ path: "in.txt", format: "raw" });

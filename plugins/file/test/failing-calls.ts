@@ -68,7 +68,7 @@ export class FailingCalls implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    // The last replacement first: it may stand over another one.
+    // Restore in reverse order, because replacements may be nested.
     for (const restore of this.restores.reverse()) restore();
     syncBuiltinESMExports();
   }

@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import plugin from "../src/index.ts";
 import { lines } from "./support.ts";
 
-it("a run with a limit moves the position no further than what it has delivered: the next one goes on with row 11", async () => {
+it("a run with a limit stores the position of the last delivered record", async () => {
   await using dir = await TempDir.make();
   await dir.write("in.txt", lines(1, 31));
   const input = { file: { path: "in.txt", format: "raw", mode: "group_subscribe", group_id: "g" } };

@@ -18,7 +18,7 @@ async function run(
 }
 
 describe("a group", () => {
-  it("goes on where its last run has stopped", async () => {
+  it("resumes where its last run stopped", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("a.log", lines(0, 3));
     expect(await run(bench)).toHaveLength(3);
@@ -35,7 +35,7 @@ describe("a group", () => {
     expect(await run(bench, { ...group, group_id: "h" })).toEqual(["a", "bb"]);
   });
 
-  it("reads a position that the original has stored", async () => {
+  it("reads a position that mq-bridge has stored", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("a.log", "a\nbb\n");
     await bench.dir.write("a.log.g.offset", "2");
@@ -43,14 +43,14 @@ describe("a group", () => {
     expect(await bench.dir.read("a.log.g.offset")).toBe("00000000000000000005");
   });
 
-  it("gives each record the offset behind it", async () => {
+  it("stamps each record with its end offset", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("a.log", "a\r\nbb\n");
     const { batch } = await (await bench.source(group)).receive();
     expect([...batch].map((one) => one.metadata.get("file_offset"))).toEqual(["3", "6"]);
   });
 
-  it("stores only what was acked without a gap", async () => {
+  it("stores only the contiguous acked prefix", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("a.log", lines(0, 4));
     const source = await bench.source(group);
@@ -61,7 +61,7 @@ describe("a group", () => {
     expect(await run(bench)).toEqual(["line 1", "line 2", "line 3"]);
   });
 
-  it("begins at the end when nothing is stored and that is asked for", async () => {
+  it("starts at the end with read_from_tail and no stored position", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("a.log", "old\n");
     const context = bench.context();
@@ -70,7 +70,7 @@ describe("a group", () => {
     expect(await source.take()).toEqual(["new"]);
   });
 
-  it("that began at the end reads what it had not acked when it died", async () => {
+  it("redelivers unacked records after a crash with read_from_tail", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("a.log", "old\n");
     const source = await bench.source({ ...group, read_from_tail: true }, bench.context());
@@ -79,7 +79,7 @@ describe("a group", () => {
     expect(await run(bench, { ...group, read_from_tail: true })).toEqual(["new"]);
   });
 
-  it("starts anew with a warning when the stored position cannot be read", async () => {
+  it("restarts with a warning if the stored position is invalid", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("a.log", "a\n");
     await bench.dir.write("a.log.g.offset", "not a number");
@@ -88,7 +88,7 @@ describe("a group", () => {
     expect(context.log.entries.some(({ message }) => message.includes("a.log.g.offset"))).toBe(true);
   });
 
-  it("of CSV goes on with the header's names", async () => {
+  it("resumes a CSV file with its header", async () => {
     await using bench = await Workbench.make();
     const csv = { ...group, path: "a.csv", format: "csv", csv: { separator: "auto" } } as const;
     await bench.dir.write("a.csv", "id;name\n1;a\n");
@@ -99,7 +99,7 @@ describe("a group", () => {
 });
 
 describe("two readers of one group", () => {
-  it("cannot be in one bridge, and a reader can come back", async () => {
+  it("are rejected in one bridge until the first closes", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("a.log", lines(0, 4));
     const { scope } = bench.context();
@@ -113,7 +113,7 @@ describe("two readers of one group", () => {
     expect(await (await bench.source(group, bench.context({ scope }))).take()).toEqual(["new"]);
   });
 
-  it("leave the group free when it cannot be opened", async () => {
+  it("release the group if opening fails", async () => {
     await using bench = await Workbench.make();
     const { scope } = bench.context();
     const draining = () => bench.source(group, bench.context({ scope, draining: true }));
@@ -122,7 +122,7 @@ describe("two readers of one group", () => {
     expect(await (await draining()).drain()).toEqual(["a"]);
   });
 
-  it("do not write through a link that lies where the identity is prepared", async () => {
+  it("do not follow a symbolic link at the temporary identity path", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("a.log", "a\n");
     await bench.dir.write("victim", "precious");
@@ -132,7 +132,7 @@ describe("two readers of one group", () => {
   });
 });
 
-describe("a group whose file has changed while nobody read", () => {
+describe("a group whose file changed between runs", () => {
   it("reads a truncated file from its start", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("a.log", lines(0, 100));
@@ -163,7 +163,7 @@ describe("a group whose file has changed while nobody read", () => {
     expect(Number(await bench.dir.read("a.log.g.offset"))).toBe(lines(10, 40).length);
   });
 
-  it("says which file is not read when it was renamed twice", async () => {
+  it("reports the skipped file after two rotations", async () => {
     await using bench = await Workbench.make();
     const path = await bench.dir.write("a.log", lines(0, 10));
     await run(bench);
@@ -178,7 +178,7 @@ describe("a group whose file has changed while nobody read", () => {
     expect(warnings.map(({ message }) => message)).toEqual([expect.stringContaining("a.log.1 is NOT read")]);
   });
 
-  it("reads a file that was made anew from its start, also where the system gives it the old number", async () => {
+  it("reads a recreated file from its start, even with a reused inode", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("a.log", lines(0, 10));
     await run(bench);

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { Workbench } from "./support.ts";
 
-describe("a CSV that is read with another separator than it has", () => {
+describe("a CSV with the wrong separator", () => {
   it.each([
     ["a;b\n1;2\n", 'set csv.separator to ";" or "auto"'],
     ["a\tb\n1\t2\n", 'set csv.separator to "tab" or "auto"'],
@@ -20,7 +20,7 @@ describe("a CSV that is read with another separator than it has", () => {
     ["a,b;c\n1,2\n", {}],
     ["a;b\n1;2\n", { separator: ";" }],
     ["a;b\n1;2\n", { separator: "auto" }],
-  ])("and not where it fits: %j with %j", async (text, csv) => {
+  ])("causes no warning if the separator matches: %j with %j", async (text, csv) => {
     await using bench = await Workbench.make();
     await bench.dir.write("in.csv", text);
     const context = bench.context({ draining: true });
@@ -31,12 +31,12 @@ describe("a CSV that is read with another separator than it has", () => {
 });
 
 describe("a file that cannot be read", () => {
-  it("is named once, with what to look at", async () => {
+  it("is named once, with a hint", async () => {
     await using bench = await Workbench.make();
     const error = await bench.source({ path: "nope.txt", format: "raw" }).catch((reason: unknown) => reason);
     const { message, hint } = error as { message: string; hint?: string };
     expect(message).toBe(`${bench.dir.file("nope.txt")} cannot be read: ENOENT: no such file or directory`);
-    expect(hint).toMatch(/is the name right\? a relative path starts at the working directory/);
+    expect(hint).toMatch(/check the path; a relative path starts at the working directory/);
   });
 });
 

@@ -14,7 +14,7 @@ const NEVER = new AbortController().signal;
 /** About 9 MB. */
 const CONTENT = lines(0, 200_000).repeat(4);
 
-/** Takes batches and gives them back, until one lies in the memory of the kernel; `after` many more then. */
+/** Receives and recycles batches until one is in kernel memory, then `after` more. */
 async function readIntoKernel(source: Source, max = 4000, after = 0): Promise<void> {
   for (let inKernel = false, left = after; !inKernel || left-- > 0; ) {
     const delivery = await source.receive(max);
@@ -25,7 +25,7 @@ async function readIntoKernel(source: Source, max = 4000, after = 0): Promise<vo
   }
 }
 
-/** Takes batches and gives them back, to the end. */
+/** Receives and recycles all batches. */
 async function readOn(source: Source): Promise<void> {
   for (;;) {
     const delivery = await source.receive(4000);
@@ -37,7 +37,7 @@ async function readOn(source: Source): Promise<void> {
 
 const turn = () => new Promise((resolve) => setImmediate(resolve));
 
-it.each([0, 1, 2, 3])("a chunk that comes %i turns before the close goes back once", async (turns) => {
+it.each([0, 1, 2, 3])("recycles a chunk once if it arrives %i ticks before the close", async (turns) => {
   const chunks: ((chunk: Chunk | "end") => void)[] = [];
   const recycled: Buffer[] = [];
   const input: ByteInput = {
@@ -63,7 +63,7 @@ it.each([0, 1, 2, 3])("a chunk that comes %i turns before the close goes back on
   expect(recycled.filter((bytes) => bytes === second)).toHaveLength(1);
 });
 
-it("a source that is closed in the middle of its file gives back what it has read ahead", async () => {
+it("recycles prefetched chunks when closed mid-file", async () => {
   const free = freeKernelBuffers();
   await using bench = await Workbench.make();
   await bench.dir.write("in", CONTENT);
@@ -76,7 +76,7 @@ it("a source that is closed in the middle of its file gives back what it has rea
   }
 });
 
-it("a file that grows by more than was read of it at once costs none", async () => {
+it("leaks no buffer when the file grows by more than one chunk", async () => {
   const free = freeKernelBuffers();
   const [some, more] = [lines(0, 62_000), lines(0, 80_000)];
   for (let round = 0; round < 3; round++) {
@@ -97,7 +97,7 @@ it("a file that grows by more than was read of it at once costs none", async () 
   }
 });
 
-it("reads that fail cost none", async () => {
+it("leaks no buffer when reads fail", async () => {
   const free = freeKernelBuffers();
   await using bench = await Workbench.make();
   await bench.dir.write("in", CONTENT);
@@ -111,12 +111,12 @@ it("reads that fail cost none", async () => {
   expect(freeKernelBuffers()).toBe(free);
 });
 
-it("batches that are cut into smaller ones are free when all of them are", async () => {
+it("recycles a split batch when all parts are released", async () => {
   const free = freeKernelBuffers();
   await using bench = await Workbench.make();
   await bench.dir.write("in", CONTENT);
   const source = await bench.source({ path: "in", format: "raw" });
-  // In one size, so that the next batch of it is prepared, which is then asked for in pieces.
+  // A constant size triggers decoding ahead; that batch is then requested in parts.
   await readIntoKernel(source, 4000, 2);
   await turn();
   for (let pieces = 0; pieces < 2; pieces++) {

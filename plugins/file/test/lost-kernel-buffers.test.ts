@@ -6,7 +6,7 @@ import { freeKernelBuffers, texts, Workbench } from "./support.ts";
 
 const RECORDS = 40_000;
 
-it("a route whose batches come back again and again leaves buffers of the kernel for others, and reads on without", async () => {
+it("repeated nacks do not exhaust the kernel buffers or stop the route", async () => {
   const free = freeKernelBuffers();
   await using bench = await Workbench.make();
   const numbers = Array.from({ length: RECORDS }, (_, n) => n);
@@ -14,7 +14,7 @@ it("a route whose batches come back again and again leaves buffers of the kernel
   const context = bench.context({ draining: true });
   const read: number[] = [];
   let nacked = 0;
-  // Each round is another connection of the same run; each ends when a batch came back that lay in the kernel.
+  // Each round is a new connection that ends when a batch in kernel memory is nacked.
   for (let isOver = false; !isOver; ) {
     const source = await bench.source({ path: "in", format: "raw" }, context);
     for (let isBack = false; !isOver && !isBack; ) {

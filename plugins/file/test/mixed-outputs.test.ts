@@ -4,14 +4,14 @@ import { describe, expect, it } from "vitest";
 import type { FileOptions } from "../src/config.ts";
 import { Workbench } from "./support.ts";
 
-describe("an output over a file that holds something else", () => {
+describe("an output to a file with different settings", () => {
   it.each<[string, string | Buffer, Partial<FileOptions>]>([
     ["gzip behind text", "a\nb\n", { compression: "gzip" }],
     ["zstd behind gzip", gzipSync("a\n"), { compression: "zstd" }],
     ["lz4 behind text that looks like nothing", "\x01\x02\x03\x04\x05", { compression: "lz4" }],
     ["envelopes behind gzip", gzipSync("a\n"), { format: "normal" }],
     ["rows behind gzip", gzipSync("a\n"), { format: "csv" }],
-  ])("is refused: %s", async (_, content, options) => {
+  ])("is rejected: %s", async (_, content, options) => {
     await using bench = await Workbench.make();
     await bench.dir.write("out", content);
     const opening = bench.sink({ path: "out", format: "raw", ...options });
@@ -37,7 +37,7 @@ describe("an output over a file that holds something else", () => {
     ["delimiter", { path: "out" }, { path: "out", delimiter: "|" }],
     ["compression", { path: "out" }, { path: "out", compression: "zstd" }],
     ["dialect", { path: "out", format: "csv" }, { path: "out", format: "csv", csv: { separator: ";" } }],
-  ])("that another route writes to in another %s is refused", async (_, one, other) => {
+  ])("that another route writes to in another %s is rejected", async (_, one, other) => {
     await using bench = await Workbench.make();
     const { scope } = bench.context();
     const first = await bench.sink(one, bench.context({ scope, side: "output" }));
@@ -53,7 +53,7 @@ describe("an output over a file that holds something else", () => {
     ["rows", { path: "out", format: "csv" }, "a,b"],
     ["raw records", { path: "out", format: "raw" }, "last"],
     ["envelopes", { path: "out", delimiter: "||" }, "{}|"],
-  ])("says once that %s would be appended to a last record without an end", async (_, config, content) => {
+  ])("warns once before appending %s to an unterminated record", async (_, config, content) => {
     await using bench = await Workbench.make();
     const warnings = async (text: string): Promise<string[]> => {
       await bench.dir.write("out", text);

@@ -37,7 +37,7 @@ describe("a sink of part files", () => {
     expect(await bench.dir.read(`parts/${first}`)).toBe("r0\nr1\nr2\n");
   });
 
-  it("recognises what is written already, however a repetition is cut", async () => {
+  it("skips written positions regardless of batch boundaries", async () => {
     await using bench = await Workbench.make();
     await (await bench.sink(config)).send(at(0), at(1), at(2));
     const again = await bench.sink(config);
@@ -46,7 +46,7 @@ describe("a sink of part files", () => {
     expect(await parts(bench)).toEqual(["0-2.bin", "3-3.bin", "4-4.bin"]);
   });
 
-  it("says once, and counts, that records are recognised", async () => {
+  it("counts skipped records and warns once", async () => {
     await using bench = await Workbench.make();
     await (await bench.sink(config)).send(at(0), at(1), at(2));
     const context = bench.context({ side: "output" });
@@ -55,7 +55,7 @@ describe("a sink of part files", () => {
     await again.send(at(2, "other"), at(0, "other"));
     expect(again.publisher.status!().details).toEqual({ recognised: 3 });
     const warnings = context.log.entries.filter(({ level }) => level === "warn");
-    expect(warnings.map(({ message }) => message)).toEqual([expect.stringContaining("not written again")]);
+    expect(warnings.map(({ message }) => message)).toEqual([expect.stringContaining("are skipped")]);
   });
 
   it("fails the route if a name is too long for the file system", async () => {
@@ -73,7 +73,7 @@ describe("a sink of part files", () => {
     });
   });
 
-  it("leaves a file alone whose name is taken", async () => {
+  it("does not overwrite an existing part", async () => {
     await using bench = await Workbench.make();
     const [one, other] = [await bench.sink(config), await bench.sink(config)];
     await one.send(at(0, "first"));
@@ -141,7 +141,7 @@ describe("a sink of part files", () => {
     expect((await readdir(bench.dir.file("parts"))).filter((name) => name.startsWith("."))).toEqual([".stage-young"]);
   });
 
-  it("refuses an existing file as its directory", async () => {
+  it("rejects an existing file as its directory", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("parts", "");
     await expect(bench.sink(config)).rejects.toMatchObject({
@@ -151,7 +151,7 @@ describe("a sink of part files", () => {
     expect((await stat(bench.dir.file("parts"))).isFile()).toBe(true);
   });
 
-  it("keeps the runs of sources apart whose numbers do not repeat", async () => {
+  it("separates the runs of sources with an epoch", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("in.txt", "a\n");
     const group = {

@@ -37,7 +37,7 @@ describe.skipIf(process.platform === "win32")("a FIFO as a source", () => {
     expect(await source.drain()).toEqual(["a"]);
   });
 
-  it("does not end before what was read of it is settled", async () => {
+  it("does not end until all records are settled", async () => {
     await using bench = await withPipe();
     const source = await bench.source(raw, bench.context());
     const writer = await open(bench.dir.file("pipe"), "w");
@@ -52,7 +52,7 @@ describe.skipIf(process.platform === "win32")("a FIFO as a source", () => {
     await expect(source.receive()).rejects.toMatchObject({ kind: "end" });
   });
 
-  it("gives back what is nacked while it waits for more", async () => {
+  it("redelivers nacked records while waiting", async () => {
     await using bench = await withPipe();
     const source = await bench.source(raw, bench.context());
     const writer = await open(bench.dir.file("pipe"), "w");
@@ -64,7 +64,7 @@ describe.skipIf(process.platform === "win32")("a FIFO as a source", () => {
     await writer.close();
   });
 
-  it("loses nothing by a reconnect: what was not acked comes again, then the rest", async () => {
+  it("redelivers unacked records after a reconnect, then continues", async () => {
     await using bench = await withPipe();
     const context = bench.context();
     const before = await bench.source(raw, context);
@@ -81,7 +81,7 @@ describe.skipIf(process.platform === "win32")("a FIFO as a source", () => {
     await writer.close();
   });
 
-  it("keeps its writer over a reconnect, and lets go of it when the route has ended", async () => {
+  it("stays open across a reconnect and closes when the route ends", async () => {
     await using bench = await withPipe();
     const context = bench.context();
     const before = await bench.source(raw, context);
@@ -103,7 +103,7 @@ describe.skipIf(process.platform === "win32")("a FIFO as a source", () => {
     await writer.close();
   });
 
-  it("is refused where a position in a file is needed", async () => {
+  it("is rejected where a position in a file is needed", async () => {
     await using bench = await withPipe();
     const group = { ...raw, mode: "group_subscribe", group_id: "g" } as const;
     await expect(bench.source(group)).rejects.toMatchObject({ code: "MQB_FILE_NEEDS_REGULAR_FILE", kind: "config" });
@@ -111,7 +111,7 @@ describe.skipIf(process.platform === "win32")("a FIFO as a source", () => {
     await expect(bench.sink({ ...raw, fsync: "batch" })).rejects.toMatchObject({ kind: "config" });
   });
 
-  it("with compressed data that is not declared is refused", async () => {
+  it("with compressed data that is not declared is rejected", async () => {
     await using bench = await withPipe();
     const source = await bench.source(raw);
     const writer = await open(bench.dir.file("pipe"), "w");
@@ -135,7 +135,7 @@ describe.skipIf(process.platform === "win32")("a FIFO as a sink", () => {
     expect(await reading).toBe(`${"x".repeat(300_000)}\nend\n`);
   });
 
-  it("gives up waiting when the start is given up", async () => {
+  it("stops waiting when startup is aborted", async () => {
     await using bench = await withPipe();
     const context = bench.context({ side: "output" });
     const opening = bench.sink(raw, context);

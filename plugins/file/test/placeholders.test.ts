@@ -25,8 +25,8 @@ it.each([
 it.each([
   "$HOME",
   "a$b{c:d}",
-  // What mq-bridge does with a variable that is not set; the configuration's loader warns of it.
+  // As in mq-bridge, an unset variable is left in place; the configuration loader warns about it.
   "${NOT_SET}.jsonl",
-])("other dollar signs in a name are taken: %s", (path) => {
+])("other dollar signs in a name are accepted: %s", (path) => {
   expect(check("output", { path })).toEqual([]);
 });

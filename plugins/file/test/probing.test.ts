@@ -15,7 +15,7 @@ const failed = (findings: readonly ProbeResult[]): string[] =>
   findings.filter((one) => !one.ok).map(({ check, detail }) => `${check}: ${detail}`);
 
 describe("a probe of a source", () => {
-  it("is content with a file that can be read", async () => {
+  it("passes for a readable file", async () => {
     await using bench = await Workbench.make();
     await bench.append("in.jsonl", "{}\n");
     const findings = await probe(bench, "input", { path: "in.jsonl" });
@@ -23,19 +23,19 @@ describe("a probe of a source", () => {
     expect(findings.map((one) => one.check)).toEqual(["exists", "readable", "codec"]);
   });
 
-  it("says that a file is missing, and makes none", async () => {
+  it("reports a missing file without creating it", async () => {
     await using bench = await Workbench.make();
     expect(failed(await probe(bench, "input", { path: "no.jsonl" }))).toEqual(["exists: there is no file no.jsonl"]);
     expect(readdirSync(bench.dir.path)).toEqual([]);
   });
 
-  it("says that a directory is none", async () => {
+  it("reports a directory", async () => {
     await using bench = await Workbench.make();
     await mkdir(bench.dir.file("in"));
     expect(failed(await probe(bench, "input", { path: "in" }))).toEqual(["exists: no files were found for in"]);
   });
 
-  it("finds out that a file is compressed otherwise than the configuration says", async () => {
+  it("detects a compression mismatch", async () => {
     await using bench = await Workbench.make();
     await writeFile(bench.dir.file("in.gz"), gzipSync("a\n"));
     await writeFile(bench.dir.file("in.txt"), "a\n");
@@ -48,13 +48,13 @@ describe("a probe of a source", () => {
     expect(failed(await probe(bench, "input", { path: "in.gz", compression: "gzip" }))).toEqual([]);
   });
 
-  it.runIf(process.getuid?.() !== 0)("says that a file may not be read", async () => {
+  it.runIf(process.getuid?.() !== 0)("reports an unreadable file", async () => {
     await using bench = await Workbench.make();
     await writeFile(bench.dir.file("in.txt"), "a\n", { mode: 0o000 });
     expect(failed(await probe(bench, "input", { path: "in.txt" }))[0]).toMatch(/^readable: .*in.txt is not readable/);
   });
 
-  it("looks whether the position of a group can be kept beside the file", async () => {
+  it("checks that a group's position can be stored", async () => {
     await using bench = await Workbench.make();
     await bench.append("in.jsonl", "{}\n");
     const findings = await probe(bench, "input", { path: "in.jsonl", mode: "group_subscribe", group_id: "g" });
@@ -64,7 +64,7 @@ describe("a probe of a source", () => {
 });
 
 describe("a probe of a sink", () => {
-  it("is content where file and folders would be made, and makes none of them", async () => {
+  it("passes for a missing file and directories without creating them", async () => {
     await using bench = await Workbench.make();
     const findings = await probe(bench, "output", { path: "a/b/out.jsonl" });
     expect(failed(findings)).toEqual([]);
@@ -72,7 +72,7 @@ describe("a probe of a sink", () => {
     expect(readdirSync(bench.dir.path)).toEqual([]);
   });
 
-  it("says that a directory stands in the place of a file, and a file in that of part files", async () => {
+  it("reports a directory instead of a file, and a file instead of a part directory", async () => {
     await using bench = await Workbench.make();
     await mkdir(bench.dir.file("folder"));
     await bench.append("file", "");
@@ -99,7 +99,7 @@ describe("the identity of a file", () => {
     expect(await identity(bench, "output", "soft")).toBe(of);
   });
 
-  it("is that of the path where nothing is yet, and of no other", async () => {
+  it("is the path if the file does not exist", async () => {
     await using bench = await Workbench.make();
     await mkdir(bench.dir.file("real"));
     await symlink(bench.dir.file("real"), bench.dir.file("link"));

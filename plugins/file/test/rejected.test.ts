@@ -8,7 +8,7 @@ it.each([
   ["an option that does not go with the others", { format: "csv", name_by: "source_position" }],
   ["an input without positions", { format: "raw", name_by: "source_position" }],
   ["an unknown option", { formt: "raw" }],
-])("a route that is refused leaves no folder behind: %s", async (_, options) => {
+])("a rejected route creates no directory: %s", async (_, options) => {
   await using dir = await TempDir.make();
   const source = new ScriptedConsumer().push(messageBatch(1)).pushEmpty();
   const registry = createRegistry([plugin, fakePlugin({ source: { consumer: source } })]);

@@ -7,7 +7,7 @@ import { freeKernelBuffers, lines, type Source, texts, Workbench } from "./suppo
 const RECORDS = 200_000;
 const csv = `name\n${lines(0, RECORDS)}`;
 
-/** Reads to the end; each batch is settled, and released if it is to be, when the next but one has been received. */
+/** Reads to the end. Each batch is settled, and optionally released, two batches later. */
 async function readAll(source: Source, isReleased: (batch: number) => boolean) {
   const held: Awaited<ReturnType<Source["receive"]>>[] = [];
   const buffers = new Set<ArrayBufferLike>();
@@ -31,7 +31,7 @@ async function readAll(source: Source, isReleased: (batch: number) => boolean) {
   return { kept, buffers: buffers.size, batches, inKernel };
 }
 
-/** The first record that is not what stands in the file; undefined when there is none. Those that are undefined pass. */
+/** Returns the first record that differs from the file, ignoring undefined entries. */
 function firstWrong(records: readonly (string | undefined)[]): string | undefined {
   if (records.length !== RECORDS) return `${records.length} records`;
   const at = records.findIndex((record, n) => record !== undefined && record !== `line ${n}`);
@@ -42,7 +42,7 @@ describe.each([
   ["raw", lines(0, RECORDS), (text: string) => text],
   ["csv", csv, (text: string) => (JSON.parse(text) as { name: string }).name],
 ] as const)("batches of a file (%s)", (format, content, nameOf) => {
-  it("whose memory is given back hold what the file does, in a few buffers", async () => {
+  it("have the correct contents when a few buffers are recycled", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("in", content);
     const read = await readAll(await bench.source({ path: "in", format }), () => true);
@@ -50,7 +50,7 @@ describe.each([
     expect(read.buffers).toBeLessThan(12);
   });
 
-  it("keep their bytes as long as they are not given back", async () => {
+  it("stay valid until they are released", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("in", content);
     const source = await bench.source({ path: "in", format });
@@ -59,7 +59,7 @@ describe.each([
       const delivery = await source.receive(4000);
       if (delivery.batch.length === 0) break;
       await delivery.commit();
-      // Every third one is released, and looked at no more.
+      // Every third batch is released and no longer checked.
       if (all.length % 3 === 2) delivery.unsafeRecycle!();
       all.push(delivery);
     }
@@ -69,7 +69,7 @@ describe.each([
     expect(firstWrong(seen)).toBe(undefined);
   });
 
-  it("that came back once are not given back: whoever had them first may look at them still", async () => {
+  it("are not recycled after a nack, because they may still be referenced", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("in", content);
     const source = await bench.source({ path: "in", format });
@@ -86,7 +86,7 @@ describe.each([
   });
 });
 
-it("a file of many chunks is read into the memory of the kernel, which has all of it again when the source is closed", async () => {
+it("reads a large file into kernel buffers and returns all of them on close", async () => {
   const free = freeKernelBuffers();
   const bench = await Workbench.make();
   await bench.dir.write("in", lines(0, RECORDS).repeat(4));

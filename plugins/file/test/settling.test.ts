@@ -5,7 +5,7 @@ import { lines, texts, Workbench } from "./support.ts";
 const raw = { path: "in.txt", format: "raw" } as const;
 
 describe("records that are nacked", () => {
-  it("come again from the first nacked one on, before newer ones", async () => {
+  it("are redelivered from the first nacked one, before newer records", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("in.txt", lines(0, 6));
     const source = await bench.source(raw);
@@ -25,7 +25,7 @@ describe("records that are nacked", () => {
     expect(await source.drain()).toEqual(["a"]);
   });
 
-  it("come again with the ids and positions that they had", async () => {
+  it("are redelivered with the same ids and positions", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("in.txt", lines(0, 3));
     const source = await bench.source({ ...raw, source_metadata: true });
@@ -37,8 +37,8 @@ describe("records that are nacked", () => {
   });
 });
 
-describe("a connection of a run that begins after another", () => {
-  it("goes on behind what was acked without a gap", async () => {
+describe("a reconnect", () => {
+  it("resumes after the contiguous acked prefix", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("in.txt", lines(0, 10));
     const context = bench.context({ draining: true });
@@ -62,7 +62,7 @@ describe("a connection of a run that begins after another", () => {
   it.each([
     ["csv", "id,name\n1,a\n2,b\n3,c\n", ['{"id":"2","name":"b"}', '{"id":"3","name":"c"}']],
     ["raw", "1\n2\n3\n", ["2", "3"]],
-  ] as const)("goes on in %s with the numbers and names it had", async (format, text, rest) => {
+  ] as const)("preserves record numbers and column names in %s", async (format, text, rest) => {
     await using bench = await Workbench.make();
     await bench.dir.write("in.txt", text);
     const context = bench.context({ draining: true });

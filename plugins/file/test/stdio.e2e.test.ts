@@ -43,7 +43,7 @@ describe("standard input and output", () => {
     expect(await said).toMatchObject({ outcome: "completed", delivered: 2 });
   });
 
-  it("end cleanly when the reader of the output has seen enough", async () => {
+  it("end cleanly when the output's reader closes", async () => {
     await using bench = await Workbench.make();
     const path = await bench.dir.write("in.txt", lines(0, 400_000));
     const input = { file: { path, format: "raw" } };
@@ -53,7 +53,7 @@ describe("standard input and output", () => {
     expect(await ended).toBe(0);
   });
 
-  it("may be files: input goes on where the shell has stopped, output is written from where it stands", async () => {
+  it("use the current position of redirected files", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("in.txt", lines(0, 3));
     const route = JSON.stringify({ input: stdin, output: stdout });

@@ -17,7 +17,7 @@ import { file } from "../src/index.ts";
 
 const NEVER = new AbortController().signal;
 
-/** A folder with a file, and what opens sources and sinks in it. Everything is closed and removed with it. */
+/** A temporary directory with helpers that open sources and sinks. Disposing it closes and removes everything. */
 export class Workbench implements AsyncDisposable {
   readonly dir: TempDir;
   private readonly opened: { close(): Promise<void> }[] = [];
@@ -68,7 +68,7 @@ export class Source {
     this.context = context;
   }
 
-  /** The next delivery; a fake clock is moved on as long as the source waits. */
+  /** Returns the next delivery, advancing a fake clock while the source waits. */
   receive(max = 100, signal: AbortSignal = NEVER): Promise<Delivery> {
     const receiving = this.consumer.receive(max, signal);
     const clock = this.context.clock as Partial<FakeClock>;

@@ -37,7 +37,7 @@ describe("fsync", () => {
     expect(synced).toHaveBeenCalledTimes(opening + 2);
   });
 
-  it("batch fails what could not be forced to the disk", async () => {
+  it("batch fails the send if the sync fails", async () => {
     await using bench = await Workbench.make();
     const sink = await bench.sink({ path: "out.txt", fsync: "batch" });
     using calls = new FailingCalls();
@@ -61,7 +61,7 @@ describe("fsync", () => {
     expect(context.clock.pending).toBe(0);
   });
 
-  it("periodic tells the next sender of a sync that failed, and syncs when it is flushed", async () => {
+  it("periodic reports a failed sync to the next sender and syncs on flush", async () => {
     await using bench = await Workbench.make();
     const context = bench.context();
     const sink = await bench.sink({ path: "out.txt", fsync: "periodic" }, context);

@@ -8,7 +8,7 @@ import { lines, Workbench } from "./support.ts";
 const raw = { path: "in.txt", format: "raw" } as const;
 
 describe("a source that follows its file", () => {
-  it("delivers what is appended, whole records only", async () => {
+  it("delivers only complete appended records", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("in.txt", "a\nb");
     const source = await bench.source(raw, bench.context());
@@ -33,7 +33,7 @@ describe("a source that follows its file", () => {
     ]);
   });
 
-  it("puts a character together that was split between two writes", async () => {
+  it("reassembles a character split across two writes", async () => {
     await using bench = await Workbench.make();
     const bytes = Buffer.from("ä\n");
     await bench.dir.write("in.txt", bytes.subarray(0, 1));
@@ -43,7 +43,7 @@ describe("a source that follows its file", () => {
     expect(await receiving).toEqual(["ä"]);
   });
 
-  it("stops waiting when it is asked to, and loses nothing by it", async () => {
+  it("loses nothing when a receive is aborted", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("in.txt", "part");
     const source = await bench.source(raw, bench.context());
@@ -56,7 +56,7 @@ describe("a source that follows its file", () => {
     expect(await source.take()).toEqual(["partly"]);
   });
 
-  it("gives back what is nacked while it waits for more", async () => {
+  it("redelivers nacked records while waiting", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("in.txt", "a\n");
     const source = await bench.source(raw, bench.context());
@@ -67,7 +67,7 @@ describe("a source that follows its file", () => {
     expect((await waiting).batch.at(0).text()).toBe("a");
   });
 
-  it("is woken by its closing", async () => {
+  it("ends a pending receive on close", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("in.txt", "");
     const source = await bench.source(raw, bench.context());
@@ -77,7 +77,7 @@ describe("a source that follows its file", () => {
     await source.close();
   });
 
-  it("waits for a file that does not exist yet, and says so once", async () => {
+  it("waits for a missing file and warns once", async () => {
     await using bench = await Workbench.make();
     const context = bench.context();
     const source = await bench.source(raw, context);
@@ -101,7 +101,7 @@ describe("a source that follows its file", () => {
     expect(context.log.entries.filter(({ message }) => message.includes("truncated"))).toHaveLength(1);
   });
 
-  it("notices a truncation although the file is larger than before when it looks", async () => {
+  it("detects a truncation even if the file has grown again", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("in.txt", lines(0, 10));
     const source = await bench.source(raw, bench.context());
@@ -113,7 +113,7 @@ describe("a source that follows its file", () => {
   it.each([
     ["short", ""],
     ["longer than what is known of its head", `${"x".repeat(2000)}\n`],
-  ])("reads a file again that is written anew with the same length, contents %s", async (_, head) => {
+  ])("rereads a file rewritten with the same length, contents %s", async (_, head) => {
     await using bench = await Workbench.make();
     const context = bench.context();
     await bench.dir.write("in.txt", `${head}v 0\n`);
@@ -139,7 +139,7 @@ describe("a source that follows its file", () => {
     expect((await source.take()).at(-1)).toBe("v 1");
   });
 
-  it("loses nothing of a file that is written anew while it is read", async () => {
+  it("loses nothing if the file is rewritten during a read", async () => {
     await using bench = await Workbench.make();
     const content = (word: string): string =>
       Array.from({ length: 40_000 }, (_, n) => `${word} ${n} ${"-".repeat(90)}\n`).join("");
@@ -165,7 +165,7 @@ describe("a source that follows its file", () => {
     expect(await next).toEqual(["b"]);
   });
 
-  it.runIf(process.platform === "linux")("reads every file that has had the name, although nobody asks", async () => {
+  it.runIf(process.platform === "linux")("reads every rotated file, even without a pending receive", async () => {
     await using bench = await Workbench.make();
     const path = await bench.dir.write("in.txt", "0\n");
     const context = bench.context();
@@ -204,7 +204,7 @@ describe("a source that follows its file", () => {
     expect(await source.take()).toEqual(["new"]);
   });
 
-  it("follows a file that was deleted and made anew", async () => {
+  it("follows a deleted and recreated file", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("in.txt", "old\n");
     const source = await bench.source(raw, bench.context());
@@ -214,7 +214,7 @@ describe("a source that follows its file", () => {
     expect(await source.take()).toEqual(["new"]);
   });
 
-  it("numbers records on through truncation and replacement", async () => {
+  it("continues record numbers across truncation and replacement", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("in.txt", "a\nb\n");
     const source = await bench.source({ ...raw, source_metadata: true }, bench.context());
@@ -228,7 +228,7 @@ describe("a source that follows its file", () => {
 });
 
 describe("a subscription", () => {
-  it("delivers only what comes after it, never half a record", async () => {
+  it("delivers only new, complete records", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("in.txt", "old\nbegun");
     const source = await bench.source({ ...raw, mode: "subscribe" }, bench.context());
@@ -236,7 +236,7 @@ describe("a subscription", () => {
     expect(await source.take()).toEqual(["begun before", "new"]);
   });
 
-  it("delivers again what was not acked before the first ack of a run", async () => {
+  it("redelivers unacked records before the first ack of a run", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("in.txt", "old\n");
     const context = bench.context();
@@ -248,7 +248,7 @@ describe("a subscription", () => {
     expect(await after.take()).toEqual(["new"]);
   });
 
-  it("takes a file that appears later as new", async () => {
+  it("reads a file that is created later from its start", async () => {
     await using bench = await Workbench.make();
     const context = bench.context();
     const source = await bench.source({ ...raw, mode: "subscribe" }, context);
@@ -258,7 +258,7 @@ describe("a subscription", () => {
     expect((await receiving).batch.length).toBe(1);
   });
 
-  it("to CSV takes the columns of the header", async () => {
+  it("to CSV uses the existing header", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("in.csv", "id,name\n1,old\n");
     const source = await bench.source({ path: "in.csv", format: "csv", mode: "subscribe" }, bench.context());
@@ -267,7 +267,7 @@ describe("a subscription", () => {
   });
 });
 
-/** Whether this process has the file open that has the name now. */
+/** Whether this process has opened the file that is currently at the path. */
 function isOpen(path: string): boolean {
   return readdirSync("/proc/self/fd").some((fd) => {
     try {

@@ -5,10 +5,10 @@ import { Message } from "@mqb/core/plugin";
 import { expect, it } from "vitest";
 import { Workbench } from "./support.ts";
 
-/** The pid of a process that was there and is gone. */
+/** The pid of an exited process. */
 const gone = spawnSync(process.execPath, ["-e", ""]).pid;
 
-/** Leaves `tail` behind `whole` as a process does that is killed in the middle of a write of `length` bytes. */
+/** Simulates a crash during a write of `length` bytes, leaving `tail` after `whole`. */
 function leave(dir: string, whole: string, tail: string, length: number, pid = gone): string {
   const path = join(dir, "out.jsonl");
   writeFileSync(path, whole + tail);
@@ -23,19 +23,19 @@ const after = async (bench: Workbench): Promise<string> => {
   return await bench.dir.read("out.jsonl");
 };
 
-it("half a record that a killed process left is cut off, its whole records stay", async () => {
+it("truncates a partial record after a crash and retains complete ones", async () => {
   await using bench = await Workbench.make();
   leave(bench.dir.path, "one\n", "two\nthr", 20);
   expect(await after(bench)).toBe("one\ntwo\nnext\n");
 });
 
-it("a record of which nothing but a piece was written is cut off", async () => {
+it("truncates a write without any complete record", async () => {
   await using bench = await Workbench.make();
   leave(bench.dir.path, "one\n", "tw", 20);
   expect(await after(bench)).toBe("one\nnext\n");
 });
 
-it("a last record without its end that nobody was writing stays as it is", async () => {
+it("retains an unterminated record that has no mark", async () => {
   await using bench = await Workbench.make();
   writeFileSync(join(bench.dir.path, "out.jsonl"), "one\ntw");
   expect(await after(bench)).toBe("one\ntwnext\n");
@@ -47,7 +47,7 @@ it("a finished write is left alone, also when more was appended since", async ()
   expect(await after(bench)).toBe("one\ntwo\nthree\nby handnext\n");
 });
 
-it("what a process that lives is writing is left alone", async () => {
+it("does not truncate a live process's write", async () => {
   await using bench = await Workbench.make();
   leave(bench.dir.path, "one\n", "tw", 20, process.ppid);
   expect(await after(bench)).toBe("one\ntwnext\n");
@@ -60,7 +60,7 @@ it("a mark that cannot be read changes nothing", async () => {
   expect(await after(bench)).toBe("one\ntwnext\n");
 });
 
-it("the mark lies beside the file while it is open, and is gone after a clean close", async () => {
+it("the mark exists while the file is open and is removed on close", async () => {
   await using bench = await Workbench.make();
   const mark = join(bench.dir.path, ".out.jsonl.mqb-tail");
   const sink = await bench.sink({ path: "out.jsonl", format: "raw" });
@@ -71,7 +71,7 @@ it("the mark lies beside the file while it is open, and is gone after a clean cl
   expect(existsSync(mark)).toBe(false);
 });
 
-it("a link in the place of the mark is not written through", async () => {
+it("does not follow a symbolic link at the mark's path", async () => {
   await using bench = await Workbench.make();
   writeFileSync(join(bench.dir.path, "victim"), "precious");
   symlinkSync("victim", join(bench.dir.path, ".out.jsonl.mqb-tail"));

@@ -5,13 +5,13 @@ import { Workbench } from "./support.ts";
 
 const group = { path: "a.log", format: "raw", mode: "group_subscribe", group_id: "g" } as const;
 
-describe("a group whose position cannot be kept", () => {
+describe("a group whose position cannot be stored", () => {
   it.each([
     ["EACCES", "."],
     ["EROFS", "."],
     ["EACCES", "a.log.g.offset"],
     ["EPERM", "a.log.g.offset.id"],
-  ])("is refused before anything is read: %s for %s", async (code, name) => {
+  ])("is rejected before anything is read: %s for %s", async (code, name) => {
     await using bench = await Workbench.make();
     await bench.dir.write("a.log", "a\n");
     await bench.dir.write("a.log.g.offset", "00000000000000000000");
@@ -25,14 +25,14 @@ describe("a group whose position cannot be kept", () => {
     });
   });
 
-  it.each(["a.log.g.offset", "a.log.g.offset.id"])("is refused where %s is a directory", async (name) => {
+  it.each(["a.log.g.offset", "a.log.g.offset.id"])("is rejected where %s is a directory", async (name) => {
     await using bench = await Workbench.make();
     await bench.dir.write("a.log", "a\n");
     await mkdir(bench.dir.file(name));
     await expect(bench.source(group)).rejects.toMatchObject({ code: "MQB_FILE_POSITION_UNUSABLE" });
   });
 
-  it("is refused where its name is too long", async () => {
+  it("is rejected where its name is too long", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("a.log", "a\n");
     await expect(bench.source({ ...group, group_id: "g".repeat(250) })).rejects.toMatchObject({
@@ -41,7 +41,7 @@ describe("a group whose position cannot be kept", () => {
     });
   });
 
-  it("leaves nothing behind where it can be kept, until something is acked", async () => {
+  it("creates no file before the first ack", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("a.log", "a\n");
     const source = await bench.source(group);

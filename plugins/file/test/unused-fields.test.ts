@@ -29,7 +29,7 @@ describe("a field of the other side", () => {
     expect(other.filter(({ code }) => code === "MQB_FILE_UNUSED")).toEqual([]);
   });
 
-  it("says nothing when it is written out with the value that it has anyway", () => {
+  it("causes no warning if it has its default value", () => {
     const same = {
       delete: false,
       read_from_tail: false,

@@ -7,7 +7,7 @@ import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
 import plugin from "../src/index.ts";
 
-/** Recorded runs of the original: a configuration, its inputs, and the bytes that it wrote. */
+/** Recorded runs of mq-bridge: a configuration, its inputs, and the bytes that it wrote. */
 const vectors = new URL("./vectors/", import.meta.url);
 
 interface Vector {
@@ -27,7 +27,7 @@ const CSV_SINK_OPTIONS: Readonly<Record<string, string>> = {
 
 const names = (await readdir(vectors)).sort();
 
-describe("recorded runs of the original", () => {
+describe("recorded runs of mq-bridge", () => {
   it.each(names)("%s", async (name) => {
     await using dir = await TempDir.make();
     const source = new URL(`${name}/`, vectors);
@@ -69,12 +69,12 @@ async function decompress(bytes: Buffer): Promise<string> {
   return (await decompressor.pull())!.toString();
 }
 
-/** The original gives fresh ids to what came without. */
+/** mq-bridge gives fresh ids to what came without. */
 function mask(text: string): string {
   return text.replace(/"[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}"/g, '"<UUID7>"');
 }
 
-/** Lines with their metadata in alphabetical order: the original writes it at random. */
+/** Lines with their metadata in alphabetical order: mq-bridge writes it at random. */
 function lines(text: string): string[] {
   return text.split("\n").map((line) =>
     line.replace(/"metadata":(\{[^{}]*\})\}$/, (_, object: string) => {

@@ -5,7 +5,7 @@ import { eventually } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { isAlive } from "../src/process-mark.ts";
 
-it.skipIf(process.platform !== "linux")("a killed process that nobody has waited for counts as gone", async () => {
+it.skipIf(process.platform !== "linux")("a zombie process counts as exited", async () => {
   // The shell becomes a program that does not wait for its children.
   const parent = spawn("sh", ["-c", "sleep 60 & echo $!; exec sleep 60"], { stdio: ["ignore", "pipe", "ignore"] });
   try {

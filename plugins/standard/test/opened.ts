@@ -10,11 +10,11 @@ import {
 } from "@mqb/testkit";
 import standard from "../src/index.ts";
 
-/** The signal of a test that aborts nothing. Many consumers of many tests listen to it. */
+/** A signal that never aborts, shared by many tests. */
 export const NEVER = new AbortController().signal;
 setMaxListeners(0, NEVER);
 
-/** Opens endpoints of one bridge: those opened through the same one meet in the same topics. */
+/** Opens endpoints of one bridge, which share their topics. */
 export class TestBridge {
   private readonly scope = new FakeScope();
 

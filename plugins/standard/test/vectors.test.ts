@@ -6,10 +6,10 @@ import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
 import standard from "../src/index.ts";
 
-/** Recorded runs of the original: a configuration, its input, and what it wrote. */
+/** Recorded runs of mq-bridge: a configuration, its input, and what it wrote. */
 const vectors = new URL("./vectors/", import.meta.url);
 
-/** What is different on purpose; `ours.*` in the folder is what mqb writes. */
+/** What is different on purpose; `ours.*` in the directory is what mqb writes. */
 const DIFFERENT: Readonly<Record<string, string>> = {
   "133-weak-join-branch-fire":
     "the documents let a group that is not whole fire; the original loses it at the end of a drain",
@@ -24,7 +24,7 @@ const { default: file } = (await import(new URL("../../../plugins/file/src/index
 const registry = createRegistry([standard, file]);
 const names = (await readdir(vectors)).sort();
 
-describe("recorded runs of the original", () => {
+describe("recorded runs of mq-bridge", () => {
   it("every difference is one of a run that is here", () => {
     expect(Object.keys(DIFFERENT).filter((name) => !names.includes(name))).toEqual([]);
   });
@@ -55,7 +55,7 @@ describe("recorded runs of the original", () => {
   });
 });
 
-/** Lines, without what is new in each run: fresh ids, times, and the name that the original gives a route. */
+/** Lines, without what is new in each run: fresh ids, times, and the name that mq-bridge gives a route. */
 function comparable(text: string): unknown[] {
   return text
     .split("\n")

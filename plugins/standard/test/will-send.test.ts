@@ -6,7 +6,7 @@ import standard from "../src/index.ts";
 import { fakeExpressions } from "./fake-expressions.ts";
 import { NEVER } from "./opened.ts";
 
-/** What a sink behind the middleware is told and sent of one batch. */
+/** Records the announcements and sends that reach the inner sink. */
 async function toldAndSent(name: string, config: unknown) {
   const told: MessageBatch[] = [];
   const sink = Object.assign(new CollectingPublisher(), {
@@ -38,14 +38,14 @@ it.each([
   ["dlq", { endpoint: { sink: {} } }],
   ["random_panic", { trigger_on_message: 9 }],
   ["filter", "drop"],
-])("what is behind %s, which sends the batch it is given, is told that it comes", async (name, config) => {
+])("%s forwards the announcement of an unchanged batch", async (name, config) => {
   expect(await toldAndSent(name, config)).toEqual({ told: [true], sent: [true] });
 });
 
-it("what is behind pack, which sends another batch, is told nothing of the one it does not get", async () => {
+it("pack does not announce the original batch", async () => {
   expect(await toldAndSent("pack", {})).toEqual({ told: [], sent: [false] });
 });
 
-it("what is behind cookie_jar, which knows only at the send what it makes of a batch, is told nothing", async () => {
+it("cookie_jar announces nothing", async () => {
   expect((await toldAndSent("cookie_jar", {})).told).toEqual([]);
 });

@@ -27,7 +27,7 @@ async function sendThrough(config: TransformConfig, batch: MessageBatch) {
 const marked = (text: string, mark: string) => new Message(text, new Map([["mark", mark]]));
 
 describe("transform on an input", () => {
-  it("drops what it rejects, acks it, counts it as rejected and says so once", async () => {
+  it("drops, acks and counts rejected messages, with one warning", async () => {
     const { source, context, delivery } = await receiveThrough({ schema }, [
       new Message(BAD),
       new Message(GOOD),
@@ -43,12 +43,12 @@ describe("transform on an input", () => {
     ]);
   });
 
-  it("does not take a batch that it has emptied for the end of the source", async () => {
+  it("does not treat an emptied batch as the end of input", async () => {
     const { delivery } = await receiveThrough({ schema }, [new Message(BAD)]);
     expect(delivery).toMatchObject({ batch: { length: 0 } });
   });
 
-  it("hands on what does not fit as it came, with the reason, for pass_through", async () => {
+  it("forwards invalid messages unchanged with the reason for pass_through", async () => {
     const { delivery, context } = await receiveThrough({ schema, on_error: "pass_through" }, [
       marked(BAD, "a"),
       marked(GOOD, "b"),
@@ -63,7 +63,7 @@ describe("transform on an input", () => {
 });
 
 describe("transform on an output", () => {
-  it("fails what it rejects permanently at its position and keeps the sink's outcomes at theirs", async () => {
+  it("fails rejected messages permanently and preserves the indices of other outcomes", async () => {
     const sink = new CollectingPublisher();
     sink.failAt([1], new Error("no"));
     const publisher = await publisherFor({ schema }, sink);
@@ -73,7 +73,7 @@ describe("transform on an output", () => {
     expect(outcomes?.[2]).toMatchObject({ error: { message: "no" } });
   });
 
-  it("does not trouble the sink when nothing is left", async () => {
+  it("does not call the sink for an emptied batch", async () => {
     const { sink, outcomes } = await sendThrough({ schema }, batchOf([new Message(BAD)]));
     expect(outcomes?.map(({ type }) => type)).toEqual(["failed"]);
     expect(sink.sends).toHaveLength(0);
@@ -82,7 +82,7 @@ describe("transform on an output", () => {
   it.each([
     ["messages", batchOf],
     ["a slab", slabOf],
-  ])("keeps ids and metadata of %s, also when it takes some out", async (_, make) => {
+  ])("preserves ids and metadata of %s when some are removed", async (_, make) => {
     const batch = make([marked(GOOD, "a"), marked(BAD, "b"), marked(GOOD, "c")]);
     const { sink } = await sendThrough({ schema }, batch);
     expect(sink.messages.map(({ id }) => id)).toEqual([batch.id(0), batch.id(2)]);
@@ -93,7 +93,7 @@ describe("transform on an output", () => {
     if (batch.writeId) expect(written.toString()).toBe(batch.id(2));
   });
 
-  it("gives lines to a sink of lines: one slab, each payload followed by its line break", async () => {
+  it("produces one newline-terminated slab", async () => {
     const batch = slabOf([GOOD, BAD, '{"n":2,"a":"x"}'].map((text) => new Message(text)));
     const { unsafeSlab: slab } = (await sendThrough({ schema }, batch)).sink.sends[0]!;
     expect(slab!.bytes.toString()).toBe('{"n":1}\n{"n":2,"a":"x"}\n');
@@ -101,7 +101,7 @@ describe("transform on an output", () => {
     expect([...slab!.starts].slice(1)).toEqual([...slab!.ends].slice(0, -1).map((end) => end + 1));
   });
 
-  it("promises no line breaks where the payloads may hold some", async () => {
+  it("declares no terminator if payloads may contain line breaks", async () => {
     const batch = batchOf([new Message('{"n":1,"list":[1,\n2]}')]);
     const { unsafeSlab: slab } = (await sendThrough({ schema }, batch)).sink.sends[0]!;
     expect(slab!.terminator).toBeUndefined();
@@ -120,7 +120,7 @@ describe("transform on an output", () => {
     ]);
   });
 
-  it("takes bytes that are no UTF-8 for no JSON, and only those", async () => {
+  it("rejects only the payloads that are not UTF-8", async () => {
     const broken = Buffer.from([0x7b, 0x22, 0x6e, 0x22, 0x3a, 0x31, 0x2c, 0x22, 0xff, 0x22, 0x3a, 0x31, 0x7d]);
     const { sink, outcomes } = await sendThrough({ schema }, slabOf([new Message(broken), new Message(GOOD)]));
     expect(outcomes?.map(({ type }) => type)).toEqual(["failed", "accepted"]);
@@ -128,7 +128,7 @@ describe("transform on an output", () => {
     expect(texts(sink.messages)).toEqual(['{"n":1}']);
   });
 
-  it("does not look at the payload when it has nothing to do", async () => {
+  it("does not parse the payload without any stage", async () => {
     const batch = batchOf([new Message("no json")]);
     const sink = new CollectingPublisher();
     expect(await publisherFor({}, sink)).toBe(sink);

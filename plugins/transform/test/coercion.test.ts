@@ -3,7 +3,7 @@ import { transformed } from "./transforming.ts";
 
 const refused = (from: string, to: string): string => `$.v [coercion]: cannot coerce ${from} to ${to}`;
 
-/** What is written in the document, and what comes out; asked of the original where it loses nothing. */
+/** Input and expected output; lossless cases were verified against mq-bridge. */
 const TABLE: Readonly<Record<string, readonly (readonly [written: string, result: string])[]>> = {
   integer: [
     ["7", "7"],
@@ -118,7 +118,7 @@ const TABLE: Readonly<Record<string, readonly (readonly [written: string, result
 };
 
 describe("coercion", () => {
-  it.each(Object.entries(TABLE))("to %s takes only what loses nothing", async (type, rows) => {
+  it.each(Object.entries(TABLE))("to %s accepts only lossless conversions", async (type, rows) => {
     const schema = { type: "object", properties: { v: { type } } };
     const results = await transformed(
       { schema },

@@ -10,7 +10,7 @@ const schema = { type: "object", properties: { n: { type: "integer" } }, require
 
 const common = { plugin, middleware: "transform", message, transforms: true };
 
-// A schema, also behind a mapping, makes no message of bytes; an expression is asked about one.
+// Only an expression creates message objects.
 testMiddleware({ describe, it }, { ...common, config: { schema } });
 testMiddleware({ describe, it }, { ...common, config: { mapping: { n: "n", "inner.rest": "rest[0]" }, schema } });
 testMiddleware(
@@ -23,10 +23,10 @@ testMiddleware(
   },
 );
 
-// Nothing to do: it must not be in the way.
+// A no-op must be transparent.
 testMiddleware({ describe, it }, { plugin, middleware: "transform", config: {} });
 
-// On an input what it rejects is taken out; on an output it fails.
+// Rejected messages are dropped on an input and fail on an output.
 const { output: _, ...input } = plugin.middlewares!["transform"]!;
 const removed = (n: number) => new Message(`{"n":"no number ${n}"}`, METADATA);
 testMiddleware(

@@ -26,7 +26,7 @@ describe("20,000 random documents", () => {
     expect(wrong).toEqual([]);
   });
 
-  it("are made to fit a schema as parsed values are", async () => {
+  it("match the reference implementation of schemas", async () => {
     const random = new Random(2);
     const wrong: unknown[] = [];
     let fits = 0;
@@ -48,7 +48,7 @@ describe("20,000 random documents", () => {
     expect(fits).toBeLessThan(9000);
   });
 
-  it("come out of a slab, where most of them need only a look, as they do one by one", async () => {
+  it("have the same results on the slab fast path and individually", async () => {
     const random = new Random(3);
     let kept = 0;
     for (let round = 0; round < 100; round++) {
@@ -78,7 +78,7 @@ function byReference(schema: Schema, document: Json): Json | undefined {
   }
 }
 
-/** With blanks and escapes where JSON allows them. */
+/** With whitespace and escapes where JSON allows them. */
 function written(value: Json, random: Random): string {
   const blank = (): string => random.of(["", "", "", " ", "\t "]);
   const text = (value: string): string => JSON.stringify(value).replaceAll("a", () => random.of(["a", "a", "\\u0061"]));
@@ -179,7 +179,7 @@ const PIECES = [
     .map((text) => `"${text}"`),
 ];
 
-/** Without blanks, mostly with fields that are what a schema might want; a field may come twice. */
+/** Compact documents that mostly match a schema and may have duplicate keys. */
 function tight(random: Random): string {
   const keys = random.below(10) < 2 ? [...KEYS, "a"].reverse() : KEYS;
   const some = keys.filter(() => random.below(10) < 7);

@@ -27,7 +27,7 @@ describe("hostile payloads and schemas", () => {
     expect(({} as { polluted?: unknown }).polluted).toBeUndefined();
   });
 
-  it("nest as deep as they like", async () => {
+  it("can be nested deeply", async () => {
     const deep = (depth: number) => `{"v":"1","d":${"[".repeat(depth)}${"]".repeat(depth)}}`;
     const schema = object({ v: { type: "integer" } });
     const [fine, refused] = await transformed({ schema }, [deep(500), deep(100_000)]);
@@ -35,7 +35,7 @@ describe("hostile payloads and schemas", () => {
     expect(refused).toMatch(/^\$ \[parse\]: .*nests deeper than/);
   });
 
-  it("repeat keys at every level without costing more than a little each", async () => {
+  it("handle duplicate keys at every level in linear time", async () => {
     let schema: Record<string, unknown> = { type: "integer" };
     let text = '"1"';
     for (let level = 0; level < 40; level++) {
@@ -46,7 +46,7 @@ describe("hostile payloads and schemas", () => {
     expect(result).toBe(`${'{"k":'.repeat(40)}1${"}".repeat(40)}`);
   });
 
-  it("hold long runs of blanks and digits", async () => {
+  it("can contain long runs of whitespace and digits", async () => {
     const schema = object({ i: { type: "integer" }, n: { type: "number" } });
     const blanks = " ".repeat(200_000);
     const zeros = "0".repeat(200_000);

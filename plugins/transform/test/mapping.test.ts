@@ -19,7 +19,7 @@ describe("mapping", () => {
     ]);
   });
 
-  it("leaves out what is absent, and objects in which nothing is left", async () => {
+  it("omits missing fields and empty objects", async () => {
     const mapping = { a: "x.y", "b.c": "x.z", "b.d": "x.z", e: "q" };
     expect(await transformed({ mapping }, ['{"q":1}', '{"x":{"z":null}}', "{}", "[1]", "5"])).toEqual([
       '{"e":1}',
@@ -30,7 +30,7 @@ describe("mapping", () => {
     ]);
   });
 
-  it("puts in defaults for what is absent, not for null", async () => {
+  it("applies defaults to missing fields but not to null", async () => {
     const mapping = { a: { path: "x", default: { k: [1, "ä"] }, required: true }, b: { path: "y", default: null } };
     expect(await transformed({ mapping }, ["{}", '{"x":null,"y":1}'])).toEqual([
       '{"a":{"k":[1,"ä"]},"b":null}',
@@ -38,7 +38,7 @@ describe("mapping", () => {
     ]);
   });
 
-  it("refuses a message without a required field, with the path as written", async () => {
+  it("rejects a message without a required field, with the path as written", async () => {
     const mapping = { "a.b": { path: "$.x.y", required: true } };
     expect(await transformed({ mapping }, ['{"x":{}}', '{"x":{"y":null}}', "not json"])).toEqual([
       "$.x.y [missing_required]: required source field is missing (mapped to 'a.b')",
@@ -47,7 +47,7 @@ describe("mapping", () => {
     ]);
   });
 
-  it("takes the last one of repeated keys", async () => {
+  it("uses the last duplicate key", async () => {
     expect(await transformed({ mapping: { a: "x.y" } }, ['{"x":{"y":1},"x":{"y":2,"y":3}}'])).toEqual(['{"a":3}']);
   });
 

@@ -10,7 +10,7 @@ const mapping = { mapping: { k: "$.k" } };
 
 const documents = (): MessageBatch => slabOf([new Message('{"k":1}'), new Message('{"k":2}')]);
 
-/** The memory of each batch that went through, and a sink that settles when the test says so. */
+/** Records each batch's buffer, with a sink that the test settles. */
 class Sink implements Publisher {
   readonly memory: ArrayBufferLike[] = [];
   settle: (error?: Error) => void = () => {};
@@ -37,13 +37,13 @@ async function sentTwice(unsafeBufferReuse: boolean, error?: Error): Promise<boo
   return sink.memory[0] === sink.memory[1];
 }
 
-it("writes over what a sink that keeps nothing has taken, and over nothing else", async () => {
+it("reuses a buffer only if the sink allows it", async () => {
   expect(await sentTwice(true)).toBe(true);
   expect(await sentTwice(false)).toBe(false);
   expect(await sentTwice(true, new Error("it may still be at work"))).toBe(false);
 });
 
-it("writes over no batch that is on its way", async () => {
+it("does not reuse a buffer in flight", async () => {
   const sink = new Sink();
   const publisher = await transform.output!(
     sink,
@@ -59,7 +59,7 @@ it("writes over no batch that is on its way", async () => {
   await Promise.all([first, second]);
 });
 
-it("of an input writes over what the route has released, and hands that on", async () => {
+it("on an input, reuses released buffers and forwards the release", async () => {
   const source = new ScriptedConsumer();
   let released = 0;
   const receive = source.receive.bind(source);

@@ -2,10 +2,10 @@ import { expect, it } from "vitest";
 import { Output } from "../src/output.ts";
 
 const source = Buffer.from(Array.from({ length: 600 }, (_, i) => 1 + (i % 255)));
-/** Behind and before it lies something else. */
+/** Surrounded by unrelated bytes. */
 const inside = source.subarray(3, 597);
 
-it("copies ranges of every length, from every place of a buffer", () => {
+it("copies ranges of every length and offset", () => {
   const out = new Output(0);
   const expected: Buffer[] = [];
   for (let size = 0; size <= 300; size++) {
@@ -20,7 +20,7 @@ it("copies ranges of every length, from every place of a buffer", () => {
   expect(out.bytes.subarray(0, out.length).equals(Buffer.concat(expected))).toBe(true);
 });
 
-it("copies what is shorter than a word, and changes the buffer that it copies from", () => {
+it("copies less than a word and switches between source buffers", () => {
   const out = new Output(0);
   for (const text of ["", "a", "ab", "abc", "abcd"]) out.copy(Buffer.from(text), 0, text.length);
   out.length = 3;

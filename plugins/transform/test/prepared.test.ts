@@ -6,7 +6,7 @@ import { never, publisherFor } from "./transforming.ts";
 
 const documents = (...payloads: string[]) => batchOf(payloads.map((payload) => new Message(payload)));
 
-it("sends of each prepared batch what was made of it, in whatever order they were prepared", async () => {
+it("sends the result of each prepared batch, in any order", async () => {
   const sink = new CollectingPublisher();
   const publisher = await publisherFor({ mapping: { k: "$.a" } }, sink);
   const [first, second] = [documents('{"a":1}', "broken"), documents('{"a":2}')];
@@ -19,7 +19,7 @@ it("sends of each prepared batch what was made of it, in whatever order they wer
   expect(sink.messages.map((message) => message.text())).toEqual(['{"k":1}', '{"k":2}']);
 });
 
-it("transforms a prepared batch anew when it is sent once more", async () => {
+it("transforms a prepared batch again on a retry", async () => {
   const sink = new CollectingPublisher();
   const publisher = await publisherFor({ mapping: { k: "$.a" } }, sink);
   const batch = documents('{"a":1}');
@@ -30,7 +30,7 @@ it("transforms a prepared batch anew when it is sent once more", async () => {
   expect(sink.messages.map((message) => message.text())).toEqual(['{"k":1}', '{"k":1}']);
 });
 
-it("tells what is behind it of the batch that it will send, and of none where nothing is left", async () => {
+it("announces the transformed batch to the inner publisher, unless it is empty", async () => {
   const told: MessageBatch[] = [];
   const sink = Object.assign(new CollectingPublisher(), {
     unsafePrepareSend: (batch: MessageBatch) => void told.push(batch),

@@ -21,7 +21,7 @@ async function failureOf(transform: unknown, baseDir: string): Promise<unknown> 
 }
 
 describe("schema_file", () => {
-  it("is read relative to the base folder, once for the life of the route", async () => {
+  it("is read once per run, relative to the base directory", async () => {
     await using dir = await TempDir.make();
     await writeFile(dir.file("s.json"), '{"type":"object","properties":{"n":{"type":"integer","default":1.50}}}');
     await expect(failureOf({ schema_file: "s.json" }, dir.path)).resolves.toMatchObject({
@@ -39,14 +39,14 @@ describe("schema_file", () => {
     expect(texts(sink.messages)).toEqual(['{"n":1.50}', '{"n":1.50}']);
   });
 
-  it("that does not exist keeps the route from starting, with the reason of the system", async () => {
+  it("fails startup with the system error if it is missing", async () => {
     await using dir = await TempDir.make();
     const error = await failureOf({ schema_file: "nowhere.json" }, dir.path);
     expect(error).toMatchObject({ code: "MQB_TRANSFORM_SCHEMA_FILE", kind: "config" });
     expect(error).toMatchObject({ message: expect.stringContaining("nowhere.json"), cause: { code: "ENOENT" } });
   });
 
-  it("that is not JSON keeps the route from starting, with the place of the fault", async () => {
+  it("fails startup with the offset if it is not JSON", async () => {
     await using dir = await TempDir.make();
     await writeFile(dir.file("notes.txt"), "some text");
     const error = await failureOf({ schema_file: "notes.txt" }, dir.path);

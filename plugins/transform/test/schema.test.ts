@@ -4,12 +4,12 @@ import { transformed } from "./transforming.ts";
 const object = (properties: Record<string, unknown>, more: object = {}) => ({ type: "object", properties, ...more });
 
 describe("schema", () => {
-  it("leaves every byte of what it does not name", async () => {
+  it("leaves unlisted fields unchanged", async () => {
     const text = '{"id":1,"x":1e400,"long":123456789012345678901,"t":"\\u00fc\\/","o":{ "a" : [ 1 ,2.0 ] },"o":1}';
     expect(await transformed({ schema: object({ id: { type: "integer" } }) }, [text])).toEqual([text]);
   });
 
-  it("drops the blanks between what it names", async () => {
+  it("removes whitespace between listed fields", async () => {
     const schema = object({ v: object({ k: { type: "integer" } }), l: { type: "array", items: { type: "integer" } } });
     expect(
       await transformed({ schema }, [
@@ -18,7 +18,7 @@ describe("schema", () => {
     ).toEqual(['{"v":{"k":1,"z":[1 , 2]},"w":{ "q" : 1 },"l":[1,2],"e":[ ]}']);
   });
 
-  it("takes the last one of repeated fields, at the place of the first", async () => {
+  it("uses the last value and first position of a duplicate field", async () => {
     const schema = object({ v: object({ k: { type: "integer" } }), id: { type: "integer" } }, { required: ["id"] });
     expect(
       await transformed({ schema }, ['{"id":"x","b":1,"\\u0069d":"2"}', '{"id":1,"v":{"k":"x","k":"3","k":4,"q":5}}']),
@@ -33,7 +33,7 @@ describe("schema", () => {
     ]);
   });
 
-  it("adds defaults at the end, sorted, made to fit", async () => {
+  it("appends coerced defaults in sorted order", async () => {
     const schema = object({
       z: { type: "string", default: 5 },
       a: object({ k: { type: "integer" }, l: { default: 7 } }, { default: { k: "1" } }),
@@ -54,7 +54,7 @@ describe("schema", () => {
     ]);
   });
 
-  it("says that a field is missing before it says that another is wrong", async () => {
+  it("reports a missing field before an invalid one", async () => {
     const schema = object({ v: { type: "integer" }, o: object({}, { required: ["k"] }) }, { required: ["w"] });
     const missing = "[missing_required]: required field is missing and no default is defined";
     expect(await transformed({ schema }, ['{"v":"x"}', '{"o":{},"w":1}', '{"o":{}}', '{"v":"x","w":1}'])).toEqual([
@@ -65,7 +65,7 @@ describe("schema", () => {
     ]);
   });
 
-  it("names fields so that they can be told from paths", async () => {
+  it("quotes field names that resemble paths", async () => {
     const names = { "a-b": ".a-b", ü: ".ü", "a b": ".a b", 0: ".0", "price.usd": "['price.usd']", "a[0": "['a[0']" };
     const odd = { "": "['']", "a]": "['a]']", "it's": "['it\\'s']" };
     for (const [key, shown] of Object.entries({ ...names, ...odd })) {
@@ -93,7 +93,7 @@ describe("schema", () => {
     ]);
   });
 
-  it("reads empty strings as null only where it looks, with coerce_empty_as_null", async () => {
+  it("applies coerce_empty_as_null only to listed fields", async () => {
     const schema = object({
       note: { type: "string", nullable: true },
       tier: { type: "string", default: "standard" },
@@ -115,7 +115,7 @@ describe("schema", () => {
     ]);
   });
 
-  it("looks at any root", async () => {
+  it("supports any root type", async () => {
     expect(
       await transformed({ schema: { items: { type: "integer" } } }, ['[ "5", 6 ]', '{"a":1}', "null", " 7 "]),
     ).toEqual(["[5,6]", '{"a":1}', "null", "7"]);
@@ -125,7 +125,7 @@ describe("schema", () => {
     ]);
   });
 
-  it("says that a payload is no JSON, wherever it stops being that", async () => {
+  it("reports invalid JSON at any position", async () => {
     const schema = object({ v: { type: "integer" } }, { required: ["w"] });
     const broken = [
       '{"v":"x", oops',
@@ -149,7 +149,7 @@ describe("schema", () => {
 describe("embedded JSON", () => {
   const json = { type: "string", contentMediaType: "application/json" };
 
-  it("takes the place of the string, made to fit contentSchema", async () => {
+  it("replaces the string and applies contentSchema", async () => {
     const schema = object({ doc: { ...json, contentSchema: object({ n: { type: "integer" } }, { required: ["n"] }) } });
     expect(
       await transformed({ schema }, [
@@ -178,7 +178,7 @@ describe("embedded JSON", () => {
     }
   });
 
-  it("breaks no line, however it is written inside", async () => {
+  it("contains no line breaks in the output", async () => {
     const text = JSON.stringify({ v: '{\n "a" : [1.0,\r\n 2],\n "b":"\\n"}' });
     const [result] = await transformed({ schema: object({ v: json }) }, [text]);
     expect(result).toBe('{"v":{"a":[1.0,2],"b":"\\n"}}');

@@ -16,8 +16,8 @@ function faultIn(schema: Record<string, unknown>): string {
   return finding!.message;
 }
 
-describe("transform before the start", () => {
-  it("accepts nothing at all, keys with dots, and the honoured keywords", () => {
+describe("transform validation", () => {
+  it("accepts an empty configuration, dotted keys and supported keywords", () => {
     expect(check({})).toEqual([]);
     expect(check({ mapping: { "a.b": "$.x", a: { path: "y" } }, expression: "{ a: b }" })).toEqual([]);
     const inner = { type: "object", properties: { k: { type: ["string", "null"], nullable: true, enum: ["a"] } } };
@@ -25,7 +25,7 @@ describe("transform before the start", () => {
     expect(check({ schema: { ...schema, description: "d", examples: [1], $schema: "s", format: "f" } })).toEqual([]);
   });
 
-  it("finds all faults at once, each at its place", () => {
+  it("reports all errors with their paths", () => {
     const findings = check({
       mapping: { "a..b": "$.x", c: "$.items[", d: { path: "" } },
       expression: "{ a: ",
@@ -42,18 +42,18 @@ describe("transform before the start", () => {
     ]);
   });
 
-  it("says what is wrong in a schema, and where", () => {
+  it("reports the cause and location of a schema error", () => {
     expect(faultIn({ properties: { a: { items: { type: "strng" } } } })).toMatch(
       /type is "strng"; there are: .*\$\.a\[\]/,
     );
-    expect(faultIn({ type: ["string", "integer"] })).toContain("more than one beside null: string, integer");
-    expect(faultIn({ type: 5 })).toContain("type must be a text");
+    expect(faultIn({ type: ["string", "integer"] })).toContain("more than one non-null type: string, integer");
+    expect(faultIn({ type: 5 })).toContain("type must be a string");
     expect(faultIn({ properties: [] })).toContain("properties must be an object");
     expect(faultIn({ properties: { "a.b": true } })).toContain("a schema must be an object (at $['a.b'])");
     expect(faultIn({ items: [{}] })).toContain("a schema must be an object");
-    expect(faultIn({ required: "a" })).toContain("required must be a list of texts");
+    expect(faultIn({ required: "a" })).toContain("required must be a list of strings");
     expect(faultIn({ enum: 5 })).toContain("enum must be a list");
-    expect(faultIn({ contentMediaType: 5 })).toContain("contentMediaType must be a text");
+    expect(faultIn({ contentMediaType: 5 })).toContain("contentMediaType must be a string");
     expect(faultIn({ properties: { a: { type: "integer", default: "x" } } })).toContain(
       "at $.a, cannot coerce string to integer",
     );
@@ -76,7 +76,7 @@ describe("transform before the start", () => {
     ]);
   });
 
-  it("takes a schema with a default that does not fit when defaults are off", () => {
+  it("accepts an invalid default if defaults are disabled", () => {
     expect(check({ schema: { type: "integer", default: "x" }, apply_defaults: false })).toEqual([]);
   });
 

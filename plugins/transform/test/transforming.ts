@@ -10,7 +10,7 @@ export async function publisherFor(config: TransformConfig, sink: Publisher): Pr
   return plugin.middlewares!["transform"]!.output!(sink, config, fakeContext({ plugins: [expression] }));
 }
 
-/** What becomes of each payload: the new one, or the text of its failure without its beginning. */
+/** Returns each transformed payload, or its error without the common prefix. */
 export async function transformed(config: TransformConfig, payloads: readonly string[]): Promise<string[]> {
   const messages = payloads.map((payload) => new Message(payload));
   return settled(config, batchOf(messages));

@@ -8,10 +8,10 @@ import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
 import plugin from "../src/index.ts";
 
-/** Recorded runs of the original: a configuration, its input, and what it wrote as output and as dead letters. */
+/** Recorded runs of mq-bridge: a configuration, its input, and what it wrote as output and as dead letters. */
 const vectors = new URL("./vectors/", import.meta.url);
 
-/** What is different on purpose; `ours.*` in the folder is what mqb writes. */
+/** What is different on purpose; `ours.*` in the directory is what mqb writes. */
 const DIFFERENT: Readonly<Record<string, string>> = {
   "065-num-transform-to-string": "a number becomes a text without loss: what a double cannot hold keeps its digits",
   "067-num-expression-identity": "numbers that an expression only passes on keep their digits, at any size",
@@ -22,7 +22,7 @@ const DIFFERENT: Readonly<Record<string, string>> = {
 const names = (await readdir(vectors)).sort();
 const registry = createRegistry([standard, file, expression, plugin]);
 
-describe("recorded runs of the original", () => {
+describe("recorded runs of mq-bridge", () => {
   it.each(names)("%s", async (name) => {
     await using dir = await TempDir.make();
     const source = new URL(`${name}/`, vectors);
@@ -43,7 +43,7 @@ describe("recorded runs of the original", () => {
   });
 });
 
-/** Lines; of those with metadata what counts, without what is new in each run. */
+/** Normalizes lines by removing metadata that differs between runs. */
 function comparable(text: string): unknown[] {
   return text.split("\n").map((line) => (line.startsWith('{"message_id":') ? letter(line) : line));
 }
@@ -65,7 +65,7 @@ interface Letter {
   readonly metadata?: Readonly<Record<string, string>>;
 }
 
-/** Parsers and evaluators say it in their own words. */
+/** Parser and evaluator messages differ between implementations. */
 function withoutWording(text: string): string {
   return text.replace(/(payload is not valid JSON|does not parse|\[expression\]): .*$/, "$1");
 }

@@ -2,7 +2,7 @@ import { slabBatch } from "@mqb/core/unstable";
 import { compileBatchFields, compileFields, FieldKind, type JsonPath, plainNumber } from "@mqb/json";
 import { document, keyPath, type Random, randomOf } from "./documents.ts";
 
-/** Random documents in random slabs: what is found in the batch at once is what the walk over each one finds. */
+/** Compares batch lookup with per-document lookup on random slabs. */
 export function fuzzBatches(
   rounds: number,
   seed: number,
@@ -74,7 +74,7 @@ function compare(
   }
 }
 
-/** Payloads with random gaps, behind bytes that belong to nothing. */
+/** Payloads with a random prefix and gaps. */
 function slabOf(texts: readonly string[], random: Random) {
   const parts: Buffer[] = [];
   const starts = new Uint32Array(texts.length);
@@ -92,7 +92,7 @@ function slabOf(texts: readonly string[], random: Random) {
   return { bytes: Buffer.concat(parts), starts, ends };
 }
 
-/** An object as programs write it, at times with a blank, a key that comes twice or one byte that is wrong. */
+/** A typical object, sometimes with whitespace, a duplicate key or a corrupt byte. */
 function flat(random: Random): string {
   const names = ["a", "b", "ab", "ü", "a key of more than sixteen bytes", "a key of more than sixteen byteS", "0"];
   const values = [
@@ -123,12 +123,12 @@ function flat(random: Random): string {
   return text.slice(0, at) + ['"', "}", ",", "\\", " ", "\u0001", "x", "-"][random(8)]! + text.slice(at + random(2));
 }
 
-/** A string of any length around those that one look takes in, perhaps with an escape near its end. */
+/** A string with a length near the scan width, sometimes with an escape near its end. */
 function long(random: Random): string {
   return `"${"z".repeat(random(140))}${["", "", "\\n", '\\"', "\\u0041"][random(5)]}${"z".repeat(random(9))}"`;
 }
 
-/** Blanks around the document, or between the members of the object that it is when paths lead into it. */
+/** Whether there is whitespace around the document or between the members on the paths. */
 function isLoose(text: string, paths: readonly JsonPath[]): boolean {
   const bare = text.replace(/"(?:[^"\\]|\\.)*"/gs, '""');
   let depth = 0;

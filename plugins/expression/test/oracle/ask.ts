@@ -11,7 +11,7 @@ export interface Question {
 /** `crash`: the engine ended the process. */
 export type Answer = { readonly value: unknown } | { readonly error: string } | { readonly crash: true };
 
-/** Asks the engine of the original. After a crash it is started again with the next question. */
+/** Queries the ZEN engine, restarting it after a crash. */
 export async function askEngine(questions: readonly Question[]): Promise<Answer[]> {
   const answers: Answer[] = [];
   while (answers.length < questions.length) {

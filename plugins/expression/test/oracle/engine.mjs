@@ -1,4 +1,4 @@
-// Evaluates expressions with the engine of the original, one JSON line in, one out: { value } or { error }. It aborts the
+// Evaluates expressions with the ZEN engine, one JSON line in, one out: { value } or { error }. It aborts the
 // process for some inputs, so it runs in one of its own.
 import { createInterface } from "node:readline";
 import { evaluateExpressionSync, evaluateUnaryExpressionSync } from "@gorules/zen-engine";

@@ -1,4 +1,4 @@
-/** Expressions that show each rule of the language at least once; the engine of the original says what they give. */
+/** Expressions that show each rule of the language at least once; the ZEN engine says what they give. */
 export const TABLE: readonly string[] = [
   "a+1",
   "s+t",

@@ -14,7 +14,7 @@ function setUp(durable: boolean, source: Consumer = new ScriptedConsumer()) {
   };
 }
 
-/** A source whose read brings a message at the moment at which it is ended. */
+/** A source that returns a message just as its read is aborted. */
 const late: Consumer = {
   receive: (_, signal) =>
     new Promise<Delivery>((resolve) => {
@@ -36,7 +36,7 @@ async function wait({ clock, ahead }: ReturnType<typeof setUp>, end: End): Promi
   return within(waiting, "it waits no longer");
 }
 
-it.each(ENDS)("keeps a read open for the next call when %s, where nothing is lost by that", async (end) => {
+it.each(ENDS)("keeps a read pending when %s, if the source redelivers", async (end) => {
   const set = setUp(true);
   expect(await wait(set, end)).toBeUndefined();
   expect(set.source.lastSignal!.aborted).toBe(false);
@@ -45,12 +45,12 @@ it.each(ENDS)("keeps a read open for the next call when %s, where nothing is los
   expect([set.source.asked, set.source.violations]).toEqual([[5], []]);
 });
 
-it.each(ENDS)("ends a read when %s, where what it brings would be lost, and gives what came of it", async (end) => {
+it.each(ENDS)("aborts a read and returns its result when %s, if the source does not redeliver", async (end) => {
   const delivery = await wait(setUp(false, late), end);
   expect(texts(delivery!.batch)).toEqual(["message 0"]);
 });
 
-it("a read that was ended before its time is not the end of the source", async () => {
+it("does not treat an aborted read as the end of input", async () => {
   const set = setUp(false);
   const delivery = await wait(set, "its time is over");
   expect([delivery!.batch.length, set.source.lastSignal!.aborted]).toEqual([0, true]);
@@ -62,7 +62,7 @@ it("tells apart what it gives when the signal aborts: that is how a drain ends",
   expect((await wait(setUp(false), "the signal aborts"))!.batch.length).toBe(0);
 });
 
-it.each([true, false])("an error that is kept for the next call stays (reads are kept: %s)", async (acknowledges) => {
+it.each([true, false])("preserves a deferred error (pending reads: %s)", async (acknowledges) => {
   const { ahead } = setUp(acknowledges);
   ahead.failNext(cut);
   expect(await ahead.within(10, 5, AbortSignal.abort())).toBeUndefined();

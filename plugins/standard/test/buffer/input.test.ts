@@ -15,7 +15,7 @@ async function setUp(config: object = {}, draining = false, below: Partial<Input
 
 const came = (received: Promise<Delivery>) => within(received, "the batch comes");
 
-it("makes one batch of what comes until it is enough, and asks for no more than is missing", async () => {
+it("fills a batch, requesting only the missing count", async () => {
   const { clock, source, consumer } = await setUp();
   source
     .push(messageBatch(4))
@@ -27,7 +27,7 @@ it("makes one batch of what comes until it is enough, and asks for no more than 
   expect(clock.pending).toBe(0);
 });
 
-it("waits for more no longer than its delay; what comes then is in the next batch", async () => {
+it("flushes after the delay and puts later messages in the next batch", async () => {
   const { clock, source, consumer } = await setUp();
   source.push(messageBatch(1));
   const first = consumer.receive(512, NEVER);
@@ -62,7 +62,7 @@ it("commits what it has joined one after another, each with its own dispositions
   expect(source.violations).toEqual([]);
 });
 
-it("asks a source again that has nothing for now", async () => {
+it("polls an idle source again", async () => {
   const { clock, source, consumer } = await setUp();
   source
     .push(messageBatch(1))
@@ -76,7 +76,7 @@ it("asks a source again that has nothing for now", async () => {
   expect(source.commits.length).toBe(3);
 });
 
-it("in a drain, what has come goes on at once at the end of the source", async () => {
+it("flushes immediately at the end of a drain", async () => {
   const { clock, source, consumer } = await setUp({ max_delay_ms: 60_000 }, true);
   source.push(messageBatch(2)).pushEnd().pushEnd();
   expect((await came(consumer.receive(512, NEVER))).batch.length).toBe(2);
@@ -84,14 +84,14 @@ it("in a drain, what has come goes on at once at the end of the source", async (
   expect(clock.pending).toBe(0);
 });
 
-it("an error while it gathers comes behind what was there", async () => {
+it("delivers collected messages before an error", async () => {
   const { source, consumer } = await setUp();
   source.push(messageBatch(2)).pushError(cut);
   expect((await came(consumer.receive(512, NEVER))).batch.length).toBe(2);
   await expect(consumer.receive(512, NEVER)).rejects.toBe(cut);
 });
 
-it("an abort ends the gathering, and gives what has come", async () => {
+it("returns the collected messages on abort", async () => {
   const { clock, source, consumer } = await setUp();
   source.push(messageBatch(2));
   const stop = new AbortController();
@@ -102,7 +102,7 @@ it("an abort ends the gathering, and gives what has come", async () => {
   expect(clock.pending).toBe(0);
 });
 
-it("leaves no read open at a source that takes nothing back", async () => {
+it("leaves no read pending if the source does not redeliver", async () => {
   const { clock, source, consumer } = await setUp({}, false, { redelivery: "none" });
   source.push(messageBatch(2));
   const received = consumer.receive(512, NEVER);
@@ -116,7 +116,7 @@ it("leaves no read open at a source that takes nothing back", async () => {
   expect((await came(next)).batch.length).toBe(1);
 });
 
-it("with a delay of 0, passes on what comes", async () => {
+it("does not wait with a delay of 0", async () => {
   const { clock, source, consumer } = await setUp({ max_delay_ms: 0 });
   source.push(messageBatch(1)).push(messageBatch(1));
   expect((await came(consumer.receive(512, NEVER))).batch.length).toBe(1);

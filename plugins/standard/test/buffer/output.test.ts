@@ -16,7 +16,7 @@ function setUp(settings: Partial<BufferSettings> = {}) {
 
 const sizes = (sink: CollectingPublisher) => sink.sends.map((batch) => batch.length);
 
-it("sends what waits as one batch as soon as it is enough, in the order in which it came", async () => {
+it("sends a full batch immediately, in arrival order", async () => {
   const { sink, clock, send } = setUp();
   const sends = [send(0), send(1), send(2)];
   expect(sizes(sink)).toEqual([]);
@@ -38,7 +38,7 @@ it("waits no longer than its delay, counted from the oldest send", async () => {
   expect(sizes(sink)).toEqual([2]);
 });
 
-it("with a delay of 0, sends at once, and what comes meanwhile as the next batch", async () => {
+it("with a delay of 0, batches only the sends that arrive while one is in flight", async () => {
   const { sink, clock, send } = setUp({ max_messages: 10, max_delay_ms: 0 });
   sink.stall();
   const first = send(0);
@@ -51,7 +51,7 @@ it("with a delay of 0, sends at once, and what comes meanwhile as the next batch
   expect([sizes(sink), sink.maxInFlight, clock.armed]).toEqual([[1, 3], 1, 0]);
 });
 
-it("has one batch under way at a time, and cuts no batch", async () => {
+it("has one batch in flight at a time, and cuts no batch", async () => {
   const { sink, send } = setUp();
   sink.stall();
   const sends = [send(0, 10), send(10, 3), send(13, 2), send(15, 9)];
@@ -84,7 +84,7 @@ it("a batch that fails as a whole fails each of its callers once, and the next o
   ]);
 });
 
-it("sends what waits when it is flushed, then flushes the sink", async () => {
+it("sends waiting calls on flush, then flushes the sink", async () => {
   const { sink, clock, publisher, send } = setUp({ max_messages: 3, max_delay_ms: 180_000 });
   sink.stall();
   const sends = [send(0, 3), send(3), send(4)];
@@ -95,7 +95,7 @@ it("sends what waits when it is flushed, then flushes the sink", async () => {
   expect([sizes(sink), sink.flushes, clock.pending]).toEqual([[3, 2], 1, 0]);
 });
 
-it("a send that is given up while it waits is not sent", async () => {
+it("does not send a call that is aborted while waiting", async () => {
   const { sink, clock, send } = setUp();
   const stop = new AbortController();
   const given = expect(send(0, 1, stop.signal)).rejects.toBe(busy);
@@ -108,7 +108,7 @@ it("a send that is given up while it waits is not sent", async () => {
   await expect(send(2, 1, AbortSignal.abort(busy))).rejects.toBe(busy);
 });
 
-it("a send that is given up while its batch is under way does not end that of the others", async () => {
+it("aborting one call does not abort the batch in flight", async () => {
   const { sink, send } = setUp({ max_messages: 2 });
   sink.stall();
   const stop = new AbortController();
@@ -121,7 +121,7 @@ it("a send that is given up while its batch is under way does not end that of th
   expect(await within(other, "the other is sent")).toBeUndefined();
 });
 
-it("when all callers of a batch give up, the sink is told, and says what it took", async () => {
+it("aborts the sink when all callers abort, and returns its outcomes", async () => {
   const { sink, send } = setUp({ max_messages: 2 });
   sink.stall();
   const stop = new AbortController();
@@ -134,7 +134,7 @@ it("when all callers of a batch give up, the sink is told, and says what it took
   ]);
 });
 
-it("a close fails what waits, and what comes later", async () => {
+it("close fails waiting and later calls", async () => {
   const { sink, clock, publisher, send } = setUp();
   const closed = { code: "MQB_STANDARD_BUFFER_CLOSED", kind: "retryable" };
   const waiting = expect(send(0)).rejects.toMatchObject(closed);

@@ -14,11 +14,11 @@ const keepers = Object.entries(standard.middlewares!).filter(
   ([, { unsafeBufferReuse, input }]) => unsafeBufferReuse && input,
 );
 
-it("is known here which middlewares of an input keep nothing", () => {
+it("lists the input middlewares that retain no buffers", () => {
   expect(keepers.map(([name]) => name).sort()).toEqual(Object.keys(CONFIGURATIONS));
 });
 
-it.each(keepers)("%s hands the memory of a batch back to the source", async (name, middleware) => {
+it.each(keepers)("%s recycles the source's batch", async (name, middleware) => {
   const source = new ScriptedConsumer().push(lineBatch(3));
   let released = 0;
   const receive = source.receive.bind(source);
@@ -32,7 +32,7 @@ it.each(keepers)("%s hands the memory of a batch back to the source", async (nam
   expect(released).toBe(1);
 });
 
-it("a filter hands back what it has emptied, and each part of what it has filled again", async () => {
+it("a filter recycles emptied batches and all parts of refilled ones", async () => {
   for (const left of [0, 2]) {
     const source = new ScriptedConsumer();
     const batch = lineBatch(4);

@@ -6,7 +6,7 @@ import { FrameStream } from "../../src/memory/ipc/frame-stream.ts";
 
 const TRY_AGAIN_MS = 5;
 
-/** A publisher of another program: keeps what it is given, and sends it as soon as a consumer listens. */
+/** An external publisher that queues messages until a consumer listens. */
 export class Feeder {
   private readonly path: string;
   private readonly frames: Buffer[] = [];
@@ -63,10 +63,7 @@ export class Feeder {
   }
 }
 
-/**
- * Another program between both ends of the tested endpoint: it listens where the output connects, keeps what it gets, and
- * passes it on where the input listens.
- */
+/** A relay that listens for the tested output, stores its messages, and forwards them to the tested input. */
 export class Relay {
   readonly feeder: Feeder;
   private readonly server: Server;

@@ -16,7 +16,7 @@ for (const enable_nack of [true, false]) {
         config: { input: { url, enable_nack }, output: { url } },
         fixture: {
           environmentFaults: [{ name: "the consumer is down", inject: ({ relay }) => relay.interrupt() }],
-          // A socket keeps nothing while nobody listens; the relay does.
+          // The relay stores messages while no consumer listens.
           async fresh() {
             const dir = await TempDir.make();
             const relay = await Relay.between(dir.file("out.sock"), dir.file("in.sock"));

@@ -5,13 +5,13 @@ import { expect, it } from "vitest";
 import { NEVER } from "../opened.ts";
 import { jarOnInput, jarOnOutput } from "./setup.ts";
 
-it("sends the cookies of an answer with later messages, each line of it one", async () => {
+it("adds the cookies of a reply to later messages", async () => {
   const { request } = await jarOnOutput();
   expect((await request({}, { "set-cookie": "sid=1; Path=/; HttpOnly\nlang=de\r\nb=2; Max-Age=0" })).sent).toEqual({});
   expect((await request()).sent).toEqual({ cookie: "sid=1; lang=de" });
 });
 
-it("copies what the jar holds into messages and answers under its prefix, with names that cannot be mixed up", async () => {
+it("exports entries to messages and replies under distinct prefixed names", async () => {
   const { request } = await jarOnOutput({ capture_metadata_keys: ["x-csrf"], export_metadata_prefix: "session." });
   const answer = { "set-cookie": "sid=1; Path=/\nx-csrf=evil\nb=2; Max-Age=0", "x-csrf": "tok" };
   const exported = {
@@ -60,7 +60,7 @@ it("sends a cookie no longer than its Max-Age, and does not read Expires", async
   expect((await request()).sent).toEqual({ cookie: "b=2; c=3" });
 });
 
-it("drops what was set longest ago when there is more than it may hold", async () => {
+it("evicts the oldest entries when full", async () => {
   const { request } = await jarOnOutput({ max_cookies: 2 });
   await request({}, { "set-cookie": "a=1\nb=2\na=3\nc=4" });
   expect((await request()).sent).toEqual({ cookie: "a=3; c=4" });
@@ -69,13 +69,13 @@ it("drops what was set longest ago when there is more than it may hold", async (
   expect((await request()).sent).toEqual({ cookie: "n9998=1; n9999=1" });
 });
 
-it("keeps nothing that could become another header", async () => {
+it("ignores values that would allow header injection", async () => {
   const { request } = await jarOnOutput();
   await request({ cookie: "a=1\r\nx-evil: 1; b=2" }, { "set-cookie": "c=\u0000; x" });
   expect((await request()).sent).toEqual({ cookie: "b=2" });
 });
 
-it("jars of one scope are one, on either side; others are apart", async () => {
+it("shares jars by scope, across inputs and outputs", async () => {
   const scope = new FakeScope();
   const login = await jarOnOutput({ shared_scope: "login" }, { scope });
   const data = await jarOnOutput({ shared_scope: "login" }, { scope });
@@ -94,7 +94,7 @@ it("a jar outlives a reconnect", async () => {
   expect((await (await jarOnOutput({}, { session })).request()).sent).toEqual({ cookie: "sid=1" });
 });
 
-it("uses the metadata keys that it is told", async () => {
+it("uses the configured metadata keys", async () => {
   const { request } = await jarOnOutput({ cookie_metadata_key: "Cookie", set_cookie_metadata_key: "Set-Cookie" });
   await request({}, { "Set-Cookie": "a=1", "set-cookie": "b=2" });
   expect((await request()).sent).toEqual({ Cookie: "a=1" });

@@ -14,7 +14,7 @@ export async function jarOnOutput(config: object = {}, options: Options = {}) {
   const context = fakeContext({ ...options, side: "output" });
   const sink = new CollectingPublisher();
   const publisher = await standard.middlewares!["cookie_jar"]!.output!(sink, cookieJarSchema.parse(config), context);
-  /** Sends one message; what the sink got, and the metadata of the answer. */
+  /** Sends one message; what the sink got, and the metadata of the reply. */
   const request = async (metadata: Record<string, string> = {}, answer?: Record<string, string>) => {
     sink.replyWith(answer && (() => new Message("r", new Map(Object.entries(answer)))));
     const message = new Message("a", new Map(Object.entries(metadata)));

@@ -26,7 +26,7 @@ it("pauses before each receive", async () => {
   }
 });
 
-it("pauses behind each batch in a drain, where silence is the end, and gives the batch when it is told to stop", async () => {
+it("pauses after each batch in a drain, and returns the batch on abort", async () => {
   const context = fakeContext({ draining: true });
   const source = new ScriptedConsumer().push(messageBatch(1)).push(messageBatch(1)).pushEnd();
   const consumer = await delay.input!(source, { delay_ms: 2000 }, context);
@@ -55,7 +55,7 @@ it("pauses before each send", async () => {
   await within(sent, "the batch is sent");
 });
 
-it("pauses not at all with 0", async () => {
+it("does not pause with 0", async () => {
   const context = fakeContext();
   const publisher = await delay.output!(new CollectingPublisher(), { delay_ms: 0 }, context);
   await publisher.send(messageBatch(1), NEVER);

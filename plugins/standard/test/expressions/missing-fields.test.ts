@@ -61,14 +61,14 @@ describe("a filter that has kept nothing", () => {
     ["a message of a later batch had the field", [["a"], ["the amout", "b"]]],
     ["something was kept", [["a"], ["amout"], ["b"]]],
     ["there was nothing", []],
-  ])("says nothing when %s", async (_, batches) => {
+  ])("does not warn when %s", async (_, batches) => {
     const { publisher, said } = await filteredSink();
     for (const batch of batches) await publisher.send(some(...batch), NEVER);
     await publisher.close();
     expect(said()).toEqual([]);
   });
 
-  it("says nothing when a route is stopped: more may have come", async () => {
+  it("does not warn when a route is stopped early", async () => {
     const { publisher, said } = await filteredSink(false);
     await publisher.send(some("a"), NEVER);
     await publisher.close();
@@ -89,7 +89,7 @@ describe("a filter that has kept nothing", () => {
     expect(said()).toEqual([expect.stringContaining("reads amout, which none of 100 sampled")]);
   });
 
-  it("says so on an input too", async () => {
+  it("reports it on an input too", async () => {
     const source = new ScriptedConsumer();
     const context = fakeContext({ plugins: [language().plugin], draining: true });
     const consumer = await filter.input!(source, settings, context);

@@ -36,7 +36,7 @@ it("fails a message by position where one leg fails it", async () => {
   ]);
 });
 
-it("fails all messages when a leg cannot say which one failed, and does not lose what other legs said", async () => {
+it("fails all messages if a leg throws, preserving other legs' outcomes", async () => {
   const { sinks, publisher } = await setUp(2);
   sinks[0]!.rejectNext(cut);
   sinks[1]!.failAt([1], rejected);
@@ -49,7 +49,7 @@ it.each([
   [[busy, rejected], busy],
   [[busy, cut], cut],
   [[rejected, cut, busy], cut],
-])("of several errors for a message gives the one that keeps it with its source: %#", async (errors, expected) => {
+])("reports the most severe error: %#", async (errors, expected) => {
   const { sinks, publisher } = await setUp(errors.length);
   for (const [index, error] of errors.entries()) sinks[index]!.failAt([0], error);
   expect(await publisher.send(messageBatch(1), NEVER)).toEqual([failed(expected)]);
@@ -66,7 +66,7 @@ it.each<[string, Outcome[], Outcome]>([
   expect(await publisher.send(messageBatch(1), NEVER)).toEqual([expected]);
 });
 
-it("answers with the first leg in the list that answers, and warns once of others", async () => {
+it("uses the first leg's reply and warns once about others", async () => {
   const { sinks, publisher, context } = await setUp(3);
   sinks[1]!.replyWith((message) => new Message(`one: ${message.text()}`));
   sinks[2]!.replyWith((message) => new Message(`two: ${message.text()}`));
@@ -81,7 +81,7 @@ it("answers with the first leg in the list that answers, and warns once of other
   expect(context.log.at("debug")).toHaveLength(1);
 });
 
-it("gives no answer when a leg fails", async () => {
+it("gives no reply when a leg fails", async () => {
   const { sinks, publisher } = await setUp(2);
   sinks[0]!.replyWith((message) => message);
   sinks[1]!.failAt([1], busy);
@@ -95,7 +95,7 @@ it("keeps the order of each leg when the route sends in order", async () => {
   expect(texts(sinks[0]!.messages)).toEqual([0, 1, 2, 3, 4, 5].map((n) => `message ${n}`));
 });
 
-it("does not lose the outcomes of others for a leg that hears nothing of a stop", async () => {
+it("preserves other outcomes if a leg ignores an abort", async () => {
   const deaf: Publisher = { send: () => new Promise(() => {}), close: async () => {} };
   const { sinks, clock, session } = await setUp(1);
   const context = fakeContext({ clock, session, openPublisher: async (leg) => (leg === 0 ? sinks[0]! : deaf) });
@@ -109,7 +109,7 @@ it("does not lose the outcomes of others for a leg that hears nothing of a stop"
   expect(outcomes).toEqual(
     [0, 1].map(() => failed(expect.objectContaining({ message: expect.stringContaining("[1]") }))),
   );
-  // Sent again, only the leg that was given up gets them.
+  // A retry goes only to the aborted leg.
   const again = await (await setUpAgain()).send(batch, NEVER);
   expect(again).toEqual([ACCEPTED, ACCEPTED]);
   expect(sinks[0]!.sends).toHaveLength(1);
@@ -123,14 +123,14 @@ it("does not lose the outcomes of others for a leg that hears nothing of a stop"
   }
 });
 
-it("does not take it for accepted when a leg says less than it should", async () => {
+it("fails if a leg returns too few outcomes", async () => {
   const { sinks, publisher } = await setUp();
   sinks[1]!.send = async () => [ACCEPTED];
   const broken = failed(expect.objectContaining({ code: "MQB_STANDARD_PART_OUTCOMES", kind: "connection" }));
   expect(await publisher.send(messageBatch(2), NEVER)).toEqual([broken, broken]);
 });
 
-it("flushes and closes every leg, also when one fails, and says that it did", async () => {
+it("flushes and closes every leg, then reports a failure", async () => {
   const { sinks, publisher } = await setUp(3);
   sinks[0]!.flush = async () => Promise.reject(busy);
   sinks[1]!.close = async () => Promise.reject(cut);

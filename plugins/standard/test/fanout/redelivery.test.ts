@@ -45,7 +45,7 @@ it("remembers over several failures which legs are left", async () => {
   expect(sinks.map((sink) => sink.sends.length)).toEqual([1, 2, 3]);
 });
 
-it("forgets a message when all legs have it: the next one like it goes to all", async () => {
+it("evicts a message once all legs have accepted it", async () => {
   const { sinks, publisher } = await setUp();
   const batch = messageBatch(1);
   sinks[1]!.rejectNext(busy);
@@ -53,7 +53,7 @@ it("forgets a message when all legs have it: the next one like it goes to all", 
   expect(sinks.map((sink) => sink.messages.length)).toEqual([2, 2]);
 });
 
-it("gives the answer that was made before the failure", async () => {
+it("gives the reply that was made before the failure", async () => {
   const { sinks, publisher } = await setUp();
   sinks[0]!.replyWith((message) => new Message(`answer to ${message.text()}`));
   sinks[1]!.rejectNext(busy);
@@ -64,7 +64,7 @@ it("gives the answer that was made before the failure", async () => {
   expect(sinks[0]!.sends).toHaveLength(1);
 });
 
-it("takes messages of one id with other payloads for others", async () => {
+it("distinguishes messages with the same id but different payloads", async () => {
   const { sinks, publisher } = await setUp();
   const [one] = messages(1);
   sinks[1]!.rejectNext(busy);
@@ -73,7 +73,7 @@ it("takes messages of one id with other payloads for others", async () => {
   expect(texts(sinks[0]!.messages)).toEqual(["message 0", "other"]);
 });
 
-it("sends both of two messages that cannot be told apart to a leg that failed one of them", async () => {
+it("resends both of two identical messages to a leg that failed one", async () => {
   const { sinks, publisher } = await setUp();
   const [one] = messages(1);
   const twins = batchOf([one!, one!]);
@@ -85,14 +85,14 @@ it("sends both of two messages that cannot be told apart to a leg that failed on
   for (const sink of sinks) expect(sink.messages.length).toBeGreaterThanOrEqual(2);
 });
 
-it("does not keep what is dropped permanently", async () => {
+it("does not cache permanently failed messages", async () => {
   const { sinks, publisher, session } = await setUp();
   sinks[1]!.failAt([0], rejected);
   await publisher.send(messageBatch(1), NEVER);
   expect((session.get("fanout taken") as AcceptedCache).size).toBe(0);
 });
 
-it("keeps no more than so many messages, the younger ones", () => {
+it("evicts the oldest entries above the entry limit", () => {
   const taken = new AcceptedCache();
   for (let n = 0; n < 70_000; n++) taken.remember(`key ${n}`, [ACCEPTED, undefined], 0);
   expect(taken.size).toBeLessThanOrEqual(65_536);
@@ -100,7 +100,7 @@ it("keeps no more than so many messages, the younger ones", () => {
   expect(taken.get("key 0")).toBeUndefined();
 });
 
-it("keeps nothing that does not come again within a quarter of an hour", async () => {
+it("expires entries after 15 minutes", async () => {
   const { sinks, publisher, session, clock } = await setUp();
   sinks[1]!.rejectNext(busy);
   await publisher.send(messageBatch(3), NEVER);
@@ -111,7 +111,7 @@ it("keeps nothing that does not come again within a quarter of an hour", async (
   expect(taken.size).toBe(0);
 });
 
-it("keeps no more than so many bytes of answers", () => {
+it("limits the size of cached replies", () => {
   const taken = new AcceptedCache();
   const answer = { type: "replied", message: new Message(Buffer.alloc(1024 * 1024)) } as const;
   for (let n = 0; n < 100; n++) taken.remember(`key ${n}`, [answer, undefined], 0);

@@ -21,7 +21,7 @@ it.each([
   [{ expression: "a > 1", on_error: "skip" }, "on_error"],
   [{ expression: "a > 1", onerror: "drop" }, "onerror"],
   ["", "expression"],
-])("refuses %j and names %s", (config, field) => {
+])("rejects %j and names %s", (config, field) => {
   const found = check(config);
   expect(found).toContainEqual(expect.objectContaining({ level: "error", path: [...AT, field] }));
 });
@@ -38,7 +38,7 @@ it("shows both forms in its JSON Schema", () => {
   ]);
 });
 
-it("says which package to install when nobody can compile its expression", () => {
+it("names the package to install if there is no expression compiler", () => {
   const without = createBridge({ registry: createRegistry([standard]) });
   const { problems } = without.check("r", { input: { memory: { topic: "a" }, middlewares: [{ filter: "a > 1" }] } });
   expect(problems).toEqual([
@@ -52,7 +52,7 @@ it("says which package to install when nobody can compile its expression", () =>
   ]);
 });
 
-it("is refused with an expression that cannot be compiled, before it is opened", () => {
+it("is rejected with an expression that cannot be compiled, before it is opened", () => {
   const expressions = definePlugin({
     name: "strict",
     apiVersion: API_VERSION,

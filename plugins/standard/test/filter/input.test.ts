@@ -7,7 +7,7 @@ import { filteredSource } from "./setup.ts";
 
 const some = (...payloads: string[]) => batchOf(payloads.map((text) => new Message(text)));
 
-it("passes a delivery of which everything is kept as it is", async () => {
+it("returns a fully matching delivery unchanged", async () => {
   const { source, consumer } = await filteredSource();
   const batch = lineBatch(10);
   source.push(batch);
@@ -17,7 +17,7 @@ it("passes a delivery of which everything is kept as it is", async () => {
   expect(source.commits[0]!.dispositions).toBeUndefined();
 });
 
-it("takes out what does not match, and acknowledges it with the rest", async () => {
+it("removes non-matching messages and acks them with the batch", async () => {
   const { source, context, consumer } = await filteredSource();
   source.push(some("drop 0", "a", "drop 1", "b"));
   context.accounting.receive(4);
@@ -74,7 +74,7 @@ it("names the missing expression language when it is opened", async () => {
   });
 });
 
-it("asks its source for no message object", async () => {
+it("creates no message objects", async () => {
   const { source, consumer } = await filteredSource("7");
   const batch = lineBatch(100);
   batch.at = () => {

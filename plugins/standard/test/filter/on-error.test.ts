@@ -19,14 +19,14 @@ it("stops the route on an input, and leaves the batch with its source", async ()
   expect(source.commits).toEqual([]);
 });
 
-it("stops the route after what was read before", async () => {
+it("delivers earlier batches before failing the route", async () => {
   const { source, consumer } = await filteredSource();
   source.push(some("a", "drop 1", "drop 2", "drop 3")).push(some("b", "broken", "c"));
   expect(texts((await consumer.receive(4, NEVER)).batch)).toEqual(["a"]);
   await expect(consumer.receive(4, NEVER)).rejects.toMatchObject(FAILED);
 });
 
-it("drops on an input what cannot be evaluated, with one warning per batch", async () => {
+it("drops failed evaluations on an input, with one warning per batch", async () => {
   const { source, context, consumer } = await filteredSource(DROP);
   source.push(some("a", "broken 1", "drop", "broken 2"));
   const delivery = await consumer.receive(10, NEVER);
@@ -41,7 +41,7 @@ it("stops the route on an output, and sends nothing of the batch", async () => {
   expect(sink.sends).toEqual([]);
 });
 
-it("drops on an output what cannot be evaluated", async () => {
+it("drops failed evaluations on an output", async () => {
   const { sink, publisher } = await filteredSink(DROP);
   const outcomes = await publisher.send(some("a", "broken"), NEVER);
   expect(outcomes).toEqual([{ type: "accepted" }, { type: "filtered", error: expect.anything() as unknown }]);

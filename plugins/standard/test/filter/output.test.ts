@@ -21,14 +21,14 @@ it("sends only what matches, and settles the rest as filtered", async () => {
   expect(context.accounting.get("filtered")).toBe(0);
 });
 
-it("passes a batch of which everything is kept as it is", async () => {
+it("sends a fully matching batch unchanged", async () => {
   const { sink, publisher } = await filteredSink();
   const batch = lineBatch(5);
   expect(await publisher.send(batch, NEVER)).toBeUndefined();
   expect(sink.sends[0]).toBe(batch);
 });
 
-it("does not bother the sink with a batch of which nothing is left", async () => {
+it("does not call the sink for an emptied batch", async () => {
   const { sink, publisher } = await filteredSink();
   expect(await publisher.send(some("drop 1", "drop 2"), NEVER)).toEqual([FILTERED, FILTERED]);
   expect(sink.sends).toEqual([]);

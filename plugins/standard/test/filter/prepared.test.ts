@@ -7,7 +7,7 @@ import { filteredSink } from "./setup.ts";
 
 const some = (...payloads: string[]) => batchOf(payloads.map((text) => new Message(text)));
 
-it("sends of each prepared batch what matches, in whatever order they were prepared", async () => {
+it("sends the matches of each prepared batch, in any order", async () => {
   const { sink, publisher } = await filteredSink();
   const [first, second] = [some("drop", "a"), some("b", "drop", "c")];
   publisher.unsafePrepareSend!(second);
@@ -18,7 +18,7 @@ it("sends of each prepared batch what matches, in whatever order they were prepa
   expect(sink.sends.map(texts)).toEqual([["a"], ["b", "c"]]);
 });
 
-it("says only at the send that a prepared batch cannot be evaluated, and nothing of it is sent", async () => {
+it("reports an evaluation error at the send and sends nothing", async () => {
   const { sink, publisher } = await filteredSink();
   const batch = some("a", "broken");
   publisher.unsafePrepareSend!(batch);
@@ -26,7 +26,7 @@ it("says only at the send that a prepared batch cannot be evaluated, and nothing
   expect(sink.sends).toEqual([]);
 });
 
-it("evaluates a prepared batch once: what it warns of is said once", async () => {
+it("evaluates a prepared batch only once", async () => {
   const { context, publisher } = await filteredSink({ expression: "drop", on_error: "drop" });
   const batch = some("a", "broken");
   publisher.unsafePrepareSend!(batch);

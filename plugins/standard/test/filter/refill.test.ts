@@ -9,7 +9,7 @@ import { filteredSource } from "./setup.ts";
 const half = (from: number) =>
   batchOf(Array.from({ length: 10 }, (_, i) => new Message(i % 2 === 0 ? `${from + i}` : `drop ${from + i}`)));
 
-it("reads on to fill a full batch again, and asks only for what is missing", async () => {
+it("refills a full batch, requesting only the missing count", async () => {
   const { source, consumer } = await filteredSource();
   source.push(half(0)).push(half(10));
   const delivery = await consumer.receive(10, NEVER);
@@ -37,7 +37,7 @@ it("commits what it has joined one after another, each with its own dispositions
   ]);
 });
 
-it("takes one batch at a time from a source that takes nothing back: what is read ahead would be lost at a stop", async () => {
+it("does not read ahead if the source does not redeliver", async () => {
   const { source, context, consumer } = await filteredSource("drop", { redelivery: "none" });
   source.push(half(0)).push(half(10));
   expect(texts((await consumer.receive(10, NEVER)).batch)).toEqual(["0", "2", "4", "6", "8"]);
@@ -106,14 +106,14 @@ it("stops reading ahead when its signal aborts", async () => {
   expect((await within(first, "what is there is passed on")).batch.length).toBe(5);
 });
 
-it("passes on what it has when reading ahead fails, and the failure after it", async () => {
+it("delivers collected messages before a read-ahead error", async () => {
   const { source, consumer } = await filteredSource();
   source.push(half(0)).pushError(cut);
   expect((await consumer.receive(10, NEVER)).batch.length).toBe(5);
   await expect(consumer.receive(10, NEVER)).rejects.toBe(cut);
 });
 
-it("takes the end that it meets while filling for the end of this batch, and commits it", async () => {
+it("ends and commits the batch at the end of input", async () => {
   const { source, consumer } = await filteredSource();
   source.push(half(0)).pushEmpty().pushEmpty();
   const delivery = await consumer.receive(10, NEVER);

@@ -33,7 +33,7 @@ it.each([
   expect(after.metadata(0).get("k")).toBe("v");
 });
 
-it("gives no id to a message for which one value of the template is not there", async () => {
+it("sets no id if a template value is missing", async () => {
   const batch = batchOf([
     new Message('{"id":1}', new Map([["tenant", "x"]])),
     new Message('{"id":1}'),
@@ -55,7 +55,7 @@ it("passes a batch on as it is when no message has an id", async () => {
   expect(await received(PAYLOAD_ID, batch)).toBe(batch);
 });
 
-it("makes no message of bytes until somebody asks for one", async () => {
+it("creates message objects lazily", async () => {
   const batch = slabOf([new Message('{"order_id":1}')]);
   batch.at = () => {
     throw new Error("a message was made");
@@ -69,7 +69,7 @@ it("makes no message of bytes until somebody asks for one", async () => {
   expect(text.toString()).toBe(batch.id(0));
 });
 
-it("warns once in a route of messages without an id, and goes on quietly", async () => {
+it("warns once per route about messages without an id", async () => {
   const context = fakeContext();
   await received(PAYLOAD_ID, batchOf([new Message("{}"), new Message("{}")]), context);
   await received(PAYLOAD_ID, batchOf([new Message("{}")]), context);
@@ -100,14 +100,14 @@ it("names what is wrong with a constant", () => {
   expect(check("orders")[0]!.message).toMatch(/"orders" has no \$\{\.\.\.\} token/);
 });
 
-it("refuses a map", () => {
+it("rejects a map", () => {
   expect(check({ template: PAYLOAD_ID })[0]).toMatchObject({
     level: "error",
     message: expect.stringContaining("string"),
   });
 });
 
-it("warns of an id that is another one each time", () => {
+it("warns about a non-deterministic template", () => {
   expect(check("${payload:n}-${gen:uuid}")).toEqual([
     expect.objectContaining({ level: "warning", code: "MQB_STANDARD_ID_NEW_EACH_TIME" }),
   ]);

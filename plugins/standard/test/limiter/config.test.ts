@@ -4,7 +4,7 @@ import standard from "../../src/index.ts";
 
 const bridge = createBridge({ registry: createRegistry([standard]) });
 
-it.each([[0], [-5], ["fast"], [null]])("refuses a rate of %j", (messages_per_second) => {
+it.each([[0], [-5], ["fast"], [null]])("rejects a rate of %j", (messages_per_second) => {
   const middlewares = [{ limiter: { messages_per_second } }];
   const { problems } = bridge.check("r", { input: { memory: { topic: "a" }, middlewares } });
   expect(problems).toEqual([

@@ -40,7 +40,7 @@ it.each(["its signal aborts", "it closes"])("ends a pause with nothing when %s",
   expect(clock.pending).toBe(0);
 });
 
-it("in a drain, its pause is not taken for the end of the source, and nothing is lost by it", async () => {
+it("does not treat its delay as the end of a drain", async () => {
   const { clock, source, consumer } = await setUp(0.5, true);
   source.push(messageBatch(2)).pushEnd();
   expect((await consumer.receive(512, NEVER)).batch.length).toBe(1);
@@ -48,7 +48,7 @@ it("in a drain, its pause is not taken for the end of the source, and nothing is
   const second = consumer.receive(512, silence.signal);
   await clock.advance(1_000);
   expect([source.asked.length, await isPending(second)]).toEqual([2, true]);
-  // What the route does when it hears nothing for a second.
+  // Simulates the route's idle timeout.
   silence.abort();
   const pause = await within(second, "it answers");
   expect(pause.batch.length).toBe(0);
@@ -63,7 +63,7 @@ it("in a drain, its pause is not taken for the end of the source, and nothing is
   await expect(within(consumer.receive(512, NEVER), "the end comes at once")).rejects.toSatisfy(isEndOfInput);
 });
 
-it("in a drain, gives at once what a source would not take back", async () => {
+it("in a drain, returns a delivery immediately if the source does not redeliver", async () => {
   const { clock, source, consumer } = await setUp(0.5, true, { redelivery: "none" });
   source.push(messageBatch(2));
   await consumer.receive(512, NEVER);

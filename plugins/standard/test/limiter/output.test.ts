@@ -24,7 +24,7 @@ it("paces by messages, not by batches", async () => {
   expect(clock.pending).toBe(0);
 });
 
-it("sends that come at the same time go out one after another, in the order in which they came", async () => {
+it("admits concurrent sends in arrival order", async () => {
   const { clock, sink, publisher } = await setUp(10);
   const sends = [0, 1, 2, 3].map((n) => publisher.send(messageBatch(1, { from: n }), NEVER));
   await clock.advance(200);
@@ -33,7 +33,7 @@ it("sends that come at the same time go out one after another, in the order in w
   await within(Promise.all(sends), "all go out");
 });
 
-it("lets no burst pass after a silence, beyond what makes up for late timers", async () => {
+it("allows no burst after idling, beyond the timer slack", async () => {
   const { clock, sink, publisher } = await setUp(10);
   await clock.advance(60_000);
   const sends = [0, 1, 2, 3].map((n) => publisher.send(messageBatch(1, { from: n }), NEVER));
@@ -58,7 +58,7 @@ it.each([1e-9, 0.001])("stops at once at a rate of %d in a second", async (rate)
   expect(clock.pending).toBe(0);
 });
 
-it("the time of a send that gives up goes to the next one: many that cannot wait do not keep each other out", async () => {
+it("reassigns the slot of an aborted send", async () => {
   const { clock, sink, publisher } = await setUp(10);
   await publisher.send(messageBatch(3), NEVER);
   for (let n = 0; n < 20; n++) {
@@ -85,7 +85,7 @@ it("a close ends a wait, and sends nothing", async () => {
   expect(clock.pending).toBe(0);
 });
 
-it("goes on in its pace after a reconnect", async () => {
+it("preserves the rate across a reconnect", async () => {
   const session = new Map<string, unknown>();
   const first = await setUp(1, session);
   await first.publisher.send(messageBatch(10), NEVER);

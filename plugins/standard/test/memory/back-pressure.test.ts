@@ -3,7 +3,7 @@ import { type FakeContext, isPending, messageBatch, texts, within } from "@mqb/t
 import { describe, expect, it } from "vitest";
 import { NEVER, TestBridge } from "../opened.ts";
 
-it("makes the sender wait while all slots are full, and lets waiting senders in by turn", async () => {
+it("blocks senders while full and admits them in order", async () => {
   const bridge = new TestBridge();
   const publisher = await bridge.publisher({ memory: { topic: "t", capacity: 2 } });
   await publisher.send(messageBatch(100, { from: 0 }), NEVER);
@@ -22,7 +22,7 @@ it("makes the sender wait while all slots are full, and lets waiting senders in 
   expect(received.flatMap(({ batch }) => texts(batch))).toEqual(texts(messageBatch(400)));
 });
 
-it("keeps a slot taken until the last message of its batch is", async () => {
+it("occupies a slot until its last message is delivered", async () => {
   const bridge = new TestBridge();
   const publisher = await bridge.publisher({ memory: { topic: "t", capacity: 1 } });
   await publisher.send(messageBatch(100), NEVER);
@@ -34,7 +34,7 @@ it("keeps a slot taken until the last message of its batch is", async () => {
   await within(next, "the slot becomes free");
 });
 
-it("takes the largest capacity that a side of the topic gives", async () => {
+it("uses the largest configured capacity", async () => {
   const bridge = new TestBridge();
   await bridge.consumer({ memory: { topic: "t", capacity: 3 } });
   const publisher = await bridge.publisher({ memory: { topic: "t", capacity: 1 } });
@@ -50,7 +50,7 @@ it("lets waiting senders in when another side gives a larger capacity", async ()
   await within(waiting, "there is room");
 });
 
-it("gives a waiting send up when its signal aborts, and only that one", async () => {
+it("aborts only the send whose signal aborts", async () => {
   const bridge = new TestBridge();
   const publisher = await bridge.publisher({ memory: { topic: "t", capacity: 1 } });
   await publisher.send(messageBatch(1, { from: 0 }), NEVER);
@@ -66,14 +66,14 @@ it("gives a waiting send up when its signal aborts, and only that one", async ()
   expect([...texts(first.batch), ...texts(second.batch)]).toEqual(["message 0", "message 2"]);
 });
 
-it("refuses to wait with a signal that is aborted already", async () => {
+it("rejects to wait with a signal that is aborted already", async () => {
   const bridge = new TestBridge();
   const publisher = await bridge.publisher({ memory: { topic: "t", capacity: 1 } });
   await publisher.send(messageBatch(1), NEVER);
   await expect(publisher.send(messageBatch(1), AbortSignal.abort())).rejects.toSatisfy(isMqbError);
 });
 
-it("does not keep listening to the signals of sends that are over", async () => {
+it("removes listeners of finished sends", async () => {
   const bridge = new TestBridge();
   const publisher = await bridge.publisher({ memory: { topic: "t", capacity: 1 } });
   const consumer = await bridge.consumer({ memory: { topic: "t" } });
@@ -114,7 +114,7 @@ it("ends waiting sends when the publisher closes; the batch is not in the topic"
   expect(consumer.status?.().pending).toBe(0);
 });
 
-describe("a sender that waits because nobody reads the topic", () => {
+describe("a sender blocked by a topic without a consumer", () => {
   const fill = async (context: FakeContext, bridge: TestBridge) => {
     const publisher = await bridge.publisher({ memory: { topic: "t", capacity: 1 } }, context);
     await publisher.send(messageBatch(1), NEVER);
@@ -123,7 +123,7 @@ describe("a sender that waits because nobody reads the topic", () => {
     return { publisher, waiting };
   };
 
-  it("says so once, after five seconds", async () => {
+  it("logs it once, after five seconds", async () => {
     const bridge = new TestBridge();
     const context = bridge.context();
     const { publisher, waiting } = await fill(context, bridge);
@@ -137,7 +137,7 @@ describe("a sender that waits because nobody reads the topic", () => {
     await publisher.close();
   });
 
-  it("says nothing of a slow reader, and leaves no timer behind", async () => {
+  it("does not warn about a slow consumer or leak a timer", async () => {
     const bridge = new TestBridge();
     const context = bridge.context();
     const { publisher } = await fill(context, bridge);

@@ -12,7 +12,7 @@ it.each([
   ["http://h/q", /cannot begin with http:\/\/, as "http:\/\/h\/q" does; use memory:\/\//],
   ["memory://", /names no topic/],
   ["", /empty/],
-])("refuses the address %j by name", (address, message) => {
+])("rejects the address %j by name", (address, message) => {
   for (const field of ["topic", "url"]) {
     expect(problems({ input: { memory: { [field]: address } } })).toEqual([
       { level: "error", message: expect.stringMatching(message), path: ["input", "memory", field] },
@@ -32,7 +32,7 @@ it.each([
   [{ topic: "a", enable_nack: "yes" }, "enable_nack"],
   [{ topic: "a", capasity: 5 }, "capasity"],
   [{ topic: 5 }, "topic"],
-])("refuses %j and names the field %s", (memory, field) => {
+])("rejects %j and names the field %s", (memory, field) => {
   const found = problems({ input: { memory } });
   expect(found).toHaveLength(1);
   expect(found[0]).toMatchObject({ level: "error", path: ["input", "memory", field] });
@@ -70,7 +70,7 @@ it("warns about an option of the other side", () => {
   ]);
 });
 
-it("refuses what does not work between processes, and says which address it is", () => {
+it("rejects options that IPC does not support, naming the address", () => {
   const url = "ipc:///run/q.sock";
   const subscribe = { memory: { url, subscribe_mode: true } };
   for (const [route, path] of [
@@ -86,7 +86,7 @@ it("refuses what does not work between processes, and says which address it is",
   }
 });
 
-it("tells what does nothing between processes", () => {
+it("reports options that have no effect with IPC", () => {
   const url = "ipc:///run/q.sock";
   const output = { memory: { url, capacity: 5, enable_nack: true } };
   expect(problems({ input: { memory: { url, capacity: 5 } }, output })).toEqual([
@@ -95,7 +95,7 @@ it("tells what does nothing between processes", () => {
   ]);
 });
 
-it("takes messages back between processes unless it is told not to, but not after a crash", () => {
+it("redelivers by default with IPC, but not durably", () => {
   const input = (settings: object) =>
     bridge.check("r", { input: { memory: { url: "ipc:///run/q.sock", ...settings } } }).plan?.input.input;
   expect(input({})).toMatchObject({ redelivery: "in-process", replies: false });
@@ -103,7 +103,7 @@ it("takes messages back between processes unless it is told not to, but not afte
   expect(input({ enable_nack: false })).toMatchObject({ redelivery: "none" });
 });
 
-it("declares that it gives messages back only with enable_nack", () => {
+it("declares redelivery only with enable_nack", () => {
   const guarantee = (input: object) =>
     bridge.check("r", { input: { memory: { topic: "a", ...input } } }).plan?.guarantee.level;
   expect(guarantee({})).toBe("at_most_once");

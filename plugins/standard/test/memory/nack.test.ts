@@ -3,7 +3,7 @@ import { messageBatch, texts } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { NEVER, TestBridge } from "../opened.ts";
 
-it("brings nacked messages back before newer ones, in their order", async () => {
+it("redelivers nacked messages in order, before newer ones", async () => {
   const bridge = new TestBridge();
   const consumer = await bridge.consumer({ memory: { topic: "t", enable_nack: true } });
   const publisher = await bridge.publisher({ memory: { topic: "t" } });
@@ -31,7 +31,7 @@ it("does not let a message that always fails hold up the others", async () => {
   expect(seen.filter((text) => text === "message 0").length).toBeGreaterThan(3);
 });
 
-it("hands returned messages on alone, so that those beside them do not share their count of returns", async () => {
+it("does not merge requeued messages, preserving their nack count", async () => {
   const bridge = new TestBridge();
   const consumer = await bridge.consumer({ memory: { topic: "t", enable_nack: true } });
   const publisher = await bridge.publisher({ memory: { topic: "t" } });
@@ -49,7 +49,7 @@ it("hands returned messages on alone, so that those beside them do not share the
   expect(batches.map(({ batch }) => texts(batch))).toEqual([["message 1"], ["message 0"], ["message 2"]]);
 });
 
-it("puts returned messages into a full topic without waiting for room", async () => {
+it("requeues into a full topic without blocking", async () => {
   const bridge = new TestBridge();
   const consumer = await bridge.consumer({ memory: { topic: "t", enable_nack: true } });
   const publisher = await bridge.publisher({ memory: { topic: "t", capacity: 1 } });
@@ -60,7 +60,7 @@ it("puts returned messages into a full topic without waiting for room", async ()
   expect(texts((await consumer.receive(1, NEVER)).batch)).toEqual(["message 0"]);
 });
 
-it("says so when a nacked message is lost, and counts it", async () => {
+it("reports it when a nacked message is lost, and counts it", async () => {
   const bridge = new TestBridge();
   const context = bridge.context();
   const consumer = await bridge.consumer({ memory: { topic: "t" } }, context);
@@ -71,7 +71,7 @@ it("says so when a nacked message is lost, and counts it", async () => {
   expect(consumer.status?.()).toMatchObject({ pending: 0, details: { lost: 2 } });
 });
 
-it("gives unsettled batches back when the consumer closes", async () => {
+it("requeues unsettled batches when the consumer closes", async () => {
   const bridge = new TestBridge();
   const publisher = await bridge.publisher({ memory: { topic: "t" } });
   for (const from of [0, 100, 200]) await publisher.send(messageBatch(100, { from }), NEVER);
@@ -85,7 +85,7 @@ it("gives unsettled batches back when the consumer closes", async () => {
   expect(texts((await next.receive(100, NEVER)).batch)[0]).toBe("message 200");
 });
 
-it("gives a nacked message to whoever waits", async () => {
+it("delivers a nacked message to a waiting consumer", async () => {
   const bridge = new TestBridge();
   const consumer = await bridge.consumer({ memory: { topic: "t", enable_nack: true } });
   const other = await bridge.consumer({ memory: { topic: "t", enable_nack: true } });
@@ -97,7 +97,7 @@ it("gives a nacked message to whoever waits", async () => {
   expect(texts((await waiting).batch)).toEqual(["message 0"]);
 });
 
-it("refuses a wrong number of dispositions", async () => {
+it("rejects a wrong number of dispositions", async () => {
   const bridge = new TestBridge();
   const consumer = await bridge.consumer({ memory: { topic: "t" } });
   const publisher = await bridge.publisher({ memory: { topic: "t" } });

@@ -24,7 +24,7 @@ const summary = (outcomes: readonly Outcome[] | undefined) =>
         : outcome.type,
   );
 
-it("waits for the answers to all messages of a batch, and puts each into its place", async () => {
+it("waits for all replies and returns them by index", async () => {
   const { consumer, publisher } = await setUp();
   const batch = messageBatch(3);
   const sent = publisher.send(batch, NEVER);
@@ -37,7 +37,7 @@ it("waits for the answers to all messages of a batch, and puts each into its pla
   expect(summary(outcomes)).toEqual(["answer 0", "answer 1", "answer 2"]);
 });
 
-it("gives an answer the id and the correlation_id of its request, unless it has its own", async () => {
+it("gives a reply the id and the correlation_id of its request, unless it has its own", async () => {
   const { consumer, publisher } = await setUp();
   const batch = batchOf([request("a", "one"), request("b", "two")]);
   const sent = publisher.send(batch, NEVER);
@@ -58,7 +58,7 @@ it("makes a correlation_id for a request without one", async () => {
   expect(ids[0]).not.toBe(ids[1]);
 });
 
-it("fails a second request with an id that waits already, permanently, and sends it nowhere", async () => {
+it("permanently fails a request whose id is already pending", async () => {
   const { consumer, publisher } = await setUp();
   const sent = publisher.send(batchOf([request("a", "same"), request("b", "same"), request("c", "other")]), NEVER);
   const delivery = await consumer.receive(10, NEVER);
@@ -69,7 +69,7 @@ it("fails a second request with an id that waits already, permanently, and sends
   expect(outcomes[1]).toMatchObject({ error: { kind: "permanent" } });
 });
 
-it("fails as retryable when no answer comes in time, and frees the id", async () => {
+it("fails as retryable when no reply comes in time, and frees the id", async () => {
   const { context, consumer, publisher } = await setUp();
   const late = publisher.send(batchOf([request("a", "x")]), NEVER);
   const delivery = await consumer.receive(1, NEVER);
@@ -82,7 +82,7 @@ it("fails as retryable when no answer comes in time, and frees the id", async ()
   expect(context.clock.pending).toBe(0);
 
   const again = publisher.send(batchOf([request("b", "x")]), NEVER);
-  // The answer to the first request comes too late and must not be the answer to nothing.
+  // The late reply to the first request must be ignored.
   await (await consumer.receive(1, NEVER)).commit([reply(new Message("B"))]);
   await delivery.commit([reply(new Message("A"))]);
   expect(summary(await again)).toEqual(["B"]);
@@ -99,7 +99,7 @@ it("stops waiting when the signal aborts, and frees the id", async () => {
   expect(summary(await again)).toEqual(["MQB_STANDARD_REQUEST_GIVEN_UP"]);
 });
 
-it("accepts a request without an answer when its reader acknowledges it", async () => {
+it("accepts a request without a reply when its reader acknowledges it", async () => {
   const { consumer, publisher } = await setUp();
   const all = publisher.send(messageBatch(2), NEVER);
   await (await consumer.receive(10, NEVER)).commit();
@@ -116,7 +116,7 @@ it("fails a request as retryable when its reader nacks it and it is lost", async
   expect(summary(await within(sent, "the request fails"))).toEqual(["MQB_STANDARD_REQUEST_NACKED"]);
 });
 
-it("goes on waiting when the nacked request comes back", async () => {
+it("keeps waiting if the nacked request is requeued", async () => {
   const { consumer, publisher } = await setUp({ enable_nack: true });
   const sent = publisher.send(messageBatch(1), NEVER);
   await (await consumer.receive(1, NEVER)).commit([NACK]);
@@ -124,7 +124,7 @@ it("goes on waiting when the nacked request comes back", async () => {
   expect(summary(await sent)).toEqual(["A"]);
 });
 
-it("also waits for its slot no longer than for the answer", async () => {
+it("applies the timeout to waiting for capacity", async () => {
   const bridge = new TestBridge();
   const context = bridge.context();
   const publisher = await bridge.publisher({ memory: { ...REQUEST.memory, capacity: 1 } }, context);
@@ -145,7 +145,7 @@ it("ends all waits when it closes", async () => {
   expect(summary(await within(sent, "the wait ends"))).toEqual(["MQB_STANDARD_REQUEST_GIVEN_UP"]);
 });
 
-it("takes the first answer of several subscribers, and no acknowledgement for one", async () => {
+it("uses the first reply of several subscribers and ignores their acks", async () => {
   const bridge = new TestBridge();
   const subscribers = [
     await bridge.consumer({ memory: { topic: "t", subscribe_mode: true } }),

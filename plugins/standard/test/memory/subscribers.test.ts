@@ -62,7 +62,7 @@ it("keeps what is sent before the first subscriber comes, up to the capacity", a
 it.each([
   [QUEUE, SUBSCRIBE],
   [SUBSCRIBE, QUEUE],
-])("refuses a topic that is read in both ways", async (first, second) => {
+])("rejects a topic that is read in both ways", async (first, second) => {
   const bridge = new TestBridge();
   await bridge.consumer(first);
   const refused = bridge.consumer(second);
@@ -89,7 +89,7 @@ it("brings a nacked message back to its subscriber alone", async () => {
   expect(await isPending(two.receive(1, NEVER))).toBe(true);
 });
 
-it("goes on after a reconnect where the subscriber was, with what it had not settled", async () => {
+it("resumes after a reconnect, including unsettled messages", async () => {
   const bridge = new TestBridge();
   const session = new Map<string, unknown>();
   const endpoint = { memory: { topic: "t", subscribe_mode: true, enable_nack: true } };
@@ -105,7 +105,7 @@ it("goes on after a reconnect where the subscriber was, with what it had not set
   expect(seen).toEqual(["message 0", "message 1", "message 2"]);
 });
 
-it("does not hold the others up while a subscriber is away, and says what it has missed", async () => {
+it("does not block on a detached subscriber, and reports the missed batches", async () => {
   const bridge = new TestBridge();
   const session = new Map<string, unknown>();
   const away = await bridge.consumer(SUBSCRIBE, bridge.context({ session }));
@@ -123,7 +123,7 @@ it("does not hold the others up while a subscriber is away, and says what it has
   expect(texts((await back.receive(1, NEVER)).batch)).toEqual(["message 3"]);
 });
 
-it("keeps what nobody has read when the last subscriber closes", async () => {
+it("retains unread batches when the last subscriber closes", async () => {
   const bridge = new TestBridge();
   const consumer = await bridge.consumer(SUBSCRIBE);
   const publisher = await bridge.publisher(QUEUE);

@@ -24,7 +24,7 @@ it.each(["the signal aborts", "the consumer closes"])("stops waiting with an emp
   await delivery.commit();
 });
 
-it("loses nothing to a receive that was given up", async () => {
+it("loses nothing when a receive is aborted", async () => {
   const bridge = new TestBridge();
   const consumer = await bridge.consumer({ memory: { topic: "t" } });
   const publisher = await bridge.publisher({ memory: { topic: "t" } });
@@ -38,7 +38,7 @@ it("loses nothing to a receive that was given up", async () => {
   expect((await consumer.receive(10, NEVER)).batch.length).toBe(1);
 });
 
-it("gives what is there although the signal is aborted, and nothing when there is nothing", async () => {
+it("returns available messages even with an aborted signal", async () => {
   const bridge = new TestBridge();
   const consumer = await bridge.consumer({ memory: { topic: "t" } });
   const publisher = await bridge.publisher({ memory: { topic: "t" } });
@@ -47,7 +47,7 @@ it("gives what is there although the signal is aborted, and nothing when there i
   expect((await consumer.receive(10, AbortSignal.abort())).batch.length).toBe(0);
 });
 
-it("refuses a receive after close", async () => {
+it("rejects a receive after close", async () => {
   const bridge = new TestBridge();
   const consumer = await bridge.consumer({ memory: { topic: "t" } });
   await consumer.close();

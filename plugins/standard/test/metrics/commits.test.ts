@@ -34,7 +34,7 @@ it("follows batches from their receipt to their commit, in any order", async () 
   expect(side.commits).toMatchObject({ count: 2, sum: 2.5 });
 });
 
-it("waits for nothing that is the source's again", async () => {
+it("does not count messages that returned to the source as pending", async () => {
   const { context, consumer, side, take } = await opened();
   const late = await take(2);
   await consumer.close();
@@ -51,7 +51,7 @@ it("passes dispositions and a batch that was emptied on", async () => {
   expect((await consumer.receive(1, NEVER)).batch.length).toBe(0);
 });
 
-it("tells how many messages a sink has not answered for", async () => {
+it("reports the number of messages in flight", async () => {
   const context = fakeContext({ route: "r", scope: new FakeScope() });
   const sink = new CollectingPublisher();
   const publisher = await metrics.output!(sink, {}, { ...context, side: "output" });

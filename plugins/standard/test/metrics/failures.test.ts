@@ -30,7 +30,7 @@ it("counts the messages that a sink did not take, by the kind of the error", asy
   expect(registry.list()[0]).toMatchObject({ processed: 1, bytes: "message 2".length, inFlight: 0 });
 });
 
-it("counts reads and commits that failed, and not a wait that was told to end", async () => {
+it("counts failed reads and commits, but not aborts", async () => {
   const { context, registry } = setUp();
   const source = new ScriptedConsumer();
   const consumer = await metrics!.input!(source, {}, context);

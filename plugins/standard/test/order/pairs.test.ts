@@ -7,7 +7,7 @@ import { entry, mirrored, ROWS, SIDES } from "./rows.ts";
 import { traced } from "./traced.ts";
 import { workspacePlugins } from "./workspace.ts";
 
-/** What somebody else has written. */
+/** A third-party middleware. */
 const custom = definePlugin({
   name: "a plugin of the host",
   apiVersion: 1,
@@ -41,7 +41,7 @@ async function written(list: readonly unknown[], message: Message): Promise<Mess
 
 const plain = (): Message => new Message('{"n":1}', new Map([["n", "1"]]));
 
-/** The order in which the middlewares of a list get hold of a message. */
+/** The order in which the middlewares of a list receive a message. */
 const orders: Readonly<Record<Side, (list: readonly string[]) => Promise<readonly string[]>>> = {
   async input(list) {
     const { seen, source, bridge } = setUp();
@@ -65,7 +65,7 @@ const orders: Readonly<Record<Side, (list: readonly string[]) => Promise<readonl
 };
 
 describe("a message passes a list from the bottom up", () => {
-  it("every middleware that there is has its row", () => {
+  it("every middleware has a row", () => {
     expect(names.filter((name) => !(name in ROWS))).toEqual([]);
   });
 

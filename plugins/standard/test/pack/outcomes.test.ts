@@ -6,7 +6,7 @@ import { packedSink, types } from "./setup.ts";
 
 const BUSY = new MqbError("MQB_TEST_BUSY", "retryable", "busy");
 
-it("says nothing when every packed message was accepted", async () => {
+it("returns no outcomes if all packed messages are accepted", async () => {
   const { publisher } = packedSink();
   expect(await publisher.send(lineBatch(5), NEVER)).toBeUndefined();
 });
@@ -42,19 +42,19 @@ it("passes on what a middleware above has made of a packed message", async () =>
   expect(types(outcomes)).toEqual(["filtered", "filtered", "dead_lettered"]);
 });
 
-it("lets a failure pass that says nothing of single messages", async () => {
+it("propagates a failure of the entire send", async () => {
   const { sink, publisher } = packedSink();
   sink.rejectNext(BUSY);
   await expect(publisher.send(lineBatch(3), NEVER)).rejects.toBe(BUSY);
 });
 
-it("takes the answer to a packed message for one to nobody, unless one message lay in it", async () => {
+it("forwards a reply only for a single-message frame", async () => {
   const { sink, publisher } = packedSink({ max_messages: 2 });
   sink.replyWith(() => new Message("yes"));
   expect(types(await publisher.send(lineBatch(3), NEVER))).toEqual(["accepted", "accepted", "replied"]);
 });
 
-it("refuses a message whose metadata has no UTF-8 form, alone, and packs the others", async () => {
+it("rejects a message whose metadata has no UTF-8 form, alone, and packs the others", async () => {
   const { sink, publisher } = packedSink();
   const broken = new Message("b", new Map([["k", "\ud800"]]));
   const outcomes = await publisher.send(batchOf([new Message("a"), broken, new Message("c")]), NEVER);

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { Message } from "@mqb/core/plugin";
 import type { PackConfig } from "../../src/pack/config.ts";
 
-/** What the original has made of messages: both sides as they stood in files. */
+/** What mq-bridge has made of messages: both sides as they stood in files. */
 export interface Recorded {
   readonly name: string;
   readonly config: PackConfig;

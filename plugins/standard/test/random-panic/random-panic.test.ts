@@ -59,7 +59,7 @@ it.each(["panic", "disconnect", "timeout", "nack"])(
   },
 );
 
-it("json_format_error brings a message of its own that is no JSON, counted and committed apart from the source", async () => {
+it("json_format_error brings a message of its own that is not JSON, counted and committed apart from the source", async () => {
   const { context, source, consumer } = await around({ mode: "json_format_error" });
   const delivery = await consumer.receive(10, NEVER);
   expect(delivery.batch.length).toBe(1);
@@ -107,7 +107,7 @@ it("warns of a drain that every receive keeps from its end", () => {
 it.each([
   [{ mode: "explode" }, "mode"],
   [{ trigger_on_message: 0 }, "trigger_on_message"],
-])("refuses %j", (config, field) => {
+])("rejects %j", (config, field) => {
   expect(check(config, { allow_fault_injection: true })).toEqual([
     expect.objectContaining({ level: "error", path: ["input", "middlewares", 0, "random_panic", field] }),
   ]);

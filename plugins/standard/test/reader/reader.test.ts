@@ -24,7 +24,7 @@ async function setUp(draining = false) {
 
 const EMPTY = expect.objectContaining({ kind: "retryable", code: "MQB_STANDARD_READER_EMPTY" });
 
-it("answers with the next message of the source, under the id of the question", async () => {
+it("replies with the source's next message under the request's id", async () => {
   const { source, publisher } = await setUp();
   const read = new Message("hello", new Map([["k", "v"]]));
   source.push([read]);
@@ -39,14 +39,14 @@ it("answers with the next message of the source, under the id of the question", 
   expect(source.deliveries[0]!.dispositions).toBeUndefined();
 });
 
-it("asks the source for as many as there are questions, and fails those that are left for now", async () => {
+it("reads one message per request and fails the remainder as retryable", async () => {
   const { source, ask } = await setUp();
   source.push(lineBatch(2));
   expect(await ask(4)).toEqual(["message 0", "message 1", EMPTY, EMPTY]);
   expect(source.asked).toEqual([4]);
 });
 
-it("waits for a message, also of a source that says that there is nothing for now", async () => {
+it("waits for a message from an idle source", async () => {
   const { source, clock, ask } = await setUp();
   source.pushEmpty().pushEmpty().pushEmpty().push(messageBatch(1));
   expect(await clock.runUntil(ask(1))).toEqual(["message 0"]);
@@ -59,7 +59,7 @@ it("does not wait in a drain", async () => {
   expect(await ask(1)).toEqual([EMPTY]);
 });
 
-it("keeps what came for one who no longer waits, for the next one", async () => {
+it("retains the result of an aborted send for the next one", async () => {
   const { source, ask } = await setUp();
   const stop = new AbortController();
   const receive = source.receive.bind(source);
@@ -75,7 +75,7 @@ it("keeps what came for one who no longer waits, for the next one", async () => 
   expect(source.deliveries[0]!.commits).toBe(1);
 });
 
-it("gives out what a middleware of the source makes more of, before it reads again", async () => {
+it("returns surplus messages before reading again", async () => {
   const { source, ask } = await setUp();
   const all = messageBatch(3);
   source.receive = async () => ({ batch: all, commit: async () => void committed++ });
@@ -86,7 +86,7 @@ it("gives out what a middleware of the source makes more of, before it reads aga
   expect(committed).toBe(1);
 });
 
-it("stops waiting when nobody waits, and reads for one send at a time", async () => {
+it("stops on abort and serializes reads", async () => {
   const { source, ask } = await setUp();
   const stop = new AbortController();
   const first = ask(1, stop.signal);
@@ -105,7 +105,7 @@ it.each([
   ["connection", new Error("no error of mqb")],
   ["config", failures.CONFIG({})],
   ["config", rejected],
-])("fails with an error of the kind %s, so that no question is dropped, after %s", async (kind, error) => {
+])("fails with kind %s, without dropping the request, after %s", async (kind, error) => {
   const { source, publisher } = await setUp();
   source.pushError(error);
   await expect(publisher.send(messageBatch(1), NEVER)).rejects.toMatchObject({ kind });
@@ -121,7 +121,7 @@ it("fails when the source does not take the acknowledgement", async () => {
   await expect(publisher.send(messageBatch(1), NEVER)).rejects.toBe(cut);
 });
 
-it("closes the source, shows its state, and lets nobody wait any longer", async () => {
+it("closes the source, reports its status and ends pending sends", async () => {
   const { source, publisher, ask } = await setUp();
   expect(publisher.status!()).toBe(source.health);
   source.pushEnd();

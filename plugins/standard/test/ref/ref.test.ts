@@ -15,7 +15,7 @@ function setUp(endpoints: Record<string, unknown>) {
   return { source, sink, bridge };
 }
 
-it("stands for the endpoint on both sides, with its middlewares inside of its own", async () => {
+it("resolves on both sides and wraps the endpoint's middlewares", async () => {
   const { source, sink, bridge } = setUp({
     in: { source: {}, middlewares: [{ filter: "message 1" }] },
     out: { sink: {}, middlewares: [{ filter: "message 2" }] },
@@ -41,14 +41,14 @@ it("has the capabilities of the endpoint", () => {
   expect(plan?.guarantee.level).toBe("effectively_once");
 });
 
-it("names the endpoints that there are when there is none of that name", () => {
+it("lists the registered endpoints for an unknown name", () => {
   const { bridge } = setUp({ one: { sink: {} }, two: null });
   const make = () => bridge.route("r", { input: { ref: "three" } });
   expect(make).toThrow(/"three".*one, two/);
   expect(make).toThrow(expect.objectContaining({ kind: "config" }));
 });
 
-it("names a circle of references instead of following it", () => {
+it("reports a reference cycle", () => {
   const { bridge } = setUp({ a: { ref: "b" }, b: { ref: "c" }, c: { ref: "a" } });
   const make = () => bridge.route("r", { input: { ref: "a" } });
   expect(make).toThrow(/refers to itself: .*ref "a".*ref "b"/);

@@ -8,7 +8,7 @@ import { setUp } from "./setup.ts";
 const answer = (message: Message) =>
   new Message(`re: ${message.text()}`, new Map([["http_status_code", "200"]]), message.id);
 
-it("sends the answers on, in order, with one send, with their own metadata", async () => {
+it("forwards replies in order, in one send, with their metadata", async () => {
   const { to, forward, open } = await setUp();
   const publisher = await open();
   to.replyWith(answer);
@@ -21,17 +21,17 @@ it("sends the answers on, in order, with one send, with their own metadata", asy
   expect(forward.messages.map(({ id }) => id)).toEqual([0, 1, 2].map((at) => batch.id(at)));
 });
 
-it.each([busy, rejected, cut])("sends the message itself on where the request failed: %s", async (error) => {
+it.each([busy, rejected, cut])("forwards the original message if the request failed: %s", async (error) => {
   const { to, forward, open, context } = await setUp();
   const publisher = await open();
   to.replyWith(answer);
   to.failAt([1], error);
   expect(await publisher.send(messageBatch(3), NEVER)).toEqual([ACCEPTED, ACCEPTED, ACCEPTED]);
   expect(texts(forward.messages)).toEqual(["re: message 0", "message 1", "re: message 2"]);
-  expect(context.log.at("warn")).toEqual([expect.stringContaining("passed on instead of answers")]);
+  expect(context.log.at("warn")).toEqual([expect.stringContaining("forwarded instead of replies")]);
 });
 
-it("sends all messages themselves on when the request failed as a whole", async () => {
+it("forwards all original messages if the entire request failed", async () => {
   const { to, forward, open } = await setUp();
   const publisher = await open();
   to.rejectNext(busy);
@@ -39,7 +39,7 @@ it("sends all messages themselves on when the request failed as a whole", async 
   expect(texts(forward.messages)).toEqual(["message 0", "message 1"]);
 });
 
-it("passes on what `forward_to` says, by position", async () => {
+it("returns the outcomes of `forward_to` by index", async () => {
   const { to, forward, open } = await setUp();
   const publisher = await open();
   to.replyWith(answer);
@@ -50,7 +50,7 @@ it("passes on what `forward_to` says, by position", async () => {
   expect(await publisher.send(messageBatch(2), NEVER)).toEqual([failed(cut), failed(cut)]);
 });
 
-it("sends nothing on for a message that is taken without an answer, or taken out", async () => {
+it("forwards nothing for a message without a reply", async () => {
   const { to, forward, open } = await setUp();
   const publisher = await open();
   to.send = async () => [ACCEPTED, FILTERED, { type: "replied", message: new Message("re") }, ACCEPTED];
@@ -61,7 +61,7 @@ it("sends nothing on for a message that is taken without an answer, or taken out
   expect(forward.sends).toHaveLength(1);
 });
 
-it("fails a request that should have answered the sender, and never answers with the question", async () => {
+it("fails a failed request that expects a reply instead of echoing it", async () => {
   const { to, forward, open } = await setUp({ answers: true });
   const publisher = await open();
   to.replyWith(answer);
@@ -73,7 +73,7 @@ it("fails a request that should have answered the sender, and never answers with
   expect(texts(forward.messages)).toEqual(["re: message 1"]);
 });
 
-it("never answers with the question, also where it was not known that an answer would come", async () => {
+it("never echoes the request, even if a reply was not expected", async () => {
   const { to, forward, open } = await setUp({ answers: false });
   const publisher = await open();
   to.rejectNext(busy);
@@ -81,7 +81,7 @@ it("never answers with the question, also where it was not known that an answer 
   expect(await publisher.send(messageBatch(1), NEVER)).toEqual([failed(busy)]);
 });
 
-it("keeps with the source what was given up because of a stop", async () => {
+it("leaves aborted requests at the source", async () => {
   const { to, forward, open } = await setUp();
   const publisher = await open();
   to.stall();
@@ -93,7 +93,7 @@ it("keeps with the source what was given up because of a stop", async () => {
   expect(forward.sends).toEqual([]);
 });
 
-it("fails with what is wrong with the configuration", async () => {
+it("propagates configuration errors", async () => {
   const { to, forward, open } = await setUp();
   const publisher = await open();
   const wrong = failures.CONFIG({});

@@ -4,7 +4,7 @@ import standard from "../../src/index.ts";
 
 export interface RequestOptions {
   readonly discards?: boolean;
-  /** What `forward_to` does is an answer. */
+  /** What `forward_to` does is a reply. */
   readonly answers?: boolean;
 }
 

@@ -5,14 +5,14 @@ import { busy, cut } from "../failures.ts";
 import { NEVER } from "../opened.ts";
 import { setUp } from "./setup.ts";
 
-it("does not open where the asked endpoint is out of reach and somebody wants the answers", async () => {
+it("fails to open if the endpoint is unreachable and replies are needed", async () => {
   const { down, open, opened } = await setUp();
   down.error = cut;
   await expect(open()).rejects.toBe(cut);
   expect(opened).toEqual(["to"]);
 });
 
-it("opens without it where the answers are discarded, and opens it later", async () => {
+it("opens without it where the replies are discarded, and opens it later", async () => {
   const { to, down, open, opened, clock, context } = await setUp({ discards: true });
   down.error = cut;
   const publisher = await open();
@@ -41,14 +41,14 @@ it("discards failures and answers of every kind", async () => {
   expect(forward.sends).toEqual([]);
 });
 
-it("is still refused where the answers are discarded, when it is the configuration that is wrong", async () => {
+it("is still rejected where the replies are discarded, when it is the configuration that is wrong", async () => {
   const { down, open } = await setUp({ discards: true });
   const { failures } = await import("../failures.ts");
   down.error = failures.CONFIG({});
   await expect(open()).rejects.toBe(down.error);
 });
 
-it("opens the asked endpoint again when its connection is cut, after those who still use it", async () => {
+it("reconnects after a connection loss, once pending sends have finished", async () => {
   const { to, forward, open, opened } = await setUp();
   const publisher = await open();
   to.replyWith((message) => new Message(`re: ${message.text()}`));

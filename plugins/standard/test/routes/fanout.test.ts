@@ -11,7 +11,7 @@ import { run } from "./setup.ts";
 /** A bridge with the sinks `a`, `b`, `dead`, and a filled topic `t` that takes back what is not settled. */
 async function setUp(batches: number, ordered = false) {
   const sinks = { a: new CollectingPublisher(), b: new CollectingPublisher(), dead: new CollectingPublisher() };
-  // A route that reconnects closes its sinks; these go on.
+  // A route that reconnects closes its sinks; these continue.
   for (const sink of Object.values(sinks)) sink.close = async () => {};
   const output = { ordered: ordered };
   const fakes = fakePlugin({
@@ -52,7 +52,7 @@ it.each([1, 8])(
   },
 );
 
-it("retries a leg that failed without the other, and dead-letters what it refuses", async () => {
+it("retries a leg that failed without the other, and dead-letters what it rejects", async () => {
   const { a, b, dead, bridge } = await setUp(10);
   const refused = (message: Message) => message.text().endsWith("3");
   let flaky = 0;
@@ -80,7 +80,7 @@ it("retries a leg that failed without the other, and dead-letters what it refuse
   );
 });
 
-it("parks what one leg refuses in that leg's own dlq, and the others go on", async () => {
+it("parks what one leg rejects in that leg's own dlq, and the others continue", async () => {
   const { a, b, dead, bridge } = await setUp(2);
   b.failWhen(() => rejected);
   const result = await run(bridge, "r", {

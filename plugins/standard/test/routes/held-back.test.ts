@@ -5,7 +5,7 @@ import { setUp } from "./setup.ts";
 
 const PATIENT = { buffer: { max_messages: 10_000, max_delay_ms: 180_000 } };
 
-it("a stop writes at once what a buffer waits with, acks it then, and does not use up the grace", async () => {
+it("a stop flushes a buffer and acks its messages immediately", async () => {
   const clock = new FakeClock();
   const { source, sink, bridge } = setUp({ clock });
   source.push(messageBatch(5));
@@ -20,7 +20,7 @@ it("a stop writes at once what a buffer waits with, acks it then, and does not u
   expect([sink.messages.length, sink.flushes > 0, source.commits[0]!.dispositions]).toEqual([5, true, undefined]);
 });
 
-it("a drain does not wait for company that cannot come", async () => {
+it("a drain does not wait for the buffer's delay", async () => {
   const clock = new FakeClock();
   const { source, sink, bridge } = setUp({ clock });
   source
@@ -100,7 +100,7 @@ it("a sink that is stuck fails by its timeout, again and again, and the route ca
   await route.start();
   await clock.runUntil(dead.collected(2), 10_000);
   expect(dead.messages[0]!.metadata.get("mq_bridge.dlq.error")).toMatch(
-    /after 3 attempts.*not finished within 1000 ms/,
+    /after 3 attempts.*did not finish within 1000 ms/,
   );
   await clock.runUntil(sink.sent(4), 0);
   void route.stop({ graceMs: 10 });

@@ -82,7 +82,7 @@ it("a drain ends at a sink that never takes a joined message, however many batch
   const { source, sink, bridge } = setUp({ clock });
   sink.failWhen(() => busy);
   const members = [message("x", "1"), message("x", "2")];
-  // What is nacked comes again, one message at a time.
+  // What is nacked is redelivered, one message at a time.
   const again = (): void => {
     for (const one of members) source.push([one]);
   };

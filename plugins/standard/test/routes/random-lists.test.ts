@@ -15,7 +15,7 @@ class Dice {
     this.random = randomFrom(seed);
   }
 
-  /** A whole number below `sides`. */
+  /** A integer below `sides`. */
   roll(sides: number): number {
     return integer(this.random, 0, sides - 1);
   }
@@ -72,7 +72,7 @@ const OUTPUT: readonly Make[] = [
 const listOf = (makes: readonly Make[], dice: Dice) =>
   Array.from({ length: dice.roll(5) }, () => dice.pick(makes)(dice));
 
-/** Message `n`, which `filter` or `drops_some` takes out when its text says so. */
+/** Message `n`, which `filter` or `drops_some` takes out when its text reports it. */
 function message(n: number, dice: Dice): Message {
   const text = `m${n}. ${dice.pick(["", "", "", "", "filtered", "dropped"])}`;
   return new Message(text, new Map([["g", String(n % 7)]]));
@@ -114,7 +114,7 @@ async function run(seed: number) {
   const sink = new CollectingPublisher();
   const dead = new CollectingPublisher();
   const refused = new Set<number>();
-  // A source that takes nothing back loses what fails, so with it nothing does.
+  // Failures are not injected for a source without redelivery, which would lose them.
   const redelivers = dice.roll(5) > 0;
   const [forGood, forNow, broken] = redelivers ? [dice.roll(12), dice.roll(6), dice.roll(40)] : [0, 0, 0];
   sink.failWhen((one) => {
@@ -181,7 +181,7 @@ function takenOut(one: Message, sent: readonly Message[], list: readonly object[
 
 const group = ({ metadata }: Message) => metadata.get("g");
 
-describe("random lists, faults and stops: every message has a fate that can be told, and the counts add up", () => {
+describe("random middlewares, faults and stops account for every message", () => {
   const RUNS = Number(process.env["MQB_TEST_RANDOM_RUNS"] ?? 100);
   const PER_TEST = 20;
   it.each(Array.from({ length: RUNS / PER_TEST }, (_, i) => i * PER_TEST))("seeds from %d", async (first) => {

@@ -5,7 +5,7 @@ import standard from "../../src/index.ts";
 import { busy } from "../failures.ts";
 import { NEVER } from "../opened.ts";
 
-it("does not ask again, nor pass the question on, where an answer was wanted and the request failed", async () => {
+it("does not ask again, nor pass the question on, where a reply was wanted and the request failed", async () => {
   const asked = new CollectingPublisher();
   const parked = new CollectingPublisher();
   asked.failWhen(() => busy);

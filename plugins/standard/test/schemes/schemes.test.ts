@@ -80,7 +80,7 @@ it.each([
   ["static:hi", /takes nothing between "static:" and/],
   ["static:?body=a&body_file=b", /not both/],
   ["static:?body_file=/nowhere/body.txt", /\/nowhere\/body\.txt cannot be read/],
-])("refuses %s", (uri, message) => {
+])("rejects %s", (uri, message) => {
   expect(() => config(uri)).toThrow(message);
   expect(() => config(uri)).toThrow(expect.objectContaining({ kind: "config" }));
 });

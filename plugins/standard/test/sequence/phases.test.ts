@@ -44,7 +44,7 @@ async function setUp({ phases = 2, draining = false, session, scope, marker = fa
   return { sources, opened, clock, log, context, consumer, read };
 }
 
-it("asks later phases to keep their position before the first one is opened, and opens one at a time", async () => {
+it("prepares later phases before opening the first, and opens one at a time", async () => {
   const { opened, sources, read } = await setUp({ phases: 3 });
   expect(opened).toEqual(["pin endpoints[1]", "pin endpoints[2]", "open endpoints[0] to its end"]);
   sources[0]!.push(messageBatch(1)).pushEnd();
@@ -99,7 +99,7 @@ it("reads the same phase again when something of it was not acknowledged", async
   expect((await read()).texts).toEqual(["message 2"]);
 });
 
-it("reads the same phase again when only a middleware of it has given something back", async () => {
+it("rereads a phase after a nack by one of its middlewares", async () => {
   const { sources, read, context } = await setUp();
   sources[0]!.push(messageBatch(1)).pushEnd().push(messageBatch(1)).pushEnd();
   sources[1]!.push(messageBatch(1, { from: 2 }));
@@ -113,7 +113,7 @@ it("reads the same phase again when only a middleware of it has given something 
   expect((await read()).texts).toEqual(["message 2"]);
 });
 
-it("takes an emptied batch not for the end of a phase", async () => {
+it("does not treat an emptied batch as the end of a phase", async () => {
   const { sources, read } = await setUp();
   sources[0]!.pushEmpty().push(messageBatch(1));
   const emptied = await read();
@@ -122,7 +122,7 @@ it("takes an emptied batch not for the end of a phase", async () => {
   expect((await read()).texts).toEqual(["message 0"]);
 });
 
-it("says so when the next phase waits long", async () => {
+it("warns if the next phase is blocked for long", async () => {
   const { sources, read, clock, log } = await setUp();
   sources[0]!.push(messageBatch(1)).pushEnd();
   sources[1]!.push(messageBatch(1, { from: 2 }));
@@ -135,7 +135,7 @@ it("says so when the next phase waits long", async () => {
   expect((await next).texts).toEqual(["message 2"]);
 });
 
-it("stops waiting for the next phase when it is told to", async () => {
+it("stops waiting for the next phase on abort", async () => {
   const { sources, consumer, read } = await setUp();
   sources[0]!.push(messageBatch(1)).pushEnd();
   await read();
@@ -147,7 +147,7 @@ it("stops waiting for the next phase when it is told to", async () => {
   expect(sources[1]!.asked).toEqual([]);
 });
 
-it("does not wait for ever for a phase that does not close", async () => {
+it("does not wait indefinitely for a phase that does not close", async () => {
   const { sources, read, clock } = await setUp();
   sources[0]!.pushEnd();
   sources[0]!.close = () => new Promise(() => {});
@@ -168,7 +168,7 @@ it("reads nothing of the next phase when it was told to stop meanwhile", async (
   expect(sources[1]!.asked).toEqual([]);
 });
 
-it("goes on in the phase that was reached when the route reconnects", async () => {
+it("resumes the current phase after a reconnect", async () => {
   const session = new Map<string, unknown>();
   const first = await setUp({ session });
   first.sources[0]!.pushEnd();
@@ -181,7 +181,7 @@ it("goes on in the phase that was reached when the route reconnects", async () =
 it.each([
   ["connect, which the route tries again", cut, "connection"],
   ["be an input, which stops the route", failures.CONFIG({}), "config"],
-])("goes on in the next phase, without the one before, when that cannot %s", async (_, refusal, kind) => {
+])("continues in the next phase, without the one before, when that cannot %s", async (_, refusal, kind) => {
   const session = new Map<string, unknown>();
   const first = await setUp({ session, refusal });
   first.sources[0]!.push(messageBatch(1)).pushEnd();
@@ -192,7 +192,7 @@ it.each([
   expect((await setUp({ session })).opened).toEqual(["open endpoints[1]"]);
 });
 
-it("goes on in the phase that was reached when the process starts again, with a marker", async () => {
+it("resumes the stored phase after a restart", async () => {
   const scope = new FakeScope();
   const first = await setUp({ scope, marker: true });
   first.sources[0]!.pushEnd();
@@ -220,7 +220,7 @@ it.each([
   ["0 file,kafka", "MQB_STANDARD_SEQUENCE_OTHER", /file,kafka.*kind_0,kind_1/],
   ["2 kind_0,kind_1", "MQB_STANDARD_SEQUENCE_MARKER", /2 kind_0/],
   ["int:5", "MQB_STANDARD_SEQUENCE_MARKER", /int:5/],
-])("refuses to start with the marker %s", async (text, code, message) => {
+])("rejects to start with the marker %s", async (text, code, message) => {
   const scope = new FakeScope();
   const store = await fakeContext({ scope }).openStore("memory:");
   await store.putMany([{ key: "sequence:c", value: Buffer.from(text) }]);

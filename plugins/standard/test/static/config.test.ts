@@ -12,7 +12,7 @@ it.each([
   ["${gen:ulid}", /\$\{gen:ulid\}/],
   ["${message:nope}", /\$\{message:nope\}/],
   ["${env:MQB_UNSET}", /MQB_UNSET/],
-])("refuses the body %j on both sides, in both forms, before anything opens", (body, message) => {
+])("rejects the body %j on both sides, in both forms, before anything opens", (body, message) => {
   for (const side of ["input", "output"] as const) {
     for (const endpoint of [body, { body, raw: true }]) {
       expect(check(endpoint, side)).toEqual([
@@ -32,7 +32,7 @@ it.each([
   [{ body: "x", raw: "yes" }, "raw"],
   [{ body: "x", metadata: { a: 1 } }, "a"],
   [{ body: "x", meta: {} }, "meta"],
-])("refuses %j and names %s", (endpoint, field) => {
+])("rejects %j and names %s", (endpoint, field) => {
   const found = check(endpoint);
   expect(found).toHaveLength(1);
   expect(found[0]!.path.at(-1)).toBe(field);

@@ -6,7 +6,7 @@ import { NEVER, TestBridge } from "../opened.ts";
 
 const bridge = new TestBridge();
 
-it("gives the body again and again, as many as asked for, as bytes of its own", async () => {
+it("emits the requested number of copies of the body", async () => {
   const consumer = await bridge.consumer({ static: "hi" });
   for (const max of [3, 1_000, 3]) {
     const { batch } = await consumer.receive(max, NEVER);
@@ -44,7 +44,7 @@ it("gives one batch in a drain, and then the end", async () => {
   await expect(again.receive(5, NEVER)).rejects.toSatisfy(isEndOfInput);
 });
 
-it("gives what was nacked of the batch of a drain again, and then the end", async () => {
+it("redelivers the nacked messages of a drain, then ends", async () => {
   const context = bridge.context({ draining: true });
   const consumer = await bridge.consumer({ static: "n${gen:counter}" }, context);
   await (await consumer.receive(3, NEVER)).commit([NACK, ACK, NACK]);

@@ -16,7 +16,7 @@ describe("a probe of a file store", () => {
     ]);
   });
 
-  it("is content where file and folders would be made, and makes none of them", async () => {
+  it("passes for a missing file and directories without creating them", async () => {
     await using dir = await TempDir.make();
     const findings = await probe("file", "file:deep/er/s.json", dir.path);
     expect(findings.map(({ check, ok }) => [check, ok])).toEqual([
@@ -29,7 +29,7 @@ describe("a probe of a file store", () => {
   it.each([
     ["no store", "no json"],
     ["empty", ""],
-  ])("refuses a file that is %s, and leaves it as it is", async (_, text) => {
+  ])("rejects a file that is %s, and leaves it as it is", async (_, text) => {
     await using dir = await TempDir.make();
     await writeFile(dir.file("s.json"), text);
     const [exists] = await probe("file", "file:s.json", dir.path);
@@ -37,14 +37,14 @@ describe("a probe of a file store", () => {
     expect(await dir.read("s.json")).toBe(text);
   });
 
-  it("refuses a folder", async () => {
+  it("rejects a directory", async () => {
     await using dir = await TempDir.make();
     await mkdir(dir.file("s.json"));
     expect((await probe("file", "file:s.json", dir.path))[0]).toMatchObject({ check: "exists", ok: false });
   });
 });
 
-it("a probe of a memory store is content: it is made here", async () => {
+it("a probe of a memory store passes", async () => {
   expect(await probe("memory", "memory:")).toMatchObject([{ check: "reachable", ok: true }]);
 });
 
@@ -52,8 +52,8 @@ describe("a probe of an endpoint without a system", () => {
   it.each([
     ["memory", { topic: "orders" }, "topic orders"],
     ["null", {}, "discarded"],
-    ["static", { body: "x" }, "made here"],
-  ])("is content: %s", async (name, config, detail) => {
+    ["static", { body: "x" }, "generated locally"],
+  ])("passes: %s", async (name, config, detail) => {
     const findings = await standard.endpoints![name]!.probe!(config, {} as never);
     expect(findings).toMatchObject([{ check: "reachable", ok: true, detail: expect.stringContaining(detail) }]);
   });

@@ -13,7 +13,7 @@ it("needs a correlation id on an input", () => {
   expect(check({ input: { stream_buffer: { topic: "t", correlation_id: "a" } } })).toEqual([]);
 });
 
-it("ignores one on an output, and says so", () => {
+it("ignores one on an output, and reports it", () => {
   expect(check({ output: { stream_buffer: { topic: "t", correlation_id: "a" } } })).toEqual([
     expect.objectContaining({ level: "warning", path: ["output", "stream_buffer", "correlation_id"] }),
   ]);
@@ -26,7 +26,7 @@ it.each([
   [{ topic: "t", capacity: 0 }, "capacity"],
   [{ topic: "t", idle_ttl_secs: -1 }, "idle_ttl_secs"],
   [{ topic: "t", ttl: 1 }, "ttl"],
-])("refuses %j and names %s", (config, name) => {
+])("rejects %j and names %s", (config, name) => {
   const problems = check({ output: { stream_buffer: config } });
   expect(problems).toContainEqual(expect.objectContaining({ level: "error", path: ["output", "stream_buffer", name] }));
 });

@@ -41,7 +41,7 @@ it("passes on a batch of one stream as it is", async () => {
   expect((await source.receive(10, NEVER)).batch).toBe(shared);
 });
 
-it("refuses messages without a correlation id permanently, and no others", async () => {
+it("rejects messages without a correlation id permanently, and no others", async () => {
   const { publisher, consumer } = setUp();
   const sink = await publisher();
   const refused = failed(expect.objectContaining({ code: "MQB_STANDARD_STREAM_NO_ID", kind: "permanent" }));
@@ -66,7 +66,7 @@ it("makes the sender of a full stream wait, and no other", async () => {
   await within(waiting, "the slot is free");
 });
 
-it("keeps what a reader has not settled for the next one, and forgets a stream that was read", async () => {
+it("retains unsettled messages for the next reader and removes a drained stream", async () => {
   const { publisher, consumer } = setUp();
   const sink = await publisher();
   await sink.send(batchOf(of("a", "1", "2")), NEVER);
@@ -122,7 +122,7 @@ it("never discards a stream that has a reader, nor one with a time to live of 0"
   expect(other.status!()).toMatchObject({ details: { streams: 1 } });
 });
 
-it("fails a send that waits for room in a stream that is discarded, for now", async () => {
+it("fails a blocked send as retryable if its stream is discarded", async () => {
   const { publisher, clock } = setUp({ capacity: 1, idle_ttl_secs: 10 });
   const sink = await publisher();
   await sink.send(batchOf(of("a", "1")), NEVER);
@@ -133,7 +133,7 @@ it("fails a send that waits for room in a stream that is discarded, for now", as
   expect(await sink.send(batchOf(of("a", "2")), NEVER)).toBeUndefined();
 });
 
-it("leaves no timer behind when everybody has closed, and goes on when somebody comes", async () => {
+it("stops its timer while unused and restarts it", async () => {
   const { publisher, clock } = setUp({ idle_ttl_secs: 10 });
   const sink = await publisher();
   await sink.send(batchOf(of("a", "1")), NEVER);

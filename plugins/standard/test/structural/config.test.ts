@@ -19,7 +19,7 @@ const found = (output: object) =>
   checked(output).problems.map(({ level, path, message }) => `${level} ${path.slice(1).join(".")}: ${message}`);
 const abilities = (output: object) => checked(output).plan?.output.output;
 
-it("promises what all legs and cases promise, and asks for what one asks for", () => {
+it("combines the guarantees and requirements of all legs and cases", () => {
   const legs = [{ ordered: {} }, { once: {} }];
   const expected = {
     confirms: true,
@@ -88,7 +88,7 @@ it.each([
     'request.to: `request.to` is "memory", which never replies as it is configured; it does with `request_reply: true`',
   ],
   [{ response: { status: 200 } }, "response.status"],
-])("refuses %j and says where and why", (output, expected) => {
+])("rejects %j and says where and why", (output, expected) => {
   const problems = found(output).filter((line) => line.startsWith("error"));
   expect(problems).toEqual([expect.stringContaining(expected)]);
 });
@@ -111,7 +111,7 @@ it.each(["fanout", "switch", "request", "response"])("is no input: %s", (name) =
   expect(problems.some(({ message }) => message.includes(`"${name}" can only be an output`))).toBe(true);
 });
 
-it("says which package to install when nobody can compile the expressions of a switch", () => {
+it("names the package to install if a switch has no expression compiler", () => {
   const without = createBridge({ registry: createRegistry([standard]) });
   const output = { switch: { when: [{ if: "a > 1", to: null }] } };
   const { problems } = without.check("r", { input: { memory: { topic: "a" } }, output });

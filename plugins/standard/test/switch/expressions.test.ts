@@ -56,7 +56,7 @@ const WHEN = {
 };
 const payloads = (...list: string[]) => batchOf(list.map((text) => new Message(text)));
 
-it("sends each message where the first true expression says", async () => {
+it("routes each message by the first matching expression", async () => {
   const { tested, plugin } = recording();
   const { sinks, publisher } = await setUp(WHEN, plugin);
   expect(await publisher.send(payloads("b1", "ab", "c", "a1", "b2"), NEVER)).toBeUndefined();
@@ -83,12 +83,12 @@ it("fails a message that an expression cannot be computed for, and no other", as
   expect(texts(sinks["D"]!.messages)).toEqual(["c"]);
 });
 
-it("does not compute what it need not: a message that was taken is not failed by a later expression", async () => {
+it("does not evaluate later expressions for a matched message", async () => {
   const { publisher } = await setUp(WHEN, recording().plugin);
   expect(await publisher.send(payloads("a b!"), NEVER)).toBeUndefined();
 });
 
-it("drops what no expression is true for where there is no default, and fails what cannot be told", async () => {
+it("drops unmatched messages without a default, and fails evaluation errors", async () => {
   const { publisher } = await setUp({ when: WHEN.when }, recording().plugin);
   expect(await publisher.send(payloads("c", "a!", "a"), NEVER)).toEqual([FILTERED, failed(rejected), ACCEPTED]);
   expect(publisher.status!()).toMatchObject({ details: { unmatched: 1 } });

@@ -52,7 +52,7 @@ it("looks at metadata that a batch shares only once", async () => {
   expect(sinks["B"]!.sends[0]).toBe(batch);
 });
 
-it("drops what matches nothing where there is no default, counts it, and says so ever more rarely", async () => {
+it("drops and counts unmatched messages, with decreasing warnings", async () => {
   const { publisher, context } = await setUp({ metadata_key: "kind", cases: { a: "A" } });
   expect(await publisher.send(batchOf(ofKinds("a", "b", "a")), NEVER)).toEqual([ACCEPTED, FILTERED, ACCEPTED]);
   for (let n = 0; n < 120; n++) await publisher.send(batchOf(ofKinds("b")), NEVER);
@@ -83,7 +83,7 @@ it("gives outcomes by position, also when one destination fails as a whole", asy
   ]);
 });
 
-it("sends the parts at the same time, and does not lose outcomes for one that hears nothing of a stop", async () => {
+it("sends parts concurrently and preserves outcomes if one ignores an abort", async () => {
   const { sinks, publisher, clock } = await setUp(CASES);
   sinks["B"]!.send = () => new Promise(() => {});
   const stop = new AbortController();

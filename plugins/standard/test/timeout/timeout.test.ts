@@ -7,7 +7,7 @@ import { timeoutPublisher } from "../../src/timeout/publisher.ts";
 import { busy, cut, rejected } from "../failures.ts";
 import { NEVER } from "../opened.ts";
 
-/** A sink whose answer the test gives, if ever; it does not heed its signal by itself. */
+/** A sink that the test settles manually; it ignores its signal. */
 class DeafSink implements Publisher {
   readonly signals: AbortSignal[] = [];
   readonly answers: ((outcomes: readonly Outcome[] | undefined) => void)[] = [];
@@ -31,7 +31,7 @@ function setUp(sink: Publisher, ms = 1_000, below: object = {}) {
 
 const timedOut = expect.objectContaining({ code: "MQB_STANDARD_SEND_TIMEOUT", kind: "retryable" });
 
-it("passes an answer that comes in time, and leaves no timer behind", async () => {
+it("passes a reply that comes in time, and leaves no timer behind", async () => {
   const sink = new CollectingPublisher();
   const { clock, publisher } = setUp(sink);
   sink.failAt([1], rejected);
@@ -39,7 +39,7 @@ it("passes an answer that comes in time, and leaves no timer behind", async () =
   expect(clock.pending).toBe(0);
 });
 
-it("fails a send that is pending when the time is over, as one to try again, and tells the sink", async () => {
+it("aborts a late send and fails it as retryable", async () => {
   const sink = new DeafSink();
   const { clock, publisher } = setUp(sink);
   const sending = publisher.send(messageBatch(2), NEVER);
@@ -53,7 +53,7 @@ it("fails a send that is pending when the time is over, as one to try again, and
   expect(clock.pending).toBe(0);
 });
 
-it("keeps what a sink that is told to stop still says of each message", async () => {
+it("preserves the outcomes that an aborted sink reports", async () => {
   const sink = new DeafSink();
   const { clock, publisher } = setUp(sink);
   const sending = publisher.send(messageBatch(4), NEVER);
@@ -91,7 +91,7 @@ it("passes an error that comes in time as it is", async () => {
   await expect(publisher.send(messageBatch(1), NEVER)).rejects.toBe(cut);
 });
 
-it("bounds each attempt of a retry that stands behind it", async () => {
+it("limits each attempt of an outer retry", async () => {
   const sink = new CollectingPublisher();
   const { clock, publisher } = setUp(sink, 50);
   const retry = retryPublisher(publisher, retrySchema.parse({ max_attempts: 3, initial_interval_ms: 10 }), clock);
@@ -106,7 +106,7 @@ it("bounds each attempt of a retry that stands behind it", async () => {
   expect(sink.sends.length).toBe(2);
 });
 
-it("does not give a sink that takes one batch after another a second one while it works on the first", async () => {
+it("does not overlap sends to an ordered sink", async () => {
   const sink = new DeafSink();
   const { clock, publisher } = setUp(sink, 1_000, { ordered: true });
   const first = expect(publisher.send(messageBatch(1), NEVER)).rejects.toEqual(timedOut);
@@ -136,7 +136,7 @@ it("passes an abort of the route on, and is no timeout then", async () => {
   await expect(sending).rejects.toBe(reason);
 });
 
-it("gives a send that follows one in time the same signal, and one that follows a late one its own", async () => {
+it("reuses the signal after a timely send, but not after a late one", async () => {
   const sink = new DeafSink();
   const { clock, publisher } = setUp(sink);
   for (const late of [false, false, true, false]) {
@@ -150,7 +150,7 @@ it("gives a send that follows one in time the same signal, and one that follows 
   expect([third!.aborted, fourth!.aborted]).toEqual([true, false]);
 });
 
-it("lets go of the route's signal at the end", async () => {
+it("removes its listener from the route's signal on close", async () => {
   const route = new AbortController();
   const listeners = new Set<unknown>();
   const { signal } = route;

@@ -38,7 +38,7 @@ it("nacks a packed message when one in it is nacked, with the first reason", asy
   expect(source.commits[0]!.dispositions).toEqual([nack(reason)]);
 });
 
-it("keeps the fates of packed messages of one delivery apart", async () => {
+it("settles the frames of one delivery independently", async () => {
   const { source, consumer } = unpackedSource();
   source.push([await frame(1)]).push([await frame(2), await frame(1, 2), await frame(2, 3)]);
   await (await consumer.receive(10, NEVER)).commit();
@@ -48,7 +48,7 @@ it("keeps the fates of packed messages of one delivery apart", async () => {
   expect(source.commits[1]!.dispositions).toEqual([NACK, ACK, ACK]);
 });
 
-it("passes the answer to a message on that was packed alone, and none for one of several", async () => {
+it("forwards a reply only for a single-message frame", async () => {
   const { source, consumer } = unpackedSource();
   source.push([await frame(1)]).push([await frame(2)]);
   const answer = reply(new Message("yes"));
@@ -98,7 +98,7 @@ it("asks the source for no more packed messages than fill a batch", async () => 
   expect(source.asked.at(-1)).toBe(50);
 });
 
-it("hands nothing out that it holds when it is closed", async () => {
+it("delivers no buffered messages after close", async () => {
   const { source, consumer } = unpackedSource();
   source.push([await frame(5)]);
   await (await consumer.receive(2, NEVER)).commit();

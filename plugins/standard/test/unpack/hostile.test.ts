@@ -31,13 +31,13 @@ const MALFORMED = "MQB_STANDARD_UNPACK_MALFORMED";
 const mqb = (...rest: number[]) => Buffer.from([...Buffer.from("MQB1"), 1, 0, ...rest]);
 
 describe.each(FORMATS)("a packed message of the format %s", (format) => {
-  it("is refused when it is cut off anywhere", async () => {
+  it("is rejected when it is cut off anywhere", async () => {
     const { payload } = await packedMessage(some, { format });
     for (let length = 0; length < payload.length; length++)
       expect(await refusal(payload.subarray(0, length), format), `cut to ${length}`).toBe(MALFORMED);
   });
 
-  it("is refused when bytes follow", async () => {
+  it("is rejected when bytes follow", async () => {
     const { payload } = await packedMessage(some, { format });
     expect(await refusal(Buffer.concat([payload, Buffer.alloc(1)]), format)).toBe(MALFORMED);
   });
@@ -60,7 +60,7 @@ describe.each(FORMATS)("a packed message of the format %s", (format) => {
   });
 });
 
-describe("numbers that promise too much", () => {
+describe("oversized counts and lengths", () => {
   it.each([
     ["a count of 2^32 - 1 in 4 bytes", "benthos_binary", Buffer.from("ffffffff", "hex")],
     ["a payload of 4 GiB", "benthos_binary", Buffer.from("00000001ffffffff", "hex")],
@@ -69,16 +69,16 @@ describe("numbers that promise too much", () => {
     ["a payload of 2^35 bytes", "mqb", mqb(0, 0, 1, 0x80, 0x80, 0x80, 0x80, 0x80, 0x01)],
     ["2^28 metadata pairs", "mqb", mqb(1, 0, 1, 0, 0x80, 0x80, 0x80, 0x80, 0x01)],
     ["more messages than ids fit", "mqb", mqb(2, 0, 3, ...new Array<number>(40).fill(0))],
-  ] as const)("are refused before memory is taken: %s", async (_, format, bytes) => {
+  ] as const)("are rejected before memory is taken: %s", async (_, format, bytes) => {
     expect(await refusal(bytes, format)).toBe(MALFORMED);
   });
 
-  it("are taken for what they are when they are written longer than needed", async () => {
+  it("accept non-minimal encodings", async () => {
     expect((await unpacked(mqb(0, 0, 0x81, 0x00, 0x81, 0x80, 0x00, 0x61))).map((one) => one.text())).toEqual(["a"]);
   });
 });
 
-it("metadata that is not UTF-8 is refused, and keys like __proto__ are keys", async () => {
+it("metadata that is not UTF-8 is rejected, and keys like __proto__ are keys", async () => {
   expect(await refusal(mqb(1, 0, 1, 0, 1, 1, 0xff, 0), "mqb")).toBe(MALFORMED);
   const evil = new Message(
     "a",

@@ -7,7 +7,7 @@ import { unpacked, unpackedSource } from "./setup.ts";
 
 const good = (count = 2) => packedMessage(messages(count));
 
-it("ends the route permanently at what is no packed message, and says which one and why", async () => {
+it("fails the route on an invalid frame, with its id and the reason", async () => {
   const { source, consumer } = unpackedSource();
   const bad = new Message("plain text");
   source.push([bad]);
@@ -20,7 +20,7 @@ it("ends the route permanently at what is no packed message, and says which one 
   expect(source.commits).toHaveLength(0);
 });
 
-it("drops it with on_error: drop, acks it, and goes on with the others", async () => {
+it("drops it with on_error: drop, acks it, and continues with the others", async () => {
   const { source, context, consumer } = unpackedSource({ on_error: "drop" });
   context.accounting.receive(4);
   source.push([await good(1)]).push([new Message("bad"), await good(), new Message("")]);
@@ -44,13 +44,13 @@ it("marks a batch of which everything was dropped, so that it is committed and i
   expect(source.commits).toHaveLength(1);
 });
 
-it("refuses more messages than max_messages, and takes as many", async () => {
+it("rejects more messages than max_messages, and takes as many", async () => {
   expect(await unpacked((await good(3)).payload, { max_messages: 3 })).toHaveLength(3);
   const error = await unpacked((await good(4)).payload, { max_messages: 3 }).catch((thrown: unknown) => thrown);
   expect(describeError(error)).toContain("it holds 4 messages; `unpack.max_messages` allows 3");
 });
 
-it("refuses a newer version, and flags that it does not know", async () => {
+it("rejects a newer version, and flags that it does not know", async () => {
   for (const at of [4, 6]) {
     const bytes = Buffer.from((await good()).payload);
     bytes[at] = bytes[at]! | 4;

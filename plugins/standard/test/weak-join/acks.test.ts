@@ -8,7 +8,7 @@ import { message, payloads, setUp } from "./setup.ts";
 const types = (list: readonly { readonly dispositions: readonly { type: string }[] | undefined }[]) =>
   list.map(({ dispositions }) => dispositions?.map(({ type }) => type) ?? "all acked");
 
-it("acknowledges a message when the one that it went into is committed, not before", async () => {
+it("acks a member only when its joined message is committed", async () => {
   const { source, receive } = await setUp();
   source.push([message("x", "1"), message("y", "2")]).push([message("x", "3")]);
   const open = await receive();
@@ -68,7 +68,7 @@ it("commits nothing behind a commit that failed, where the source needs an order
   expect(source.commits.length).toBe(1);
 });
 
-it("accounts for every member: one goes on, the others are taken out", async () => {
+it("counts one member as forwarded and the others as filtered", async () => {
   const { context, source, receive } = await setUp({ expected_count: 3 });
   source.push([message("x", "1"), message("x", "2"), message("x", "3"), message("y", "4")]);
   await receive();
@@ -113,7 +113,7 @@ it("with on_receive, keeps what is joined and not handed on yet over a reconnect
   expect(again.context.log.at("warn")).toEqual([]);
 });
 
-it("with on_join, keeps what is open over a reconnect of a source that gives nothing again", async () => {
+it("with on_join, retains open groups across a reconnect if the source does not redeliver", async () => {
   const session = new Map<string, unknown>();
   const below = { redelivery: "none" } as const;
   const first = await setUp({}, { session, below });
@@ -132,7 +132,7 @@ it("with on_join, keeps what is open over a reconnect of a source that gives not
   expect(again.source.violations).toEqual([]);
 });
 
-it("with on_join, keeps nothing of a source that gives its messages again while the process lives", async () => {
+it("with on_join, discards open groups if the source redelivers in process", async () => {
   const session = new Map<string, unknown>();
   const below = { redelivery: "in-process" } as const;
   const first = await setUp({}, { session, below });
@@ -168,7 +168,7 @@ it("a stop ends a read and fires nothing", async () => {
   expect(payloads((await within(consumer.receive(100, NEVER), "it fires")).batch)).toEqual(["[1]"]);
 });
 
-it("in a drain, groups that are not whole at the end of the source do not wait for their time", async () => {
+it("in a drain, fires incomplete groups at the end of input", async () => {
   const { clock, source, receive } = await setUp({ timeout_ms: 3_600_000 }, { draining: true });
   source
     .push([message("x", "1")])

@@ -13,7 +13,7 @@ it.each([
   [{ ...good, expected_count: 0 }, "expected_count"],
   [{ ...good, group_by: "" }, "group_by"],
   [{ expected_count: 2, timeout_ms: 100 }, "group_by"],
-])("refuses %j and names %s", (config, field) => {
+])("rejects %j and names %s", (config, field) => {
   expect(check(config).problems).toEqual([
     expect.objectContaining({ level: "error", path: ["input", "middlewares", 0, "weak_join", field] }),
   ]);

@@ -12,7 +12,7 @@ it("joins messages of a group as an array in the order in which they came, with 
   expect(batch.id(0)).not.toBe(first.id);
 });
 
-it("keeps every digit, and takes what is no JSON as a text", async () => {
+it("preserves every digit and encodes non-JSON payloads as strings", async () => {
   const { source, receive, context, consumer } = await setUp({ expected_count: 6 });
   source.push([
     message("x", "1.0"),
@@ -36,7 +36,7 @@ it("counts a message that a later one of its branch replaces as rejected", async
   expect(context.accounting.snapshot()).toMatchObject({ rejected: 1, filtered: 1 });
 });
 
-it("takes what is nested too deeply as a text, and does not fail", async () => {
+it("takes what is nested too deeply as a string, and does not fail", async () => {
   const { source, receive } = await setUp();
   const deep = (levels: number, between = "") => `${`[${between}`.repeat(levels)}${"]".repeat(levels)}`;
   source.push([message("x", deep(600, "\n")), message("x", deep(100_000))]);
@@ -72,7 +72,7 @@ it("without required branches, waits for so many different ones", async () => {
   expect(payloads((await receive()).batch)).toEqual(['{"__proto__":3,"a":2}']);
 });
 
-it("joins messages that name no group with each other, and says so once", async () => {
+it("joins messages that name no group with each other, and logs it once", async () => {
   const { context, source, receive } = await setUp();
   source.push([message(undefined, "1"), message("default", "2"), message(undefined, "3"), message(undefined, "4")]);
   expect(payloads((await receive()).batch)).toEqual(["[1,2]", "[3,4]"]);

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { NEVER } from "../opened.ts";
 import { message, payloads, setUp } from "./setup.ts";
 
-it("fires a group that is not whole in time, without ending the read that is under way", async () => {
+it("fires an incomplete group on timeout without aborting the pending read", async () => {
   const { clock, source, consumer, receive } = await setUp();
   source.push([message("x", "1")]);
   expect((await receive()).batch.length).toBe(0);
@@ -18,7 +18,7 @@ it("fires a group that is not whole in time, without ending the read that is und
   expect([source.asked.length, source.violations]).toEqual([2, []]);
 });
 
-it("says of a fired group of branches that it is not complete", async () => {
+it("marks a fired group of branches as incomplete", async () => {
   const { clock, source, consumer, receive } = await setUp({ branch_by: "src", required: ["inv", "price"] });
   source.push([message("x", "1", { src: "price" })]);
   await receive();
@@ -45,7 +45,7 @@ it("counts the time of each group from its first message, with one timer for all
   expect(payloads((await within(second, "the third fires")).batch)).toEqual(["[4]"]);
 });
 
-it("discards a group that is not whole in time, acknowledges its members and accounts for them", async () => {
+it("discards, acks and counts an incomplete group on timeout", async () => {
   const { context, clock, source, consumer, receive } = await setUp({ on_timeout: "discard" });
   source.push([message("x", "1"), message("x", "2"), message("y", "3")]);
   const joined = await receive();
@@ -65,10 +65,10 @@ it("discards a group that is not whole in time, acknowledges its members and acc
     rejected: 1,
     inFlight: 0,
   });
-  expect(context.log.at("warn")).toEqual([expect.stringContaining("1 group(s) were not whole in time")]);
+  expect(context.log.at("warn")).toEqual([expect.stringContaining("1 group(s) were incomplete at their timeout")]);
 });
 
-it("reads no more while open groups hold too much, until the time of the oldest is over", async () => {
+it("pauses reading at max_open_bytes until the oldest group times out", async () => {
   const { clock, source, consumer, receive } = await setUp({ max_open_bytes: 1_000 });
   source.push([message("x", "1".repeat(900))]).push([message("x", "2")]);
   await receive();

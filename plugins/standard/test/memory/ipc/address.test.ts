@@ -10,7 +10,7 @@ describe("an address between processes", () => {
     ["ipc://team/jobs", { kind: "name", name: "team/jobs" }],
     ["ipc:///run/app/q.sock", { kind: "path", path: "/run/app/q.sock" }],
     ["unix:///run/app/q.sock", { kind: "path", path: "/run/app/q.sock" }],
-  ])("%s is a place on Unix", (url, place) => {
+  ])("%s is a socket on Unix", (url, place) => {
     expect(parse(url)).toEqual({ topic: url, ipc: { url, ...place } });
   });
 
@@ -34,19 +34,19 @@ describe("an address between processes", () => {
     ["ipc://..\\q", "win32", /"\.\."/],
     ["ipc://a//b", "linux", /empty/],
     ["ipc://./q", "linux", /"\."/],
-    ["ipc://", "linux", /needs a name/],
-    ["unix://", "linux", /needs a name/],
-    ["pipe://", "win32", /needs a name/],
-    ["ipc:///run/app/", "linux", /folder/],
+    ["ipc://", "linux", /must be followed by a name/],
+    ["unix://", "linux", /must be followed by a name/],
+    ["pipe://", "win32", /must be followed by a name/],
+    ["ipc:///run/app/", "linux", /directory/],
     ["ipc:///run/\0q", "linux", /NUL/],
-  ] as const)("%j on %s is refused, and the message says why", (url, platform, message) => {
+  ] as const)("%j on %s is rejected with the reason", (url, platform, message) => {
     expect(parse(url, platform)).toEqual({ refused: expect.stringMatching(message) });
   });
 
   it.each([
     ["linux", 107],
     ["darwin", 103],
-  ] as const)("has at most as many bytes as the field of the system holds: on %s %i", (platform, limit) => {
+  ] as const)("is limited by the socket path size: on %s %i", (platform, limit) => {
     const path = (bytes: number) => `/${"ü".repeat((bytes - 1) >> 1)}${bytes % 2 === 0 ? "x" : ""}`;
     expect(Buffer.byteLength(path(limit))).toBe(limit);
     expect(parse(`ipc://${path(limit)}`, platform)).toHaveProperty("ipc");

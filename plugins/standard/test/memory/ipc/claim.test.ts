@@ -33,7 +33,7 @@ async function stale(path: string): Promise<void> {
 }
 
 describe("a socket is claimed", () => {
-  it("for its owner alone, and nothing else is left in the folder", async () => {
+  it("with owner-only permissions and no leftover files", async () => {
     await using dir = await TempDir.make();
     const server = createServer();
     const { release } = await claim(server, dir.file("q.sock"));
@@ -100,7 +100,7 @@ describe("a socket is claimed", () => {
 });
 
 describe("a socket is not claimed", () => {
-  it("while somebody listens at it, who does not notice", async () => {
+  it("while another process listens on it", async () => {
     await using dir = await TempDir.make();
     const path = dir.file("q.sock");
     const server = createServer();
@@ -112,7 +112,7 @@ describe("a socket is not claimed", () => {
     await closed(server);
   });
 
-  it("from a file that is no socket, which stays as it is", async () => {
+  it("from a regular file, which is not modified", async () => {
     await using dir = await TempDir.make();
     const path = await dir.write("q.sock", "precious");
     expect(await codeOfClaim(path)).toEqual({
@@ -124,7 +124,7 @@ describe("a socket is not claimed", () => {
   });
 });
 
-it("whoever lets a socket go takes away only its own", async () => {
+it("release removes only its own socket file", async () => {
   await using dir = await TempDir.make();
   const path = dir.file("q.sock");
   const server = createServer();

@@ -7,7 +7,7 @@ import { NEVER } from "../../opened.ts";
 import { failure, Socketed, settle, text } from "./setup.ts";
 
 describe("a consumer that closes", () => {
-  it("takes in what publishers are writing, tells them, and takes its socket away", async () => {
+  it("accepts frames in flight, notifies publishers and removes its socket", async () => {
     await using at = await Socketed.make();
     const first = await at.consumer();
     const publisher = await at.publisher();
@@ -28,7 +28,7 @@ describe("a consumer that closes", () => {
     expect(numbers).toEqual(Array.from({ length: taken }, (_, i) => i));
   });
 
-  it("does not wait long for publishers that notice nothing", async () => {
+  it("does not wait indefinitely for unresponsive publishers", async () => {
     await using at = await Socketed.make();
     const consumer = await at.consumer();
     const client = await at.client();
@@ -62,7 +62,7 @@ describe("a consumer that closes", () => {
   });
 });
 
-it("a second consumer at the socket is refused", async () => {
+it("a second consumer at the socket is rejected", async () => {
   await using at = await Socketed.make();
   await at.consumer();
   expect(await failure(at.consumer())).toBe("MQB_STANDARD_IPC_IN_USE");

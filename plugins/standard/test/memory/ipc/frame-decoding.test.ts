@@ -145,7 +145,7 @@ describe("an invalid frame is rejected", () => {
     expect(() => read(deep)).toThrow(InvalidFrameError);
   });
 
-  it("random bytes and random changes are read or refused, and nothing else happens", () => {
+  it("random bytes and random changes are read or rejected, and nothing else happens", () => {
     const random = seeded(7);
     const good = body(
       0x93,

@@ -22,7 +22,7 @@ describe("the bytes of a connection", () => {
     frameOf(...sent.slice(6, 12)),
   ]);
 
-  it("give the same messages wherever they are cut", () => {
+  it("yield the same messages for any chunk boundaries", () => {
     for (let size = 1; size <= bytes.length; size += size < 64 ? 1 : 37) {
       const chunks = Array.from({ length: Math.ceil(bytes.length / size) }, (_, i) =>
         bytes.subarray(i * size, (i + 1) * size),
@@ -47,7 +47,7 @@ describe("the bytes of a connection", () => {
     expect(shown(readAll(new FrameStream(), pieces())[0]!)).toEqual(shown([large, sent[0]!]));
   });
 
-  it("keep what stands before a wrong frame, and are refused from there on", () => {
+  it("yield the frames before an invalid one, then fail", () => {
     const got: MessageBatch[] = [];
     const stream = new FrameStream();
     const wrong = Buffer.concat([frameOf(sent[0]!), framed(Buffer.from([0xc0]))]);
@@ -59,7 +59,7 @@ describe("the bytes of a connection", () => {
     ["more than is allowed", 104_857_601, /104857601 bytes, and 104857600 are allowed/],
     ["four gigabytes", 0xffffffff, /4294967295 bytes/],
     ["nothing", 0, /empty/],
-  ])("are refused at a frame that says it has %s", (_, length, reason) => {
+  ])("are rejected at a frame that says it has %s", (_, length, reason) => {
     const header = Buffer.alloc(4);
     header.writeUInt32BE(length);
     for (const pieces of [[header], [header.subarray(0, 1), header.subarray(1)]]) {
@@ -67,7 +67,7 @@ describe("the bytes of a connection", () => {
     }
   });
 
-  it("cost no memory for what a length only announces", () => {
+  it("allocate no memory for a declared length", () => {
     const header = Buffer.alloc(4);
     header.writeUInt32BE(100_000_000);
     const before = process.memoryUsage().arrayBuffers;

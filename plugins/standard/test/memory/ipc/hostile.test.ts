@@ -13,7 +13,7 @@ describe("a client that sends no frames", () => {
     ["wrong types", framed(Buffer.from("91920190c0", "hex")), "not valid MessagePack"],
     ["half a message", framed(Buffer.from("9192d924303030", "hex")), "not valid MessagePack"],
     ["an empty frame", Buffer.alloc(4), "empty"],
-  ])("but %s is cut off with a coded warning, and disturbs nobody", async (_, bytes, reason) => {
+  ])("but %s is disconnected with a coded warning, without affecting others", async (_, bytes, reason) => {
     await using at = await Socketed.make();
     const log = recordingLogger();
     const consumer = await at.consumer({}, at.context({ log }));
@@ -36,7 +36,7 @@ describe("a client that sends no frames", () => {
     expect(consumer.status?.()).toMatchObject({ healthy: true, details: { refused: 1 } });
   });
 
-  it("but goes away in the middle of one leaves nothing of it", async () => {
+  it("and disconnects mid-frame delivers nothing", async () => {
     await using at = await Socketed.make();
     const log = recordingLogger();
     const consumer = await at.consumer({}, at.context({ log }));
@@ -49,7 +49,7 @@ describe("a client that sends no frames", () => {
   });
 });
 
-it("half a frame waits for its rest, also when nobody waits for it any more", async () => {
+it("a partial frame survives an aborted receive", async () => {
   await using at = await Socketed.make();
   const consumer = await at.consumer();
   const client = await at.client();

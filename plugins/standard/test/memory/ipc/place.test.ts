@@ -11,7 +11,7 @@ import { resolveConnectPath, resolveListenPath, type SocketEnvironment } from ".
 const named: IpcAddress = { url: "ipc://jobs", kind: "name", name: "jobs" };
 const mode = async (path: string): Promise<string> => ((await stat(path)).mode & 0o777).toString(8);
 
-/** A file in the place of `/run`, so that no folder can be made there, also by root. */
+/** A file in the place of `/run`, so that no directory can be made there, also by root. */
 async function around(dir: TempDir, changes: Partial<SocketEnvironment> = {}): Promise<SocketEnvironment> {
   await dir.write("run", "");
   await dir.write("tmp-is-a-file", "");
@@ -33,7 +33,7 @@ async function listenAt(path: string) {
 }
 
 describe("the socket of a name", () => {
-  it("lies in /run/mq-bridge, else in the user's runtime folder, else in /tmp", async () => {
+  it("is in /run/mq-bridge, the user's runtime directory or /tmp, in that order", async () => {
     await using dir = await TempDir.make();
     const base = await around(dir);
     await mkdir(dir.file("good-run"));
@@ -45,7 +45,7 @@ describe("the socket of a name", () => {
     expect(await place({ runtimeDir: "relative" })).toBe(dir.file("tmp", "mq-bridge", "jobs.sock"));
   });
 
-  it("lies in a folder that is made for its owner alone; one that is there keeps its rights", async () => {
+  it("is in a new owner-only directory, or an existing one with unchanged permissions", async () => {
     await using dir = await TempDir.make();
     const socketEnvironment = await around(dir);
     await chmod(dir.file("tmp"), 0o755);
@@ -57,13 +57,13 @@ describe("the socket of a name", () => {
     expect(await mode(dir.file("tmp", "mq-bridge"))).toBe("750");
   });
 
-  it("is not put into a folder of another user, and not looked for there", async () => {
+  it("ignores another user's directory", async () => {
     await using dir = await TempDir.make();
     const socketEnvironment = await around(dir);
     await mkdir(dir.file("tmp", "mq-bridge"));
     const path = dir.file("tmp", "mq-bridge", "jobs.sock");
     using _ = await listenAt(path);
-    // Its owner is another one than we are, and not root: for that the test's own user must not be root either.
+    // The owner must be neither this user nor root, so the test cannot run as root.
     const owner = (await stat(dir.file("tmp", "mq-bridge"))).uid;
     const stranger = { ...socketEnvironment, user: owner + 1 };
     if (owner === 0) {
@@ -78,7 +78,7 @@ describe("the socket of a name", () => {
     expect(describeError(connecting)).toContain(path);
   });
 
-  it("has no place: all that were tried are named", async () => {
+  it("fails with all candidates if none is usable", async () => {
     await using dir = await TempDir.make();
     const error = await rejection(resolveListenPath(named, await around(dir, { tmp: dir.file("tmp-is-a-file") })));
     expect(codeOf(error)).toBe("MQB_STANDARD_IPC_NO_FOLDER");
@@ -87,7 +87,7 @@ describe("the socket of a name", () => {
     expect(describeError(error)).toContain(dir.file("tmp-is-a-file", "mq-bridge"));
   });
 
-  it("is looked for in all places, and the error names them", async () => {
+  it("is searched in all candidates, which the error lists", async () => {
     await using dir = await TempDir.make();
     await mkdir(dir.file("user"));
     const socketEnvironment = await around(dir, { runtimeDir: dir.file("user") });
@@ -101,7 +101,7 @@ describe("the socket of a name", () => {
     expect(await resolveConnectPath(named, socketEnvironment)).toBe(dir.file("tmp", "mq-bridge", "jobs.sock"));
   });
 
-  it("is refused where its path would be too long, with the path and the limit", async () => {
+  it("is rejected where its path would be too long, with the path and the limit", async () => {
     await using dir = await TempDir.make();
     const name = "n".repeat(108);
     const error = await rejection(resolveListenPath({ url: `ipc://${name}`, kind: "name", name }, await around(dir)));
@@ -111,7 +111,7 @@ describe("the socket of a name", () => {
 });
 
 describe("the socket of a path", () => {
-  it("has its folders made for their owner alone", async () => {
+  it("gets owner-only directories", async () => {
     await using dir = await TempDir.make();
     const path = dir.file("a", "b", "q.sock");
     expect(await resolveListenPath({ url: `ipc://${path}`, kind: "path", path })).toBe(path);
@@ -119,7 +119,7 @@ describe("the socket of a path", () => {
     expect(await mode(dir.file("a", "b"))).toBe("700");
   });
 
-  it("is refused when its folder cannot be made", async () => {
+  it("is rejected when its directory cannot be made", async () => {
     await using dir = await TempDir.make();
     const file = await dir.write("file", "");
     const path = join(file, "q.sock");

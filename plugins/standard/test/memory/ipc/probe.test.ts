@@ -9,7 +9,7 @@ import { Socketed } from "./setup.ts";
 const at = (path: string): IpcAddress => ({ url: `ipc://${path}`, kind: "path", path });
 const look = async (path: string, side: Side) => (await probeIpc(at(path), { side }))[0]!;
 
-it("an output needs somebody who listens", async () => {
+it("an output requires a listener", async () => {
   await using socket = await Socketed.make();
   expect(await look(socket.path, "output")).toMatchObject({ check: "reachable", ok: false });
   await socket.consumer();
@@ -17,7 +17,7 @@ it("an output needs somebody who listens", async () => {
   expect(await look(socket.path, "output")).toMatchObject({ check: "reachable", ok: true, identity });
 });
 
-it("an input needs a socket at which nobody listens", async () => {
+it("an input requires an unused socket path", async () => {
   await using socket = await Socketed.make();
   const identity = `memory ${socket.path}`;
   expect(await look(socket.path, "input")).toMatchObject({ check: "writable", ok: true, identity });
@@ -30,7 +30,7 @@ it("an input needs a socket at which nobody listens", async () => {
   });
 });
 
-it("an input needs a folder in which it can make a socket, or can make it itself", async () => {
+it("an input requires a writable or creatable directory", async () => {
   await using dir = await TempDir.make();
   const file = await dir.write("file", "");
   expect(await look(dir.file("a", "b", "q.sock"), "input")).toMatchObject({ check: "writable", ok: true });

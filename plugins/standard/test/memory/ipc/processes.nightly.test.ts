@@ -37,7 +37,7 @@ it("a drain of another process gets everything to the last message, in order", a
   expect(existsSync(dir.file("q.sock"))).toBe(false);
 });
 
-it("a publisher's route goes on when the consumer is stopped and started again; what that costs is said", async () => {
+it("a publisher's route continues when the consumer is stopped and started again; what that costs is said", async () => {
   await using dir = await TempDir.make();
   const url = `ipc://${dir.file("q.sock")}`;
   const out = dir.file("out");
@@ -86,7 +86,7 @@ it("the socket of a process that was killed is taken over", async () => {
   expect(existsSync(path)).toBe(false);
 });
 
-it("a socket at which another process listens is refused by name", async () => {
+it("a socket at which another process listens is rejected by name", async () => {
   await using dir = await TempDir.make();
   const path = dir.file("q.sock");
   const server = createServer().listen(path);

@@ -26,7 +26,7 @@ describe("publishers", () => {
     expect(await settle(consumer, 100)).toEqual(Array.from({ length: 50 }, (_, i) => [`${i}a`, `${i}b`]).flat());
   });
 
-  it("find nobody before there is a consumer, and say so", async () => {
+  it("report that no consumer is listening", async () => {
     await using at = await Socketed.make();
     expect(await failure(at.publisher())).toBe("MQB_STANDARD_IPC_UNREACHABLE");
     const deaf = await at.deaf();
@@ -36,7 +36,7 @@ describe("publishers", () => {
     expect(await failure(at.publisher())).toBe("MQB_STANDARD_IPC_UNREACHABLE");
   });
 
-  it("leave their last message behind when they close at once", async () => {
+  it("deliver their last message when closed immediately", async () => {
     await using at = await Socketed.make();
     const consumer = await at.consumer();
     for (let round = 0; round < 20; round++) {
@@ -48,7 +48,7 @@ describe("publishers", () => {
   });
 });
 
-it("a batch that is larger than a frame may be is divided; what fits into none is refused permanently, by position", async () => {
+it("an oversized batch is split, and an oversized message fails permanently", async () => {
   await using at = await Socketed.make();
   const consumer = await at.consumer();
   const address = { url: at.url, kind: "path", path: at.path } as const;

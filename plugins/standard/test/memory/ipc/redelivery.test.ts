@@ -5,7 +5,7 @@ import { NEVER } from "../../opened.ts";
 import { Socketed, settle, take, text } from "./setup.ts";
 
 describe("messages that are nacked", () => {
-  it("come again before new ones, in their order", async () => {
+  it("are redelivered before new ones, in their order", async () => {
     await using at = await Socketed.make();
     const consumer = await at.consumer();
     const publisher = await at.publisher();
@@ -16,7 +16,7 @@ describe("messages that are nacked", () => {
     expect(await settle(consumer, 3)).toEqual(["a", "c", "d"]);
   });
 
-  it("are lost without `enable_nack`, and that is said", async () => {
+  it("are lost with a warning without `enable_nack`", async () => {
     await using at = await Socketed.make();
     const log = recordingLogger();
     const consumer = await at.consumer({ enable_nack: false }, at.context({ log }));
@@ -28,7 +28,7 @@ describe("messages that are nacked", () => {
     expect(await settle(consumer, 1)).toEqual(["c"]);
   });
 
-  it("are kept with all that is not settled for the next consumer of the process, and that is said", async () => {
+  it("are retained for the process's next consumer, with a warning", async () => {
     await using at = await Socketed.make();
     const log = recordingLogger();
     const consumer = await at.consumer({}, at.context({ log }));
@@ -43,7 +43,7 @@ describe("messages that are nacked", () => {
   });
 });
 
-it("an answer goes nowhere, which is said once", async () => {
+it("a reply is discarded with one warning", async () => {
   await using at = await Socketed.make();
   const log = recordingLogger();
   const consumer = await at.consumer({}, at.context({ log }));
@@ -51,10 +51,10 @@ it("an answer goes nowhere, which is said once", async () => {
   await publisher.send(text("a", "b"), NEVER);
   await settle(consumer, 2, () => reply(new Message("answer")));
   expect(log.entries.filter(({ level }) => level === "warn")).toHaveLength(1);
-  expect(log.text()).toContain(`answers to messages of ${at.url} go nowhere`);
+  expect(log.text()).toContain(`replies to messages of ${at.url} are discarded`);
 });
 
-it("a batch is cut to what is asked for", async () => {
+it("a batch is split to the requested size", async () => {
   await using at = await Socketed.make();
   const consumer = await at.consumer();
   const publisher = await at.publisher();

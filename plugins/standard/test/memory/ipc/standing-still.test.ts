@@ -20,7 +20,7 @@ describe("a consumer that does not read", () => {
     expect(await within(sending, "the send")).toBeUndefined();
   });
 
-  it("is spoken of after five seconds, once for each time that it stands still", async () => {
+  it("causes one warning per stall, after five seconds", async () => {
     await using at = await Socketed.make();
     const { connections, server } = await at.deaf();
     const clock = new FakeClock();
@@ -39,7 +39,7 @@ describe("a consumer that does not read", () => {
     expect(clock.pending).toBe(0);
   });
 
-  it("lets a send be given up, and then nothing more is sent over the connection", async () => {
+  it("lets a send be aborted, which closes the connection", async () => {
     await using at = await Socketed.make();
     const { connections, server } = await at.deaf();
     const connected = once(server, "connection");
@@ -71,7 +71,7 @@ describe("a consumer that does not read", () => {
     expect(await failure(publisher.send(text("x"), NEVER))).toBe("MQB_STANDARD_MEMORY_CLOSED");
   });
 
-  it("that is gone without a word makes every send fail that was not taken whole", async () => {
+  it("fails all incomplete sends if it disappears", async () => {
     await using at = await Socketed.make();
     const { connections, server } = await at.deaf();
     const connected = once(server, "connection");
@@ -83,7 +83,7 @@ describe("a consumer that does not read", () => {
     expect(await within(Promise.all(sends), "the sends")).toEqual(["MQB_STANDARD_IPC_CUT", "MQB_STANDARD_IPC_CUT"]);
   });
 
-  it("holds back: only little is read ahead", async () => {
+  it("applies backpressure after a small read-ahead", async () => {
     await using at = await Socketed.make();
     const consumer = await at.consumer();
     const publisher = await at.publisher();
