@@ -15,7 +15,7 @@ describe("the messages of a copy", () => {
     expect({ code, stdout }).toEqual({ code: 1, stdout: "" });
     expect(stderr).toBe(
       `error[MQB_FILE_NOT_READABLE]: copy failed after 0 rows: ${file("nope.jsonl")} cannot be read: ENOENT: no such file or directory\n` +
-        "  hint: is the name right? a relative path starts at the working directory\n",
+        "  hint: check the path; a relative path starts at the working directory\n",
     );
   });
 

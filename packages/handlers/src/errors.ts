@@ -26,7 +26,8 @@ export const errors = defineErrors("MQB_HANDLERS", {
   }),
   NO_METHOD: errorRow<{ endpoint: string; side: string; method: string }>({
     kind: "config",
-    message: (p) => `the endpoint "${p.endpoint}" cannot be an ${p.side}: the object from its factory has no ${p.method}`,
+    message: (p) =>
+      `the endpoint "${p.endpoint}" cannot be an ${p.side}: the object from its factory has no ${p.method}`,
   }),
   NO_OBJECT: errorRow<{ name: string; what: string }>({
     kind: "config",

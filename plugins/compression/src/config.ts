@@ -12,7 +12,10 @@ export const compressionSchema = z
     algorithm: z
       .enum(CODEC_NAMES)
       .nullish()
-      .meta({ default: "zstd", description: "The codec, which must match on both sides; `none` leaves payloads unchanged" }),
+      .meta({
+        default: "zstd",
+        description: "The codec, which must match on both sides; `none` leaves payloads unchanged",
+      }),
     max_decompressed_bytes: positive("expected a number of bytes, of at least 1")
       .nullish()
       .meta({

@@ -40,8 +40,7 @@ function described(table: Inputs, words: Words): Described[] {
   const without = Object.keys({ ...table, ...words }).filter(
     (name) => !Object.hasOwn(words, name) || !Object.hasOwn(table, name),
   );
-  if (without.length > 0)
-    throw new Error(`undocumented or unknown functions: ${without.join(", ")}`);
+  if (without.length > 0) throw new Error(`undocumented or unknown functions: ${without.join(", ")}`);
   return Object.entries(table).map(([name, { inputs }]) => {
     const [gives, example, result] = words[name]!;
     return { name, inputs, gives, example, result };
@@ -65,7 +64,11 @@ const FUNCTION_WORDS: Words = {
     "extract('EU-123', '([A-Z]+)-([0-9]+)')",
     '["EU-123","EU","123"]',
   ],
-  contains: ["whether the string contains the substring, or the array contains the value", "contains([1, 2], 2)", "true"],
+  contains: [
+    "whether the string contains the substring, or the array contains the value",
+    "contains([1, 2], 2)",
+    "true",
+  ],
   fuzzyMatch: [
     "the similarity of the strings, from 0 to 1; one score per item for an array",
     "fuzzyMatch('hello', 'hallo')",

@@ -177,7 +177,12 @@ function checkPacked(field: "compression" | "encryption", done: string, config: 
   if (mode !== "consume")
     add("error", [field], code, `file.${field} works with mode: consume only, not with mode: ${mode}`);
   if (config.delete === true)
-    add("error", [field], code, `file.${field} cannot be combined with delete: true: records cannot be removed from ${done} data`);
+    add(
+      "error",
+      [field],
+      code,
+      `file.${field} cannot be combined with delete: true: records cannot be removed from ${done} data`,
+    );
 }
 
 function modeHint(field: string): string {

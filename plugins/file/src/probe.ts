@@ -66,7 +66,10 @@ async function probeSource(config: FileConfig, path: string, found: Found | unde
     return [failing("exists", `there is no file ${config.path}`, hint)];
   }
   const results = [
-    passing("exists", found.isFile() ? `${config.path} has ${found.size} bytes` : `${config.path} is a pipe or a device`),
+    passing(
+      "exists",
+      found.isFile() ? `${config.path} has ${found.size} bytes` : `${config.path} is a pipe or a device`,
+    ),
   ];
   results.push(await permission("readable", path, constants.R_OK));
   if (deletes(config)) results.push(await permission("writable", path, constants.W_OK));
@@ -132,7 +135,11 @@ async function permission(check: "readable" | "writable", path: string, mode: nu
     await access(path, mode);
     return passing(check, `${path} is ${check}`);
   } catch (error) {
-    return failing(check, `${path} is not ${check}: ${reasonOf(error)}`, "check its permissions, and the user that runs mqb");
+    return failing(
+      check,
+      `${path} is not ${check}: ${reasonOf(error)}`,
+      "check its permissions, and the user that runs mqb",
+    );
   }
 }
 

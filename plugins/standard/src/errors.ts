@@ -101,7 +101,8 @@ export const errors = defineErrors("MQB_STANDARD", {
   }),
   REF_UNKNOWN: errorRow<{ name: string; known: readonly string[] }>({
     kind: "config",
-    message: (p) => `no endpoint is registered under the name "${p.name}"; registered names: ${p.known.join(", ") || "none"}`,
+    message: (p) =>
+      `no endpoint is registered under the name "${p.name}"; registered names: ${p.known.join(", ") || "none"}`,
   }),
   SEQUENCE_CLOSED: errorRow<{ path: string }>({
     kind: "connection",

@@ -61,7 +61,7 @@ function notKnown(code: string, message: string): Rewording {
 }
 
 function unknownPublisher(message: string, publishers: readonly string[], value: unknown): Rewording {
-  const shown = /under the name (".*?"); there/.exec(message)?.[1] ?? "";
+  const shown = /under the name (".*?"); /.exec(message)?.[1] ?? "";
   const near = typeof value === "string" ? nearest(value, publishers) : undefined;
   const add = `add it at the top level: publishers: { ${shown.replace(/^"([A-Za-z_][\w-]*)"$/, "$1")}: { … } }`;
   return {

@@ -152,7 +152,11 @@ function changedConsumer(
   };
 }
 
-function changedPublisher(inner: Publisher, mapMessages: BatchMapper | undefined, close: () => Promise<void>): Publisher {
+function changedPublisher(
+  inner: Publisher,
+  mapMessages: BatchMapper | undefined,
+  close: () => Promise<void>,
+): Publisher {
   return {
     async send(batch, signal) {
       const { length } = batch;

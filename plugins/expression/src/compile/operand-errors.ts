@@ -39,7 +39,9 @@ function textsOf({ operator, left, right, asNumbers }: Sides, a: Value, b: Value
   );
   const dates = texts.length === 2 && "<>=".includes(operator[0]!) ? ", or d(…) on both sides for times" : "";
   const are = texts.length === 2 ? "are strings" : "is a string";
-  return evaluationError(`${what} ${are}, and ${operator} takes numbers: write ${written.join(` ${operator} `)}${dates}`);
+  return evaluationError(
+    `${what} ${are}, and ${operator} takes numbers: write ${written.join(` ${operator} `)}${dates}`,
+  );
 }
 
 /** Returns a name such as `order.amount`, or `…` for a computed operand. */

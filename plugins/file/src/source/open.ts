@@ -236,7 +236,9 @@ class FileSource {
     if (end !== undefined || this.warnedOfHeader) return end;
     this.warnedOfHeader = true;
     const path = this.config.path;
-    this.context.log.warn(`${path}: no records are removed, because its CSV header does not end within ${HEADER_MAX} bytes`);
+    this.context.log.warn(
+      `${path}: no records are removed, because its CSV header does not end within ${HEADER_MAX} bytes`,
+    );
     return undefined;
   }
 

@@ -7,8 +7,7 @@ import { BufferedPublisher } from "./publisher.ts";
 export const bufferSchema = z
   .strictObject({
     max_messages: integer(1).meta({
-      description:
-        "Number of messages that triggers a flush. An output does not split a larger batch.",
+      description: "Number of messages that triggers a flush. An output does not split a larger batch.",
       examples: [500],
     }),
     max_delay_ms: milliseconds().meta({

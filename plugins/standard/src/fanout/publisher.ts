@@ -90,7 +90,8 @@ export class FanoutPublisher implements Publisher {
       const outcome = combine(legs);
       if (mayBeRedelivered(outcome)) {
         const had = legs.map((one) => (one.type === "failed" ? undefined : one));
-        if (had.some((one) => one !== undefined)) accepted.remember(redeliveryKey(batch, index), had, clock.monotonic());
+        if (had.some((one) => one !== undefined))
+          accepted.remember(redeliveryKey(batch, index), had, clock.monotonic());
       } else if (legs.filter((one) => one.type === "replied").length > 1) ignored++;
       return outcome;
     });

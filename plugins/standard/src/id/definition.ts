@@ -15,8 +15,7 @@ export const idSchema = z.string({ error: "expected a string, the template of th
 export type IdConfig = z.input<typeof idSchema>;
 
 export const id = defineMiddleware({
-  description:
-    "Sets the metadata `mqb.id` to an id that is stable across redeliveries",
+  description: "Sets the metadata `mqb.id` to an id that is stable across redeliveries",
   schema: idSchema,
   preservesPayload: true,
   unsafeBufferReuse: true,

@@ -20,8 +20,7 @@ import { RequestPublisher } from "./request-publisher.ts";
 import { Topic } from "./topic.ts";
 
 export const memory = defineEndpoint({
-  description:
-    "An in-memory topic that connects routes, or a local socket that connects processes",
+  description: "An in-memory topic that connects routes, or a local socket that connects processes",
   schema: memorySchema,
   input: {
     capabilities: (config): InputCapabilities => ({

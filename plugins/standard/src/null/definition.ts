@@ -23,7 +23,5 @@ export const nullEndpoint = defineEndpoint({
     }),
     open: () => discard,
   },
-  probe: async () => [
-    { check: "reachable", ok: true, detail: "no connection is needed: every message is discarded" },
-  ],
+  probe: async () => [{ check: "reachable", ok: true, detail: "no connection is needed: every message is discarded" }],
 });

@@ -12,8 +12,7 @@ export const packSchema = z
     }),
     max_messages: field(integer(1), 1000, { description: "Maximum number of messages per packed message." }),
     max_bytes: field(integer(1), 4 * 1024 * 1024, {
-      description:
-        "Maximum size of a packed message. A larger single message is packed alone.",
+      description: "Maximum size of a packed message. A larger single message is packed alone.",
     }),
     drop_message_id: field(z.boolean(), false, {
       description: "Omit message ids, saving 16 bytes per message. The reader generates new ids.",

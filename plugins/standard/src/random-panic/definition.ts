@@ -13,7 +13,9 @@ export const randomPanicSchema = z.strictObject({
   }),
   trigger_on_message: integer(1)
     .nullish()
-    .meta({ description: "Fail only the receive or send with this number, starting at 1. By default, every call fails." }),
+    .meta({
+      description: "Fail only the receive or send with this number, starting at 1. By default, every call fails.",
+    }),
   enabled: field(z.boolean(), true, { description: "Set to `false` to disable the middleware without removing it." }),
 });
 

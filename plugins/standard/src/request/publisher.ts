@@ -42,7 +42,8 @@ export class RequestPublisher implements Publisher {
     const messages: Message[] = [];
     requested.forEach((outcome, index) => {
       if (outcome.type === "replied") messages.push(outcome.message);
-      else if (outcome.type === "failed" && this.forwardsOriginal(outcome.error, signal)) messages.push(batch.at(index));
+      else if (outcome.type === "failed" && this.forwardsOriginal(outcome.error, signal))
+        messages.push(batch.at(index));
       else return;
       positions.push(index);
     });
@@ -101,7 +102,9 @@ export class RequestPublisher implements Publisher {
       return;
     }
     const count = outcomes!.filter((one) => one.type === "failed").length;
-    const consequence = discards ? "the failures are discarded" : "the original messages are forwarded instead of replies";
+    const consequence = discards
+      ? "the failures are discarded"
+      : "the original messages are forwarded instead of replies";
     const text = `${count} request(s) failed, ${consequence}: ${describeError(first.error)}`;
     log[this.failing ? "debug" : "warn"](text, { route });
     this.failing = true;

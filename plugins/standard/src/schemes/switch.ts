@@ -14,7 +14,8 @@ export const switchScheme: SchemeDefinition = {
     rejectBody(uri);
     const { key, cases, when, other } = read(uri);
     const byValue = key !== undefined || cases.length > 0;
-    if (byValue && when.length > 0) throw invalidUri(uri, "it takes ?metadata_key= with case.VALUE=, or ?when=, not both");
+    if (byValue && when.length > 0)
+      throw invalidUri(uri, "it takes ?metadata_key= with case.VALUE=, or ?when=, not both");
     if (!byValue && when.length === 0) throw invalidUri(uri, "it needs ?metadata_key= with case.VALUE=, or ?when=");
     if (byValue && key === undefined) throw invalidUri(uri, "case.VALUE= needs ?metadata_key=");
     if (byValue && cases.length === 0) throw invalidUri(uri, "it needs at least one case.VALUE=");

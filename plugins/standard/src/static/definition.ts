@@ -50,7 +50,9 @@ export const staticEndpoint = defineEndpoint({
     },
   },
   check,
-  probe: async () => [{ check: "reachable", ok: true, detail: "no connection is needed: the message is generated locally" }],
+  probe: async () => [
+    { check: "reachable", ok: true, detail: "no connection is needed: the message is generated locally" },
+  ],
 });
 
 const GIVEN = "static given";

@@ -73,8 +73,7 @@ function check({ correlation_id: id }: StreamBufferSettings, { side }: CheckCont
     return [{ level: "error", path, code: "MQB_STANDARD_STREAM_WITHOUT_ID", message }];
   }
   if (side === "output" && id != null) {
-    const message =
-      "`correlation_id` is ignored: a stream_buffer publisher uses the `correlation_id` of each message";
+    const message = "`correlation_id` is ignored: a stream_buffer publisher uses the `correlation_id` of each message";
     return [{ level: "warning", path, code: "MQB_STANDARD_STREAM_ID_IGNORED", message, hint: "remove it" }];
   }
   return [];

@@ -39,8 +39,7 @@ export const switchSchema = z
     const byValue = key != null || cases != null;
     if (byValue && when != null)
       return refuse([], "a switch works by value (`metadata_key` and `cases`) or by expressions (`when`), not by both");
-    if (!byValue && when == null)
-      return refuse([], "a switch needs `metadata_key` with `cases`, or `when`");
+    if (!byValue && when == null) return refuse([], "a switch needs `metadata_key` with `cases`, or `when`");
     if (!byValue) return;
     if (key == null) refuse(["metadata_key"], "`cases` needs `metadata_key` beside it");
     if (Object.keys(cases ?? {}).length === 0) refuse(["cases"], "`metadata_key` needs at least one case");

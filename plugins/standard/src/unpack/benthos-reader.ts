@@ -22,7 +22,8 @@ export class BenthosReader implements FrameReader {
     this.end = end;
     this.count = this.word("the count");
     const room = Math.floor((end - this.at) / WORD);
-    if (this.count > room) throw this.damaged(`it declares ${this.count} messages, but its size allows at most ${room}`);
+    if (this.count > room)
+      throw this.damaged(`it declares ${this.count} messages, but its size allows at most ${room}`);
   }
 
   next(): void {

@@ -7,7 +7,8 @@ export const unpackSchema = z.strictObject({
   max_messages: integer(0)
     .nullish()
     .meta({
-      description: "Reject a packed message that contains more messages than this. By default, only its size limits the count.",
+      description:
+        "Reject a packed message that contains more messages than this. By default, only its size limits the count.",
       examples: [100_000],
     }),
   on_error: field(z.enum(["fail", "drop"]), "fail", {

@@ -34,7 +34,8 @@ export class MqbReader implements FrameReader {
     this.count = this.number("the count");
     const least = 1 + (this.flags & HAS_IDS ? ID_BYTES : 0) + (this.flags & HAS_METADATA ? 1 : 0);
     const room = Math.floor((end - this.at) / least);
-    if (this.count > room) throw this.damaged(`it declares ${this.count} messages, but its size allows at most ${room}`);
+    if (this.count > room)
+      throw this.damaged(`it declares ${this.count} messages, but its size allows at most ${room}`);
   }
 
   next(): void {

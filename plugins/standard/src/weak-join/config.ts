@@ -18,7 +18,8 @@ const fields = z.strictObject({
     examples: [5_000],
   }),
   branch_by: text.nullish().meta({
-    description: "Metadata key that identifies a message's branch. If set, the joined message is an object keyed by branch.",
+    description:
+      "Metadata key that identifies a message's branch. If set, the joined message is an object keyed by branch.",
   }),
   required: field(z.array(z.string()), [], { description: "Branches that complete a group; replaces the count." }),
   on_timeout: field(z.enum(["fire", "discard"]), "fire", {
@@ -39,8 +40,7 @@ export const weakJoinSchema = fields.meta({
     {
       others: ["sequence"],
       unless: { ack: "on_receive" },
-      otherwise:
-        "a phase ends when it is fully acknowledged, which takes `timeout_ms` for incomplete groups",
+      otherwise: "a phase ends when it is fully acknowledged, which takes `timeout_ms` for incomplete groups",
     },
   ],
 });

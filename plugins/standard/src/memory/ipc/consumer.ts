@@ -42,12 +42,9 @@ export class IpcConsumer implements Consumer {
     const onUnmatchedReply = (): void => {
       if (told) return;
       told = true;
-      log.warn(
-        `replies to messages of ${address.url} are discarded: IPC is one-way`,
-        {
-          route,
-        },
-      );
+      log.warn(`replies to messages of ${address.url} are discarded: IPC is one-way`, {
+        route,
+      });
     };
     const inner = new MemoryConsumer(receiveBuffer, receiveBuffer, { enableNack, route, log, onUnmatchedReply });
     return new IpcConsumer(server, receiveBuffer, inner, context);

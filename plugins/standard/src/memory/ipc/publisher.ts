@@ -178,10 +178,13 @@ export class IpcPublisher implements Publisher {
       this.cancelStallWarning = undefined;
       if (this.waiting.size === 0) return;
       if (this.accepted === before) {
-        this.context.log.warn(`the consumer of ${this.address.url} has read nothing for ${STALL_WARNING_MS} ms: waiting`, {
-          route: this.context.route,
-          socket: this.path,
-        });
+        this.context.log.warn(
+          `the consumer of ${this.address.url} has read nothing for ${STALL_WARNING_MS} ms: waiting`,
+          {
+            route: this.context.route,
+            socket: this.path,
+          },
+        );
       }
       this.scheduleStallWarning();
     });

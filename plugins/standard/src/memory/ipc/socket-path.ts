@@ -21,7 +21,10 @@ export function socketEnvironment(): SocketEnvironment {
 }
 
 /** Returns the socket path for a consumer, creating a private directory if necessary. */
-export async function resolveListenPath(address: IpcAddress, environment: SocketEnvironment = socketEnvironment()): Promise<string> {
+export async function resolveListenPath(
+  address: IpcAddress,
+  environment: SocketEnvironment = socketEnvironment(),
+): Promise<string> {
   if (address.kind === "pipe") return address.path;
   if (address.kind === "path") {
     const folder = dirname(address.path);
@@ -42,7 +45,10 @@ export async function resolveListenPath(address: IpcAddress, environment: Socket
 }
 
 /** Returns the socket path for a publisher: the first candidate that has a socket, otherwise the expected path. */
-export async function resolveConnectPath(address: IpcAddress, environment: SocketEnvironment = socketEnvironment()): Promise<string> {
+export async function resolveConnectPath(
+  address: IpcAddress,
+  environment: SocketEnvironment = socketEnvironment(),
+): Promise<string> {
   if (address.kind !== "name") return address.path;
   const places = candidates(address.name, environment);
   for (const { path, folder, own } of places) {
