@@ -66,10 +66,6 @@ SIGHUP (without a terminal) and --watch reload the configuration and restart onl
       return reports.some(({ error }) => error !== undefined) ? EXIT.failed : EXIT.ok;
     }
     if (options.limit !== undefined) throw cliErrors.USAGE({ message: "--limit requires --dry-run" });
-    const closeSocket = await serveLocalSocket(host, runtime.environment).catch((error: unknown) => {
-      if (process.platform !== "win32")
-        output.notice(`mqb top and mqb tap will not find this process: ${(error as Error).message}\n`);
-    });
     const { MQB_UI_DEFAULT_ADDR, MQB_UI_TOKEN: token, MQB_UI_ALLOWED_HOSTS } = runtime.environment;
     if (token) output.redactor.add(token);
     const uiAddress = ({ services }: AppSettings): string | undefined => {
@@ -77,6 +73,7 @@ SIGHUP (without a terminal) and --watch reload the configuration and restart onl
       return services["ui_addr"] ?? (options.ui ? MQB_UI_DEFAULT_ADDR || DEFAULT_UI_ADDRESS : undefined);
     };
     let admin: AdminServer | undefined;
+    let closeSocket: (() => void) | undefined;
     const unsubscribe = runtime.onHangup?.(() => host.supervisor.requestReload());
     try {
       await host.supervisor.run({
@@ -87,6 +84,11 @@ SIGHUP (without a terminal) and --watch reload the configuration and restart onl
         keepAlive: options.ui === true && !options.drain,
         servedAt: uiAddress,
         async onLoaded(settings, log) {
+          try {
+            if (process.platform !== "win32") closeSocket = await serveLocalSocket(host, runtime.environment);
+          } catch (error) {
+            log.warn(`mqb top and mqb tap will not find this process: ${(error as Error).message}`);
+          }
           const address = uiAddress(settings);
           if (address === undefined) return;
           const { startAdminServer } = await import("@mqb/admin");

@@ -73,18 +73,19 @@ export class Replay {
     const outcomes = await this.send(batch, capture);
     const settled: string[] = [];
     let fault: unknown;
-    letters.forEach((letter, index) => {
+    for (const [index, letter] of letters.entries()) {
       const outcome = outcomes?.[index];
       const error = outcome && "error" in outcome ? outcome.error : undefined;
       if (outcome?.type === "failed" || error !== undefined) {
         if (!["permanent", "retryable"].includes(kindOf(error, "retryable"))) fault ??= error;
-        return this.fail(letter, describeError(error));
+        this.fail(letter, describeError(error));
+        continue;
       }
       settled.push(letter.id);
       // An inner dead-letter middleware has written a new letter, which replaces this one.
       if (outcome?.type === "dead_lettered") this.fail(letter, "it was dead-lettered again");
       else this.result.replayed += 1;
-    });
+    }
     if (settled.length > 0) await journal.record(settled);
     if (fault === undefined) return;
     const reason = `the output failed after ${this.result.replayed} were replayed, and the others remain`;
