@@ -1,10 +1,10 @@
 import { createHash } from "node:crypto";
 import type { Clock, MessageBatch } from "@mqb/core/plugin";
 import { FieldKind, type JsonPath } from "@mqb/json";
+import type { FieldReader } from "./field-reader.ts";
 import type { Key } from "./key.ts";
 import type { Kind } from "./kinds/kind.ts";
 import { Output } from "./output.ts";
-import type { FieldReader } from "./field-reader.ts";
 import type { CachedState } from "./states/cached-state.ts";
 import type { States } from "./states/states.ts";
 

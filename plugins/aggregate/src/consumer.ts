@@ -14,7 +14,7 @@ import {
   sleep,
 } from "@mqb/core/plugin";
 import { errors } from "./errors.ts";
-import type { Mode, AggregatedBatch } from "./modes/mode.ts";
+import type { AggregatedBatch, Mode } from "./modes/mode.ts";
 import { Reporter } from "./reporter.ts";
 
 export type AggregateContext = Pick<

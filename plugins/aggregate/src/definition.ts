@@ -7,11 +7,12 @@ import {
   type StateStore,
 } from "@mqb/core/plugin";
 import { isLocalStore } from "@mqb/state";
+import { Aggregator } from "./aggregator.ts";
 import { type AggregateSettings, aggregateSchema } from "./config.ts";
 import { AggregateConsumer } from "./consumer.ts";
 import { compileEntries } from "./entries.ts";
 import { errors } from "./errors.ts";
-import { Aggregator } from "./aggregator.ts";
+import { FieldReader } from "./field-reader.ts";
 import { leaseKey } from "./key.ts";
 import { InMemory } from "./modes/in-memory.ts";
 import { Lease } from "./modes/lease.ts";
@@ -19,7 +20,6 @@ import type { Mode } from "./modes/mode.ts";
 import { Shared } from "./modes/shared.ts";
 import { WriteBehind } from "./modes/write-behind.ts";
 import { aggregateSent } from "./publisher.ts";
-import { FieldReader } from "./field-reader.ts";
 import { Writer } from "./result.ts";
 import { Table } from "./states/table.ts";
 

@@ -1,10 +1,10 @@
 import { type Clock, type ExpressionCompiler, isMqbError, type MqbError } from "@mqb/core/plugin";
 import { type JsonPath, parsePath } from "@mqb/json";
+import type { Entry } from "./aggregator.ts";
 import type { Builtin } from "./builtin/builtin.ts";
 import { parseBuiltin } from "./builtin/parse.ts";
 import type { AggregateSettings, EntrySettings } from "./config.ts";
 import { errors } from "./errors.ts";
-import type { Entry } from "./aggregator.ts";
 import { compileKey, type Key } from "./key.ts";
 import { ExpressionKind } from "./kinds/expression.ts";
 import { FieldsKind } from "./kinds/fields.ts";

@@ -3,8 +3,8 @@ import type { Clock } from "@mqb/core/plugin";
 import { parsePath } from "@mqb/json";
 import { parseTemplate, type Segment, Template } from "@mqb/sdk";
 import { errors } from "./errors.ts";
-import type { Paths } from "./paths.ts";
 import type { FieldReader } from "./field-reader.ts";
+import type { Paths } from "./paths.ts";
 
 /** Returns a message's key, or undefined if one of its values is missing or null. */
 export type Key = (reading: FieldReader) => string | undefined;

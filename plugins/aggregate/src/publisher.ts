@@ -10,7 +10,7 @@ import {
   scatter,
 } from "@mqb/core/plugin";
 import { errors } from "./errors.ts";
-import type { Mode, AggregatedBatch } from "./modes/mode.ts";
+import type { AggregatedBatch, Mode } from "./modes/mode.ts";
 import { Reporter } from "./reporter.ts";
 
 /**

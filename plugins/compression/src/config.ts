@@ -9,13 +9,10 @@ const positive = (error: string) => z.int({ error }).min(1, { error });
 /** The options of the `compression` middleware. */
 export const compressionSchema = z
   .strictObject({
-    algorithm: z
-      .enum(CODEC_NAMES)
-      .nullish()
-      .meta({
-        default: "zstd",
-        description: "The codec, which must match on both sides; `none` leaves payloads unchanged",
-      }),
+    algorithm: z.enum(CODEC_NAMES).nullish().meta({
+      default: "zstd",
+      description: "The codec, which must match on both sides; `none` leaves payloads unchanged",
+    }),
     max_decompressed_bytes: positive("expected a number of bytes, of at least 1")
       .nullish()
       .meta({

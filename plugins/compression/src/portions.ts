@@ -87,7 +87,7 @@ export class Portions {
     results.fill(ACK, from, to);
     if (own) for (let i = 0; i < kept.length; i++) results[kept[i]!] = own[i]!;
     this.open -= to - from;
-    if (this.open === 0) await this.commit(results.every((fate) => fate === ACK) ? undefined : results);
+    if (this.open === 0) await this.commit(results.every((entry) => entry === ACK) ? undefined : results);
   }
 
   private async commit(results: readonly Disposition[] | undefined): Promise<void> {

@@ -1,10 +1,10 @@
 import type { Decompressor } from "@mqb/codecs";
 import { InputQueue } from "@mqb/codecs";
 import type { AtRestCipher, AtRestEncryption } from "@mqb/formats";
-import type { Key } from "./keys/key.ts";
 import { type Cipher, TAG_BYTES } from "./cipher.ts";
 import { headerOf, nonceBytes, parseHeader } from "./envelope.ts";
 import { errors } from "./errors.ts";
+import type { Key } from "./keys/key.ts";
 import { checkKeys, type Keyring, openKeyring } from "./keys/keyring.ts";
 import { Nonces } from "./nonces.ts";
 import { keyOf, unknownKey } from "./opener.ts";

@@ -1,5 +1,5 @@
-import type { CipherName } from "./keys/key.ts";
 import { TAG_BYTES } from "./cipher.ts";
+import type { CipherName } from "./keys/key.ts";
 
 /** Version 1 authenticates only the payload; version 2 also the header and additional data. */
 export type Version = 1 | 2;

@@ -37,7 +37,7 @@ class Test implements Predicate {
   private readonly slots: number;
   private readonly source: MessageSource;
   private readonly frame: Frame;
-  private verdicts = new Uint8Array(0);
+  private testResults = new Uint8Array(0);
 
   constructor(code: Code, bulk: BulkTest | undefined, fields: Fields) {
     this.code = code;
@@ -55,25 +55,25 @@ class Test implements Predicate {
     const failed: { index: number; error: unknown }[] = [];
     let count = 0;
     source.begin(batch);
-    if (this.verdicts.length < length) this.verdicts = new Uint8Array(length);
-    const { verdicts } = this;
-    if (bulk) bulk(source.found, batch, verdicts);
+    if (this.testResults.length < length) this.testResults = new Uint8Array(length);
+    const { testResults } = this;
+    if (bulk) bulk(source.found, batch, testResults);
     if (bulk && source.areObjects) {
       // The common case, without unpredictable branches.
       let all = 0;
       for (let index = 0; index < length; index++) {
-        const verdict = verdicts[index]!;
-        all |= verdict;
+        const testResult = testResults[index]!;
+        all |= testResult;
         matched[count] = index;
-        count += verdict & TestResult.yes;
+        count += testResult & TestResult.yes;
       }
       if (all <= TestResult.yes) return { matched: matched.subarray(0, count) };
       count = 0;
     }
     for (let index = 0; index < length; index++) {
-      const verdict = bulk && source.isObject(index) ? verdicts[index] : TestResult.unknown;
-      if (verdict === TestResult.yes) matched[count++] = index;
-      if (verdict !== TestResult.unknown) continue;
+      const testResult = bulk && source.isObject(index) ? testResults[index] : TestResult.unknown;
+      if (testResult === TestResult.yes) matched[count++] = index;
+      if (testResult !== TestResult.unknown) continue;
       try {
         if (this.matches(index)) matched[count++] = index;
       } catch (error) {

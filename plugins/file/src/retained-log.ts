@@ -1,5 +1,5 @@
-import { formatOf, isEnvelope } from "@mqb/formats";
 import { findMqbError, type RetainedLog } from "@mqb/core/plugin";
+import { formatOf, isEnvelope } from "@mqb/formats";
 import { isTemplate } from "@mqb/sdk";
 import { type FileConfig, writesParts } from "./config.ts";
 import { isStdout } from "./sink/stream-publisher.ts";

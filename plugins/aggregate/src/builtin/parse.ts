@@ -2,8 +2,8 @@ import { isMqbError } from "@mqb/core/plugin";
 import { type JsonPath, parsePath } from "@mqb/json";
 import { errors } from "../errors.ts";
 import type { Builtin } from "./builtin.ts";
-import { Decayed, Ema, type Decay, Variance } from "./decay.ts";
-import { Selected, Count, greatest, least, Mean, newest, Sum } from "./plain.ts";
+import { type Decay, Decayed, Ema, Variance } from "./decay.ts";
+import { Count, greatest, least, Mean, newest, Selected, Sum } from "./plain.ts";
 
 interface Form {
   /** The signature, for error messages. */

@@ -1,7 +1,7 @@
 import { type Computation, describeError, type ExpressionCompiler } from "@mqb/core/plugin";
 import { errors } from "../errors.ts";
-import type { Output } from "../output.ts";
 import type { FieldReader } from "../field-reader.ts";
+import type { Output } from "../output.ts";
 import type { Kind } from "./kind.ts";
 
 /** Stops a state that grows with every message before it exhausts memory. */

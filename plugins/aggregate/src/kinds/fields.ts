@@ -1,11 +1,11 @@
 import { isJsonArray, JsonNumber, parseJson } from "@mqb/json";
 import type { Builtin, Slots, Step } from "../builtin/builtin.ts";
 import { errors } from "../errors.ts";
+import type { FieldReader } from "../field-reader.ts";
 import { type Exact, isBounded, readExact, toDouble } from "../number/exact.ts";
 import { exactText } from "../number/text.ts";
 import type { Output } from "../output.ts";
 import type { Paths } from "../paths.ts";
-import type { FieldReader } from "../field-reader.ts";
 import type { Kind } from "./kind.ts";
 
 interface Field {

@@ -1,5 +1,5 @@
-import type { Output } from "../output.ts";
 import type { FieldReader } from "../field-reader.ts";
+import type { Output } from "../output.ts";
 
 /** How the states of one entry are computed, serialized and stored. */
 export interface Kind<State = unknown> {

@@ -4,7 +4,7 @@ import type { Writer } from "../result.ts";
 import { type CachedState, hold } from "../states/cached-state.ts";
 import type { States } from "../states/states.ts";
 import type { Table } from "../states/table.ts";
-import type { Mode, AggregatedBatch } from "./mode.ts";
+import type { AggregatedBatch, Mode } from "./mode.ts";
 
 /** States that exist only in this process. */
 export class InMemory implements Mode, States {

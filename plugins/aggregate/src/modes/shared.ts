@@ -1,12 +1,12 @@
 import type { MessageBatch, StateStore } from "@mqb/core/plugin";
+import type { Aggregator, Folded } from "../aggregator.ts";
 import { errors } from "../errors.ts";
-import type { Folded, Aggregator } from "../aggregator.ts";
 import { storedKey } from "../key.ts";
 import type { Writer } from "../result.ts";
 import { type CachedState, hold } from "../states/cached-state.ts";
 import { loadStates } from "../states/load.ts";
 import type { States } from "../states/states.ts";
-import type { Mode, AggregatedBatch } from "./mode.ts";
+import type { AggregatedBatch, Mode } from "./mode.ts";
 import { Mutex } from "./mutex.ts";
 
 /** Maximum attempts when other writers change the same states. */

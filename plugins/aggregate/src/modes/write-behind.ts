@@ -1,6 +1,6 @@
 import type { MessageBatch, StateStore } from "@mqb/core/plugin";
-import { errors } from "../errors.ts";
 import type { Aggregator } from "../aggregator.ts";
+import { errors } from "../errors.ts";
 import { storedKey } from "../key.ts";
 import type { Writer } from "../result.ts";
 import { type CachedState, hold } from "../states/cached-state.ts";
@@ -9,7 +9,7 @@ import type { States } from "../states/states.ts";
 import { Table } from "../states/table.ts";
 import { type Deferred, deferred } from "./deferred.ts";
 import type { Lease } from "./lease.ts";
-import type { Mode, AggregatedBatch } from "./mode.ts";
+import type { AggregatedBatch, Mode } from "./mode.ts";
 import { Mutex } from "./mutex.ts";
 
 /**

@@ -1,6 +1,6 @@
 import type { StateEntry, StateStore } from "@mqb/core/plugin";
-import { errors } from "../errors.ts";
 import type { Entry } from "../aggregator.ts";
+import { errors } from "../errors.ts";
 import type { CachedState } from "./cached-state.ts";
 
 /** Loads states from the store. Rejects with STORE_READ, or with STATE if one cannot be parsed. */

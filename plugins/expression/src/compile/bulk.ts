@@ -13,7 +13,7 @@ import type { Node } from "../syntax/tree.ts";
 export const TestResult = { no: 0, yes: 1, unknown: 2, unfit: 3 } as const;
 
 /** Writes the result for each message of the batch selected in `found`. */
-export type BulkTest = (found: BatchFields, batch: MessageBatch, verdicts: Uint8Array) => void;
+export type BulkTest = (found: BatchFields, batch: MessageBatch, testResults: Uint8Array) => void;
 
 /** Name resolution provided by the compiler. */
 export interface Names {
@@ -57,21 +57,22 @@ export function bulkTest(node: Node, names: Names): BulkTest | undefined {
 function flag(node: Node, names: Names): BulkTest | undefined {
   const slot = names.slotOf(node);
   if (slot === undefined) return undefined;
-  return ({ kinds, width }, { length }, verdicts) => {
+  return ({ kinds, width }, { length }, testResults) => {
     for (let i = 0, at = slot; i < length; i++, at += width) {
       const kind = kinds[at];
-      if (kind === FieldKind.true) verdicts[i] = TestResult.yes;
-      else if (kind === FieldKind.false) verdicts[i] = TestResult.no;
-      else verdicts[i] = kind === FieldKind.number || kind === FieldKind.string ? TestResult.unknown : TestResult.unfit;
+      if (kind === FieldKind.true) testResults[i] = TestResult.yes;
+      else if (kind === FieldKind.false) testResults[i] = TestResult.no;
+      else
+        testResults[i] = kind === FieldKind.number || kind === FieldKind.string ? TestResult.unknown : TestResult.unfit;
     }
   };
 }
 
 function inverse(test: BulkTest | undefined): BulkTest | undefined {
   if (!test) return undefined;
-  return (found, batch, verdicts) => {
-    test(found, batch, verdicts);
-    for (let i = 0; i < batch.length; i++) if (verdicts[i]! <= TestResult.yes) verdicts[i] = 1 - verdicts[i]!;
+  return (found, batch, testResults) => {
+    test(found, batch, testResults);
+    for (let i = 0; i < batch.length; i++) if (testResults[i]! <= TestResult.yes) testResults[i] = 1 - testResults[i]!;
   };
 }
 
@@ -79,11 +80,11 @@ function inverse(test: BulkTest | undefined): BulkTest | undefined {
 function joined(first: BulkTest | undefined, second: BulkTest | undefined, open: number): BulkTest | undefined {
   if (!first || !second) return undefined;
   let others = new Uint8Array(0);
-  return (found, batch, verdicts) => {
+  return (found, batch, testResults) => {
     if (others.length < batch.length) others = new Uint8Array(batch.length);
-    first(found, batch, verdicts);
+    first(found, batch, testResults);
     second(found, batch, others);
-    for (let i = 0; i < batch.length; i++) if (verdicts[i] === open) verdicts[i] = others[i]!;
+    for (let i = 0; i < batch.length; i++) if (testResults[i] === open) testResults[i] = others[i]!;
   };
 }
 
@@ -111,20 +112,20 @@ function isOneOf(
   );
   const quoted = values.map((value) => Buffer.from(JSON.stringify(value ?? "")));
   if (slot === undefined || values.includes(undefined) || quoted.some((one) => one.includes(0x5c))) return undefined;
-  return ({ kinds, starts, ends, width }, batch, verdicts) => {
+  return ({ kinds, starts, ends, width }, batch, testResults) => {
     const { length, unsafeSlab: slab } = batch;
     for (let i = 0, at = slot; i < length; i++, at += width) {
       const kind = kinds[at]!;
       if (kind !== FieldKind.string) {
-        verdicts[i] = reads && (kind === FieldKind.number || kind >= FieldKind.object) ? TestResult.unknown : no;
+        testResults[i] = reads && (kind === FieldKind.number || kind >= FieldKind.object) ? TestResult.unknown : no;
         continue;
       }
-      verdicts[i] = no;
+      testResults[i] = no;
       const bytes = slab ? slab.bytes : batch.payload(i);
       for (let t = 0; t < quoted.length; t++) {
         const same = isQuoted(bytes, starts[at]!, ends[at]!, quoted[t]!);
         if (same === false) continue;
-        verdicts[i] = same ? yes : TestResult.unknown;
+        testResults[i] = same ? yes : TestResult.unknown;
         break;
       }
     }
@@ -147,7 +148,7 @@ function numberTest({ operator, left, right }: Binary, names: Names): BulkTest |
   const nested = made || !isEquality ? TestResult.unfit : TestResult.unknown;
   const truth = made || !isEquality ? TestResult.unknown : less;
   const column = names.numberOf(slot);
-  return ({ kinds, width, numbers, numberWidth }, { length }, verdicts) => {
+  return ({ kinds, width, numbers, numberWidth }, { length }, testResults) => {
     // Branchless, because the outcome is unpredictable.
     let others = 0;
     for (let i = 0, at = column; i < length; i++, at += numberWidth) {
@@ -155,15 +156,15 @@ function numberTest({ operator, left, right }: Binary, names: Names): BulkTest |
       const isLess = Number(value < literal);
       const isEqual = Number(value === literal);
       const isGreater = Number(value > literal);
-      verdicts[i] = (isLess & less) | (isEqual & equal) | (isGreater & greater);
+      testResults[i] = (isLess & less) | (isEqual & equal) | (isGreater & greater);
       others |= 1 ^ (isLess | isEqual | isGreater);
     }
     for (let i = 0, at = column; others > 0 && i < length; i++, at += numberWidth) {
       if (Number.isNaN(numbers[at]!)) {
         const kind = kinds[i * width + slot]!;
-        if (kind === FieldKind.number || kind === FieldKind.string) verdicts[i] = TestResult.unknown;
-        else if (kind === FieldKind.true || kind === FieldKind.false) verdicts[i] = truth;
-        else verdicts[i] = kind >= FieldKind.object ? nested : bare;
+        if (kind === FieldKind.number || kind === FieldKind.string) testResults[i] = TestResult.unknown;
+        else if (kind === FieldKind.true || kind === FieldKind.false) testResults[i] = truth;
+        else testResults[i] = kind >= FieldKind.object ? nested : bare;
       }
     }
   };

@@ -1,5 +1,5 @@
-import { roundTo, toDouble } from "../number/arithmetic.ts";
 import { Decimal } from "@mqb/json";
+import { roundTo, toDouble } from "../number/arithmetic.ts";
 import { Interval, isList, type Value } from "../value.ts";
 import type { Code, Frame } from "./frame.ts";
 import { unsupported } from "./operators.ts";

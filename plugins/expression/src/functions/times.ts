@@ -1,6 +1,6 @@
 import { amountsOf, dayOfYear, endOf, isoWeek, startOf, type Unit, unitOf, weekday } from "../dates/calendar.ts";
-import { dayName, monthName, strftime } from "../dates/format.ts";
 import { createMoment } from "../dates/create.ts";
+import { dayName, monthName, strftime } from "../dates/format.ts";
 import { knownZone } from "../dates/methods.ts";
 import { parseTime, parseTimeOfDay } from "../dates/parse.ts";
 import { UTC } from "../dates/zone.ts";

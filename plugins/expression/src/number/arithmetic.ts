@@ -1,6 +1,6 @@
 import { Decimal, powerOfTen } from "@mqb/json";
 import { evaluationError } from "../errors.ts";
-import { divideRounded, magnitude, createNumber, toDecimal, type ZenNumber } from "./decimal.ts";
+import { createNumber, divideRounded, magnitude, toDecimal, type ZenNumber } from "./decimal.ts";
 
 /** Below SMALL, integer counts of millionths and their sums are exact doubles. */
 const MICRO = 1_000_000;

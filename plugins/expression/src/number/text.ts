@@ -1,6 +1,6 @@
 import { Decimal, doubleText, JsonNumber, powerOfTen } from "@mqb/json";
 import { evaluationError } from "../errors.ts";
-import { decimalOf, createNumber, type ZenNumber } from "./decimal.ts";
+import { createNumber, decimalOf, type ZenNumber } from "./decimal.ts";
 
 const SHORT = 15;
 const LONG = 400;

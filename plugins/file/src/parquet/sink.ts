@@ -21,13 +21,13 @@ import { type FileConfig, pathOf } from "../config.ts";
 import { fileErrors, reasonOf } from "../errors.ts";
 import {
   close,
+  copyOwnership,
   endOfLast,
   fstat,
   open,
   statIfExists,
   sync,
   syncDirectory,
-  copyOwnership,
   truncate,
   writeAll,
 } from "../fs-calls.ts";

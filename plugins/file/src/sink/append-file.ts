@@ -5,7 +5,7 @@ import type { OpenContext, Shared } from "@mqb/core/plugin";
 import { codeOfSystem, fileErrors, reasonOf } from "../errors.ts";
 import { close, fstat, open, sync, syncDirectory, truncate, write } from "../fs-calls.ts";
 import { type PathLock, pathLock } from "../path-lock.ts";
-import { truncateTornTail, TailMark } from "./torn-tail.ts";
+import { TailMark, truncateTornTail } from "./torn-tail.ts";
 
 /** The state of a file when its next records are encoded. */
 export interface FileState {

@@ -25,9 +25,9 @@ import { close, fstat, open, readAt } from "../fs-calls.ts";
 import { Losses } from "../losses.ts";
 import { AppendFile, type FileState } from "./append-file.ts";
 import { readHead, readHeader } from "./csv-header.ts";
-import { endsTruncated } from "./truncated-member.ts";
 import { compressed, outcomesOf } from "./encode.ts";
 import { PeriodicSync } from "./periodic-sync.ts";
+import { endsTruncated } from "./truncated-member.ts";
 
 /** Opens a regular file to append to. */
 export async function openAppendPublisher(config: FileConfig, path: string, context: OpenContext): Promise<Publisher> {

@@ -47,7 +47,7 @@ async function endsWithinMember(fd: number, size: number, codec: CodecName): Pro
   let isCut = false;
   let tried = 0;
   for (let at = tail.lastIndexOf(STARTS[codec]); at >= 0 && tried < MAX_CANDIDATES; tried++) {
-    const end = await unfold(codec, tail.subarray(at));
+    const end = await tryDecompress(codec, tail.subarray(at));
     if (end === "whole") return false;
     if (end === "cut") isCut = true;
     at = at === 0 ? -1 : tail.lastIndexOf(STARTS[codec], at - 1);
@@ -55,7 +55,7 @@ async function endsWithinMember(fd: number, size: number, codec: CodecName): Pro
   return isCut;
 }
 
-async function unfold(codec: CodecName, bytes: Buffer): Promise<"whole" | "cut" | "other"> {
+async function tryDecompress(codec: CodecName, bytes: Buffer): Promise<"whole" | "cut" | "other"> {
   const decompressor = await openDecompressor(codec, "");
   let decompressed = 0;
   const drain = async (): Promise<boolean> => {

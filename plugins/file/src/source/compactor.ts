@@ -3,8 +3,8 @@ import type { Clock, Logger } from "@mqb/core/plugin";
 import { reasonOf } from "../errors.ts";
 import { fstat, statIfExists } from "../fs-calls.ts";
 import type { PathLock } from "../path-lock.ts";
+import { type FileRange, FileSwap, QUIET_MS } from "./file-swap.ts";
 import type { Generation, RegularInput } from "./regular-input.ts";
-import { type FileRange, QUIET_MS, FileSwap } from "./file-swap.ts";
 
 /** A consumer that removes its acked records from the front of a file. */
 export interface CompactingReader {

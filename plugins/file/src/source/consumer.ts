@@ -19,9 +19,9 @@ import {
 } from "@mqb/formats";
 import { fileErrors } from "../errors.ts";
 import type { Losses } from "../losses.ts";
+import { type Acked, AckTracker } from "./ack-tracker.ts";
 import { FedChunk } from "./fed-chunk.ts";
 import type { ByteInput, Chunk } from "./input.ts";
-import { type Acked, AckTracker } from "./ack-tracker.ts";
 import type { Generation, RegularInput } from "./regular-input.ts";
 
 /** An open input and the position at which decoding starts. */

@@ -5,7 +5,7 @@ import { basename, dirname, join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Clock, Logger } from "@mqb/core/plugin";
 import { reasonOf } from "../errors.ts";
-import { close, fstat, open, readAt, statIfExists, sync, syncDirectory, copyOwnership, writeAll } from "../fs-calls.ts";
+import { close, copyOwnership, fstat, open, readAt, statIfExists, sync, syncDirectory, writeAll } from "../fs-calls.ts";
 import { isAlive, thisProcess } from "../process-mark.ts";
 
 /** The bytes `[from, to)` of an open file; to its end if `to` is omitted. */

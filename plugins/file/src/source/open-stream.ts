@@ -8,7 +8,7 @@ import { decoderOptions } from "./decoder-options.ts";
 import { DecompressedInput } from "./decompressed-input.ts";
 import type { ByteInput, Chunk } from "./input.ts";
 import { checkHead } from "./open-regular.ts";
-import { epochOf, createStamp } from "./stamp.ts";
+import { createStamp, epochOf } from "./stamp.ts";
 import { StreamInput } from "./stream-input.ts";
 
 /** Stream state that survives reconnects, because a stream cannot be reread. */

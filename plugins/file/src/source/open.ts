@@ -15,19 +15,19 @@ import { codeOfSystem, fileErrors } from "../errors.ts";
 import { readAt, statIfExists } from "../fs-calls.ts";
 import { Losses } from "../losses.ts";
 import { pathLock } from "../path-lock.ts";
-import { FileConsumer, type OpenInput } from "./consumer.ts";
+import type { Acked } from "./ack-tracker.ts";
 import { type CompactingReader, FileCompactor } from "./compactor.ts";
+import { FileConsumer, type OpenInput } from "./consumer.ts";
 import { decoderOptions } from "./decoder-options.ts";
 import { DecompressedInput } from "./decompressed-input.ts";
+import { recover } from "./file-swap.ts";
 import type { ByteInput } from "./input.ts";
-import type { Acked } from "./ack-tracker.ts";
 import { OffsetFile } from "./offset-file.ts";
 import { headerOf, openRegular, type Resume, type Start } from "./open-regular.ts";
 import { openStream } from "./open-stream.ts";
 import { type Generation, KERNEL_BUFFERS_MAX, type KernelBuffers, RegularInput } from "./regular-input.ts";
-import { epochOf, createStamp } from "./stamp.ts";
+import { createStamp, epochOf } from "./stamp.ts";
 import { isStdin } from "./stream-input.ts";
-import { recover } from "./file-swap.ts";
 
 /** Source state that survives reconnects. */
 interface Session {

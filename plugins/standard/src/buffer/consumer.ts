@@ -1,7 +1,7 @@
 import type { Consumer, Delivery, InputCapabilities, MiddlewareContext } from "@mqb/core/plugin";
 import { wrapConsumer } from "@mqb/sdk";
-import { ReadAhead } from "../batch/read-ahead.ts";
 import { joinDeliveries } from "../batch/join-deliveries.ts";
+import { ReadAhead } from "../batch/read-ahead.ts";
 import { Pauses } from "../pause.ts";
 import type { BufferSettings } from "./definition.ts";
 

@@ -1,7 +1,7 @@
 import { type CheckContext, type Diagnostic, defineMiddleware, type OpenContext } from "@mqb/core/plugin";
 import { Budget, type BudgetLimits } from "./budget.ts";
 import { type DlqSettings, dlqSchema, thresholdOf } from "./config.ts";
-import { type DlqState, DlqPublisher } from "./publisher.ts";
+import { DlqPublisher, type DlqState } from "./publisher.ts";
 import { RecentLetters } from "./recent-letters.ts";
 
 export const dlq = defineMiddleware({

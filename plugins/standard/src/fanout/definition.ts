@@ -2,9 +2,9 @@ import { defineEndpoint, type OpenContext } from "@mqb/core/plugin";
 import { combined } from "../structural/capabilities.ts";
 import { openAll } from "../structural/lifecycle.ts";
 import { probeNothing } from "../structural/probe.ts";
+import { AcceptedCache } from "./accepted-cache.ts";
 import { fanoutSchema } from "./config.ts";
 import { FanoutPublisher } from "./publisher.ts";
-import { AcceptedCache } from "./accepted-cache.ts";
 
 export const fanout = defineEndpoint({
   description: "Sends every message to each of several endpoints",

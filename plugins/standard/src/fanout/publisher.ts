@@ -10,8 +10,8 @@ import {
 import { redeliveryKey } from "../dlq/recent-letters.ts";
 import { closeAll, flushAll, statusOf } from "../structural/lifecycle.ts";
 import { type Part, sendParts } from "../structural/send-parts.ts";
+import type { AcceptedCache, Legs } from "./accepted-cache.ts";
 import { combine, mayBeRedelivered } from "./combine.ts";
-import type { Legs, AcceptedCache } from "./accepted-cache.ts";
 
 export interface FanoutSetup {
   readonly legs: readonly Publisher[];

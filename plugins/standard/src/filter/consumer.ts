@@ -11,8 +11,8 @@ import {
 } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
 import { wrapConsumer } from "@mqb/sdk";
-import { ReadAhead } from "../batch/read-ahead.ts";
 import { joinDeliveries } from "../batch/join-deliveries.ts";
+import { ReadAhead } from "../batch/read-ahead.ts";
 import type { MessageFilter } from "./message-filter.ts";
 
 export type FilterContext = Pick<MiddlewareContext<InputCapabilities>, "accounting" | "clock" | "below" | "draining">;

@@ -2,8 +2,8 @@ import { defineMiddleware, type OpenContext } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
 import { type FilterSettings, filterSchema } from "./config.ts";
 import { filterConsumer } from "./consumer.ts";
-import { filterPublisher } from "./publisher.ts";
 import { MessageFilter } from "./message-filter.ts";
+import { filterPublisher } from "./publisher.ts";
 
 export const filter = defineMiddleware({
   description: "Keeps only the messages for which an expression is true",

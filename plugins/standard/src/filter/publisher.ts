@@ -1,7 +1,7 @@
 import { ACCEPTED, FILTERED, type MessageBatch, type Outcome, type Publisher, scatter } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
 import { wrapPublisher } from "@mqb/sdk";
-import type { MessageFilter, FilterResult } from "./message-filter.ts";
+import type { FilterResult, MessageFilter } from "./message-filter.ts";
 
 /** The filter result for a batch, or the evaluation error. */
 type Prepared = Partial<FilterResult> & { readonly failure?: { readonly error: unknown } };

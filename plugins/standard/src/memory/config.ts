@@ -33,16 +33,16 @@ export const memorySchema = z
   })
   .meta({ "x-mqb-source": { named: ["topic"], alike: ["subscribe_mode"] } })
   .transform(({ topic, url, capacity, enable_nack: nack, ...rest }, context) => {
-    const refuse = (at: string, message: string): never => {
+    const reportIssue = (at: string, message: string): never => {
       context.addIssue({ code: "custom", path: [at], message });
       return z.NEVER;
     };
     const at = topic == null && url != null ? "url" : "topic";
-    if (topic != null && url != null) return refuse("url", "`url` is an alias of `topic`: set only one of them");
+    if (topic != null && url != null) return reportIssue("url", "`url` is an alias of `topic`: set only one of them");
     const written = topic ?? url;
-    if (written == null) return refuse("topic", "a memory endpoint needs a `topic`");
+    if (written == null) return reportIssue("topic", "a memory endpoint needs a `topic`");
     const address = parseAddress(written);
-    if ("refused" in address) return refuse(at, address.refused);
+    if ("refused" in address) return reportIssue(at, address.refused);
     return {
       ...rest,
       topic: address.topic,

@@ -1,7 +1,7 @@
 import type { MessageBatch } from "@mqb/core/plugin";
 import { Deque } from "../batch/deque.ts";
-import { takeFrom } from "./take.ts";
 import type { Lane, Slot, Waiter } from "./lane.ts";
+import { takeFrom } from "./take.ts";
 
 /** Number of batches that a subscriber takes at once, so that small ones can be merged. */
 const AHEAD = 16;

@@ -1,6 +1,6 @@
 import { Deque } from "../batch/deque.ts";
-import { takeFrom } from "./take.ts";
 import type { Lane, Slot, Waiter } from "./lane.ts";
+import { takeFrom } from "./take.ts";
 
 /** A topic's shared queue. Each batch goes to one consumer. */
 export class Queue implements Lane {

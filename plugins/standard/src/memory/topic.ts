@@ -1,10 +1,10 @@
 import type { MessageBatch } from "@mqb/core/plugin";
 import { errors } from "../errors.ts";
 import { DEFAULT_CAPACITY } from "./capacity.ts";
-import { sliceSlot } from "./take.ts";
 import { EventLog, Subscriber } from "./log.ts";
 import { Queue } from "./queue.ts";
 import { Replies } from "./replies.ts";
+import { sliceSlot } from "./take.ts";
 
 /** A send that waits for a slot. */
 export interface BlockedSend {

@@ -11,11 +11,9 @@ export const randomPanicSchema = z.strictObject({
     description:
       "The fault to inject. `disconnect`, `timeout` and `nack` are retryable, `json_format_error` is permanent, and `panic` is an unclassified error.",
   }),
-  trigger_on_message: integer(1)
-    .nullish()
-    .meta({
-      description: "Fail only the receive or send with this number, starting at 1. By default, every call fails.",
-    }),
+  trigger_on_message: integer(1).nullish().meta({
+    description: "Fail only the receive or send with this number, starting at 1. By default, every call fails.",
+  }),
   enabled: field(z.boolean(), true, { description: "Set to `false` to disable the middleware without removing it." }),
 });
 

@@ -13,8 +13,8 @@ import { wrapPublisher } from "@mqb/sdk";
 import { attemptCounts } from "../attempts.ts";
 import { errors } from "../errors.ts";
 import { Pauses } from "../pause.ts";
+import { backoffBefore, requestedDelay } from "./backoff.ts";
 import type { RetrySettings } from "./config.ts";
-import { requestedDelay, backoffBefore } from "./backoff.ts";
 
 const ATTEMPT = "mq_bridge.retry.attempt";
 

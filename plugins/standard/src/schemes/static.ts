@@ -13,11 +13,12 @@ export const staticScheme: SchemeDefinition = {
   config(uri) {
     rejectBody(uri);
     const { body, body_file: file, raw, ...metadata } = Object.fromEntries(uri.params);
-    const refuse = (reason: string, cause?: unknown) => errors.SCHEME_FORM({ scheme: uri.scheme, reason }, { cause });
-    if (body === undefined && file === undefined) throw refuse("it needs ?body= or ?body_file=");
-    if (body !== undefined && file !== undefined) throw refuse("it takes ?body= or ?body_file=, not both");
+    const invalidUri = (reason: string, cause?: unknown) =>
+      errors.SCHEME_FORM({ scheme: uri.scheme, reason }, { cause });
+    if (body === undefined && file === undefined) throw invalidUri("it needs ?body= or ?body_file=");
+    if (body !== undefined && file !== undefined) throw invalidUri("it takes ?body= or ?body_file=, not both");
     return {
-      body: body ?? read(file!, refuse),
+      body: body ?? read(file!, invalidUri),
       ...(raw === undefined ? {} : { raw: asBoolean(raw) }),
       ...(Object.keys(metadata).length > 0 ? { metadata } : {}),
     };
@@ -32,10 +33,10 @@ export const staticScheme: SchemeDefinition = {
   },
 };
 
-function read(file: string, refuse: (reason: string, cause: unknown) => Error): string {
+function read(file: string, invalidUri: (reason: string, cause: unknown) => Error): string {
   try {
     return readFileSync(file, "utf8");
   } catch (error) {
-    throw refuse(`the body_file ${file} cannot be read`, error);
+    throw invalidUri(`the body_file ${file} cannot be read`, error);
   }
 }

@@ -35,14 +35,17 @@ export const switchSchema = z
     }),
   })
   .superRefine(({ metadata_key: key, cases, when }, context) => {
-    const refuse = (path: string[], message: string) => context.addIssue({ code: "custom", path, message });
+    const reportIssue = (path: string[], message: string) => context.addIssue({ code: "custom", path, message });
     const byValue = key != null || cases != null;
     if (byValue && when != null)
-      return refuse([], "a switch works by value (`metadata_key` and `cases`) or by expressions (`when`), not by both");
-    if (!byValue && when == null) return refuse([], "a switch needs `metadata_key` with `cases`, or `when`");
+      return reportIssue(
+        [],
+        "a switch works by value (`metadata_key` and `cases`) or by expressions (`when`), not by both",
+      );
+    if (!byValue && when == null) return reportIssue([], "a switch needs `metadata_key` with `cases`, or `when`");
     if (!byValue) return;
-    if (key == null) refuse(["metadata_key"], "`cases` needs `metadata_key` beside it");
-    if (Object.keys(cases ?? {}).length === 0) refuse(["cases"], "`metadata_key` needs at least one case");
+    if (key == null) reportIssue(["metadata_key"], "`cases` needs `metadata_key` beside it");
+    if (Object.keys(cases ?? {}).length === 0) reportIssue(["cases"], "`metadata_key` needs at least one case");
   })
   .meta({ "x-mqb-splits": true });
 

@@ -95,8 +95,8 @@ export class HeldDelivery {
     this.open -= count;
     if (this.open > 0) return;
     const { frameDispositions } = this;
-    const allAcked = frameDispositions.every((fate) => fate === undefined);
-    await this.delivery.commit(allAcked ? undefined : Array.from(frameDispositions, (fate) => fate ?? ACK));
+    const allAcked = frameDispositions.every((entry) => entry === undefined);
+    await this.delivery.commit(allAcked ? undefined : Array.from(frameDispositions, (entry) => entry ?? ACK));
   }
 
   private fold(runs: readonly Run[], dispositions: readonly Disposition[]): void {

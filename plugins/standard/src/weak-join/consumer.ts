@@ -12,9 +12,9 @@ import {
 import { ReadAhead } from "../batch/read-ahead.ts";
 import { errors } from "../errors.ts";
 import { Pauses } from "../pause.ts";
+import { CommitTracker } from "./commit-tracker.ts";
 import type { WeakJoinSettings } from "./config.ts";
 import type { Group, Groups, Joined, JoinMemory } from "./groups.ts";
-import { CommitTracker } from "./commit-tracker.ts";
 import { Joiner } from "./joined.ts";
 
 export type JoinContext = Pick<

@@ -1,6 +1,6 @@
 import type { Message } from "@mqb/core/plugin";
-import type { WeakJoinSettings } from "./config.ts";
 import type { PendingBatch } from "./commit-tracker.ts";
+import type { WeakJoinSettings } from "./config.ts";
 
 /** Estimated memory per message, excluding the payload. */
 const OVERHEAD_BYTES = 256;

@@ -3,12 +3,12 @@ import { type JsonObject, jsonEquals, numberText, parseJson, readString, writeJs
 import { MAX_JSON_DEPTH, scanJsonString, scanJsonValue, skipJsonBlank } from "@mqb/kernel";
 import { type Failure, parseFailure, type Reason, whyNotJson } from "../failure.ts";
 import { Output } from "../output.ts";
-import { trimWhitespace } from "./whitespace.ts";
+import { withoutDuplicateKeys } from "./duplicate-keys.ts";
 import { FlatSchema } from "./flat.ts";
 import type { Members } from "./members.ts";
 import { ANYTHING, type Content, type EnumValues, type SchemaNode } from "./node.ts";
 import { integerOfText, isInteger, isPlainInteger, numberOfText, plainNumberEnd, textOfNumber } from "./number-text.ts";
-import { withoutDuplicateKeys } from "./duplicate-keys.ts";
+import { trimWhitespace } from "./whitespace.ts";
 
 export interface SchemaOptions {
   readonly coerce: boolean;

@@ -3,8 +3,8 @@ import { DEFAULT_CAPACITY } from "../capacity.ts";
 import { MemoryConsumer } from "../consumer.ts";
 import type { IpcAddress } from "./address.ts";
 import { ReceiveBuffer } from "./receive-buffer.ts";
-import { resolveListenPath, type SocketEnvironment } from "./socket-path.ts";
 import { FrameServer } from "./server.ts";
+import { resolveListenPath, type SocketEnvironment } from "./socket-path.ts";
 
 export interface IpcConsumerSettings {
   readonly capacity: number | undefined;
