@@ -2256,6 +2256,90 @@ importers:
         specifier: 'catalog:'
         version: 8.23.1
 
+  tests/scaling:
+    dependencies:
+      '@mqb/amqp':
+        specifier: workspace:*
+        version: link:../../plugins/amqp
+      '@mqb/aws':
+        specifier: workspace:*
+        version: link:../../plugins/aws
+      '@mqb/cli':
+        specifier: workspace:*
+        version: link:../../apps/cli
+      '@mqb/clickhouse':
+        specifier: workspace:*
+        version: link:../../plugins/clickhouse
+      '@mqb/core':
+        specifier: workspace:*
+        version: link:../../packages/core
+      '@mqb/dir-spool':
+        specifier: workspace:*
+        version: link:../../plugins/dir-spool
+      '@mqb/file':
+        specifier: workspace:*
+        version: link:../../plugins/file
+      '@mqb/grpc':
+        specifier: workspace:*
+        version: link:../../plugins/grpc
+      '@mqb/http':
+        specifier: workspace:*
+        version: link:../../plugins/http
+      '@mqb/http-bulk':
+        specifier: workspace:*
+        version: link:../../plugins/http-bulk
+      '@mqb/ibmmq':
+        specifier: workspace:*
+        version: link:../../plugins/ibmmq
+      '@mqb/kafka':
+        specifier: workspace:*
+        version: link:../../plugins/kafka
+      '@mqb/mongodb':
+        specifier: workspace:*
+        version: link:../../plugins/mongodb
+      '@mqb/mqtt':
+        specifier: workspace:*
+        version: link:../../plugins/mqtt
+      '@mqb/mysql':
+        specifier: workspace:*
+        version: link:../../plugins/mysql
+      '@mqb/nats':
+        specifier: workspace:*
+        version: link:../../plugins/nats
+      '@mqb/object-store':
+        specifier: workspace:*
+        version: link:../../plugins/object-store
+      '@mqb/postgres':
+        specifier: workspace:*
+        version: link:../../plugins/postgres
+      '@mqb/redis':
+        specifier: workspace:*
+        version: link:../../plugins/redis
+      '@mqb/standard':
+        specifier: workspace:*
+        version: link:../../plugins/standard
+      '@mqb/testkit':
+        specifier: workspace:*
+        version: link:../../packages/testkit
+      '@mqb/websocket':
+        specifier: workspace:*
+        version: link:../../plugins/websocket
+      '@mqb/zeromq':
+        specifier: workspace:*
+        version: link:../../plugins/zeromq
+      '@types/pg':
+        specifier: 'catalog:'
+        version: 8.23.1
+      kafkajs:
+        specifier: 'catalog:'
+        version: 2.2.4
+      mysql2:
+        specifier: 'catalog:'
+        version: 3.24.6(@types/node@20.19.43)
+      pg:
+        specifier: 'catalog:'
+        version: 8.23.1
+
   tests/sql:
     dependencies:
       '@modelcontextprotocol/sdk':

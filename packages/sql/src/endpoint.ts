@@ -20,6 +20,11 @@ export const sqlx = defineEndpoint<SqlxConfig>({
   shared: true,
   input: {
     capabilities: inputCapabilities,
+    hints(config) {
+      if (config.publication != null) return { scaling: "standby" };
+      if (config.cursor_column != null) return config.cursor_id == null ? {} : { scaling: "standby" };
+      return config.delete_after_read ? { scaling: "shared" } : {};
+    },
     async open(config, context) {
       const changes = changesOf(config, context.service);
       return changes ? changes.capture.open(changes.settings, context) : openInput(config, context);

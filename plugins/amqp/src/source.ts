@@ -16,7 +16,9 @@ export const source = pushSource<Config, Client, ConsumeMessage>({
     bounded: !subscribe_mode,
   }),
   hints: ({ subscribe_mode }) =>
-    subscribe_mode ? { durableSetting: "subscribe_mode: false", ephemeralSetting: "subscribe_mode: true" } : {},
+    subscribe_mode
+      ? { durableSetting: "subscribe_mode: false", ephemeralSetting: "subscribe_mode: true" }
+      : { scaling: "shared" },
   toMessage: (delivery, { config }) => toMessage(delivery, config.source_metadata),
 
   async subscribe(context, inbox) {

@@ -16,6 +16,7 @@ const EXPIRED_HANDLE = /ReceiptHandleIsInvalid|MessageNotInflight|InvalidParamet
 /** Has no `nack` handler: during an outage of the sink, each receive would count toward the queue's redrive policy. */
 export const source = pollSource<Config, Client, SqsMessage>({
   capabilities: () => ({ redelivery: "durable", orderedCommit: false, stableIds: true, bounded: true }),
+  hints: () => ({ scaling: "shared" }),
   toMessage: (received, { log }) => toMessage(received, (text) => log.warn(text)),
   open: async (context) => new QueuePoller(context),
 });

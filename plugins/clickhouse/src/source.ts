@@ -21,6 +21,8 @@ const CURSOR_TYPE = /^(?:U?Int\d+|Decimal|String|FixedString|UUID|Date|Date32|Da
 /** Reads a table in the order of `cursor_column`. */
 export const source: Source<Config, Client> = cursorSource<Config, Client>({
   capabilities: () => ({}),
+  hints: ({ cursor_id, checkpoint_store }) =>
+    cursor_id != null && checkpoint_store != null ? { scaling: "standby" } : {},
   resume(written, id) {
     const { cursor_id: _id, checkpoint_store: store, ...rest } = written;
     if (id === undefined) return rest;

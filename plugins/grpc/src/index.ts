@@ -64,7 +64,10 @@ const source = pushSource<Config, Client, Item>({
     if (isDynamic(config)) return { redelivery: "in-process", orderedCommit: false, bounded: true };
     return { redelivery: config.consumer_id ? "durable" : "in-process", orderedCommit: false, stableIds: true };
   },
-  hints: (config) => (config.server_mode || isDynamic(config) ? {} : { durableSetting: "consumer_id" }),
+  hints(config) {
+    if (config.server_mode) return { scaling: "shared" };
+    return isDynamic(config) ? {} : { durableSetting: "consumer_id" };
+  },
   toMessage: ({ message }) => message,
   async subscribe(context, inbox: Inbox<Item>): Promise<Subscription<Item>> {
     if (context.config.server_mode) {

@@ -31,6 +31,7 @@ export const source: Source<Api, HttpClient> = cursorSource<Api, HttpClient>({
     const resumes = read.stream === "sse" || `${read.path}${read.body}`.includes("{cursor}");
     return { bounded: false, redelivery: resumes ? "durable" : "none" };
   },
+  hints: ({ read }) => (read?.cursor_id != null && read.checkpoint_store != null ? { scaling: "standby" } : {}),
   checkpoint({ url, read }, context) {
     if (read?.cursor_id == null || read.checkpoint_store == null) return undefined;
     const store = read.checkpoint_store;

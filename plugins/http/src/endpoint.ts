@@ -23,7 +23,10 @@ export const http = defineEndpoint<HttpConfig>({
       positions: "none",
       bounded: false,
     }),
-    hints: (config) => (config.fire_and_forget ? { durableSetting: "fire_and_forget: false" } : {}),
+    hints: (config) => ({
+      scaling: "shared",
+      ...(config.fire_and_forget && { durableSetting: "fire_and_forget: false" }),
+    }),
     open: openSource,
   },
   output: {

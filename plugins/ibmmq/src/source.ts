@@ -27,7 +27,7 @@ export const source = pollSource<Config, Client, Item>({
     stableIds: true,
     bounded: !topic,
   }),
-  hints: ({ topic }) => (topic ? { ephemeralSetting: "topic", durableSetting: "queue" } : {}),
+  hints: ({ topic }) => (topic ? { ephemeralSetting: "topic", durableSetting: "queue" } : { scaling: "shared" }),
   toMessage: ({ message }, context) => toMessage(message, destinationOf(context.config, context)),
   async open(context) {
     const { client, config, clock } = context;

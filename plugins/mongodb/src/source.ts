@@ -30,7 +30,10 @@ const adapterOf = (config: Config) => (modeOf(config) === "delete" ? queue : cap
 
 export const source: Source<Config, MongoClient> = {
   capabilities: (config, context) => adapterOf(config).capabilities(config, context),
-  hints: (config) => (usesChangeStream(config) && !config.cursor_id ? { durableSetting: "cursor_id" } : {}),
+  hints(config) {
+    if (!usesChangeStream(config)) return modeOf(config) === "delete" ? { scaling: "shared" } : {};
+    return config.cursor_id ? { scaling: "standby" } : { durableSetting: "cursor_id" };
+  },
   open: (config, context, connect) => adapterOf(config).open(config, context, connect),
   checkpoint: checkpointOf,
   resume(written, id) {

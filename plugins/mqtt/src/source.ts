@@ -15,6 +15,7 @@ export const source = pushSource<Config, Client, IPublishPacket>({
     replies: true,
   }),
   hints: (config) => ({
+    scaling: config.topic?.startsWith("$share/") ? "shared" : "independent",
     durableSetting: config.qos === 0 ? "qos: 1" : config.delayed_ack ? "delayed_ack: false" : "clean_session: false",
     ephemeralSetting: config.qos === 0 ? "qos: 0" : ephemeralSetting(config),
   }),

@@ -36,6 +36,7 @@ export default definePlugin({
     probe,
     source: {
       capabilities: (config, context) => sourceFor(config).capabilities(config, context),
+      hints: (config) => (config.subscriber_mode ? {} : { scaling: "shared" }),
       open: (config, context, connect) => sourceFor(config).open(config, context, connect),
       resume(config, id) {
         if (id === undefined) return config;

@@ -49,6 +49,8 @@ function parsePosition(text = ""): Position {
 
 export const source = cursorSource<Config, Client>({
   capabilities: ({ format }) => ({ stableIds: format !== "parquet" && isEnvelope(formatOf(format)) }),
+  hints: ({ cursor_id, checkpoint_store }) =>
+    cursor_id != null && checkpoint_store != null ? { scaling: "standby" } : {},
   resume(written, id) {
     const { cursor_id: _id, checkpoint_store: store, ...rest } = written;
     if (id === undefined) return rest;

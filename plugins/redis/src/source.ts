@@ -16,7 +16,9 @@ export const source: Source<Config, Redis> = {
       bounded: !subscriber_mode || read_from_start,
     }),
     hints: ({ subscriber_mode }) =>
-      subscriber_mode ? { durableSetting: "subscriber_mode: false", ephemeralSetting: "subscriber_mode: true" } : {},
+      subscriber_mode
+        ? { durableSetting: "subscriber_mode: false", ephemeralSetting: "subscriber_mode: true" }
+        : { scaling: "shared" },
     open: (context) => (context.config.subscriber_mode ? openSubscriber(context) : openGroup(context)),
     toMessage: (entry, { config, positions, target }) => toMessage(entry, target, config.source_metadata || positions),
   }),

@@ -61,6 +61,7 @@ const serverSource = pushSource({ capabilities, toMessage, subscribe: serveClien
 /** Receives messages from the clients of a listener, or from a server. */
 export const input: EndpointSide<WebSocketSettings, InputCapabilities, Consumer> = {
   capabilities,
+  hints: (config) => (isClientSource(config) ? {} : { scaling: "shared" }),
   async open(config, context) {
     const consumer = isClientSource(config)
       ? await clientSource.open(config, context, () => acquireClient(serverClient, config, context))

@@ -29,6 +29,7 @@ export const source = pollSource<Config, Client, Item>({
     orderedCommit: false,
     replies: socket_type === "rep",
   }),
+  hints: ({ socket_type }) => (socket_type === "sub" ? {} : { scaling: "shared" }),
   toMessage: ({ message }) => message,
   async open(context) {
     const { client, config, log, target } = context;

@@ -1,6 +1,14 @@
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
-import { type CheckpointContext, type StateStore, storeScheme } from "@mqb/core/plugin";
+import {
+  type CheckpointContext,
+  type Consumer,
+  type OpenContext,
+  orAborted,
+  type StateStore,
+  storeScheme,
+} from "@mqb/core/plugin";
+import { type Checkpoint, stateStorage, storedCheckpoint } from "@mqb/sdk";
 
 /** The checkpoint format of mq-bridge. */
 interface Envelope {
@@ -36,6 +44,8 @@ export class ChangeCheckpoint {
   private readonly store: StateStore;
   private readonly setup: ChangeCheckpointSetup;
   private readonly context: Context;
+  private readonly leaseLost = new AbortController();
+  private lease: Checkpoint | undefined;
   private writtenServer: string | undefined;
 
   private constructor(store: StateStore, setup: ChangeCheckpointSetup, context: Context) {
@@ -47,6 +57,30 @@ export class ChangeCheckpoint {
   static async open(setup: ChangeCheckpointSetup, context: Context): Promise<ChangeCheckpoint> {
     const url = storeScheme(setup.store) ? setup.store : pathToFileURL(resolve(context.baseDir, setup.store)).href;
     return new ChangeCheckpoint(await context.openStore(url), setup, context);
+  }
+
+  /** Waits as a standby while another process reads the source, and then holds a lease until `close`. */
+  async acquire(context: OpenContext): Promise<void> {
+    const { key, source } = this.setup;
+    const open = async () => ({ ...stateStorage(this.store), close: async () => {} });
+    this.lease = storedCheckpoint({ key: `${key}:lease`, source, open }, () => context.clock.now());
+    const { route, clock, signal, draining, standby } = context;
+    await this.lease.acquire!({
+      route,
+      clock,
+      signal,
+      draining,
+      standby,
+      onLost: (error) => this.leaseLost.abort(error),
+    });
+  }
+
+  /** Makes the consumer fail when another process takes the lease. */
+  guard(consumer: Consumer): void {
+    const receive = consumer.receive.bind(consumer);
+    const { signal: lost } = this.leaseLost;
+    consumer.receive = (max, signal) =>
+      lost.aborted ? Promise.reject(lost.reason) : orAborted(receive(max, signal), lost);
   }
 
   /** @param parse Returns `undefined` for an invalid position. */
@@ -82,8 +116,9 @@ export class ChangeCheckpoint {
     this.writtenServer = undefined;
   }
 
-  close(): Promise<void> {
-    return this.store.close();
+  async close(): Promise<void> {
+    await this.lease?.close?.();
+    await this.store.close();
   }
 
   private async read(suffix: string): Promise<Omit<Envelope, "mqb_checkpoint" | "source"> | undefined> {
@@ -108,6 +143,7 @@ export class ChangeCheckpoint {
   }
 
   private async write(values: Readonly<Record<string, string>>): Promise<void> {
+    this.leaseLost.signal.throwIfAborted();
     const { key, source } = this.setup;
     const now = this.context.clock.now();
     await this.store.putMany(

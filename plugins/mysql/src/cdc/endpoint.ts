@@ -2,7 +2,7 @@ import { defineEndpoint } from "@mqb/core/plugin";
 import { CHANGES, selectsChangedTables } from "@mqb/sql";
 import { checkCdc } from "./check.ts";
 import { checkpointCdc } from "./checkpoint.ts";
-import { type CdcConfig, cdcSchema } from "./config.ts";
+import { type CdcConfig, cdcSchema, consumeOf } from "./config.ts";
 import { openCdc, pinCdc } from "./open.ts";
 import { probeCdc } from "./probe.ts";
 
@@ -10,7 +10,11 @@ export const mysqlCdc = defineEndpoint<CdcConfig>({
   description: "Changes of MySQL and MariaDB tables from the binary log, optionally after a snapshot of their rows",
   schema: cdcSchema,
   aliases: ["mysql-cdc"],
-  input: { capabilities: () => CHANGES, open: openCdc },
+  input: {
+    capabilities: () => CHANGES,
+    hints: (config) => (consumeOf(config) === "snapshot" ? {} : { scaling: "standby" }),
+    open: openCdc,
+  },
   check: checkCdc,
   checkpoint: checkpointCdc,
   pin: pinCdc,

@@ -20,8 +20,11 @@ const CHECKED_CASCADES = "mysql_cdc cascades";
 export async function openCdc(config: CdcConfig, context: OpenContext): Promise<Consumer> {
   const resources = new Resources(config, context, await connectCdc(config, context));
   try {
+    await resources.openCheckpoint();
+    if (consumeOf(config) !== "snapshot") await resources.checkpoint?.acquire(context);
     const patterns = await resources.withSession((session) => tablePatterns(session, config));
     const consumer = await open(resources, patterns);
+    resources.checkpoint?.guard(consumer);
     consumer.describe = (name) => resources.withSession((session) => describeTables(session, patterns, name));
     return consumer;
   } catch (error) {
@@ -50,7 +53,6 @@ async function open(resources: Resources, patterns: TablePatterns): Promise<Cons
   const { config, context, target } = resources;
   const consume = consumeOf(config);
   const server = consume === "snapshot" ? undefined : await resources.withSession((one) => checkServer(one, target));
-  await resources.openCheckpoint();
   if (consume === "mirror") return openMirror(resources, server!, patterns);
   const { tables, unmatched } = await resources.withSession((session) => findSelectedTables(session, patterns));
   if (config.tables != null && unmatched[0] !== undefined) throw errors.NO_TABLE({ table: unmatched[0], target });

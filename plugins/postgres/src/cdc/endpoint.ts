@@ -3,7 +3,7 @@ import { CHANGES, selectsChangedTables, slotFor } from "@mqb/sql";
 import { errors } from "../errors.ts";
 import { checkCdc } from "./check.ts";
 import { checkpointCdc } from "./checkpoint.ts";
-import { type CdcConfig, cdcSchema } from "./config.ts";
+import { type CdcConfig, cdcSchema, consumeOf } from "./config.ts";
 import { openCdc, pinCdc } from "./open/open.ts";
 import { probeCdc } from "./probe.ts";
 
@@ -13,7 +13,13 @@ export const postgresCdc = defineEndpoint<CdcConfig>({
   aliases: ["postgres-cdc"],
   input: {
     capabilities: () => CHANGES,
-    hints: (config) => (config.temporary_slot ? { ephemeralSetting: "temporary_slot" } : {}),
+    hints(config) {
+      if (config.temporary_slot) return { ephemeralSetting: "temporary_slot" };
+      // The slot excludes a second reader only while it streams, so reading the tables needs the lease in the store.
+      const consume = consumeOf(config);
+      const isExclusive = consume === "capture_new" || (consume !== "snapshot" && config.checkpoint_store != null);
+      return isExclusive ? { scaling: "standby" } : {};
+    },
     open: openCdc,
   },
   check: checkCdc,

@@ -96,7 +96,8 @@ describe("startup fails with a remedy and creates nothing", () => {
   it("with a slot that is in use", async () => {
     await lab.sql("CREATE PUBLICATION p FOR TABLE t");
     const first = await Capture.open(config());
-    await expect(open()).rejects.toMatchObject({ code: "MQB_POSTGRES_SLOT_IN_USE", kind: "connection" });
+    const drain = Capture.open(config(), { draining: true });
+    await expect(drain).rejects.toMatchObject({ code: "MQB_POSTGRES_SLOT_IN_USE", kind: "connection" });
     await first.close();
     await open();
   });

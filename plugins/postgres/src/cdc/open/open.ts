@@ -7,7 +7,7 @@ import { describeTables } from "../server/describe.ts";
 import { preparePublication, publicationWarnings } from "../server/publication.ts";
 import { findSelectedTables } from "../server/selected-tables.ts";
 import { checkServer } from "../server/server.ts";
-import { existingSlot } from "../server/slot.ts";
+import { existingSlot, waitForSlot } from "../server/slot.ts";
 import { openMirror, publishSelectedTables } from "./open-mirror.ts";
 import { createMainSlot } from "./open-slot.ts";
 import { openStream } from "./open-stream.ts";
@@ -19,6 +19,7 @@ import { PINNED } from "./session.ts";
 export function openCdc(config: CdcConfig, context: OpenContext, table?: string): Promise<Consumer> {
   return withResources(config, context, async (resources, admin) => {
     const consumer = await open(resources, admin, table);
+    resources.checkpoint?.guard(consumer);
     consumer.describe = (name) => resources.withConnection((client) => describeTables(client, config, name));
     return consumer;
   });
@@ -65,6 +66,11 @@ async function open(resources: Resources, admin: pg.Client, table: string | unde
   const { config, target } = resources;
   const consume = consumeOf(config);
   if (consume !== "snapshot") await checkServer(admin, target);
+  await resources.openCheckpoint();
+  if (consume !== "snapshot" && !config.temporary_slot) {
+    await resources.checkpoint?.acquire(resources.context);
+    await waitForSlot(admin, config, resources.context);
+  }
   if (consume === "mirror") return openMirror(resources, admin);
   const tables = await prepareTables(resources, admin, table);
   await resources.types.ask(
@@ -72,7 +78,6 @@ async function open(resources: Resources, admin: pg.Client, table: string | unde
     tables.flatMap(({ columns }) => columns.map(({ type }) => type)),
   );
   if (consume !== "capture_new" && tables.length === 0) throw errors.NO_TABLES({ consume });
-  await resources.openCheckpoint();
   const progress = consume === "capture_new" ? ({ done: true } as const) : await resources.progress();
   const from = progress && "done" in progress ? undefined : progress;
   if (consume === "snapshot") return readSnapshot(resources, admin, tables, from);

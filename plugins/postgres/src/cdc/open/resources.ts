@@ -29,7 +29,7 @@ export class Resources {
   }
 
   async openCheckpoint(): Promise<void> {
-    this.checkpoint = await openCheckpoint(this.config, this.context);
+    this.checkpoint ??= await openCheckpoint(this.config, this.context);
   }
 
   /** Runs `work` on a new connection. */

@@ -1,4 +1,4 @@
-import type { OpenContext } from "@mqb/core/plugin";
+import { type OpenContext, sleep } from "@mqb/core/plugin";
 import { quoteIdentifier } from "@mqb/sql";
 import type pg from "pg";
 import { shown } from "../../client/classify.ts";
@@ -11,6 +11,7 @@ import { parseLsn } from "./lsn.ts";
 
 const CONFIGURATION_LIMIT_EXCEEDED = "53400";
 const SLOW_CREATION_MS = 1000;
+const STANDBY_POLL_MS = 1000;
 
 /** Throws if this route cannot stream from the slot. */
 export async function checkSlot(
@@ -61,6 +62,26 @@ export async function createSlot(
     throw errors.NO_SLOT_FREE({ slot, target, reason }, { cause });
   } finally {
     cancel();
+  }
+}
+
+/** Waits as a standby while another process streams from the slot. A drain does not wait. */
+export async function waitForSlot(client: pg.ClientBase, config: CdcConfig, context: OpenContext): Promise<void> {
+  if (context.draining) return;
+  const slot = slotOf(config);
+  let endStandby: (() => void) | undefined;
+  try {
+    for (;;) {
+      const found = await findSlot(client, slot);
+      if (found?.activePid === undefined || found.confirmed === null) return;
+      endStandby ??= context.standby(
+        `the replication slot "${slot}" is in use by the server process ${found.activePid}`,
+      );
+      await sleep(context.clock, STANDBY_POLL_MS, context.signal);
+      context.signal.throwIfAborted();
+    }
+  } finally {
+    endStandby?.();
   }
 }
 
