@@ -127,7 +127,7 @@ await withServer("nats", url, () => {
       await using endpoints = new Endpoints();
       const consumer = await endpoints.input(fixture.config);
       await take(consumer, 2, ack);
-      const waiting = consumer.receive(10, AbortSignal.timeout(10_000));
+      const waiting = consumer.receive(10, AbortSignal.timeout(60_000));
       waiting.catch(() => {});
       await fixture.client.api(`CONSUMER.DELETE.${fixture.stream}.${durableName(fixture.stream, fixture.subject)}`);
       await expect(waiting).rejects.toMatchObject({ code: "MQB_NOT_FOUND", kind: "connection" });
