@@ -35,6 +35,7 @@ export { afterGrace } from "./grace.ts";
 export { isInteger, RowText } from "./sink/row-text.ts";
 export { SparePages } from "./source/spare-pages.ts";
 export { readText, wellFormed } from "./sink/values.ts";
+export { creationLog } from "./creation-log.ts";
 export { toDescription } from "./description.ts";
 export { cursorColumns, isUnique, positionValues } from "./source/keyset.ts";
 export { requiringTable, storeSettings } from "./database.ts";

@@ -48,6 +48,11 @@ export const errors = defineErrors("MQB_POSTGRES", {
     message: (p) => `there is no publication "${p.publication}" in ${p.target}`,
     hint: "create it, or set create_publication: true",
   }),
+  NO_IDENTITY: errorRow<{ tables: string; publication: string }>({
+    kind: "config",
+    message: (p) => `cannot add ${p.tables} to the publication "${p.publication}": PostgreSQL would reject UPDATE and DELETE on a published table without a replica identity`,
+    hint: "add a primary key that is not deferrable, run ALTER TABLE … REPLICA IDENTITY FULL, or use the tables option of postgres_cdc instead of publication",
+  }),
   NO_TABLE: errorRow<{ table: string; target: string }>({
     kind: "config",
     message: (p) => `${p.target} has no table that matches "${p.table}"`,

@@ -84,6 +84,8 @@ describe.each(["postgres", "mariadb"] as const)("a mirror from %s", TIMEOUT, (fr
       runCli(dir.path, command, mirrorUri(source), target.url, ...flags);
     const first = await mqb("copy", "--drain");
     expect(first.code, first.stderr).toBe(0);
+    expect(first.stderr).toContain("created the table");
+    if (isPostgres(from)) expect(first.stderr).toContain("created the publication");
     if (isPostgres(from)) expect(first.stdout + first.stderr).toMatch(/pg_drop_replication_slot\('mqb_copy_\w+'\)/);
     await source.query("DELETE FROM t WHERE id = 1");
     await target.query(`UPDATE ${inTarget("t")} SET v = 'planted' WHERE id = 2`);
@@ -180,6 +182,28 @@ describe("a PostgreSQL mirror", TIMEOUT, () => {
     // The statistics are flushed before the next statement of this connection starts.
     await mirror.write("SELECT 1");
     await mirror.expectMirrored(...tables);
+  });
+
+  it("copies a table again after its values changed without change events, and only then", async () => {
+    const mirror = await createMirror(
+      "postgres",
+      "postgres",
+      "CREATE TYPE mood AS ENUM ('sad')",
+      "CREATE TABLE t (id int PRIMARY KEY, v int, moods mood[])",
+      "INSERT INTO t VALUES (1, 1, '{sad}')",
+    );
+    await mirror.expectMirrored("t");
+    for (const statement of ["ALTER TYPE mood RENAME VALUE 'sad' TO 'blue'", "ALTER TABLE t ALTER v TYPE int USING v + 1"]) {
+      await mirror.write(statement);
+      await mirror.expectMirrored("t");
+    }
+    // Another copy would restore the row.
+    await mirror.target.query("DELETE FROM t");
+    for (const statement of ["ALTER TYPE mood ADD VALUE 'ok'", "ALTER TABLE t ALTER v SET DEFAULT 0", "VACUUM FULL t"]) {
+      await mirror.write(statement);
+      await drain(mirror.route);
+    }
+    expect(await mirror.targetRows("t")).toEqual([]);
   });
 
   it("copies all tables again after its slot was dropped", async () => {

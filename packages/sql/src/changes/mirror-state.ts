@@ -12,17 +12,28 @@ export interface TablePart {
 export interface MirrorTable extends SourceTable {
   readonly hasKey: boolean;
   readonly parts: readonly TablePart[];
+  readonly versions?: TableVersions;
+}
+
+/**
+ * If both change, a column may have been rewritten, as by `ALTER COLUMN … USING`. Either alone is harmless:
+ * `VACUUM FULL` changes only the storage, and `SET DEFAULT` only the columns.
+ */
+interface TableVersions {
+  readonly storage: string;
+  readonly columns: string;
 }
 
 interface Entry {
   /** The copy includes all changes up to this log position. Absent until a copy is complete. */
   readonly position?: bigint;
   readonly parts: readonly string[];
+  readonly versions?: TableVersions | undefined;
 }
 
 interface Document {
   readonly server: string;
-  readonly tables: readonly { readonly name: string; readonly position?: string; readonly parts: readonly string[] }[];
+  readonly tables: readonly (Omit<Entry, "position"> & { readonly name: string; readonly position?: string })[];
 }
 
 const SESSION_KEY = "mirror tables";
@@ -52,8 +63,8 @@ export class MirrorState {
     this.isNew = !stored;
     // Positions of another server, or of another timeline, cannot be compared with the current ones.
     const isComparable = stored?.server === server;
-    for (const { name, position, parts } of stored?.tables ?? [])
-      this.entries.set(name, { parts, ...(isComparable && position !== undefined && { position: BigInt(position) }) });
+    for (const { name, position, ...entry } of stored?.tables ?? [])
+      this.entries.set(name, { ...entry, ...(isComparable && position !== undefined && { position: BigInt(position) }) });
   }
 
   static async load(
@@ -95,7 +106,7 @@ export class MirrorState {
   }
 
   complete(table: MirrorTable, position: bigint): void {
-    this.set(sourceTableName(table), { position, parts: table.parts.map(digest) });
+    this.set(sourceTableName(table), { position, parts: table.parts.map(digest), versions: table.versions });
   }
 
   /** Makes a restart copy the table again, unless the transaction at `position` is confirmed first. */
@@ -115,12 +126,14 @@ export class MirrorState {
     for (const [name, { position }] of this.entries)
       if (position !== undefined && !listed.has(name)) this.set(name, { parts: [] });
     return tables.filter((table) => {
-      const { position, parts = [] } = this.entries.get(sourceTableName(table)) ?? {};
+      const { position, parts = [], versions } = this.entries.get(sourceTableName(table)) ?? {};
       if (position === undefined) return true;
       const added = table.parts.filter((part) => !parts.includes(digest(part)));
-      const isStale = table.parts.length - added.length < parts.length || added.some(({ hasData }) => hasData);
+      const isMoved = versions?.storage !== table.versions?.storage;
+      const isAltered = versions?.columns !== table.versions?.columns;
+      const isStale = (isMoved && isAltered) || table.parts.length - added.length < parts.length || added.some(({ hasData }) => hasData);
       if (isStale) this.invalidate(table);
-      else if (added.length > 0) this.complete(table, position);
+      else if (added.length > 0 || isMoved || isAltered) this.complete(table, position);
       return isStale;
     });
   }
@@ -130,9 +143,9 @@ export class MirrorState {
     const write = async (): Promise<void> => {
       if (!this.isDirty) return;
       this.isDirty = false;
-      const tables = Array.from(this.entries, ([name, { position, parts }]) => ({
+      const tables = Array.from(this.entries, ([name, { position, ...entry }]) => ({
         name,
-        parts,
+        ...entry,
         ...(position !== undefined && !this.unreplayable.has(name) && { position: String(position) }),
       }));
       const document: Document = { server: this.server, tables };

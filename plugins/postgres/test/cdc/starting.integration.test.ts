@@ -72,6 +72,22 @@ describe("startup fails with a remedy and creates nothing", () => {
     expect(await lab.sql("SELECT pubname FROM pg_publication")).toEqual([]);
   });
 
+  it("with tables to publish that have no replica identity", async () => {
+    await lab.sql(
+      "CREATE TABLE bare (id int) PARTITION BY RANGE (id); CREATE TABLE leaf PARTITION OF bare DEFAULT; CREATE TABLE late (id int PRIMARY KEY DEFERRABLE)",
+    );
+    const expectRejection = (options: object) =>
+      expect(open({ create_publication: true, ...options })).rejects.toMatchObject({
+        code: "MQB_POSTGRES_NO_IDENTITY",
+        message: expect.stringContaining("public.late, public.leaf"),
+      });
+    await expectRejection({});
+    await expectRejection({ publication_tables: ["bare", "late"] });
+    await lab.sql("CREATE PUBLICATION p");
+    await expectRejection({ publication_tables: ["bare", "late"] });
+    await lab.sql("UPDATE bare SET id = 1; DELETE FROM late");
+  });
+
   it("with a slot of another plugin, type or database", async () => {
     await lab.sql("CREATE PUBLICATION p FOR TABLE t");
     await lab.sql(`SELECT pg_create_logical_replication_slot('${lab.slot}', 'test_decoding')`);

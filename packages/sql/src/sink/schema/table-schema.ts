@@ -9,6 +9,7 @@ import {
 } from "@mqb/sdk";
 import type { SqlxConfig } from "../../config.ts";
 import type { ColumnInfo, Dialect, SqlDatabase, TableInfo } from "../../contract.ts";
+import { creationLog } from "../../creation-log.ts";
 import { errors } from "../../errors.ts";
 import { keyNames } from "../../key.ts";
 import type { TableName } from "../../table-name.ts";
@@ -144,8 +145,8 @@ export class TableSchema {
       throw errors.DEFINITION({ target, reason: `the messages have no field for the key column ${missing}` });
     const ddl = await this.ddl();
     if (table.schema !== undefined && (await database.createSchema?.(table.schema)))
-      context.log.info(`created the schema ${table.schema} for ${target}`);
-    context.log.info(`created the table ${target} ${await ddl.create({ columns, primaryKey })}`);
+      creationLog(context.log).info(`created the schema ${table.schema} for ${target}`);
+    creationLog(context.log).info(`created the table ${target} ${await ddl.create({ columns, primaryKey })}`);
     for (const column of columns) this.remember(column);
     this.state.writes = "columns";
     this.state.isCreated = true;

@@ -1,3 +1,4 @@
+import { creationLog } from "@mqb/sql";
 import type pg from "pg";
 import { errors } from "../../errors.ts";
 import { rawRows } from "../../raw.ts";
@@ -50,7 +51,7 @@ function logCreation({ config, context, slot, target }: Resources, lsn: bigint, 
   const gap = `${created}; earlier changes are not captured`;
   const advice = "set create_slot: false so that a lost slot is an error";
   if (config.temporary_slot) context.log.info(gap);
-  else if (!wasPromoted) context.log.info(`${gap}; ${advice}`);
+  else if (!wasPromoted) creationLog(context.log).info(`${gap}; ${advice}`);
   else context.log.warn(`${gap}. This server was promoted or restored, which can lose a slot; ${advice}`);
 }
 

@@ -92,7 +92,7 @@ async function prepareTables(
 ): Promise<readonly PublishedTable[]> {
   const { config, target } = resources;
   if (config.publication != null) {
-    const publication = await preparePublication(admin, config.publication, config, target);
+    const publication = await preparePublication(admin, config.publication, config, target, resources.context.log);
     for (const warning of publicationWarnings(publication, config.publication, table)) resources.warnOnce(warning);
     return publication.tables;
   }

@@ -1,5 +1,5 @@
 import type { Logger } from "@mqb/core/plugin";
-import { sourceTableName, quoteIdentifier, type SourceTable } from "@mqb/sql";
+import { creationLog, sourceTableName, quoteIdentifier, type SourceTable } from "@mqb/sql";
 import type pg from "pg";
 import { errors } from "../../errors.ts";
 import { rawRows } from "../../raw.ts";
@@ -18,15 +18,23 @@ export async function preparePublication(
   name: string,
   { create_publication: creates, publication_tables: tables }: CdcConfig,
   target: string,
+  log: Logger,
 ): Promise<Publication> {
   const found = await findPublication(client, name);
   if (!found && !creates) throw errors.NO_PUBLICATION({ publication: name, target });
   if (!creates || found?.forAll) return found!;
   const wanted = (await resolveNames(client, tables ?? [], target)).map(tableSql);
   const quoted = quoteIdentifier(name);
+  const unsafe = await findUnsafeTables(client, name, found || wanted.length > 0 ? wanted : undefined);
+  if (unsafe.length > 0) throw errors.NO_IDENTITY({ tables: unsafe.join(", "), publication: name });
   if (!found) {
     const scope = wanted.length === 0 ? "ALL TABLES" : `TABLE ${wanted.join(", ")}`;
     await execute(client, `CREATE PUBLICATION ${quoted} FOR ${scope}`, target);
+    creationLog(log).info(`created the publication "${name}" in ${target}`);
+    if (wanted.length === 0)
+      log.warn(
+        `the publication "${name}" also covers future tables, and PostgreSQL rejects UPDATE and DELETE on those without a replica identity; use publication_tables or tables to avoid this`,
+      );
   }
   // One statement each: a partitioned table is listed by its partitions, so it may already be a member.
   for (const table of found ? wanted.filter((one) => !found.tables.map(tableSql).includes(one)) : [])
@@ -70,7 +78,7 @@ export async function syncPublications(
         `CREATE PUBLICATION ${quoted} WITH (${options}); COMMENT ON PUBLICATION ${quoted} IS '${COMMENT}'`,
         target,
       );
-      log.info(`created the publication "${name}" in ${target}`);
+      creationLog(log).info(`created the publication "${name}" in ${target}`);
     }
     const listMembers = () =>
       rawRows(
@@ -87,6 +95,31 @@ export async function syncPublications(
     for (const [table, membership] of await listMembers()) memberships.set(table!, membership!);
   }
   return memberships;
+}
+
+/**
+ * Returns the tables, partitions and child tables whose updates and deletes would fail once they are published.
+ * @param tables Quoted names, or `undefined` for all tables.
+ */
+async function findUnsafeTables(client: pg.ClientBase, publication: string, tables: readonly string[] | undefined): Promise<string[]> {
+  const rows = await rawRows(
+    client,
+    `WITH RECURSIVE tree (oid) AS (
+       SELECT name::regclass::oid FROM json_array_elements_text($2::json) name
+       UNION SELECT inhrelid FROM pg_inherits JOIN tree ON inhparent = tree.oid)
+     SELECT n.nspname || '.' || c.relname FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
+     WHERE c.relkind = 'r' AND c.relpersistence = 'p' AND c.relreplident <> 'f'
+       AND n.nspname NOT IN ('pg_catalog', 'information_schema')
+       AND ($2::json IS NULL OR c.oid IN (SELECT oid FROM tree))
+       AND NOT EXISTS (
+         SELECT FROM pg_index x WHERE x.indrelid = c.oid AND x.indimmediate AND x.indisvalid
+           AND CASE c.relreplident WHEN 'd' THEN x.indisprimary WHEN 'i' THEN x.indisreplident END)
+       AND NOT EXISTS (SELECT FROM pg_publication WHERE pubname = $1 AND NOT (pubupdate OR pubdelete))
+       AND (n.nspname, c.relname) NOT IN (SELECT schemaname, tablename FROM pg_publication_tables WHERE pubname = $1)
+     ORDER BY 1`,
+    [publication, tables ? JSON.stringify(tables) : null],
+  );
+  return rows.map(([name]) => name!);
 }
 
 /** Ignores an object that another process has just created. */

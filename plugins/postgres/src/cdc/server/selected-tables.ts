@@ -20,6 +20,9 @@ interface Details {
   readonly identity: "d" | "f" | "i" | "n";
   /** Changes when the table is renamed, even if it gets its old name back. */
   readonly version: string;
+  readonly versions: NonNullable<MirrorTable["versions"]>;
+  /** The oid and name of each enum label that the columns can contain. */
+  readonly labels: readonly string[];
   readonly serverVersion: number;
   readonly columns: readonly {
     readonly name: string;
@@ -46,11 +49,24 @@ const indexColumns = (flag: string): string => `(
   JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum = k.attnum
   WHERE x.indrelid = c.oid AND x.${flag} AND x.indimmediate AND x.indisvalid)`;
 
+/** Follows domains, arrays and composite types. */
+const ENUM_LABELS = `(
+  WITH RECURSIVE used (oid) AS (
+    SELECT c.reltype
+    UNION SELECT nested.oid FROM used JOIN pg_type u ON u.oid = used.oid, LATERAL (
+      SELECT u.typbasetype UNION ALL SELECT u.typelem
+      UNION ALL SELECT atttypid FROM pg_attribute WHERE attrelid = u.typrelid AND attnum > 0) nested (oid))
+  SELECT coalesce(json_agg(concat_ws(' ', e.oid, e.enumlabel)), '[]') FROM pg_enum e
+  WHERE e.enumtypid = ANY (ARRAY(SELECT oid FROM used)))`;
+
 const DETAILS = `
 SELECT json_build_object(
   'oid', c.oid::text, 'schema', n.nspname, 'table', c.relname, 'isPartitioned', c.relkind = 'p',
   'isUnlogged', c.relpersistence <> 'p', 'identity', c.relreplident, 'version', t.xmin::text,
   'serverVersion', current_setting('server_version_num')::int,
+  'versions', json_build_object('storage', c.relfilenode::text, 'columns', (
+    SELECT coalesce(sum(xmin::text::bigint), 0)::text FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0)),
+  'labels', ${ENUM_LABELS},
   'primaryKey', ${indexColumns("indisprimary")},
   'identityIndex', ${indexColumns("indisreplident")},
   'columns', (
@@ -113,7 +129,9 @@ function toTable(details: Details): SelectedTable {
       { definition: `table ${oid} ${details.version} ${JSON.stringify(key)} ${modified}`, hasData: true },
       ...columns,
       ...partitions,
+      ...details.labels.map((label) => ({ definition: `label ${label}`, hasData: false })),
     ],
+    versions: details.versions,
   };
 }
 
