@@ -42,7 +42,7 @@ export function check(config: SqlxConfig, context: CheckContext): readonly Diagn
   const report = new Report(config);
   report.diagnostics.push(...checkTls(config.tls, ["tls"], "client"));
   const driver = report.attempt("url", () => driverFor(config.url, context.service));
-  const reason = driver?.urlFault(config.url);
+  const reason = driver?.validateUrl(config.url);
   if (reason !== undefined) report.error("url", errors.URL({ field: "url", reason }));
   for (const option of (driver?.unused ?? []) as readonly Option[])
     if (config[option] != null) report.unused(option, driver!.dialect);
@@ -182,7 +182,7 @@ function checkCursor(config: SqlxConfig, driver: SqlDriver | undefined, report: 
   if (safety === "lag" && !lag)
     report.needs("cursor_safety", "cursor_lag_ms, longer than any transaction takes", "cursor_safety: lag");
   if (lag != null && safety !== "lag") report.needs("cursor_lag_ms", "cursor_safety: lag");
-  if (safety === "snapshot" && driver && !driver.tellsWriters) {
+  if (safety === "snapshot" && driver && !driver.reportsWriters) {
     const reason = `${driver.dialect} does not report which transactions are open; use cursor_safety: lag`;
     report.unsupported("cursor_safety", reason, "cursor_safety: snapshot");
   }

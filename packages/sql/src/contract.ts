@@ -33,17 +33,17 @@ export interface SqlDriver {
   /** Supports COPY. */
   readonly bulkCopy: boolean;
   /** Reports open transactions through `PreparedPages.writers`. */
-  readonly tellsWriters: boolean;
+  readonly reportsWriters: boolean;
   /** Only one transaction writes at a time, so generated values are committed in order. */
   readonly oneWriter: boolean;
   /** Options of the endpoint that have no effect with this driver. */
   readonly unused: readonly string[];
   /** Explains why a URL is invalid. Does no I/O. */
-  urlFault(url: string): string | undefined;
+  validateUrl(url: string): string | undefined;
   /** A canonical name without credentials, such as `postgres://host:5432/db`, for status and messages. */
   target(url: string): string;
   /** Whether `connect` would create a missing database file. Has no side effects. */
-  wouldMake?(settings: Pick<ConnectSettings, "url" | "create">, baseDir: string): boolean;
+  wouldCreate?(settings: Pick<ConnectSettings, "url" | "create">, baseDir: string): boolean;
   /** @throws A `connection` or `config` error. */
   connect(settings: ConnectSettings, context: ConnectContext): Promise<SqlDatabase>;
   /** Implements inputs with `publication`, if the database supports them. */
@@ -352,7 +352,7 @@ export interface PreparedPages {
   /** Returns at most `limit` rows as JSON objects, after the position `after` and up to and including `upTo`. */
   read(after: string | undefined, limit: number, signal: AbortSignal, upTo?: string): Promise<RowPage>;
   /** Recycles the memory of a page that is no longer referenced. */
-  giveBack?(slab: Slab): void;
+  recycle?(slab: Slab): void;
   /** Returns the greatest value of a single cursor column, or `undefined` for an empty table. */
   last(signal: AbortSignal): Promise<string | undefined>;
   /** Returns unique ids of the open transactions that may commit rows with cursor values that were already assigned. */
@@ -365,7 +365,7 @@ export interface SqlQueue {
   /** Leases the oldest free rows for `leaseMs`. */
   claim(max: number, leaseMs: number, signal: AbortSignal): Promise<Claim>;
   /** Returns, once, the claims that may have succeeded although `claim` threw. */
-  takeUnsure(): readonly Claim[];
+  takeUncertain(): readonly Claim[];
   /** Deletes the rows that this claim still holds. */
   remove(claim: Claim, ids: readonly string[]): Promise<void>;
   /** Ends the leases immediately. */

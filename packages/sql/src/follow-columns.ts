@@ -13,7 +13,7 @@ export async function followColumns(
   let pages = await prepare();
   return {
     ...pages,
-    giveBack: (slab) => pages.giveBack?.(slab),
+    recycle: (slab) => pages.recycle?.(slab),
     async read(after, limit, signal, upTo) {
       for (;;) {
         const preparedFor = known;

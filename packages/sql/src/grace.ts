@@ -1,11 +1,11 @@
-/** What is under way when its signal aborts may end by itself for so long. */
+/** Grace period for work in flight after its signal aborts. */
 const GRACE_MS = 300;
 
-/** Calls `giveUp` 300 ms after the signal has aborted, never without a signal. Gives what takes that back. */
-export function afterGrace(signal: AbortSignal | undefined, giveUp: () => void): () => void {
+/** Calls `onTimeout` 300 ms after `signal` aborts. Returns a function that cancels the call. */
+export function afterGrace(signal: AbortSignal | undefined, onTimeout: () => void): () => void {
   let timer: NodeJS.Timeout | undefined;
   const begin = (): void => {
-    timer = setTimeout(giveUp, GRACE_MS);
+    timer = setTimeout(onTimeout, GRACE_MS);
   };
   if (signal?.aborted) begin();
   else signal?.addEventListener("abort", begin, { once: true });

@@ -24,7 +24,7 @@ export type * from "./contract.ts";
 export { sqlx } from "./endpoint.ts";
 export { errors as sqlErrors } from "./errors.ts";
 export { followColumns } from "./follow-columns.ts";
-export type { Kept, OwnTables } from "./own-tables.ts";
+export type { TablePurpose, OwnTables } from "./own-tables.ts";
 export { chunks } from "./state/batches.ts";
 export { entryOf as dedupEntry, expiredNumbers as expiredDedup, numberOf as dedupNumber } from "./state/dedup-store.ts";
 export { type SqlStoreSetup, sqlStateStore } from "./state/state-store.ts";
@@ -33,7 +33,7 @@ export { mirrorTableName, parseTableName, qualifiedName, quoteIdentifier, type T
 export { sqlScheme } from "./uri.ts";
 export { afterGrace } from "./grace.ts";
 export { isInteger, RowText } from "./sink/row-text.ts";
-export { SparePages } from "./source/spare-pages.ts";
+export { PageBufferPool } from "./source/page-buffer-pool.ts";
 export { readText, wellFormed } from "./sink/values.ts";
 export { creationLog } from "./creation-log.ts";
 export { toDescription } from "./description.ts";

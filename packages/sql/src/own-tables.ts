@@ -2,15 +2,15 @@ import type { Clock } from "@mqb/core/plugin";
 import type { CheckpointStorage } from "@mqb/sdk";
 import type { TableStore } from "./state/table-store.ts";
 
-/** What is kept in a table of ours. */
-export type Kept = "positions" | "dedup" | "aggregate" | "entries";
+/** The purpose of a state table. */
+export type TablePurpose = "positions" | "dedup" | "aggregate" | "entries";
 
 /**
- * Tables of ours in a database that does not understand the statements of this package (ON CONFLICT, RETURNING), in the
- * same layouts. What is opened works on the database's own pool; to close a store closes the database.
+ * Implements the state tables for a dialect without ON CONFLICT or RETURNING. Stores use the database's pool, and
+ * closing a store closes the database.
  */
 export interface OwnTables {
-  /** Positions of sources, in a table that is made at the first write. */
+  /** Source positions. The first write creates the table. */
   positions(table: string): CheckpointStorage;
-  store(kept: Kept, table: string, clock: Clock): TableStore;
+  store(kept: TablePurpose, table: string, clock: Clock): TableStore;
 }

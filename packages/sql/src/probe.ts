@@ -14,8 +14,8 @@ export async function probe(config: SqlxConfig, context: ProbeContext): Promise<
   try {
     const driver = driverFor(config.url, context.service);
     const target = driver.target(config.url);
-    if (driver.wouldMake?.(settingsOf(config, context.side), context.baseDir))
-      return [missingFile(`${target} is not there`, config, context.side)];
+    if (driver.wouldCreate?.(settingsOf(config, context.side), context.baseDir))
+      return [missingFile(`${target} does not exist`, config, context.side)];
     const database = await driver.connect(
       { ...settingsOf(config, "input"), maxConnections: 1, minConnections: 0 },
       context,
@@ -38,7 +38,7 @@ export async function probe(config: SqlxConfig, context: ProbeContext): Promise<
         results.push({
           check: "exists",
           ok: true,
-          detail: `table ${config.table} is not there and will be created`,
+          detail: `table ${config.table} does not exist and will be created`,
           identity,
         });
       else

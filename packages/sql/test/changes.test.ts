@@ -13,7 +13,7 @@ const changes = {
     return Promise.reject(new Error("opened"));
   },
 } as unknown as ChangeCapture;
-const driver = { dialect: "postgres", bulkCopy: false, unused: [], urlFault: () => undefined, changes };
+const driver = { dialect: "postgres", bulkCopy: false, unused: [], validateUrl: () => undefined, changes };
 const config = (more: Readonly<Record<string, unknown>>): SqlxConfig =>
   sqlxSchema.parse({ url: "postgres://u@h/d", table: "s.t", publication: "p", ...more });
 
@@ -23,7 +23,7 @@ function codes(more: Readonly<Record<string, unknown>>, own: object = driver): s
 }
 
 describe("an input with a publication", () => {
-  it("needs no column of its table, and warns of none", () => {
+  it("needs no cursor column and logs no warning", () => {
     expect(codes({ slot_name: "s", create_publication: true, source_metadata: true })).toEqual([]);
   });
 
@@ -38,26 +38,26 @@ describe("an input with a publication", () => {
     expect(codes(more)).toEqual([`error ${Object.keys(more)[0]} MQB_SQL_TOGETHER`]);
   });
 
-  it("says what has no effect", () => {
+  it("reports options that have no effect", () => {
     expect(codes({ max_connections: 3, polling_interval_ms: 5 })).toEqual([
       "note polling_interval_ms MQB_SQL_UNUSED",
       "note max_connections MQB_SQL_UNUSED",
     ]);
   });
 
-  it("is refused where the database has no publications", () => {
+  it("is rejected if the database has no publications", () => {
     const { changes: _, ...without } = driver;
     expect(codes({}, { ...without, dialect: "mysql" })).toEqual(["error publication MQB_SQL_NOT_HERE"]);
   });
 
-  it("is what its slot and the making of it need", () => {
+  it("is required by slot_name and create_publication", () => {
     expect(codes({ publication: null, cursor_column: null, slot_name: "s", create_publication: true })).toEqual([
       "error slot_name MQB_SQL_NEEDS",
       "error create_publication MQB_SQL_NEEDS",
     ]);
   });
 
-  it("is handed over with what it says", async () => {
+  it("passes its settings to the CDC source", async () => {
     const more = { username: "n", password: "w", slot_name: "s", create_publication: true };
     const context = { service: () => driver } as unknown as OpenContext;
     await expect(sqlx.input!.open(config(more), context)).rejects.toThrow("opened");
@@ -75,7 +75,7 @@ describe("an input with a publication", () => {
     ]);
   });
 
-  it("has ids and a position that last, and resumes with a slot of its own", () => {
+  it("has stable ids and a durable position, and resumes with its own slot", () => {
     const capabilities = sqlx.input!.capabilities as (one: SqlxConfig) => InputCapabilities;
     expect(capabilities(config({}))).toMatchObject({ stableIds: true, positions: "replayable", orderedCommit: true });
     const written = { url: "postgres://u@h/d", table: "t", publication: "p" };

@@ -10,12 +10,12 @@ import { RowIndexer } from "../src/changes/row-indexer.ts";
 
 const TABLE = { schema: "s", table: "t", keyColumns: [], idPrefix: [0, 0, 0, 0] as never };
 const WIDTH = 10_000;
-/** More than one chunk has room for. */
+/** Exceeds the capacity of one chunk. */
 const MANY = 150;
 const ACK = { type: "ack" } as const;
 const NACK = { type: "nack", error: new Error("no") } as const;
 
-/** Transactions of rows that tell their number, handed out to somebody. */
+/** Produces transactions of numbered rows and delivers them. */
 class Lab {
   readonly log: ChangeLog = new ChangeLog(0n);
   private readonly ends = new RowIndexer(this.log);
@@ -43,7 +43,7 @@ class Lab {
     return this.handout.next(max)!;
   }
 
-  /** Writes, takes and settles much more than what is used again, and gives the buffers that it lay in. */
+  /** Writes, delivers and settles far more than the pool holds, and returns the buffers that were used. */
   async pass(): Promise<Set<Uint8Array>> {
     const seen = new Set<Uint8Array>();
     for (let turn = 0; turn < 20; turn++) {
@@ -63,7 +63,6 @@ function numbers(batch: MessageBatch): number[] {
   return Array.from(batch, (message) => {
     const text = message.text();
     const [number] = text.split(" ");
-    // All of it is as it was written.
     expect(text === `${number} `.repeat(WIDTH).slice(0, WIDTH)).toBe(true);
     return Number(number);
   });

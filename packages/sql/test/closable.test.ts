@@ -8,8 +8,8 @@ function closable(): { database: Closable; done: string[] } {
   return { database: new Closable({ close } as Partial<SqlDatabase> as SqlDatabase), done };
 }
 
-describe("the database of a store that is closed", () => {
-  it("is closed behind what is under way", async () => {
+describe("closing the database of a store", () => {
+  it("waits for operations in flight", async () => {
     const { database, done } = closable();
     let go!: () => void;
     const held = new Promise<void>((resolve) => {
@@ -25,7 +25,7 @@ describe("the database of a store that is closed", () => {
     expect(done).toEqual(["work", "close"]);
   });
 
-  it("is closed all the same when the server says nothing", async () => {
+  it("completes even if the server does not respond", async () => {
     const { database, done } = closable();
     void database.use(() => new Promise(() => {}));
     await database.close();

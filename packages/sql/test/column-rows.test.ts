@@ -9,7 +9,7 @@ import { Warnings } from "../src/sink/warnings.ts";
 const verifySchema = async () => {};
 const columns: ColumnInfo[] = ["id", "a", "b"].map((name) => ({ name, type: "text", generated: false }));
 
-/** Rows of fields as they are written, and how often a statement was prepared. */
+/** Records the written rows and the number of prepared statements. */
 function rowsOf(key: readonly string[] = []): { rows: ColumnRows; prepared: string[] } {
   const prepared: string[] = [];
   const prepare = async (some: readonly ColumnInfo[]): Promise<PreparedInsert> => {
@@ -32,7 +32,7 @@ function rowsOf(key: readonly string[] = []): { rows: ColumnRows; prepared: stri
   return { rows, prepared };
 }
 
-/** Lines in one buffer, with something else before, between and behind them. */
+/** Lines in one buffer, with other bytes before, between and after them. */
 function slab(payloads: readonly Buffer[], between: Buffer): MessageBatch {
   const starts = new Uint32Array(payloads.length);
   const ends = new Uint32Array(payloads.length);
@@ -57,7 +57,7 @@ describe("rows of JSON objects", () => {
     "in a slab with other bytes between them": slab([GOOD, BAD, ALSO_GOOD], Buffer.from([0xff, 0x0a])),
     "of messages": batchOf([GOOD, BAD, ALSO_GOOD].map((payload) => new Message(payload))),
   };
-  it.each(Object.entries(batches))("%s are refused one by one when they are not UTF-8", async (_, batch) => {
+  it.each(Object.entries(batches))("%s are rejected individually if they are not UTF-8", async (_, batch) => {
     const { groups, failed } = await rowsOf().rows.make(batch, verifySchema);
     expect(groups.map(({ positions }) => positions)).toEqual([[0, 2]]);
     expect([...failed].map(([position, error]) => [position, String(error)])).toEqual([
@@ -65,7 +65,7 @@ describe("rows of JSON objects", () => {
     ]);
   });
 
-  it("in a slab with other bytes between them are taken", async () => {
+  it("are accepted in a slab with other bytes between them", async () => {
     const { groups, failed } = await rowsOf().rows.make(slab([GOOD, ALSO_GOOD], Buffer.from([0xff])), verifySchema);
     expect(groups.map(({ positions }) => positions)).toEqual([[0, 1]]);
     expect(failed.size).toBe(0);
@@ -86,7 +86,7 @@ describe("rows of JSON objects", () => {
     expect(prepared).toEqual(["id,a", "id,b"]);
   });
 
-  it("with the key of an earlier one come in a group behind it", async () => {
+  it("start a new group when a key repeats", async () => {
     const { rows } = rowsOf(["id"]);
     const texts = ['{"id":1,"a":1}', '{"id":2,"a":2}', '{"id":1,"a":3}'];
     const { groups } = await rows.make(batchOf(texts.map((text) => new Message(text))), verifySchema);

@@ -13,20 +13,20 @@ function mapped(
 }
 
 describe("columns for fields", () => {
-  it("are found exactly, else without regard to case, and the exact one wins", () => {
+  it("are matched by exact name first, and then ignoring case", () => {
     expect(mapped(["ID", "value", "Value"])).toEqual({ columns: ["Value", "id"], members: [2, 0], left: ["value"] });
   });
 
-  it("that differ by case only are not found loosely; generated ones never", () => {
+  it("need an exact match if they differ only by case, and are never generated columns", () => {
     expect(mapped(["AB", "made"])).toEqual({ columns: [], members: [], left: ["AB"] });
     expect(mapped(["aB"]).columns).toEqual(["aB"]);
   });
 
-  it("take the last of several fields of one name", () => {
+  it("use the last of several fields with the same name", () => {
     expect(mapped(["id", "id"]).members).toEqual([1]);
   });
 
-  it("collect what has no column, where one is named for that", () => {
+  it("collect unmapped fields in the extra column", () => {
     expect(mapped(["id", "x"], "Value")).toEqual({ columns: ["id", "Value"], members: [0, -1], left: ["x"] });
   });
 });
@@ -50,11 +50,11 @@ describe("the members of an object", () => {
     expect(read("{}")).toEqual({ names: [], values: [] });
   });
 
-  it.each(["", "[1]", '"a"', "{", '{"a"}', '{"a":1}x', '{"a":1,}', "{a:1}"])("are none in %s", (text) => {
+  it.each(["", "[1]", '"a"', "{", '{"a"}', '{"a":1}x', '{"a":1,}', "{a:1}"])("are not found in %s", (text) => {
     expect(read(text)).toBeUndefined();
   });
 
-  it("of objects that are alike have one shape", () => {
+  it("share one shape if their names are the same", () => {
     const members = new Members();
     const shapes = ['{"a":1,"b":2}', '{"a":3,"b":4}', '{"b":1,"a":2}', '{"a":5,"b":6}'].map((text) => {
       members.read(Buffer.from(text), 0, text.length);

@@ -7,7 +7,7 @@ import { openFake } from "./fake-database.ts";
 
 const never = new AbortController().signal;
 
-/** Pages of rows 1 to `rows`. The second one waits until the test lets it go. */
+/** Pages of rows 1 to `rows`. The second page blocks until the test releases it. */
 class Pages implements PreparedPages {
   readonly kind = "int";
   readonly back: string[] = [];
@@ -29,7 +29,7 @@ class Pages implements PreparedPages {
     return slab(Array.from({ length: Math.max(0, to - from + 1) }, (_, i) => `{"id":${from + i}}`));
   }
 
-  giveBack({ bytes }: Slab): void {
+  recycle({ bytes }: Slab): void {
     this.back.push(bytes.toString());
   }
 
@@ -84,12 +84,12 @@ describe("the memory of a page", () => {
     const pages = new Pages(8);
     pages.go();
     const consumer = await opened(pages, true);
-    // Of a page of five rows four are handed out: the run of the last one may go on in the next.
+    // Four of a page's five rows are delivered, because the last value may continue on the next page.
     const pageOfFive = await consumer.receive(4, never);
     return { pages, consumer, pageOfFive };
   };
 
-  it("is given back when nobody looks at any of its rows", async () => {
+  it("is recycled when none of its rows is referenced", async () => {
     const { pages, consumer, pageOfFive } = await open();
     expect(texts(pageOfFive.batch)).toHaveLength(4);
     const second = await consumer.receive(2, never);
@@ -106,7 +106,7 @@ describe("the memory of a page", () => {
     await consumer.close();
   });
 
-  it("is kept while rows of it are still to be handed out", async () => {
+  it("is retained while it has undelivered rows", async () => {
     const pages = new Pages(8);
     pages.go();
     const consumer = await opened(pages, true);
@@ -121,7 +121,7 @@ describe("the memory of a page", () => {
     await consumer.close();
   });
 
-  it("is not given back when rows of it go back to their source", async () => {
+  it("is not recycled after a nack", async () => {
     const { pages, consumer, pageOfFive } = await open();
     await pageOfFive.commit([
       nack(new Error("no")),
@@ -137,7 +137,7 @@ describe("the memory of a page", () => {
 describe("the ids of a batch", () => {
   const idsOf = ({ batch }: Delivery): Uint8Array => (batch as { idBytes?(): Uint8Array }).idBytes!();
 
-  it("lie in the memory of one that was released, and in no other's", async () => {
+  it("reuse only the memory of a released batch", async () => {
     const pages = new Pages(8);
     pages.go();
     const consumer = await opened(pages, true);

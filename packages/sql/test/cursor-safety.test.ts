@@ -4,9 +4,9 @@ import { check } from "../src/check.ts";
 import type { SqlxConfig } from "../src/config.ts";
 
 const drivers = {
-  postgres: { dialect: "postgres", tellsWriters: true, oneWriter: false },
-  mysql: { dialect: "mysql", tellsWriters: false, oneWriter: false },
-  sqlite: { dialect: "sqlite", tellsWriters: false, oneWriter: true },
+  postgres: { dialect: "postgres", reportsWriters: true, oneWriter: false },
+  mysql: { dialect: "mysql", reportsWriters: false, oneWriter: false },
+  sqlite: { dialect: "sqlite", reportsWriters: false, oneWriter: true },
 };
 
 function codes(
@@ -14,7 +14,7 @@ function codes(
   config: Readonly<Record<string, unknown>>,
   context: Partial<CheckContext> = {},
 ): string[] {
-  const driver = { bulkCopy: false, unused: [], urlFault: () => undefined, ...drivers[scheme] };
+  const driver = { bulkCopy: false, unused: [], validateUrl: () => undefined, ...drivers[scheme] };
   const options = { url: `${scheme}://h/d`, table: "t", cursor_column: "id", cursor_id: "c", ...config };
   const at = { side: "input", draining: false, service: () => driver, ...context } as unknown as CheckContext;
   return check(options as unknown as SqlxConfig, at).map(
@@ -23,7 +23,7 @@ function codes(
 }
 
 describe("a cursor", () => {
-  it("that can lose rows is warned of, unless somebody has said what shall be", () => {
+  it("that can skip rows causes a warning unless cursor_safety is set", () => {
     for (const scheme of ["postgres", "mysql"] as const) {
       expect(codes(scheme, {})).toEqual(["warning cursor_column MQB_SQL_CURSOR_LOSES"]);
       expect(codes(scheme, { cursor_safety: "none" })).toEqual([]);
@@ -32,7 +32,7 @@ describe("a cursor", () => {
     expect(codes("postgres", { cursor_safety: "snapshot" })).toEqual([]);
   });
 
-  it("is not warned of where rows are committed in their order, or nothing is read after it", () => {
+  it("causes no warning if rows are committed in order, or there is no later read", () => {
     expect(codes("sqlite", {})).toEqual([]);
     const once = codes("postgres", { cursor_id: null }, { draining: true });
     expect(once).toEqual(["note cursor_column MQB_SQL_NO_CURSOR_ID"]);
@@ -43,13 +43,13 @@ describe("a cursor", () => {
     ["sqlite", { cursor_safety: "snapshot" }, "MQB_SQL_NOT_HERE"],
     ["postgres", { cursor_safety: "lag" }, "MQB_SQL_NEEDS"],
     ["postgres", { cursor_safety: "snapshot", cursor_lag_ms: 5 }, "MQB_SQL_NEEDS"],
-  ] as const)("of %s with %j is refused", (scheme, config, code) => {
+  ] as const)("of %s with %j is rejected", (scheme, config, code) => {
     const found = codes(scheme, config);
     expect(found).toHaveLength(1);
     expect(found[0]).toMatch(new RegExp(`^error cursor_.* ${code}$`));
   });
 
-  it("is what its safety is of: a queue has none", () => {
+  it("is required by cursor_safety", () => {
     const found = codes("postgres", { cursor_column: null, cursor_id: null, cursor_safety: "snapshot" });
     expect(found).toEqual(["error cursor_safety MQB_SQL_NEEDS"]);
   });

@@ -4,7 +4,7 @@ import { Horizon, lagFence, writersFence } from "../src/source/horizon.ts";
 
 const never = new AbortController().signal;
 
-/** A table with a greatest value, and transactions that are open. */
+/** A fake table with a greatest value and open transactions. */
 class Table {
   greatest: string | undefined;
   readonly open = new Set<string>();
@@ -28,15 +28,15 @@ describe("the horizon of open transactions", () => {
     expect(await horizon.next(never)).toBe("7");
     table.greatest = "9";
     expect(await horizon.next(never), "it stays until it was read up to").toBe("7");
-    horizon.spend();
+    horizon.markRead();
     expect(await horizon.next(never)).toBe("9");
-    horizon.spend();
+    horizon.markRead();
     expect(await horizon.next(never)).toBeUndefined();
     horizon.reopen();
     expect(await horizon.next(never)).toBe("9");
   });
 
-  it("moves to a value when those have ended that were open when it was read, whoever has begun since", async () => {
+  it("advances to a value once the transactions that were open at its read have ended", async () => {
     const table = new Table();
     const { horizon } = horizonOf(table);
     table.greatest = "7";
@@ -52,18 +52,18 @@ describe("the horizon of open transactions", () => {
     expect(horizon.isWaiting).toBe(false);
   });
 
-  it("of a reader to the end goes no further than to the first value", async () => {
+  it("stops at the first value in a drain", async () => {
     const table = new Table();
     const { horizon } = horizonOf(table, { once: true });
     table.greatest = "7";
     expect(await horizon.next(never)).toBe("7");
-    horizon.spend();
+    horizon.markRead();
     table.greatest = "9";
     expect(await horizon.next(never)).toBeUndefined();
     expect(horizon.isWaiting).toBe(false);
   });
 
-  it("says once that it has waited for long", async () => {
+  it("warns once about a long wait", async () => {
     const table = new Table();
     const { horizon, clock, log } = horizonOf(table);
     table.greatest = "7";
@@ -76,7 +76,7 @@ describe("the horizon of open transactions", () => {
   });
 });
 
-it("the horizon of a lag moves to a value when the time is over", async () => {
+it("the horizon of a lag advances after the lag has elapsed", async () => {
   const table = new Table();
   const { horizon, clock } = horizonOf(table, { lagMs: 1000 });
   table.greatest = "7";

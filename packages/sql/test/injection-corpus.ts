@@ -1,8 +1,8 @@
 const KILL = "DELETE FROM canary";
 
 /**
- * What somebody might write who wants a statement to run: one that empties the table `canary`, or, where a call takes one
- * statement only, one that reads it. Each is short enough to be the name of a column.
+ * SQL injection attempts that empty the table `canary`, or read it if only one statement is allowed. Each is short
+ * enough to be a column name.
  */
 export const CORPUS: readonly string[] = [
   "O'Brien",

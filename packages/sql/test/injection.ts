@@ -6,11 +6,11 @@ import { CORPUS } from "./injection-corpus.ts";
 
 export interface InjectedDatabase {
   readonly plugin: Plugin;
-  /** Of an empty database. */
+  /** The URL of an empty database. */
   url(): string;
-  /** Runs a statement by a client that has nothing to do with mqb. */
+  /** Runs a statement through an independent client. */
   sql(statement: string): Promise<unknown[][]>;
-  /** The sign around names. */
+  /** The identifier quote. */
   readonly quote: string;
   readonly hasCopy?: boolean;
 }
@@ -20,7 +20,9 @@ const never = new AbortController().signal;
 const record = (fields: object, metadata: Record<string, string> = {}): Message =>
   new Message(JSON.stringify(fields), new Map(Object.entries(metadata)));
 
-/** Sends the corpus through every place where a name or a value gets near a statement: it arrives as it is, or is refused. */
+/**
+ * Sends the corpus through every name and value that reaches a statement. Each must arrive unchanged or be rejected.
+ */
 export function testInjection({ plugin, url, sql, quote, hasCopy }: InjectedDatabase): void {
   const bridge = createBridge({ registry: createRegistry([plugin]) });
   const quoted = (name: string): string => quote + name.replaceAll(quote, quote + quote) + quote;
@@ -45,7 +47,7 @@ export function testInjection({ plugin, url, sql, quote, hasCopy }: InjectedData
     return outcomes;
   }
 
-  /** One row, on an opening of its own. */
+  /** Writes one row through a new publisher. */
   async function next(options: object): Promise<Record<string, string>> {
     const consumer = await input(options);
     try {
@@ -59,7 +61,7 @@ export function testInjection({ plugin, url, sql, quote, hasCopy }: InjectedData
   }
 
   describe("text that looks like SQL", () => {
-    // Keeps the pools, which each opening would make anew.
+    // Keeps the shared pools open between tests.
     let held: { close(): Promise<void> }[];
     beforeAll(async () => {
       await sql(`CREATE TABLE canary (song ${TEXT})`);
@@ -85,7 +87,7 @@ export function testInjection({ plugin, url, sql, quote, hasCopy }: InjectedData
       }
     });
 
-    it.each(["key", "extra_column", "cursor_column"])("is refused as a %s that is no column", async (field) => {
+    it.each(["key", "extra_column", "cursor_column"])("is rejected as a %s that is not a column", async (field) => {
       const table = await create(`v ${TEXT} PRIMARY KEY`);
       for (const text of CORPUS) {
         const options = { table, [field]: text };
@@ -103,7 +105,7 @@ export function testInjection({ plugin, url, sql, quote, hasCopy }: InjectedData
 
     it("is the name of a key, and of the columns that are updated", async () => {
       const table = await create(`n ${TEXT}, ${columns(`${TEXT} UNIQUE`)}`);
-      // A comma is between two names.
+      // A comma separates key columns.
       for (const key of CORPUS.filter((text) => !text.includes(","))) {
         await send({ table, columns: "auto", key }, [record({ ...whole, n: key })]);
         expect(await sql(`SELECT n, ${names} FROM ${table}`)).toEqual([[key, ...CORPUS]]);
@@ -133,7 +135,7 @@ export function testInjection({ plugin, url, sql, quote, hasCopy }: InjectedData
     it.each<{ insert?: string; bulk_copy?: boolean }>([
       ...ways.flatMap((way) => [way, { ...way, insert: INSERT }]),
       { insert: "(v, m) VALUES (coalesce(${payload:v}, ''), ${metadata:m})" },
-    ])("is a value, and the name of fields and metadata that nobody asks for: %o", async ({ insert, ...way }) => {
+    ])("is a value, and the name of unused fields and metadata: %o", async ({ insert, ...way }) => {
       const table = await create(`v ${TEXT}, m ${TEXT}`);
       const how = insert ? { insert_query: `INSERT INTO ${table} ${insert}` } : { columns: "auto" };
       const messages = CORPUS.map((text) => record({ v: text, m: text, [text]: text }, { m: text, [text]: text }));
@@ -154,10 +156,10 @@ export function testInjection({ plugin, url, sql, quote, hasCopy }: InjectedData
       expect(texts(batch)).toEqual(batches.flat());
     });
 
-    it.each(["payload", "metadata"])("is a name in a token of the %s, or the token is refused", async (from) => {
+    it.each(["payload", "metadata"])("is a name in a %s token, or the token is rejected", async (from) => {
       const table = await create(`v ${TEXT}`);
       const taken: string[] = [];
-      // A brace ends the token, and what follows is the user's own statement; a dot goes into a field.
+      // A brace ends the token, so the rest is the user's own SQL. A dot selects a nested field.
       for (const text of CORPUS.filter((one) => !/[}.]/.test(one))) {
         const options = { table, insert_query: `INSERT INTO ${table} (v) VALUES (\${${from}:${text}})` };
         await send(options, [record(whole, whole)]).then(

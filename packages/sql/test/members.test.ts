@@ -18,12 +18,12 @@ const TEXTS = [
 ];
 
 function read(members: Members, text: string) {
-  // What lies behind it would make a whole one of an object that is cut off.
+  // The trailing bytes would complete a truncated object.
   const isObject = members.read(Buffer.from(`${text}}`), 0, text.length);
   return isObject && members.shape.names.map((name, i) => [name, text.slice(members.starts[i], members.ends[i])]);
 }
 
-it.each(TEXTS)("what is found in an object does not depend on %s before it", (before) => {
+it.each(TEXTS)("the members of an object do not depend on the previous input %s", (before) => {
   const members = new Members();
   for (const text of TEXTS) {
     read(members, before);

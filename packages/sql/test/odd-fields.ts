@@ -19,7 +19,7 @@ const STRINGS = [
 ];
 const NUMBERS = ["0", "-0", "-12", "1.0", "1.5", "1E2", "18446744073709551615", "9".repeat(21), "9".repeat(70)];
 
-/** Values of JSON at the edges of what a writer may copy. */
+/** JSON values at the limits of what a writer may copy without encoding. */
 export const ODD_FIELDS = [
   ...STRINGS.map((text) => JSON.stringify(text)),
   '"\\ud800"',
@@ -30,7 +30,7 @@ export const ODD_FIELDS = [
   '{"a":\t1}',
 ];
 
-/** What two rows of twice the field come to, or the error: as bytes, and through the encoder. */
+/** Writes two rows that contain the field twice, as bytes and through the encoder. Returns the results or errors. */
 export function bothWays(
   field: string,
   encode: Encoder,

@@ -5,7 +5,7 @@ import { expect, it, vi } from "vitest";
 import type { SqlxConfig } from "../src/config.ts";
 import { openInput } from "../src/open-input.ts";
 
-it("a store of positions is closed when the input cannot be opened after all", async () => {
+it("closes the checkpoint store if the input fails to open", async () => {
   const closed: string[] = [];
   const database = {
     preparePages: async () => ({ kind: "int" }),
@@ -22,7 +22,7 @@ it("a store of positions is closed when the input cannot be opened after all", a
   expect(closed).toEqual(["store", "database"]);
 });
 
-it("a position that was acked and not stored is stored by the next connection, though no further row comes", async () => {
+it("the next connection stores an acked position even if no further row arrives", async () => {
   const read = async (after: string | undefined) =>
     slabOf(after === undefined ? [new Message('{"id":7}')] : []).unsafeSlab;
   const database = {

@@ -2,7 +2,7 @@ import { cursorTable } from "@mqb/sdk";
 import { describe, expect, it } from "vitest";
 import { splitTable } from "../src/state/url.ts";
 
-describe("the place of a position", () => {
+describe("the checkpoint location", () => {
   it("is a table that two sources never share", () => {
     expect(cursorTable("t")).toBe("mqb_cursors_t");
     expect(cursorTable("public.orders")).not.toBe(cursorTable("public_orders"));
@@ -10,7 +10,7 @@ describe("the place of a position", () => {
     expect(long).toBe("mqb_cursors_public_a_very_long_table_name_that_2dda716f12d81524");
   });
 
-  it("of a store's URL is the table that it names, else ours", () => {
+  it("is the table in a store's URL, or else the default", () => {
     expect(splitTable("postgres://h/d/mine")).toEqual({
       url: "postgres://h/d",
       table: "mine",

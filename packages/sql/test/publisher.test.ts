@@ -13,7 +13,7 @@ const REFUSED = new MqbError("MQB_TEST", "permanent", "a constraint");
 const { signal } = new AbortController();
 const withIds = (...ids: number[]) => batchOf(ids.map((id) => new Message(`{"id":${id}}`)));
 
-/** An upsert whose statements fail with these, one after the other. */
+/** An upsert whose statements fail with these errors in order. */
 function sink(...answers: (Error | undefined)[]) {
   const written: unknown[] = [];
   const insert: PreparedInsert = {
@@ -49,7 +49,7 @@ function sink(...answers: (Error | undefined)[]) {
 it.each([
   ["a younger row of the same key", [1, 1, 1], [undefined, BUSY]],
   ["the other half of a refused statement", [1, 2, 3], [REFUSED, undefined, REFUSED, BUSY]],
-])("a row that is to be tried again is not overtaken by %s", async (_, ids, answers) => {
+])("a row that will be retried is not overtaken by %s", async (_, ids, answers) => {
   const { publisher, written } = sink(...answers);
   expect(await publisher.send(withIds(...ids), signal)).toMatchObject([
     { type: "accepted" },

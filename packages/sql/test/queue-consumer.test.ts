@@ -8,12 +8,12 @@ const NOTHING: Claim = { ids: [], payloads: [], token: "" };
 const ROW: Claim = { ids: ["1"], payloads: [Buffer.from("a")], token: "t" };
 const never = new AbortController().signal;
 
-/** Claims as scripted, then nothing; `free` rows are there whether they can be claimed or not. */
+/** Returns the scripted claims, then empty ones. `free` counts the unleased rows, including locked ones. */
 function opened(claims: readonly Claim[], free: () => number, draining: boolean, overrides: Partial<SqlQueue> = {}) {
   const left = [...claims];
   const queue: SqlQueue = {
     claim: async () => left.shift() ?? NOTHING,
-    takeUnsure: () => [],
+    takeUncertain: () => [],
     remove: async () => {},
     release: async () => {},
     renew: async (claim) => claim,
@@ -24,7 +24,7 @@ function opened(claims: readonly Claim[], free: () => number, draining: boolean,
 }
 
 describe("a drain of a queue", () => {
-  it("goes on while rows are free that nobody can claim now", async () => {
+  it("continues while unleased rows are locked", async () => {
     let free = 1;
     const { consumer, clock } = await opened([NOTHING, ROW], () => free, true);
     const receiving = consumer.receive(10, never).catch(emptyAtEnd);
@@ -38,14 +38,14 @@ describe("a drain of a queue", () => {
     await consumer.close();
   });
 
-  it("is over when no row is free", async () => {
+  it("ends when no row is free", async () => {
     const { consumer } = await opened([], () => 0, true);
     expect((await consumer.receive(10, never).catch(emptyAtEnd)).batch.length).toBe(0);
     await consumer.close();
   });
 });
 
-it("a queue that is not drained is not counted", async () => {
+it("counts pending rows only in a drain", async () => {
   const count = () => {
     throw new Error("counted");
   };

@@ -20,10 +20,10 @@ it.each(["5", "$10", "'$1'", "5 -- $1", "$1 OFFSET $2", "$1; DELETE FROM t"])(
   },
 );
 
-it.each(["mysql", "sqlite"])("select_query is refused for %s", (dialect) => {
+it.each(["mysql", "sqlite"])("select_query is rejected for %s", (dialect) => {
   expect(checking(`${SELECT} $1`, dialect)).toThrow(/PostgreSQL only/);
 });
 
-it("select_query is refused beside a cursor, which would not use it", () => {
+it("select_query is rejected together with a cursor", () => {
   expect(checking(`${SELECT} $1`, "postgres", { cursor_column: "id" })).toThrow(/cursor_column/);
 });

@@ -23,7 +23,7 @@ describe("tokens of a statement", () => {
     ]);
   });
 
-  it("are written as they are behind a doubled dollar", () => {
+  it("are escaped by a doubled dollar sign", () => {
     expect(parse("SELECT '$${payload:a}' || ${payload:b}").pieces).toEqual(["SELECT '${payload:a}' || ", 0]);
   });
 
@@ -34,7 +34,7 @@ describe("tokens of a statement", () => {
     },
   );
 
-  it("are not seen in comments", () => {
+  it("are ignored in comments", () => {
     expect(parse("SELECT 1 -- ${payload:a}\n/* ${payload:b} */ + ${payload:c}").sources).toHaveLength(1);
   });
 
@@ -45,7 +45,7 @@ describe("tokens of a statement", () => {
     ["${payload:}", "names no field"],
     ["${payload:a | raw}", "without a filter"],
     ["${nothing:a}", "is no token"],
-  ])("are refused with their text when they are malformed: %s", (token, reason) => {
+  ])("are named in the error if they are malformed: %s", (token, reason) => {
     const message = refused(`INSERT INTO t VALUES (${token})`);
     expect(message).toContain(token);
     expect(message).toContain(reason);
@@ -53,7 +53,7 @@ describe("tokens of a statement", () => {
 });
 
 describe("an insert for many rows", () => {
-  it("repeats its group of VALUES and keeps what stands behind it", () => {
+  it("repeats the VALUES tuple and keeps the trailing clause", () => {
     const { repeated } = planInsert(
       parse("INSERT INTO t (a) VALUES (lower(${payload:a}), now()) ON CONFLICT (a) DO NOTHING"),
     );
@@ -73,7 +73,7 @@ describe("an insert for many rows", () => {
     expect(planInsert(parse(sql)).repeated).toBeUndefined();
   });
 
-  it("by COPY names nothing but columns", () => {
+  it("qualifies for COPY only with plain columns", () => {
     expect(plainColumns(parse("insert into s.t (A, b) values (${payload:a}, ${payload:b});"))).toEqual({
       table: "s.t",
       columns: ["a", "b"],
@@ -81,7 +81,7 @@ describe("an insert for many rows", () => {
     expect(plainColumns(parse("INSERT INTO t (a) VALUES (lower(${payload:a}))"))).toBeUndefined();
   });
 
-  it("shows what stands behind the rows, texts blanked", () => {
+  it("exposes the trailing clause with literals blanked", () => {
     expect(tailOf(parse("INSERT INTO t VALUES (${payload:a}, 'on conflict') RETURNING a"))).toBe(" RETURNING a");
   });
 });

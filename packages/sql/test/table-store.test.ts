@@ -8,7 +8,7 @@ import { deleteRows, type Execute, TableStore } from "../src/state/table-store.t
 const entry: StateEntry = { key: "a", value: Buffer.from("there"), version: "1" };
 const write = (key: string): StateWrite => ({ key, value: Buffer.from("new") });
 
-/** Says what is asked of the database, statement by statement. */
+/** Records the statements that the store runs. */
 class Recorded extends TableStore {
   static on(answers: { readonly writes?: readonly (WriteResult | Error)[]; readonly one?: boolean } = {}) {
     const said: string[] = [];
@@ -68,18 +68,18 @@ class Recorded extends TableStore {
 }
 
 describe("a store in a table", () => {
-  it("is made by its statements, one after another", async () => {
+  it("runs its creation statements in order", async () => {
     const { store, said } = Recorded.on();
     await store.create();
     expect(said).toEqual(["make the table", "make the index"]);
   });
 
-  it("gives what is there for each key, in the order asked for", async () => {
+  it("returns the entry of each key in the requested order", async () => {
     const { store } = Recorded.on();
     expect(await store.getMany(["b", "a", "b", "a"])).toEqual([undefined, entry, undefined, entry]);
   });
 
-  it("says what is in the way of a write that was refused, and looks for that in the same transaction", async () => {
+  it("reads the current entry of a conflicting write in the same transaction", async () => {
     const other: StateEntry = { ...entry, key: "c" };
     const { store, said } = Recorded.on({
       writes: [{ type: "conflict" }, { type: "written", version: "2" }, { type: "conflict", current: other }],
@@ -92,7 +92,7 @@ describe("a store in a table", () => {
     expect(said).toEqual(["begin", "write a b c", "read a"]);
   });
 
-  it("writes what one statement writes without a transaction, and nothing at all for nothing", async () => {
+  it("uses no transaction for one statement, and no statement for no writes", async () => {
     const { store, said } = Recorded.on({ one: true });
     await store.putMany([write("a")]);
     await store.putMany([]);
@@ -100,13 +100,13 @@ describe("a store in a table", () => {
     expect(said).toEqual(["write a", "begin", "write a b c"]);
   });
 
-  it("begins a write again that another one was in the way of", async () => {
+  it("retries a write after a lock conflict", async () => {
     const { store, said } = Recorded.on({ writes: [errors.BUSY({ target: "a table", reason: "it is locked" })] });
     expect(await store.putMany([write("a")])).toEqual([{ type: "written", version: "2" }]);
     expect(said).toEqual(["begin", "write a", "begin", "write a"]);
   });
 
-  it("waits before it tries for the third time: two that lock each other out would meet again", async () => {
+  it("backs off before the third attempt", async () => {
     const busy = errors.BUSY({ target: "a table", reason: "it is locked" });
     const { store, said, clock } = Recorded.on({ writes: [busy, busy] });
     const written = store.putMany([write("a")]);
@@ -117,7 +117,7 @@ describe("a store in a table", () => {
     expect(said).toHaveLength(6);
   });
 
-  it("sweeps once a minute at most, whatever becomes of it", async () => {
+  it("sweeps at most once a minute, even after a failure", async () => {
     const { store, clock } = Recorded.on();
     for (const ms of [0, 59_999, 1, 30_000, 30_000]) {
       await clock.advance(ms);
@@ -126,7 +126,7 @@ describe("a store in a table", () => {
     expect(store.sweeps).toBe(2);
   });
 
-  it("deletes each row once, in the order of the keys, some at a time", async () => {
+  it("deletes each row once, in key order and in batches", async () => {
     const { store, said } = Recorded.on();
     await store.deleteMany(["c", "a", "b", "c"]);
     expect(said).toEqual(["DELETE FROM t WHERE k IN (?, ?)", "DELETE FROM t WHERE k IN (?)"]);

@@ -14,7 +14,7 @@ it.each([
   [{ insert_query: "INSERT INTO t VALUES (replace('a', 'b', 'c'))" }, false],
   [{ columns: "auto" }, false],
   [{}, false],
-])("a sink with %j takes one batch after the other: %s", (options, ordered) => {
+])("a sink with %j writes batches sequentially: %s", (options, ordered) => {
   const { capabilities } = (sqlx as EndpointDefinition).output!;
   expect(capabilities({ url: "sqlite::memory:", table: "t", ...options }, undefined as never)).toMatchObject({
     ordered,

@@ -1,6 +1,6 @@
 import {
   followColumns,
-  type Kept,
+  type TablePurpose,
   type OwnValue,
   type SchemaDialect,
   type SqlDatabase,
@@ -86,7 +86,7 @@ function schemaDialect(pool: MysqlPool, isMariaDb: boolean): SchemaDialect {
   };
 }
 
-const LAYOUTS: Readonly<Record<Kept, Layout>> = {
+const LAYOUTS: Readonly<Record<TablePurpose, Layout>> = {
   entries: ENTRIES,
   dedup: DEDUP,
   positions: POSITIONS,

@@ -3,14 +3,13 @@ import { MysqlPool } from "./client/pool.ts";
 import { readAddress, target } from "./client/url.ts";
 import { mysqlDatabase } from "./database.ts";
 
-/** MySQL and MariaDB: a server. */
 export const mysqlDriver: SqlDriver = {
   dialect: "mysql",
   bulkCopy: false,
-  tellsWriters: false,
+  reportsWriters: false,
   oneWriter: false,
   unused: [],
-  urlFault(url) {
+  validateUrl(url) {
     const address = readAddress(url);
     return typeof address === "string" ? address : undefined;
   },

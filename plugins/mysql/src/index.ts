@@ -19,7 +19,7 @@ declare module "@mqb/core/plugin" {
 }
 
 const store = sqlStateStore({
-  description: "Keeps entries in a table of a MySQL or MariaDB database",
+  description: "Stores entries in a table of a MySQL or MariaDB database",
   bytesType: "LONGBLOB",
   target,
   connect: (url, { baseDir }) =>

@@ -1,7 +1,7 @@
 const QUOTE = 0x22;
 const HEX = Buffer.from("0123456789abcdef");
 
-/** What stands behind a backslash; 0 = nothing, 1 = the code in hex. */
+/** By byte: 0 for no escape, 1 for a Unicode escape, otherwise the letter after the backslash. */
 const ESCAPES = new Uint8Array(256);
 ESCAPES.fill(1, 0, 0x20);
 for (const [code, letter] of [
@@ -16,7 +16,7 @@ for (const [code, letter] of [
   ESCAPES[code] = letter.charCodeAt(0);
 }
 
-/** Writes UTF-8 as it stands in a JSON string. Gives where it ends: at most six bytes for one. */
+/** Writes UTF-8 with JSON escapes, at most six bytes per input byte. Returns the end offset. */
 export function writeEscaped(bytes: Buffer, start: number, end: number, out: Buffer, at: number): number {
   for (let i = start; i < end; i++) {
     const byte = bytes[i]!;
@@ -38,7 +38,7 @@ export function writeEscaped(bytes: Buffer, start: number, end: number, out: Buf
   return at;
 }
 
-/** Bytes as two digits each. */
+/** Writes two hexadecimal digits per byte. */
 export function writeHex(bytes: Buffer, start: number, end: number, out: Buffer, at: number): number {
   for (let i = start; i < end; i++) {
     const byte = bytes[i]!;
@@ -48,7 +48,7 @@ export function writeHex(bytes: Buffer, start: number, end: number, out: Buffer,
   return at;
 }
 
-/** How many bytes are written with more than themselves. */
+/** Counts the bytes that need an escape. */
 export function countEscapes(bytes: Buffer, start: number, end: number): number {
   let count = 0;
   for (let i = start; i < end; i++) if (ESCAPES[bytes[i]!] !== 0) count++;

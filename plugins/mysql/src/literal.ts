@@ -1,18 +1,18 @@
 import { isAscii, isUtf8 } from "node:buffer";
 
-/** Values stand in statements as literals that mean the same in every `sql_mode` and for every setting of the server. */
+/** Values are interpolated as literals whose meaning does not depend on `sql_mode` or other server settings. */
 
-/** Nothing in it can end the text, with backslash escapes or without. */
+/** Whether no character can end the literal, with or without backslash escapes. */
 function isSafe(text: string): boolean {
   return !text.includes("'") && !text.includes("\\") && !text.includes("\u0000");
 }
 
-/** A text in quotes where that is safe, else in hex. */
+/** Returns a quoted string if that is safe, and a hex literal otherwise. */
 export function textLiteral(text: string): string {
   return isSafe(text) ? `'${text}'` : `_utf8mb4 X'${Buffer.from(text).toString("hex")}'`;
 }
 
-/** A string of bytes, never a number, which a bare `X'…'` may be. */
+/** Returns a binary string. A bare `X'…'` could be read as a number. */
 export function bytesLiteral(bytes: Uint8Array): string {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const ascii = isAscii(buffer);
@@ -21,12 +21,12 @@ export function bytesLiteral(bytes: Uint8Array): string {
   return isSafe(text) ? `_binary '${text}'` : hexLiteral(buffer.toString("hex"));
 }
 
-/** `hex` is digits, two for each byte. */
+/** @param hex Two digits per byte. */
 export function hexLiteral(hex: string): string {
   return `_binary X'${hex}'`;
 }
 
-/** An identifier, whatever it holds. */
+/** Quotes an identifier. */
 export function quoteName(name: string): string {
   return `\`${name.replaceAll("`", "``")}\``;
 }

@@ -1,4 +1,4 @@
-/** What the codes of problems mean that the `mysql_cdc` endpoint finds in a configuration; for the reference. */
+/** Descriptions of the diagnostic codes of the `mysql_cdc` endpoint, for the error reference. */
 export const problemCodes = {
-  MQB_MYSQL_UNUSED: "a field of the log or of the position where neither is used",
+  MQB_MYSQL_UNUSED: "a binary log or checkpoint option in a mode that uses neither",
 };

@@ -7,7 +7,7 @@ const BYTES = /^(?:binary|varbinary|tinyblob|blob|mediumblob|longblob|vector)$/;
 const GEOMETRY =
   /^(?:geometry|point|linestring|polygon|multipoint|multilinestring|multipolygon|geometrycollection|geomcollection)$/;
 
-/** What is done with the values of a column, by the name of its type without length and sign. */
+/** The category of a column type, which selects its encoder. */
 export type Kind = "whole" | "real" | "bit" | "bytes" | "geometry" | "json" | "label" | "year" | "other";
 
 export function kindOf({ base, type }: ColumnInfo): Kind {
@@ -31,10 +31,10 @@ export function kindOf({ base, type }: ColumnInfo): Kind {
   }
 }
 
-/** More digits than a DECIMAL has. */
-const MOST_DIGITS = 65;
+/** The maximum precision of a DECIMAL. */
+const MAX_DIGITS = 65;
 
-/** A field of a record into a column, as the literal that stands in the statement. */
+/** Encodes a record field as a literal for its column. */
 export function columnEncoder(column: ColumnInfo): Encoder {
   const kind = kindOf(column);
   const { name } = column;
@@ -78,8 +78,8 @@ export const tokenEncoder: Encoder = (field, bytes, start, end) => {
       return textLiteral(readText(bytes, start, end));
     case FieldKind.number: {
       const text = numberText(bytes, start, end);
-      // Digits are exact; an exponent makes a double of it. What is longer than either stays a text.
-      return text.length <= MOST_DIGITS ? text : textLiteral(text);
+      // Plain digits are exact, and an exponent makes the number a double. A longer number is passed as a string.
+      return text.length <= MAX_DIGITS ? text : textLiteral(text);
     }
     case FieldKind.true:
       return "TRUE";
@@ -94,10 +94,10 @@ function stringLiteral(text: string, kind: Kind, column: string): Bound {
   switch (kind) {
     case "bytes":
     case "geometry":
-      // Sources write bytes as hex, which is read back. Any other text is its own bytes.
+      // Decodes the hex that sources emit. Any other string is stored as its UTF-8 bytes.
       return /^(?:[0-9a-f]{2})*$/.test(text) ? hexLiteral(text) : hexLiteral(Buffer.from(text).toString("hex"));
     case "bit":
-      // A character for each byte, as sources write it.
+      // Sources emit one character per byte.
       return /^[\u0000-\u00ff]*$/.test(text)
         ? hexLiteral(Buffer.from(text, "latin1").toString("hex"))
         : textLiteral(text);
@@ -111,7 +111,7 @@ function stringLiteral(text: string, kind: Kind, column: string): Bound {
   }
 }
 
-/** What the server takes for a number, as JSON spells it: `+1.50`, `.5`, `007`, with space around it. */
+/** Converts a string that the server reads as a number (`+1.50`, `.5`, `007`, surrounding spaces) to JSON syntax. */
 function numberIn(text: string): string | undefined {
   const found = /^[\t-\r ]*([+-]?)(?=\.?\d)(\d*)(?:\.(\d*))?([eE][+-]?\d+)?[\t-\r ]*$/.exec(text);
   if (!found) return undefined;
@@ -124,8 +124,8 @@ function numberLiteral(text: string, kind: Kind, column: string): Bound {
   switch (kind) {
     case "whole":
     case "bit": {
-      const whole = /^-?\d+$/.test(text) ? text : wholeText(text);
-      // The server would round a fraction, and take what is too long for a double.
+      const whole = /^-?\d+$/.test(text) ? text : integerText(text);
+      // The server would round a fraction, and read an overlong number as a double.
       if (whole === undefined || whole.length > 20) throw sqlErrors.OUT_OF_RANGE({ column });
       return whole;
     }
@@ -133,13 +133,13 @@ function numberLiteral(text: string, kind: Kind, column: string): Bound {
     case "label":
       return /^-?\d{1,20}$/.test(text) ? text : textLiteral(text);
     default:
-      // As written: a text or JSON column keeps its digits, and every other one reads them exactly.
+      // Quoted, so that a text or JSON column keeps its digits and other columns read them exactly.
       return `'${text}'`;
   }
 }
 
-/** `1.0` and `1E2` are whole too. */
-function wholeText(text: string): string | undefined {
+/** Normalizes integers such as `1.0` and `1E2`. */
+function integerText(text: string): string | undefined {
   const whole = new JsonNumber(text).toBigInt();
   return whole === undefined ? undefined : String(whole);
 }

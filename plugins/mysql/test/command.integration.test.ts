@@ -6,7 +6,7 @@ import { freshDatabase, sql } from "./server.ts";
 
 const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
 
-it("mqb checkpoint shows, sets and resets where a cursor with a mariadb: store goes on", async () => {
+it("mqb checkpoint shows, sets and resets a cursor in a mariadb: store", async () => {
   await using dir = await TempDir.make();
   const database = await freshDatabase();
   onTestFinished(() => database.drop());

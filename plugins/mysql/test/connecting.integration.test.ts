@@ -35,20 +35,20 @@ const cipherOf = (url: string) =>
 const at = (host: string, query: string) => `${SERVER.replace("127.0.0.1", host)}?${query}`;
 
 describe("TLS", () => {
-  it("is spoken or not as ssl-mode says", async () => {
+  it("follows ssl-mode", async () => {
     expect(await cipherOf(SERVER)).toBe("");
     expect(await cipherOf(at("127.0.0.1", "ssl-mode=DISABLED"))).toBe("");
     for (const mode of ["PREFERRED", "required"])
       expect(await cipherOf(at("127.0.0.1", `ssl-mode=${mode}`))).not.toBe("");
   });
 
-  it.runIf(CA)("is checked against an authority, and by the name of the server", async () => {
+  it.runIf(CA)("verifies the CA and the server's name", async () => {
     expect(await cipherOf(at("localhost", `ssl-mode=VERIFY_IDENTITY&ssl-ca=${CA}`))).not.toBe("");
     expect(await cipherOf(at("127.0.0.1", `ssl-mode=VERIFY_CA&ssl-ca=${CA}`))).not.toBe("");
     expect(await cipherOf(at("127.0.0.1", `ssl-mode=VERIFY_IDENTITY&ssl-ca=${CA}`))).not.toBe("");
   });
 
-  it.runIf(CA)("is refused where the certificate is not for the address that was connected to", async () => {
+  it.runIf(CA)("rejects a certificate for another address", async () => {
     const { hostname, port } = new URL(SERVER);
     const other = createServer((client) => {
       const server = connect(Number(port), hostname);
@@ -68,7 +68,7 @@ describe("TLS", () => {
     }
   });
 
-  it("with a server of an unknown authority is refused at the start, permanently", async () => {
+  it("rejects an unknown CA at startup", async () => {
     for (const mode of ["VERIFY_CA", "VERIFY_IDENTITY"])
       await expect(cipherOf(at("localhost", `ssl-mode=${mode}`))).rejects.toMatchObject({ code: "MQB_TLS_UNTRUSTED" });
     const opening = createBridge({ registry: createRegistry([plugin]) }).openConsumer({
@@ -77,7 +77,7 @@ describe("TLS", () => {
     await expect(opening).rejects.toMatchObject({ code: "MQB_TLS_UNTRUSTED", kind: "config" });
   });
 
-  it("with an authority of its own that is another one is refused", async () => {
+  it("rejects a server that the configured CA did not sign", async () => {
     const { otherCa } = testCertificates();
     await expect(cipherOf(at("localhost", `ssl-mode=VERIFY_CA&ssl-ca=${otherCa}`))).rejects.toMatchObject({
       code: "MQB_TLS_UNTRUSTED",
@@ -86,7 +86,7 @@ describe("TLS", () => {
 });
 
 describe("a pool", () => {
-  it("lets no more than max_connections be used at once; whoever waits too long may try again", async () => {
+  it("limits connections to max_connections, and makes an acquire timeout retryable", async () => {
     await withPool({ maxConnections: 1, acquireTimeoutMs: 3000 }, async (pool) => {
       let free = (): void => {};
       const held = pool.use(() => new Promise<void>((resolve) => (free = resolve)));
@@ -112,7 +112,7 @@ describe("a pool", () => {
     );
   });
 
-  it("uses a connection again, and another one when that is lost", async () => {
+  it("reuses a connection, and replaces a lost one", async () => {
     await withPool({ maxConnections: 1, testBeforeAcquire: true }, async (pool) => {
       const id = () => pool.use(async (session) => String((await session.query("SELECT CONNECTION_ID()")).rows[0]![0]));
       const first = await id();
@@ -122,7 +122,7 @@ describe("a pool", () => {
     });
   });
 
-  it("says that the connection is lost to whoever uses it, and goes on with another one", async () => {
+  it("reports a lost connection to its user, and continues with another one", async () => {
     await withPool({ maxConnections: 1 }, async (pool) => {
       const lost = pool.use(async (session) => {
         const [[id]] = (await session.query("SELECT CONNECTION_ID()")).rows as unknown as [[string]];
@@ -135,7 +135,7 @@ describe("a pool", () => {
     });
   });
 
-  it("closes a connection that is older than max_lifetime_ms when it is given back, and one that is idle", async () => {
+  it("closes idle connections, and released ones older than max_lifetime_ms", async () => {
     await withPool({ maxConnections: 1, maxLifetimeMs: 0 }, async (pool) => {
       const id = () => pool.use(async (session) => String((await session.query("SELECT CONNECTION_ID()")).rows[0]![0]));
       await id();

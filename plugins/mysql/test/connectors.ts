@@ -104,7 +104,6 @@ export const kinds: readonly Kind[] = [
   },
 ];
 
-/** One of them on this server. */
 export function connectorOn(
   server: string,
   { input, output, columns, fixture }: Kind,

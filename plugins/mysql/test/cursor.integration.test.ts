@@ -21,14 +21,14 @@ const input = (table: string, cursor_column: string, more = {}) => ({
 const ids = (texts: readonly string[]) => texts.map((text) => (JSON.parse(text) as { id: number }).id);
 
 describe("rows in the order of a column", () => {
-  it("leave those without a value out, and keep rows of one value together", async () => {
+  it("skip NULL values, and keep rows with equal values together", async () => {
     await rows(
       "CREATE TABLE ties (id INT, k VARCHAR(9)); INSERT INTO ties VALUES (1,'a'),(2,'b'),(3,'b'),(4,'b'),(5,NULL),(6,'c')",
     );
     expect(ids(await read(input("ties", "k"), 3))).toEqual([1, 2, 3, 4, 6]);
   });
 
-  it("come all, and once, where the collation takes values for the same that are not", async () => {
+  it("arrive once each if the collation treats different values as equal", async () => {
     await rows(
       "CREATE TABLE folded (id INT, k VARCHAR(9) COLLATE utf8mb4_general_ci); INSERT INTO folded VALUES (1,'a'),(2,'A'),(3,'á'),(4,'a '),(5,'b'),(6,'B'),(7,'')",
     );
@@ -37,7 +37,7 @@ describe("rows in the order of a column", () => {
     expect(await read(input("folded", "k", { cursor_id: "c" }), 1)).toEqual([]);
   });
 
-  it("use the index of a column whose values are each there once", async () => {
+  it("use the index of a unique column", async () => {
     await rows(
       "CREATE TABLE once (k VARCHAR(9) COLLATE utf8mb4_general_ci PRIMARY KEY); INSERT INTO once VALUES ('b'),('A'),('c'),('D')",
     );
@@ -71,13 +71,13 @@ describe("rows in the order of a column", () => {
     expect(await read(input(table, "k", { cursor_id: "c" }), 1)).toEqual([]);
   });
 
-  it("of a type that is no cursor are refused at the start", async () => {
+  it("of an unsupported type are rejected at startup", async () => {
     await rows("CREATE TABLE nocursor (b BLOB, j JSON, f FLOAT, bits BIT(4))");
     for (const column of ["b", "j", "f", "bits"])
       await expect(read(input("nocursor", column))).rejects.toMatchObject({ code: "MQB_SQL_CURSOR_TYPE" });
   });
 
-  it("go on behind the last that was acked, also when more come, and beyond 63 bits", async () => {
+  it("resume after the last acked row, also beyond 63 bits", async () => {
     await rows(
       "CREATE TABLE more (id BIGINT UNSIGNED PRIMARY KEY); INSERT INTO more WITH RECURSIVE n AS (SELECT 1 AS i UNION ALL SELECT i + 1 FROM n WHERE i < 900) SELECT i FROM n",
     );
@@ -98,13 +98,13 @@ describe("rows in the order of a column", () => {
   it("keep a position for each key, also for keys that differ only by case", async () => {
     await rows("CREATE TABLE cased (id INT PRIMARY KEY); INSERT INTO cased VALUES (1), (2)");
     expect(await read(input("cased", "id", { cursor_id: "a" }))).toHaveLength(2);
-    // The table has the layout of the original, whose keys MySQL compares without regard to case: nothing is passed over.
+    // mq-bridge's table layout ignores case in MySQL, which must not cause rows to be skipped.
     expect(await read(input("cased", "id", { cursor_id: "A" }))).toHaveLength(2);
     expect(await read(input("cased", "id", { cursor_id: "a" }))).toEqual([]);
   });
 });
 
-it("a row that is committed late with a smaller value is not passed over with cursor_safety: lag", async () => {
+it("cursor_safety: lag delivers a row that is committed late with a smaller value", async () => {
   await rows("CREATE TABLE late (id INT PRIMARY KEY)");
   const writer = await createConnection(database.url);
   await writer.query("START TRANSACTION");
@@ -113,7 +113,7 @@ it("a row that is committed late with a smaller value is not passed over with cu
   const safe = input("late", "id", { cursor_safety: "lag", cursor_lag_ms: 2000, polling_interval_ms: 20 });
   const consumer = await createBridge({ registry: createRegistry([plugin]) }).openConsumer({ sqlx: safe });
   try {
-    // A plain cursor would give the second row now, and never the first.
+    // A plain cursor would deliver the second row now, and never the first.
     expect((await consumer.receive(10, AbortSignal.timeout(300))).batch).toHaveLength(0);
     await writer.query("COMMIT");
     const { batch } = await consumer.receive(10, AbortSignal.timeout(30_000));
@@ -124,7 +124,7 @@ it("a row that is committed late with a smaller value is not passed over with cu
   }
 });
 
-it("zero dates travel from table to table", async () => {
+it("zero dates are copied from table to table", async () => {
   await rows(
     "SET sql_mode = ''; CREATE TABLE zero (id INT PRIMARY KEY, d DATE, t DATETIME); INSERT INTO zero VALUES (1, '0000-00-00', '0000-00-00 00:00:00'), (2, '2024-00-15', '2024-01-02 03:04:05'); CREATE TABLE zero2 LIKE zero",
   );

@@ -25,7 +25,7 @@ async function filled(table: string): Promise<void> {
 }
 
 describe("a lease of rows", () => {
-  it("that is over is somebody else's: neither an ack nor a nack of the first one touches the rows", async () => {
+  it("that has expired cannot be acked or nacked by its former owner", async () => {
     await filled("late");
     const clock = new FakeClock();
     const [slow, quick] = [await open("late", clock), await open("late")];
@@ -38,7 +38,7 @@ describe("a lease of rows", () => {
     ]);
     const held = () => rows("SELECT id, locked_until FROM late ORDER BY id");
     const before = await held();
-    // Also what renews the leases of the one that was asleep is too late.
+    // The former owner cannot renew it either.
     await clock.advance(20_000);
     await slept.commit([{ type: "ack" }, { type: "nack" }]);
     expect(await held()).toEqual(before);
@@ -47,7 +47,7 @@ describe("a lease of rows", () => {
     await Promise.all([slow.close(), quick.close()]);
   });
 
-  it("is longer every 20 s while its messages are on their way, and free at once when they are given back", async () => {
+  it("is renewed every 20 s while in flight, and released immediately by a nack", async () => {
     await filled("longer");
     const clock = new FakeClock();
     const consumer = await open("longer", clock);
@@ -66,7 +66,7 @@ it.each([
   ["no column for leases", "id INT PRIMARY KEY, payload BLOB", "MQB_SQL_NO_COLUMN", "locked_until"],
   ["no payload", "id INT PRIMARY KEY, locked_until DATETIME", "MQB_SQL_NO_COLUMN", "payload"],
   ["an id that is no integer", "id CHAR(9), payload BLOB, locked_until DATETIME", "MQB_SQL_STATEMENT", "char"],
-])("a table with %s is no queue, and that is said at the start", async (_, columns, code, name) => {
+])("a table with %s is rejected as a queue at startup", async (_, columns, code, name) => {
   await rows(`DROP TABLE IF EXISTS none; CREATE TABLE none (${columns})`);
   await expect(open("none")).rejects.toMatchObject({ code, kind: "config", message: expect.stringContaining(name) });
 });

@@ -21,7 +21,7 @@ it.each(["token", "text", "bigint", "double", "bit", "blob", "json", "enum", "ye
   },
 );
 
-it("only a group with each value once, in their order, is written field by field", () => {
+it("only a tuple with each value once and in order is written field by field", () => {
   expect(textsAround(["(", "f(", 0, "), ", 1, ")"], 2)).toEqual(["(f(", "), ", ")"]);
   for (const row of [[1, 0], [0, 0], [0]]) expect(textsAround(row, 2)).toBeUndefined();
 });
@@ -38,7 +38,7 @@ it.each([
   "1.5e-7",
   "999999999999999",
   "9007199254740993",
-])("the real %s is read as its double is written", (text) => {
+])("the float %s is formatted like its double", (text) => {
   const rows = new RowBytes(["a"], ["real"]);
   rows.row(Buffer.from([text.length, ...Buffer.from(text)]), 0, text.length + 1);
   expect(rows.slab().bytes.toString()).toBe(`{"a":${realText(text)}}\n`);

@@ -18,7 +18,7 @@ afterAll(() => database.drop());
 
 const rows = (query: string) => sql(query, database.url);
 
-/** The lines that a route of this name makes of records. */
+/** Runs the records through a route of this name, and returns its output lines. */
 async function through(
   name: string,
   middleware: object,
@@ -63,20 +63,20 @@ describe("states of an aggregate", () => {
     return store;
   }
 
-  it.each(["shared", "single_writer"])("go on after a restart, each key by its bytes: %s", async (consistency) => {
+  it.each(["shared", "single_writer"])("survive a restart, with keys compared as bytes: %s", async (consistency) => {
     const keys = ["a", "A", "á", "a ", "a\u0000", "🚀", "🚁", "✓".repeat(250), "\\'); DROP TABLE t; -- ?"];
     expect(await counts(consistency, keys, { consistency })).toEqual(keys.map(() => 1));
     const store = database.url.replace(/^mysql:/, "mariadb:");
     expect(await counts(consistency, keys, { consistency, store })).toEqual(keys.map(() => 2));
   });
 
-  it("count each message once between routes at the same time", async () => {
+  it("count each message once across concurrent routes", async () => {
     const keys = Array.from({ length: 60 }, (_, i) => `k${i % 3}`);
     await Promise.all([counts("both", keys), counts("both", [...keys].reverse())]);
     expect(await counts("both", ["k0", "k1", "k2"])).toEqual([41, 41, 41]);
   });
 
-  it("are written only by who knows their version", async () => {
+  it("are written only with the current version", async () => {
     const store = await open("fenced");
     const put = async (key: string, text: string, expectedVersion: string | null) =>
       (await store.putMany([{ key, value: Buffer.from(text), expectedVersion }]))[0];
@@ -88,9 +88,9 @@ describe("states of an aggregate", () => {
     expect(await rows("SELECT agg_key, state, version FROM fenced")).toEqual([["a", "[2]", "2"]]);
   });
 
-  it("may together be longer than a statement", async () => {
+  it("may together exceed the statement size limit", async () => {
     const store = await open("large");
-    // Quotes travel as hex, two digits for each.
+    // Quotes are sent as hex, which doubles their size.
     const value = Buffer.alloc(Number(await rows("SELECT @@max_allowed_packet DIV 16")), "'");
     await store.putMany(Array.from({ length: 8 }, (_, i) => ({ key: `k${i}`, value })));
     expect(await rows(`SELECT COUNT(*) FROM large WHERE LENGTH(state) = ${value.length}`)).toEqual([["8"]]);
@@ -112,7 +112,7 @@ describe("the lookup middleware", () => {
         ["' OR ''='", "null"],
         ["o'b", `{"name":"o'b","n":null}`],
       ];
-      // More than one statement asks for.
+      // More lookups than fit in one statement.
       const asked = Array.from({ length: 250 }, (_, i) => cases[i % cases.length]!);
       const from = {
         sqlx: { url: database.url, table: "users", lookup_query: `SELECT name, n FROM users WHERE name ${test}` },

@@ -7,7 +7,7 @@ import { freshDatabase, sql } from "./server.ts";
 
 const LOCKED_MS = 200;
 
-it("a drain waits for free rows that are locked, as those beside a deletion that scans the table are", async () => {
+it("a drain waits for unleased rows that are locked, as by a delete that scans the table", async () => {
   const database = await freshDatabase();
   const other = await createConnection(database.url);
   try {
@@ -24,7 +24,7 @@ it("a drain waits for free rows that are locked, as those beside a deletion that
       output: { null: null },
     });
     await route.start();
-    // What ends too early ends within this time; a slow server makes the test weaker, not wrong.
+    // A premature end would occur within this time. A slow server makes the test weaker, not wrong.
     await Promise.race([route.done, new Promise((resolve) => setTimeout(resolve, LOCKED_MS))]);
     await other.query("COMMIT");
     const result = await route.done;

@@ -4,14 +4,14 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { freshDatabase, numbers, sql } from "./server.ts";
 
 const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
-/** How often each copy is broken off; the long form is MQB_TEST_INTERRUPTIONS=20. */
+/** The number of interruptions per copy. For a long run, set MQB_TEST_INTERRUPTIONS=20. */
 const INTERRUPTIONS = Number(process.env["MQB_TEST_INTERRUPTIONS"] ?? "4");
 const ROWS = 10_000;
 const SEED = 20_253;
 const BATCH = 100;
-/** One batch on its way to the sink, and those that are there while their position is written. */
+/** One batch in flight, plus those whose position is being written. */
 const IN_FLIGHT = 4 * BATCH;
-/** Rows of one transaction. */
+/** Rows per transaction. */
 const TOGETHER = 500;
 
 let dir: TempDir;
@@ -20,7 +20,7 @@ beforeEach(async () => {
   dir = await TempDir.make();
   database = await freshDatabase();
   await rows("CREATE TABLE source (id BIGINT PRIMARY KEY, text VARCHAR(40)); CREATE TABLE writes (id BIGINT)");
-  // A sink that takes a row twice, if it is given twice, and tells.
+  // A sink that keeps duplicates, so that they can be counted.
   await rows(
     "CREATE TABLE sink (id BIGINT PRIMARY KEY, text VARCHAR(40)); CREATE TRIGGER written AFTER INSERT ON sink FOR EACH ROW INSERT INTO writes VALUES (new.id); CREATE TRIGGER again AFTER UPDATE ON sink FOR EACH ROW INSERT INTO writes VALUES (new.id)",
   );
@@ -35,7 +35,7 @@ const fill = (from: number, to: number) =>
   rows(`INSERT INTO source SELECT seq, CONCAT('row ', seq) FROM ${numbers(from, to)}`);
 const written = async () => Number((await rows("SELECT COUNT(*) FROM sink"))[0]![0]);
 
-/** Breaks a copy off again and again, by SIGKILL and by SIGTERM, at a moment after its first batch; then lets it end. */
+/** Repeatedly interrupts a copy with SIGKILL or SIGTERM after its first batch, then lets it finish. */
 async function brokenOff(source: string, before?: (run: number) => Promise<void>): Promise<void> {
   const target = `${database.url}?table=sink&columns=auto&key=id|delay?delay_ms=20`;
   const flags = ["--drain", "--resume", "--concurrency", "1", "--batch-size", `${BATCH}`];
@@ -47,7 +47,7 @@ async function brokenOff(source: string, before?: (run: number) => Promise<void>
   expect(broken).toBeGreaterThan(INTERRUPTIONS / 2);
 }
 
-/** What was in flight may be written again, as the same row. `times`: how often a row comes without that, as SQL over its id. */
+/** Rows in flight may be duplicated. `times` is a SQL expression for how often an id is expected otherwise. */
 async function expectOnce(inFlight: number, times = "1"): Promise<void> {
   expect(await rows("SELECT * FROM source EXCEPT SELECT * FROM sink")).toEqual([]);
   expect(await written()).toBe(ROWS);
@@ -58,9 +58,9 @@ async function expectOnce(inFlight: number, times = "1"): Promise<void> {
 
 const MINUTES = 60_000 + 60_000 * INTERRUPTIONS;
 
-describe("a copy that is broken off at random and resumed", () => {
+describe("a copy that is interrupted at random and resumed", () => {
   it(
-    "brings each row from table to table once",
+    "copies each row from table to table once",
     async () => {
       await fill(1, ROWS);
       await brokenOff(`${database.url}?table=source&cursor_column=id`);
@@ -70,10 +70,10 @@ describe("a copy that is broken off at random and resumed", () => {
   );
 
   it(
-    "brings each row that was there once, and each that came meanwhile as a row or a change, or as both",
+    "delivers each existing row once, and each concurrent insert as a row, a change or both",
     async () => {
       await fill(1, ROWS / 2);
-      // From the second run on the place in the log is kept: these come as changes.
+      // From the second run on, the log position is stored and these arrive as changes.
       const change = async (run: number): Promise<void> => {
         if (run !== 1) return;
         for (let from = ROWS / 2; from < ROWS; from += TOGETHER) await fill(from + 1, from + TOGETHER);

@@ -47,10 +47,10 @@ describe("a value of a row", () => {
   });
 });
 
-it("rows lie one behind the other, with a line break between them", () => {
+it("rows are separated by line breaks", () => {
   const rows = new RowBytes(["id", 'odd "name'], ["digits", "text"]);
   for (const bytes of [packet("1", "a"), packet("2", null)]) {
-    // Behind something else, as in a packet of the wire.
+    // At an offset, as in a real packet.
     rows.row(Buffer.concat([Buffer.from("head"), bytes]), 4, 4 + bytes.length);
   }
   const { bytes, starts, ends, terminator } = rows.slab();

@@ -8,14 +8,14 @@ import { connectorOn, kinds } from "./connectors.ts";
 import { read, send } from "./ends.ts";
 import { freshDatabase, SPARE, sql } from "./server.ts";
 
-/** What stops the server, or changes its settings for everybody, on one that nobody else uses. */
+/** Tests that stop the server or change its global settings, on a dedicated server. */
 const services = fileURLToPath(new URL("../../../scripts/services", import.meta.url));
 const service = async (verb: string): Promise<void> => {
   await promisify(execFile)(services, [verb, "mariadb-spare"]);
 };
 beforeAll(() => service("up"), 150_000);
 
-// What the other server has shown already is not shown again.
+// Skips the cases that already run against the shared server.
 const disturbing = Object.assign(
   ((name: string, ...rest: readonly unknown[]) => {
     if (/server that is|restart of the server/.test(name)) Reflect.apply(it, undefined, [name, ...rest]);
@@ -35,7 +35,7 @@ describe("a server that is stopped and killed", () => {
   }
 });
 
-/** What somebody might send who wants a statement to run. */
+/** SQL injection attempts. */
 const CORPUS = [
   "O'Brien",
   "'); DROP TABLE victim;--",

@@ -23,7 +23,7 @@ afterEach(async () => {
 
 const rows = (query: string) => sql(query, database.url);
 
-/** Copies one file into another one, without keys that were seen. */
+/** Copies one file to another with deduplication. */
 async function copy(name: string, ids: readonly number[]): Promise<void> {
   await dir.write(`${name}.in.jsonl`, ids.map((id) => `{"id":${id}}\n`).join(""));
   const bridge = createBridge({ registry, baseDir: dir.path });
@@ -47,8 +47,8 @@ async function copied(...names: readonly string[]): Promise<number[]> {
   return lines.map((line) => (JSON.parse(line) as { id: number }).id).sort((a, b) => a - b);
 }
 
-describe("keys of deduplication in MariaDB", () => {
-  it("let each message pass once between two routes at the same time, and later", async () => {
+describe("deduplication keys in MariaDB", () => {
+  it("deduplicate across concurrent and later routes", async () => {
     const ids = Array.from({ length: 600 }, (_, id) => id);
     await Promise.all([copy("a", ids), copy("b", ids)]);
     expect(await copied("a", "b")).toEqual(ids);
@@ -56,19 +56,19 @@ describe("keys of deduplication in MariaDB", () => {
     expect(await copied("c")).toEqual([1000]);
   });
 
-  it("that the original has written are known, and expire as it has said", async () => {
+  it("written by mq-bridge are honored until they expire", async () => {
     const hex = (id: number) => `'${Buffer.from(String(id)).toString("hex")}'`;
     await rows(
       `CREATE TABLE mqb_dedup_r (dedup_key VARCHAR(255) PRIMARY KEY, expire_at BIGINT NOT NULL); INSERT INTO mqb_dedup_r VALUES (${hex(1)}, UNIX_TIMESTAMP() + 1000), (${hex(2)}, UNIX_TIMESTAMP() - 1000)`,
     );
     await copy("a", [1, 2, 3]);
     expect(await copied("a")).toEqual([2, 3]);
-    // What ours writes, the original reads: the end of each key in seconds.
+    // mq-bridge expects the expiry in seconds.
     expect(await rows("SELECT COUNT(*) FROM mqb_dedup_r WHERE expire_at > UNIX_TIMESTAMP()")).toEqual([["3"]]);
   });
 });
 
-it("keys of deduplication that have expired are deleted now and then, held ones among them", async () => {
+it("expired deduplication keys and leases are deleted periodically", async () => {
   const clock = new FakeClock();
   const store = await plugin.stores!["mysql"]!.open(`${database.url}?table=seen`, fakeContext({ clock }), {
     purpose: "dedup",
@@ -101,7 +101,7 @@ describe("positions in MariaDB", () => {
   it.each([
     ["a bare position", "int:5"],
     ["an envelope", '{"mqb_checkpoint":1,"source":"sqlx:t:id","value":"uint:5","updated_at_ms":1}'],
-  ])("of the original are taken over: %s", async (_, stored) => {
+  ])("written by mq-bridge are reused: %s", async (_, stored) => {
     await rows(
       `CREATE TABLE mqb_cursors_t (cursor_id VARCHAR(255) PRIMARY KEY, \`last_value\` TEXT); INSERT INTO mqb_cursors_t VALUES ('t:c', '${stored}')`,
     );
@@ -109,7 +109,7 @@ describe("positions in MariaDB", () => {
     expect(await rows("SELECT JSON_VALUE(`last_value`, '$.value') FROM mqb_cursors_t")).toEqual([["int:7"]]);
   });
 
-  it("that belong to another table are refused, and kept", async () => {
+  it("of another table are rejected and preserved", async () => {
     const stored = '{"mqb_checkpoint":1,"source":"sqlx:other:id","value":"int:5","updated_at_ms":1}';
     await rows(
       `CREATE TABLE mqb_cursors_t (cursor_id VARCHAR(255) PRIMARY KEY, \`last_value\` TEXT); INSERT INTO mqb_cursors_t VALUES ('t:c', '${stored}')`,
@@ -128,7 +128,7 @@ describe("positions in MariaDB", () => {
   });
 });
 
-it("a lease in a store is of one owner: one that wakes up late cannot write any more", async () => {
+it("the former owner of an expired lease can no longer write", async () => {
   const clock = new FakeClock();
   const open = () =>
     plugin.stores!["mariadb"]!.open(database.url.replace(/^mysql:/, "mariadb:"), fakeContext({ clock }));

@@ -7,21 +7,21 @@ import { bytesLiteral, quoteName, textLiteral } from "../src/literal.ts";
 import { filled, statementsOf } from "../src/sink/statement.ts";
 
 describe("a literal", () => {
-  it("is in quotes where nothing in it can end the text, and in hex everywhere else", () => {
+  it("is quoted if that is safe, and hex otherwise", () => {
     expect(textLiteral('é ✓ \n" ` -- ;')).toBe("'é ✓ \n\" ` -- ;'");
     expect(textLiteral("O'Brien")).toBe("_utf8mb4 X'4f27427269656e'");
     expect(textLiteral("\\")).toBe("_utf8mb4 X'5c'");
     expect(textLiteral("a\u0000")).toBe("_utf8mb4 X'6100'");
   });
 
-  it("of bytes is a string of bytes, never a number", () => {
+  it("of bytes is a binary string, never a number", () => {
     expect(bytesLiteral(Buffer.from("{}"))).toBe("_binary '{}'");
     expect(bytesLiteral(Buffer.from([0x31, 0xff]))).toBe("_binary X'31ff'");
     expect(bytesLiteral(Buffer.from("'"))).toBe("_binary X'27'");
     expect(bytesLiteral(new Uint8Array(0))).toBe("_binary ''");
   });
 
-  it("of a name ends nowhere inside it", () => {
+  it("of a name escapes its quotes", () => {
     expect(quoteName("a`; DROP TABLE x;--")).toBe("`a``; DROP TABLE x;--`");
   });
 });
@@ -35,7 +35,7 @@ describe("statements of many rows", () => {
   const session = (maxPacket: number) => ({ maxPacket }) as Parameters<typeof statementsOf>[2];
   const groupsOf = (rows: string[][]) => rows.map((row) => filled(repeated.row, row));
 
-  it("are as few as the server takes, each whole", () => {
+  it("are split only at the server's size limit", () => {
     const rows = Array.from({ length: 10 }, (_, i) => [`${i}`, `'${"x".repeat(40)}'`]);
     expect(statementsOf(repeated, groupsOf(rows), session(1 << 20), "db")).toHaveLength(1);
     const several = statementsOf(repeated, groupsOf(rows), session(800), "db");
@@ -47,7 +47,7 @@ describe("statements of many rows", () => {
     expect(several.join("").match(/x{40}/g)).toHaveLength(10);
   });
 
-  it("refuse a row that is longer than the server takes, before anything is sent", () => {
+  it("reject an oversized row before anything is sent", () => {
     const rows = [["1", `'${"é".repeat(500)}'`]];
     expect(() => statementsOf(repeated, groupsOf(rows), session(800), "db")).toThrow(
       /1\d{3} bytes is longer than max_allowed_packet \(800\)/,
@@ -60,7 +60,7 @@ describe("statements of many rows", () => {
 });
 
 describe("a URL", () => {
-  it("says who, where and how", () => {
+  it("is parsed into credentials, address and options", () => {
     expect(readAddress("mariadb://us%40er:p%2Fw@[::1]:3307/shop?ssl-mode=verify_ca&ssl-ca=ca.pem")).toMatchObject({
       host: "::1",
       port: 3307,
@@ -84,11 +84,11 @@ describe("a URL", () => {
     ["mysql://h/d?ssl-ca=ca.pem&ssl-mode=REQUIRED", "ssl-mode=VERIFY_CA"],
     ["mysql://h/d?ssl-cert=a.pem", "ssl-key"],
     ["mysql://h/d?ssl-key=a.key&ssl-mode=VERIFY_CA", "ssl-cert"],
-  ])("that cannot be meant is told: %s", (url, named) => {
+  ])("is rejected if it is invalid: %s", (url, named) => {
     expect(readAddress(url)).toContain(named);
   });
 
-  it.each(["/", "?", "#"])("shows nothing of a password with a %s that is not encoded", (sign) => {
+  it.each(["/", "?", "#"])("does not reveal a password with an unencoded %s", (sign) => {
     for (const password of [`12${sign}geheim`, `12${sign}a/geheim`, `12${sign}a?geheim=1`]) {
       const url = `mysql://user:${password}@db/shop`;
       expect(readAddress(url)).toContain("percent-encoded");
@@ -140,7 +140,7 @@ describe("an error of the server", () => {
     expect(kindOf(classify(thrown, "db"), "end")).toBe(kind);
   });
 
-  it("is no fault of the statement when the server is only busy", () => {
+  it("is not a statement error if the server is only busy", () => {
     expect(isOfStatement(error(1461, "42000"))).toBe(false);
     expect(isOfStatement(error(1226, "42000"))).toBe(false);
     expect(isOfStatement(error(1064, "42000"))).toBe(true);
@@ -170,14 +170,14 @@ describe("an error of the server", () => {
     ],
     ["BIGINT value is out of range in '('geheim' + 1)'", 1690, "22003", "BIGINT value is out of range in '…'"],
     ["Table has no partition for value geheim", 1526, "HY000", "Table has no partition for value …"],
-  ])("shows no value of a row, in its causes neither: %s", (message, errno, sqlState, shown) => {
+  ])("contains no row value, even in its causes: %s", (message, errno, sqlState, shown) => {
     const thrown = Object.assign(new Error(message), { errno, sqlState, sql: message });
     const told = classify(thrown, "db");
     expect(describeError(told)).toBe(`${errno === 1526 ? "cannot use db" : "db refused it"}: ${shown}`);
     expect(told.cause).toMatchObject({ errno, sqlState });
   });
 
-  it("of a handshake keeps the name that Node gives it", () => {
+  it("in a handshake keeps Node's error code", () => {
     const failed = (message: string, reason?: string) =>
       Object.assign(new Error(message), { code: "HANDSHAKE_SSL_ERROR", reason });
     const code = (thrown: unknown) => (withTlsCode(thrown) as { code: string }).code;

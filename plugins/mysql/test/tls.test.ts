@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { waysTo } from "../src/client/tls.ts";
+import { transportsTo } from "../src/client/tls.ts";
 import { type Address, readAddress } from "../src/client/url.ts";
 
 it.each([
@@ -7,6 +7,6 @@ it.each([
   ["127.example.com", false],
 ])("%s tries plaintext first: %s", async (host, isPlaintext) => {
   const address = readAddress(`mysql://${host}/db`) as Address;
-  const [first] = await waysTo(address, {} as never, { baseDir: "/", path: "url" } as never);
+  const [first] = await transportsTo(address, {} as never, { baseDir: "/", path: "url" } as never);
   expect(first === undefined).toBe(isPlaintext);
 });

@@ -43,7 +43,7 @@ export const TYPES: Readonly<Record<string, readonly string[]>> = {
   geometry: ["st_geomfromtext('POLYGON((0 0,1 0,1 1,0 0))', 4326)"],
 };
 
-/** Those that the server has. */
+/** The types that the server supports. */
 export function typesOf(isMysql: boolean): [type: string, values: readonly string[]][] {
   return Object.entries(TYPES).filter(([type]) => !isMysql || !["uuid", "inet6"].includes(type));
 }

@@ -19,14 +19,14 @@ function cell(text: string): string {
   return `${fence}${text.replaceAll("|", "\\|")}${fence}`;
 }
 
-it("a value of each type comes out of a table as JSON and goes into another one as the same value", async () => {
+it("a value of each type survives a round trip through JSON", async () => {
   const types = typesOf(await isMysql());
   const columns = types.map(([type], i) => `c${i} ${type}`).join(", ");
   await rows(`CREATE TABLE source (id INT PRIMARY KEY, ${columns}); CREATE TABLE sink LIKE source`);
   const most = Math.max(...types.map(([, values]) => values.length));
   for (let id = 0; id <= most; id++) {
     const values = types.map(([, all]) => all[id] ?? "NULL");
-    // Zero dates are refused by other modes.
+    // Other modes reject zero dates.
     await rows(`SET sql_mode = ''; INSERT INTO source VALUES (${id}, ${values.join(", ")})`);
   }
   const texts = await read({ url: database.url, table: "source", cursor_column: "id" });
@@ -48,18 +48,17 @@ it("a value of each type comes out of a table as JSON and goes into another one 
       const written = values[id] ?? "NULL";
       expect([back, isSame], `${type}: ${written}`).toEqual([value, "1"]);
       expect(value === null, `${type}: ${written}`).toBe(values[id] === undefined);
-      lines.push(`| ${type.replaceAll("|", "\\|")} | ${cell(written)} | ${cell(json)} | the same |`);
+      lines.push(`| ${type.replaceAll("|", "\\|")} | ${cell(written)} | ${cell(json)} | unchanged |`);
     }
   }
   if (await isMysql()) return;
-  const page = `# Types of MySQL and MariaDB
+  const page = `# MySQL and MariaDB types
 
-What values are as JSON, read by a cursor, and what they are when such a row is written with \`columns: auto\` into a table of
-the same columns. The second column is how the value was written. Made on MariaDB by
-\`plugins/mysql/test/types.integration.test.ts\`, which fails when this page is not what it finds;
-\`MQB_WRITE_DOCS=1 pnpm vitest run --project integration plugins/mysql/test/types\` writes it anew.
+This table shows how a cursor emits each SQL value as JSON, and the result of writing it to an identical table with \`columns: auto\`.
+It is checked on MariaDB by \`plugins/mysql/test/types.integration.test.ts\`. To regenerate it, run
+\`MQB_WRITE_DOCS=1 pnpm vitest run --project integration plugins/mysql/test/types\`.
 
-| type | value | as JSON | back |
+| type | value | as JSON | round trip |
 | --- | --- | --- | --- |
 ${lines.join("\n")}
 `;
@@ -67,7 +66,7 @@ ${lines.join("\n")}
   expect(await readFile(PAGE, "utf8")).toBe(page);
 });
 
-it("long values travel whole", async () => {
+it("long values are not truncated", async () => {
   await rows(
     "CREATE TABLE long_source (id INT PRIMARY KEY, t LONGTEXT, b LONGBLOB); CREATE TABLE long_sink LIKE long_source; INSERT INTO long_source VALUES (1, REPEAT('é\"', 100000), REPEAT(x'ff0027', 100000)), (2, REPEAT('x', 65535), REPEAT('x', 300))",
   );
@@ -78,7 +77,7 @@ it("long values travel whole", async () => {
   ).toEqual([["1"], ["2"]]);
 });
 
-it("columns have any names: of upper case, words of SQL, with quotes and signs that mean something elsewhere", async () => {
+it("column names may contain uppercase letters, keywords, quotes and special characters", async () => {
   const names = [
     "Order",
     "select",

@@ -16,8 +16,8 @@ import plugin from "../src/index.ts";
 import { freshDatabase, freshName } from "./server.ts";
 
 /**
- * Recorded runs of the original. Where ours is meant to be different, `ours.<file>` holds what it gives, and the reason
- * stands here and in docs/compatibility.md.
+ * Recorded runs of mq-bridge. For a deliberate difference, `ours.<file>` has mqb's output, and the reason is given here
+ * and in docs/compatibility.md.
  */
 const DIFFERENT: Readonly<Record<string, string>> = {
   "686-mariadb-out-envelope-auto-create":
@@ -78,7 +78,7 @@ async function client({ client: name, file: path }: Step, databases: Databases, 
 /** Dead-letter metadata that mq-bridge does not write. */
 const ADDED_BY_MQB = /,"mqb\.dlq\.\w+":"(?:[^"\\]|\\.)*"/g;
 
-/** What differs in each run: ids, times, and the texts of errors. */
+/** Removes values that vary between runs: ids, times and error messages. */
 function masked(text: string): string {
   return text
     .replace(/[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{12}/g, (id) =>
@@ -90,7 +90,7 @@ function masked(text: string): string {
     .replace(/("mq_bridge\.dlq\.error":)"(?:[^"\\]|\\.)*"/g, '$1"<ERROR>"');
 }
 
-/** Metadata has another order in each run of the original. */
+/** mq-bridge writes metadata in random order. */
 function comparable(text: string, name: string): unknown {
   const clean = masked(text);
   if (!name.endsWith(".jsonl")) return clean;
@@ -156,14 +156,14 @@ async function run(name: string): Promise<void> {
   }
 }
 
-describe("recorded runs of the original", () => {
+describe("recorded runs of mq-bridge", () => {
   const names = readdirSync(folder).sort();
   // Sharing the PostgreSQL server would keep this package from being tested in parallel with @mqb/postgres.
   const needsPostgres = (name: string) =>
     readFileSync(new URL(`${name}/vector.json`, folder), "utf8").includes('"postgres"');
   it.each(names.filter((name) => process.env["MQB_TEST_NIGHTLY"] || !needsPostgres(name)))("%s", run);
 
-  it("have a reason wherever ours are different", () => {
+  it("have a reason for each difference", () => {
     const different = names.filter((name) =>
       readdirSync(new URL(`${name}/`, folder)).some((one) => one.startsWith("ours.")),
     );

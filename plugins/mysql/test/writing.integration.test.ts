@@ -23,7 +23,7 @@ const kept = async (json: string) =>
   (await isMysql()) ? String(await rows(`SELECT CONCAT(CAST('${json}' AS JSON))`)) : json;
 
 describe("rows written by columns", () => {
-  it("of integers beyond the column, or between two of them, fail alone, and are never clamped or rounded", async () => {
+  it("with out-of-range or fractional values for an integer column fail individually", async () => {
     await rows("CREATE TABLE big (id BIGINT); CREATE TABLE ubig (id BIGINT UNSIGNED)");
     const payloads = [
       "9223372036854775807",
@@ -50,7 +50,7 @@ describe("rows written by columns", () => {
     ]);
   });
 
-  it("of texts that the server takes for numbers are whole numbers, or fail: none is rounded", async () => {
+  it("with numeric strings for an integer column are never rounded", async () => {
     await rows("CREATE TABLE spelled (n BIGINT)");
     const fractions = ["+1.5", "05.5", ".5", " 2.5", "1.5 ", "-.5", "+5e-1", "0x10", "1,5", "one", ".", ""];
     const whole = ["+1.0", "007", "5.", " 8 ", "+9e0", "-0.10e1", "+9223372036854775807"];
@@ -70,7 +70,7 @@ describe("rows written by columns", () => {
     ]);
   });
 
-  it("that are refused are not told with their values", async () => {
+  it("that are rejected do not reveal their values", async () => {
     await rows("CREATE TABLE told (mail VARCHAR(40) UNIQUE, n INT)");
     const failed = await send(columns("told"), [
       '{"mail":"alice@example.com"}',
@@ -82,7 +82,7 @@ describe("rows written by columns", () => {
     expect(failed.get(2)).toMatch(/^MQB_SQL_REFUSED.*Incorrect integer value: '…' for column.*n/);
   });
 
-  it("into a view that takes none fail permanently", async () => {
+  it("into a view that is not insertable fail permanently", async () => {
     await rows("CREATE TABLE under_view (id INT); CREATE VIEW counted_view AS SELECT COUNT(*) AS n FROM under_view");
     const failed = await send(
       output("counted_view", { insert_query: "INSERT INTO counted_view VALUES (${payload:n})" }),
@@ -93,7 +93,7 @@ describe("rows written by columns", () => {
     );
   });
 
-  it("that a server without a strict mode would cut or clamp are refused", async () => {
+  it("that a non-strict server would truncate or clamp are rejected", async () => {
     await rows("CREATE TABLE strict_t (id INT, t TINYINT, v VARCHAR(2), e ENUM('a'), d DATE)");
     const failed = await send(columns("strict_t"), [
       '{"t":128}',
@@ -106,7 +106,7 @@ describe("rows written by columns", () => {
     expect(await rows("SELECT t FROM strict_t")).toEqual([["1"]]);
   });
 
-  it("have the columns of all records of the batch, whatever the first one has", async () => {
+  it("use the columns of all records in the batch, not only the first", async () => {
     await rows("CREATE TABLE united (id INT, a TEXT, b VARCHAR(9) DEFAULT 'd', g INT AS (id * 2) STORED)");
     await send(columns("united"), [
       '{"id":1,"a":"x"}',
@@ -122,7 +122,7 @@ describe("rows written by columns", () => {
     ]);
   });
 
-  it("may be wide and many, and longer than one statement", async () => {
+  it("may need several statements", async () => {
     const names = Array.from({ length: 120 }, (_, i) => `c${i}`);
     await rows(`CREATE TABLE wide (${names.map((one) => `${one} TEXT`).join(", ")})`);
     const record = JSON.stringify(Object.fromEntries(names.map((one) => [one, `value of ${one} ✓`])));
@@ -130,7 +130,7 @@ describe("rows written by columns", () => {
     expect(await rows("SELECT COUNT(*), COUNT(c119) FROM wide")).toEqual([["1000", "1000"]]);
   });
 
-  it("longer than max_allowed_packet fail alone", async () => {
+  it("longer than max_allowed_packet fail individually", async () => {
     await rows("CREATE TABLE packet (id INT, v LONGTEXT)");
     const [[most]] = (await rows("SELECT @@max_allowed_packet")) as [[string]];
     const payloads = [10, Number(most), 20].map((length, id) => JSON.stringify({ id, v: "x".repeat(length) }));
@@ -140,7 +140,7 @@ describe("rows written by columns", () => {
     expect(await rows("SELECT id FROM packet ORDER BY id")).toEqual([["0"], ["2"]]);
   });
 
-  it("with 0 for the column that counts by itself keep it", async () => {
+  it("keep 0 in an AUTO_INCREMENT column", async () => {
     await rows("CREATE TABLE counted (id INT AUTO_INCREMENT PRIMARY KEY, v TEXT)");
     await send(columns("counted"), ['{"id":0,"v":"zero"}', '{"v":"one"}']);
     expect(await rows("SELECT * FROM counted ORDER BY id")).toEqual([
@@ -149,7 +149,7 @@ describe("rows written by columns", () => {
     ]);
   });
 
-  it("with fields without a column keep them in the extra one, under what the record has there", async () => {
+  it("merge unmapped fields into the extra column, whose own keys take precedence", async () => {
     await rows("CREATE TABLE extra (id INT, more JSON)");
     await send({ ...columns("extra"), extra_column: "more" }, [
       '{"id":1,"x":1.50,"y":[1]}',
@@ -163,7 +163,7 @@ describe("rows written by columns", () => {
     ]);
   });
 
-  it("keep JSON of every kind, where MariaDB calls its column a text", async () => {
+  it("preserve every kind of JSON value, although MariaDB stores JSON as text", async () => {
     await rows("CREATE TABLE jsons (id INT, j JSON)");
     await send(columns("jsons"), [
       '{"id":1,"j":true}',
@@ -192,7 +192,7 @@ describe("rows written by columns", () => {
     ]);
   });
 
-  it("are all there or none when a trigger fails in the middle of a batch that needs several statements", async () => {
+  it("are atomic if a trigger fails in a batch of several statements", async () => {
     await rows("CREATE TABLE parts (id INT, v LONGTEXT) ENGINE=InnoDB");
     await rows(
       "CREATE TRIGGER once BEFORE INSERT ON parts FOR EACH ROW BEGIN IF NEW.id = 25 THEN SIGNAL SQLSTATE '40001' SET MESSAGE_TEXT = 'try again'; END IF; END",
@@ -214,7 +214,7 @@ describe("an upsert", () => {
     ["an index that is not unique", "code VARCHAR(9), KEY (code)"],
     ["a unique index over the beginning only", "code VARCHAR(9), UNIQUE (code(3))"],
     ["a unique index over more", "code VARCHAR(9), b INT, UNIQUE (code, b)"],
-  ])("is refused at the start where its key has %s", async (name, definition) => {
+  ])("is rejected at startup if its key has %s", async (name, definition) => {
     const table = `keyed_${name.replaceAll(" ", "_")}`;
     await rows(`CREATE TABLE ${table} (id INT PRIMARY KEY, ${definition})`);
     const opening = createBridge({ registry: createRegistry([plugin]) }).openPublisher({
@@ -226,7 +226,7 @@ describe("an upsert", () => {
     });
   });
 
-  it("writes keys that come again in their order, and keeps the columns that a record lacks", async () => {
+  it("applies repeated keys in order, and keeps the columns that a record lacks", async () => {
     await rows("CREATE TABLE keyed (code VARCHAR(9) UNIQUE, a INT, b INT)");
     const payloads = [
       '{"code":"x","a":1,"b":1}',
@@ -244,7 +244,7 @@ describe("an upsert", () => {
     ]);
   });
 
-  it("writes over no row of another key that is unique too", async () => {
+  it("does not overwrite a row that matches only another unique key", async () => {
     await rows(
       "CREATE TABLE twice (id INT PRIMARY KEY, code VARCHAR(9) UNIQUE, v INT); INSERT INTO twice VALUES (1, 'a', 1), (2, 'b', 2)",
     );
@@ -278,7 +278,7 @@ describe("a lookup", () => {
     [" LIMIT 1 OFFSET 1", "2"],
     [" FOR UPDATE", "3"],
     [" LIMIT 5 FOR UPDATE", "3"],
-  ])("with an order gives the first row of that order: ORDER BY …%s", async (end, first) => {
+  ])("returns the first row of its order: ORDER BY …%s", async (end, first) => {
     await rows(
       "DROP TABLE IF EXISTS ordered; CREATE TABLE ordered (id INT PRIMARY KEY, k INT, v INT); INSERT INTO ordered VALUES (1, 1, 1), (2, 1, 3), (3, 1, 2), (4, 2, 9), (5, 2, 8), (6, 2, 7)",
     );
@@ -297,7 +297,7 @@ describe("a lookup", () => {
     "SELECT stock * ${payload:qty} AS n FROM goods WHERE id = ${payload:id} UNION SELECT id FROM goods WHERE id < 0",
     "SELECT (SELECT MAX(stock) FROM goods) * ${payload:qty} AS n FROM goods WHERE id = ${payload:id}",
     "SELECT 5 * ${payload:qty} AS n",
-  ])("answers a message the same alone and beside others: %s", async (query) => {
+  ])("returns the same result alone and in a batch: %s", async (query) => {
     await rows(
       "DROP TABLE IF EXISTS goods; CREATE TABLE goods (id INT PRIMARY KEY, stock INT); INSERT INTO goods VALUES (1, 5)",
     );
@@ -308,7 +308,7 @@ describe("a lookup", () => {
     expect(alone[0]).toBe('{"n":10}');
   });
 
-  it("gives each message its own row, and every digit of it", async () => {
+  it("returns each message's own row with all digits", async () => {
     await rows(
       "CREATE TABLE found (id BIGINT UNSIGNED PRIMARY KEY, d DECIMAL(30,10), f FLOAT, b BLOB, bits BIT(9), at DATETIME(6)); INSERT INTO found VALUES (18446744073709551615, 12345678901234567890.5, 16777217, x'00ff', b'100000001', '2024-01-02 03:04:05.000006'), (1, NULL, NULL, NULL, NULL, NULL)",
     );

@@ -4,14 +4,13 @@ import { PostgresPool } from "./client/pool.ts";
 import { readAddress, target } from "./client/url.ts";
 import { postgresDatabase } from "./database.ts";
 
-/** PostgreSQL: a server. */
 export const postgresDriver: SqlDriver = {
   dialect: "postgres",
   bulkCopy: true,
-  tellsWriters: true,
+  reportsWriters: true,
   oneWriter: false,
   unused: [],
-  urlFault(url) {
+  validateUrl(url) {
     const address = readAddress(url);
     return typeof address === "string" ? address : undefined;
   },

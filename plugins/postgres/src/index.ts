@@ -19,7 +19,7 @@ declare module "@mqb/core/plugin" {
 }
 
 const store = sqlStateStore({
-  description: "Keeps entries in a table of a PostgreSQL database",
+  description: "Stores entries in a table of a PostgreSQL database",
   bytesType: "BYTEA",
   target,
   connect: (url, { baseDir }) =>

@@ -11,11 +11,10 @@ import {
 } from "@mqb/json";
 import { type Encoder, sqlErrors, wellFormed } from "@mqb/sql";
 
-/** A type as a statement names it, and as its values are read. */
 export interface PgType {
-  /** With its schema, and without a length: `pg_catalog.int4`. */
+  /** The qualified name without modifiers: `pg_catalog.int4`. */
   readonly sql: string;
-  /** Of a domain what it is made of; without quotes: `pg_catalog.timestamp`. */
+  /** The unquoted name, or that of a domain's base type: `pg_catalog.timestamp`. */
   readonly base: string;
 }
 
@@ -27,14 +26,14 @@ export function isArray({ base }: PgType): boolean {
   return /\._/.test(base);
 }
 
-/** Whether an array of it can be taken apart by `unnest` and gives this type. */
+/** Whether `unnest` on an array of this type returns values of this type. */
 export function isElement(type: PgType): boolean {
-  // An array of composites would be taken apart into their fields.
+  // `unnest` would expand composite values into their fields.
   if (!type.base.startsWith("pg_catalog.")) return false;
   return !isArray(type) && withoutQuotes(type.sql) === type.base && !/\.box$/.test(type.base);
 }
 
-/** What encoders make of scalars for a type: their own text, the same but `1.0` as `1`, or something else. */
+/** How scalars are encoded for a type: unchanged, unchanged except that `1.0` becomes `1`, or converted. */
 export type Reading = "plain" | "integer" | "encoded";
 
 export function readingOf(type: PgType): Reading {
@@ -43,7 +42,7 @@ export function readingOf(type: PgType): Reading {
   return /\.int[248]$/.test(base) ? "integer" : "plain";
 }
 
-/** A field of a record into a column: as the text that the server reads. */
+/** Encodes a record field in the text format of its column's type. */
 export function columnEncoder(type: PgType, name: string): Encoder {
   const plain = name === "" ? "a value" : `the value for ${name}`;
   const { base } = type;
@@ -71,7 +70,7 @@ function valueEncoder(type: PgType, what: string): Encoder {
         return checked(takesArray ? arrayLiteral(text, holdsJson) : text, what);
       }
       case FieldKind.number:
-        return isInteger ? wholeText(numberText(bytes, start, end)) : numberText(bytes, start, end);
+        return isInteger ? integerText(numberText(bytes, start, end)) : numberText(bytes, start, end);
       case FieldKind.array:
         if (takesArray) return checked(arrayText(parseJson(bytes.subarray(start, end)), holdsJson), what);
         return bytes.toString("utf8", start, end);
@@ -88,12 +87,12 @@ export function checked(text: string, what: string): string {
   return wellFormed(text);
 }
 
-/** Bytes as the server reads them. */
+/** Encodes bytes in the hex format of `bytea`. */
 export function hexText(bytes: Uint8Array): string {
   return `\\x${Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("hex")}`;
 }
 
-/** Sources write bytes as hex, and PostgreSQL with a sign before it: both are read back. Any other text is its own bytes. */
+/** Decodes hex, with or without PostgreSQL's `\x` prefix. Any other string is stored as its UTF-8 bytes. */
 function bytesText(text: string, readsHex: boolean): string {
   if (/^\\x(?:[0-9a-f]{2})*$/i.test(text)) return text;
   if (readsHex && /^(?:[0-9a-f]{2})*$/.test(text)) return `\\x${text}`;
@@ -104,8 +103,8 @@ function textOf(kind: number, bytes: Buffer, start: number, end: number): string
   return kind === FieldKind.string ? readString(bytes, start, end) : bytes.toString("utf8", start, end);
 }
 
-/** `1.0` and `1E2` are whole numbers too, which an integer column does not read. */
-function wholeText(text: string): string {
+/** Normalizes integers such as `1.0` and `1E2`, which an integer column would reject. */
+function integerText(text: string): string {
   if (/^-?\d+$/.test(text)) return text;
   const number = new JsonNumber(text);
   const whole = number.toBigInt();

@@ -2,25 +2,25 @@ import type pg from "pg";
 import { rawRows } from "./raw.ts";
 
 /**
- * What the values of a type are that is not built in. A domain is the text that it has, as the original gives it, unless what
- * it is made of is an array or JSON.
+ * The representation of a user-defined type. As in mq-bridge, a domain is a string unless its base type is an array or
+ * JSON.
  */
 export type UserType =
   | { readonly kind: "text" | "json" }
   | {
       readonly kind: "array";
-      /** The type of its elements, of a domain the one that it is made of. */
+      /** The element type, with domains resolved to their base type. */
       readonly element: number;
-      /** What separates them in the server's text. */
+      /** The delimiter between elements in the text format. */
       readonly delimiter: string;
     };
 
-/** Types with smaller numbers are built in, and have the same ones everywhere. */
-const FIRST = 10_000;
+/** Smaller OIDs belong to built-in types and are the same on every server. */
+const FIRST_USER_OID = 10_000;
 const TEXT: UserType = { kind: "text" };
 export const JSON_TYPES: ReadonlySet<number> = new Set([114, 3802]);
 
-/** The types and whatever they are made of: what a domain stands on, and the elements of an array. */
+/** Selects the types and, recursively, their base and element types. */
 const TYPES = `
 WITH RECURSIVE types AS (
   SELECT oid, typtype, typbasetype, typelem FROM pg_type WHERE oid = ANY ($1::oid[])
@@ -31,32 +31,32 @@ SELECT t.oid, CASE t.typtype WHEN 'd' THEN t.typbasetype ELSE 0 END, coalesce(e.
 FROM types t LEFT JOIN pg_type e ON e.oid = t.typelem AND e.typarray = t.oid AND t.typtype <> 'd'`;
 
 interface Found {
-  /** 0 = it is no domain. */
+  /** 0 unless it is a domain. */
   readonly base: number;
-  /** 0 = it is no array. */
+  /** 0 unless it is an array. */
   readonly element: number;
   readonly delimiter: string;
 }
 
-/** What was asked of the catalog. Types never change what they are made of. */
+/** Caches catalog lookups. The base and element types of a type never change. */
 export class UserTypes {
   private readonly known = new Map<number, UserType>();
 
   knows(type: number): boolean {
-    return type < FIRST || this.known.has(type);
+    return type < FIRST_USER_OID || this.known.has(type);
   }
 
-  /** Undefined for one that is built in, and for one that was not asked for. */
+  /** Returns `undefined` for a built-in type or one that was not loaded. */
   of(type: number): UserType | undefined {
     return this.known.get(type);
   }
 
-  /** One that is not there any more is a text. */
+  /** A dropped type is treated as text. */
   learn(type: number, found: UserType = TEXT): void {
     this.known.set(type, found);
   }
 
-  /** Asks for those that are not known. */
+  /** Loads the types that are not cached. */
   async ask(client: pg.ClientBase, types: Iterable<number>): Promise<void> {
     const wanted = [...new Set(types)].filter((type) => !this.knows(type));
     if (wanted.length === 0) return;
@@ -74,7 +74,7 @@ function userType(type: number, found: ReadonlyMap<number, Found>): UserType {
   return JSON_TYPES.has(base) ? { kind: "json" } : TEXT;
 }
 
-/** Domains may be made of domains. */
+/** Domains can be nested. */
 function baseOf(type: number, found: ReadonlyMap<number, Found>): number {
   const base = found.get(type)?.base ?? 0;
   return base === 0 ? type : baseOf(base, found);

@@ -20,14 +20,14 @@ const sendAll = (table: string) =>
 const stored = (table: string) => values(`SELECT encode(payload, 'hex') FROM ${table} ORDER BY id`);
 
 describe("many payloads", () => {
-  it("go by one COPY, byte for byte and in their order", async () => {
+  it("are written unchanged and in order by one COPY", async () => {
     await values("CREATE TABLE plain (id serial, payload bytea, how text DEFAULT left(current_query(), 4))");
     expect(await sendAll("plain")).toEqual(new Map());
     expect(await stored("plain")).toEqual(HEX);
     expect(await values("SELECT DISTINCT how FROM plain")).toEqual(["COPY"]);
   });
 
-  it("are kept but for one that is refused, also where that is only at the commit", async () => {
+  it("are written except for a rejected one, even if it fails only at commit", async () => {
     await values(
       "CREATE TABLE late (id serial, payload bytea UNIQUE INITIALLY DEFERRED); INSERT INTO late (payload) VALUES ('')",
     );
@@ -41,21 +41,21 @@ describe("many payloads", () => {
       "rule",
       "CREATE TABLE by_rule (payload bytea); CREATE RULE r AS ON INSERT TO by_rule DO INSTEAD INSERT INTO behind_rule (payload) VALUES (NEW.payload)",
     ],
-  ])("follow a %s, as COPY would not", async (name, definition) => {
+  ])("honor a %s, which COPY would bypass", async (name, definition) => {
     await values(`CREATE TABLE behind_${name} (id serial, payload bytea); ${definition}`);
     expect(await sendAll(`by_${name}`)).toEqual(new Map());
     expect(await stored(`behind_${name}`)).toEqual(HEX);
   });
 });
 
-it("fields without a column are kept also where the record has a field of the name of extra_column", async () => {
+it("unmapped fields are kept if the record has a field named like extra_column", async () => {
   await values("CREATE TABLE extras (id int, rest jsonb)");
   const options = { url: database.url, table: "extras", columns: "auto", extra_column: "rest" };
   await send(options, ['{"id":1,"rest":{"a":1},"b":2}']);
   expect(await values("SELECT rest::text FROM extras")).toEqual(['{"a": 1, "b": 2}']);
 });
 
-it.each([true, false])("a value is read as its column says; bulk_copy: %s", async (bulk) => {
+it.each([true, false])("a value is parsed as its column's type; bulk_copy: %s", async (bulk) => {
   const table = `modified_${bulk}`;
   await values(
     `CREATE TABLE ${table} (m interval minute, "d's" interval day, i interval, b bit(3), c char(3), v varchar(2))`,

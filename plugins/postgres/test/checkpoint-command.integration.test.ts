@@ -14,7 +14,7 @@ beforeAll(async () => {
 });
 afterAll(() => Promise.all([dir.remove(), lab.drop()]));
 
-/** What the command prints; rejects with what it says when it fails. */
+/** Returns the command's output, or rejects with its error output. */
 async function checkpoint(input: object, ...words: readonly string[]): Promise<string> {
   const config = JSON.stringify({ routes: { r: { input, output: { null: null } } } });
   const flags = ["--route", "r", "--config-str", config, "--plugin", `${ROOT}/plugins/postgres`];
@@ -35,7 +35,7 @@ async function drained(input: object): Promise<number[]> {
 }
 
 describe("mqb checkpoint", () => {
-  it("shows, sets and resets a cursor in a postgres: store, and the route goes on from there", async () => {
+  it("shows, sets and resets a cursor in a postgres: store, and the route resumes from it", async () => {
     await lab.sql("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1), (2), (3)");
     const kept = { cursor_id: "c", checkpoint_store: `${lab.url}/positions` };
     const input = { sqlx: { url: lab.url, table: "t", cursor_column: "id", ...kept } };
@@ -51,7 +51,7 @@ describe("mqb checkpoint", () => {
     expect(await drained(input)).toEqual([1, 2, 3]);
   });
 
-  it("shows a slot of postgres_cdc, sets it forward only, and resets nothing but its copy in a store", async () => {
+  it("shows a postgres_cdc slot, only advances it, and resets only its stored position", async () => {
     await lab.sql("CREATE TABLE c (id int PRIMARY KEY); CREATE PUBLICATION p FOR TABLE c");
     const one = async (query: string) => (await lab.sql(query))[0]![0]!;
     const slot = () => one(`SELECT confirmed_flush_lsn FROM pg_replication_slots WHERE slot_name = '${lab.slot}'`);

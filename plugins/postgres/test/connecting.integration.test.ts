@@ -39,7 +39,7 @@ const one = (pool: PostgresPool, query: string) =>
 const isEncrypted = (change: Change) =>
   withPool(change, (pool) => one(pool, "SELECT ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()"));
 const at = (host: string, query: string) => `${SERVER.replace("127.0.0.1", host)}?${query}`;
-/** Gives what lets the time go on. */
+/** Returns a function that advances the time. */
 function timersByHand(): (ms: number) => void {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
   return (ms) => void vi.advanceTimersByTime(ms);
@@ -49,18 +49,18 @@ afterEach(() => void vi.useRealTimers());
 const authority = (path: string | undefined) => ({ required: false, accept_invalid_certs: false, ca_file: path! });
 
 describe("TLS", () => {
-  it("is spoken or not as sslmode and the block say", async () => {
+  it("follows sslmode and the tls block", async () => {
     expect(await isEncrypted({})).toBe("f");
     for (const mode of ["disable", "allow"])
       expect(await isEncrypted({ url: at("127.0.0.1", `sslmode=${mode}`) })).toBe("f");
     for (const mode of ["prefer", "require"])
       expect(await isEncrypted({ url: at("127.0.0.1", `sslmode=${mode}`) })).toBe("t");
-    // The block wins.
+    // The tls block takes precedence.
     const tls = { required: true, accept_invalid_certs: true };
     expect(await isEncrypted({ url: at("127.0.0.1", "sslmode=disable"), tls })).toBe("t");
   });
 
-  it.runIf(CA)("is checked against an authority, and by the name or the address of the server", async () => {
+  it.runIf(CA)("verifies the CA and the server's name or address", async () => {
     for (const host of ["localhost", "127.0.0.1"]) {
       for (const mode of ["verify-ca", "verify-full"])
         expect(await isEncrypted({ url: at(host, `sslmode=${mode}`), tls: authority(CA) })).toBe("t");
@@ -68,7 +68,7 @@ describe("TLS", () => {
     }
   });
 
-  it.runIf(CA)("is refused where the certificate is not for the address that was connected to", async () => {
+  it.runIf(CA)("rejects a certificate for another address", async () => {
     const { hostname, port } = new URL(SERVER);
     const other = createServer((client) => {
       const server = connect(Number(port), hostname);
@@ -90,7 +90,7 @@ describe("TLS", () => {
     }
   });
 
-  it("with a server of an unknown authority is refused at the start, permanently, and never spoken in plain text instead", async () => {
+  it("rejects an unknown CA at startup, without falling back to plaintext", async () => {
     for (const mode of ["verify-ca", "verify-full"])
       await expect(isEncrypted({ url: at("localhost", `sslmode=${mode}`) })).rejects.toMatchObject({
         code: "MQB_TLS_UNTRUSTED",
@@ -103,7 +103,7 @@ describe("TLS", () => {
     await expect(changes).rejects.toMatchObject({ code: "MQB_TLS_UNTRUSTED", kind: "config" });
   });
 
-  it("with an authority of its own that is another one is refused", async () => {
+  it("rejects a server that the configured CA did not sign", async () => {
     const { otherCa } = testCertificates();
     await expect(
       isEncrypted({ url: at("localhost", "sslmode=verify-ca"), tls: authority(otherCa) }),
@@ -180,7 +180,7 @@ describe("libpq parameters", () => {
   });
 });
 
-it("a closed port is said at once, with the cause", async () => {
+it("reports a closed port immediately, with the cause", async () => {
   const closed = createServer();
   await new Promise<void>((resolve) => closed.listen(0, "127.0.0.1", resolve));
   const { port } = closed.address() as AddressInfo;
@@ -193,7 +193,7 @@ it("a closed port is said at once, with the cause", async () => {
 describe("a pool", () => {
   const PID = "SELECT pg_backend_pid()";
 
-  it("lets no more than max_connections be used at once; whoever waits too long may try again", async () => {
+  it("limits connections to max_connections, and makes an acquire timeout retryable", async () => {
     await withPool({ maxConnections: 1, acquireTimeoutMs: 30_000 }, async (pool) => {
       let free = (): void => {};
       const held = pool.use(() => new Promise<void>((resolve) => (free = resolve)));
@@ -210,7 +210,7 @@ describe("a pool", () => {
     });
   });
 
-  it("gives a server that does not answer up after 10 s, however long a connection may be waited for", async () => {
+  it("times out on an unresponsive server after 10 s, whatever the acquire timeout", async () => {
     const sockets = new Set<Socket>();
     const silent = createServer((socket) => void sockets.add(socket.on("error", () => {})));
     await new Promise<void>((resolve) => silent.listen(0, "127.0.0.1", resolve));
@@ -243,7 +243,7 @@ describe("a pool", () => {
     );
   });
 
-  it("uses a connection again, and another one when that is lost", async () => {
+  it("reuses a connection, and replaces a lost one", async () => {
     await withPool({ maxConnections: 1, testBeforeAcquire: true }, async (pool) => {
       const first = await one(pool, PID);
       expect(await one(pool, PID)).toBe(first);
@@ -252,7 +252,7 @@ describe("a pool", () => {
     });
   });
 
-  it("says that the connection is lost to whoever uses it, and goes on with another one", async () => {
+  it("reports a lost connection to its user, and continues with another one", async () => {
     await withPool({ maxConnections: 1 }, async (pool) => {
       const lost = pool.use(async (client) => {
         const pid = (await raw(client, PID, [])).rows[0]![0];

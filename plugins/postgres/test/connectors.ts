@@ -69,7 +69,7 @@ export interface Kind {
 
 const RECORD = "id bigint primary key, text text";
 
-/** The ways of reading and writing tables. */
+/** The read and write modes under test. */
 export const kinds: readonly Kind[] = [
   {
     name: "queue",
@@ -111,7 +111,6 @@ export const kinds: readonly Kind[] = [
   },
 ];
 
-/** One of them on this server. */
 export function connectorOn(server: string, kind: Kind, more: Partial<ConnectorFixture> = {}): ConnectorUnderTest {
   const { input, output, columns, fixture } = kind;
   const outputOf = typeof output === "function" ? output : () => output;

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import plugin from "../src/index.ts";
 import { freshDatabase, sql } from "./server.ts";
 
-/** How long the writers write; the long form is MQB_TEST_LATE_COMMITS_SECONDS=300. */
+/** The duration of the writes. For a long run, set MQB_TEST_LATE_COMMITS_SECONDS=300. */
 const SECONDS = Number(process.env["MQB_TEST_LATE_COMMITS_SECONDS"] ?? "12");
 const WRITERS = 50;
 const LONGEST_MS = 400;
@@ -22,7 +22,7 @@ beforeAll(async () => {
 });
 afterAll(() => database.drop());
 
-/** Commits rows one after another, each after a while of its own. */
+/** Commits rows in sequence, each after its own delay. */
 async function write(seed: number, until: AbortSignal): Promise<void> {
   const random = randomFrom(seed);
   const client = new pg.Client({ connectionString: database.url });
@@ -30,7 +30,7 @@ async function write(seed: number, until: AbortSignal): Promise<void> {
   try {
     while (!until.aborted) {
       await client.query("BEGIN");
-      // A time is that of the begin: some think before they write.
+      // A timestamp is the start of its transaction, which may be long before the write.
       if (random() < 0.2) await pause(integer(random, 0, LONGEST_MS));
       await client.query("INSERT INTO late DEFAULT VALUES");
       await pause(integer(random, 0, LONGEST_MS));
@@ -41,7 +41,7 @@ async function write(seed: number, until: AbortSignal): Promise<void> {
   }
 }
 
-/** Reads along, and notes which rows it was given. */
+/** Reads concurrently and records the delivered rows. */
 class Reader {
   readonly ids = new Set<string>();
   readonly times = new Map<string, number>();
@@ -73,7 +73,7 @@ class Reader {
   }
 }
 
-it(`rows that ${WRITERS} writers commit late are passed over by a plain cursor, and by none that is safe`, {
+it(`rows that ${WRITERS} writers commit late are skipped by a plain cursor, but not by a safe one`, {
   timeout: (SECONDS + 60) * 1000,
 }, async () => {
   const readers = {
@@ -130,7 +130,7 @@ it("a drain waits for the transactions that were open, and not for those that co
   expect(route.status().accounting.received).toBe(3);
 });
 
-it("a drain goes on waiting for a transaction that is prepared meanwhile", async ({ skip }) => {
+it("a drain keeps waiting for a transaction that is prepared in the meantime", async ({ skip }) => {
   const [[most] = []] = await sql("SHOW max_prepared_transactions", database.url);
   skip(most === "0", "the server prepares no transactions: max_prepared_transactions is 0");
   await sql("CREATE TABLE prepared (at timestamptz PRIMARY KEY DEFAULT clock_timestamp())", database.url);
@@ -149,7 +149,7 @@ it("a drain goes on waiting for a transaction that is prepared meanwhile", async
   await eventually(waits, "the wait for the open transaction");
   await early.query("PREPARE TRANSACTION 'mqb_test'");
   await early.end();
-  // Several looks at the open transactions later.
+  // Allows several polls of the open transactions.
   await pause(1000);
   expect(waits()).toBe(true);
   await sql("COMMIT PREPARED 'mqb_test'", database.url);
@@ -157,7 +157,7 @@ it("a drain goes on waiting for a transaction that is prepared meanwhile", async
   expect(route.status().accounting.received).toBe(2);
 });
 
-it("a sequence that gives each session several numbers at once is refused, for its numbers come in no order", async () => {
+it("a sequence with a cache is rejected, because its values are not ordered", async () => {
   await sql(
     "CREATE SEQUENCE cached CACHE 10; CREATE TABLE c (id bigint PRIMARY KEY DEFAULT nextval('cached'))",
     database.url,

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vites
 import plugin from "../src/index.ts";
 import { freshDatabase, freshName, sql } from "./server.ts";
 
-/** ReadyForQuery outside a transaction: what came before it is committed. */
+/** ReadyForQuery outside a transaction: all earlier statements are committed. */
 const IDLE = Buffer.from("Z\0\0\0\x05I");
 
 let database: Awaited<ReturnType<typeof freshDatabase>>;
@@ -15,7 +15,7 @@ beforeAll(async () => {
 });
 afterAll(() => database.drop());
 
-/** A way to the database that breaks once, in the place of the answer that rows are committed. */
+/** A proxy that disconnects once instead of forwarding the response to a commit. */
 async function losingOneAnswer(): Promise<string> {
   const url = new URL(database.url);
   let state: "waiting" | "written" | "cut" = "waiting";
@@ -34,14 +34,14 @@ async function losingOneAnswer(): Promise<string> {
   return url.href;
 }
 
-describe("rows that were written while the answer was lost", () => {
+describe("rows whose commit response was lost", () => {
   const twice = /at_least_once .*may write a repeated message twice/;
 
   it.each([
     ["twice when they are appended", "", {}, "1,1,2,2,3,3", twice],
     ["twice when they are copied", "", { bulk_copy: true }, "1,1,2,2,3,3", twice],
     ["once with a key", "PRIMARY KEY", { key: "id" }, "1,2,3", /effectively_once/],
-  ])("are there %s, as the route says at its start", async (_, constraint, options, ids, said) => {
+  ])("are stored %s, as the route logs at startup", async (_, constraint, options, ids, said) => {
     const table = freshName();
     await sql(`CREATE TABLE ${table} (id int ${constraint})`, database.url);
     const log = recordingLogger();

@@ -17,7 +17,7 @@ const bridge = () => createBridge({ registry: createRegistry([plugin]) });
 const never = new AbortController().signal;
 
 describe("a login", () => {
-  it("beside the URL wins over the one in it", async () => {
+  it("in the options overrides the one in the URL", async () => {
     await rows("CREATE TABLE who (name text DEFAULT current_user, n int)");
     const { username, password } = new URL(database.url);
     const url = new URL(database.url);
@@ -51,7 +51,7 @@ describe("positions of rows", () => {
     ["a number below zero", "neg", "bigint", "(-1), (2)"],
     ["a text", "txt", "text", "('a'), ('b')"],
     ["a number that comes twice", "twice", "bigint", "(1), (1)"],
-  ])("are none where the cursor is %s", async (_, table, type, values) => {
+  ])("are rejected if the cursor is %s", async (_, table, type, values) => {
     await rows(`CREATE TABLE ${table} (id ${type}); INSERT INTO ${table} VALUES ${values}`);
     const consumer = await bridge().openConsumer({ sqlx: input(table) });
     await expect(consumer.receive(10, never)).rejects.toMatchObject({
@@ -64,7 +64,7 @@ describe("positions of rows", () => {
 });
 
 describe("columns", () => {
-  it("are those of exactly the table that is written, whatever others have its name", async () => {
+  it("come from the target table, not from others with the same name", async () => {
     await rows(
       `CREATE SCHEMA app; CREATE SCHEMA audit; CREATE TABLE app.t (id int, a text); CREATE TABLE audit.t (id int, b text);
        CREATE TABLE public.t (id int, c text)`,
@@ -80,7 +80,7 @@ describe("columns", () => {
     expect(await rows("SELECT count(*) FROM public.t")).toEqual([["0"]]);
   });
 
-  it("that a record has and the table has not go into the extra one, under what the record has there", async () => {
+  it("that the table lacks are merged into the extra column, whose own keys take precedence", async () => {
     await rows("CREATE TABLE extra (id int, rest jsonb)");
     const options = { url: database.url, table: "extra", columns: "auto", extra_column: "rest" };
     const payloads = [
@@ -99,7 +99,7 @@ describe("columns", () => {
   it.each([
     ["key", { key: "nothing" }],
     ["extra_column", { extra_column: "nothing" }],
-  ])("that are not there are refused at the start: of %s", async (field, more) => {
+  ])("that do not exist are rejected at startup: %s", async (field, more) => {
     await rows("CREATE TABLE IF NOT EXISTS few (id int PRIMARY KEY)");
     const opening = bridge().openPublisher({ sqlx: { url: database.url, table: "few", columns: "auto", ...more } });
     await expect(opening).rejects.toMatchObject({
@@ -120,12 +120,12 @@ it("a statement whose column was dropped reports an environment fault", async ()
     type: "failed",
     error: { code: "MQB_SQL_ENVIRONMENT", kind: "connection", message: expect.stringContaining('"v"') },
   });
-  // Said once, not again with each cause.
+  // The message is not repeated for each cause.
   expect((outcome as { error: Error }).error.message.match(/does not exist/g)).toHaveLength(1);
   await publisher.close();
 });
 
-it("an answer of a lookup says whether there was a row", async () => {
+it("a lookup reply reports whether a row was found", async () => {
   await rows("CREATE TABLE named (id int PRIMARY KEY, name text); INSERT INTO named VALUES (1, 'a')");
   const lookup_query = "SELECT name, id FROM named WHERE id = ${payload:id}";
   const publisher = await bridge().openPublisher({ sqlx: { url: database.url, table: "named", lookup_query } });
@@ -136,7 +136,7 @@ it("an answer of a lookup says whether there was a row", async () => {
   await publisher.close();
 });
 
-it("rows are read with the columns in their order, and types of extensions as their texts", async () => {
+it("rows keep their column order, and extension types are strings", async () => {
   await rows(
     `CREATE EXTENSION IF NOT EXISTS citext; CREATE EXTENSION IF NOT EXISTS hstore; CREATE EXTENSION IF NOT EXISTS ltree;
      CREATE TABLE mixed (z citext, id int PRIMARY KEY, a hstore, "10" ltree, b int);
@@ -150,7 +150,7 @@ it("rows are read with the columns in their order, and types of extensions as th
 it.each([
   ["none is said", {}, /committed after a row with a greater id.*cursor_safety: snapshot/],
   ["one is said", { cursor_safety: "snapshot" }, undefined],
-])("a look at a source says what a cursor without a safety can lose: where %s", async (_, more, words) => {
+])("a probe reports what an unsafe cursor can skip: %s", async (_, more, words) => {
   await rows("CREATE TABLE IF NOT EXISTS safe (id bigint PRIMARY KEY)");
   const { probe } = plugin.endpoints!["sqlx"] as EndpointDefinition;
   const context = { ...fakeContext({ plugins: [plugin] }), side: "input" as const };

@@ -10,7 +10,7 @@ it.each([
   ["with gaps", [2, 9, 24], [5, 10, 25]],
   ["out of order", [9, 0], [12, 4]],
   ["over each other", [1, 1, 2], [20, 20, 4]],
-])("payloads that lie %s become a row each", (_, starts, ends) => {
+])("payloads that are stored %s become one row each", (_, starts, ends) => {
   const rows = starts.map(
     (start, i) => `\0\x01\0\0\0${String.fromCharCode(ends[i]! - start)}${TEXT.slice(start, ends[i])}`,
   );

@@ -7,16 +7,16 @@ import { freshDatabase, freshName, sql } from "./server.ts";
 
 const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
 const CLI = `${ROOT}/apps/cli/dist/mqb.cjs`;
-/** How often each copy is broken off; the long form is MQB_TEST_INTERRUPTIONS=20. */
+/** The number of interruptions per copy. For a long run, set MQB_TEST_INTERRUPTIONS=20. */
 const INTERRUPTIONS = Number(process.env["MQB_TEST_INTERRUPTIONS"] ?? "4");
 const ROWS = 20_000;
 const SEED = 20_251;
 const BATCH = 100;
-/** One batch on its way to the sink, and those that are there while their position is written. */
+/** One batch in flight, plus those whose position is being written. */
 const IN_FLIGHT = 4 * BATCH;
-/** Rows of one transaction. */
+/** Rows per transaction. */
 const TOGETHER = 500;
-/** A client that has nothing to do with mqb looks into the file. */
+/** Reads the file through an independent client. */
 const HAS_SQLITE = spawnSync("sqlite3", ["-version"]).status === 0;
 
 let dir: TempDir;
@@ -31,14 +31,14 @@ afterEach(async () => {
   await dir.remove();
 });
 
-/** A sink that takes a row twice, if it is given twice, and tells. */
+/** A sink that keeps duplicates, so that they can be counted. */
 const SINK = `CREATE TABLE sink (id bigint PRIMARY KEY, text text); CREATE TABLE writes (id bigint);
   CREATE FUNCTION written() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO writes VALUES (new.id); RETURN NULL; END';
   CREATE TRIGGER written AFTER INSERT OR UPDATE ON sink FOR EACH ROW EXECUTE FUNCTION written()`;
 
 /**
- * What was in flight may be written again, as the same row, `inFlight` rows at most for each time that it was broken off.
- * `times`: how often a row comes without that, as SQL over its id.
+ * Each interruption may duplicate up to `inFlight` rows. `times` is a SQL expression for how often an id is expected
+ * otherwise.
  */
 async function expectOnce(inFlight: number, times = "1"): Promise<void> {
   expect(await sql("SELECT * FROM source EXCEPT SELECT * FROM sink", database.url)).toEqual([]);
@@ -49,7 +49,7 @@ async function expectOnce(inFlight: number, times = "1"): Promise<void> {
   expect(Number(more)).toBeLessThanOrEqual(INTERRUPTIONS * inFlight);
 }
 
-/** Breaks a copy off again and again, by SIGKILL and by SIGTERM, at a moment after its first batch; then lets it end. */
+/** Repeatedly interrupts a copy with SIGKILL or SIGTERM after its first batch, then lets it finish. */
 async function brokenOff(
   source: string,
   target: string,
@@ -68,9 +68,9 @@ async function brokenOff(
 
 const MINUTES = 60_000 + 60_000 * INTERRUPTIONS;
 
-describe("a copy that is broken off at random and resumed", () => {
+describe("a copy that is interrupted at random and resumed", () => {
   it(
-    "brings each row from table to table once",
+    "copies each row from table to table once",
     async () => {
       await sql(
         `CREATE TABLE source (id bigint PRIMARY KEY, text text); ${SINK};
@@ -108,7 +108,7 @@ describe("a copy that is broken off at random and resumed", () => {
   );
 
   it(
-    "brings each row that was there once, and each that came meanwhile as a row or a change, or as both",
+    "delivers each existing row once, and each concurrent insert as a row, a change or both",
     async () => {
       await sql(
         `CREATE TABLE source (id bigint PRIMARY KEY, text text); ${SINK};
@@ -117,7 +117,7 @@ describe("a copy that is broken off at random and resumed", () => {
         database.url,
       );
       const written = async () => Number((await sql("SELECT count(*) FROM sink", database.url))[0]![0]);
-      // From the second run on the slot is there: these come as changes.
+      // From the second run on, the slot exists and these arrive as changes.
       const change = async (run: number): Promise<void> => {
         if (run !== 1) return;
         for (let from = ROWS / 2; from < ROWS; from += TOGETHER)
@@ -130,7 +130,7 @@ describe("a copy that is broken off at random and resumed", () => {
       const query = `publication=rows&consume=capture_all&${slot}`;
       const source = `${database.url.replace(/^postgres/, "postgres-cdc")}?${query}`;
       await brokenOff(source, `${database.url}?table=sink&columns=auto&key=id`, written, change);
-      // The rest of a table is read as it is then: of what came meanwhile the row, and later the change.
+      // The rest of a table is read in its current state, so a concurrent insert arrives as a row and as a change.
       await expectOnce(IN_FLIGHT + TOGETHER, `(CASE WHEN id > ${ROWS / 2} THEN 2 ELSE 1 END)`);
     },
     MINUTES,

@@ -37,7 +37,7 @@ describe("a select_query", () => {
     ["only reads", READS],
     ["makes a text", "SELECT id::int, id::text AS payload FROM jobs WHERE id > 1 LIMIT $1; -- all but one"],
     ["leases", `${LEASES} id, payload`],
-  ])("that %s gives each of its rows once, and a nacked one again", async (_, select) => {
+  ])("that %s delivers each row once, and redelivers a nacked one", async (_, select) => {
     const sink = new CollectingPublisher();
     sink.rejectNext(new Error("not now"));
     const registry = createRegistry([plugin, fakePlugin({ sink: { publisher: sink } })]);
@@ -54,7 +54,7 @@ describe("a select_query", () => {
     expect(await rows("SELECT id FROM jobs")).toEqual(["1"]);
   });
 
-  it("gives no row that is on its way, and a close ends the wait for others", async () => {
+  it("does not deliver a row in flight again, and closing ends the wait", async () => {
     const consumer = await open(READS);
     expect(texts((await consumer.receive(2, never)).batch)).toEqual(["2", "3"]);
     expect(texts((await consumer.receive(3, never)).batch)).toEqual(["4"]);
@@ -63,7 +63,7 @@ describe("a select_query", () => {
     expect((await waiting).batch.length).toBe(0);
   });
 
-  it("gives no second message of a row that the ack of the first one will delete", async () => {
+  it("does not deliver a row again that a pending ack will delete", async () => {
     const consumer = await open(
       "SELECT id, id || ' ' || clock_timestamp() AS payload FROM jobs ORDER BY id LIMIT $1",
       true,
@@ -72,7 +72,7 @@ describe("a select_query", () => {
     expect(texts((await consumer.receive(2, never)).batch)).toEqual([expect.stringMatching(/^2 /)]);
   });
 
-  it("is asked on while rows are on their way, and frees those that it has leased anew", async () => {
+  it("keeps polling while rows are in flight, and releases those that it leased again", async () => {
     const consumer = await open(`${LEASES.replace("locked_until IS NULL", "id > 29")} id, payload`);
     const first = await consumer.receive(5, never);
     const lease = async () => (await rows("SELECT locked_until::text FROM jobs WHERE id = 30"))[0];
@@ -85,7 +85,7 @@ describe("a select_query", () => {
     expect(await leased()).toEqual(["31"]);
   });
 
-  it("has its leases ended by a nack and a close, but not by an ack, nor when they are somebody else's", async () => {
+  it("releases its own leases on a nack or close, but not on an ack", async () => {
     const consumer = await open(`${LEASES} id, payload`);
     const acked = await consumer.receive(1, never);
     const nacked = await consumer.receive(2, never);
@@ -105,7 +105,7 @@ describe("a select_query", () => {
     ["NULL::int AS id, payload", "no integer"],
     ["id, paylod", "paylod"],
     ["id, payload, $2", "no other parameter"],
-  ])("that gives %s is refused, and has changed nothing", async (columns, words) => {
+  ])("that returns %s is rejected and rolled back", async (columns, words) => {
     const reading = open(`${LEASES} ${columns}`).then((consumer) => consumer.receive(5, never));
     await expect(reading).rejects.toMatchObject({ kind: "config", message: expect.stringContaining(words) });
     expect(await leased()).toEqual([]);

@@ -23,7 +23,7 @@ afterEach(async () => {
   await dir.remove();
 });
 
-/** Three tables one after another; the phase that was reached stands in the same database, as do their positions. */
+/** Reads three tables in sequence. The phase and the positions are stored in the same database. */
 function routeOf(draining: boolean) {
   const phase = (table: string) => ({
     sqlx: {
@@ -54,9 +54,9 @@ async function written(): Promise<string[]> {
   return (await dir.read("out.jsonl").catch(() => "")).split("\n").filter((line) => line !== "");
 }
 
-describe("tables one after another", () => {
-  it("are read on from where they stopped, in whichever phase that was, and none again", async () => {
-    // Stopped once in each phase, at different places of it.
+describe("a sequence of tables", () => {
+  it("resumes in any phase without repeating rows", async () => {
+    // Stops once in each phase, at different offsets.
     for (const least of [60, 400, 700]) {
       const route = routeOf(false);
       await route.start();
@@ -73,7 +73,7 @@ describe("tables one after another", () => {
       ["one", "two", "three"].flatMap((table) => new Array<string>(300).fill(table)),
     );
     expect((await rows("SELECT cursor_id FROM mqb_cursors_phases")).length).toBe(1);
-    // What comes later is of the last phase; those before it are done with.
+    // New rows are read only in the last phase, because the earlier ones are complete.
     await rows("INSERT INTO one VALUES (301); INSERT INTO three VALUES (301)");
     const again = routeOf(true);
     await again.start();

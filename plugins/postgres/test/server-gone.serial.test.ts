@@ -6,7 +6,7 @@ import { killSpare, restartSpare, startSpare } from "./spare.ts";
 
 const SLOW = { waitTimeoutMs: 60_000, timeoutMs: 180_000 };
 
-// What the other server has shown already is not shown again.
+// Skips the cases that already run against the shared server.
 const needsIt = Object.assign(
   ((name: string, ...rest: readonly unknown[]) => {
     if (/server that is|restart of the server/.test(name)) Reflect.apply(it, undefined, [name, ...rest]);

@@ -1,19 +1,19 @@
 import { randomUUID } from "node:crypto";
 import pg from "pg";
 
-/** The server of the tests: `scripts/services up postgres`. */
+/** The shared test server: `scripts/services up postgres`. */
 export const SERVER = process.env["MQB_TEST_POSTGRES_URL"] ?? "postgres://mqb:test-password@127.0.0.1:25432/postgres";
 
-/** One that tests stop, kill and start again: `scripts/services up postgres-spare`. */
+/** A server that tests may stop and kill: `scripts/services up postgres-spare`. */
 export const SPARE =
   process.env["MQB_TEST_POSTGRES_SPARE_URL"] ?? "postgres://mqb:test-password@127.0.0.1:25442/postgres";
 
-/** A name that nobody has used. */
+/** Returns a unique name. */
 export function freshName(prefix = "t"): string {
   return `${prefix}_${randomUUID().replaceAll("-", "").slice(0, 16)}`;
 }
 
-/** Runs statements, each on its own; gives the rows of the last one as texts. */
+/** Runs statements separately, and returns the rows of the last one as strings. */
 export async function sql(statements: string, url = SERVER): Promise<(string | null)[][]> {
   const client = new pg.Client({ connectionString: url, options: "-c timezone=UTC" });
   await client.connect();
@@ -27,7 +27,7 @@ export async function sql(statements: string, url = SERVER): Promise<(string | n
   }
 }
 
-/** A database of its own, dropped with everything in it. */
+/** A temporary database. */
 export async function freshDatabase(server = SERVER): Promise<{ readonly url: string; drop(): Promise<void> }> {
   const name = freshName("mqb_test");
   await sql(`CREATE DATABASE ${name}`, server);

@@ -8,7 +8,7 @@ async function services(verb: string): Promise<void> {
   await promisify(execFile)(SERVICES, [verb, "postgres-spare"], { env: { ...process.env, MQB_SERVICES_WAIT: "120" } });
 }
 
-/** Starts it, if it does not run; it runs on afterwards. */
+/** Starts the server unless it is running, and leaves it running. */
 export function startSpare(): Promise<void> {
   return services("up");
 }

@@ -60,7 +60,7 @@ async function completed(child: RunningProcess): Promise<void> {
   expect(child.stdout, child.stderr).toContain("completed");
 }
 
-/** Kills it some times, then lets it end. */
+/** Kills the process several times, then lets it finish. */
 async function killedInBetween(store: string, middleware: string): Promise<number> {
   for (let killed = 0; ; ) {
     await using child = start(store, middleware, "a");
@@ -77,7 +77,7 @@ async function killedInBetween(store: string, middleware: string): Promise<numbe
 
 describe.each(Object.keys(stores))("state in %s", (name) => {
   it(
-    "of deduplication lets each message pass once between two processes, and knows it after their end",
+    "deduplicates across two processes and after they exit",
     async () => {
       const store = stores[name]!();
       for (const one of ["a", "b"]) await write(one);
@@ -94,7 +94,7 @@ describe.each(Object.keys(stores))("state in %s", (name) => {
   );
 
   it(
-    "of deduplication loses nothing at a kill -9, and lets nothing pass again but what was in flight",
+    "loses no message after kill -9, and duplicates only those in flight",
     async () => {
       const store = stores[name]!();
       await write("a");
@@ -107,7 +107,7 @@ describe.each(Object.keys(stores))("state in %s", (name) => {
   );
 
   it(
-    "of an aggregate counts each message of two processes once",
+    "aggregates each message of two processes once",
     async () => {
       const store = stores[name]!();
       for (const one of ["a", "b"]) await write(one);
@@ -117,7 +117,7 @@ describe.each(Object.keys(stores))("state in %s", (name) => {
       expect(rows).toHaveLength(2 * COUNT);
       for (let k = 0; k < KEYS; k++) {
         const counts = rows.filter((row) => row.k === k).map((row) => row.f!.n);
-        // Each number was given once.
+        // Each count occurs once.
         expect(new Set(counts).size).toBe(counts.length);
         expect(Math.max(...counts)).toBe(counts.length);
       }
@@ -126,7 +126,7 @@ describe.each(Object.keys(stores))("state in %s", (name) => {
   );
 
   it(
-    "of an aggregate has everything after a kill -9, and counts again only what was in flight",
+    "keeps an aggregate after kill -9, and recounts only messages in flight",
     async () => {
       const store = stores[name]!();
       await write("a");
@@ -142,13 +142,13 @@ describe.each(Object.keys(stores))("state in %s", (name) => {
   );
 });
 
-describe("tables of the original", () => {
+describe("tables of mq-bridge", () => {
   const registry = createRegistry([standard, sqlite, plugin]);
   const open = (url: string, purpose?: StoreOptions["purpose"], clock = new FakeClock()) =>
     createBridge({ registry, clock }).openStore(url, purpose && { purpose, namespace: "r" });
   const text = (value: string) => new Message(value).payload;
 
-  it.each(Object.keys(stores))("are made in %s as the original makes them", async (name) => {
+  it.each(Object.keys(stores))("are created in %s with mq-bridge's layout", async (name) => {
     const url = stores[name]!();
     for (const layout of ["dedup", "aggregate", "checkpoint"] as const) {
       await (await open(url, layout)).close();
@@ -173,7 +173,7 @@ describe("tables of the original", () => {
     ).toEqual([["CREATE INDEX mqb_dedup_r_expire_idx ON public.mqb_dedup_r USING btree (expire_at)"]]);
   });
 
-  it("are taken over: keys that have not expired, states with their versions", async () => {
+  it("are reused with their unexpired keys and state versions", async () => {
     const clock = new FakeClock();
     const later = clock.now() / 1000 + 100;
     await sql(
@@ -242,7 +242,7 @@ describe("tables of the original", () => {
     },
   );
 
-  it.each(Object.keys(stores))("keep keys in %s that look like SQL as keys, and run none of them", async (name) => {
+  it.each(Object.keys(stores))("store keys that look like SQL in %s without executing them", async (name) => {
     const url = stores[name]!();
     for (const layout of ["dedup", "aggregate", "checkpoint", undefined] as const) {
       const store = await open(layout ? url : `${url}?table=mqb_own`, layout);
@@ -264,7 +264,7 @@ describe("tables of the original", () => {
   });
 });
 
-/** What somebody might send as a key who wants a statement to run. */
+/** SQL injection attempts. */
 const CORPUS = [
   "O'Brien",
   "'); DROP TABLE mqb_dedup_r;--",
@@ -276,7 +276,7 @@ const CORPUS = [
   "é 🚀 \n\t",
 ];
 
-/** Positions of a cursor, wherever they are kept, as `mqb checkpoint` sees them. */
+/** Checks the position in each kind of store through `mqb checkpoint`. */
 describe("the position of a cursor", () => {
   const sqlx = plugin.endpoints!["sqlx"]!;
   const registry = createRegistry([standard, sqlite, plugin]);

@@ -7,8 +7,7 @@ import sqlite from "@mqb/sqlite";
 import standard from "@mqb/standard";
 import plugin from "../src/index.ts";
 
-// Copies <name>.in.jsonl to <name>.out.jsonl from where it stopped the last time, with keys or states in a database. Run,
-// and killed, by its test.
+// A resumable copy of <name>.in.jsonl to <name>.out.jsonl with its state in a database. The test runs and kills it.
 const [baseDir = "", store = "", middleware = "", name = ""] = process.argv.slice(2);
 const middlewares = {
   deduplication: { deduplication: { store, ttl_seconds: 3600, key: "${payload:id}" } },

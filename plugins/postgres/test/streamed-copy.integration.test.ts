@@ -39,7 +39,7 @@ async function opened(mode: string) {
   return { ask, failedOf, [Symbol.asyncDispose]: () => publisher.close() };
 }
 
-describe.each(["columns", "insert_query"])("a COPY that runs while its rows are made, by %s,", (mode) => {
+describe.each(["columns", "insert_query"])("a streamed COPY with %s", (mode) => {
   it.each([
     ["the server refuses", ',"note":"refused"', false],
     ["cannot be encoded", ',"note":"\\u0000"', false],
@@ -57,7 +57,7 @@ describe.each(["columns", "insert_query"])("a COPY that runs while its rows are 
     }
   });
 
-  it("leaves its connection usable when the statement itself is refused", async () => {
+  it("leaves its connection usable if the statement is rejected", async () => {
     await using sink = await opened(mode);
     await sink.ask("ALTER TABLE @ RENAME TO @_away");
     expect(await sink.failedOf(RECORDS.slice(0, 3))).toEqual([0, 1, 2]);

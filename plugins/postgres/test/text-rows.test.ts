@@ -3,11 +3,11 @@ import { bothWays, ODD_FIELDS } from "../../../packages/sql/test/odd-fields.ts";
 import { TextRows } from "../src/sink/text-rows.ts";
 import { columnEncoder, readingOf, tokenEncoder } from "../src/types.ts";
 
-/** An element that is a number or a truth value means the same without its quotes. */
+/** Quotes around a number or boolean element do not change its meaning. */
 const bare = (text: string) => text.replace(/"([-\d.E]+|true|false)"/g, "$1");
 
 describe.each(["lines", "arrays"] as const)("fields that are written as %s", (form) => {
-  it.each(["text", "int8", "numeric", "jsonb", "bytea", "_int4"])("are what the encoders of %s make", async (name) => {
+  it.each(["text", "int8", "numeric", "jsonb", "bytea", "_int4"])("match the output of the %s encoder", async (name) => {
     const type = { sql: `pg_catalog.${name}`, base: `pg_catalog.${name}` };
     for (const encode of [columnEncoder(type, "a"), tokenEncoder(type)]) {
       const values = { form, encoders: [encode, encode], readings: [type, type].map(readingOf) };

@@ -15,7 +15,7 @@ beforeAll(async () => {
 });
 afterAll(() => database.drop());
 
-/** What a value is as JSON, and at the sink; both tables print it themselves. */
+/** Each value as JSON and as stored by the sink. The server formats the values of both tables. */
 interface Way {
   readonly type: string;
   readonly value: string | null;
@@ -57,21 +57,21 @@ function cell(text: string | null): string {
 
 function pageOf(ways: readonly Way[]): string {
   const lines = ways.map(({ type, value, json, back }) => {
-    return `| ${type} | ${cell(value)} | ${cell(json)} | ${value === back ? "the same" : cell(back)} |`;
+    return `| ${type} | ${cell(value)} | ${cell(json)} | ${value === back ? "unchanged" : cell(back)} |`;
   });
-  return `# Types of PostgreSQL
+  return `# PostgreSQL types
 
-What values are as JSON, read by a cursor, and what they are when such a row is written with \`columns: auto\` into a table of
-the same columns. Made by \`plugins/postgres/test/types.integration.test.ts\`, which fails when this page is not what it finds;
-\`MQB_WRITE_DOCS=1 pnpm vitest run --project integration plugins/postgres/test/types\` writes it anew.
+This table shows how a cursor emits each value as JSON, and the result of writing it to an identical table with \`columns: auto\`.
+It is checked by \`plugins/postgres/test/types.integration.test.ts\`. To regenerate it, run
+\`MQB_WRITE_DOCS=1 pnpm vitest run --project integration plugins/postgres/test/types\`.
 
-| type | value | as JSON | back |
+| type | value | as JSON | round trip |
 | --- | --- | --- | --- |
 ${lines.join("\n")}
 `;
 }
 
-it("a value of each type comes out of a table as JSON and goes into another one as the same value", async () => {
+it("a value of each type survives a round trip through JSON", async () => {
   const ways = await travel();
   for (const { type, value, back } of ways) {
     const hasNoWord = value !== null && WITHOUT_A_WORD[type]?.includes(value);
@@ -82,7 +82,7 @@ it("a value of each type comes out of a table as JSON and goes into another one 
   expect(await readFile(PAGE, "utf8")).toBe(page);
 });
 
-it("columns have any names: of upper case, words of SQL, with quotes and signs that mean something elsewhere", async () => {
+it("column names may contain uppercase letters, keywords, quotes and special characters", async () => {
   const names = [
     "Order",
     "select",

@@ -3,7 +3,7 @@ import { candidatesOf } from "../src/client/connect.ts";
 import { readAddress, target } from "../src/client/url.ts";
 
 describe("a URL", () => {
-  it.each(["/", "?", "#"])("shows nothing of a password with a %s that is not encoded", (sign) => {
+  it.each(["/", "?", "#"])("does not reveal a password with an unencoded %s", (sign) => {
     for (const password of [`12${sign}geheim`, `12${sign}a/geheim`, `12${sign}a?geheim=1`]) {
       const url = `postgres://user:${password}@db/shop`;
       expect(readAddress(url)).toContain("percent-encoded");
@@ -12,7 +12,7 @@ describe("a URL", () => {
     }
   });
 
-  it("has such signs in its parts when they are encoded", () => {
+  it("may contain percent-encoded delimiters", () => {
     const url = "postgres://us%40er:p%2F%3F%23%40w@db/sh%40op?application_name=a%40b";
     expect(readAddress(url)).toMatchObject({
       username: "us@er",

@@ -22,7 +22,7 @@ const modes = [
   ["COPY", { columns: "auto", bulk_copy: true }],
 ] as const;
 
-it.each(modes)("a table that is dropped while it is written by %s is named", async (name, options) => {
+it.each(modes)("the error names a table that is dropped while it is written by %s", async (name, options) => {
   const t = `gone_${name.toLowerCase()}`;
   await rows(`CREATE TABLE ${t} (id int)`);
   const publisher = await createBridge({ registry: createRegistry([plugin]) }).openPublisher({
@@ -45,7 +45,7 @@ it.each(modes)("a table that is dropped while it is written by %s is named", asy
 describe.each(modes)("rows written by %s", (name, options) => {
   const t = `t_${name.toLowerCase()}`;
 
-  it("of integers beyond the column fail alone, and are never wrapped or rounded", async () => {
+  it("with out-of-range integers fail individually, and are never wrapped or rounded", async () => {
     await rows(`CREATE TABLE ${t}_big (id bigint); CREATE TABLE ${t}_num (id numeric(20))`);
     const payloads = ["9223372036854775807", "9223372036854775808", "18446744073709551615"].map((id) => `{"id":${id}}`);
     const failed = await send(output(`${t}_big`, options), payloads);
@@ -60,7 +60,7 @@ describe.each(modes)("rows written by %s", (name, options) => {
     ]);
   });
 
-  it("have the columns of all records of the batch, whatever the first one has", async () => {
+  it("use the columns of all records in the batch, not only the first", async () => {
     await rows(`CREATE TABLE ${t}_union (id int, a text, b text DEFAULT 'd')`);
     await send(output(`${t}_union`, options), [
       '{"id":1,"a":"x"}',
@@ -76,7 +76,7 @@ describe.each(modes)("rows written by %s", (name, options) => {
     ]);
   });
 
-  it("may be wide and many: no limit of parameters is met", async () => {
+  it("do not exceed the parameter limit in a large, wide batch", async () => {
     const names = Array.from({ length: 120 }, (_, i) => `c${i}`);
     await rows(`CREATE TABLE ${t}_wide (${names.map((one) => `${one} text`).join(", ")})`);
     const record = JSON.stringify(Object.fromEntries(names.map((one) => [one, `value of ${one}`])));
@@ -84,7 +84,7 @@ describe.each(modes)("rows written by %s", (name, options) => {
     expect(await rows(`SELECT count(*), count(c119) FROM ${t}_wide`)).toEqual([["1000", "1000"]]);
   });
 
-  it("with a NUL character fail alone", async () => {
+  it("with a NUL character fail individually", async () => {
     await rows(`CREATE TABLE ${t}_nul (id int, note text, doc jsonb)`);
     const payloads = Array.from({ length: 100 }, (_, id) =>
       JSON.stringify({ id, note: id === 50 ? "a\u0000b" : "x", doc: id === 51 ? "\u0000" : 1 }),
@@ -95,7 +95,7 @@ describe.each(modes)("rows written by %s", (name, options) => {
     expect(await rows(`SELECT count(*) FROM ${t}_nul`)).toEqual([["98"]]);
   });
 
-  it("of arrays, texts that need escapes and bytes arrive as they are", async () => {
+  it("preserve arrays, escaped strings and bytes", async () => {
     await rows(`CREATE TABLE ${t}_odd (id bigint, tags bigint[], words text[][], b bytea, txt text)`);
     const odd = 'a\\b\t"q"\n\r{,}NULL é\u2028';
     const record = `{"id":235191684988928001,"tags":[235191684988928001,null,1],"words":[["a,b","c\\"d"],["NULL",""]],"b":"00ff5c","txt":${JSON.stringify(odd)}}`;
@@ -118,7 +118,7 @@ describe("an upsert", () => {
   it.each([
     ["no index", "code text"],
     ["an index that is not unique", "code text; CREATE INDEX ON KEYED (code)"],
-  ])("is refused at the start where its key has %s", async (name, columns) => {
+  ])("is rejected at startup if its key has %s", async (name, columns) => {
     const table = name === "no index" ? "keyed_none" : "keyed_plain";
     const [first, then = ""] = columns.split("; ");
     await rows(`CREATE TABLE ${table} (id int PRIMARY KEY, ${first}); ${then.replace("KEYED", table)}`);
@@ -131,7 +131,7 @@ describe("an upsert", () => {
     });
   });
 
-  it("writes keys that come again in their order, and keeps the columns that a record lacks", async () => {
+  it("applies repeated keys in order, and keeps the columns that a record lacks", async () => {
     await rows("CREATE TABLE keyed (code text UNIQUE, a int, b int)");
     const payloads = [
       '{"code":"x","a":1,"b":1}',
@@ -150,7 +150,7 @@ describe("an upsert", () => {
   });
 });
 
-it.each(modes)("rows that are refused are not told with their values: by %s", async (name, options) => {
+it.each(modes)("errors for rejected rows contain no values: %s", async (name, options) => {
   const t = `told_${name.toLowerCase()}`;
   await rows(
     `CREATE TABLE ${t}_of (mail text PRIMARY KEY); CREATE DOMAIN ${t}_short AS text CHECK (length(value) < 9);

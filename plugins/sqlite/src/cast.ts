@@ -1,8 +1,8 @@
 import type { Bound } from "@mqb/sql";
 
 /**
- * A value that is bound in another form and cast back: `@photostructure/sqlite` 1.2 cuts texts at a NUL character, and takes
- * doubles that are whole, or nearly, for integers.
+ * A value that is bound in another form and cast back. `@photostructure/sqlite` 1.2 truncates strings at NUL, and binds
+ * doubles that are nearly integral as integers.
  */
 export class Cast {
   readonly type: "TEXT" | "REAL";
@@ -18,7 +18,7 @@ export function textValue(text: string): Bound {
   return text.includes("\u0000") ? new Cast("TEXT", Buffer.from(text)) : text;
 }
 
-/** `text` is how the number was written. */
+/** @param text The number as written. */
 export function realValue(value: number, text: string): Bound {
   const isNearlyWhole = Math.abs(value - Math.floor(value)) < Number.EPSILON && Math.abs(value) <= 2 ** 31;
   return isNearlyWhole ? new Cast("REAL", text) : value;

@@ -13,7 +13,7 @@ import {
   type TableInfo,
   type TableName,
 } from "@mqb/sql";
-import { passes } from "./client/classify.ts";
+import { isTransient } from "./client/classify.ts";
 import type { Session } from "./client/session.ts";
 import { neutralType, sqliteType } from "./column-types.ts";
 import { prepareInsert } from "./insert.ts";
@@ -80,7 +80,7 @@ async function prepared(session: Session, whole: readonly (string | number)[], f
   try {
     await session.use(() => session.prepare(sql));
   } catch (cause) {
-    if (passes(cause)) throw cause;
+    if (isTransient(cause)) throw cause;
     throw sqlErrors.STATEMENT({ field, reason: (cause as Error).message }, { cause });
   }
 }

@@ -1,6 +1,6 @@
 import { existsSync, realpathSync, statSync } from "node:fs";
 import { type SqlDatabase, type SqlDriver, sqlErrors } from "@mqb/sql";
-import { classify, passes } from "./client/classify.ts";
+import { classify, isTransient } from "./client/classify.ts";
 import { collectStatements } from "./client/collect.ts";
 import { absolute, type Location, readLocation } from "./client/location.ts";
 import { loadProvider } from "./client/provider.ts";
@@ -8,11 +8,10 @@ import { BLOCKING_MS, Session } from "./client/session.ts";
 import { sqliteDatabase } from "./database.ts";
 import { sqliteErrors } from "./errors.ts";
 
-/** SQLite: a file, in this process. */
 export const sqliteDriver: SqlDriver = {
   dialect: "sqlite",
   bulkCopy: false,
-  tellsWriters: false,
+  reportsWriters: false,
   oneWriter: true,
   unused: [
     "username",
@@ -24,18 +23,18 @@ export const sqliteDriver: SqlDriver = {
     "max_lifetime_ms",
     "test_before_acquire",
   ],
-  urlFault(url) {
+  validateUrl(url) {
     const location = readLocation(url);
     return typeof location === "string" ? location : undefined;
   },
   target,
-  wouldMake({ url, create }, baseDir) {
+  wouldCreate({ url, create }, baseDir) {
     const location = readLocation(url);
     if (typeof location === "string" || location.mode === "memory") return false;
-    return mayMake(location, create) && !existsSync(absolute(location, baseDir));
+    return mayCreate(location, create) && !existsSync(absolute(location, baseDir));
   },
   connect: ({ url, create, acquireTimeoutMs }, { baseDir }) =>
-    connect(url, { baseDir, create, patienceMs: acquireTimeoutMs }),
+    connect(url, { baseDir, create, lockTimeoutMs: acquireTimeoutMs }),
 };
 
 export function target(url: string): string {
@@ -45,20 +44,20 @@ export function target(url: string): string {
 interface Options {
   readonly baseDir: string;
   readonly create: boolean;
-  readonly patienceMs: number;
-  /** Of a file that is made now: its writers do not wait for its readers, and less for the disk. */
+  readonly lockTimeoutMs: number;
+  /** Enables WAL mode if the file is created. */
   readonly writeAhead?: boolean;
 }
 
-/** Opens a database. Throws `config` errors for a file that is not there or is no database. */
+/** Opens a database. Throws a `config` error if the file is missing or is not a database. */
 export async function connect(url: string, options: Options): Promise<SqlDatabase> {
-  const { baseDir, create, patienceMs, writeAhead = false } = options;
+  const { baseDir, create, lockTimeoutMs, writeAhead = false } = options;
   const location = readLocation(url);
   if (typeof location === "string") throw sqlErrors.URL({ field: "url", reason: location });
   const { mode } = location;
   const path = absolute(location, baseDir);
   const isNew = path !== ":memory:" && !existsSync(path);
-  if (!mayMake(location, create) && !existsSync(path)) throw sqliteErrors.NOT_THERE({ path });
+  if (!mayCreate(location, create) && !existsSync(path)) throw sqliteErrors.NOT_THERE({ path });
   const { DatabaseSync, keepsStatements } = await loadProvider();
   let connection: InstanceType<typeof DatabaseSync> | undefined;
   try {
@@ -67,25 +66,25 @@ export async function connect(url: string, options: Options): Promise<SqlDatabas
     const session = new Session(
       connection,
       target(url),
-      patienceMs,
+      lockTimeoutMs,
       keepsStatements ? collectStatements : async () => {},
       path === ":memory:" ? undefined : watchName(realpathSync(path)),
     );
     if (writeAhead && isNew) await session.use(() => session.prepare("PRAGMA journal_mode = WAL").get());
-    // Only a statement that reads finds out that a file is no database.
+    // Only a read detects that a file is not a database.
     await session.use(() => session.prepare("SELECT count(*) FROM sqlite_master").get());
-    // With a write-ahead log `@photostructure/sqlite` would not wait for the disk: a power cut would take acknowledged rows.
+    // In WAL mode, `@photostructure/sqlite` would not sync commits, so a power failure could lose acknowledged rows.
     await session.use(() => session.prepare("PRAGMA synchronous = FULL").run());
     return sqliteDatabase(session);
   } catch (cause) {
     connection?.close();
-    // A lock, or a disk that is full, is no fault of the configuration.
-    if (passes(cause)) throw classify(cause, target(url));
+    // A lock or a full disk is not a configuration error.
+    if (isTransient(cause)) throw classify(cause, target(url));
     throw sqliteErrors.CANNOT_OPEN({ path, reason: (cause as Error).message }, { cause });
   }
 }
 
-/** Tells whether the path names another file than now, or none. */
+/** Returns a function that reports whether the file was deleted or replaced. */
 function watchName(path: string): () => boolean {
   const { ino } = statSync(path, { bigint: true });
   return () => {
@@ -97,6 +96,6 @@ function watchName(path: string): () => boolean {
   };
 }
 
-function mayMake({ mode }: Location, create: boolean): boolean {
+function mayCreate({ mode }: Location, create: boolean): boolean {
   return mode === "rwc" || mode === "memory" || (mode === undefined && create);
 }

@@ -1,6 +1,6 @@
 import { defineErrors, errorRow } from "@mqb/core/plugin";
 
-/** What only SQLite has; everything else is an error of `@mqb/sql`. */
+/** Errors in addition to the common SQL errors. */
 export const sqliteErrors = defineErrors("MQB_SQLITE", {
   NO_SQLITE: errorRow<{ version: string; package: string }>({
     kind: "config",
@@ -15,7 +15,7 @@ export const sqliteErrors = defineErrors("MQB_SQLITE", {
   GONE: errorRow<{ target: string }>({
     kind: "config",
     message: (p) => `the file of ${p.target} was deleted, moved or replaced while it was open`,
-    hint: "put it back if its rows are needed, and start all routes that use it again",
+    hint: "restore the file if its rows are needed, and restart all routes that use it",
   }),
   CANNOT_OPEN: errorRow<{ path: string; reason: string }>({
     kind: "config",

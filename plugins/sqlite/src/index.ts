@@ -12,10 +12,10 @@ export default definePlugin({
   endpoints: { sqlx },
   stores: {
     sqlite: sqlStateStore({
-      description: "Keeps entries in a table of a SQLite database",
+      description: "Stores entries in a table of a SQLite database",
       bytesType: "BLOB",
       target,
-      connect: (url, { baseDir }) => connect(url, { baseDir, create: true, patienceMs: 30_000, writeAhead: true }),
+      connect: (url, { baseDir }) => connect(url, { baseDir, create: true, lockTimeoutMs: 30_000, writeAhead: true }),
     }),
   },
   schemes: { sqlite: sqlScheme("sqlite") },

@@ -13,27 +13,27 @@ import type { Session } from "./client/session.ts";
 import { FlatRows } from "./flat-rows.ts";
 import { columnEncoder, keepsText, tokenEncoder } from "./values.ts";
 
-/** Values of one statement; more of them at once make it slower, not faster. */
-const VALUES_AT_ONCE = 256;
+/** The maximum number of values per statement. Larger statements are slower. */
+const MAX_VALUES = 256;
 
-/** Rows of several statements, all in one transaction. */
+/** Writes rows with several statements in one transaction. */
 export function prepareInsert(session: Session, plan: InsertPlan): PreparedInsert {
   const { encoders, keepsTexts, whole, repeated } =
     plan.kind === "columns" ? columnStatement(plan) : templateStatement(plan);
   const width = encoders.length;
-  // A power of two leaves no rest of the usual batches.
-  const rowsAtOnce =
-    repeated === undefined ? 1 : 2 ** Math.max(0, Math.floor(Math.log2(VALUES_AT_ONCE / Math.max(1, width))));
+  // A power of two divides the usual batch sizes evenly.
+  const rowsPerStatement =
+    repeated === undefined ? 1 : 2 ** Math.max(0, Math.floor(Math.log2(MAX_VALUES / Math.max(1, width))));
   const single = sqlOf(whole);
-  const many = repeated === undefined || rowsAtOnce === 1 ? undefined : repeatedSql(repeated, width, rowsAtOnce);
+  const many = repeated === undefined || rowsPerStatement === 1 ? undefined : repeatedSql(repeated, width, rowsPerStatement);
   const commits = new GroupCommit(session);
-  // `values`: those of all rows, one after the other.
+  // `values` contains the values of all rows in order.
   const run = (values: readonly Bound[], rows = values.length / width): Promise<void> =>
     commits.write(() => {
-      for (let at = 0; at < rows; at += rowsAtOnce) {
-        const count = Math.min(rowsAtOnce, rows - at);
+      for (let at = 0; at < rows; at += rowsPerStatement) {
+        const count = Math.min(rowsPerStatement, rows - at);
         const some = values.slice(at * width, (at + count) * width);
-        if (many !== undefined && count === rowsAtOnce && !hasCast(some)) {
+        if (many !== undefined && count === rowsPerStatement && !hasCast(some)) {
           session.prepare(many).run(...some);
           continue;
         }
@@ -100,7 +100,7 @@ export function columnStatement(plan: Extract<InsertPlan, { readonly kind: "colu
   };
 }
 
-/** What the record has; other columns keep what they have. */
+/** Updates only the supplied columns. */
 function updateOf(names: readonly string[], key: readonly string[]): string {
   const others = names.filter((name) => !key.includes(name)).map(quoteIdentifier);
   return others.length === 0
@@ -110,11 +110,11 @@ function updateOf(names: readonly string[], key: readonly string[]): string {
 
 interface Sql {
   readonly sql: string;
-  /** The value for each question mark. */
+  /** The value index of each placeholder. */
   readonly order: readonly number[];
 }
 
-/** `row`: with the casts that its values need. */
+/** @param row Determines the casts that the statement needs. */
 export function sqlOf(pieces: StatementPieces, row: readonly Bound[] = []): Sql {
   const order: number[] = [];
   let sql = "";
@@ -127,7 +127,7 @@ export function sqlOf(pieces: StatementPieces, row: readonly Bound[] = []): Sql 
   return { sql, order };
 }
 
-/** Undefined unless each value stands once in the group, in their order. */
+/** Returns `undefined` unless each value occurs once in the tuple, in order. */
 function repeatedSql(
   { head, row, tail }: NonNullable<InsertStatement["repeated"]>,
   width: number,

@@ -6,7 +6,7 @@ import { sqlOf, valuesOf } from "./insert.ts";
 import { quotingBytes, quotingText, RowJson } from "./row-json.ts";
 import { tokenEncoder } from "./values.ts";
 
-/** The rows of a batch in one transaction: each sees what the ones before it have written. */
+/** Runs the lookups of a batch in one transaction, so that each sees the writes of earlier ones. */
 export async function prepareLookup(session: Session, query: StatementPieces): Promise<PreparedLookup> {
   const { sql, order } = sqlOf(query);
   const columns = await session.use(() => session.prepare(sql).columns());
@@ -46,8 +46,8 @@ export async function prepareLookup(session: Session, query: StatementPieces): P
 }
 
 /**
- * A query around a query, in which the database quotes texts itself, also those with a NUL character in them. Columns go by
- * their place: what SQLite calls them is the text of the statement, which differs where a value is cast.
+ * Wraps a query so that SQLite quotes its strings, including those with NUL. Columns are addressed by position, because
+ * their names change when a value is cast.
  */
 function quoting(sql: string, columns: number, quote: (field: string) => string): string {
   const names = Array.from({ length: columns }, (_, i) => `c${i}`);

@@ -9,11 +9,11 @@ import {
   type RowPage,
   type ScanSource,
   quoteIdentifier,
-  SparePages,
+  PageBufferPool,
   sqlErrors,
   type TableInfo,
 } from "@mqb/sql";
-import { passes } from "./client/classify.ts";
+import { isTransient } from "./client/classify.ts";
 import type { Session } from "./client/session.ts";
 import { neutralType } from "./column-types.ts";
 import { quotingBytes, quotingText, RowJson } from "./row-json.ts";
@@ -42,12 +42,12 @@ export async function preparePages(session: Session, source: PageSource, table: 
       : positionValues(position, key.length).map((value, i) =>
           kinds[i] === "int" && /^-?\d+$/.test(value) ? BigInt(value) : value,
         );
-  const spare = new SparePages();
-  const readRows = rowReader(session, table.columns, spare);
+  const buffers = new PageBufferPool();
+  const readRows = rowReader(session, table.columns, buffers);
   return {
     kind: key.length === 1 ? kinds[0]! : "str",
     columns: key.map(({ name }) => name),
-    giveBack: (page) => spare.giveBack(page),
+    recycle: (page) => buffers.recycle(page),
     read(after, limit, _signal, upTo) {
       const range = (after === undefined ? "" : compare(">")) + (upTo === undefined ? "" : compare("<="));
       return readRows(`${from}${range} ORDER BY ${cursor.join(", ")} LIMIT ?`, [
@@ -85,7 +85,7 @@ export async function prepareScan(session: Session, { from }: ScanSource): Promi
         await run(`INSERT INTO temp.mqb_scan SELECT * FROM ${sql}`);
         sql = "temp.mqb_scan";
       }
-      const readRows = rowReader(session, table.columns, new SparePages());
+      const readRows = rowReader(session, table.columns, new PageBufferPool());
       // Rows that are added later are not read, or a copy of a table into itself would never end.
       const [[lowest, highest]] = (await run(
         `SELECT (SELECT min(${rowid}) FROM ${sql}), (SELECT max(${rowid}) FROM ${sql})`,
@@ -108,7 +108,7 @@ async function describeQuery(session: Session, query: string): Promise<TableInfo
   const columns = await session
     .use(() => session.prepare(query).columns())
     .catch((cause: Error) => {
-      if (passes(cause)) throw cause;
+      if (isTransient(cause)) throw cause;
       throw sqlErrors.STATEMENT({ field: "query", reason: cause.message }, { cause });
     });
   return {
@@ -127,7 +127,7 @@ async function describeQuery(session: Session, query: string): Promise<TableInfo
 function rowReader(
   session: Session,
   columns: readonly ColumnInfo[],
-  spare: SparePages,
+  buffers: PageBufferPool,
 ): (from: string, values: readonly unknown[]) => Promise<RowPage> {
   const pieces = new RowPieces(columns);
   const json = new RowJson(columns, { textsAreJson: true });
@@ -142,9 +142,9 @@ function rowReader(
       session.use(() => session.prepare(sql).all(...values) as unknown[][]);
     // U+FFFD may be the driver's replacement for invalid UTF-8, so such a page is read again as bytes.
     const exact = async (text: string): Promise<Slab> => {
-      if (!text.includes("\ufffd")) return slabOf(text, spare);
+      if (!text.includes("\ufffd")) return slabOf(text, buffers);
       const lines = Buffer.concat((await rows(select(allAsBytes))).flatMap((row) => [json.bytes(row), NEWLINE]));
-      const bytes = spare.take(lines.length);
+      const bytes = buffers.take(lines.length);
       return splitLines(bytes.subarray(0, lines.copy(bytes)));
     };
     if (strategy === "lines") {
@@ -205,9 +205,9 @@ function textsOf(rows: readonly unknown[][], pieces: RowPieces): string[] | unde
 }
 
 /** Rows are separated by line feeds, which their JSON does not contain. */
-function slabOf(lines: string, spare: SparePages): Slab {
+function slabOf(lines: string, buffers: PageBufferPool): Slab {
   const size = lines === "" ? 0 : Buffer.byteLength(lines) + 1;
-  const bytes = spare.take(size).subarray(0, size);
+  const bytes = buffers.take(size).subarray(0, size);
   if (size > 0) bytes[bytes.write(lines)] = 10;
   return splitLines(bytes);
 }

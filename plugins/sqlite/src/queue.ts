@@ -5,9 +5,9 @@ import { affinityOf } from "./values.ts";
 
 const NOW = "strftime('%Y-%m-%d %H:%M:%f', 'now')";
 const LATER = "strftime('%Y-%m-%d %H:%M:%f', 'now', ?)";
-const AT_ONCE = 500;
+const MAX_IDS = 500;
 
-/** A table as a queue. A lease is the time at which it ends; the same time tells whose it is. */
+/** Reads a table as a queue. The expiry time of a lease also identifies its owner. */
 export function openQueue(session: Session, { sql, columns }: TableInfo): SqlQueue {
   const { target } = session;
   for (const name of ["id", "payload", "locked_until"]) {
@@ -19,7 +19,7 @@ export function openQueue(session: Session, { sql, columns }: TableInfo): SqlQue
   if (affinityOf(id.type) !== "integer") {
     throw sqlErrors.STATEMENT({
       field: "table",
-      reason: `the id of a queue is an integer, and that of ${target} is ${id.type}`,
+      reason: `a queue needs an integer id, but the id of ${target} is ${id.type}`,
     });
   }
   const free = `locked_until IS NULL OR locked_until <= ${NOW}`;
@@ -31,15 +31,15 @@ export function openQueue(session: Session, { sql, columns }: TableInfo): SqlQue
     first: unknown[],
   ): Promise<void> => {
     await session.transaction(() => {
-      for (let at = 0; at < ids.length; at += AT_ONCE) {
-        const some = ids.slice(at, at + AT_ONCE).map(BigInt);
+      for (let at = 0; at < ids.length; at += MAX_IDS) {
+        const some = ids.slice(at, at + MAX_IDS).map(BigInt);
         session.prepare(statement(some.map(() => "?").join(", "))).run(...first, ...some, token);
       }
     });
   };
   return {
     async claim(max, leaseMs) {
-      // To look first takes no lock: others write meanwhile.
+      // Checking first avoids taking the write lock for an empty queue.
       const any = await session.use(() => session.prepare(`SELECT 1 FROM ${sql} WHERE ${free} LIMIT 1`).get());
       if (!any) return { ids: [], payloads: [], token: "" };
       return session.transaction(() => {
@@ -53,7 +53,7 @@ export function openQueue(session: Session, { sql, columns }: TableInfo): SqlQue
         return { ids: rows.map(([one]) => String(one)), payloads: rows.map(([, payload]) => bytesOf(payload)), token };
       });
     },
-    takeUnsure: () => [],
+    takeUncertain: () => [],
     remove: ({ token }, ids) =>
       owned(ids, token, (marks) => `DELETE FROM ${sql} WHERE id IN (${marks}) AND locked_until = ?`, []),
     release: ({ token }, ids) =>

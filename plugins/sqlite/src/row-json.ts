@@ -1,6 +1,6 @@
 import { doubleText } from "@mqb/json";
 
-/** A column of a result: its name, and whether its numbers are written as texts. */
+/** A result column: its name, and whether its numbers are emitted as strings. */
 interface Column {
   readonly key: string;
   readonly quotesNumbers: boolean;
@@ -11,7 +11,7 @@ export class RowJson {
   private readonly columns: readonly Column[];
   private readonly textsAreJson: boolean;
 
-  /** `textsAreJson`: the database gives texts in quotes and escaped. */
+  /** @param textsAreJson The database returns strings quoted and escaped. */
   constructor(
     columns: readonly { readonly name: string; readonly type: string | null }[],
     { textsAreJson = false }: { readonly textsAreJson?: boolean } = {},
@@ -60,12 +60,12 @@ export function quotingBytes(field: string): string {
   return `CASE typeof(${field}) WHEN 'text' THEN ${text} WHEN 'blob' THEN '"' || lower(hex(${field})) || '"' ELSE ${field} END`;
 }
 
-/** A field that the database quotes itself where it is a text: sooner, and also one with a NUL character in it. */
+/** Lets SQLite quote a string, which is faster and preserves NUL characters. */
 export function quotingText(field: string): string {
   return `CASE typeof(${field}) WHEN 'text' THEN json_quote(${field}) ELSE ${field} END`;
 }
 
-/** SQLite has no booleans and no times: such columns hold anything. */
+/** SQLite has no boolean or time types, so such columns can hold any value. */
 export function quotesNumbers(type: string): boolean {
   return /bool|date|time/i.test(type);
 }

@@ -2,17 +2,17 @@ import { type ColumnInfo, quoteIdentifier } from "@mqb/sql";
 import { quotesNumbers, valueText } from "./row-json.ts";
 import { affinityOf, holdsBytes } from "./values.ts";
 
-/** Columns of one piece: an expression must not nest too deep. */
-const TOGETHER = 100;
+/** Columns per piece, to stay below SQLite's limit on expression depth. */
+const COLUMNS_PER_PIECE = 100;
 
 /**
- * Rows as JSON that the database puts together itself, as far as it writes values exactly: that is everything but numbers
- * with a point. Columns that are made for those are given beside, and their values written here.
+ * Lets SQLite build the JSON of a row, except for floats, which it does not format exactly. Float columns are selected
+ * separately and formatted here.
  */
 export class RowPieces {
-  /** What to select. */
+  /** The select list. */
   readonly sql: string;
-  /** Of each of them, whether it is a value. */
+  /** For each selected expression, whether it is a raw value rather than JSON text. */
   private readonly isValue: readonly boolean[];
 
   constructor(columns: readonly ColumnInfo[]) {
@@ -33,7 +33,7 @@ export class RowPieces {
         isValue.push(true);
       } else {
         piece.push(valueSql(info, "NULL", "NULL"));
-        if (piece.length >= TOGETHER) end();
+        if (piece.length >= COLUMNS_PER_PIECE) end();
       }
     }
     piece.push("'}'");
@@ -55,7 +55,7 @@ export class RowPieces {
   }
 }
 
-/** What stands before the value of the column at a position. */
+/** Returns the literal that precedes a column's value. */
 export function keyLiteral({ name }: ColumnInfo, position: number): string {
   return textLiteral(`${position === 0 ? "{" : ","}${JSON.stringify(name)}:`);
 }

@@ -4,12 +4,12 @@ import { readText, sqlErrors } from "@mqb/sql";
 import { realValue, textValue } from "./cast.ts";
 
 const BYTES = /blob|binary/i;
-/** Smaller doubles have fewer digits. */
-const LEAST_FULL = 2 ** -1022;
+/** The smallest normal double. Smaller ones have less precision. */
+const MIN_NORMAL_DOUBLE = 2 ** -1022;
 const MOST = 2n ** 63n - 1n;
 const LEAST = -(2n ** 63n);
 
-/** What SQLite makes of values in a column, by its declared type (https://www.sqlite.org/datatype3.html, 3.1). */
+/** A column's type affinity: https://www.sqlite.org/datatype3.html, section 3.1. */
 export type Affinity = "integer" | "text" | "blob" | "real" | "numeric";
 
 export function affinityOf(type: string): Affinity {
@@ -24,12 +24,12 @@ export function holdsBytes({ type }: ColumnInfo): boolean {
   return BYTES.test(type);
 }
 
-/** Whether a string goes into the column as it is, whatever it says. */
+/** Whether the column stores every string unchanged. */
 export function keepsText({ type }: ColumnInfo): boolean {
   return !BYTES.test(type) && /^(?:text|blob)$/.test(affinityOf(type));
 }
 
-/** A field of a record into its column. */
+/** Encodes a record field for its column. */
 export function columnEncoder({ name, type }: ColumnInfo): Encoder {
   const affinity = affinityOf(type);
   const isBytes = BYTES.test(type);
@@ -42,8 +42,8 @@ export function columnEncoder({ name, type }: ColumnInfo): Encoder {
         if (affinity === "real" && /^-?Infinity$/.test(text)) return Number(text);
         // SQLite's date functions cannot read PostgreSQL's offsets without minutes.
         if (isTime && /\d:\d\d(?:\.\d+)?[+-]\d\d$/.test(text)) return textValue(`${text}:00`);
-        // SQLite makes a number of it there.
-        const number = makesNumbers(affinity) && NUMBER.test(text) ? numberValue(text, affinity, name) : undefined;
+        // The column's affinity converts this string to a number.
+        const number = isNumeric(affinity) && NUMBER.test(text) ? numberValue(text, affinity, name) : undefined;
         return typeof number === "bigint" && /[.eE]/.test(text) ? number : textValue(text);
       }
       case FieldKind.number:
@@ -74,28 +74,28 @@ export const tokenEncoder: Encoder = (kind, bytes, start, end) => {
   }
 };
 
-/** Sources write bytes as hex: such a text for a column of bytes is read back. Any other text is its own bytes. */
+/** Decodes the hex that sources emit. Any other string is stored as its UTF-8 bytes. */
 function asBytes(text: string): Uint8Array {
   return /^(?:[0-9a-f]{2})*$/.test(text) ? Buffer.from(text, "hex") : Buffer.from(text);
 }
 
 const NUMBER = /^-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?$/;
 
-/** A number of any digits is an integer or a double in such a column, also when it is bound as a text. */
-function makesNumbers(affinity: Affinity): boolean {
+/** Whether the column converts every number to an integer or a double, even if it is bound as a string. */
+function isNumeric(affinity: Affinity): boolean {
   return affinity === "integer" || affinity === "numeric";
 }
 
 function numberOf(bytes: Buffer, start: number, end: number, affinity: Affinity, column: string): Bound {
   const whole = affinity === "text" ? undefined : smallInteger(bytes, start, end);
   if (whole !== undefined) return BigInt(whole);
-  // With few digits, and far from what the driver takes for an integer.
+  // A fast path for a number with few digits that the driver will not mistake for an integer.
   const real = affinity !== "text" && end - start <= 16 ? plainNumber(bytes, start, end) : Number.NaN;
   if (real - Math.floor(real) >= Number.EPSILON) return real;
   return numberValue(numberText(bytes, start, end), affinity, column);
 }
 
-/** Read from its digits; undefined for one of more than 15, and for what is no integer. */
+/** Parses an integer of up to 15 digits. Returns `undefined` for anything else. */
 function smallInteger(bytes: Buffer, start: number, end: number): number | undefined {
   const isNegative = bytes[start] === 0x2d;
   const first = isNegative ? start + 1 : start;
@@ -109,37 +109,37 @@ function smallInteger(bytes: Buffer, start: number, end: number): number | undef
   return isNegative ? -value : value;
 }
 
-/** Never rounded: what neither an integer of 64 bits nor a double holds stays a text, or is refused. */
+/** Never rounds: a number that fits neither a 64-bit integer nor a double stays a string or is rejected. */
 function numberValue(text: string, affinity: Affinity, column: string): Bound {
   if (/^-?\d+$/.test(text)) {
     const value = BigInt(text);
     if (affinity === "text") return text;
     if (value >= LEAST && value <= MOST) return value;
-    if (makesNumbers(affinity)) throw sqlErrors.OUT_OF_RANGE({ column });
+    if (isNumeric(affinity)) throw sqlErrors.OUT_OF_RANGE({ column });
     return text;
   }
   if (affinity === "text") return text;
   const double = Number(text);
-  // A column that makes a real of any number takes whole ones as they are.
+  // A REAL column converts integers itself.
   if (affinity === "real" && Number.isInteger(double) && !Object.is(double, -0)) return double;
   if (affinity === "real" && Number.isFinite(double)) return realValue(double, text);
-  if (Math.abs(double) >= LEAST_FULL && Math.abs(double) <= Number.MAX_SAFE_INTEGER && hasFewDigits(text))
+  if (Math.abs(double) >= MIN_NORMAL_DOUBLE && Math.abs(double) <= Number.MAX_SAFE_INTEGER && hasFewDigits(text))
     return realValue(double, text);
-  // A text may have zeros in front.
+  // A string may have leading zeros.
   const number = new JsonNumber(text.replace(/^(-?)0+(?=\d)/, "$1"));
-  // SQLite would make an integer of it by way of a double.
+  // SQLite would convert it to an integer through a double.
   const whole =
     Math.abs(double) > Number.MAX_SAFE_INTEGER && Math.abs(double) <= 2 ** 63 ? number.toBigInt() : undefined;
   const isDouble = Number.isFinite(double) && JsonNumber.of(double).equals(number);
-  if (whole !== undefined && whole >= LEAST && whole <= MOST && (makesNumbers(affinity) || !isDouble)) return whole;
+  if (whole !== undefined && whole >= LEAST && whole <= MOST && (isNumeric(affinity) || !isDouble)) return whole;
   if (isDouble) return realValue(double, text);
-  if (makesNumbers(affinity)) throw sqlErrors.OUT_OF_RANGE({ column });
+  if (isNumeric(affinity)) throw sqlErrors.OUT_OF_RANGE({ column });
   return text;
 }
 
-/** No more than 15: a double gives them all back. */
+/** A double preserves up to 15 digits. */
 function hasFewDigits(text: string): boolean {
-  // One of the characters of such a number is no digit.
+  // At least one of its characters is not a digit.
   if (text.length <= 16) return true;
   const digits = text.replace(/[eE].*$/, "").replace(/[^0-9]/g, "");
   return digits.replace(/^0+/, "").length <= 15;

@@ -6,7 +6,7 @@ import { expect, it } from "vitest";
 import plugin from "../src/index.ts";
 import { sql } from "./ends.ts";
 
-/** Far more batches than fit into the turns that the other route needs. */
+/** Far more batches than the event loop turns that the other route needs. */
 const ROWS = 50_000;
 const TURNS = 5;
 
@@ -37,7 +37,7 @@ it.each([1, 4])("a busy route from SQLite to SQLite lets another one work: concu
   try {
     await bridge.route("other", { input: { trickle: {} }, output: { sink: {} } }).start();
     await busy.start();
-    // How far the busy one was when a message of the other arrived.
+    // The progress of the busy route when each message of the other arrived.
     const seen = new Set<number>();
     while (seen.size < TURNS && !seen.has(ROWS)) {
       await sink.collected(sink.messages.length + 1);

@@ -5,14 +5,14 @@ import { classify, isBusy } from "../src/client/classify.ts";
 const thrown = (message: string, errcode?: number) =>
   Object.assign(new Error(message), { code: "ERR_SQLITE_ERROR", ...(errcode !== undefined && { errcode }) });
 
-// `all` and `iterate` of @photostructure/sqlite leave the number out.
+// `all` and `iterate` of @photostructure/sqlite omit the error code.
 it.each([
   ["database is locked", 5],
   ["database is locked", 261],
   ["database is locked", undefined],
   ["database table is locked: t", 6],
   ["database table is locked: t", undefined],
-])("%s (%s) is waited for, and comes again", (message, errcode) => {
+])("%s (%s) is retryable", (message, errcode) => {
   const error = thrown(message, errcode);
   expect(isBusy(error)).toBe(true);
   expect(codeOf(classify(error, "db"))).toBe("MQB_SQL_BUSY");
@@ -23,7 +23,7 @@ it.each(["disk I/O error", "database or disk is full", "out of memory"])("%s is 
   expect(codeOf(classify(thrown(message), "db"))).toBe("MQB_SQL_ENVIRONMENT");
 });
 
-it("what a row says of locks is no lock", () => {
+it("a row value that mentions a lock is not a lock error", () => {
   const error = thrown("CHECK constraint failed: database is locked");
   expect(isBusy(error)).toBe(false);
   expect(codeOf(classify(error, "db"))).toBe("MQB_SQL_REFUSED");

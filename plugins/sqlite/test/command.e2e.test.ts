@@ -45,6 +45,6 @@ async function run(name: string): Promise<void> {
   }
 }
 
-describe("recorded commands of the original", () => {
+describe("recorded commands of mq-bridge", () => {
   it.each(readdirSync(folder).sort())("%s", run);
 });

@@ -1,6 +1,6 @@
 import { loadProvider } from "../src/client/provider.ts";
 
-/** Tables with their statements, and each value with its type; `sql` is what makes a database, else it is the path of one. */
+/** Dumps each table's definition and typed values. The database is given as SQL statements or as a path. */
 export async function contents(path: string, sql?: string): Promise<unknown> {
   const { DatabaseSync } = await loadProvider();
   const database = new DatabaseSync(path, {});
@@ -30,12 +30,12 @@ function shown(row: unknown[]): unknown[] {
   });
 }
 
-/** Without what is another one in each run. */
+/** Removes values that vary between runs. */
 export function masked(text: string): string {
   return (
     text
       .replace(/[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{12}/g, "<UUID7>")
-      // The digits of the original follow its version: docs/compatibility.md.
+      // mq-bridge's digits depend on its version: see docs/compatibility.md.
       .replace(/\bcopy-[0-9a-f]{32}\b/g, "copy-<ID>")
       .replace(/(updated_at_ms\\*":)\d+/g, "$1<MS>")
       .replace(/^1[789]\d{8}$/, "<EPOCH_S>")

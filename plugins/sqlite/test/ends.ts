@@ -4,7 +4,7 @@ import plugin from "../src/index.ts";
 
 export const { send, read } = sqlEndpoints(plugin);
 
-/** Runs statements on a connection of its own; gives the rows of the last one. */
+/** Runs statements on a new connection, and returns the rows of the last one. */
 export async function sql(path: string, ...statements: readonly string[]): Promise<unknown[][]> {
   const { DatabaseSync } = await loadProvider();
   const database = new DatabaseSync(path, {});

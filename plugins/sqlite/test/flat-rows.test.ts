@@ -4,7 +4,7 @@ import { bothWays, ODD_FIELDS } from "../../../packages/sql/test/odd-fields.ts";
 import { FlatRows } from "../src/flat-rows.ts";
 import { columnEncoder, keepsText } from "../src/values.ts";
 
-it.each(["TEXT", "INTEGER", "NUMERIC", "REAL", "BLOB", ""])("fields are what the encoder of %j makes", async (type) => {
+it.each(["TEXT", "INTEGER", "NUMERIC", "REAL", "BLOB", ""])("fields match the output of the %j encoder", async (type) => {
   const column = { name: "c", type, generated: false };
   const encode = columnEncoder(column);
   const statement = { encoders: [encode, encode], keepsTexts: [column, column].map(keepsText) };

@@ -19,15 +19,15 @@ async function written(...batches: readonly number[][]) {
   return { ends: ends.map(({ status }) => status), rows, transactions: transactions.mock.calls.length };
 }
 
-it("batches that come at once are committed together, in their order", async () => {
+it("concurrent batches are committed together, in order", async () => {
   expect(await written([1, 2], [3], [4])).toMatchObject({ rows: [1, 2, 3, 4], transactions: 1 });
 });
 
-it("a batch that is refused leaves nothing, and the others of its group are written once", async () => {
+it("a rejected batch is rolled back, and the others of its group are written once", async () => {
   expect(await written([1], [2, 0], [3])).toMatchObject({ ends: ["fulfilled", "rejected", "fulfilled"], rows: [1, 3] });
 });
 
-it("a batch that waits for its group while the database is closed is not taken for refused", async () => {
+it("a batch that waits for its group while the database closes does not fail permanently", async () => {
   const { DatabaseSync } = await loadProvider();
   const session = new Session(new DatabaseSync(":memory:", {}), "it", 0, async () => {});
   const writing = new GroupCommit(session).write(() => {});

@@ -7,8 +7,8 @@ import { loadProvider } from "../src/client/provider.ts";
 import plugin from "../src/index.ts";
 import { send, sql } from "./ends.ts";
 
-describe("a database that somebody else has locked", () => {
-  it("is waited for, while this process works on", async () => {
+describe("a lock held by another connection", () => {
+  it("is awaited without blocking the event loop", async () => {
     await using dir = await TempDir.make();
     const path = dir.file("locked.db");
     await sql(path, "CREATE TABLE t (a INTEGER)");
@@ -17,7 +17,7 @@ describe("a database that somebody else has locked", () => {
     other.exec("BEGIN IMMEDIATE");
     let turns = 0;
     const sending = send({ url: `sqlite://${path}`, table: "t", columns: "auto" }, ['{"a":1}']);
-    // The lock is given back by this very process, which it could not do if the wait blocked it.
+    // This process releases the lock, which a blocking wait would prevent.
     while (turns < 20) {
       turns++;
       await new Promise((resolve) => setImmediate(resolve));
@@ -28,7 +28,7 @@ describe("a database that somebody else has locked", () => {
     expect(await sql(path, "SELECT a FROM t")).toEqual([[1n]]);
   });
 
-  it("for longer than acquire_timeout_ms makes the batch retryable, not refused", async () => {
+  it("for longer than acquire_timeout_ms makes the batch retryable", async () => {
     await using dir = await TempDir.make();
     const path = dir.file("locked.db");
     await sql(path, "CREATE TABLE t (a INTEGER)");
@@ -45,7 +45,7 @@ describe("a database that somebody else has locked", () => {
     other.close();
   });
 
-  it("from all others is waited for when it is opened, and may be tried again when that lasts", async () => {
+  it("exclusively is awaited at startup, and is retryable after the timeout", async () => {
     await using dir = await TempDir.make();
     const path = dir.file("locked.db");
     await sql(path, "CREATE TABLE t (a INTEGER)");
@@ -64,7 +64,7 @@ describe("a database that somebody else has locked", () => {
     expect(await sending).toEqual(new Map());
   });
 
-  it("is no fault of the configuration for a route: it goes on when the lock is gone", async () => {
+  it("does not end a route, which continues once it is released", async () => {
     await using dir = await TempDir.make();
     const path = dir.file("locked.db");
     await sql(path, "CREATE TABLE t (a INTEGER)");
@@ -90,7 +90,7 @@ describe("a database that somebody else has locked", () => {
   });
 });
 
-it("a database that may not be written gives rows back, and refuses none of them", async () => {
+it("a read-only database nacks rows instead of rejecting them", async () => {
   await using dir = await TempDir.make();
   await sql(dir.file("it.db"), "CREATE TABLE t (a INTEGER)");
   const failed = await send({ url: `sqlite://${dir.file("it.db")}?mode=ro`, table: "t", columns: "auto" }, ['{"a":1}']);

@@ -3,27 +3,27 @@ import { expect, it } from "vitest";
 import { Cast } from "../src/cast.ts";
 import { columnEncoder, tokenEncoder } from "../src/values.ts";
 
-/** What a number is bound as in a column of a type; a cast by its text. */
+/** Returns the value that is bound for a number in a column of this type. A cast is shown as its text. */
 function bound(type: string, text: string): unknown {
   const bytes = Buffer.from(` ${text},`);
   const value = columnEncoder({ name: "c", type, generated: false })(FieldKind.number, bytes, 1, 1 + text.length);
   return value instanceof Cast ? `${value.type} ${String(value.value)}` : value;
 }
 
-it("whole numbers are bound as integers, to the last digit", () => {
+it("integers are bound exactly", () => {
   const texts = ["0", "-0", "7", "-12", "999999999999999", "-999999999999999", "1000000000000000"];
   const most = ["9007199254740993", "9223372036854775807", "-9223372036854775808"];
   for (const text of [...texts, ...most])
     for (const type of ["INTEGER", "NUMERIC", "REAL", "BLOB", ""]) expect(bound(type, text), type).toBe(BigInt(text));
 });
 
-it("whole numbers that no integer holds stay texts, or are refused where a double would be made of them", () => {
+it("integers beyond 64 bits stay strings, or are rejected if the column would round them", () => {
   expect(bound("", "9223372036854775808")).toBe("9223372036854775808");
   expect(() => bound("INTEGER", "9223372036854775808")).toThrow("c");
   expect(() => bound("NUMERIC", "-9223372036854775809")).toThrow("c");
 });
 
-it("numbers with a point are bound as doubles when a double gives all their digits back", () => {
+it("decimals are bound as doubles if no digit is lost", () => {
   for (const text of ["0.1", "-1.25", "123456.789012345", "99999999999999.9", "1e300", "12345678901234.56"])
     for (const type of ["NUMERIC", "REAL", ""]) expect(bound(type, text), type).toBe(Number(text));
   expect(bound("NUMERIC", "1.0")).toBe("REAL 1.0");
@@ -33,7 +33,7 @@ it("numbers with a point are bound as doubles when a double gives all their digi
   expect(bound("", "1e400")).toBe("1e400");
 });
 
-it("whole numbers with a point or an exponent keep the digits that a double has not", () => {
+it("integers with a decimal point or exponent keep digits that a double would lose", () => {
   for (const type of ["INTEGER", "NUMERIC", ""]) expect(bound(type, "9007199254740993.0")).toBe(9007199254740993n);
   expect(bound("INTEGER", "1.23456789012345e18")).toBe(1234567890123450000n);
   expect(bound("", "1e18")).toBe(1e18);
@@ -45,7 +45,7 @@ it("a number too small for a double does not become 0", () => {
   expect(bound("NUMERIC", "0.0")).toBe("REAL 0.0");
 });
 
-it("numbers are texts in a column of texts, as they are written", () => {
+it("numbers keep their spelling in a text column", () => {
   for (const text of ["7", "1.0", "1e2", "-0"]) expect(bound("TEXT", text)).toBe(text);
 });
 

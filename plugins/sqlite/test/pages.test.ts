@@ -8,7 +8,7 @@ import { preparePages } from "../src/pages.ts";
 let connection: Connection | undefined;
 afterEach(() => connection?.close());
 
-/** The rows of a table as they are read by `id`, page by page. */
+/** Reads all pages of a table in the order of `id`. */
 async function pagesOf(columns: readonly string[], rows: readonly string[], size = 10): Promise<string[][]> {
   const { DatabaseSync } = await loadProvider();
   connection = new DatabaseSync(":memory:", {});
@@ -36,7 +36,7 @@ async function pagesOf(columns: readonly string[], rows: readonly string[], size
 }
 
 describe("a row of SQLite as JSON", () => {
-  it("has each value as it is, whatever its column is for", async () => {
+  it("preserves each value, whatever the declared type", async () => {
     const columns = ['"id" INTEGER', '"t" TEXT', '"r" REAL', '"b" BLOB', '"n" NUMERIC', '"x"', '"ok" BOOLEAN'];
     const rows = [
       "1, 'a\"b', 0.1, x'00ff', 1.5, 'any', 1",
@@ -54,7 +54,7 @@ describe("a row of SQLite as JSON", () => {
     ]);
   });
 
-  it("has numbers with a point also where none are expected, on this page and the next ones", async () => {
+  it("preserves floats in other columns, on this page and later ones", async () => {
     const columns = ['"id" INTEGER', '"whole" INTEGER', '"any"', '"ok" BOOLEAN', '"r" REAL'];
     const rows = ["1, 1, 'a', 1, 0.5", "2, 1.5, 0.1, 0.25, 2.5", "3, 3, x'0a', 0, 'b'", "4, 4, char(0), NULL, 4"];
     expect(await pagesOf(columns, rows, 2)).toEqual([
@@ -63,7 +63,7 @@ describe("a row of SQLite as JSON", () => {
     ]);
   });
 
-  it("has the shortest digits of each number that the database writes itself, in the order of the cursor", async () => {
+  it("has the shortest digits for numbers that SQLite formats, in cursor order", async () => {
     const millionths = Array.from({ length: 3000 }, (_, n) => (-1) ** n * (100 + Math.floor(1.01157 ** n)));
     const rows = millionths.map((whole, n) => `${n}, ${whole} / 1e6`).reverse();
     expect((await pagesOf(['"id" INTEGER', '"line" REAL'], rows, 1000)).flat()).toEqual(

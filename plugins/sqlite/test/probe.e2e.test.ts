@@ -16,8 +16,8 @@ async function found(side: Side, more: object, query = "") {
   return probe!({ url: `sqlite://new.db${query}`, table: "t", ...more }, context);
 }
 
-describe("a look at a database that is not there", () => {
-  it("finds nothing wrong where the sink will make it with its table, and makes nothing", async () => {
+describe("probing a missing database", () => {
+  it("succeeds if the sink will create it, and creates nothing", async () => {
     expect(await found("output", { auto_create_table: true })).toEqual([
       { check: "exists", ok: true, detail: expect.stringMatching(/new\.db is not there, and will be created/) },
     ]);
@@ -29,18 +29,18 @@ describe("a look at a database that is not there", () => {
     ["a sink that may make no file", "output", "?mode=rw", { auto_create_table: true }],
     ["a source", "input", "", { cursor_column: "id" }],
     ["a source that may make the file, but no table", "input", "?mode=rwc", { cursor_column: "id" }],
-  ] as const)("says so for %s, and makes nothing", async (_, side, query, more) => {
+  ] as const)("fails for %s, and creates nothing", async (_, side, query, more) => {
     expect(await found(side, more, query)).toMatchObject([{ ok: false, detail: expect.stringContaining("new.db") }]);
     await expect(dir.read("new.db")).rejects.toMatchObject({ code: "ENOENT" });
   });
 });
 
-it("a look at a database in memory misses no file", async () => {
+it("probing an in-memory database reports no missing file", async () => {
   const looks = await found("output", { url: "sqlite::memory:", auto_create_table: true });
   expect(looks[0]).toMatchObject({ ok: true, detail: expect.not.stringContaining("is not there") });
 });
 
-it("a look at a source says what its cursor can lose", async () => {
+it("probing a source reports what its cursor can skip", async () => {
   await sql(dir.file("new.db"), "CREATE TABLE t (id INTEGER, k TEXT UNIQUE)");
   const ties = await found("input", { cursor_column: "id" });
   expect(ties.at(-1)).toMatchObject({ check: "cursor", ok: true, detail: expect.stringContaining("no unique index") });

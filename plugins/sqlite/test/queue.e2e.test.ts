@@ -28,7 +28,7 @@ const filled = () =>
   );
 
 describe("a lease of rows", () => {
-  it("that is over is somebody else's: neither an ack nor a nack of the first one touches the rows", async () => {
+  it("that has expired cannot be acked or nacked by its former owner", async () => {
     await filled();
     const clock = new FakeClock();
     const [slow, quick] = [await open(clock), await open()];
@@ -41,7 +41,7 @@ describe("a lease of rows", () => {
     ]);
     const held = () => sql(path, "SELECT id, locked_until FROM q ORDER BY id");
     const before = await held();
-    // Also what renews the leases of the one that was asleep is too late.
+    // The former owner cannot renew it either.
     await clock.advance(20_000);
     await slept.commit([{ type: "ack" }, { type: "nack" }]);
     expect(await held()).toEqual(before);
@@ -50,7 +50,7 @@ describe("a lease of rows", () => {
     await Promise.all([slow.close(), quick.close()]);
   });
 
-  it("is longer every 20 s while its messages are on their way, and free at once when they are given back", async () => {
+  it("is renewed every 20 s while in flight, and released immediately by a nack", async () => {
     await filled();
     const clock = new FakeClock();
     const consumer = await open(clock);
@@ -69,18 +69,18 @@ it.each([
   ["no column for leases", "id INTEGER PRIMARY KEY, payload BLOB", "MQB_SQL_NO_COLUMN", "locked_until"],
   ["no payload", "id INTEGER PRIMARY KEY, locked_until DATETIME", "MQB_SQL_NO_COLUMN", "payload"],
   ["an id that is no integer", "id TEXT, payload BLOB, locked_until DATETIME", "MQB_SQL_STATEMENT", "TEXT"],
-])("a table with %s is no queue, and that is said at the start", async (_, columns, code, name) => {
+])("a table with %s is rejected as a queue at startup", async (_, columns, code, name) => {
   await sql(path, `CREATE TABLE q (${columns})`);
   await expect(open()).rejects.toMatchObject({ code, kind: "config", message: expect.stringContaining(name) });
 });
 
-describe("a database that is not there", () => {
+describe("a missing database", () => {
   const opened = (side: "openPublisher" | "openConsumer", query: string, more: object) =>
     createBridge({ registry: createRegistry([plugin]) })[side]({
       sqlx: { url: `sqlite://${path}${query}`, table: "q", ...more },
     });
 
-  it("is made by a sink whose URL has no mode", async () => {
+  it("is created by a sink whose URL has no mode", async () => {
     const publisher = await opened("openPublisher", "", { auto_create_table: true });
     await publisher.close();
     expect(await sql(path, "SELECT count(*) FROM q")).toEqual([[0n]]);
@@ -89,7 +89,7 @@ describe("a database that is not there", () => {
   it.each([
     ["a source", "openConsumer", "", {}],
     ["a sink with mode=rw", "openPublisher", "?mode=rw", { auto_create_table: true }],
-  ] as const)("is said by %s, which makes none", async (_, side, query, more) => {
+  ] as const)("is reported, not created, by %s", async (_, side, query, more) => {
     await expect(opened(side, query, more)).rejects.toMatchObject({
       code: "MQB_SQLITE_NOT_THERE",
       kind: "config",

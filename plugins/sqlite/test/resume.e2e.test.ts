@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import { sql } from "./ends.ts";
 
 const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
-/** How often the copy is broken off; the long form is MQB_TEST_INTERRUPTIONS=20. */
+/** The number of interruptions. For a long run, set MQB_TEST_INTERRUPTIONS=20. */
 const INTERRUPTIONS = Number(process.env["MQB_TEST_INTERRUPTIONS"] ?? "4");
 const ROWS = 20_000;
 const SEED = 20_252;
@@ -16,7 +16,7 @@ beforeEach(async () => {
 afterEach(() => dir.remove());
 
 it(
-  "a copy that is broken off at random and resumed brings each row from SQLite to SQLite once",
+  "a copy from SQLite to SQLite that is interrupted at random delivers each row once",
   async () => {
     const [from, to] = [dir.file("from.db"), dir.file("to.db")];
     const wal = "PRAGMA journal_mode = WAL";
@@ -26,7 +26,7 @@ it(
       "CREATE TABLE source (id INTEGER PRIMARY KEY, text TEXT)",
       `INSERT INTO source WITH RECURSIVE s(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM s WHERE i < ${ROWS}) SELECT i, 'row ' || i FROM s`,
     );
-    // Takes a row twice, if it is given twice.
+    // Keeps duplicates, so that they can be counted.
     await sql(to, wal, "CREATE TABLE sink (id INTEGER PRIMARY KEY, text TEXT)");
     await sql(to, "CREATE TABLE times (id INTEGER, text TEXT)");
     await sql(
@@ -59,7 +59,7 @@ it(
       [BigInt(ROWS), 1n, BigInt(ROWS), BigInt(ROWS)],
     ]);
     expect(await sql(to, "SELECT count(*) FROM sink WHERE text <> 'row ' || id")).toEqual([[0n]]);
-    // What was in flight may be written again, as the same row: a batch, and those there while their position is written.
+    // Rows in flight may be duplicated: one batch, plus those whose position is being written.
     const [[times]] = (await sql(to, "SELECT count(*) FROM times")) as [[bigint]];
     expect(Number(times) - ROWS).toBeLessThanOrEqual(broken * 100 * 4);
   },

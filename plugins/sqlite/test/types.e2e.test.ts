@@ -30,7 +30,7 @@ const TYPES: Readonly<Record<string, readonly string[]>> = {
   JSON: [`'{"a": [1.50]}'`],
 };
 
-it("a value of each declared type comes out of a table as JSON and goes into another one as the same value", async () => {
+it("a value of each declared type survives a round trip through JSON", async () => {
   const types = Object.entries(TYPES);
   const list = types.map(([type], i) => `c${i} ${type}`).join(", ");
   await rows(
@@ -55,18 +55,18 @@ it("a value of each declared type comes out of a table as JSON and goes into ano
       expect([kindBack, back], `${type}: ${value}`).toEqual([kind, value]);
       const written = values[id] ?? "NULL";
       lines.push(
-        `| ${type || "(none)"} | \`${written.replaceAll("|", "\\|")}\` | ${kind} | \`${json.replaceAll("|", "\\|")}\` | the same |`,
+        `| ${type || "(none)"} | \`${written.replaceAll("|", "\\|")}\` | ${kind} | \`${json.replaceAll("|", "\\|")}\` | unchanged |`,
       );
     }
   }
-  const page = `# Types of SQLite
+  const page = `# SQLite types
 
-What values are as JSON, read by a cursor, and what they are when such a row is written with \`columns: auto\` into a table of
-the same columns. SQLite keeps any value in any column; the second column is how it was written, the third what SQLite made of it.
-Made by \`plugins/sqlite/test/types.e2e.test.ts\`, which fails when this page is not what it finds;
-\`MQB_WRITE_DOCS=1 pnpm vitest run --project integration plugins/sqlite/test/types\` writes it anew.
+This table shows how a cursor emits each SQL value as JSON, and the result of writing it to an identical table with \`columns: auto\`.
+SQLite accepts any value in any column, so the storage class is listed too.
+The table is checked by \`plugins/sqlite/test/types.e2e.test.ts\`. To regenerate it, run
+\`MQB_WRITE_DOCS=1 pnpm vitest run plugins/sqlite/test/types\`.
 
-| declared | value | kept as | as JSON | back |
+| declared | value | stored as | as JSON | round trip |
 | --- | --- | --- | --- | --- |
 ${lines.join("\n")}
 `;
@@ -74,7 +74,7 @@ ${lines.join("\n")}
   expect(await readFile(PAGE, "utf8")).toBe(page);
 });
 
-it("columns have any names: of upper case, words of SQL, with quotes and signs that mean something elsewhere", async () => {
+it("column names may contain uppercase letters, keywords, quotes and special characters", async () => {
   const names = [
     "Order",
     "select",

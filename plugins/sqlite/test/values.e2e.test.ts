@@ -18,7 +18,7 @@ afterAll(() => dir.remove());
 
 const columns = (table: string) => ({ url, table, columns: "auto" });
 
-it("a text with a NUL character is kept whole, there and back", async () => {
+it("a string with a NUL character survives a round trip", async () => {
   await sql(path, "CREATE TABLE nul (id INTEGER, v TEXT)");
   const record = '{"id":1,"v":"a\\u0000b"}';
   await send(columns("nul"), [record]);
@@ -26,7 +26,7 @@ it("a text with a NUL character is kept whole, there and back", async () => {
   expect(await read({ url, table: "nul", cursor_column: "id" })).toEqual([record]);
 });
 
-it("a text with a NUL character is whole in an answer as well", async () => {
+it("a string with a NUL character is preserved in a lookup result", async () => {
   await sql(
     path,
     "CREATE TABLE looked (id INTEGER, v TEXT, n REAL)",
@@ -41,7 +41,7 @@ it("a text with a NUL character is whole in an answer as well", async () => {
   expect(outcome!.type === "replied" && outcome!.message.text()).toBe('{"v":"a\\u0000b","n":2.0,"more":"a\\u0000b!"}');
 });
 
-it("an answer has its columns also where a value of the question is cast", async () => {
+it("a lookup result keeps its column names if a parameter is cast", async () => {
   await sql(path, "CREATE TABLE priced (id INTEGER, price REAL)", "INSERT INTO priced VALUES (1, 1.5)");
   const lookup_query = "WITH p AS (SELECT * FROM priced) SELECT price * ${payload:qty}, id FROM p -- all";
   const publisher = await createBridge({ registry: createRegistry([standard, plugin]) }).openPublisher({
@@ -57,14 +57,14 @@ it("an answer has its columns also where a value of the question is cast", async
 });
 
 describe("rows written by columns", () => {
-  it("of numbers in texts may have zeros in front", async () => {
+  it("accept numeric strings with leading zeros", async () => {
     await sql(path, "CREATE TABLE zeros (n DECIMAL(20, 2))");
     const failed = await send(columns("zeros"), ['{"n":"0000000000001234.50"}', '{"n":"00123456789012345.6"}']);
     expect([...failed.values()]).toEqual([]);
     expect(await sql(path, "SELECT n FROM zeros")).toEqual([[1234.5], [123456789012345.6]]);
   });
 
-  it("of integers beyond the column fail alone, and are never rounded", async () => {
+  it("with out-of-range integers fail individually, and are never rounded", async () => {
     await sql(path, "CREATE TABLE big (id INTEGER, n NUMERIC, t TEXT)");
     const payloads = ["9223372036854775807", "9223372036854775808", "18446744073709551615"].map((id) => `{"id":${id}}`);
     const failed = await send(columns("big"), payloads);
@@ -73,7 +73,7 @@ describe("rows written by columns", () => {
     expect(await sql(path, "SELECT id FROM big")).toEqual([[9223372036854775807n]]);
   });
 
-  it("that SQLite would round are refused, and kept where a column has no type or holds texts", async () => {
+  it("that SQLite would round are rejected, except in text and untyped columns", async () => {
     await sql(path, "CREATE TABLE exact (n NUMERIC, d DECIMAL(10, 2), i INTEGER, t TEXT, a)");
     const long = ["18446744073709551615", "123456789012345678.01", "0.1234567890123456789"];
     for (const column of ["n", "d", "i"]) {
@@ -93,7 +93,7 @@ describe("rows written by columns", () => {
     expect(await send(columns("exact"), ['{"n":0.30000000000000004,"i":1.5,"d":"12.50"}'])).toEqual(new Map());
   });
 
-  it("have the columns of all records of the batch, whatever the first one has", async () => {
+  it("use the columns of all records in the batch, not only the first", async () => {
     await sql(path, "CREATE TABLE united (id INTEGER, a TEXT, b TEXT DEFAULT 'd')");
     await send(columns("united"), [
       '{"id":1,"a":"x"}',
@@ -109,7 +109,7 @@ describe("rows written by columns", () => {
     ]);
   });
 
-  it("may be wide and many: no limit of parameters is met", async () => {
+  it("do not exceed the parameter limit in a large, wide batch", async () => {
     const names = Array.from({ length: 120 }, (_, i) => `c${i}`);
     await sql(path, `CREATE TABLE wide (${names.map((one) => `${one} TEXT`).join(", ")})`);
     const record = JSON.stringify(Object.fromEntries(names.map((one) => [one, one])));
@@ -117,7 +117,7 @@ describe("rows written by columns", () => {
     expect(await sql(path, "SELECT count(*), count(c119) FROM wide")).toEqual([[1000n, 1000n]]);
   });
 
-  it("of which the table refuses one are there once each, and that one fails alone, wherever it stands", async () => {
+  it("are stored once each around a rejected row at any position", async () => {
     await sql(path, "CREATE TABLE picky (n INTEGER CHECK (n <> 777), a TEXT, b TEXT)");
     await sql(
       path,
@@ -130,7 +130,7 @@ describe("rows written by columns", () => {
     expect(await sql(path, "SELECT count(*), count(DISTINCT n) FROM picky")).toEqual([[1998n, 1998n]]);
   });
 
-  it("with fields without a column keep them in the extra one, under what the record has there", async () => {
+  it("merge unmapped fields into the extra column, whose own keys take precedence", async () => {
     await sql(path, "CREATE TABLE extra (id INTEGER, more TEXT)");
     const options = { ...columns("extra"), extra_column: "more" };
     await send(options, ['{"id":1,"x":1.50,"y":[1]}', '{"id":2,"more":{"x":0},"x":1,"z":2}', '{"id":3}', '{"q":1}']);
@@ -142,7 +142,7 @@ describe("rows written by columns", () => {
     ]);
   });
 
-  it("upsert by a key that is unique, and are refused at the start by any other", async () => {
+  it("upsert by a unique key, and reject any other key at startup", async () => {
     await sql(
       path,
       "CREATE TABLE keyed (id INTEGER PRIMARY KEY, code TEXT UNIQUE, plain TEXT, a INTEGER)",

@@ -14,7 +14,7 @@ import { parse } from "yaml";
 import plugin from "../src/index.ts";
 import { contents, masked } from "./contents.ts";
 
-/** Recorded runs of the original. */
+/** Recorded runs of mq-bridge. */
 const folder = new URL("./vectors/", import.meta.url);
 const registry = createRegistry([standard, file, lookup, transform, expression, aggregate, dedup, plugin]);
 
@@ -39,7 +39,7 @@ async function run(name: string): Promise<void> {
       expect(comparable(got, output), output).toEqual(comparable(wanted, output));
     } else {
       const database = ["cp.db", "d.db", "a.db"].find((one) => existsSync(dir.file(one))) ?? "s.db";
-      // The recorder has named the route by a number of its own.
+      // The recorder generated the route's name.
       const named = wanted.replace(/ui_collector_route_[0-9a-f]+/g, "r");
       const sql = named.replace(/^(?:DELETE FROM|INSERT INTO) "sqlite_sequence".*$/gm, "");
       expect(await contents(dir.file(database))).toEqual(await contents(":memory:", sql));
@@ -57,7 +57,7 @@ async function outcomeOf(route: unknown, baseDir: string): Promise<string> {
   }
 }
 
-/** The key order of what an expression makes is another one in each run of the original. */
+/** mq-bridge writes the keys of an expression's result in random order. */
 function comparable(text: string, name: string): unknown {
   const clean = masked(text);
   if (name.endsWith(".json")) return JSON.parse(clean.replace(/"<MS>"|<MS>/g, "0")) as unknown;
@@ -69,6 +69,6 @@ function comparable(text: string, name: string): unknown {
   });
 }
 
-describe("recorded runs of the original", () => {
+describe("recorded runs of mq-bridge", () => {
   it.each(readdirSync(folder).sort())("%s", run);
 });

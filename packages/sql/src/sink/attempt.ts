@@ -1,10 +1,10 @@
 import { kindOf, type Message, type MessageBatch } from "@mqb/sdk";
-import type { RowMaker, Rows } from "./rows.ts";
+import type { RowBuilder, Rows } from "./rows.ts";
 
 /** Writes a batch and records its failures and replies in `attempt`. May throw only before it has written anything. */
 export type BatchWriter = (batch: MessageBatch, attempt: Attempt) => Promise<void>;
 
-export function rowWriter(rows: RowMaker): BatchWriter {
+export function rowWriter(rows: RowBuilder): BatchWriter {
   return async (batch, attempt) => attempt.writeRows(await rows.make(batch, attempt.verifySchema));
 }
 

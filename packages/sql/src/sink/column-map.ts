@@ -1,21 +1,21 @@
 import type { ColumnInfo } from "../contract.ts";
 import type { Shape } from "./members.ts";
 
-/** Which member of a shape goes into which column. */
+/** Maps the members of an object shape to columns. */
 export interface Mapping {
   readonly columns: readonly ColumnInfo[];
-  /** For each column the position of its member; -1 where the members without a column are collected. */
+  /** The member index for each column, or -1 for the extra column. */
   readonly members: readonly number[];
-  /** Positions of the members without a column. */
+  /** Indexes of the members without a column. */
   readonly unmapped: readonly number[];
   /** Every column has a member of exactly its name. */
   readonly isExact: boolean;
 }
 
-/** Finds columns for fields: exactly, else without regard to case where only one column is meant. */
+/** Matches fields to columns by exact name, or else ignoring case if that is unambiguous. */
 export class ColumnMap {
   private readonly exact = new Map<string, ColumnInfo>();
-  /** Undefined: several columns differ only by case. */
+  /** `undefined` if several columns differ only by case. */
   private readonly loose = new Map<string, ColumnInfo | undefined>();
   /** Lower-case names of computed columns. The server derives their values, so omitting them loses nothing. */
   private readonly computed: ReadonlySet<string>;
@@ -39,7 +39,6 @@ export class ColumnMap {
     return mapping;
   }
 
-  /** The column that a name means. */
   find(name: string): ColumnInfo | undefined {
     return this.exact.get(name) ?? this.loose.get(name.toLowerCase());
   }
@@ -47,7 +46,7 @@ export class ColumnMap {
   private map({ names }: Shape): Mapping {
     const found = new Map<ColumnInfo, number>();
     const unmapped: number[] = [];
-    // Of a name that is there twice the last one counts.
+    // The last of several members with the same name wins.
     const last = new Map(names.map((name, position) => [name, position]));
     for (const [name, position] of last) {
       const column = this.exact.get(name);

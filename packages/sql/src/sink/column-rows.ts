@@ -2,16 +2,16 @@ import type { MessageBatch } from "@mqb/sdk";
 import type { Bound, ColumnInfo, PreparedInsert, RowWriter } from "../contract.ts";
 import { errors } from "../errors.ts";
 import type { Mapping } from "./column-map.ts";
-import { EncodedRow, type ValueTaker } from "./encoded-row.ts";
+import { EncodedRow, type ValueWriter } from "./encoded-row.ts";
 import { RecordReader, type RecordSetup } from "./record-reader.ts";
-import { isTextThroughout, type ByteGroup, payloadAt, type RowGroup, type RowMaker, type Rows } from "./rows.ts";
+import { isTextThroughout, type ByteGroup, payloadAt, type RowGroup, type RowBuilder, type Rows } from "./rows.ts";
 
 export interface ColumnSetup extends RecordSetup {
-  /** Names as the database has them. */
+  /** Column names as the database spells them. */
   readonly key: readonly string[];
   /** Prepares the statement for a set of columns. */
   readonly prepare: (columns: readonly ColumnInfo[]) => Promise<PreparedInsert>;
-  /** Of the table, for messages. */
+  /** The table's name, for messages. */
   readonly target: string;
 }
 
@@ -23,19 +23,19 @@ interface Open {
   readonly writer: RowWriter | undefined;
 }
 
-/** How records get to the driver: as they are, field by field as bytes, or as values. */
+/** How records are passed to the driver: as JSON, as the bytes of each field, or as encoded values. */
 type Form = "json" | "fields" | "rows";
 
-/** Statements that are kept prepared; beyond that the fields differ from message to message. */
-const PREPARED = 200;
+/** The maximum number of cached prepared statements. */
+const MAX_PREPARED = 200;
 
-/** Each top-level field of a JSON object into the column of its name. */
-export class ColumnRows implements RowMaker {
+/** Writes each top-level field of a JSON object to the column of the same name. */
+export class ColumnRows implements RowBuilder {
   private readonly setup: ColumnSetup;
   private readonly records: RecordReader;
   private readonly encoded = new EncodedRow();
   private readonly prepared = new Map<string, PreparedInsert>();
-  /** The same, found sooner. */
+  /** A faster lookup of the same statements. */
   private inserts = new WeakMap<Mapping, PreparedInsert>();
 
   constructor(setup: ColumnSetup) {
@@ -51,7 +51,7 @@ export class ColumnRows implements RowMaker {
     return insert?.executeWhile ? this.streamed(batch, isText, insert, grouped) : grouped(0);
   }
 
-  /** Records are read while their statement runs, up to the first one that it does not fit. */
+  /** Streams records into a running statement, up to the first one that needs another statement. */
   private streamed(
     batch: MessageBatch,
     isText: boolean,
@@ -59,7 +59,7 @@ export class ColumnRows implements RowMaker {
     rest: (from: number) => Promise<Rows>,
   ): Rows {
     const positions: number[] = [];
-    const next = (writer: ValueTaker): boolean => {
+    const next = (writer: ValueWriter): boolean => {
       const mapping = this.tryRead(batch, positions.length, isText);
       if (!mapping || this.known(mapping) !== insert) return false;
       positions.push(positions.length);
@@ -93,7 +93,7 @@ export class ColumnRows implements RowMaker {
     const failed = new Map<number, unknown>();
     const groups: (RowGroup | ByteGroup)[] = [];
     let open = new Map<PreparedInsert, Open>();
-    // A row that has the key of an earlier one is written behind it, by a statement of its own.
+    // A repeated key starts a new statement, so that the later row wins.
     let keys = new Set<string>();
     const close = (): void => {
       for (const group of open.values()) groups.push(this.closed(group, batch));
@@ -174,7 +174,7 @@ export class ColumnRows implements RowMaker {
 
   private async prepare({ columns }: Mapping): Promise<PreparedInsert> {
     const insert = await this.setup.prepare(columns);
-    if (this.prepared.size >= PREPARED) {
+    if (this.prepared.size >= MAX_PREPARED) {
       this.prepared.clear();
       this.inserts = new WeakMap();
     }

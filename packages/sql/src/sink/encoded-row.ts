@@ -1,14 +1,14 @@
 import type { Bound, Encoder, Kind, RowWriter } from "../contract.ts";
 
-/** Takes the values of a row one by one. */
-export type ValueTaker = Pick<RowWriter, "field" | "bound">;
+/** Receives the values of a row in order. */
+export type ValueWriter = Pick<RowWriter, "field" | "bound">;
 
-/** Makes what is bound of them, a row at a time. Throws what the encoders throw. */
-export class EncodedRow implements ValueTaker {
+/** Encodes the values of one row at a time. Propagates encoder errors. */
+export class EncodedRow implements ValueWriter {
   private encoders: readonly Encoder[] = [];
   private row: Bound[] = [];
 
-  /** The row that is filled from now on. */
+  /** Starts a new row and returns it. */
   begin(encoders: readonly Encoder[]): Bound[] {
     this.encoders = encoders;
     return (this.row = new Array<Bound>(encoders.length));

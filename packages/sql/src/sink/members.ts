@@ -8,28 +8,28 @@ const COLON = 0x3a;
 const OPEN_OBJECT = 0x7b;
 const CLOSE_OBJECT = 0x7d;
 
-/** The names of the members of an object in their order, as one value for all objects that have the same. */
+/** The ordered member names of an object. Objects with the same names share one instance. */
 export interface Shape {
   readonly names: readonly string[];
 }
 
 /**
- * Walks over the members of one JSON object at a time, without a tree. Objects with the same keys in the same order,
- * written alike, share a shape: then no name is made. Positions are valid until the next `read`.
+ * Scans the members of one JSON object at a time, without building a tree or decoding the names of a known shape.
+ * Offsets are valid until the next `read`.
  */
 export class Members {
   shape: Shape = { names: [] };
-  /** Where each value lies, quotes of a string included. */
+  /** The offsets of each value, including the quotes of a string. */
   starts: number[] = [];
   ends: number[] = [];
-  /** Where each key lies, with quotes: begin, end, begin, … */
+  /** Start and end offsets of each key, including its quotes. */
   private readonly spans: number[] = [];
   private readonly stack = new Uint8Array(MAX_JSON_DEPTH);
   private readonly shapes = new Map<string, Shape>();
-  /** Of the object before: what stands in front of each value, and behind the last. Empty when it was none. */
+  /** The bytes around the values of the previous object. Empty if it was invalid. */
   private frame: Buffer[] = [];
 
-  /** False when `bytes[start .. end)` is not one JSON object. */
+  /** Returns false unless `bytes[start .. end)` is one JSON object. */
   read(bytes: Buffer, start: number, end: number): boolean {
     if (this.readAlike(bytes, start, end)) return true;
     this.frame = [];
@@ -40,7 +40,7 @@ export class Members {
     return true;
   }
 
-  /** False when it differs from the object before in more than its values. */
+  /** Returns false if the object differs from the previous one in more than its values. */
   private readAlike(bytes: Buffer, start: number, end: number): boolean {
     const { frame, starts, ends, stack } = this;
     let at = start;
@@ -98,7 +98,7 @@ export class Members {
     const key = JSON.stringify(names);
     let shape = this.shapes.get(key);
     if (!shape) {
-      // Foreign keys make the number of shapes; those that come no more go with the rest.
+      // Payloads control the number of shapes, so the cache must be bounded.
       if (this.shapes.size >= 1000) this.shapes.clear();
       this.shapes.set(key, (shape = { names }));
     }

@@ -1,12 +1,12 @@
 import type { MessageBatch } from "@mqb/core/plugin";
 import type { Bound, PreparedInsert } from "../contract.ts";
-import { type RowMaker, type Rows, wholeBatch } from "./rows.ts";
+import { type RowBuilder, type Rows, wholeBatch } from "./rows.ts";
 
-/** Fewer are not worth the further round trip of a bulk load. */
-const BULK_FROM = 32;
+/** Smaller batches do not justify the extra round trip of a bulk load. */
+const MIN_BULK_ROWS = 32;
 
-/** The payload of each message, as it is, into one column. */
-export class PayloadRows implements RowMaker {
+/** Writes each payload unchanged to one column. */
+export class PayloadRows implements RowBuilder {
   private readonly insert: PreparedInsert;
 
   constructor(insert: PreparedInsert) {
@@ -15,7 +15,7 @@ export class PayloadRows implements RowMaker {
 
   make(batch: MessageBatch): Rows {
     const { insert } = this;
-    if (!insert.executePayloads || batch.length < BULK_FROM) return this.asRows(batch);
+    if (!insert.executePayloads || batch.length < MIN_BULK_ROWS) return this.asRows(batch);
     return wholeBatch(
       batch,
       (signal) => insert.executePayloads!(batch, signal),

@@ -6,7 +6,7 @@ import { errors } from "../errors.ts";
 import { isJsonNull } from "../json-nulls.ts";
 import { ColumnMap, type Mapping } from "./column-map.ts";
 import { type Converter, converterFor, type FieldTypes, isFullyChecked, jsonStringsOf } from "./convert.ts";
-import type { ValueTaker } from "./encoded-row.ts";
+import type { ValueWriter } from "./encoded-row.ts";
 import { kindAt, Members } from "./members.ts";
 import { payloadAt } from "./rows.ts";
 import { adaptValue, type Field, JSON_NULL, type ValueContext } from "./values.ts";
@@ -106,7 +106,7 @@ export class RecordReader {
   }
 
   /** Passes the values of the current record to `writer`, in the order of `mapping.columns`. */
-  write(writer: ValueTaker, { members }: Mapping): void {
+  write(writer: ValueWriter, { members }: Mapping): void {
     const { bytes, replacements } = this;
     const { starts, ends } = this.members;
     for (let i = 0; i < members.length; i++) {

@@ -1,22 +1,21 @@
 const MINUS = 0x2d;
 const BACKSLASH = 0x5c;
 const FIRST_BYTES = 1024;
-/** Up to here a loop is done before Node's `write` has begun. */
+/** Up to this length, a loop is faster than `Buffer.write`. */
 const SHORT = 12;
 
-/** The text that a `RowWriter` puts together: UTF-8 in `bytes[0 .. length)`. */
+/** The output buffer of a `RowWriter`: UTF-8 in `bytes[0 .. length)`. */
 export class RowText {
   bytes: Buffer;
   length = 0;
 
-  /** `room`: bytes that it takes before it has to grow. */
-  constructor(room = FIRST_BYTES) {
-    this.bytes = Buffer.allocUnsafe(room);
+  constructor(capacity = FIRST_BYTES) {
+    this.bytes = Buffer.allocUnsafe(capacity);
   }
 
-  /** Adds a part of a JSON document as it is. False, and nothing is added, where it holds an escape or the byte `unsafe`. */
+  /** Appends JSON bytes unchanged. Appends nothing and returns false if they contain an escape or the byte `unsafe`. */
   copy(from: Buffer, start: number, end: number, unsafe = BACKSLASH): boolean {
-    const bytes = this.room(end - start);
+    const bytes = this.capacity(end - start);
     let { length } = this;
     for (let at = start; at < end; at++) {
       const byte = from[at]!;
@@ -28,16 +27,16 @@ export class RowText {
   }
 
   byte(byte: number): void {
-    this.room(1)[this.length++] = byte;
+    this.capacity(1)[this.length++] = byte;
   }
 
   write(text: string): void {
     let at = 0;
     if (text.length <= SHORT) while (at < text.length && text.charCodeAt(at) < 0x80) this.byte(text.charCodeAt(at++));
-    if (at < text.length) this.length += this.room(Buffer.byteLength(text)).write(text.slice(at), this.length);
+    if (at < text.length) this.length += this.capacity(Buffer.byteLength(text)).write(text.slice(at), this.length);
   }
 
-  private room(size: number): Buffer {
+  private capacity(size: number): Buffer {
     const { bytes, length } = this;
     if (length + size <= bytes.length) return bytes;
     this.bytes = Buffer.allocUnsafe(2 * length + size);
@@ -46,7 +45,7 @@ export class RowText {
   }
 }
 
-/** Whether a number of JSON is written without a point and an exponent. */
+/** Whether a JSON number has no decimal point and no exponent. */
 export function isInteger(bytes: Buffer, start: number, end: number): boolean {
   for (let at = bytes[start] === MINUS ? start + 1 : start; at < end; at++)
     if (bytes[at]! < 0x30 || bytes[at]! > 0x39) return false;

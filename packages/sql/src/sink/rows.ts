@@ -6,39 +6,39 @@ import type { Bound, PreparedInsert } from "../contract.ts";
 /** Rows that one prepared statement writes. */
 export interface RowGroup {
   readonly insert: PreparedInsert;
-  /** Where each row comes from in the batch. */
+  /** The batch index of each row. */
   readonly positions: readonly number[];
   readonly rows: readonly (readonly Bound[])[];
 }
 
-/** Messages that one statement takes as bytes; rows are made of them only when it refuses. */
+/** Messages that one statement writes as bytes. They are converted to rows only if it is rejected. */
 export interface ByteGroup {
   readonly positions: readonly number[];
   readonly execute: (signal: AbortSignal) => Promise<void>;
   readonly asRows: () => Rows;
 }
 
-/** What a batch becomes: groups to be written one after another, and the messages that cannot be written. */
+/** An encoded batch: the groups to write in order, and the messages that cannot be written. */
 export interface Rows {
   readonly groups: readonly (RowGroup | ByteGroup)[];
   readonly failed: ReadonlyMap<number, unknown>;
-  /** The messages that the groups have not taken; asked when those have run. */
+  /** Encodes the remaining messages. Call it after the groups are written. */
   readonly rest?: () => Promise<Rows>;
 }
 
-/** Makes rows of messages. */
-export interface RowMaker {
+/** Converts messages to rows. */
+export interface RowBuilder {
   make(batch: MessageBatch, verifySchema: () => Promise<void>): Rows | Promise<Rows>;
 }
 
-/** All messages of a batch as one group of bytes. */
+/** Returns one group with all messages of a batch. */
 export function wholeBatch(batch: MessageBatch, execute: ByteGroup["execute"], asRows: () => Rows): Rows {
   const positions: number[] = [];
   for (let i = 0; i < batch.length; i++) positions.push(i);
   return { groups: [{ positions, execute, asRows }], failed: new Map() };
 }
 
-/** The bytes that hold a payload, and where in them it lies. */
+/** Returns the buffer that contains a payload, and its offsets. */
 export function payloadAt(
   batch: MessageBatch,
   index: number,
@@ -51,8 +51,8 @@ export function payloadAt(
 }
 
 /**
- * Whether all payloads that are JSON are UTF-8, as far as one look tells: JSON begins and ends with a character of one byte.
- * Otherwise each has to be looked at.
+ * Checks in one pass that all JSON payloads are UTF-8, which works because JSON starts and ends with an ASCII
+ * character. If it returns false, each payload must be checked.
  */
 export function isTextThroughout({ unsafeSlab: slab }: MessageBatch): boolean {
   if (!slab || slab.starts.length === 0) return false;

@@ -1,11 +1,11 @@
 import type { MessageBatch } from "@mqb/core/plugin";
 import type { PreparedInsert } from "../contract.ts";
-import type { ValueTaker } from "./encoded-row.ts";
-import { isTextThroughout, type RowMaker, type Rows, wholeBatch } from "./rows.ts";
+import type { ValueWriter } from "./encoded-row.ts";
+import { isTextThroughout, type RowBuilder, type Rows, wholeBatch } from "./rows.ts";
 import type { TokenValues } from "./token-values.ts";
 
-/** The values of an `insert_query`. */
-export class TemplateRows implements RowMaker {
+/** Binds the tokens of an `insert_query`. */
+export class TemplateRows implements RowBuilder {
   private readonly insert: PreparedInsert;
   private readonly values: TokenValues;
 
@@ -22,7 +22,7 @@ export class TemplateRows implements RowMaker {
     try {
       for (let i = 0; i < batch.length; i++) this.values.write(batch, i, isText, writer);
     } catch {
-      // There it fails by itself.
+      // Row by row, only the invalid message fails.
       return this.asRows(batch);
     }
     return wholeBatch(
@@ -35,7 +35,7 @@ export class TemplateRows implements RowMaker {
   private streamed(batch: MessageBatch): Rows {
     const isText = isTextThroughout(batch);
     let index = 0;
-    const next = (writer: ValueTaker): boolean => {
+    const next = (writer: ValueWriter): boolean => {
       if (index === batch.length) return false;
       this.values.write(batch, index++, isText, writer);
       return true;

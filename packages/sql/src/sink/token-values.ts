@@ -6,7 +6,7 @@ import type { Bound, ColumnInfo, Encoder, Kind } from "../contract.ts";
 import { errors } from "../errors.ts";
 import { isJsonNull } from "../json-nulls.ts";
 import type { Statement } from "../statement/parse.ts";
-import { EncodedRow, type ValueTaker } from "./encoded-row.ts";
+import { EncodedRow, type ValueWriter } from "./encoded-row.ts";
 import { isTextThroughout } from "./rows.ts";
 import { adaptValue, type Field, JSON_NULL, wellFormed } from "./values.ts";
 import type { Warnings } from "./warnings.ts";
@@ -16,7 +16,7 @@ interface Binding {
   text(value: number, text: string): Bound;
 }
 
-/** The values of the tokens of one statement, found in the bytes of a payload in one pass. */
+/** Extracts the token values of one statement in one pass over a payload. */
 export class TokenValues {
   private readonly statement: Statement;
   private readonly warnings: Warnings | undefined;
@@ -24,7 +24,7 @@ export class TokenValues {
   private readonly coerced: readonly (ColumnInfo | undefined)[];
   private readonly binding: Binding;
   private readonly fields: PayloadFields;
-  /** For each token the number of its field; -1 where it is none of the payload. */
+  /** The field index of each token, or -1 for a metadata token. */
   private readonly numbers: readonly number[];
   private readonly encoded = new EncodedRow();
 
@@ -69,7 +69,7 @@ export class TokenValues {
   }
 
   /** Passes one value per token to `taker`; a missing value is NULL. Throws a permanent error for an invalid payload. */
-  write(batch: MessageBatch, index: number, isText: boolean, taker: ValueTaker): void {
+  write(batch: MessageBatch, index: number, isText: boolean, taker: ValueWriter): void {
     const { sources, tokens } = this.statement;
     this.fields.select(batch, index);
     if (this.fields.json && !isText && !isUtf8(batch.payload(index))) throw errors.NOT_AN_OBJECT({ what: "not UTF-8" });
@@ -86,7 +86,7 @@ export class TokenValues {
   }
 
   /** Returns false if the payload lacks the field. */
-  private writeField(batch: MessageBatch, index: number, token: number, taker: ValueTaker): boolean {
+  private writeField(batch: MessageBatch, index: number, token: number, taker: ValueWriter): boolean {
     const { json, spans } = this.fields;
     if (!json && this.warnings) {
       this.warnings.warn("messages whose payload is not JSON are rejected, because the statement binds payload fields");

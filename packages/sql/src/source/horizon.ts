@@ -1,7 +1,9 @@
 import type { Clock, Logger } from "@mqb/core/plugin";
 import type { PreparedPages } from "../contract.ts";
 
-/** Tells, some time after it was made, that no row with a value that was drawn before then can come any more. */
+/**
+ * Returns whether all rows whose values were assigned before the fence was created are now committed or rolled back.
+ */
 type Passed = (signal: AbortSignal) => Promise<boolean>;
 
 interface Pending {
@@ -13,22 +15,22 @@ interface Pending {
 
 interface HorizonSetup {
   readonly pages: Pick<PreparedPages, "last">;
-  /** Made after the value was read that it is of. */
+  /** Creates a fence. Call it after reading the value that it protects. */
   readonly fence: (signal: AbortSignal) => Promise<Passed>;
-  /** Goes no further than to the first value: a reader to the end would never be done beside writers. */
+  /** Stops at the first value, because a drain would otherwise never end while writers are active. */
   readonly once: boolean;
   readonly clock: Clock;
   readonly log: Logger;
-  /** What waits, for messages. */
+  /** The table's name, for messages. */
   readonly target: string;
 }
 
-/** After this long somebody is told that rows wait. */
-const TELL_AFTER_MS = 60_000;
+/** Logs a warning after rows have waited this long. */
+const WARN_AFTER_MS = 60_000;
 
 /**
- * Up to which value rows are handed out: whatever is committed later lies behind it. The greatest value is read, then
- * everybody is waited for who may have drawn a smaller one before.
+ * The greatest cursor value that is safe to deliver. It reads the greatest value, then waits for every transaction that
+ * may have been assigned a smaller one.
  */
 export class Horizon {
   private readonly setup: HorizonSetup;
@@ -40,23 +42,23 @@ export class Horizon {
     this.setup = setup;
   }
 
-  /** Rows are there that wait for it to move on. */
+  /** Whether rows are waiting for the horizon to advance. */
   get isWaiting(): boolean {
     return this.pending !== undefined;
   }
 
-  /** Up to where to read now; undefined = there is nothing to read yet. */
+  /** Returns the upper bound of the next read, or `undefined` if there is nothing to read yet. */
   async next(signal: AbortSignal): Promise<string | undefined> {
     if (this.bound === undefined || this.isSpent) await this.advance(signal);
     return this.isSpent ? undefined : this.bound;
   }
 
-  /** Everything up to it was read. */
-  spend(): void {
+  /** Records that all rows up to the horizon were read. */
+  markRead(): void {
     this.isSpent = true;
   }
 
-  /** Something before it is read again. */
+  /** Records that rows before the horizon must be read again. */
   reopen(): void {
     this.isSpent = false;
   }
@@ -78,15 +80,15 @@ export class Horizon {
 
   private tell(pending: Pending): void {
     const { clock, log, target } = this.setup;
-    if (pending.told || clock.monotonic() - pending.since < TELL_AFTER_MS) return;
+    if (pending.told || clock.monotonic() - pending.since < WARN_AFTER_MS) return;
     pending.told = true;
     log.warn(
-      `rows of ${target} have waited for ${TELL_AFTER_MS / 1000} s: a transaction that is still open may bring smaller values of the cursor`,
+      `rows of ${target} have waited for ${WARN_AFTER_MS / 1000} s: an open transaction may still commit smaller cursor values`,
     );
   }
 }
 
-/** Waits for the transactions that run when it is made. */
+/** Waits for the transactions that are open when the fence is created. */
 export function writersFence(pages: PreparedPages): HorizonSetup["fence"] {
   return async (signal) => {
     let left = await pages.writers!(signal);
@@ -99,7 +101,7 @@ export function writersFence(pages: PreparedPages): HorizonSetup["fence"] {
   };
 }
 
-/** Waits for a time, within which everybody is done who had begun before. */
+/** Waits for a fixed time that exceeds the longest transaction. */
 export function lagFence(clock: Clock, lagMs: number): HorizonSetup["fence"] {
   return async () => {
     const end = clock.monotonic() + lagMs;

@@ -111,7 +111,7 @@ export class PageReader {
     if (count > 0) this.averageRowBytes = Math.max(1, (slab.ends[count - 1]! - slab.starts[0]!) / count);
     const isFull = count >= limit;
     // After a rewind there are unread rows before the horizon again.
-    if (!isFull && this.rewinds === rewinds) horizon?.spend();
+    if (!isFull && this.rewinds === rewinds) horizon?.markRead();
     return { slab, next: 0, end: isFull ? this.startOfRun(slab, 0, count - 1, max) : count, isFull, references: 0 };
   }
 
@@ -137,7 +137,7 @@ export class PageReader {
       unsafeRecycle: () => {
         if (this.idBuffers.length < MAX_POOLED_ID_BUFFERS) this.idBuffers.push(idMemory);
         rows.references -= 1;
-        if (rows.references === 0 && rows.next === rows.end) pages.giveBack?.(rows.slab);
+        if (rows.references === 0 && rows.next === rows.end) pages.recycle?.(rows.slab);
       },
     };
   }

@@ -48,7 +48,7 @@ async function openQueue(context: ConnectorContext<SqlxConfig, SqlDatabase>): Pr
       try {
         return await (repeats ? repeats.filter(claimRows) : claimRows());
       } catch (error) {
-        for (const claim of queue.takeUnsure()) unreleased.add(claim);
+        for (const claim of queue.takeUncertain()) unreleased.add(claim);
         throw error;
       }
     },

@@ -5,11 +5,11 @@ import { errors } from "../errors.ts";
 import { chunks, groupsOf, inKeyOrder, marks } from "./batches.ts";
 import { deleteRows, type Execute, type Groups, TableStore } from "./table-store.ts";
 
-/** States of an aggregate in the table of the original: `agg_key`, `state` as JSON, and `version`, which counts the writes. */
+/** Aggregate states in mq-bridge's table layout: `agg_key`, `state` as JSON, and `version`, which counts the writes. */
 export class AggregateStore extends TableStore {
   private readonly table: string;
 
-  /** `sql`: as statements name the table. */
+  /** @param sql The table's name for use in statements. */
   constructor(database: SqlDatabase, sql: string, clock: Clock) {
     super(database, clock);
     this.table = sql;
@@ -56,7 +56,7 @@ export class AggregateStore extends TableStore {
     return results;
   }
 
-  /** The versions of those that were taken, by key. */
+  /** Returns the new versions of the accepted writes, by key. */
   private async put(
     execute: Execute,
     rows: readonly (readonly [key: string, state: string])[],
@@ -80,7 +80,7 @@ export class AggregateStore extends TableStore {
   }
 }
 
-/** Those that expect a version, each its own, and those that expect none, or nothing. */
+/** Whether two writes have the same kind of condition: a version, absence, or none. */
 function isAlike(a: StateWrite, b: StateWrite): boolean {
   if (typeof a.expectedVersion === "string") return typeof b.expectedVersion === "string";
   return a.expectedVersion === b.expectedVersion;
@@ -91,11 +91,11 @@ function versionNumber({ expectedVersion }: StateWrite): bigint {
 }
 
 function textOf({ key, value, expiresAt }: StateWrite): string {
-  if (expiresAt !== undefined) throw errors.STORE_VALUE({ key, reason: "a table of states knows no expiry" });
+  if (expiresAt !== undefined) throw errors.STORE_VALUE({ key, reason: "an aggregate table does not support expiry" });
   return Buffer.from(value).toString("utf8");
 }
 
-/** As it is, so that the original finds it. No database keeps a NUL character in a text. */
+/** Keys are stored unchanged for compatibility with mq-bridge, unless they contain NUL, which databases reject. */
 function storedKey(key: string): string {
   return key.includes("\u0000") ? `nul:${createHash("sha256").update(key).digest("hex")}` : key;
 }

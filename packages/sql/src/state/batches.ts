@@ -1,12 +1,12 @@
 import { type Clock, kindOf, type StateEntry, type StateWrite, sleep, type WriteResult } from "@mqb/core/plugin";
 
-/** Keys or writes of one statement. */
-const AT_ONCE = 500;
-/** Of a transaction that another one got in the way of. */
-const TRIES = 12;
-const LONGEST_PAUSE_MS = 200;
+/** The maximum number of keys or writes per statement. */
+const MAX_BATCH_SIZE = 500;
+/** Attempts for a transaction that conflicts with another one. */
+const MAX_ATTEMPTS = 12;
+const MAX_BACKOFF_MS = 200;
 
-export function* chunks<T>(items: readonly T[], size: number = AT_ONCE): Generator<readonly T[]> {
+export function* chunks<T>(items: readonly T[], size: number = MAX_BATCH_SIZE): Generator<readonly T[]> {
   for (let at = 0; at < items.length; at += size) yield items.slice(at, at + size);
 }
 
@@ -14,7 +14,9 @@ export function marks(items: readonly unknown[], mark = "?"): string {
   return new Array<string>(items.length).fill(mark).join(", ");
 }
 
-/** Neighbours that can be written by one statement: alike, and no key twice. Gives their positions. */
+/**
+ * Groups adjacent writes that can share a statement: those of the same kind with distinct keys. Returns their indexes.
+ */
 export function groupsOf<T extends { readonly key: string }>(
   writes: readonly T[],
   isAlike: (a: T, b: T) => boolean,
@@ -33,7 +35,7 @@ export function groupsOf<T extends { readonly key: string }>(
   return groups;
 }
 
-/** In the order of the keys, so that two writers of the same ones do not wait for each other. */
+/** Sorts by key, so that concurrent writers do not deadlock. */
 export function inKeyOrder<T extends { readonly key: string }>(
   group: readonly number[],
   writes: readonly T[],
@@ -42,21 +44,21 @@ export function inKeyOrder<T extends { readonly key: string }>(
 }
 
 /**
- * Runs it again when another transaction was in the way: at once, then after pauses that grow. They are of any length, as those
- * who lock each other out would meet again.
+ * Retries after a lock conflict: once immediately, then with backoff. The jitter keeps the same transactions from
+ * colliding again.
  */
-export async function patiently<T>(clock: Clock, work: () => Promise<T>): Promise<T> {
+export async function retryOnConflict<T>(clock: Clock, work: () => Promise<T>): Promise<T> {
   for (let tries = 1; ; tries++) {
     try {
       return await work();
     } catch (error) {
-      if (tries === TRIES || kindOf(error, "permanent") !== "retryable") throw error;
-      if (tries > 1) await sleep(clock, Math.random() * Math.min(2 ** tries, LONGEST_PAUSE_MS));
+      if (tries === MAX_ATTEMPTS || kindOf(error, "permanent") !== "retryable") throw error;
+      if (tries > 1) await sleep(clock, Math.random() * Math.min(2 ** tries, MAX_BACKOFF_MS));
     }
   }
 }
 
-/** The results of writes, where those that were refused say what stands in their way. */
+/** Adds the current entry to the result of each conflicting write. */
 export async function withCurrent(
   results: readonly WriteResult[],
   writes: readonly StateWrite[],

@@ -6,7 +6,7 @@ import { quoteIdentifier } from "../table-name.ts";
 import { chunks, marks } from "./batches.ts";
 import { deleteRows, type Execute, TableStore } from "./table-store.ts";
 
-/** Positions in the table of the original: `cursor_id`, `last_value`. Values are texts; their version is their hash. */
+/** Positions in mq-bridge's table layout (`cursor_id`, `last_value`). The version of a value is its hash. */
 export class CheckpointStore extends TableStore {
   private readonly table: string;
 
@@ -31,9 +31,9 @@ export class CheckpointStore extends TableStore {
   }
 
   private async put(execute: Execute, { key, value, expectedVersion, expiresAt }: StateWrite): Promise<WriteResult> {
-    if (expiresAt !== undefined) throw errors.STORE_VALUE({ key, reason: "a table of positions knows no expiry" });
+    if (expiresAt !== undefined) throw errors.STORE_VALUE({ key, reason: "a checkpoint table does not support expiry" });
     const text = Buffer.from(value).toString("utf8");
-    if (!Buffer.from(text).equals(value)) throw errors.STORE_VALUE({ key, reason: "a position is a text" });
+    if (!Buffer.from(text).equals(value)) throw errors.STORE_VALUE({ key, reason: "a position must be a UTF-8 string" });
     const current = (await this.read(execute, [key])).get(key);
     if (expectedVersion !== undefined && expectedVersion !== (current?.version ?? null)) {
       return current ? { type: "conflict", current } : { type: "conflict" };

@@ -2,10 +2,10 @@ import { setTimeout } from "node:timers/promises";
 import type { SqlDatabase } from "../contract.ts";
 import { errors } from "../errors.ts";
 
-/** How long what is under way may take when the store is closed; a server that says nothing ends with its connections. */
-const FINISH_MS = 500;
+/** Grace period for operations in flight when the store closes. */
+const CLOSE_TIMEOUT_MS = 500;
 
-/** The database of a store, until the store is closed: then what is under way is finished, and nothing begins. */
+/** Guards the database of a store. After `close`, operations in flight finish and new ones are rejected. */
 export class Closable {
   private readonly database: SqlDatabase;
   private readonly running = new Set<Promise<unknown>>();
@@ -34,7 +34,7 @@ export class Closable {
     if (this.running.size > 0) {
       const given = new AbortController();
       const finished = Promise.allSettled([...this.running]);
-      await Promise.race([finished, setTimeout(FINISH_MS, undefined, given).catch(() => {})]);
+      await Promise.race([finished, setTimeout(CLOSE_TIMEOUT_MS, undefined, given).catch(() => {})]);
       given.abort();
     }
     await this.database.close();

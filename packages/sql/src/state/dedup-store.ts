@@ -11,21 +11,21 @@ interface Statement {
   readonly values: readonly OwnValue[];
 }
 
-/** The value of a key that is held for a moment; any other is that of a key that was seen. */
+/** The value of a leased key. Any other value marks a key as seen. */
 const CLAIMED = Buffer.from("claimed");
 const NOTHING = Buffer.alloc(0);
-/** Bits of a claim that tell it from others with the same end. */
+/** The range of the low bits that distinguish leases with the same expiry. */
 const OWNER = 1n << 22n;
-const SWEPT_AT_ONCE = 10_000;
-/** Keys as rows, where a database takes them as one value. */
+const MAX_SWEPT_ROWS = 10_000;
+/** Expands an array parameter to one row per key. */
 const LIST = "unnest(CAST(? AS text[])) AS mqb_keys(column1)";
-/** Keys of one statement. */
+/** The maximum number of keys per statement. */
 const ROWS = 2000;
 
 /**
- * Keys of deduplication in the table of the original: `dedup_key`, and `expire_at` in Unix seconds. A key that is only held
- * has a number below zero there, its end in milliseconds and who holds it; for the original it has expired long ago. The
- * number is the version, so that only who holds a key can settle it.
+ * Deduplication keys in mq-bridge's table layout: `dedup_key`, and `expire_at` in Unix seconds. A leased key has a
+ * negative `expire_at` that encodes its expiry in milliseconds and its owner, so mq-bridge treats it as expired. This
+ * number is also the version, so only the owner can settle the key.
  */
 export class DedupStore extends TableStore {
   protected override readonly oneStatement: number = ROWS;
@@ -33,7 +33,6 @@ export class DedupStore extends TableStore {
   private readonly name: string;
   private readonly lists: boolean;
 
-  /** `sql`: as statements name the table. */
   constructor(database: SqlDatabase, { name, sql }: { readonly name: string; readonly sql: string }, clock: Clock) {
     super(database, clock);
     this.name = name;
@@ -92,7 +91,7 @@ export class DedupStore extends TableStore {
     return results;
   }
 
-  /** The keys that a statement has changed; undefined = all of them. */
+  /** Returns the keys that a statement changed, or `undefined` if it changed all of them. */
   private async taken(
     execute: Execute,
     { sql, values }: Statement,
@@ -100,7 +99,7 @@ export class DedupStore extends TableStore {
   ): Promise<ReadonlySet<string> | undefined> {
     const returning = `${sql} RETURNING dedup_key`;
     if (!this.lists) return new Set((await execute(returning, values)).map(([key]) => String(key)));
-    // One row where nothing was in the way, which is nearly always so.
+    // Lists the keys only after a conflict, which is rare.
     const asked = `WITH mqb_taken AS (${returning}) SELECT count(*), CASE WHEN count(*) < CAST(? AS BIGINT) THEN CAST(to_json(array_agg(dedup_key)) AS text) END FROM mqb_taken`;
     const [[count, list] = []] = await execute(asked, [...values, BigInt(keys.length)]);
     if (String(count) === String(keys.length)) return undefined;
@@ -115,10 +114,10 @@ export class DedupStore extends TableStore {
     return { sql, values: [number, ...this.valuesOf(keys), ...(expected === null ? this.now() : [])] };
   }
 
-  /** Also what has expired, as long as nobody else has taken it. */
+  /** Also replaces an expired lease, unless another process has taken it. */
   private replace(keys: readonly string[], number: bigint, version: string): Statement {
     const values = [number, ...this.valuesOf(keys), versionNumber(version)];
-    // Joined with the keys, each of them is looked up: by a list in the condition PostgreSQL goes over all expiries as well.
+    // A join looks up each key. With a list in the condition, PostgreSQL would also scan the expiry index.
     const [from, isOne] = this.lists
       ? [` FROM ${LIST}`, "dedup_key = mqb_keys.column1"]
       : ["", `dedup_key IN (${marks(keys)})`];
@@ -143,7 +142,7 @@ export class DedupStore extends TableStore {
     return [`{${keys.map((key) => `"${key.replace(/[\\"]/g, "\\$&")}"`).join(",")}}`];
   }
 
-  /** Of a row that is there; takes the values of `now`. */
+  /** The condition for an expired row. Its parameters are the values of `now`. */
   private expired(): string {
     const at = `${this.table}.expire_at`;
     return `((${at} >= 0 AND ${at} <= CAST(? AS BIGINT)) OR (${at} < 0 AND ${at} > CAST(? AS BIGINT)))`;
@@ -155,7 +154,7 @@ export class DedupStore extends TableStore {
   }
 
   protected override async sweep(execute: Execute): Promise<void> {
-    const some = `SELECT dedup_key FROM ${this.table} WHERE ${this.expired()} LIMIT ${SWEPT_AT_ONCE}`;
+    const some = `SELECT dedup_key FROM ${this.table} WHERE ${this.expired()} LIMIT ${MAX_SWEPT_ROWS}`;
     await execute(`DELETE FROM ${this.table} WHERE dedup_key IN (${some}) AND ${this.expired()}`, [
       ...this.now(),
       ...this.now(),
@@ -172,21 +171,21 @@ function isClaim({ value }: StateWrite): boolean {
   return CLAIMED.equals(value);
 }
 
-/** What stands in the table for a write. */
+/** Returns the `expire_at` value for a write. */
 export function numberOf(write: StateWrite): bigint {
   const { key, expiresAt } = write;
-  if (expiresAt === undefined) throw errors.STORE_VALUE({ key, reason: "a key of deduplication has an end" });
+  if (expiresAt === undefined) throw errors.STORE_VALUE({ key, reason: "a deduplication key requires an expiry" });
   if (!isClaim(write)) return BigInt(Math.max(0, Math.ceil(expiresAt / 1000)));
   return -(BigInt(Math.floor(expiresAt)) * OWNER + BigInt(randomInt(Number(OWNER))));
 }
 
-/** What has expired has a number from 0 to `seconds`, or one between `claim` and 0. */
+/** An expired row has a number from 0 to `seconds`, or between `claim` and 0. */
 export function expiredNumbers(now: number): { readonly seconds: bigint; readonly claim: bigint } {
-  // Behind every claim whose end is this millisecond, whoever holds it.
+  // Includes the leases of all owners that expire in this millisecond.
   return { seconds: BigInt(Math.floor(now / 1000)), claim: -(BigInt(now + 1) * OWNER) };
 }
 
-/** What a row says of its key. */
+/** Converts a row to a state entry. */
 export function entryOf(key: string, number: bigint): StateEntry {
   const claimed = number < 0n;
   return {

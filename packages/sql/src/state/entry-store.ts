@@ -12,7 +12,7 @@ interface Setup {
   readonly clock: Clock;
 }
 
-/** Entries with versions and expiry, one row each. A version is never given twice. */
+/** Stores each entry in one row, with a unique version and an optional expiry. */
 export class EntryStore extends TableStore {
   private readonly bytesType: string;
   private readonly table: string;
@@ -62,7 +62,7 @@ export class EntryStore extends TableStore {
     return results;
   }
 
-  /** Writes that expect nothing, or that nothing is there: all alike, and each of another key. */
+  /** Applies writes with distinct keys that are all unconditional or all expect absence. */
   private async insert(
     execute: Execute,
     writes: readonly StateWrite[],

@@ -1,4 +1,4 @@
-/** A key as a text that every database keeps: NUL, which PostgreSQL does not, is written as `\0`, and a backslash twice. */
+/** Escapes NUL, which PostgreSQL cannot store, as `\0`, and doubles backslashes. */
 export function encodeKey(key: string): string {
   return key.replace(/[\\\u0000]/g, (char) => (char === "\\" ? "\\\\" : "\\0"));
 }

@@ -13,18 +13,18 @@ import { splitTable } from "./url.ts";
 
 export interface SqlStoreSetup {
   readonly description: string;
-  /** The type of a column that holds bytes. */
+  /** The column type for binary values. */
   readonly bytesType: string;
-  /** The URL without the store's table, and without credentials for messages. */
+  /** Returns the URL without the table and credentials, for messages. */
   readonly target: (url: string) => string;
   readonly connect: (url: string, context: Pick<StoreContext, "baseDir">) => Promise<SqlDatabase>;
 }
 
 const DEFAULT_TABLE = "mqb_state";
 
-/** What is kept in a table, and the column that tells. */
-type Kept = "positions" | "dedup" | "aggregate" | "entries";
-const TELLING: Readonly<Record<string, Kept>> = {
+/** The purpose of a state table. */
+type TablePurpose = "positions" | "dedup" | "aggregate" | "entries";
+const IDENTIFYING_COLUMNS: Readonly<Record<string, TablePurpose>> = {
   last_value: "positions",
   dedup_key: "dedup",
   agg_key: "aggregate",
@@ -32,9 +32,9 @@ const TELLING: Readonly<Record<string, Kept>> = {
 };
 
 /**
- * State in a table of a SQL database: `sqlite:///path?table=name`, `postgres://host/db/name`. A table of the original is used
- * as one: of positions (`cursor_id`, `last_value`), of deduplication (`dedup_key`, `expire_at`) or of an aggregate
- * (`agg_key`, `state`, `version`). Any other has our own columns.
+ * Stores state in a SQL table: `sqlite:///path?table=name` or `postgres://host/db/name`. Recognizes mq-bridge's layouts
+ * for positions (`cursor_id`, `last_value`), deduplication (`dedup_key`, `expire_at`) and aggregates (`agg_key`,
+ * `state`, `version`). Other tables use the layout of `EntryStore`.
  */
 export function sqlStateStore(setup: SqlStoreSetup): StoreDefinition {
   return {
@@ -52,9 +52,9 @@ export function sqlStateStore(setup: SqlStoreSetup): StoreDefinition {
           ? keptIn(info)
           : (layout ?? (name.table.startsWith("mqb_cursors_") ? "positions" : "entries"));
         if (kept === undefined || (layout !== undefined && kept !== layout)) {
-          throw errors.STORE_URL({ url: shown, reason: `the table ${name.table} has other columns than ours` });
+          throw errors.STORE_URL({ url: shown, reason: `the table ${name.table} does not have the columns of a state table` });
         }
-        const sql = info?.sql ?? asOriginal(name.table);
+        const sql = info?.sql ?? asInMqBridge(name.table);
         const store = storeOf(kept, database, { ...setup, table: name.table, sql, clock: context.clock });
         if (!info) await store.create();
         return store;
@@ -70,7 +70,7 @@ export function sqlStateStore(setup: SqlStoreSetup): StoreDefinition {
         const name = storeTable(table ?? DEFAULT_TABLE, setup.target(plain));
         const info = await database.describe(name);
         await database.close();
-        const detail = info ? `the table ${name.table} is there` : `the table ${name.table} will be created`;
+        const detail = info ? `the table ${name.table} exists` : `the table ${name.table} will be created`;
         return [{ check: "reachable", ok: true, detail: `${setup.target(plain)} answers; ${detail}` }];
       } catch (error) {
         return [{ check: "reachable", ok: false, detail: describeError(error) }];
@@ -79,12 +79,12 @@ export function sqlStateStore(setup: SqlStoreSetup): StoreDefinition {
   };
 }
 
-function keptIn({ columns }: TableInfo): Kept | undefined {
-  return columns.map(({ name }) => TELLING[name.toLowerCase()]).find((kept) => kept !== undefined);
+function keptIn({ columns }: TableInfo): TablePurpose | undefined {
+  return columns.map(({ name }) => IDENTIFYING_COLUMNS[name.toLowerCase()]).find((kept) => kept !== undefined);
 }
 
 function storeOf(
-  kept: Kept,
+  kept: TablePurpose,
   database: SqlDatabase,
   { table, sql, bytesType, clock }: { table: string; sql: string; bytesType: string; clock: Clock },
 ): TableStore {
@@ -101,8 +101,11 @@ function storeOf(
   }
 }
 
-/** Of keys and states the original writes names without quotes, so that servers fold them. Others may be words of SQL. */
-function asOriginal(table: string): string {
+/**
+ * mq-bridge does not quote the names of deduplication and aggregate tables, so servers fold their case. Other names may
+ * be SQL keywords.
+ */
+function asInMqBridge(table: string): string {
   return /^mqb_/i.test(table) ? table : quoteIdentifier(table);
 }
 
@@ -115,6 +118,6 @@ function defaultTable(url: string, options: StoreOptions | undefined): string {
 }
 
 function storeTable(name: string, shown: string): TableName {
-  if (!/^[A-Za-z0-9_]+$/.test(name)) throw errors.STORE_URL({ url: shown, reason: `"${name}" is no name for a table` });
+  if (!/^[A-Za-z0-9_]+$/.test(name)) throw errors.STORE_URL({ url: shown, reason: `"${name}" is not a valid table name` });
   return parsePlainTableName(name, "table");
 }

@@ -1,12 +1,11 @@
 export interface StoreTable {
-  /** The database's own URL. */
+  /** The URL of the database. */
   readonly url: string;
-  /** As the URL names it. */
   readonly table?: string;
 }
 
 /**
- * Takes the table off a store's URL: `?table=name`, or, where a database is named before it, a last part of the path:
+ * Splits the table from a store's URL: `?table=name`, or the path segment after the database, as in
  * `postgres://host/db/name`.
  */
 export function splitTable(written: string): StoreTable {
@@ -28,8 +27,7 @@ export function splitTable(written: string): StoreTable {
 }
 
 function tableInPath(head: string): string | undefined {
-  // With an @ it may be a part of a password, which is not to be shown.
-  // A path of SQLite is a file's: whatever its last part is named.
+  // A SQLite path names a file. A path with an @ may contain part of a password, which must not be shown.
   if (/^sqlite:/i.test(head)) return undefined;
   return /^[a-z]+:\/\/[^/]*\/[^/]+\/([^/@]+)$/i.exec(head)?.[1];
 }

@@ -6,20 +6,20 @@ type TemplatePlan = Extract<InsertPlan, { readonly kind: "template" }>;
 
 const TOKEN = "\u0001";
 
-/** How a statement is written for many rows: its group of VALUES again and again, or, where that cannot be, one by one. */
+/** Plans a multi-row insert that repeats the VALUES tuple, or else one execution per row. */
 export function planInsert(statement: Statement): TemplatePlan {
   const { pieces, sources, outline } = statement;
   const whole = { kind: "template", values: sources.length, whole: pieces } as const;
   const group = groupOfValues(outline);
   if (!group || outline.slice(group.end).includes(TOKEN) || outline.slice(0, group.start).includes(TOKEN)) return whole;
   const row = pieces.filter((piece) => typeof piece === "number");
-  // Without a value in the group it would be the same row again: that is asked for one by one.
+  // A tuple without tokens would only repeat the same row.
   if (row.length === 0) return whole;
   const repeated = cut(pieces);
   return repeated === undefined ? whole : { ...whole, repeated };
 }
 
-/** The columns that an insert of nothing but tokens names; undefined when it is anything else. */
+/** Returns the table and columns of an insert whose values are all tokens, or `undefined` for any other statement. */
 export function plainColumns(statement: Statement): { readonly table: string; readonly columns: string[] } | undefined {
   const plain = new RegExp(
     `^\\s*insert\\s+into\\s+([A-Za-z0-9_.]+)\\s*\\(([^()]*)\\)\\s*values\\s*\\(\\s*${TOKEN}(?:\\s*,\\s*${TOKEN})*\\s*\\)\\s*;?\\s*$`,
@@ -39,7 +39,7 @@ export function insertedColumns(statement: Statement): ReturnType<typeof plainCo
   return /\.\w+\./.test(outline) ? undefined : plainColumns({ ...statement, outline, sources });
 }
 
-/** Behind the rows: `ON CONFLICT …`, `RETURNING …`; in the outline. */
+/** Returns the outline after the VALUES tuple, such as `ON CONFLICT …` or `RETURNING …`. */
 export function tailOf({ outline }: Statement): string {
   const group = groupOfValues(outline);
   return group ? outline.slice(group.end) : "";
@@ -49,7 +49,7 @@ function folded(name: string): string {
   return name.toLowerCase();
 }
 
-/** The only group behind VALUES at the outer level of an INSERT; undefined when there are several, or none. */
+/** Finds the top-level VALUES tuple of an INSERT. Returns `undefined` unless there is exactly one. */
 function groupOfValues(outline: string): { readonly start: number; readonly end: number } | undefined {
   if (!/^\s*(?:insert|replace)\b/i.test(outline)) return undefined;
   const values = /\bvalues\s*\(/gi;
@@ -78,7 +78,7 @@ function closingOf(outline: string, open: number): number | undefined {
   return undefined;
 }
 
-/** The group lies between the last `values (` of the text before the first token and its closing bracket behind the last. */
+/** The tuple runs from the last `values (` before the first token to its closing parenthesis after the last token. */
 function cut(pieces: StatementPieces): NonNullable<TemplatePlan["repeated"]> | undefined {
   const first = pieces.findIndex((piece) => typeof piece === "number");
   const last = pieces.findLastIndex((piece) => typeof piece === "number");
@@ -87,7 +87,7 @@ function cut(pieces: StatementPieces): NonNullable<TemplatePlan["repeated"]> | u
   const open = lastValues(before);
   if (open === undefined) return undefined;
   const inside = [before.slice(open), ...pieces.slice(first, last + 1)];
-  const close = closingBehind(inside, behind);
+  const close = closingAfter(inside, behind);
   if (close === undefined) return undefined;
   return { head: before.slice(0, open), row: [...inside, behind.slice(0, close)], tail: behind.slice(close) };
 }
@@ -97,8 +97,8 @@ function lastValues(text: string): number | undefined {
   return found === undefined ? undefined : found.index + found[0].length - 1;
 }
 
-/** Quoted brackets make it give up: such a statement is written row by row. */
-function closingBehind(inside: StatementPieces, behind: string): number | undefined {
+/** Fails on quoted parentheses, so that such a statement is executed row by row. */
+function closingAfter(inside: StatementPieces, behind: string): number | undefined {
   const code = inside.map((piece) => (typeof piece === "number" ? "" : piece)).join("");
   if (/['"`]/.test(code) && /['"`][^'"`]*[()]/.test(code)) return undefined;
   let depth = depthAt(code, code.length);

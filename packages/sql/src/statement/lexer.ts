@@ -1,5 +1,5 @@
-/** A stretch of a statement: code, or what is quoted or a comment, with its delimiters. */
-export interface Stretch {
+/** A segment of a statement: code, or a literal, quoted name or comment with its delimiters. */
+export interface SqlSegment {
   readonly kind: "code" | "quoted" | "comment";
   readonly start: number;
   readonly end: number;
@@ -7,8 +7,8 @@ export interface Stretch {
 
 const DOLLAR = /\$[A-Za-z_\u0080-\uffff][\w\u0080-\uffff]*\$|\$\$/y;
 
-/** Takes a statement apart, so that nothing inside a text, a quoted name or a comment is read as code. */
-export function* stretches(sql: string): Generator<Stretch> {
+/** Splits a statement so that literals, quoted names and comments are not read as code. */
+export function* sqlSegments(sql: string): Generator<SqlSegment> {
   let code = 0;
   for (let at = 0; at < sql.length; ) {
     const end = endOfSpecial(sql, at);
@@ -24,7 +24,7 @@ export function* stretches(sql: string): Generator<Stretch> {
   if (code < sql.length) yield { kind: "code", start: code, end: sql.length };
 }
 
-/** Behind what begins here, when it is quoted or a comment; one that is not closed goes to the end. */
+/** Returns the end of the quoted text or comment at `at`. An unterminated one extends to the end of the statement. */
 function endOfSpecial(sql: string, at: number): number | undefined {
   const first = sql[at];
   if (first === "'" || first === '"' || first === "`") {
@@ -36,7 +36,7 @@ function endOfSpecial(sql: string, at: number): number | undefined {
   if (first === "$") {
     DOLLAR.lastIndex = at;
     const tag = DOLLAR.exec(sql)?.[0];
-    // `$${` writes `${` itself: no text begins there.
+    // `$${` is an escaped `${`, not the start of a dollar-quoted string.
     if (tag === undefined || (tag === "$$" && sql[at + 2] === "{")) return undefined;
     return endAt(sql.indexOf(tag, at + tag.length), tag.length, sql);
   }

@@ -5,19 +5,19 @@ import type { Statement } from "./parse.ts";
 const TOKEN = "\u0001";
 const WRITES = /^\s*(?:with\b[\s\S]*\b)?(insert|update|delete|merge|replace|truncate|drop|alter|create)\b/i;
 
-/** What is wrong with a `lookup_query`, and what is good to know about it. */
+/** Returns the errors and warnings for a `lookup_query`. */
 export function checkLookup(statement: Statement): Diagnostic[] {
   const { outline, tokens } = statement;
   const findings: Diagnostic[] = [];
-  const refuse = (reason: string): void => {
+  const reject = (reason: string): void => {
     const { code, message } = errors.STATEMENT({ field: "lookup_query", reason });
     findings.push({ level: "error", path: ["lookup_query"], code, message });
   };
   if (isBatched(outline)) {
     const outside = tokens.filter((_, i) => !isInside(outline, i));
-    if (outside.length > 0) refuse(`with a token inside IN (…) no other may be used, and ${outside.join(", ")} is one`);
+    if (outside.length > 0) reject(`a token inside IN (…) cannot be combined with ${outside.join(", ")}`);
     if (/\blimit\b/i.test(outline))
-      refuse("with a token inside IN (…) it answers many messages at once, and LIMIT would leave some without");
+      reject("a token inside IN (…) looks up many messages at once, so LIMIT would drop results");
   }
   const writes = WRITES.exec(outline)?.[1];
   if (writes !== undefined) {
@@ -27,7 +27,7 @@ export function checkLookup(statement: Statement): Diagnostic[] {
   return findings;
 }
 
-/** A token inside `IN (…)`. */
+/** Whether a token is inside `IN (…)`. */
 function isBatched(outline: string): boolean {
   return new RegExp(`\\bin\\s*\\(\\s*${TOKEN}`, "i").test(outline);
 }

@@ -1,25 +1,30 @@
 import { parseTemplate, type TokenSource } from "@mqb/sdk";
 import type { StatementPieces } from "../contract.ts";
 import { errors } from "../errors.ts";
-import { stretches } from "./lexer.ts";
+import { sqlSegments } from "./lexer.ts";
 
-/** Where the value of a token comes from. */
+/** The source of a token's value. */
 export type ValueSource = Extract<TokenSource, { readonly from: "payload" | "metadata" }>;
 
-/** A statement with tokens, which are values and never a part of its text. */
+/** A parsed statement. Tokens are bound as values and never spliced into its text. */
 export interface Statement {
   readonly pieces: StatementPieces;
-  /** One for each token, in the order of the text. */
+  /** One per token, in order. */
   readonly sources: readonly ValueSource[];
   /** As written, for messages. */
   readonly tokens: readonly string[];
-  /** The pieces as one text, with a word in the place of each token; texts and comments blanked. For looking at its shape. */
+  /**
+   * The statement with a placeholder word for each token and with literals and comments blanked, for pattern matching.
+   */
   readonly outline: string;
 }
 
 const TOKEN = "\u0001";
 
-/** Takes a statement with `${…}` tokens apart. Throws a `config` error that names the token. */
+/**
+ * Parses a statement with `${…}` tokens.
+ * @throws A `config` error that names the invalid token.
+ */
 export function parseStatement(sql: string, field: string): Statement {
   const pieces: (string | number)[] = [];
   const sources: ValueSource[] = [];
@@ -52,7 +57,7 @@ export function parseStatement(sql: string, field: string): Statement {
       at = next + written.length;
     }
   };
-  for (const { kind, start, end } of stretches(sql)) {
+  for (const { kind, start, end } of sqlSegments(sql)) {
     const part = sql.slice(start, end);
     if (kind === "code") {
       code(part);
@@ -60,7 +65,7 @@ export function parseStatement(sql: string, field: string): Statement {
     }
     const inside = kind === "quoted" ? /(?<!\$)\$\{\s*(?:payload|metadata|message|gen)\s*:[^}]*\}?/.exec(part) : null;
     if (inside) {
-      const reason = "it stands inside quotes, where no value can be bound; take the quotes away";
+      const reason = "a value cannot be bound inside quotes; remove them";
       throw errors.TOKEN({ field, token: inside[0], reason });
     }
     text += kind === "comment" ? " " : part.replaceAll("$${", "${");
@@ -71,14 +76,14 @@ export function parseStatement(sql: string, field: string): Statement {
 }
 
 function sourceOf(token: string, isOpen: boolean, field: string): ValueSource {
-  const refuse = (reason: string): Error => errors.TOKEN({ field, token, reason });
-  if (isOpen) throw refuse("the closing } is missing");
+  const invalid = (reason: string): Error => errors.TOKEN({ field, token, reason });
+  if (isOpen) throw invalid("the closing } is missing");
   const [segment] = parseTemplate(token, {});
-  if (segment === undefined || typeof segment === "string") throw refuse("it is no token");
+  if (segment === undefined || typeof segment === "string") throw invalid("it is not a valid token");
   const { source, filter } = segment;
-  if (source.from !== "payload" && source.from !== "metadata") throw refuse("there are only payload: and metadata:");
-  if (filter !== undefined) throw refuse("values are bound as they are, without a filter");
-  if (source.from === "payload" && source.path.length === 0) throw refuse("it names no field");
-  if (source.from === "metadata" && source.key === "") throw refuse("it names no key");
+  if (source.from !== "payload" && source.from !== "metadata") throw invalid("only payload: and metadata: are supported");
+  if (filter !== undefined) throw invalid("filters are not supported");
+  if (source.from === "payload" && source.path.length === 0) throw invalid("it names no field");
+  if (source.from === "metadata" && source.key === "") throw invalid("it names no key");
   return source;
 }

@@ -1,11 +1,14 @@
 import type { SqlxConfig } from "../config.ts";
 import type { SqlDriver } from "../contract.ts";
 import { errors } from "../errors.ts";
-import { stretches } from "./lexer.ts";
+import { sqlSegments } from "./lexer.ts";
 
 const field = "select_query";
 
-/** Throws a `config` error for a `select_query` that cannot work, as far as it can be told without the database. */
+/**
+ * Validates a `select_query` without connecting.
+ * @throws A `config` error.
+ */
 export function checkSelect(
   { select_query: sql, cursor_column: cursor }: SqlxConfig,
   driver: SqlDriver | undefined,
@@ -51,7 +54,7 @@ export function checkedQuery(config: SqlxConfig): string | undefined {
 
 /** Replaces literals, quoted names and comments with spaces. */
 function codeOf(sql: string): string {
-  return Array.from(stretches(sql), ({ kind, start, end }) =>
+  return Array.from(sqlSegments(sql), ({ kind, start, end }) =>
     kind === "code" ? sql.slice(start, end) : " ".repeat(end - start),
   ).join("");
 }

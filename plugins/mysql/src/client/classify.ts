@@ -1,9 +1,9 @@
 import { isMqbError, type MqbError } from "@mqb/core/plugin";
 import { sqlErrors } from "@mqb/sql";
 
-/** The server goes away, has no room, or was never there: https://mariadb.com/docs/server/reference/error-codes */
+/** The server is unreachable, full or shutting down: https://mariadb.com/docs/server/reference/error-codes */
 const LOST = new Set([1040, 1053, 1079, 1080, 1152, 1158, 1159, 1160, 1161, 1184, 1927, 2006, 2013, 4031]);
-/** Nobody is let in. */
+/** Authentication failed, or the database does not exist. */
 const ACCESS = new Set([1044, 1045, 1046, 1049, 1130, 1251, 1275, 1524, 1698, 1820, 1862, 3118, 3159, 4151]);
 /**
  * Errors caused by a row although their SQLSTATE does not show it. A syntax error (1064) is one: statements are
@@ -22,7 +22,7 @@ const ENVIRONMENT = new Set([
 ]);
 /** Unsupported features, a changed column count, read-only transactions, privileges and missing objects. */
 const ENVIRONMENT_STATE = /^(?:0A|21S01|25|42)/;
-/** A lock, a deadlock, a limit of the user or of the server, a statement that must be prepared again; whatever their class says. */
+/** Locks, deadlocks, resource limits and statements that must be prepared again, whatever their SQLSTATE. */
 const BUSY = new Set([1020, 1203, 1205, 1213, 1226, 1317, 1461, 1615, 1969, 3024]);
 
 interface DriverError {
@@ -31,13 +31,13 @@ interface DriverError {
   readonly message: string;
 }
 
-/** The mqb error for what the driver throws. */
+/** Converts a driver error to an mqb error. */
 export function classify(error: unknown, target: string): MqbError {
   if (isMqbError(error)) return error;
   const { errno, sqlState, message } = error as DriverError;
   const reason = withoutValues(message);
   const of = { target, reason };
-  // Whoever tells the whole story tells the cause too.
+  // Causes are logged too, so they must not contain row values.
   const options = { cause: reason === message ? error : Object.assign(new Error(reason), { errno, sqlState }) };
   if (typeof sqlState !== "string" || typeof errno !== "number" || LOST.has(errno)) return sqlErrors.LOST(of, options);
   if (ACCESS.has(errno)) return sqlErrors.ACCESS(of, options);
@@ -48,13 +48,13 @@ export function classify(error: unknown, target: string): MqbError {
   return sqlErrors.BUSY(of, options);
 }
 
-/** What the server does not understand, whatever the values. */
+/** Whether the statement is invalid regardless of its values. */
 export function isOfStatement(error: unknown): boolean {
   const { errno, sqlState } = error as DriverError;
   return !BUSY.has(errno as number) && typeof sqlState === "string" && /^(?:0A|21|42)/.test(sqlState);
 }
 
-/** What the server says without the value that it quotes, to whose last quote it goes: quotes inside are not escaped. */
+/** Masks the quoted value up to the last quote, because quotes within it are not escaped. */
 function withoutValues(message: string): string {
   return message
     .replace(/\b(entry) '.*' (for key )/s, "$1 '…' $2")

@@ -1,20 +1,20 @@
 import type { Connection } from "mysql2";
 
-/** Takes the packets of an answer without an end. `bytes[at .. end)` is valid during the call. */
+/** Receives the packets of a streaming response. `bytes[at .. end)` is valid only during the call. */
 export interface PacketSink {
   packet(bytes: Buffer, at: number, end: number): void;
-  /** Nothing comes any more. Called once. */
+  /** Called once, when the stream ends. */
   ended(error: unknown): void;
 }
 
-/** Such an answer, as it comes. */
+/** A streaming response. */
 export interface Dump {
-  /** Nothing is handed over, and soon nothing is read, until `resume`. May be called while a packet is handed over. */
+  /** Stops delivering and reading packets until `resume`. May be called from the packet callback. */
   pause(): void;
   resume(): void;
 }
 
-/** The part of a packet and of a connection of mysql2 3.24 that is used here; the version is pinned. */
+/** The internals of mysql2 3.24 that are used here. The version is pinned. */
 interface Packet {
   readonly buffer: Buffer;
   readonly offset: number;
@@ -35,10 +35,7 @@ interface Owner {
   resume(): void;
 }
 
-/**
- * Sends a command whose answer is packets without end. mysql2 has one for the binary log, which sends no file name and
- * gives no rows.
- */
+/** Sends a command with a streaming response. The binlog command of mysql2 sends no file name and returns no rows. */
 export function startDump(connection: Connection, command: Buffer, sink: PacketSink): Dump {
   const owner = connection as unknown as Owner;
   let isOver = false;

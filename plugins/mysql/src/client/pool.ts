@@ -6,13 +6,13 @@ import { tlsFailure } from "@mqb/net";
 import type { ConnectionOptions } from "mysql2";
 import { classify } from "./classify.ts";
 import { Session } from "./session.ts";
-import { type Way, waysTo } from "./tls.ts";
+import { type Transport, transportsTo } from "./tls.ts";
 import { withTlsCode } from "./tls-code.ts";
 import { type Address, readAddress, target as targetOf } from "./url.ts";
 
-/** An unreachable server is said sooner than a full pool. */
+/** Reports an unreachable server before the acquire timeout expires. */
 const CONNECT_MS = 10_000;
-/** Work that a server does not answer is ended when the pool is closed. */
+/** Grace period for queries in flight when the pool closes. */
 const CLOSE_MS = 1000;
 
 type Limits = Pick<
@@ -32,7 +32,7 @@ export class MysqlPool {
   private readonly idle = new Map<Session, NodeJS.Timeout>();
   private readonly used = new Set<Session>();
   private readonly waiting: Waiting[] = [];
-  /** Connections that are there or on their way. */
+  /** The number of open and opening connections. */
   private size = 0;
   private closing: Promise<void> | undefined;
 
@@ -42,14 +42,14 @@ export class MysqlPool {
     this.limits = limits;
   }
 
-  /** Connects once, so that wrong settings are said now. */
+  /** Opens one connection, so that invalid settings fail at startup. */
   static async connect(settings: ConnectSettings, context: ConnectContext): Promise<MysqlPool> {
     const target = targetOf(settings.url);
     const address = readAddress(settings.url);
     if (typeof address === "string") throw sqlErrors.URL({ field: "url", reason: address });
-    const ways = await waysTo(address, settings, context);
-    for (const [n, way] of ways.entries()) {
-      const options = optionsOf(address, settings, way);
+    const transports = await transportsTo(address, settings, context);
+    for (const [n, transport] of transports.entries()) {
+      const options = optionsOf(address, settings, transport);
       const pool = new MysqlPool(() => Session.open(options), target, settings);
       try {
         await pool.first(context.signal);
@@ -57,14 +57,14 @@ export class MysqlPool {
       } catch (thrown) {
         await pool.close();
         const error = withTlsCode(thrown);
-        if (n === ways.length - 1 || !isAboutTls(error))
+        if (n === transports.length - 1 || !isAboutTls(error))
           throw tlsFailure(error, target, settings.tls) ?? classify(error, target);
       }
     }
-    throw sqlErrors.LOST({ target, reason: "there is no way to it" });
+    throw sqlErrors.LOST({ target, reason: "no transport is available" });
   }
 
-  /** One connection for the work; it is thrown away when the work finds it broken. */
+  /** Runs `work` on one connection, which is discarded if it breaks. */
   async use<T>(work: (session: Session) => Promise<T>, signal?: AbortSignal): Promise<T> {
     const session = await this.acquire(signal);
     const stopWaiting = afterGrace(signal, () => session.destroy());
@@ -80,10 +80,10 @@ export class MysqlPool {
     }
   }
 
-  /** All or nothing. */
+  /** Commits if `work` resolves, and rolls back otherwise. */
   transaction<T>(work: (session: Session) => Promise<T>, signal?: AbortSignal): Promise<T> {
     return this.use(async (session) => {
-      // Without locks between rows, which would keep writers waiting that are in nobody's way.
+      // Avoids gap locks, which would block unrelated writers.
       await session.query("SET TRANSACTION ISOLATION LEVEL READ COMMITTED");
       await session.query("START TRANSACTION");
       try {
@@ -116,7 +116,7 @@ export class MysqlPool {
   }
 
   private takeIdle(): Session | undefined {
-    // The one that was used last.
+    // The most recently used one.
     const session = [...this.idle.keys()].at(-1);
     if (!session) return undefined;
     clearTimeout(this.idle.get(session));
@@ -125,7 +125,7 @@ export class MysqlPool {
     return session;
   }
 
-  /** A new one, or one that is given back. */
+  /** Opens a connection, or waits for one to be released. */
   private async another(end: number, signal: AbortSignal | undefined): Promise<Session | undefined> {
     if (this.size < this.limits.maxConnections) {
       this.size++;
@@ -151,13 +151,13 @@ export class MysqlPool {
           resolve(session);
         },
       };
-      const giveUp = (): void => {
+      const onTimeout = (): void => {
         stopTimers();
         this.waiting.splice(this.waiting.indexOf(waiting), 1);
-        reject(sqlErrors.BUSY({ target: this.target, reason: "no connection of the pool came free in time" }));
+        reject(sqlErrors.BUSY({ target: this.target, reason: "timed out waiting for a pooled connection" }));
       };
-      const timer = setTimeout(giveUp, end - performance.now());
-      const stopWaiting = afterGrace(signal, giveUp);
+      const timer = setTimeout(onTimeout, end - performance.now());
+      const stopWaiting = afterGrace(signal, onTimeout);
       this.waiting.push(waiting);
     });
   }
@@ -201,7 +201,7 @@ export class MysqlPool {
     this.idle.set(session, timer);
   }
 
-  /** There is room for another one. */
+  /** Frees the capacity of a closed connection. */
   private gone(): void {
     this.size--;
     this.waiting.shift()?.take(undefined);
@@ -250,7 +250,7 @@ export class MysqlPool {
   }
 }
 
-function optionsOf(address: Address, settings: ConnectSettings, ssl: Way): ConnectionOptions {
+function optionsOf(address: Address, settings: ConnectSettings, ssl: Transport): ConnectionOptions {
   const { host, port, socket, database } = address;
   const user = settings.username ?? address.username;
   const password = settings.password ?? address.password;
@@ -260,23 +260,23 @@ function optionsOf(address: Address, settings: ConnectSettings, ssl: Way): Conne
     ...(user === undefined ? {} : { user }),
     ...(password === undefined ? {} : { password }),
     ...(ssl === undefined ? {} : { ssl }),
-    // Without it mysql2 3.24 checks the certificate of an address for the name localhost.
+    // Otherwise mysql2 3.24 verifies the certificate of an IP address against the name localhost.
     ...(ssl?.verifyIdentity && isIP(host) > 0 ? { stream: () => connectTo(host, port) } : {}),
     charset: "utf8mb4_unicode_ci",
     connectTimeout: Math.max(1, Math.min(settings.acquireTimeoutMs, CONNECT_MS)),
     enableKeepAlive: true,
-    // No server is given a file of this machine.
+    // The server must not be able to request local files.
     flags: ["-LOCAL_FILES"],
   };
 }
 
-/** A socket that tells TLS which address it was connected to. */
+/** Creates a socket that exposes its address to TLS verification. */
 function connectTo(host: string, port: number): Socket {
   const socket = connect({ host, port, noDelay: true, keepAlive: true });
   return Object.assign(socket, { _host: host });
 }
 
-/** The server wants the other of plain text and TLS. */
+/** Whether the server requires the other transport: TLS or plaintext. */
 function isAboutTls(error: unknown): boolean {
   const { code, errno } = error as { readonly code?: unknown; readonly errno?: unknown };
   return code === "HANDSHAKE_NO_SSL_SUPPORT" || errno === 3159 || errno === 1045;

@@ -33,17 +33,17 @@ export interface Result {
   readonly fields: readonly Field[];
 }
 
-/** What the server makes of a statement with question marks. */
+/** The server's description of a prepared statement. */
 export interface Prepared {
   readonly parameters: number;
-  /** Empty when it gives no rows. */
+  /** Empty if it returns no rows. */
   readonly fields: readonly Field[];
 }
 
-/** One connection. Errors are those of the driver. Values come as the texts of the server. */
+/** One connection. It throws driver errors, and returns values in the server's text format. */
 export class Session {
   readonly openedAt: number = performance.now();
-  /** The server takes no longer statement. */
+  /** The maximum statement size in bytes. */
   readonly maxPacket: number;
   readonly isMariaDb: boolean;
   /** Set when the connection is lost. */
@@ -83,7 +83,7 @@ export class Session {
 
   query(sql: string): Promise<Result> {
     return new Promise((resolve, reject) => {
-      // `values: null`: it looks for no question marks in the text.
+      // `values: null` disables placeholder substitution.
       this.connection.query({ sql, values: null, rowsAsArray: true, typeCast: bytesOf }, (error, rows, fields) => {
         if (error) reject(error);
         else resolve(resultOf(rows as unknown, (fields ?? []) as unknown as Field[]));
@@ -91,7 +91,7 @@ export class Session {
     });
   }
 
-  /** Hands the rows of a query over as bytes, without making a value of any. */
+  /** Passes the rows of a query to `sink` as bytes, without decoding them. */
   rows(sql: string, sink: RowSink): Promise<void> {
     return encodeRows(this.connection, sql, sink);
   }
@@ -105,12 +105,12 @@ export class Session {
     this.connection.resume();
   }
 
-  /** Sends a command whose answer has no end. The session is good for nothing else from here on. */
+  /** Sends a command with a streaming response. The session cannot be used for anything else afterward. */
   dump(command: Buffer, sink: PacketSink): Dump {
     return startDump(this.connection, command, sink);
   }
 
-  /** Asks what the server makes of a statement. Nothing is run. */
+  /** Describes a statement without running it. */
   prepare(sql: string): Promise<Prepared> {
     return new Promise((resolve, reject) => {
       this.connection.prepare(sql, (error, statement) => {
@@ -128,15 +128,15 @@ export class Session {
     });
   }
 
-  /** Says goodbye. */
+  /** Closes the connection gracefully. */
   end(): Promise<void> {
     return new Promise((resolve) => this.connection.end(() => resolve()));
   }
 
-  /** Whoever waits for an answer gets an error. */
+  /** Closes the connection immediately and rejects pending calls. */
   destroy(): void {
     const { stream } = this.connection as unknown as { readonly stream: { destroy(error: Error): void } };
-    stream.destroy(Object.assign(new Error("the connection was given up"), { code: "ECONNABORTED" }));
+    stream.destroy(Object.assign(new Error("the connection was aborted"), { code: "ECONNABORTED" }));
   }
 }
 
@@ -157,7 +157,7 @@ const BINARY = 63;
 const VECTOR = 242;
 const BIT = 16;
 
-/** Bytes, a bit field or a geometry; everything else is a text. */
+/** True for binary, bit and geometry columns. All others are text. */
 export function holdsBytes({ columnType, characterSet }: Field): boolean {
   if (columnType === BIT || columnType === VECTOR) return true;
   const isTextOrBytes = columnType === 15 || (columnType >= 249 && columnType <= 255);

@@ -1,4 +1,4 @@
-/** What Node calls the failures of a handshake, by the texts of OpenSSL. */
+/** Node's codes for handshake failures, by OpenSSL message. */
 const CODES: Readonly<Record<string, string>> = {
   "self-signed certificate": "DEPTH_ZERO_SELF_SIGNED_CERT",
   "self-signed certificate in certificate chain": "SELF_SIGNED_CERT_IN_CHAIN",
@@ -9,7 +9,7 @@ const CODES: Readonly<Record<string, string>> = {
   "certificate is not yet valid": "CERT_NOT_YET_VALID",
 };
 
-/** Gives the error of a handshake its code back, which mysql2 3.24 writes over with `HANDSHAKE_SSL_ERROR`. */
+/** Restores the code of a handshake error, which mysql2 3.24 overwrites with `HANDSHAKE_SSL_ERROR`. */
 export function withTlsCode(error: unknown): unknown {
   const { code, message, reason } = error as { code?: unknown; message?: string; reason?: unknown };
   if (code !== "HANDSHAKE_SSL_ERROR" || message === undefined) return error;
@@ -20,6 +20,6 @@ function codeOf(message: string, reason: unknown): string {
   if (/does not match certificate's altnames/.test(message)) return "ERR_TLS_CERT_ALTNAME_INVALID";
   const known = CODES[message];
   if (known !== undefined) return known;
-  // As Node makes them: the reason of OpenSSL in capitals.
+  // Node derives the code from OpenSSL's reason in uppercase.
   return typeof reason === "string" ? `ERR_SSL_${reason.toUpperCase().replaceAll(/\W+/g, "_")}` : "HANDSHAKE_SSL_ERROR";
 }

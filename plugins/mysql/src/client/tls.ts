@@ -3,18 +3,18 @@ import type { ConnectContext, ConnectSettings } from "@mqb/sql";
 import type { SslOptions } from "mysql2";
 import type { Address } from "./url.ts";
 
-/** How to speak to the server: with these TLS options, or in plain text. */
-export type Way = SslOptions | undefined;
+/** TLS options, or `undefined` for plaintext. */
+export type Transport = SslOptions | undefined;
 
 /**
- * The ways to try, in their order. A `tls` block wins over `ssl-mode`; without both, TLS is taken where the server has it,
- * except on this machine, where it is tried last.
+ * Returns the transports to try, in order. A `tls` block overrides `ssl-mode`. Without either, TLS is preferred, except
+ * on loopback.
  */
-export async function waysTo(
+export async function transportsTo(
   address: Address,
   settings: ConnectSettings,
   context: ConnectContext,
-): Promise<readonly Way[]> {
+): Promise<readonly Transport[]> {
   const { host, socket, sslMode } = address;
   const place = { baseDir: context.baseDir, path: `${context.path}.tls`, role: "client" } as const;
   const material = await readTls(settings.tls, place);

@@ -1,8 +1,8 @@
-/** What a URL of MySQL or MariaDB says. */
+/** A parsed MySQL or MariaDB URL. */
 export interface Address {
   readonly host: string;
   readonly port: number;
-  /** The path of a socket of this machine, instead of host and port. */
+  /** The path of a Unix socket, which replaces host and port. */
   readonly socket: string | undefined;
   readonly database: string | undefined;
   readonly username: string | undefined;
@@ -17,21 +17,21 @@ export type SslMode = (typeof SSL_MODES)[number];
 
 const SSL_MODES = ["DISABLED", "PREFERRED", "REQUIRED", "VERIFY_CA", "VERIFY_IDENTITY"] as const;
 const PARAMETERS = ["ssl-mode", "sslmode", "ssl-ca", "ssl-cert", "ssl-key", "socket"];
-const UNENCODED = "user and password hold signs that must be percent-encoded (/ ? # @): there is an @ behind the host";
+const UNENCODED = "it has an @ after the host; / ? # @ in the user and password must be percent-encoded";
 const EXAMPLE = "mysql://user@host:port/database";
 
-/** Reads `mysql://user:password@host:port/database?ssl-mode=…`; gives words instead when something is wrong with it. */
+/** Parses `mysql://user:password@host:port/database?ssl-mode=…`. Returns the reason if it is invalid. */
 export function readAddress(url: string): Address | string {
   let parsed: URL;
   try {
     parsed = new URL(url.replace(/^mariadb:/i, "mysql:"));
   } catch {
-    return `it is no URL; write ${EXAMPLE}`;
+    return `it is not a URL; write ${EXAMPLE}`;
   }
-  if (isCutByPassword(parsed)) return UNENCODED;
+  if (hasUnencodedPassword(parsed)) return UNENCODED;
   const params = parsed.searchParams;
   for (const name of params.keys()) {
-    if (!PARAMETERS.includes(name)) return `MySQL has no parameter "${name}" here; there are ${PARAMETERS.join(", ")}`;
+    if (!PARAMETERS.includes(name)) return `the parameter "${name}" is not supported; use ${PARAMETERS.join(", ")}`;
   }
   const socket = params.get("socket") ?? undefined;
   if (parsed.hostname === "" && socket === undefined) return `it names no host; write ${EXAMPLE}`;
@@ -40,11 +40,11 @@ export function readAddress(url: string): Address | string {
   if (written !== undefined && sslMode === undefined)
     return `ssl-mode is "${written}"; there are ${SSL_MODES.join(", ")}`;
   const path = decoded(parsed.pathname.slice(1));
-  if (path.includes("/")) return `it names the database "${path}"; a name has no slash`;
+  if (path.includes("/")) return `the database name "${path}" contains a slash`;
   const given = (name: string): string | undefined => params.get(name) || undefined;
   if (given("ssl-ca") && !sslMode?.startsWith("VERIFY"))
-    return "ssl-ca checks nothing without ssl-mode=VERIFY_CA or ssl-mode=VERIFY_IDENTITY";
-  if (!given("ssl-cert") !== !given("ssl-key")) return "ssl-cert and ssl-key go together: one of them is missing";
+    return "ssl-ca requires ssl-mode=VERIFY_CA or ssl-mode=VERIFY_IDENTITY";
+  if (!given("ssl-cert") !== !given("ssl-key")) return "ssl-cert and ssl-key must be given together";
   return {
     host: parsed.hostname.replace(/^\[(.*)\]$/, "$1"),
     port: parsed.port === "" ? 3306 : Number(parsed.port),
@@ -67,8 +67,8 @@ export function target(url: string): string {
   return `mysql://${socket ?? `${host}:${port}`}/${database ?? ""}`;
 }
 
-/** An `@` behind the host: a sign of the password has ended what stands before it. Nothing of such a URL may be shown. */
-function isCutByPassword({ pathname, search, hash }: URL): boolean {
+/** An `@` after the host means that the password contains a delimiter, so no part of the URL may be shown. */
+function hasUnencodedPassword({ pathname, search, hash }: URL): boolean {
   return `${pathname}${search}${hash}`.includes("@");
 }
 

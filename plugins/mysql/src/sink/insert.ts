@@ -21,7 +21,7 @@ export async function prepareTemplate(
   plan: TemplatePlan,
   signal?: AbortSignal,
 ): Promise<PreparedInsert> {
-  await understood(pool, withMarks(plan.whole), plan.values, "insert_query", signal);
+  await validateStatement(pool, withMarks(plan.whole), plan.values, "insert_query", signal);
   const encoders = new Array<typeof tokenEncoder>(plan.values).fill(tokenEncoder);
   const { whole, repeated } = plan;
   if (repeated)
@@ -44,7 +44,7 @@ export async function prepareTemplate(
   };
 }
 
-/** `keys`: the unique keys of the table. */
+/** @param keys The unique keys of the table. */
 export function prepareColumns(pool: MysqlPool, plan: ColumnsPlan, keys: TableInfo["uniqueKeys"]): PreparedInsert {
   return ofGroups(pool, columnStatement(plan, keys), plan.columns.map(columnEncoder), plan.columns.map(kindOf));
 }
@@ -62,8 +62,8 @@ export function columnStatement(
 }
 
 /**
- * What the record has; other columns keep what they have. The server updates the row that any unique key meets: with
- * several of them, one of another key is refused, not written over.
+ * Updates only the supplied columns. The server updates the row that matches any unique key, so a row with a different
+ * `key` is rejected instead of overwritten.
  */
 function updates(columns: ColumnsPlan["columns"], key: readonly string[], isGuarded: boolean): string {
   const own = key.map((name) => {
@@ -77,7 +77,7 @@ function updates(columns: ColumnsPlan["columns"], key: readonly string[], isGuar
   return [...(isGuarded || others.length === 0 ? own : []), ...others].join(", ");
 }
 
-/** Evaluated only where it stands for a row: then the statement fails. */
+/** Fails the statement when it is evaluated. */
 const ANOTHER_KEY = "(SELECT 1 UNION ALL SELECT 2)";
 const SEVERAL_ROWS = 1242;
 const DUPLICATE_ENTRY = 1062;
@@ -117,13 +117,13 @@ function executeMany(pool: MysqlPool, repeated: Repeated): LiteralStatement["run
       if (groups.length === 1 && isDuplicate(cause))
         await pool.use((session) => checkAutoIncrement(session, repeated.head, pool.target), signal);
       if (cause?.errno !== SEVERAL_ROWS || !repeated.tail.includes(ANOTHER_KEY)) throw error;
-      const reason = "another row has the values of this one in a unique key other than the one in key";
+      const reason = "the row conflicts with another row in a unique index other than key";
       throw sqlErrors.REFUSED({ target: pool.target, reason }, { cause });
     }
   };
 }
 
-/** All statements or none. */
+/** Runs the statements atomically. */
 function run(
   pool: MysqlPool,
   statementsFor: (session: Session) => readonly string[],
@@ -155,8 +155,8 @@ async function inTransaction(session: Session, work: () => Promise<void>): Promi
   await session.query("COMMIT");
 }
 
-/** What the server does not understand is found at the start. Gives what it makes of the statement. */
-export async function understood(
+/** Prepares a configured statement, so that an invalid one fails at startup. */
+export async function validateStatement(
   pool: MysqlPool,
   sql: string,
   values: number,
@@ -172,6 +172,6 @@ export async function understood(
       throw sqlErrors.STATEMENT({ field, reason: (cause as Error).message }, { cause });
     }
     if (prepared.parameters === values) return prepared;
-    throw sqlErrors.STATEMENT({ field, reason: "it holds a question mark, where only tokens are values" });
+    throw sqlErrors.STATEMENT({ field, reason: "it contains a question mark; use tokens to bind values" });
   }, signal);
 }

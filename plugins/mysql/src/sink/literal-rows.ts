@@ -11,19 +11,19 @@ import {
 import type { Kind as ColumnKind } from "../types.ts";
 
 const APOSTROPHE = 0x27;
-/** Of a number that every encoder leaves as it is. */
-const MOST_DIGITS = 20;
+/** No encoder changes a number of up to this length. */
+const MAX_DIGITS = 20;
 
-/** One statement whose group of values is repeated. */
+/** A statement whose VALUES tuple is repeated for each row. */
 export interface LiteralStatement {
-  /** What stands before each value of a group, and behind the last. */
+  /** The text before each value of the tuple, and after the last one. */
   readonly around: readonly string[];
   readonly encoders: readonly Encoder[];
   readonly kinds: readonly (ColumnKind | "token")[];
   run(groups: readonly string[], signal: AbortSignal): Promise<void>;
 }
 
-/** The texts around the values of a group; undefined unless each of them stands there once, in their order. */
+/** Returns the text around the values of a tuple, or `undefined` unless each value occurs once, in order. */
 export function textsAround(row: StatementPieces, values: number): string[] | undefined {
   const around = [""];
   for (const piece of row) {
@@ -34,7 +34,7 @@ export function textsAround(row: StatementPieces, values: number): string[] | un
   return values > 0 && around.length === values + 1 ? around : undefined;
 }
 
-/** Groups of literals. Fields of which their encoder would make the same characters are copied; the others are encoded. */
+/** Writes tuples of literals. Fields that their encoder would not change are copied without encoding. */
 export class LiteralRows implements RowWriter {
   private readonly statement: LiteralStatement;
   private readonly text = new RowText();
@@ -69,7 +69,7 @@ export class LiteralRows implements RowWriter {
     const place = this.statement.kinds[value];
     if (kind === FieldKind.string)
       return (place === "other" || place === "token") && this.quote(bytes, start + 1, end - 1);
-    if (kind !== FieldKind.number || end - start > MOST_DIGITS) return false;
+    if (kind !== FieldKind.number || end - start > MAX_DIGITS) return false;
     if (place === "other" || place === "real") return this.quote(bytes, start, end);
     return (
       (place === "token" || (place === "whole" && isInteger(bytes, start, end))) && this.text.copy(bytes, start, end)

@@ -3,17 +3,17 @@ import type { MysqlPool } from "../client/pool.ts";
 import type { Field, Session } from "../client/session.ts";
 import { quoteName, textLiteral } from "../literal.ts";
 import { tokenEncoder } from "../types.ts";
-import { understood } from "./insert.ts";
+import { validateStatement } from "./insert.ts";
 import { hasOwnLimit, isOrdered, typesDependOnValues } from "./query-shape.ts";
 import { isReal, ResultJson } from "./result-json.ts";
 import { filled, fits, withMarks } from "./statement.ts";
 
 type Rows = Parameters<PreparedLookup["ask"]>[0];
 
-/** Questions of one statement. */
-const AT_ONCE = 100;
+/** The maximum number of lookups per statement. */
+const MAX_LOOKUPS = 100;
 
-/** A query that only reads answers many at once; one that writes does it row by row, in one transaction. */
+/** A read-only query is batched. One that writes runs once per row, in one transaction. */
 export async function prepareLookup(
   pool: MysqlPool,
   written: StatementPieces,
@@ -22,14 +22,14 @@ export async function prepareLookup(
   const query = withoutEnd(written);
   const values = query.filter((piece) => typeof piece === "number").length;
   const sql = withMarks(query);
-  const { fields } = await understood(pool, sql, values, "lookup_query", signal);
+  const { fields } = await validateStatement(pool, sql, values, "lookup_query", signal);
   if (fields.length === 0)
     throw sqlErrors.STATEMENT({
       field: "lookup_query",
       reason: "it returns no rows; a statement that writes needs RETURNING",
     });
   const encoders = new Array<typeof tokenEncoder>(values).fill(tokenEncoder);
-  const pattern = await together(pool, query, fields);
+  const pattern = await batchedQuery(pool, query, fields);
   return {
     signature: JSON.stringify(pattern ?? query),
     encoders,
@@ -42,10 +42,10 @@ export async function prepareLookup(
 }
 
 /**
- * The query inside another one, behind `SELECT n`: its first row, reals with all of their digits. Undefined for one that
- * writes, that cannot stand there, or whose answers are not the same beside those of other messages.
+ * Wraps the query as a subquery, after `SELECT n`, that returns its first row with exact floats. Returns `undefined` if
+ * the query writes, cannot be a subquery, or would return other results in a batch.
  */
-async function together(
+async function batchedQuery(
   pool: MysqlPool,
   query: StatementPieces,
   fields: readonly Field[],
@@ -60,7 +60,7 @@ async function together(
       return isReal(field) ? `${name} * 1e0 AS ${name}` : name;
     })
     .join(", ");
-  // The order of a query inside another one counts only beside a LIMIT.
+  // The server ignores the order of a subquery without a LIMIT.
   const limited = [`, ${answer} FROM (`, ...query, "\nLIMIT 1) AS mqb_rows"];
   if (await isTaken(pool, limited)) return limited;
   if (isOrdered(query) && !hasOwnLimit(query)) return undefined;
@@ -77,19 +77,19 @@ async function isTaken(pool: MysqlPool, pattern: StatementPieces): Promise<boole
   }
 }
 
-interface Together {
+interface BatchedQuery {
   readonly pattern: StatementPieces;
   readonly target: string;
 }
 
 async function askTogether(
   session: Session,
-  { pattern, target }: Together,
+  { pattern, target }: BatchedQuery,
   rows: Rows,
 ): Promise<(Buffer | undefined)[]> {
   const answers = new Array<Buffer | undefined>(rows.length);
-  for (let from = 0; from < rows.length; from += AT_ONCE) {
-    const parts = rows.slice(from, from + AT_ONCE).map((row, n) => `(SELECT ${from + n}${filled(pattern, row)})`);
+  for (let from = 0; from < rows.length; from += MAX_LOOKUPS) {
+    const parts = rows.slice(from, from + MAX_LOOKUPS).map((row, n) => `(SELECT ${from + n}${filled(pattern, row)})`);
     const { rows: found, fields } = await session.query(fits(parts.join(" UNION ALL "), session, target));
     const json = new ResultJson(fields.slice(1));
     for (const [n, ...row] of found) answers[Number(n)] = Buffer.from(json.text(row));

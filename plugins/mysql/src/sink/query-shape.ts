@@ -1,15 +1,12 @@
 import type { StatementPieces } from "@mqb/sql";
 
-/** What a query looks like, as far as its words tell. In doubt the answer is the one that costs time only. */
+/** Heuristics on the text of a query. When in doubt, they choose the slower but correct result. */
 
 const TOKEN = "\u0001";
 
-/**
- * A value stands where it makes a column of the answer: in a list behind SELECT, or in VALUES. Inside a UNION the column would
- * get one type for all messages.
- */
+/** Whether a token is in a select list or in VALUES. A UNION would give that column one type for all messages. */
 export function typesDependOnValues(query: StatementPieces): boolean {
-  // For each open parenthesis whether columns are made there; a call in a list of columns makes them too.
+  // For each open parenthesis, whether it is part of a select list. That includes function calls in the list.
   const open: boolean[] = [];
   let makes = false;
   for (const [word] of outline(query).matchAll(/[()\u0001]|\b(?:select|values|from|where)\b/gi)) {
@@ -25,7 +22,7 @@ export function isOrdered(query: StatementPieces): boolean {
   return /\border\s+by\b/i.test(text(query));
 }
 
-/** A LIMIT of the whole query, not of one inside it. */
+/** Whether the outermost query has a LIMIT. */
 export function hasOwnLimit(query: StatementPieces): boolean {
   return /\blimit\s+[\d\u0001][^()'"`]*$/i.test(text(query));
 }
@@ -34,7 +31,7 @@ function text(query: StatementPieces): string {
   return query.map((piece) => (typeof piece === "number" ? TOKEN : piece)).join("");
 }
 
-/** Without texts and quoted names. */
+/** Removes literals and quoted names. */
 function outline(query: StatementPieces): string {
   return text(query).replace(/'(?:[^']|'')*'|"(?:[^"]|"")*"|`(?:[^`]|``)*`/g, "''");
 }

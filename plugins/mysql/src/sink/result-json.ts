@@ -7,7 +7,7 @@ const FLOAT = 4;
 const DOUBLE = 5;
 const BIT = 16;
 
-/** Writes rows of a result as JSON objects, as cursors write them. */
+/** Formats result rows as JSON objects, in the same format as cursors. */
 export class ResultJson {
   private readonly keys: readonly string[];
   private readonly fields: readonly Field[];
@@ -31,7 +31,7 @@ function valueText(value: Cell, field: Field): string {
   if (typeof value !== "string") {
     return JSON.stringify(field.columnType === BIT ? value.toString("latin1") : value.toString("hex"));
   }
-  // ZEROFILL writes zeros before the number.
+  // ZEROFILL adds leading zeros.
   if (INTEGERS.includes(field.columnType)) return value.replace(/^(-?)0+(?=\d)/, "$1");
   return isReal(field) ? realText(value) : JSON.stringify(value);
 }

@@ -1,17 +1,17 @@
 import { type Bound, type StatementPieces, sqlErrors } from "@mqb/sql";
 import type { Session } from "../client/session.ts";
 
-/** A statement whose group of values stands once for each row. */
+/** A statement whose VALUES tuple is repeated for each row. */
 export interface Repeated {
   readonly head: string;
   readonly row: StatementPieces;
   readonly tail: string;
 }
 
-/** Longer statements are no faster, and hold more memory. */
-const LONGEST = 1 << 20;
+/** Longer statements use more memory without being faster. */
+const MAX_STATEMENT_LENGTH = 1 << 20;
 
-/** The pieces with the literals in their places. */
+/** Joins the fragments of a statement with its literals. */
 export function filled(pieces: StatementPieces, row: readonly Bound[]): string {
   let text = "";
   for (let i = 0; i < pieces.length; i++) {
@@ -26,7 +26,10 @@ export function withMarks(pieces: StatementPieces): string {
   return pieces.map((piece) => (typeof piece === "number" ? "?" : piece)).join("");
 }
 
-/** Filled groups as few statements, none longer than the server takes. Throws a `permanent` error for a row that is. */
+/**
+ * Joins tuples into as few statements as the server's size limit allows. Throws a `permanent` error for an oversized
+ * row.
+ */
 export function statementsOf(
   { head, tail }: Repeated,
   groups: readonly string[],
@@ -34,7 +37,7 @@ export function statementsOf(
   target: string,
 ): string[] {
   // A character has at most three bytes.
-  const most = Math.min(LONGEST, session.maxPacket >> 2);
+  const most = Math.min(MAX_STATEMENT_LENGTH, session.maxPacket >> 2);
   const statements: string[] = [];
   let text = "";
   for (const group of groups) {
@@ -49,7 +52,7 @@ export function statementsOf(
   return statements;
 }
 
-/** Throws a `permanent` error for a statement that is longer than the server takes: it would hang up. */
+/** Throws a `permanent` error for an oversized statement, which would make the server disconnect. */
 export function fits(sql: string, { maxPacket }: Session, target: string): string {
   const bytes = sql.length > maxPacket >> 2 ? Buffer.byteLength(sql) : 0;
   if (bytes <= maxPacket - 16) return sql;

@@ -4,7 +4,7 @@ import {
   type PageSource,
   type PreparedPages,
   positionValues,
-  SparePages,
+  PageBufferPool,
   sqlErrors,
 } from "@mqb/sql";
 import type { MysqlColumn, MysqlTable } from "../catalog.ts";
@@ -29,16 +29,16 @@ export function preparePages(pool: PagePool, source: PageSource, table: MysqlTab
   const from = `SELECT ${mode}${selectList(table.columns)} FROM ${table.sql}`;
   const hasKey = keyNames.map((name) => `${quoteName(name)} IS NOT NULL`).join(" AND ");
   const order = cursors.map(({ sql }) => sql).join(", ");
-  const spare = new SparePages();
+  const buffers = new PageBufferPool();
   return {
     kind: key.length === 1 ? cursor.kind : "str",
     columns: keyNames,
-    giveBack: (page) => spare.giveBack(page),
+    recycle: (page) => buffers.recycle(page),
     async read(after, limit, signal, upTo) {
       const lower = after === undefined ? "" : ` AND ${isAfter(cursors, positionValues(after, key.length))}`;
       const upper = upTo === undefined ? "" : ` AND ${cursor.sql} <= ${cursor.literal(upTo)}`;
       const sql = `${from} WHERE ${hasKey}${lower}${upper} ORDER BY ${order} LIMIT ${limit}`;
-      const bytes = new RowBytes(names, forms, spare.take(FIRST_BYTES));
+      const bytes = new RowBytes(names, forms, buffers.take(FIRST_BYTES));
       await pool.use((session) => session.rows(sql, bytes), signal);
       return bytes.slab();
     },

@@ -6,10 +6,10 @@ import type { MysqlPool } from "../client/pool.ts";
 import type { Session } from "../client/session.ts";
 import { textLiteral } from "../literal.ts";
 
-const TRIES = 5;
+const MAX_ATTEMPTS = 5;
 const PAUSE_MS = 50;
 
-/** A table as a queue. A lease is the time at which it ends, in UTC; the same time tells whose it is. */
+/** Reads a table as a queue. The expiry time of a lease, in UTC, also identifies its owner. */
 export function openQueue(pool: MysqlPool, { sql, columns }: MysqlTable): SqlQueue {
   const { target } = pool;
   const typeOf = (name: string): string => {
@@ -20,7 +20,7 @@ export function openQueue(pool: MysqlPool, { sql, columns }: MysqlTable): SqlQue
   if (!/^(?:tinyint|smallint|mediumint|int|bigint)\b/.test(typeOf("id"))) {
     throw sqlErrors.STATEMENT({
       field: "table",
-      reason: `the id of a queue is an integer, and that of ${target} is ${typeOf("id")}`,
+      reason: `a queue needs an integer id, but the id of ${target} is ${typeOf("id")}`,
     });
   }
   typeOf("payload");
@@ -31,15 +31,15 @@ export function openQueue(pool: MysqlPool, { sql, columns }: MysqlTable): SqlQue
   const ours = (ids: readonly string[], token: string): string =>
     `id IN (${ids.map(digits).join(",")}) AND locked_until = ${textLiteral(token)}`;
   const run = (statement: string): ReturnType<Session["query"]> =>
-    patiently(() => pool.use((session) => session.query(statement)));
-  const unsure: Claim[] = [];
+    retryOnConflict(() => pool.use((session) => session.query(statement)));
+  const uncertain: Claim[] = [];
   return {
     async claim(max, leaseMs, signal) {
-      // Committed when the rows are here: those that were lost on the way are free again at once.
-      return patiently(() =>
+      // Commits only after the rows have arrived, so that rows lost in transit are free again immediately.
+      return retryOnConflict(() =>
         pool.use(async (session) => {
           let claim: Claim | undefined;
-          // Without locks between the rows, which would keep writers waiting.
+          // Avoids gap locks, which would block writers.
           await session.query("SET TRANSACTION ISOLATION LEVEL READ COMMITTED");
           await session.query("START TRANSACTION");
           try {
@@ -53,15 +53,15 @@ export function openQueue(pool: MysqlPool, { sql, columns }: MysqlTable): SqlQue
             await session.query("COMMIT");
             return claim;
           } catch (error) {
-            // Nobody knows whether the server has taken the COMMIT.
-            if (claim && claim.ids.length > 0) unsure.push(claim);
+            // The server may have committed.
+            if (claim && claim.ids.length > 0) uncertain.push(claim);
             await session.query("ROLLBACK").catch(() => {});
             throw error;
           }
         }, signal),
       );
     },
-    takeUnsure: () => unsure.splice(0),
+    takeUncertain: () => uncertain.splice(0),
     async remove({ token }, ids) {
       if (ids.length > 0) await run(`DELETE FROM ${sql} WHERE ${ours(ids, token)}`);
     },
@@ -89,18 +89,18 @@ function claimOf(rows: Awaited<ReturnType<Session["query"]>>["rows"]): Claim {
   };
 }
 
-/** An id is put into statements as it is. */
+/** Ids are interpolated into statements. */
 function digits(id: string): string {
   return BigInt(id).toString();
 }
 
-/** A deadlock ends by itself. */
-async function patiently<T>(work: () => Promise<T>): Promise<T> {
+/** Retries after a deadlock. */
+async function retryOnConflict<T>(work: () => Promise<T>): Promise<T> {
   for (let tries = 1; ; tries++) {
     try {
       return await work();
     } catch (error) {
-      if (tries === TRIES || kindOf(error, "connection") !== "retryable") throw error;
+      if (tries === MAX_ATTEMPTS || kindOf(error, "connection") !== "retryable") throw error;
     }
     await pause(PAUSE_MS);
   }

@@ -4,8 +4,8 @@ import type { RowSink } from "../client/raw-rows.ts";
 import { writeEscaped } from "../json-text.ts";
 
 /**
- * How a value is written: `digits` as they are, `plain` in quotes without a look at it, `text` escaped, `real` as a double,
- * `hex` for bytes, `characters` one for each byte.
+ * How a value is written: `digits` unchanged, `plain` quoted without escaping, `text` escaped, `real` as a double,
+ * `hex` as hexadecimal, and `characters` as one character per byte.
  */
 export type ValueForm = "digits" | "plain" | "text" | "real" | "hex" | "characters";
 
@@ -18,7 +18,7 @@ const POINT = 0x2e;
 const ZERO = 0x30;
 const NINE = 0x39;
 
-/** Writes rows of the text protocol as lines of JSON, from bytes to bytes. */
+/** Converts rows of the text protocol to JSON lines without creating strings. */
 export class RowBytes implements RowSink {
   private readonly keys: readonly Buffer[];
   private readonly forms: readonly ValueForm[];
@@ -59,7 +59,7 @@ export class RowBytes implements RowSink {
       }
       const isNull = first === 0xfb;
       // An escaped character is six bytes long.
-      this.makeRoom(key.length + (isNull ? 4 : 6 * size + 32));
+      this.reserve(key.length + (isNull ? 4 : 6 * size + 32));
       this.copy(key, 0, key.length);
       if (isNull) this.copy(NULL, 0, 4);
       else {
@@ -68,7 +68,7 @@ export class RowBytes implements RowSink {
       }
     }
     if (from > end) throw new Error("a row is longer than its packet");
-    this.makeRoom(2);
+    this.reserve(2);
     this.out[this.length++] = 0x7d;
     this.ends.push(this.length);
     this.out[this.length++] = 0x0a;
@@ -99,7 +99,7 @@ export class RowBytes implements RowSink {
     }
   }
 
-  /** Up to 15 digits, without a zero in front or at the end of a fraction, are the shortest text of their double. */
+  /** Up to 15 digits without leading or trailing zeros are already the shortest representation of their double. */
   private real(bytes: Buffer, start: number, end: number): void {
     let isShort = end - start <= 15 && bytes[bytes[start] === MINUS ? start + 1 : start] !== ZERO;
     let hasPoint = false;
@@ -129,7 +129,7 @@ export class RowBytes implements RowSink {
     this.length += this.out.write(text, this.length, "latin1");
   }
 
-  private makeRoom(bytes: number): void {
+  private reserve(bytes: number): void {
     if (this.length + bytes <= this.out.length) return;
     const larger = Buffer.allocUnsafeSlow(Math.max(this.out.length * 2, this.length + bytes));
     this.out.copy(larger, 0, 0, this.length);
@@ -137,7 +137,7 @@ export class RowBytes implements RowSink {
   }
 }
 
-/** With a point or an exponent, so that it stays a real. */
+/** Keeps a decimal point or an exponent, so that the value is still read as a float. */
 export function realText(text: string): string {
   const value = Number(text);
   return Number.isFinite(value) ? doubleText(value) : "null";

@@ -5,41 +5,41 @@ import type { Cell } from "../client/session.ts";
 import { bytesLiteral, textLiteral } from "../literal.ts";
 import { POSITION_COLUMNS } from "./positions.ts";
 
-/** What a row says of its key. */
+/** The entry that a row stores. */
 export interface State {
   readonly value: Uint8Array;
   readonly version: string;
   readonly expiresAt?: number;
 }
 
-/** How entries lie in a table. */
+/** The columns of a state table and their conversions. */
 export interface Layout {
   readonly create: string;
   readonly key: string;
   readonly columns: readonly string[];
-  /** The columns of a row that stands for nothing. */
-  readonly nothing: readonly string[];
-  /** A row that has expired still has its version. */
-  readonly outlives: boolean;
-  /** The condition of rows that are deleted now and then, because nobody asks for them again; `at` stands for its column. */
+  /** The column values of a placeholder row. */
+  readonly placeholder: readonly string[];
+  /** Whether an expired row keeps its version. */
+  readonly keepsExpiredVersion: boolean;
+  /** The condition for the expired rows that are deleted periodically. `at` is the expiry column. */
   readonly expired?: (at: string, now: number) => string;
-  /** Undefined for a row that stands for nothing. */
+  /** Returns `undefined` for a placeholder row. */
   state(cells: readonly Cell[]): State | undefined;
-  /** The literals of the columns, and the state that they say. */
+  /** Returns the column literals for a write, and the resulting state. */
   written(
     write: StateWrite,
     current: State | undefined,
   ): { readonly literals: readonly string[]; readonly state: State };
 }
 
-/** Our own. Keys are compared byte by byte. */
+/** The general layout. Keys are compared as bytes. */
 export const ENTRIES: Layout = {
   create:
     "`state_key` VARBINARY(2048) PRIMARY KEY, `value` LONGBLOB NOT NULL, `version` VARCHAR(36) NOT NULL, `expires_at` BIGINT",
   key: "`state_key`",
   columns: ["`value`", "`version`", "`expires_at`"],
-  nothing: ["''", "''", "NULL"],
-  outlives: false,
+  placeholder: ["''", "''", "NULL"],
+  keepsExpiredVersion: false,
   state([value, version, expires]) {
     if (String(version) === "") return undefined;
     const known = { value: Buffer.from(value!), version: String(version) };
@@ -55,13 +55,13 @@ export const ENTRIES: Layout = {
   },
 };
 
-/** Of the original: keys of deduplication with their end. */
+/** mq-bridge's layout for deduplication keys and their expiry. */
 export const DEDUP: Layout = {
   create: "`dedup_key` VARCHAR(255) PRIMARY KEY, `expire_at` BIGINT NOT NULL",
   key: "`dedup_key`",
   columns: ["`expire_at`"],
-  nothing: ["0"],
-  outlives: true,
+  placeholder: ["0"],
+  keepsExpiredVersion: true,
   expired(at, now) {
     const { seconds, claim } = expiredDedup(now);
     return `(${at} BETWEEN 0 AND ${seconds} OR ${at} BETWEEN ${claim + 1n} AND -1)`;
@@ -73,38 +73,38 @@ export const DEDUP: Layout = {
   },
 };
 
-/** Of the original: positions of sources. Their version is their hash. */
+/** mq-bridge's layout for source positions. The version of a value is its hash. */
 export const POSITIONS: Layout = {
   create: POSITION_COLUMNS,
   key: "`cursor_id`",
   columns: ["`last_value`"],
-  nothing: ["NULL"],
-  outlives: false,
+  placeholder: ["NULL"],
+  keepsExpiredVersion: false,
   state([text]) {
     if (text == null) return undefined;
     const value = Buffer.from(text);
     return { value, version: createHash("sha256").update(value).digest("hex").slice(0, 32) };
   },
   written({ key, value, expiresAt }) {
-    if (expiresAt !== undefined) throw sqlErrors.STORE_VALUE({ key, reason: "a table of positions knows no expiry" });
+    if (expiresAt !== undefined) throw sqlErrors.STORE_VALUE({ key, reason: "a checkpoint table does not support expiry" });
     const text = Buffer.from(value).toString("utf8");
-    if (!Buffer.from(text).equals(value)) throw sqlErrors.STORE_VALUE({ key, reason: "a position is a text" });
+    if (!Buffer.from(text).equals(value)) throw sqlErrors.STORE_VALUE({ key, reason: "a position must be a UTF-8 string" });
     return { literals: [textLiteral(text)], state: POSITIONS.state([text])! };
   },
 };
 
-/** States of an aggregate, in the columns that they have in other databases. Keys are bytes; the version counts the writes. */
+/** Aggregate states, with the same columns as in other databases. Keys are bytes, and the version counts the writes. */
 export const AGGREGATE: Layout = {
   create:
     "`agg_key` VARBINARY(2048) PRIMARY KEY, `state` LONGTEXT CHARACTER SET utf8mb4 NOT NULL, `version` BIGINT NOT NULL",
   key: "`agg_key`",
   columns: ["`state`", "`version`"],
-  nothing: ["''", "0"],
-  outlives: false,
+  placeholder: ["''", "0"],
+  keepsExpiredVersion: false,
   state: ([text, version]) =>
     String(version) === "0" ? undefined : { value: Buffer.from(text!), version: String(version) },
   written({ key, value, expiresAt }, current) {
-    if (expiresAt !== undefined) throw sqlErrors.STORE_VALUE({ key, reason: "a table of states knows no expiry" });
+    if (expiresAt !== undefined) throw sqlErrors.STORE_VALUE({ key, reason: "an aggregate table does not support expiry" });
     const version = String(BigInt(current?.version ?? 0) + 1n);
     return { literals: [textLiteral(Buffer.from(value).toString("utf8")), version], state: { value, version } };
   },

@@ -4,22 +4,22 @@ import { describe } from "../catalog.ts";
 import type { MysqlPool } from "../client/pool.ts";
 import { quoteName, textLiteral } from "../literal.ts";
 
-/** Of the original. Its column of keys compares without regard to case where the database does. */
+/** mq-bridge's layout. The key column ignores case if the database's collation does. */
 export const POSITION_COLUMNS = "`cursor_id` VARCHAR(255) PRIMARY KEY, `last_value` TEXT";
 
-/** A row that is meant by exactly this key. */
+/** A condition that matches exactly this key. */
 export function isPosition(key: string): string {
   return `\`cursor_id\` = ${textLiteral(key)} AND BINARY \`cursor_id\` = ${textLiteral(key)}`;
 }
 
-/** Writes a position. Fails with error 1242 where the row is of a key that only the collation takes for the same. */
+/** Writes a position. Fails with error 1242 if the collation matches the row of a different key. */
 export function upsertPosition(table: string, key: string, value: string, update = "VALUES(`last_value`)"): string {
   const own = "BINARY `cursor_id` = BINARY VALUES(`cursor_id`)";
   const taken = `IF(${own}, ${update}, (SELECT 'a' UNION ALL SELECT 'b'))`;
   return `INSERT INTO ${table} (\`cursor_id\`, \`last_value\`) VALUES (${textLiteral(key)}, ${textLiteral(value)}) ON DUPLICATE KEY UPDATE \`last_value\` = ${taken}`;
 }
 
-/** A table of positions in the layout of the original. Made at the first write. */
+/** Positions in mq-bridge's table layout. The first write creates the table. */
 export class PositionTable implements CheckpointStorage {
   private readonly pool: MysqlPool;
   private readonly name: string;

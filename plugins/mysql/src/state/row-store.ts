@@ -6,12 +6,12 @@ import type { Layout, State } from "./layouts.ts";
 
 type Execute = SqlDatabase["execute"];
 
-/** What a write makes of a key: the literals of its row, or no row. */
+/** The result of a write: the literals of the new row, or its removal. */
 type Change = readonly string[] | "removed";
 
 /**
- * Entries in a table, one row each. MySQL cannot say which rows a statement has taken: the rows are locked, looked at, and
- * then written.
+ * Stores one row per entry. MySQL cannot report which rows a statement changed, so rows are locked, read and then
+ * written.
  */
 export class RowStore extends TableStore {
   private readonly layout: Layout;
@@ -50,11 +50,11 @@ export class RowStore extends TableStore {
       const { key, expectedVersion } = write;
       const current = states.get(key);
       const live = this.entryOf(key, current);
-      const version = layout.outlives ? current?.version : live?.version;
+      const version = layout.keepsExpiredVersion ? current?.version : live?.version;
       const fits = expectedVersion === undefined || (expectedVersion === null ? !live : version === expectedVersion);
       if (!fits) return live ? { type: "conflict", current: live } : { type: "conflict" };
       const { literals, state } = layout.written(write, current);
-      const isOver = layout.outlives && state.expiresAt !== undefined && state.expiresAt <= now;
+      const isOver = layout.keepsExpiredVersion && state.expiresAt !== undefined && state.expiresAt <= now;
       changes.set(key, isOver ? "removed" : literals);
       if (isOver) states.delete(key);
       else states.set(key, state);
@@ -64,11 +64,11 @@ export class RowStore extends TableStore {
     return results;
   }
 
-  /** Rows of keys that are not there yet are made for it, so that nobody else makes them meanwhile. */
+  /** Inserts placeholder rows for missing keys, so that no other writer can create them concurrently. */
   private async lock(execute: Execute, keys: readonly string[]): Promise<void> {
-    const { key, columns, nothing } = this.layout;
+    const { key, columns, placeholder } = this.layout;
     for (const some of chunks(keys, ROWS)) {
-      const rows = some.map((one) => `(${[textLiteral(one), ...nothing].join(",")})`).join(",");
+      const rows = some.map((one) => `(${[textLiteral(one), ...placeholder].join(",")})`).join(",");
       const into = `INSERT INTO ${this.table} (${[key, ...columns].join(",")}) VALUES ${rows}`;
       await run(execute, `${into} ON DUPLICATE KEY UPDATE ${key} = ${key}`);
     }
@@ -98,10 +98,10 @@ export class RowStore extends TableStore {
     if (!expired) return;
     const [at] = columns;
     const now = this.clock.now();
-    // Looked up without a lock: nobody waits while the table is searched.
-    const some = `SELECT ${key} FROM ${this.table} WHERE ${expired(at!, now)} LIMIT ${SWEPT_AT_ONCE}`;
+    // Searches without locks, so that writers are not blocked.
+    const some = `SELECT ${key} FROM ${this.table} WHERE ${expired(at!, now)} LIMIT ${MAX_SWEPT_ROWS}`;
     const keys = (await run(execute, some)).map(([one]) => String(one));
-    // No bare column: by its index the gaps between rows would be locked too.
+    // An expression instead of the bare column, whose index would cause gap locks.
     await this.remove(execute, keys, ` AND ${expired(`${at} + 0`, now)}`);
   }
 
@@ -114,7 +114,7 @@ export class RowStore extends TableStore {
       const select = `SELECT ${[key, ...columns].join(", ")} FROM ${this.table} WHERE ${key} IN (${list})${behind}`;
       for (const [stored, ...cells] of await run(execute, select)) {
         const name = String(stored);
-        if (!asked.has(name)) throw this.almostTheSame(name);
+        if (!asked.has(name)) throw this.collationConflict(name);
         const found = state(cells as Cell[]);
         if (found) states.set(name, found);
       }
@@ -122,9 +122,9 @@ export class RowStore extends TableStore {
     return states;
   }
 
-  /** The collation of a table may take keys for the same that are not. */
-  private almostTheSame(key: string): Error {
-    return sqlErrors.STORE_VALUE({ key, reason: `the table ${this.name} takes another key for the same` });
+  /** The table's collation may treat different keys as equal. */
+  private collationConflict(key: string): Error {
+    return sqlErrors.STORE_VALUE({ key, reason: `the table ${this.name} has a different key that its collation treats as equal` });
   }
 
   private entryOf(key: string, state: State | undefined): StateEntry | undefined {
@@ -139,14 +139,14 @@ export class RowStore extends TableStore {
 }
 
 const ROWS = 1000;
-const SWEPT_AT_ONCE = 10_000;
-const LONGEST_LIST = 1 << 18;
+const MAX_SWEPT_ROWS = 10_000;
+const MAX_LIST_LENGTH = 1 << 18;
 
-/** Cut by their length: many large values together would be more than the server takes at once. */
+/** Splits rows by size, so that no statement exceeds the server's limit. */
 function* lists(rows: readonly string[]): Generator<string> {
   let list = "";
   for (const row of rows) {
-    if (list !== "" && list.length + row.length > LONGEST_LIST) {
+    if (list !== "" && list.length + row.length > MAX_LIST_LENGTH) {
       yield list;
       list = "";
     }
@@ -155,12 +155,12 @@ function* lists(rows: readonly string[]): Generator<string> {
   if (list !== "") yield list;
 }
 
-/** The values stand in the text: a question mark in one of them is no place for a value. */
+/** Values are already interpolated, so a question mark in one must not be treated as a placeholder. */
 function run(execute: Execute, sql: string): ReturnType<Execute> {
   return execute(sql, []);
 }
 
-/** In order, so that two writers of the same keys do not wait for each other. */
+/** Sorted, so that concurrent writers do not deadlock. */
 function distinct(writes: readonly StateWrite[]): string[] {
   return [...new Set(writes.map(({ key }) => key))].sort();
 }

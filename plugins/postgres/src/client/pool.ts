@@ -20,7 +20,7 @@ export class PostgresPool {
   private readonly pool: pg.Pool;
   private readonly settings: ConnectSettings;
   private readonly candidates: Candidates;
-  /** Where new connections go. */
+  /** The candidate for new connections. */
   private current: Candidate;
   private selecting: Promise<void> | undefined;
   private readonly used = new Set<pg.PoolClient>();
@@ -153,7 +153,7 @@ export class PostgresPool {
     }
   }
 
-  /** The driver's pool forgets whoever waits for one of its connections when it is ended: only their time would end their wait. */
+  /** An ended driver pool does not reject pending requests, which would otherwise wait until they time out. */
   private connect(signal: AbortSignal | undefined): Promise<pg.PoolClient> {
     let stopWaiting: () => void;
     return new Promise<pg.PoolClient>((resolve, reject) => {
@@ -176,12 +176,12 @@ export class PostgresPool {
   }
 
   private busy(cause?: unknown): Error {
-    return sqlErrors.BUSY({ target: this.target, reason: "no connection of the pool came free in time" }, { cause });
+    return sqlErrors.BUSY({ target: this.target, reason: "timed out waiting for a pooled connection" }, { cause });
   }
 
   private async end(): Promise<void> {
     const ended = this.pool.end();
-    for (const giveUp of this.waiting) giveUp(sqlErrors.CLOSED({ target: this.target }));
+    for (const onTimeout of this.waiting) onTimeout(sqlErrors.CLOSED({ target: this.target }));
     this.waiting.clear();
     const late = new AbortController();
     const timedOut = pause(CLOSE_MS, undefined, { signal: late.signal }).then(

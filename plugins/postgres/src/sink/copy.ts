@@ -5,16 +5,16 @@ import { rawRows } from "../raw.ts";
 
 /** The signature of the binary format, no flags, no extension. */
 const BINARY_HEAD = Buffer.from("PGCOPY\n\xff\r\n\0\0\0\0\0\0\0\0\0", "latin1");
-/** The number of fields, and the length of the one. */
+/** The field count and the length of the only field. */
 const ROW_HEAD = 6;
 
-/** Each payload as a row of one `bytea`, in the binary format of COPY. */
+/** Encodes each payload as a row with one `bytea` in the binary COPY format. */
 export function payloadRows(batch: MessageBatch): Buffer {
   const { bytes, starts, ends } = packed(batch);
   const heads = BINARY_HEAD.length + ROW_HEAD * batch.length;
   const rows = Buffer.allocUnsafe(heads + bytes.length + 2);
   const view = new DataView(rows.buffer, rows.byteOffset, rows.length);
-  // All of them go behind the room for the heads and move up from there: within one array that takes no view for each.
+  // Copies all payloads after the space for the row headers, then moves each into place, which avoids a view per row.
   rows.set(bytes, heads);
   const shift = heads - (starts[0] ?? 0);
   let at = BINARY_HEAD.copy(rows);
@@ -28,7 +28,7 @@ export function payloadRows(batch: MessageBatch): Buffer {
   return rows.subarray(0, rows.writeInt16BE(-1, at));
 }
 
-/** The payloads in their order, perhaps with something between them. `bytes` begins at the first start. */
+/** Returns the payloads in order, possibly with gaps. `bytes` begins at the first payload. */
 function packed(batch: MessageBatch): Pick<Slab, "bytes" | "starts" | "ends"> {
   const { unsafeSlab: slab, length } = batch;
   if (slab && length > 0) {
@@ -43,7 +43,7 @@ function packed(batch: MessageBatch): Pick<Slab, "bytes" | "starts" | "ends"> {
   return { bytes: Buffer.concat(payloads), starts: bounds, ends: bounds.subarray(1) };
 }
 
-/** Whether COPY does to a table what INSERT does: it passes rules by, and is refused for views and with row security. */
+/** Whether COPY is equivalent to INSERT for a table. COPY bypasses rules, and fails for views and with row security. */
 export async function copiesAsInserts(client: pg.ClientBase, table: string): Promise<boolean> {
   const plain = "relkind IN ('r', 'p') AND NOT relhasrules AND NOT relrowsecurity";
   return (

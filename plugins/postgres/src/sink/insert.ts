@@ -84,7 +84,7 @@ export function prepareColumns(pool: Connections, { table, columns, key, copy }:
   const into = `INSERT INTO ${table} (${list(names)}) OVERRIDING SYSTEM VALUE SELECT`;
   const sql = `${into} ${elements.join(", ")} FROM ${from}${tail}`;
   const insert = explainIdentityConflict(byArrays(pool, sql, values, names), columns, key);
-  // The server takes arrays of plain values apart sooner than records.
+  // The server parses arrays of scalars faster than records.
   if (types.every(isElement) && !values.readings.includes("encoded")) return insert;
   // json_populate_recordset does not decode hex, and reports an invalid regclass value like a missing table.
   if (types.some(({ base }) => /\.(?:bytea$|reg)/.test(base))) return insert;
@@ -168,13 +168,15 @@ async function ofPayloads(
   };
 }
 
-/** A column of texts or of JSON would keep the hex of bytes as it is. */
+/** A text or JSON column would store the hex encoding literally. */
 function payloadText(bytes: Uint8Array, type: PgType): string {
   if (!isUtf8(bytes)) throw errors.NOT_TEXT({ type: type.base });
   return checked(Buffer.from(bytes).toString(), "the payload");
 }
 
-/** The group of VALUES as a SELECT from the rows; undefined where it says DEFAULT, which only VALUES can. */
+/**
+ * Rewrites the VALUES tuple as a SELECT from the rows. Returns `undefined` if it uses DEFAULT, which requires VALUES.
+ */
 function repeatedStatement(
   { head, row, tail }: NonNullable<TemplatePlan["repeated"]>,
   types: readonly PgType[],
@@ -193,7 +195,10 @@ function isInterval({ sql }: PgType): boolean {
   return withoutQuotes(sql) === "pg_catalog.interval";
 }
 
-/** The one type whose text is read by the modifier of its column: 5 is five minutes in an `interval minute`, else five seconds. */
+/**
+ * Only `interval` input depends on the column's modifier: 5 is five minutes in an `interval minute`, and otherwise five
+ * seconds.
+ */
 function intervalOf(text: string, table: string, column: string): string {
   const modifier = `SELECT atttypmod FROM pg_attribute WHERE attrelid = ${literal(table)}::regclass AND attname = ${literal(column)}`;
   return `interval_in(textout(${text}), 0, (${modifier}))`;

@@ -4,13 +4,13 @@ import { parameterTypes } from "../catalog.ts";
 import type { PostgresPool } from "../client/pool.ts";
 import { numbered, raw } from "../raw.ts";
 import { checked, tokenEncoder } from "../types.ts";
-import { understood } from "../understood.ts";
+import { validateStatement } from "../validate-statement.ts";
 import { ResultJson } from "./result-json.ts";
 import { arraysOf, statementName, unnested } from "./unnest.ts";
 
 type Rows = Parameters<PreparedLookup["ask"]>[0];
 
-/** A query that only reads answers a batch at once; one that writes does it row by row, in one transaction. */
+/** A read-only query runs once per batch. One that writes runs once per row, in one transaction. */
 export async function prepareLookup(
   pool: PostgresPool,
   query: StatementPieces,
@@ -18,7 +18,7 @@ export async function prepareLookup(
 ): Promise<PreparedLookup> {
   const whole = numbered(query).replace(/;\s*$/, "");
   const { types, together } = await pool.use(async (client) => {
-    const found = await understood(parameterTypes(client, whole), "lookup_query");
+    const found = await validateStatement(parameterTypes(client, whole), "lookup_query");
     if (/\b(?:insert|update|delete|merge)\b/i.test(whole)) return { types: found, together: undefined };
     const { from, names } = unnested(found, { ordinal: true });
     const inner = query
@@ -26,8 +26,8 @@ export async function prepareLookup(
       .join("")
       .replace(/;\s*$/, "");
     const sql = `SELECT mqb_values.n, mqb_answer.* FROM ${from} CROSS JOIN LATERAL (SELECT * FROM (${inner}) AS mqb_rows LIMIT 1) AS mqb_answer`;
-    // A query of the user's that cannot stand inside another one is asked for each message.
-    const fits = found.length > 0 && (await isUnderstood(client, sql));
+    // A query that cannot be a subquery runs once per message.
+    const fits = found.length > 0 && (await isValidStatement(client, sql));
     return { types: found, together: fits ? sql : undefined };
   }, signal);
   const signature = JSON.stringify(types);
@@ -67,7 +67,7 @@ async function askEach(client: pg.PoolClient, sql: string, name: string, rows: R
   return answers;
 }
 
-async function isUnderstood(client: pg.PoolClient, sql: string): Promise<boolean> {
+async function isValidStatement(client: pg.PoolClient, sql: string): Promise<boolean> {
   try {
     await parameterTypes(client, sql);
     return true;

@@ -8,7 +8,7 @@ const FLOAT4 = 700;
 const FLOAT8 = 701;
 const JSONS = [114, 3802];
 const BPCHAR = 1042;
-/** Arrays of types whose elements have no comma in their text unless it is quoted, by the type of the element. */
+/** Maps array types to their element types, for elements that contain a comma only if they are quoted. */
 const ARRAYS: Readonly<Record<number, number>> = {
   1000: BOOL,
   1001: BYTEA,
@@ -29,7 +29,7 @@ const ARRAYS: Readonly<Record<number, number>> = {
   2951: 25,
 };
 
-/** Writes rows of a result as JSON objects, as cursors write them. */
+/** Formats result rows as JSON objects, in the same format as cursors. */
 export class ResultJson {
   private readonly keys: readonly string[];
   private readonly types: readonly number[];
@@ -73,7 +73,7 @@ function floatText(value: string, isSingle: boolean): string {
   return /^-?\d+$/.test(value) ? `${value}.0` : value;
 }
 
-/** `{1,NULL,"a\"b",{…}}` as a JSON array. */
+/** Converts `{1,NULL,"a\"b",{…}}` to a JSON array. */
 function arrayJson(text: string, type: number): string {
   let at = 0;
   const read = (): string => {

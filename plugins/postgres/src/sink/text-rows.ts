@@ -11,14 +11,14 @@ const COPY_ESCAPES: Readonly<Record<string, string>> = { "\\": "\\\\", "\t": "\\
 
 /** One statement that takes rows as text. */
 export interface TextStatement {
-  /** The lines of a COPY, or for each value the elements of an array, with a comma behind each. */
+  /** COPY lines, or one array per column whose elements are each followed by a comma. */
   readonly form: "lines" | "arrays";
   readonly encoders: readonly Encoder[];
   readonly readings: readonly Reading[];
   run(texts: readonly Buffer[], signal: AbortSignal): Promise<void>;
 }
 
-/** Rows as the text that the server reads. Most fields are that text in JSON already, and are copied; the others are encoded. */
+/** Writes rows in the server's text format. Fields whose JSON is already in that format are copied without encoding. */
 export class TextRows implements RowWriter {
   private readonly statement: TextStatement;
   private readonly isLines: boolean;
@@ -63,9 +63,9 @@ export class TextRows implements RowWriter {
     );
   }
 
-  /** The lines of the rows that `next` writes, some at a time. Throws what an encoder has thrown. */
+  /** Yields the lines of the rows that `next` writes, in chunks. Propagates encoder errors. */
   *parts(next: (writer: RowWriter) => boolean): Generator<Buffer> {
-    // The first one is small: the server has nothing to do until it comes.
+    // The first chunk is small, because the server is idle until it arrives.
     for (let size = FIRST_PART, more = true; more; size = PART) {
       const text = (this.texts[0] = new RowText(size + FIRST_PART));
       while (more && text.length < size) more = next(this);

@@ -2,15 +2,15 @@ import { createHash } from "node:crypto";
 import type { Bound } from "@mqb/sql";
 import { isElement, type PgType, quoteElement } from "../types.ts";
 
-/** Rows as columns: one array of texts for each value, which the server turns into rows again. */
+/** Rows passed as one text array per column, which the server expands with `unnest`. */
 export interface Unnested {
   /** `unnest($1::…, $2::…) AS mqb_values(c0, c1)` */
   readonly from: string;
-  /** How an expression names a value. */
+  /** The expression for each value. */
   readonly names: readonly string[];
 }
 
-/** `ordinal`: a last column with the number of the row, from 1. */
+/** @param ordinal Adds a last column with the row number, starting at 1. */
 export function unnested(types: readonly PgType[], { ordinal = false }: { readonly ordinal?: boolean } = {}): Unnested {
   const arrays = types.map((type, i) => `$${i + 1}::${isElement(type) ? type.sql : "pg_catalog.text"}[]`);
   const columns = types.map((_, i) => `c${i}`);
@@ -19,7 +19,7 @@ export function unnested(types: readonly PgType[], { ordinal = false }: { readon
   return { from, names };
 }
 
-/** The arrays for the rows, as texts. */
+/** Returns one array literal per column. */
 export function arraysOf(rows: readonly (readonly Bound[])[], width: number): string[] {
   const arrays: string[] = [];
   for (let value = 0; value < width; value++) {
@@ -33,7 +33,7 @@ export function arraysOf(rows: readonly (readonly Bound[])[], width: number): st
   return arrays;
 }
 
-/** A name for a prepared statement: the same for the same text. */
+/** Derives the name of a prepared statement from its text. */
 export function statementName(sql: string): string {
   return `mqb_${createHash("sha256").update(sql).digest("hex").slice(0, 24)}`;
 }

@@ -7,7 +7,7 @@ import {
   positionValues,
   quoteIdentifier,
   type ScanSource,
-  SparePages,
+  PageBufferPool,
   sqlErrors,
   type TableInfo,
 } from "@mqb/sql";
@@ -42,12 +42,12 @@ export async function preparePages(pool: PostgresPool, source: PageSource, table
     const values = positionValues(position, key.length).map((value, i) => literalOf(value, key[i]!));
     return ` AND (${cursor.join(", ")}) ${operator} (${values.join(", ")})`;
   };
-  const spare = new SparePages();
+  const buffers = new PageBufferPool();
   let pageBytes = 0;
   return {
     kind: key.length === 1 && INTEGER.test(baseOf(key[0]!)) ? "int" : "str",
     columns: key.map(({ name }) => name),
-    giveBack: (page) => spare.giveBack(page),
+    recycle: (page) => buffers.recycle(page),
     async read(after, limit, signal, upTo) {
       const where =
         hasKey + (after === undefined ? "" : compare(">", after)) + (upTo === undefined ? "" : compare("<=", upTo));
@@ -55,7 +55,7 @@ export async function preparePages(pool: PostgresPool, source: PageSource, table
         columns,
         `${table.sql} AS mqb_row WHERE ${where} ORDER BY ${cursor.join(", ")} LIMIT ${limit}`,
       );
-      const rows = new PageRows(columns, target, spare.take(Math.max(pageBytes, FIRST_BYTES)));
+      const rows = new PageRows(columns, target, buffers.take(Math.max(pageBytes, FIRST_BYTES)));
       await pool.use((client) => copyOut(client, sql, target, (chunk) => rows.write(chunk)), signal);
       const page = rows.take();
       // After a partial page the source is polling, and the next page is probably small.

@@ -2,9 +2,9 @@ import { type Claim, type SqlQueue, sqlErrors, type TableInfo } from "@mqb/sql";
 import type { PostgresPool } from "../client/pool.ts";
 import { lastRows, type RawResult, raw } from "../raw.ts";
 import { withoutQuotes } from "../types.ts";
-import { arrayOf, claiming, patiently } from "./claims.ts";
+import { arrayOf, claiming, retryOnConflict } from "./claims.ts";
 
-/** A table as a queue. A lease is the time at which it ends; the same time tells whose it is. */
+/** Reads a table as a queue. The expiry time of a lease also identifies its owner. */
 export function openQueue(pool: PostgresPool, { sql, columns }: TableInfo): SqlQueue {
   const { target } = pool;
   const typeOf = (name: string): string => {
@@ -15,7 +15,7 @@ export function openQueue(pool: PostgresPool, { sql, columns }: TableInfo): SqlQ
   if (!/^pg_catalog\.int[248]$/.test(typeOf("id"))) {
     throw sqlErrors.STATEMENT({
       field: "table",
-      reason: `the id of a queue is an integer, and that of ${target} is ${typeOf("id")}`,
+      reason: `a queue needs an integer id, but the id of ${target} is ${typeOf("id")}`,
     });
   }
   typeOf("locked_until");
@@ -25,7 +25,7 @@ export function openQueue(pool: PostgresPool, { sql, columns }: TableInfo): SqlQ
     `WITH picked AS (SELECT id FROM ${sql} WHERE ${free} ORDER BY id LIMIT ${max} FOR UPDATE SKIP LOCKED) UPDATE ${sql} AS t SET locked_until = now() + interval '${leaseMs} milliseconds' FROM picked WHERE t.id = picked.id RETURNING t.id, encode(${bytes}, 'base64'), t.locked_until::text`;
   const ours = "id = ANY($1::text::int8[]) AND locked_until::text = $2";
   const run = (statement: string, values: readonly unknown[]): Promise<Awaited<ReturnType<typeof raw>>> =>
-    patiently(() => pool.use((client) => raw(client, statement, values)));
+    retryOnConflict(() => pool.use((client) => raw(client, statement, values)));
   return {
     ...claiming(pool, async (client, max, leaseMs) => claimOf(await lastRows(client, claimSql(max, leaseMs)))),
     async remove({ token }, ids) {

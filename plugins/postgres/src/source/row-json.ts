@@ -4,10 +4,13 @@ import { withoutQuotes } from "../types.ts";
 import { JSON_TYPES, type UserType } from "../user-types.ts";
 import type { PageColumn } from "./page-rows.ts";
 
-/** Elements that JSON has a form for: truth values, numbers, JSON itself. */
+/** Element types that JSON represents natively: booleans, numbers and JSON. */
 const OF_JSON = new Set([16, 20, 21, 23, 700, 701, 1700, 114, 3802]);
 
-/** What is selected of each column, and how its text becomes JSON. `userTypes`: by column, of types that are not built in. */
+/**
+ * Returns the expression and JSON format of each column.
+ * @param userTypes The user-defined types, by column.
+ */
 export function pageColumns(
   columns: readonly ColumnInfo[],
   rfc3339: boolean,
@@ -18,7 +21,7 @@ export function pageColumns(
     const column = (form: PageColumn["form"], sql: string): PageColumn => ({ name, sql, form });
     const plain = withoutQuotes(type);
     const user = userTypes.get(name);
-    // `to_jsonb` alone would make objects of composite elements, which no array takes back.
+    // `to_jsonb` alone would turn composite elements into objects, which cannot be written back to an array.
     if (user?.kind === "array")
       return column("json", arrayJson(c, OF_JSON.has(user.element) ? c : `${c}::text[]`, JSON_TYPES.has(user.element)));
     if (user?.kind === "json") return column("json", `translate(${c}::text, E'\\n\\r', '  ')`);
@@ -35,7 +38,7 @@ export function pageColumns(
       case "pg_catalog.float8":
         return column("float", c);
       case "pg_catalog.json":
-        // It keeps the blanks it was written with; line breaks stand only between values.
+        // `json` keeps its whitespace, and line breaks occur only between tokens.
         return column("json", `translate(${c}::text, E'\\n\\r', '  ')`);
       case "pg_catalog.bytea":
         return column("hex", c);
@@ -55,7 +58,7 @@ export function pageColumns(
       case "pg_catalog._jsonb":
         return column("json", arrayJson(c, c, true));
       default:
-        // As a text it may be another one than COPY writes: without the padding of char(n).
+        // The cast to text can differ from COPY's output: it removes the padding of char(n).
         return /^pg_catalog\._/.test(plain) ? column("json", arrayJson(c, c)) : column("text", `${c}::text`);
     }
   });
@@ -73,12 +76,12 @@ function arrayJson(c: string, elements: string, holdsJson = false): string {
   return `CASE WHEN ${hasBounds}${isAmbiguous} THEN to_json(${c}::text)::text ELSE to_jsonb(${elements})::text END`;
 }
 
-/** A text between quotes; `standard_conforming_strings` is on. */
+/** Quotes a string. Requires `standard_conforming_strings`. */
 export function literal(text: string): string {
   return `'${text.replaceAll("'", "''")}'`;
 }
 
-/** RFC 3339 knows no infinity and no year before 1: such a time is written as PostgreSQL does, which reads it back. */
+/** RFC 3339 has no infinity and no year before 1, so such times use PostgreSQL's format. */
 function timeJson(c: string, written: string): string {
   return `CASE WHEN ${c} IS NULL THEN NULL WHEN isfinite(${c}) AND ${c} >= '0001-01-01' THEN '"' || ${written} || '"' ELSE to_json(${c}::text)::text END`;
 }

@@ -2,29 +2,29 @@ import { type Claim, type SqlQueue, sqlErrors, type TableInfo } from "@mqb/sql";
 import { parameterTypes } from "../catalog.ts";
 import type { PostgresPool } from "../client/pool.ts";
 import { type RawResult, raw, rawRows } from "../raw.ts";
-import { understood } from "../understood.ts";
-import { arrayOf, claiming, patiently } from "./claims.ts";
+import { validateStatement } from "../validate-statement.ts";
+import { arrayOf, claiming, retryOnConflict } from "./claims.ts";
 
 const field = "select_query";
 const BYTEA = 17;
 const INTEGERS: readonly number[] = [20, 21, 23];
 
 /**
- * A queue whose rows a statement of the user's fetches. Leases are that statement's business; the token of a claim is the
- * values of `locked_until` that it has left, so that rows can be freed as long as nobody else has taken them.
+ * A queue that fetches and leases rows with a `select_query`. A claim's token lists the `locked_until` values that the
+ * statement set, so that rows are released only if no other consumer has claimed them.
  */
 export async function openSelectedQueue(
   pool: PostgresPool,
   { sql, columns }: TableInfo,
   select: string,
 ): Promise<SqlQueue> {
-  await pool.use((client) => understood(parameterTypes(client, select), field));
+  await pool.use((client) => validateStatement(parameterTypes(client, select), field));
   const hasLeases = ["id", "locked_until"].every((wanted) => columns.some(({ name }) => name === wanted));
   const those = "id = ANY($1::text::int8[])";
-  // A transaction has a number once it writes: a statement that only reads has leased nothing.
+  // A transaction gets an id when it writes, so a statement without one has leased nothing.
   const leases = `SELECT array_agg(DISTINCT locked_until::text) FROM ${sql} WHERE ${those} AND locked_until IS NOT NULL AND txid_current_if_assigned() IS NOT NULL`;
   const run = async (statement: string, values: readonly string[]): Promise<void> => {
-    await patiently(() => pool.use((client) => raw(client, statement, values)));
+    await retryOnConflict(() => pool.use((client) => raw(client, statement, values)));
   };
   return {
     repeats: true,
@@ -40,18 +40,18 @@ export async function openSelectedQueue(
       await run(`UPDATE ${sql} SET locked_until = NULL WHERE ${ours}`, [arrayOf(ids), token]);
     },
     renew: async (claim) => claim,
-    // Only the statement knows which rows are meant, and it has given none.
+    // Only the statement defines which rows are pending, and it returned none.
     pending: async () => 0,
   };
 }
 
 function rowsOf({ rows, fields }: RawResult): Omit<Claim, "token"> {
-  const refuse = (reason: string): Error => sqlErrors.STATEMENT({ field, reason });
+  const invalid = (reason: string): Error => sqlErrors.STATEMENT({ field, reason });
   const id = fields.findIndex(({ name }) => name === "id");
   const payload = fields.findIndex(({ name }) => name === "payload");
-  if (id < 0 || payload < 0) throw refuse(`it gives no column ${id < 0 ? "id" : "payload"}`);
+  if (id < 0 || payload < 0) throw invalid(`it returns no column ${id < 0 ? "id" : "payload"}`);
   if (!INTEGERS.includes(fields[id]!.dataTypeID) || rows.some((row) => row[id] === null))
-    throw refuse("it gives an id that is no integer");
+    throw invalid("it returns an id that is not an integer");
   const isBytes = fields[payload]!.dataTypeID === BYTEA;
   const bytesOf = (text: string): Buffer => (isBytes ? Buffer.from(text.slice(2), "hex") : Buffer.from(text));
   return { ids: rows.map((row) => row[id]!), payloads: rows.map((row) => bytesOf(row[payload] ?? "")) };

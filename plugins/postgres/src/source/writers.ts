@@ -3,10 +3,7 @@ import type pg from "pg";
 import type { PostgresPool } from "../client/pool.ts";
 import { rawRows } from "../raw.ts";
 
-/**
- * The sequence that the column takes its values from: of its own, or named by its default. With how many of its numbers
- * each session takes at once.
- */
+/** Finds the column's sequence, whether owned or named by its default, and its cache size. */
 const SEQUENCE = `
 SELECT s.oid::text, q.seqcache::text
 FROM pg_attribute a
@@ -18,7 +15,7 @@ JOIN pg_sequence q ON q.seqrelid = s.oid
 WHERE a.attrelid = $1::text::regclass AND a.attname = $2
 LIMIT 1`;
 
-/** Whoever has drawn a number of the sequence holds a lock on it until the end, and whoever writes to the table one on that. */
+/** A transaction that used the sequence or wrote to the table holds a lock on it until it ends. */
 const OF_SEQUENCE = `
 SELECT DISTINCT virtualtransaction FROM pg_locks
 WHERE locktype = 'relation' AND granted AND database = (SELECT oid FROM pg_database WHERE datname = current_database())
@@ -26,9 +23,8 @@ WHERE locktype = 'relation' AND granted AND database = (SELECT oid FROM pg_datab
   AND mode IN ('RowExclusiveLock', 'ShareRowExclusiveLock', 'ExclusiveLock', 'AccessExclusiveLock')`;
 
 /**
- * Every open transaction of the database: one may have taken its time, or chosen a value, and written nothing yet. A
- * transaction has the time of the message that began it, and is listed a moment later. One that is prepared has no session
- * any more, and keeps its name.
+ * All open transactions of the database, because one may have chosen a value without writing yet. A transaction's
+ * timestamp is slightly earlier than its listing. A prepared transaction has no session but keeps its id.
  */
 const OF_DATABASE = `
 SELECT l.virtualtransaction FROM pg_locks l LEFT JOIN pg_stat_activity a ON a.pid = l.pid
@@ -42,7 +38,7 @@ const LISTED_AFTER = "SELECT pg_sleep(0.05)";
 
 type Writers = (signal: AbortSignal) => Promise<ReadonlySet<string>>;
 
-/** Finds the transactions that may still bring rows with values of this column that they have drawn already. */
+/** Finds the open transactions that may commit rows with already assigned values of this column. */
 export function writersOf(pool: PostgresPool, { sql }: TableInfo, column: ColumnInfo): Writers {
   let known: Promise<string | undefined> | undefined;
   return async (signal) => {
@@ -62,11 +58,11 @@ async function sequenceOf(
   column: ColumnInfo,
   target: string,
 ): Promise<string | undefined> {
-  const refused = (reason: string): Error => sqlErrors.NOT_HERE({ field: "cursor_safety: snapshot", reason });
+  const unsupported = (reason: string): Error => sqlErrors.NOT_HERE({ field: "cursor_safety: snapshot", reason });
   const [[standby] = []] = await rawRows(client, "SELECT pg_is_in_recovery()");
-  if (standby === "t") throw refused(`${target} is a standby, which does not know the transactions of its primary`);
+  if (standby === "t") throw unsupported(`${target} is a standby, which does not know the transactions of its primary`);
   const [[sequence, cache] = []] = await rawRows(client, SEQUENCE, [table, column.name]);
   if (sequence == null) return undefined;
   if (cache === "1") return sequence;
-  throw refused(`the sequence of ${column.name} gives each session ${cache} numbers at once; use cursor_safety: lag`);
+  throw unsupported(`the sequence of ${column.name} gives each session ${cache} numbers at once; use cursor_safety: lag`);
 }

@@ -2,7 +2,7 @@ import { setImmediate } from "node:timers/promises";
 import { kindOf } from "@mqb/core/plugin";
 import type { Session } from "./session.ts";
 
-/** Writes that come in one turn of the event loop share a transaction: waiting for the disk is half of what a batch costs. */
+/** Writes from one turn of the event loop share a transaction, because the disk sync is half of the cost of a batch. */
 export class GroupCommit {
   private readonly session: Session;
   private next: { readonly works: (() => void)[]; readonly done: Promise<void> } | undefined;
@@ -11,7 +11,9 @@ export class GroupCommit {
     this.session = session;
   }
 
-  /** All of the work or nothing; resolves when it is committed. Where one of a group is refused, each is run again by itself. */
+  /**
+   * Runs `work` atomically and resolves after the commit. If one write of a group fails, each is retried on its own.
+   */
   async write(work: () => void): Promise<void> {
     const { works, done } = (this.next ??= { works: [], done: this.commitSoon() });
     works.push(work);

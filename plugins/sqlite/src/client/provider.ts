@@ -1,6 +1,6 @@
 import { sqliteErrors } from "../errors.ts";
 
-/** The part of `node:sqlite` that is used; `@photostructure/sqlite` is the same for versions of Node without it. */
+/** The subset of `node:sqlite` that is used. `@photostructure/sqlite` provides it on older versions of Node. */
 export interface Provider {
   /** Statements of a closed connection hold its file open until they are collected. */
   readonly keepsStatements?: true;
@@ -27,7 +27,7 @@ export interface Prepared {
 
 const FALLBACK = "@photostructure/sqlite";
 
-/** SQLite of Node itself where that is complete, else the package that brings the same. Throws a `config` error. */
+/** Loads `node:sqlite` if it is usable, and the fallback package otherwise. Throws a `config` error. */
 export async function loadProvider(): Promise<Provider> {
   const own = await importOf("node:sqlite");
   if (own && isComplete(own)) return own;
@@ -44,7 +44,7 @@ async function importOf(name: string): Promise<Provider | undefined> {
   }
 }
 
-/** Versions of Node 22 before 22.16 cannot give rows as arrays. */
+/** Before 22.16, Node cannot return rows as arrays. */
 function isComplete(provider: Provider): boolean {
   const connection = new provider.DatabaseSync(":memory:", {});
   try {

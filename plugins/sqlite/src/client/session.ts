@@ -3,31 +3,31 @@ import { sqliteErrors } from "../errors.ts";
 import { classify, isBusy } from "./classify.ts";
 import type { Connection, Prepared } from "./provider.ts";
 
-/** Statements that are kept. */
-const PREPARED = 300;
-/** How long SQLite itself may wait for a lock, which blocks the process; longer waits are made of pauses. */
+/** The maximum number of cached prepared statements. */
+const MAX_PREPARED = 300;
+/** SQLite's own busy timeout, which blocks the event loop. Longer waits use asynchronous retries. */
 export const BLOCKING_MS = 5;
-const PAUSE_MS = 10;
+const RETRY_INTERVAL_MS = 10;
 
 /**
- * One connection, used by one at a time. A lock of another process is waited for with pauses, so that the process works
- * on meanwhile; when it lasts longer than `patienceMs`, a `retryable` error is thrown.
+ * One connection with serialized access. It waits for locks of other processes without blocking the event loop, and
+ * throws a `retryable` error after `lockTimeoutMs`.
  */
 export class Session {
   readonly target: string;
   private readonly connection: Connection;
-  private readonly patienceMs: number;
+  private readonly lockTimeoutMs: number;
   private readonly prepared = new Map<string, Prepared>();
   private last: Promise<unknown> = Promise.resolve();
   private closing: Promise<void> | undefined;
-  /** With a write-ahead log SQLite goes on writing into a file that was deleted. */
+  /** In WAL mode, SQLite keeps writing to a deleted file. */
   private readonly isGone: () => boolean;
   private readonly afterClose: () => Promise<void>;
 
   constructor(
     connection: Connection,
     target: string,
-    patienceMs: number,
+    lockTimeoutMs: number,
     afterClose: () => Promise<void>,
     isGone = (): boolean => false,
   ) {
@@ -35,27 +35,27 @@ export class Session {
     this.connection = connection;
     this.afterClose = afterClose;
     this.target = target;
-    this.patienceMs = patienceMs;
+    this.lockTimeoutMs = lockTimeoutMs;
   }
 
-  /** A statement that gives rows as arrays, and integers as bigints. */
+  /** Returns a statement that yields rows as arrays and integers as bigints. */
   prepare(sql: string): Prepared {
     let prepared = this.prepared.get(sql);
     if (prepared) return prepared;
     prepared = this.connection.prepare(sql);
     prepared.setReadBigInts(true);
     prepared.setReturnArrays(true);
-    if (this.prepared.size >= PREPARED) this.prepared.clear();
+    if (this.prepared.size >= MAX_PREPARED) this.prepared.clear();
     this.prepared.set(sql, prepared);
     return prepared;
   }
 
-  /** Runs work that ends before it returns. It is run again when a lock was in the way: it must be one statement. */
+  /** Runs synchronous work. It is retried after a lock conflict, so it must be a single statement. */
   use<T>(work: () => T): Promise<T> {
-    return this.inTurn(() => this.patiently(work));
+    return this.exclusively(() => this.patiently(work));
   }
 
-  /** The same for a statement that may write. */
+  /** Like `use`, for a statement that may write. */
   write<T>(work: () => T): Promise<T> {
     return this.use(() => {
       this.checkFile();
@@ -65,9 +65,9 @@ export class Session {
     });
   }
 
-  /** Runs work in a transaction that may write: all or nothing. */
+  /** Runs work in a write transaction. */
   transaction<T>(work: () => T | Promise<T>): Promise<T> {
-    return this.inTurn(async () => {
+    return this.exclusively(async () => {
       this.checkFile();
       await this.patiently(() => this.connection.exec("BEGIN IMMEDIATE"));
       try {
@@ -83,33 +83,33 @@ export class Session {
   }
 
   close(): Promise<void> {
-    return (this.closing ??= this.inTurn(async () => {
+    return (this.closing ??= this.exclusively(async () => {
       this.prepared.clear();
       this.connection.close();
       await this.afterClose();
     }));
   }
 
-  /** Not a lost connection: to go on in a new file would hide that the rows of the old one are gone. */
+  /** Not a connection error: continuing in a new file would hide the loss of the old one. */
   private checkFile(): void {
     if (this.isGone()) throw sqliteErrors.GONE({ target: this.target });
   }
 
-  private inTurn<T>(work: () => Promise<T>): Promise<T> {
-    const turn = this.last.then(work);
-    this.last = turn.catch(() => {});
-    return turn;
+  private exclusively<T>(work: () => Promise<T>): Promise<T> {
+    const mutex = this.last.then(work);
+    this.last = mutex.catch(() => {});
+    return mutex;
   }
 
   private async patiently<T>(work: () => T): Promise<T> {
-    const end = performance.now() + this.patienceMs;
+    const end = performance.now() + this.lockTimeoutMs;
     for (;;) {
       try {
         return work();
       } catch (error) {
         if (!isBusy(error) || performance.now() >= end) throw classify(error, this.target);
       }
-      await pause(PAUSE_MS);
+      await pause(RETRY_INTERVAL_MS);
     }
   }
 
@@ -117,7 +117,7 @@ export class Session {
     try {
       this.connection.exec("ROLLBACK");
     } catch {
-      // SQLite has rolled it back by itself.
+      // SQLite has already rolled back.
     }
   }
 }

@@ -25,7 +25,7 @@ const [OPEN, CLOSE, COMMA] = [123, 125, 44];
 /** Up to this row size, reserve the worst case instead of counting escapes. */
 const SMALL = 16 * 1024;
 /** InnoDB's limit. */
-const LONGEST_KEY = 3072;
+const MAX_KEY_LENGTH = 3072;
 
 /** Writes changes into the log as JSON lines. */
 export class RowWriter {
@@ -99,7 +99,7 @@ export class RowWriter {
     const size = end - begin;
     // A control character inside binary JSON is escaped twice, into seven bytes.
     const worst = size < SMALL ? 7 * size : 3 * size + 5 * countEscapes(bytes, begin, end);
-    const key = Math.min(worst, 6 * LONGEST_KEY) + table.overhead;
+    const key = Math.min(worst, 6 * MAX_KEY_LENGTH) + table.overhead;
     const chunk = this.log.reserve(worst + table.overhead + key);
     const out = chunk.bytes;
     const { columns } = table;

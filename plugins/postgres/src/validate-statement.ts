@@ -1,7 +1,7 @@
 import { sqlErrors } from "@mqb/sql";
 
-/** What the server has against a statement of the user's becomes a `config` error that names its field. */
-export async function understood<T>(prepared: Promise<T>, field: string): Promise<T> {
+/** Converts the server's rejection of a configured statement to a `config` error that names the option. */
+export async function validateStatement<T>(prepared: Promise<T>, field: string): Promise<T> {
   try {
     return await prepared;
   } catch (cause) {

@@ -1,5 +1,5 @@
-/** What the driver makes of an error that the server has sent, as far as it matters here. */
-export interface ServerFault {
+/** The relevant fields of a server error, as the driver reports it. */
+export interface ServerErrorFields {
   /** SQLSTATE. */
   readonly code: string;
   readonly message: string;
@@ -14,55 +14,55 @@ export interface ServerFault {
   readonly column?: unknown;
   readonly dataType?: unknown;
   readonly constraint?: unknown;
-  /** Which one was refused, where the server does not say the place in it; without values of rows. */
+  /** The rejected statement, without row values, if the server reports no position in it. */
   readonly statement?: unknown;
 }
 
 const MASK = "…";
-/** Behind one of these words the server quotes a name and no value. */
+/** After these words, the server quotes a name rather than a value. */
 const NAMED =
   /(?:^|[ (])(?:attribute|collation|columns?|configuration|constraint|cursor|database|dictionary|domain|encoding|enum|extension|function|host|index|language|method|option|parameter|partition|plugin|policy|portal|procedure|publication|relation|role|rule|schema|sequence|server|slot|statement|subscription|table|tablespace|trigger|type|user|view) $/;
-/** A word of the statement, which the user has written. */
+/** Precedes a word of the user's statement. */
 const OF_STATEMENT = /\bat or near $/;
-/** Kinds of names that are a value, too, where nothing in the statement has them: of regclass, regtype and their like. */
+/** Errors whose name may be a row value (regclass, regtype and similar) unless the statement contains it. */
 const MAY_BE_VALUE = /^(?:3F000|42704|42883|42P01|42725)$/;
-/** Of these kinds there is no type of values. */
+/** Kinds of objects that no value type refers to. */
 const NAMES_NO_VALUE =
   /^(?:access method|constraint|extension|index|operator class|publication|replication origin|replication slot|server|subscription|tablespace|trigger|unrecognized configuration parameter)\b/;
-/** What the author of a function lets it say: by the routine that throws it for PL/v8 and PL/Java, too. */
-const BY_AUTHOR = /^(?:exec_stmt_|PLy_|plperl_|pltcl_|throw_tcl_error|plv8_|rethrow$|elogExceptionMessage)/;
-const AUTHORS_STATE = /^(?:38|39)/;
-/** In a function of any language but PL/pgSQL and SQL the words may be its author's. */
-const AUTHORS_PLACE = /^(?:in )?PL\/(?!pgSQL )/i;
-/** What a function says without a state of its own has this one, and so has what should never happen. */
+/** Routines that raise user-defined messages, including those of PL/v8 and PL/Java. */
+const USER_ROUTINE = /^(?:exec_stmt_|PLy_|plperl_|pltcl_|throw_tcl_error|plv8_|rethrow$|elogExceptionMessage)/;
+const USER_STATE = /^(?:38|39)/;
+/** Messages from languages other than PL/pgSQL and SQL may be user-defined. */
+const USER_CONTEXT = /^(?:in )?PL\/(?!pgSQL )/i;
+/** The SQLSTATE of internal errors, and of functions that set none. */
 const INTERNAL = "XX000";
 const KNOWN_INTERNAL =
   /^(?:cache lookup failed for [a-z ]+ \d+|could not open relation with OID \d+|invalid memory alloc request size \d+|tuple (?:already updated by self|concurrently (?:deleted|updated)))$/;
-/** Of the kinds of severity that there are, in the language of which the shape of messages is known. */
+/** English severities. Only the format of English messages is known. */
 const ENGLISH = /^(?:ERROR|FATAL|PANIC)$/;
-/** Spanish and Japanese say ERROR, too. */
+/** Spanish and Japanese also use the severity ERROR. */
 const NOT_ENGLISH = /[^\p{ASCII}]/u;
-/** Bytes of a text in another encoding. */
+/** The bytes of a value in an encoding error. */
 const BYTES = /\b0x[0-9a-f]{2}(?: 0x[0-9a-f]{2})*/gi;
 const ANY_QUOTE = /["«»„“”‹›「」『』].*["«»„“”‹›「」『』]/s;
 
-/** Whether a code is one of the server, and none of the system, such as EPIPE. */
+/** Distinguishes a SQLSTATE from a system error code such as EPIPE. */
 export function isSqlState(code: unknown): code is string {
   return typeof code === "string" && /^(?=.*\d)[0-9A-Z]{5}$/.test(code);
 }
 
 /**
- * What the server says, without a value of a row: its message with what it quotes masked unless that is a name, the names
- * that it gives apart, and the SQLSTATE. Of the detail nothing is left but the columns of a key.
+ * Formats a server error without row values: the message with quoted values masked, the object names and the SQLSTATE.
+ * Only the key columns are kept from the detail.
  */
-export function serverWords(fault: ServerFault): string {
+export function redactServerError(fault: ServerErrorFields): string {
   const { code, schema, table, column, dataType, constraint } = fault;
-  const said = isByAuthor(fault)
-    ? "a function of the database has refused it, in words that may quote the row"
+  const said = isUserDefined(fault)
+    ? "a database function raised an error, whose message may contain row values"
     : isEnglish(fault)
       ? inEnglish(fault)
       : inAnotherLanguage(fault);
-  const more = [keyOf(fault), placeOf(fault)].filter((one) => one !== undefined);
+  const more = [keyOf(fault), functionOf(fault)].filter((one) => one !== undefined);
   const shown = [said, ...more].join(" ");
   const names = [
     ["table", typeof schema === "string" && typeof table === "string" ? `${schema}.${table}` : table, table],
@@ -75,37 +75,37 @@ export function serverWords(fault: ServerFault): string {
   return `${said} (${[...more, `SQLSTATE ${code}`].join(", ")})`;
 }
 
-function isByAuthor({ code, message, severity, routine, where }: ServerFault): boolean {
-  if (BY_AUTHOR.test(String(routine)) || AUTHORS_STATE.test(code)) return true;
-  if (typeof where === "string" && AUTHORS_PLACE.test(where)) return true;
-  // Nobody is let in with it: no row is there yet.
+function isUserDefined({ code, message, severity, routine, where }: ServerErrorFields): boolean {
+  if (USER_ROUTINE.test(String(routine)) || USER_STATE.test(code)) return true;
+  if (typeof where === "string" && USER_CONTEXT.test(where)) return true;
+  // A fatal error occurs at login, before any row is sent.
   return code === INTERNAL && severity !== "FATAL" && !KNOWN_INTERNAL.test(message);
 }
 
-/** Names may be of any letters, and stand between double quotes there. */
-function isEnglish({ message, severity }: ServerFault): boolean {
+/** Ignores double-quoted names, which may contain any letters. */
+function isEnglish({ message, severity }: ServerErrorFields): boolean {
   if (severity !== undefined && !ENGLISH.test(String(severity))) return false;
   return !NOT_ENGLISH.test(message.replace(/"[^"]*"/g, ""));
 }
 
-function inAnotherLanguage({ message }: ServerFault): string {
+function inAnotherLanguage({ message }: ServerErrorFields): string {
   return message
     .replace(ANY_QUOTE, MASK)
     .replace(/[:：].*/s, `: ${MASK}`)
     .replace(BYTES, MASK);
 }
 
-function inEnglish(fault: ServerFault): string {
+function inEnglish(fault: ServerErrorFields): string {
   const { code, message } = fault;
-  // Behind the colon stands what could not be read.
+  // The invalid input follows the colon.
   const colon = code.startsWith("22") ? message.indexOf(":") : -1;
   if (colon >= 0) return `${maskQuoted(message.slice(0, colon), fault)}: ${MASK}`;
   if (mayBeValue(fault)) return maskAll(message);
   return maskQuoted(message, fault).replace(BYTES, MASK);
 }
 
-/** A value is masked to the last quote of the message: quotes inside of it are not escaped. */
-function maskQuoted(message: string, { internalQuery, position }: ServerFault): string {
+/** Masks up to the last quote of the message, because quotes within a value are not escaped. */
+function maskQuoted(message: string, { internalQuery, position }: ServerErrorFields): string {
   let shown = "";
   for (let at = 0; ; ) {
     const open = message.indexOf('"', at);
@@ -123,13 +123,13 @@ function maskQuoted(message: string, { internalQuery, position }: ServerFault): 
   }
 }
 
-function mayBeValue({ code, message, position, statement }: ServerFault): boolean {
+function mayBeValue({ code, message, position, statement }: ServerErrorFields): boolean {
   if (position !== undefined || !MAY_BE_VALUE.test(code) || NAMES_NO_VALUE.test(message)) return false;
   const [, name] = /^[^":]*"([^"]*)"[^":]*$/.exec(message) ?? [];
   return name === undefined || typeof statement !== "string" || !namesIn(statement).has(name);
 }
 
-/** Its identifiers as the server has them: each, and each with what it is qualified by. */
+/** Returns the statement's identifiers as the server spells them, with and without qualifiers. */
 function namesIn(statement: string): ReadonlySet<string> {
   const names = new Set<string>();
   for (const [chain] of statement.matchAll(
@@ -150,8 +150,8 @@ function maskAll(message: string): string {
   return message.replace(/".*"/s, `"${MASK}"`);
 }
 
-/** The columns of a key, and what is wrong with it. */
-function keyOf({ detail }: ServerFault): string | undefined {
+/** Returns the key columns and the kind of violation. */
+function keyOf({ detail }: ServerErrorFields): string | undefined {
   if (typeof detail !== "string") return undefined;
   const key =
     /^Key \((.*?)\)=\(.*\) ((?:already exists|is duplicated|is (?:not present in|still referenced from) table ".*")\.)$/s;
@@ -163,8 +163,8 @@ function keyOf({ detail }: ServerFault): string | undefined {
   return partition === undefined ? undefined : `partition key (${partition})`;
 }
 
-/** The function in which it has happened. Lines behind the first one quote statements and rows. */
-function placeOf({ where }: ServerFault): string | undefined {
+/** Returns the function that raised the error. Later lines of the context quote statements and rows. */
+function functionOf({ where }: ServerErrorFields): string | undefined {
   if (typeof where !== "string") return undefined;
   const [, name, line] = /^PL\/pgSQL function ([^\n]+\)) line (\d+) at [^\n]*/.exec(where) ?? [];
   return name === undefined ? undefined : `function ${name} line ${line}`;

@@ -6,12 +6,12 @@ type Fields = Readonly<Record<string, string>>;
 
 function told(code: string, message: string, fields: Fields = {}): string {
   const error = classify(Object.assign(new Error(message), { code, severity: "ERROR", ...fields }), "db");
-  // Nothing of it lies behind, where a log would find it.
+  // The causes, which are logged, must not contain it either.
   expect(JSON.stringify(error.cause, Object.getOwnPropertyNames(error.cause as Error))).not.toContain("geheim");
   return describeError(error);
 }
 
-describe("what the server says of a row that it refuses", () => {
+describe("the server's error for a rejected row", () => {
   it.each([
     ["22P02", 'invalid input syntax for type integer: "geheim"', {}, "invalid input syntax for type integer: … ("],
     ["22P02", 'invalid input syntax for type integer: "ge"heim" of column "geheim"', {}, "for type integer: … ("],
@@ -94,7 +94,7 @@ describe("what the server says of a row that it refuses", () => {
       { where: 'SQL statement "SELECT geheim"\nPL/pgSQL function geheim() line 3 at EXECUTE' },
       "division by zero (SQLSTATE 22012)",
     ],
-  ] as const)("has names, and no value: %s %s", (code, message, fields, shown) => {
+  ] as const)("keeps names and masks values: %s %s", (code, message, fields, shown) => {
     const text = told(code, message, fields);
     expect(text).toContain(shown);
     expect(text).not.toContain("geheim");
@@ -110,7 +110,7 @@ describe("what the server says of a row that it refuses", () => {
     },
   );
 
-  it("in another language has nothing between its first and last quote", () => {
+  it("in another language is masked between its first and last quote", () => {
     const fields = { severity: "FEHLER", column: "n" };
     const text = told("22P02", "ungültige Eingabesyntax für Typ integer: »ge«heim«", fields);
     expect(text).toContain("ungültige Eingabesyntax für Typ integer: … (column n, SQLSTATE 22P02)");
@@ -125,14 +125,14 @@ describe("what the server says of a row that it refuses", () => {
     ["42704", 'ロール"geheim"は存在しません', "ロール…は存在しません"],
     ["22P02", 'valeur "geheim" refusée', "valeur … refusée"],
     ["P0002", "valor «geheim» sin acentos", "valor … sin acentos"],
-  ])("has no value in a language that says ERROR, too: %s %s", (code, message, shown) => {
+  ])("is masked in other languages that use the severity ERROR: %s %s", (code, message, shown) => {
     const text = told(code, message);
     expect(text).toContain(shown);
     expect(text).not.toContain("geheim");
     expect(text).not.toContain("0x67");
   });
 
-  it("has no byte of a text that another encoding lacks", () => {
+  it("masks the bytes in an encoding error", () => {
     const message =
       'character with byte sequence 0xe2 0x82 0xac in encoding "UTF8" has no equivalent in encoding "LATIN1"';
     expect(told("22P05", message)).toContain(
@@ -146,7 +146,7 @@ describe("what the server says of a row that it refuses", () => {
     ["22000", "card geheim", { where: "In PL/R function f" }],
     ["23514", "card geheim", { where: 'PL/Lua function "f"' }],
     ["XX000", "la tarjeta «geheim» está rechazada", {}],
-  ] as const)("is none of what a function says in any language: %s %s", (code, message, fields) => {
+  ] as const)("omits the message of a function in any language: %s %s", (code, message, fields) => {
     const text = told(code, message, fields);
     expect(text).toContain("a function of the database has refused it");
     expect(text).not.toContain("geheim");
@@ -157,18 +157,18 @@ describe("what the server says of a row that it refuses", () => {
     ["XX000", "cache lookup failed for type 16384", {}],
     ["XX000", "Tenant or user not found", { severity: "FATAL" }],
     ["42703", 'column "größe" of relation "maße" does not exist', {}],
-  ] as const)("is whole where the words are known, or no row is there: %s %s", (code, message, fields) => {
+  ] as const)("is kept if its wording is known or no row is involved: %s %s", (code, message, fields) => {
     expect(told(code, message, fields)).toContain(`${message} (SQLSTATE ${code})`);
   });
 
-  it("names what the statement names, and no value beside it", () => {
+  it("keeps only the names that occur in the statement", () => {
     const statement = 'COPY "public"."Nosuch_t" ("id") FROM STDIN';
     for (const name of ["public.Nosuch_t", "Nosuch_t"]) {
       const message = `relation "${name}" does not exist`;
       expect(told("42P01", message, { statement })).toContain(`${message} (SQLSTATE 42P01)`);
     }
     expect(told("42P01", 'relation "geheim" does not exist', { statement })).toContain('relation "…" does not exist');
-    // A part of a name is none.
+    // Part of a name does not count.
     expect(told("42P01", 'relation "such" does not exist', { statement })).toContain('relation "…" does not exist');
     expect(told("3F000", 'schema "app" does not exist', { statement: "COPY App.t (id) FROM STDIN" })).toContain(
       'schema "app" does not exist',
@@ -189,7 +189,7 @@ describe("what the server says of a row that it refuses", () => {
   });
 });
 
-it("an error of the system is none of the server, whatever its code looks like", () => {
+it("a system error is not treated as a server error, whatever its code", () => {
   const error = Object.assign(new Error("write EPIPE"), { code: "EPIPE" });
   expect(classify(error, "db")).toMatchObject({ code: "MQB_SQL_LOST", kind: "connection" });
 });
