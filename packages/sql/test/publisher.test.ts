@@ -9,7 +9,7 @@ import { SchemaCache } from "../src/sink/schema-cache.ts";
 import { Warnings } from "../src/sink/warnings.ts";
 
 const BUSY = new MqbError("MQB_TEST", "retryable", "a deadlock");
-const REFUSED = new MqbError("MQB_TEST", "permanent", "a constraint");
+const REJECTED = new MqbError("MQB_TEST", "permanent", "a constraint");
 const { signal } = new AbortController();
 const withIds = (...ids: number[]) => batchOf(ids.map((id) => new Message(`{"id":${id}}`)));
 
@@ -48,7 +48,7 @@ function sink(...answers: (Error | undefined)[]) {
 
 it.each([
   ["a younger row of the same key", [1, 1, 1], [undefined, BUSY]],
-  ["the other half of a refused statement", [1, 2, 3], [REFUSED, undefined, REFUSED, BUSY]],
+  ["the other half of a rejected statement", [1, 2, 3], [REJECTED, undefined, REJECTED, BUSY]],
 ])("a row that will be retried is not overtaken by %s", async (_, ids, answers) => {
   const { publisher, written } = sink(...answers);
   expect(await publisher.send(withIds(...ids), signal)).toMatchObject([

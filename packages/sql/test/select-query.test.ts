@@ -14,7 +14,7 @@ it.each(["$1", "$1; -- $2; no more", "least($1, $1, length('$2; x'))"])("select_
 });
 
 it.each(["5", "$10", "'$1'", "5 -- $1", "$1 OFFSET $2", "$1; DELETE FROM t"])(
-  "select_query is refused with LIMIT %s",
+  "select_query is rejected with LIMIT %s",
   (end) => {
     expect(checking(`${SELECT} ${end}`)).toThrow(/^select_query/);
   },

@@ -4,7 +4,7 @@ import { parseStatement } from "../src/statement/parse.ts";
 
 const parse = (sql: string) => parseStatement(sql, "insert_query");
 
-function refused(sql: string): string {
+function rejection(sql: string): string {
   try {
     parse(sql);
   } catch (error) {
@@ -28,9 +28,9 @@ describe("tokens of a statement", () => {
   });
 
   it.each(["'${payload:a}'", '"${payload:a}"', "$$ ${payload:a} $$", "E'\\'${payload:a}'"])(
-    "are refused inside quotes: %s",
+    "are rejected inside quotes: %s",
     (quoted) => {
-      expect(refused(`INSERT INTO t VALUES (${quoted}, \${payload:b})`)).toContain("inside quotes");
+      expect(rejection(`INSERT INTO t VALUES (${quoted}, \${payload:b})`)).toContain("inside quotes");
     },
   );
 
@@ -43,10 +43,10 @@ describe("tokens of a statement", () => {
     ["${message:id}", "only payload: and metadata:"],
     ["${gen:uuid}", "only payload: and metadata:"],
     ["${payload:}", "names no field"],
-    ["${payload:a | raw}", "without a filter"],
-    ["${nothing:a}", "is no token"],
+    ["${payload:a | raw}", "filters are not supported"],
+    ["${nothing:a}", "not a valid token"],
   ])("are named in the error if they are malformed: %s", (token, reason) => {
-    const message = refused(`INSERT INTO t VALUES (${token})`);
+    const message = rejection(`INSERT INTO t VALUES (${token})`);
     expect(message).toContain(token);
     expect(message).toContain(reason);
   });

@@ -38,8 +38,8 @@ export const bad: NonNullable<ConnectorFixture["invalidConfigs"]> = [
     side: "input",
     config: { url: at(SERVER, (url) => void (url.pathname = "")), table: "t" },
   },
-  { name: "a table that is not there", side: "output", config: { url: SERVER, table: "not_there" } },
-  { name: "a table that is not there, as a source", side: "input", config: { url: SERVER, table: "not_there" } },
+  { name: "a missing table", side: "output", config: { url: SERVER, table: "not_there" } },
+  { name: "a missing table, as a source", side: "input", config: { url: SERVER, table: "not_there" } },
   {
     name: "a statement with a fault",
     side: "output",

@@ -65,7 +65,7 @@ describe("a lease of rows", () => {
 it.each([
   ["no column for leases", "id INT PRIMARY KEY, payload BLOB", "MQB_SQL_NO_COLUMN", "locked_until"],
   ["no payload", "id INT PRIMARY KEY, locked_until DATETIME", "MQB_SQL_NO_COLUMN", "payload"],
-  ["an id that is no integer", "id CHAR(9), payload BLOB, locked_until DATETIME", "MQB_SQL_STATEMENT", "char"],
+  ["an id that is not an integer", "id CHAR(9), payload BLOB, locked_until DATETIME", "MQB_SQL_STATEMENT", "char"],
 ])("a table with %s is rejected as a queue at startup", async (_, columns, code, name) => {
   await rows(`DROP TABLE IF EXISTS none; CREATE TABLE none (${columns})`);
   await expect(open("none")).rejects.toMatchObject({ code, kind: "config", message: expect.stringContaining(name) });

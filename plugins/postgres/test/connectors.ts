@@ -39,8 +39,8 @@ const bad = (server: string): NonNullable<ConnectorFixture["invalidConfigs"]> =>
     side: "input",
     config: { url: at(server, (url) => void (url.pathname = "/nothing")), table: "t" },
   },
-  { name: "a table that is not there", side: "output", config: { url: server, table: "not_there" } },
-  { name: "a table that is not there, as a source", side: "input", config: { url: server, table: "not_there" } },
+  { name: "a missing table", side: "output", config: { url: server, table: "not_there" } },
+  { name: "a missing table, as a source", side: "input", config: { url: server, table: "not_there" } },
   {
     name: "a statement with a fault",
     side: "output",

@@ -66,7 +66,7 @@ describe("a lease of rows", () => {
 it.each([
   ["no column for leases", "id bigserial, payload bytea", "MQB_SQL_NO_COLUMN", "locked_until"],
   ["no payload", "id bigserial, locked_until timestamptz", "MQB_SQL_NO_COLUMN", "payload"],
-  ["an id that is no integer", "id uuid, payload bytea, locked_until timestamptz", "MQB_SQL_STATEMENT", "uuid"],
+  ["an id that is not an integer", "id uuid, payload bytea, locked_until timestamptz", "MQB_SQL_STATEMENT", "uuid"],
 ])("a table with %s is rejected as a queue at startup", async (_, columns, code, name) => {
   await rows(`DROP TABLE IF EXISTS none; CREATE TABLE none (${columns})`);
   await expect(open("none")).rejects.toMatchObject({ code, kind: "config", message: expect.stringContaining(name) });

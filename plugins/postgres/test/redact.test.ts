@@ -148,7 +148,7 @@ describe("the server's error for a rejected row", () => {
     ["XX000", "la tarjeta «geheim» está rechazada", {}],
   ] as const)("omits the message of a function in any language: %s %s", (code, message, fields) => {
     const text = told(code, message, fields);
-    expect(text).toContain("a function of the database has refused it");
+    expect(text).toContain("a database function raised an error");
     expect(text).not.toContain("geheim");
   });
 

@@ -101,8 +101,8 @@ describe("a select_query", () => {
   it.each([
     ["id", "no column payload"],
     ["payload", "no column id"],
-    ["id::text, payload", "no integer"],
-    ["NULL::int AS id, payload", "no integer"],
+    ["id::text, payload", "not an integer"],
+    ["NULL::int AS id, payload", "not an integer"],
     ["id, paylod", "paylod"],
     ["id, payload, $2", "no other parameter"],
   ])("that returns %s is rejected and rolled back", async (columns, words) => {

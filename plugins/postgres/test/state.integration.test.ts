@@ -216,7 +216,7 @@ describe("tables of mq-bridge", () => {
   });
 
   it.each(Object.keys(stores))(
-    "are written in %s only by who holds a key: one that was asleep is refused",
+    "are written in %s only by the current owner of a key",
     async (name) => {
       const url = stores[name]!();
       const clock = new FakeClock();
@@ -224,8 +224,8 @@ describe("tables of mq-bridge", () => {
       const claim = () => [{ key: "31", value: text("claimed"), expectedVersion: null, expiresAt: clock.now() + 5000 }];
       const [old] = await first.putMany(claim());
       expect(old!.type).toBe("written");
-      const [refused] = await second.putMany(claim());
-      expect(refused).toMatchObject({ type: "conflict", current: { key: "31" } });
+      const [rejected] = await second.putMany(claim());
+      expect(rejected).toMatchObject({ type: "conflict", current: { key: "31" } });
       await clock.advance(5000);
       const [taken] = await second.putMany(claim());
       expect(taken!.type).toBe("written");

@@ -13,12 +13,12 @@ const record: Partial<ConnectorFixture> = {
 };
 
 const bad: ConnectorFixture["invalidConfigs"] = [
-  { name: "a file that is not there", side: "input", config: { url: "sqlite:///nowhere/at/all.db", table: "t" } },
-  { name: "a folder that is not there", side: "output", config: { url: "sqlite:///nowhere/at/all.db", table: "t" } },
+  { name: "a missing file", side: "input", config: { url: "sqlite:///nowhere/at/all.db", table: "t" } },
+  { name: "a missing folder", side: "output", config: { url: "sqlite:///nowhere/at/all.db", table: "t" } },
   { name: "a table name that is none", side: "output", config: { url: "sqlite::memory:", table: "t; drop table t" } },
   { name: "an unknown parameter of the URL", side: "output", config: { url: "sqlite:x.db?vfs=none", table: "t" } },
   { name: "COPY", side: "output", config: { url: "sqlite::memory:", table: "t", columns: "auto", bulk_copy: true } },
-  { name: "a table that is not there", side: "output", config: { url: "sqlite::memory:", table: "t" } },
+  { name: "a missing table", side: "output", config: { url: "sqlite::memory:", table: "t" } },
   { name: "a scheme without a package", side: "output", config: { url: "oracle://h/d", table: "t" } },
 ];
 

@@ -19,7 +19,7 @@ async function found(side: Side, more: object, query = "") {
 describe("probing a missing database", () => {
   it("succeeds if the sink will create it, and creates nothing", async () => {
     expect(await found("output", { auto_create_table: true })).toEqual([
-      { check: "exists", ok: true, detail: expect.stringMatching(/new\.db is not there, and will be created/) },
+      { check: "exists", ok: true, detail: expect.stringMatching(/new\.db does not exist, and will be created/) },
     ]);
     await expect(dir.read("new.db")).rejects.toMatchObject({ code: "ENOENT" });
   });
@@ -36,8 +36,8 @@ describe("probing a missing database", () => {
 });
 
 it("probing an in-memory database reports no missing file", async () => {
-  const looks = await found("output", { url: "sqlite::memory:", auto_create_table: true });
-  expect(looks[0]).toMatchObject({ ok: true, detail: expect.not.stringContaining("is not there") });
+  const results = await found("output", { url: "sqlite::memory:", auto_create_table: true });
+  expect(results[0]).toMatchObject({ ok: true, detail: expect.not.stringContaining("does not exist") });
 });
 
 it("probing a source reports what its cursor can skip", async () => {

@@ -68,7 +68,7 @@ describe("a lease of rows", () => {
 it.each([
   ["no column for leases", "id INTEGER PRIMARY KEY, payload BLOB", "MQB_SQL_NO_COLUMN", "locked_until"],
   ["no payload", "id INTEGER PRIMARY KEY, locked_until DATETIME", "MQB_SQL_NO_COLUMN", "payload"],
-  ["an id that is no integer", "id TEXT, payload BLOB, locked_until DATETIME", "MQB_SQL_STATEMENT", "TEXT"],
+  ["an id that is not an integer", "id TEXT, payload BLOB, locked_until DATETIME", "MQB_SQL_STATEMENT", "TEXT"],
 ])("a table with %s is rejected as a queue at startup", async (_, columns, code, name) => {
   await sql(path, `CREATE TABLE q (${columns})`);
   await expect(open()).rejects.toMatchObject({ code, kind: "config", message: expect.stringContaining(name) });

@@ -64,15 +64,15 @@ export async function withCurrent(
   writes: readonly StateWrite[],
   read: (keys: readonly string[]) => Promise<ReadonlyMap<string, StateEntry>>,
 ): Promise<readonly WriteResult[]> {
-  const saysNothing = (i: number): boolean => {
+  const lacksCurrent = (i: number): boolean => {
     const result = results[i]!;
     return result.type === "conflict" && result.current === undefined;
   };
-  const refused = writes.filter((_, i) => saysNothing(i)).map(({ key }) => key);
-  if (refused.length === 0) return results;
-  const current = await read(refused);
+  const conflicting = writes.filter((_, i) => lacksCurrent(i)).map(({ key }) => key);
+  if (conflicting.length === 0) return results;
+  const current = await read(conflicting);
   return results.map((result, i) => {
-    const entry = saysNothing(i) ? current.get(writes[i]!.key) : undefined;
+    const entry = lacksCurrent(i) ? current.get(writes[i]!.key) : undefined;
     return entry ? { type: "conflict", current: entry } : result;
   });
 }

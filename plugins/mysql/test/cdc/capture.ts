@@ -11,7 +11,7 @@ export interface CaptureOptions {
   readonly positions?: boolean;
 }
 
-/** An opened source, with what tests do with one. */
+/** Test helpers around an open CDC source. */
 export class Capture {
   readonly log: RecordingLogger;
   readonly consumer: Consumer;
@@ -43,7 +43,7 @@ export class Capture {
     return within(this.consumer.receive(max, new AbortController().signal).catch(emptyAtEnd), "a batch", ms);
   }
 
-  /** At least so many messages, acked batch by batch. */
+  /** Receives and acks at least this many messages. */
   async take(count: number, max = 1000): Promise<Message[]> {
     const messages: Message[] = [];
     while (messages.length < count) {
@@ -54,7 +54,7 @@ export class Capture {
     return messages;
   }
 
-  /** Everything to the end of a drain. */
+  /** Receives all messages of a drain. */
   async drain(max = 1000): Promise<Message[]> {
     const messages: Message[] = [];
     for (;;) {

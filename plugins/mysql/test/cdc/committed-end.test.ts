@@ -4,13 +4,13 @@ import { beginSnapshot } from "../../src/cdc/snapshot.ts";
 import type { Session } from "../../src/client/session.ts";
 
 describe.each(["with", "without"])("a MySQL snapshot %s GTIDs", (mode) => {
-  /** A server that is in the next of these moments after each pause. Gives the one in which the snapshot began. */
-  async function begun(ends: number[], underWay: number[], signal = new AbortController().signal): Promise<number> {
+  /** A fake server that advances to the next state after each delay. Returns the state in which the snapshot began. */
+  async function begun(ends: number[], inFlight: number[], signal = new AbortController().signal): Promise<number> {
     let [now, began] = [0, -1];
     const answer = (sql: string): unknown[] => {
       if (sql.includes("MASTER STATUS")) return ["binlog.000001", ends[now]];
-      if (sql.includes("anonymous")) return ["", mode === "with" ? 0 : underWay[now]];
-      if (sql.includes("gtid_owned")) return [mode === "with" ? ":7#12".repeat(underWay[now]!) : ""];
+      if (sql.includes("anonymous")) return ["", mode === "with" ? 0 : inFlight[now]];
+      if (sql.includes("gtid_owned")) return [mode === "with" ? ":7#12".repeat(inFlight[now]!) : ""];
       if (sql.includes("SLEEP")) now++;
       if (sql.startsWith("START")) began = now;
       return [];
@@ -24,8 +24,8 @@ describe.each(["with", "without"])("a MySQL snapshot %s GTIDs", (mode) => {
     ["begins at once when all is committed", [100], [0]],
     ["waits for what is logged and not committed", [100, 100, 100], [2, 1, 0]],
     ["does not wait for what was logged later", [100, 200, 300, 300], [1, 2, 3, 2]],
-  ])("%s", async (_, ends, underWay) => {
-    expect(await begun(ends, underWay)).toBe(ends.length - 1);
+  ])("%s", async (_, ends, inFlight) => {
+    expect(await begun(ends, inFlight)).toBe(ends.length - 1);
   });
 
   it("stops waiting when the route stops", async () => {

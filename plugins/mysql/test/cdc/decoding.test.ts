@@ -19,14 +19,14 @@ const CHANGES = [
 const [XID, TABLE_MAP, WRITE_ROWS] = [16, 19, 23];
 const kind = (event: Buffer): number => event[4]!;
 
-/** Without its checksum, which another one says that there is none. */
+/** Removes the checksum of an event. */
 function plain(event: Buffer): Buffer {
   const copy = Buffer.from(event.subarray(0, event.length - 4));
   copy.writeUInt32LE(copy.length, 9);
   return copy;
 }
 
-/** A description of the format that says that events have no checksums. */
+/** A format description event that disables checksums. */
 function unchecked(format: Buffer): Buffer {
   const copy = Buffer.from(format);
   copy[copy.length - 5] = 0;
@@ -65,7 +65,7 @@ describe("a recorded log", () => {
     const ordinals = messages.map(({ metadata }) => metadata.get("mqb.src.mysql_ordinal"));
     expect(ordinals).toEqual(["0", "1", "0", "0", "0", "0", "0", "1"]);
     expect(feed.log.confirmed).toBe(feed.log.position);
-    // The statement that was written instead of its rows.
+    // The statement that was logged instead of its rows.
     expect(feed.unsupported).toEqual(["statement"]);
   });
 
@@ -120,7 +120,7 @@ describe("a malformed log", () => {
       const feed = await new Feed().all(recorded("changes").slice(0, n));
       const wrong = Buffer.from(event);
       wrong[wrong.length - 6]! ^= 1;
-      // Of the description, that is whether there are checksums.
+      // In the format description, this byte enables checksums.
       if (n > 1) await expect(feed.event(wrong)).rejects.toThrow(DecodeError);
     }
   });
@@ -136,7 +136,7 @@ describe("a malformed log", () => {
         const feed = await new Feed().all(whole === map ? before : [...before, map]);
         const short = Buffer.from(whole.subarray(0, size));
         short.writeUInt32LE(size, 9);
-        // A map may end between two of the facts that it adds.
+        // A table map may end between two optional metadata fields.
         await feed.event(short).catch((error: unknown) => {
           expect(error).toBeInstanceOf(Error);
         });
@@ -162,7 +162,7 @@ it("decodes MariaDB's compressed row events", async () => {
   const compressed = events.slice(2).map((event) => {
     const bare = plain(event);
     if (kind(bare) < WRITE_ROWS || kind(bare) > WRITE_ROWS + 2) return bare;
-    // Number and flags of the table, the count of columns, and which of them are there.
+    // The table id and flags, the column count, and the bitmap of present columns.
     const data = 19 + 8 + 1 + (kind(bare) === WRITE_ROWS + 1 ? 2 : 1);
     const rows = bare.subarray(data);
     const size = Buffer.from([0x82, rows.length >> 8, rows.length & 255]);

@@ -9,7 +9,7 @@ import type { TableMap } from "../../src/cdc/decode/table-map.ts";
 import { metadataNames } from "../../src/cdc/names.ts";
 import type { Session } from "../../src/client/session.ts";
 
-/** Events as a server has sent them, one behind the other; each says how long it is. */
+/** Recorded events, concatenated. Each header contains the event's length. */
 export function recorded(name: string): Buffer[] {
   const bytes = readFileSync(new URL(`./streams/${name}.bin`, import.meta.url));
   const events: Buffer[] = [];
@@ -29,7 +29,7 @@ const COLLATIONS = [
   ["255", "utf8mb4"],
 ];
 
-/** Answers what is asked about columns. `types`: what the catalog says, by their names. */
+/** A fake catalog. `types` maps column names to their types. */
 function answering(types: Readonly<Record<string, string>>): Session {
   return {
     isMariaDb: true,
@@ -78,7 +78,7 @@ export class Feed {
   }
 
   async event(bytes: Buffer): Promise<void> {
-    // Behind other bytes, as in a packet.
+    // At an offset, as in a real packet.
     this.decoder.event(Buffer.concat([Buffer.from([0]), bytes]), 1, bytes.length + 1);
     const { unknown } = this.decoder;
     if (!unknown) return;

@@ -19,7 +19,7 @@ export const bad: NonNullable<ConnectorFixture["invalidConfigs"]> = [
   ["an unknown user", { url: at(SERVER, (url) => void (url.username = "nobody")), ...STORE }],
   ["an unknown database", { url: at(SERVER, (url) => void (url.pathname = "/nothing")), ...STORE }],
   ["no database", { url: at(SERVER, (url) => void (url.pathname = "")), ...STORE }],
-  ["a table that is not there", { url: SERVER, tables: ["not_there"], ...STORE }],
+  ["a missing table", { url: SERVER, tables: ["not_there"], ...STORE }],
   ["a table that cannot be one", { url: SERVER, tables: ["a.b.c"], ...STORE }],
   ["no tables at all", { url: SERVER, tables: [], ...STORE }],
   ["no place for the position", { url: SERVER, cursor_id: "c" }],
@@ -27,10 +27,10 @@ export const bad: NonNullable<ConnectorFixture["invalidConfigs"]> = [
   ["a number that no server has", { url: SERVER, server_id: 0, ...STORE }],
 ].map(([name, config]) => ({ name: name as string, side: "input" as const, config }));
 
-/** The suite knows no other plugin than the one that it is for; the positions are kept in files. */
+/** The suite loads only the plugin under test, so positions are stored in files. */
 export const withFiles = { ...plugin, stores: { ...plugin.stores, file: standard.stores!["file"]! } };
 
-/** Stores where the log ends now. */
+/** Stores the current end of the log. */
 export function pin(options: Readonly<Record<string, unknown>>): Promise<void> {
   return pinCdc(cdcSchema.parse(options), fakeContext({ clock: systemClock, plugins: [standard, plugin] }));
 }
@@ -49,7 +49,7 @@ function faultsAt(server: string): EnvironmentFault[] {
       const { cursor_id: user } = input as { cursor_id: string };
       const run = (statement: string) => sql(statement.replaceAll("$", user), server);
       await run(inject);
-      // A connection may end by itself in the meantime.
+      // A connection may close in the meantime.
       for (const [id] of await run("SELECT id FROM information_schema.PROCESSLIST WHERE user = '$'"))
         await run(`KILL ${id}`).catch(() => {});
       return () => run(repair);
@@ -85,7 +85,7 @@ export function fixtureAt(server: string, more: Partial<ConnectorFixture> = {}):
           heartbeat_ms: 200,
         },
       });
-      // Read from here on, whenever it is opened first.
+      // Starts from the current position, whenever the source is first opened.
       await pin(config(server).input);
       return {
         ...config(server),

@@ -13,7 +13,10 @@ const JSONS = [
   "JSON_OBJECT('a', JSON_ARRAY(REPEAT('x', 65536), -1, -70000, CAST(4294967295 AS UNSIGNED), true, 0.5), 'b', 70000)",
 ];
 
-/** What the two servers log differently: JSON, and which columns have a sign or a character set. `streams/mysql.bin` is its log. */
+/**
+ * Columns that MySQL and MariaDB log differently: JSON, signedness and character sets. `streams/mysql.bin` is their
+ * log.
+ */
 export const MIXED_ROWS: string = `
   CREATE TABLE t (id INT PRIMARY KEY, y YEAR, a INT, b INT UNSIGNED, j JSON, g POINT, l TEXT CHARSET latin1, x BLOB);
   INSERT INTO t VALUES ${JSONS.map((json, id) => `(${id}, 2024, -1, 4294967295, ${json}, NULL, 'é', 'é')`).join(", ")}`;

@@ -54,7 +54,7 @@ it("delivers only the selected tables, from any database", async () => {
   await sql("INSERT INTO t VALUES (3)", other.url);
   const messages = await source.take(2);
   expect(messages.map(({ metadata }) => metadata.get("mysql.table"))).toEqual(['Odd "name" ü', "t"]);
-  // Nothing tells its rows apart.
+  // This table has no key.
   expect(messages[1]!.metadata.has("mysql.key")).toBe(false);
   await other.drop();
 });

@@ -55,7 +55,7 @@ describe("snapshots", () => {
         const isRow = message.metadata.get("mysql.snapshot") === "true";
         if (isRow) snapshot++;
         else changes++;
-        // An insert of a row that is there, or an update that does not go on from what was seen, is a gap or a double.
+        // An insert of an existing row is a duplicate, and an update from an unseen value is a gap.
         if (!isExact) expect(v).toBeLessThanOrEqual((seen.get(id) ?? v) + 1);
         else if (kind === "insert") expect(seen.has(id)).toBe(false);
         else expect(v).toBe(seen.get(id)! + 1);
@@ -79,7 +79,7 @@ describe("snapshots", () => {
     await rows("CREATE TABLE t (id INT PRIMARY KEY)");
     const end = async () => String(await rows("SHOW BINARY LOGS"));
     const before = await end();
-    // Only MySQL can be held between the two.
+    // Only MySQL can be paused between logging and committing.
     const delay = async (micros: number) =>
       (await isMysql()) && rows(`SET GLOBAL binlog_group_commit_sync_delay = ${micros}`);
     await delay(1_000_000);
@@ -156,7 +156,7 @@ describe("snapshots", () => {
       expect(came.get(key), `row ${key}`).toEqual(wanted);
       came.delete(key);
     }
-    // The others of the rest, once.
+    // The other remaining rows arrive once.
     expect([...came].sort(([a], [b]) => a - b)).toEqual(
       Array.from({ length: 60 }, (_, i) => [41 + i, ["row 0"]]).filter(([key]) => key !== 95 && key !== 96),
     );

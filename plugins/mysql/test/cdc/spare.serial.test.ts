@@ -8,14 +8,14 @@ import { freshDatabase, SPARE, sql } from "../server.ts";
 import { Capture } from "./capture.ts";
 import { fixtureAt, pin, withFiles } from "./fixture.ts";
 
-/** What stops the server, or changes its settings for everybody, on one that nobody else uses. */
+/** Tests that stop the server or change its global settings, on a dedicated server. */
 const services = fileURLToPath(new URL("../../../../scripts/services", import.meta.url));
 const service = async (verb: string): Promise<void> => {
   await promisify(execFile)(services, [verb, "mariadb-spare"]);
 };
 beforeAll(() => service("up"), 150_000);
 
-// What the other server has shown already is not shown again.
+// Skips the cases that already run against the shared server.
 const disturbing = Object.assign(
   ((name: string, ...rest: readonly unknown[]) => {
     if (/server that is|restart of the server/.test(name)) Reflect.apply(it, undefined, [name, ...rest]);
@@ -130,7 +130,7 @@ describe("server settings", () => {
     await pin(options());
     await rows("INSERT INTO t VALUES (1, 'x'); FLUSH BINARY LOGS");
     const [[file] = []] = await sql("SHOW MASTER STATUS", SPARE);
-    // The threads of streams that have ended keep their files for a moment.
+    // The threads of closed streams hold their log files briefly.
     const purge = async () => {
       await sql(`PURGE BINARY LOGS TO '${file}'`, SPARE);
       return (await sql("SHOW BINARY LOGS", SPARE))[0]![0];

@@ -58,7 +58,7 @@ describe("the position", () => {
     expect(again.map((message) => message.text())).toEqual(['{"id":1,"v":1}', '{"id":2,"v":2}', '{"id":3,"v":3}']);
     expect(again[0]!.id).toBe(before[0]!.id);
     await second.close();
-    // The process that knows how far it was goes on there.
+    // The same process resumes at its exact row.
     await rows("INSERT INTO t VALUES (4, 4), (5, 5)");
     const third = await Capture.open(options());
     await third.take(1, 1);
@@ -110,7 +110,7 @@ describe("the position", () => {
     const [[file, byte] = []] = (await sql("SHOW BINARY LOGS")).slice(-1);
     await put(`${file}:${byte}`, "another one");
     await expect(Capture.open(options())).rejects.toMatchObject({ code: "MQB_MYSQL_FOREIGN", kind: "config" });
-    // Not where an event begins: the server would wait there for ever.
+    // Not the start of an event, so the server would wait there indefinitely.
     const [[identity] = []] = await rows((await isMysql()) ? "SELECT @@server_uuid" : "SELECT @@server_uid");
     await put(`${file}:${Number(byte) - 3}`, identity!);
     await expect(Capture.open(options())).rejects.toMatchObject({ code: "MQB_MYSQL_FOREIGN", kind: "config" });

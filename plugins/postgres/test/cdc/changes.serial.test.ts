@@ -24,7 +24,7 @@ function config(more: Options = {}): Options {
   return { url: lab.url, publication: "p", slot_name: lab.slot, status_interval_ms: 500, ...more };
 }
 
-/** Gives a transaction to the stream in pieces as soon as it has 64 kB. */
+/** Makes the server stream a transaction in segments once it reaches 64 kB. */
 function inPieces(): Options {
   const url = new URL(lab.url);
   url.searchParams.set("options", "-c logical_decoding_work_mem=64kB");
@@ -168,7 +168,7 @@ it("delivers replicated changes, and ignores logical messages", async () => {
      SELECT pg_logical_emit_message(true, 'p', 'in it'), pg_logical_emit_message(false, 'p', 'beside it');
      INSERT INTO t VALUES (2, 'b')`,
   );
-  // In pieces, too.
+  // Also in a streamed transaction.
   await lab.sql(
     `SELECT pg_replication_origin_session_setup('${origin}');
      INSERT INTO t SELECT n, repeat('x', 1000) FROM generate_series(3, 400) n; SELECT pg_logical_emit_message(true, 'p', 'x')`,

@@ -8,7 +8,7 @@ import { createSlot } from "../../src/cdc/server/slot.ts";
 
 const TARGET = "postgres://h:5432/d";
 
-/** A server that gives one answer to whatever is asked. */
+/** A fake server with one response for every query. */
 function answering(answer: () => unknown): pg.Client {
   return { query: async () => answer() } as unknown as pg.Client;
 }

@@ -28,7 +28,7 @@ const bad: NonNullable<ConnectorFixture["invalidConfigs"]> = [
   ["no password", { url: at((url) => void (url.password = "")), publication: "p" }],
   ["no user", { url: at((url) => void (url.username = "")), publication: "p" }],
   ["an unknown database", { url: at((url) => void (url.pathname = "/nothing")), publication: "p" }],
-  ["a publication that is not there", { url: SERVER, publication: "not_there" }],
+  ["a missing publication", { url: SERVER, publication: "not_there" }],
   ["a publication with a quote in its name", { url: SERVER, publication: `p"; DROP TABLE t` }],
   ["a slot name of upper case", { url: SERVER, publication: "p", slot_name: "Slot" }],
   [

@@ -28,7 +28,7 @@ describe("a recorded stream", () => {
 
   it("is decoded identically for any chunk boundaries", async () => {
     const bytes = recorded("changes");
-    // One byte at a time is every cut there is; these have whole messages on both sides of theirs.
+    // Single bytes cover every boundary. The larger chunks also contain whole messages.
     for (let at = 1; at < bytes.length; at += 61)
       expect((await Feed.all(bytes.subarray(0, at), bytes.subarray(at))).length).toBe(CHANGES.length);
     const single = await Feed.all(...Array.from(bytes, (_, i) => bytes.subarray(i, i + 1)));

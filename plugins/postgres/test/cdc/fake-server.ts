@@ -6,9 +6,9 @@ const COPY_BOTH = Buffer.from("W\0\0\0\x07\0\0\0");
 const ENDED = Buffer.concat([Buffer.from("c\0\0\0\x04C\0\0\0\x0bCOPY 0\0"), READY]);
 const [QUERY, DATA, DONE, TERMINATE] = [81, 100, 99, 88];
 
-/** A server that lets everybody in, begins a stream for each query, and says nothing but what a test lets it say. */
+/** A fake server that accepts any login, starts a stream for each query, and sends only scripted messages. */
 export class FakeServer {
-  /** The positions that it has heard, as they came. */
+  /** The positions that clients confirmed, in order. */
   readonly confirmed: bigint[] = [];
   private readonly server: Server;
   private socket: Socket | undefined;
@@ -36,7 +36,7 @@ export class FakeServer {
     this.socket!.write(frames);
   }
 
-  /** A message of pgoutput, in its frame. */
+  /** A framed pgoutput message. */
   message(message: Buffer, wal = 0n): void {
     const head = Buffer.alloc(30);
     head[0] = DATA;

@@ -8,7 +8,7 @@ import { NAMES } from "../../src/cdc/names.ts";
 import { Frames } from "../../src/cdc/stream/frames.ts";
 import { type UserType, UserTypes } from "../../src/user-types.ts";
 
-/** What a server has sent, as it was recorded: data messages of a stream, each with its head. */
+/** The data messages of a recorded stream, with their headers. */
 export function recorded(name: string): Buffer {
   return readFileSync(new URL(`./streams/${name}.bin`, import.meta.url));
 }
@@ -23,7 +23,7 @@ export class Feed {
   private readonly types = new UserTypes();
   private readonly catalog: ReadonlyMap<number, UserType>;
 
-  /** `catalog`: what it says of types that are not built in. */
+  /** @param catalog The user-defined types. */
   constructor(
     options: {
       readonly splitsKeyChange?: boolean;
@@ -69,7 +69,7 @@ export class Feed {
     this.decoder.resolveRelation();
   }
 
-  /** Everything that is ready, as messages. */
+  /** Returns all ready rows as messages. */
   take(): Message[] {
     const messages: Message[] = [];
     for (let taken = this.log.take(1000); taken; taken = this.log.take(1000)) {
@@ -110,7 +110,7 @@ function numbers(...parts: readonly (readonly [bits: 8 | 16 | 32 | 64, value: nu
   );
 }
 
-/** Messages of pgoutput, made by hand. */
+/** Builders for pgoutput messages. */
 export const pgoutput = {
   begin: (): Buffer => Buffer.concat([Buffer.from("B"), numbers([64, 1], [64, 0], [32, 7])]),
   commit: (end: number): Buffer =>

@@ -10,9 +10,9 @@ describe("an unresponsive server", () => {
       600_000,
       { tickMs: 10_000, idleTimeoutMs: 600_000 },
     ],
-    ["a minute, where it gives nobody up", undefined, 0, { tickMs: 10_000, idleTimeoutMs: 60_000 }],
+    ["a minute if the server has no timeout", undefined, 0, { tickMs: 10_000, idleTimeoutMs: 60_000 }],
     ["for three intervals that were asked for", 2000, 60_000, { tickMs: 2000, idleTimeoutMs: 6000 }],
-    ["for longer intervals too, where it gives nobody up", 90_000, 0, { tickMs: 90_000, idleTimeoutMs: 270_000 }],
+    ["for longer intervals too if the server has no timeout", 90_000, 0, { tickMs: 90_000, idleTimeoutMs: 270_000 }],
   ])("times out %s", (_, interval, timeoutMs, pace) => {
     expect(heartbeatOf(interval, timeoutMs)).toEqual(pace);
   });

@@ -11,7 +11,7 @@ beforeEach(async () => {
 });
 afterEach(() => lab.drop());
 
-/** Between us and the server: holds back what the server says while it is told to. */
+/** A proxy that can withhold the server's responses. */
 async function held(url: string): Promise<{ readonly url: string; hold(is: boolean): void; close(): void }> {
   const { hostname, port } = new URL(url);
   const answers = new Set<Socket>();

@@ -9,7 +9,7 @@ const ROWS = Number(process.env["MQB_CDC_ROWS"] ?? 100_000);
 const WIDTH = 500;
 const MIB = 1024 * 1024;
 
-/** Bytes in buffers that somebody still has. What a collection frees is counted out in another thread, a little later. */
+/** The bytes in reachable buffers. Another thread updates this count shortly after a collection. */
 async function held(): Promise<number> {
   setFlagsFromString("--expose-gc");
   const collect = runInNewContext("gc") as () => void;

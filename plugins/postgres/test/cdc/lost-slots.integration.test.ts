@@ -79,11 +79,11 @@ describe("a slot that is still being created", () => {
     const context = contextOf();
     const ended = Promise.resolve(pin!(cdcSchema.parse(config()), context)).then(
       () => "made",
-      () => "given up",
+      () => "aborted",
     );
     await eventually(beingMade, "the slot");
     context.abort();
-    expect(await within(ended, "the end", 2000)).toBe("given up");
+    expect(await within(ended, "the end", 2000)).toBe("aborted");
   });
 });
 
@@ -164,7 +164,7 @@ describe("a position of another server or timeline", () => {
     await first.take(1);
     await first.close();
     await lab.sql("INSERT INTO t VALUES (1, 'a')");
-    // As a server leaves it that was ahead of the one that took over.
+    // Left by a server that was ahead of the promoted one.
     const { session } = first;
     session.set("postgres_cdc server", "7/1");
     session.set("postgres_cdc acked", parseLsn("FFFF/0"));

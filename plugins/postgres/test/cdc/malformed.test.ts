@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { DecodeError } from "../../src/cdc/decode/decode-error.ts";
 import { Feed, pgoutput, recorded } from "./feed.ts";
 
-/** Nothing, or what was wrong; anything but a fault of the stream fails the test. */
+/** Returns the decoding error, if any. Any other error fails the test. */
 async function faultOf(work: () => Promise<unknown>): Promise<string | undefined> {
   try {
     await work();

@@ -3,12 +3,12 @@ import { freshDatabase, freshName, sql } from "../server.ts";
 export interface Lab {
   readonly url: string;
   readonly slot: string;
-  /** Runs statements in the database of the test; gives the rows of the last one. */
+  /** Runs statements in the test's database, and returns the rows of the last one. */
   sql(statements: string): Promise<(string | null)[][]>;
   drop(): Promise<void>;
 }
 
-/** A database and a name for a slot; both are gone with `drop`, whoever reads the slot. */
+/** A database and a slot name. `drop` removes both, even if the slot is in use. */
 export async function freshLab(server?: string): Promise<Lab> {
   const database = await freshDatabase(server);
   const slot = freshName("mqb_slot");
@@ -23,7 +23,7 @@ export async function freshLab(server?: string): Promise<Lab> {
   };
 }
 
-/** Slots are of the whole server, and keep a database from being dropped. */
+/** Slots are server-wide, and prevent dropping their database. */
 export async function dropSlots(url: string): Promise<void> {
   const of = "FROM pg_replication_slots WHERE database = current_database()";
   for (let tries = 0; tries < 100; tries++) {

@@ -25,7 +25,7 @@ function config(more: Readonly<Record<string, unknown>> = {}): Readonly<Record<s
   };
 }
 
-/** What somebody has who applies every change in its order, and how often each row was inserted while it was there. */
+/** Applies the changes in order, and counts the inserts of rows that already existed. */
 class Replica {
   readonly rows = new Map<string, string>();
   doubled = 0;
@@ -49,7 +49,7 @@ async function truth(): Promise<Map<string, string>> {
   return new Map(rows.map(([key, text]) => [key!, text!]));
 }
 
-/** Inserts, updates and deletes at random, each in a transaction of its own, until it is told to stop. */
+/** Inserts, updates and deletes at random in separate transactions until it is stopped. */
 async function writer(seed: number, stopped: () => boolean): Promise<void> {
   const client = new pg.Client(lab.url);
   client.on("error", () => {});
@@ -117,7 +117,7 @@ describe("a snapshot under concurrent writes", () => {
       const capture = await Capture.open(kept);
       await applyAll(capture, replica, limit);
       rows += Number(capture.details()["rows"] ?? 0) > 0 ? 1 : 0;
-      // What was handed out and not acked is anybody's.
+      // Unacked messages may be redelivered.
       await capture.receive(50);
       await capture.close();
     }
@@ -172,7 +172,7 @@ it("repeats rows as changes if they changed during an interruption", async () =>
     expect(came.get(key), `row ${key}`).toEqual(wanted);
     came.delete(key);
   }
-  // The others of the rest, once.
+  // The other remaining rows arrive once.
   expect([...came].sort(([a], [b]) => a - b)).toEqual(
     Array.from({ length: 60 }, (_, i) => [41 + i, ["row 0"]]).filter(([key]) => key !== 95 && key !== 96),
   );
@@ -240,14 +240,14 @@ it("a snapshot fails instead of omitting rows that row-level security hides", as
   url.username = user;
   url.password = "x";
   const own = config({ url: url.href, consume: "snapshot" });
-  const refused = await Capture.open(own, { draining: true });
-  await expect(refused.drain()).rejects.toMatchObject({
+  const rejected = await Capture.open(own, { draining: true });
+  await expect(rejected.drain()).rejects.toMatchObject({
     code: "MQB_POSTGRES_NO_RIGHT",
     kind: "config",
     message: expect.stringContaining('"a"'),
     hint: expect.stringContaining("BYPASSRLS"),
   });
-  await refused.close();
+  await rejected.close();
   await lab.sql(`ALTER ROLE ${user} BYPASSRLS`);
   const capture = await Capture.open(own, { draining: true });
   expect(await capture.drain()).toHaveLength(2);

@@ -31,8 +31,8 @@ describe("a user-defined type", () => {
     ["an array of a domain over jsonb", array(JSONB), '{"{\\"a\\": [1.50]}",3}', '[{"a": [1.50]},3]'],
     ["an array of a domain over box", array(BOX, ";"), "{(2,2),(1,1);(4,4),(3,3)}", '["(2,2),(1,1)","(4,4),(3,3)"]'],
     ["a domain over json", { kind: "json" }, '{"a":\n1}', '{"a": 1}'],
-    ["a domain over int, as the original has it", { kind: "text" }, "5", '"5"'],
-    ["one that is not there any more", undefined, "{a}", '"{a}"'],
+    ["a domain over int, as in mq-bridge", { kind: "text" }, "5", '"5"'],
+    ["a dropped type", undefined, "{a}", '"{a}"'],
   ] as const)("of %s", async (_, type, text, json) => {
     expect(await valueAs(type, text)).toBe(`insert [1] {"id":1,"v":${json}}`);
   });

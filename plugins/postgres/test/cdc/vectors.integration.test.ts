@@ -15,8 +15,8 @@ import plugin from "../../src/index.ts";
 import { freshLab } from "./slots.ts";
 
 /**
- * Recorded runs of the original. Where ours is meant to be different, `ours.<file>` holds what it gives, and the reason
- * stands here and in docs/compatibility.md.
+ * Recorded runs of mq-bridge. For a deliberate difference, `ours.<file>` has mqb's output, and the reason is given here
+ * and in docs/compatibility.md.
  */
 const DIFFERENT: Readonly<Record<string, string>> = {
   "646-cdc-toast-unchanged": "columns left out are named; with REPLICA IDENTITY FULL none is, also not in the key",
@@ -76,7 +76,7 @@ function comparable(text: string, name: string, slot: string): unknown {
     });
 }
 
-/** The objects of a bucket as the recorded runs list them, of parts in a folder. */
+/** Lists the parts in a directory in the format of a recorded bucket listing. */
 async function listed(dir: TempDir): Promise<string> {
   const lines: string[] = [];
   for (const folder of ["f", "p"]) {
@@ -88,7 +88,7 @@ async function listed(dir: TempDir): Promise<string> {
   return lines.join("");
 }
 
-/** The ids that the original gives, worked out in another way than by the source. */
+/** Computes mq-bridge's ids independently of the source. */
 function expectIds(text: string, kind: string): void {
   let [ordinal, last] = [0, ""];
   for (const line of text.split("\n").filter((one) => one !== "")) {
@@ -135,7 +135,7 @@ async function run(name: string): Promise<void> {
     for (const step of steps) {
       const database = new URL(lab.url).pathname.slice(1);
       const text = own(await dir.read(step.file)).replace(/\b(database|c) vec\b/g, `$1 ${database}`);
-      // Those of other tests are on the same server.
+      // Other tests use the same server.
       await writeFile(
         dir.file(step.file),
         text.replace(/from pg_replication_slots/g, "from pg_replication_slots where database = current_database()"),
