@@ -88,7 +88,8 @@ function hostFor(options: SharedOptions, { cwd, environment }: Runtime, output: 
       const toStdout = environment["MQB_LOG_STDOUT"] === "1" && !request.stdoutInUse && !reservesStdio;
       const level = options.verbose ? "info" : "warn";
       // Tables, publications and slots outlive the command, so their creation is shown by default.
-      const filter = environmentFilter(environment) ?? request.filter ?? { level, modules: new Map([["created", "info" as const]]) };
+      const filter = environmentFilter(environment) ??
+        request.filter ?? { level, modules: new Map([["created", "info" as const]]) };
       if (levelOf(filter) === "debug") output.stacks = true;
       return createLogger({
         filter,

@@ -173,7 +173,7 @@ describe("an error of the server", () => {
   ])("contains no row value, even in its causes: %s", (message, errno, sqlState, shown) => {
     const thrown = Object.assign(new Error(message), { errno, sqlState, sql: message });
     const told = classify(thrown, "db");
-    expect(describeError(told)).toBe(`${errno === 1526 ? "cannot use db" : "db refused it"}: ${shown}`);
+    expect(describeError(told)).toBe(`${errno === 1526 ? "cannot use db" : "db rejected the statement"}: ${shown}`);
     expect(told.cause).toMatchObject({ errno, sqlState });
   });
 

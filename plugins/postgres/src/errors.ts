@@ -50,7 +50,8 @@ export const errors = defineErrors("MQB_POSTGRES", {
   }),
   NO_IDENTITY: errorRow<{ tables: string; publication: string }>({
     kind: "config",
-    message: (p) => `cannot add ${p.tables} to the publication "${p.publication}": PostgreSQL would reject UPDATE and DELETE on a published table without a replica identity`,
+    message: (p) =>
+      `cannot add ${p.tables} to the publication "${p.publication}": PostgreSQL would reject UPDATE and DELETE on a published table without a replica identity`,
     hint: "add a primary key that is not deferrable, run ALTER TABLE … REPLICA IDENTITY FULL, or use the tables option of postgres_cdc instead of publication",
   }),
   NO_TABLE: errorRow<{ table: string; target: string }>({

@@ -215,32 +215,29 @@ describe("tables of mq-bridge", () => {
     ]);
   });
 
-  it.each(Object.keys(stores))(
-    "are written in %s only by the current owner of a key",
-    async (name) => {
-      const url = stores[name]!();
-      const clock = new FakeClock();
-      const [first, second] = [await open(url, "dedup", clock), await open(url, "dedup", clock)];
-      const claim = () => [{ key: "31", value: text("claimed"), expectedVersion: null, expiresAt: clock.now() + 5000 }];
-      const [old] = await first.putMany(claim());
-      expect(old!.type).toBe("written");
-      const [rejected] = await second.putMany(claim());
-      expect(rejected).toMatchObject({ type: "conflict", current: { key: "31" } });
-      await clock.advance(5000);
-      const [taken] = await second.putMany(claim());
-      expect(taken!.type).toBe("written");
-      const settle = (result: typeof taken, expiresAt: number) => [
-        { key: "31", value: text(""), expectedVersion: (result as { version: string }).version, expiresAt },
-      ];
-      for (const end of [clock.now() + 60_000, 0])
-        expect((await first.putMany(settle(old, end)))[0]!.type).toBe("conflict");
-      expect((await second.putMany(settle(taken, clock.now() + 60_000)))[0]!.type).toBe("written");
-      const [seen] = await first.getMany(["31"]);
-      expect(seen!.value).toHaveLength(0);
-      await first.close();
-      await second.close();
-    },
-  );
+  it.each(Object.keys(stores))("are written in %s only by the current owner of a key", async (name) => {
+    const url = stores[name]!();
+    const clock = new FakeClock();
+    const [first, second] = [await open(url, "dedup", clock), await open(url, "dedup", clock)];
+    const claim = () => [{ key: "31", value: text("claimed"), expectedVersion: null, expiresAt: clock.now() + 5000 }];
+    const [old] = await first.putMany(claim());
+    expect(old!.type).toBe("written");
+    const [rejected] = await second.putMany(claim());
+    expect(rejected).toMatchObject({ type: "conflict", current: { key: "31" } });
+    await clock.advance(5000);
+    const [taken] = await second.putMany(claim());
+    expect(taken!.type).toBe("written");
+    const settle = (result: typeof taken, expiresAt: number) => [
+      { key: "31", value: text(""), expectedVersion: (result as { version: string }).version, expiresAt },
+    ];
+    for (const end of [clock.now() + 60_000, 0])
+      expect((await first.putMany(settle(old, end)))[0]!.type).toBe("conflict");
+    expect((await second.putMany(settle(taken, clock.now() + 60_000)))[0]!.type).toBe("written");
+    const [seen] = await first.getMany(["31"]);
+    expect(seen!.value).toHaveLength(0);
+    await first.close();
+    await second.close();
+  });
 
   it.each(Object.keys(stores))("store keys that look like SQL in %s without executing them", async (name) => {
     const url = stores[name]!();

@@ -7,22 +7,25 @@ import { columnEncoder, readingOf, tokenEncoder } from "../src/types.ts";
 const bare = (text: string) => text.replace(/"([-\d.E]+|true|false)"/g, "$1");
 
 describe.each(["lines", "arrays"] as const)("fields that are written as %s", (form) => {
-  it.each(["text", "int8", "numeric", "jsonb", "bytea", "_int4"])("match the output of the %s encoder", async (name) => {
-    const type = { sql: `pg_catalog.${name}`, base: `pg_catalog.${name}` };
-    for (const encode of [columnEncoder(type, "a"), tokenEncoder(type)]) {
-      const values = { form, encoders: [encode, encode], readings: [type, type].map(readingOf) };
-      for (const field of ODD_FIELDS) {
-        const [copied, encoded] = await bothWays(
-          field,
-          encode,
-          (ran) =>
-            new TextRows({
-              ...values,
-              run: async (texts) => ran(form === "lines" ? texts.join() : bare(texts.join())),
-            }),
-        );
-        expect(copied, field).toBe(encoded);
+  it.each(["text", "int8", "numeric", "jsonb", "bytea", "_int4"])(
+    "match the output of the %s encoder",
+    async (name) => {
+      const type = { sql: `pg_catalog.${name}`, base: `pg_catalog.${name}` };
+      for (const encode of [columnEncoder(type, "a"), tokenEncoder(type)]) {
+        const values = { form, encoders: [encode, encode], readings: [type, type].map(readingOf) };
+        for (const field of ODD_FIELDS) {
+          const [copied, encoded] = await bothWays(
+            field,
+            encode,
+            (ran) =>
+              new TextRows({
+                ...values,
+                run: async (texts) => ran(form === "lines" ? texts.join() : bare(texts.join())),
+              }),
+          );
+          expect(copied, field).toBe(encoded);
+        }
       }
-    }
-  });
+    },
+  );
 });

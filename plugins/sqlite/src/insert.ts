@@ -25,7 +25,8 @@ export function prepareInsert(session: Session, plan: InsertPlan): PreparedInser
   const rowsPerStatement =
     repeated === undefined ? 1 : 2 ** Math.max(0, Math.floor(Math.log2(MAX_VALUES / Math.max(1, width))));
   const single = sqlOf(whole);
-  const many = repeated === undefined || rowsPerStatement === 1 ? undefined : repeatedSql(repeated, width, rowsPerStatement);
+  const many =
+    repeated === undefined || rowsPerStatement === 1 ? undefined : repeatedSql(repeated, width, rowsPerStatement);
   const commits = new GroupCommit(session);
   // `values` contains the values of all rows in order.
   const run = (values: readonly Bound[], rows = values.length / width): Promise<void> =>

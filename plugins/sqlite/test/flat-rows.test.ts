@@ -4,16 +4,19 @@ import { bothWays, ODD_FIELDS } from "../../../packages/sql/test/odd-fields.ts";
 import { FlatRows } from "../src/flat-rows.ts";
 import { columnEncoder, keepsText } from "../src/values.ts";
 
-it.each(["TEXT", "INTEGER", "NUMERIC", "REAL", "BLOB", ""])("fields match the output of the %j encoder", async (type) => {
-  const column = { name: "c", type, generated: false };
-  const encode = columnEncoder(column);
-  const statement = { encoders: [encode, encode], keepsTexts: [column, column].map(keepsText) };
-  for (const field of [...ODD_FIELDS, `"${"9".repeat(30)}"`]) {
-    const [copied, encoded] = await bothWays(
-      field,
-      encode,
-      (ran) => new FlatRows({ ...statement, run: async (values) => ran(inspect(values)) }),
-    );
-    expect(copied, field).toBe(encoded);
-  }
-});
+it.each(["TEXT", "INTEGER", "NUMERIC", "REAL", "BLOB", ""])(
+  "fields match the output of the %j encoder",
+  async (type) => {
+    const column = { name: "c", type, generated: false };
+    const encode = columnEncoder(column);
+    const statement = { encoders: [encode, encode], keepsTexts: [column, column].map(keepsText) };
+    for (const field of [...ODD_FIELDS, `"${"9".repeat(30)}"`]) {
+      const [copied, encoded] = await bothWays(
+        field,
+        encode,
+        (ran) => new FlatRows({ ...statement, run: async (values) => ran(inspect(values)) }),
+      );
+      expect(copied, field).toBe(encoded);
+    }
+  },
+);

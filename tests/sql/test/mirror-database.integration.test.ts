@@ -193,13 +193,20 @@ describe("a PostgreSQL mirror", TIMEOUT, () => {
       "INSERT INTO t VALUES (1, 1, '{sad}')",
     );
     await mirror.expectMirrored("t");
-    for (const statement of ["ALTER TYPE mood RENAME VALUE 'sad' TO 'blue'", "ALTER TABLE t ALTER v TYPE int USING v + 1"]) {
+    for (const statement of [
+      "ALTER TYPE mood RENAME VALUE 'sad' TO 'blue'",
+      "ALTER TABLE t ALTER v TYPE int USING v + 1",
+    ]) {
       await mirror.write(statement);
       await mirror.expectMirrored("t");
     }
     // Another copy would restore the row.
     await mirror.target.query("DELETE FROM t");
-    for (const statement of ["ALTER TYPE mood ADD VALUE 'ok'", "ALTER TABLE t ALTER v SET DEFAULT 0", "VACUUM FULL t"]) {
+    for (const statement of [
+      "ALTER TYPE mood ADD VALUE 'ok'",
+      "ALTER TABLE t ALTER v SET DEFAULT 0",
+      "VACUUM FULL t",
+    ]) {
       await mirror.write(statement);
       await drain(mirror.route);
     }

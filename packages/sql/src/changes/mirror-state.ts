@@ -64,7 +64,10 @@ export class MirrorState {
     // Positions of another server, or of another timeline, cannot be compared with the current ones.
     const isComparable = stored?.server === server;
     for (const { name, position, ...entry } of stored?.tables ?? [])
-      this.entries.set(name, { ...entry, ...(isComparable && position !== undefined && { position: BigInt(position) }) });
+      this.entries.set(name, {
+        ...entry,
+        ...(isComparable && position !== undefined && { position: BigInt(position) }),
+      });
   }
 
   static async load(
@@ -131,7 +134,10 @@ export class MirrorState {
       const added = table.parts.filter((part) => !parts.includes(digest(part)));
       const isMoved = versions?.storage !== table.versions?.storage;
       const isAltered = versions?.columns !== table.versions?.columns;
-      const isStale = (isMoved && isAltered) || table.parts.length - added.length < parts.length || added.some(({ hasData }) => hasData);
+      const isStale =
+        (isMoved && isAltered) ||
+        table.parts.length - added.length < parts.length ||
+        added.some(({ hasData }) => hasData);
       if (isStale) this.invalidate(table);
       else if (added.length > 0 || isMoved || isAltered) this.complete(table, position);
       return isStale;

@@ -31,9 +31,11 @@ export class CheckpointStore extends TableStore {
   }
 
   private async put(execute: Execute, { key, value, expectedVersion, expiresAt }: StateWrite): Promise<WriteResult> {
-    if (expiresAt !== undefined) throw errors.STORE_VALUE({ key, reason: "a checkpoint table does not support expiry" });
+    if (expiresAt !== undefined)
+      throw errors.STORE_VALUE({ key, reason: "a checkpoint table does not support expiry" });
     const text = Buffer.from(value).toString("utf8");
-    if (!Buffer.from(text).equals(value)) throw errors.STORE_VALUE({ key, reason: "a position must be a UTF-8 string" });
+    if (!Buffer.from(text).equals(value))
+      throw errors.STORE_VALUE({ key, reason: "a position must be a UTF-8 string" });
     const current = (await this.read(execute, [key])).get(key);
     if (expectedVersion !== undefined && expectedVersion !== (current?.version ?? null)) {
       return current ? { type: "conflict", current } : { type: "conflict" };

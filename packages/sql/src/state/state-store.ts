@@ -52,7 +52,10 @@ export function sqlStateStore(setup: SqlStoreSetup): StoreDefinition {
           ? keptIn(info)
           : (layout ?? (name.table.startsWith("mqb_cursors_") ? "positions" : "entries"));
         if (kept === undefined || (layout !== undefined && kept !== layout)) {
-          throw errors.STORE_URL({ url: shown, reason: `the table ${name.table} does not have the columns of a state table` });
+          throw errors.STORE_URL({
+            url: shown,
+            reason: `the table ${name.table} does not have the columns of a state table`,
+          });
         }
         const sql = info?.sql ?? asInMqBridge(name.table);
         const store = storeOf(kept, database, { ...setup, table: name.table, sql, clock: context.clock });
@@ -118,6 +121,7 @@ function defaultTable(url: string, options: StoreOptions | undefined): string {
 }
 
 function storeTable(name: string, shown: string): TableName {
-  if (!/^[A-Za-z0-9_]+$/.test(name)) throw errors.STORE_URL({ url: shown, reason: `"${name}" is not a valid table name` });
+  if (!/^[A-Za-z0-9_]+$/.test(name))
+    throw errors.STORE_URL({ url: shown, reason: `"${name}" is not a valid table name` });
   return parsePlainTableName(name, "table");
 }

@@ -81,7 +81,8 @@ function sourceOf(token: string, isOpen: boolean, field: string): ValueSource {
   const [segment] = parseTemplate(token, {});
   if (segment === undefined || typeof segment === "string") throw invalid("it is not a valid token");
   const { source, filter } = segment;
-  if (source.from !== "payload" && source.from !== "metadata") throw invalid("only payload: and metadata: are supported");
+  if (source.from !== "payload" && source.from !== "metadata")
+    throw invalid("only payload: and metadata: are supported");
   if (filter !== undefined) throw invalid("filters are not supported");
   if (source.from === "payload" && source.path.length === 0) throw invalid("it names no field");
   if (source.from === "metadata" && source.key === "") throw invalid("it names no key");

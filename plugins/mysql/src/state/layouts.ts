@@ -86,9 +86,11 @@ export const POSITIONS: Layout = {
     return { value, version: createHash("sha256").update(value).digest("hex").slice(0, 32) };
   },
   written({ key, value, expiresAt }) {
-    if (expiresAt !== undefined) throw sqlErrors.STORE_VALUE({ key, reason: "a checkpoint table does not support expiry" });
+    if (expiresAt !== undefined)
+      throw sqlErrors.STORE_VALUE({ key, reason: "a checkpoint table does not support expiry" });
     const text = Buffer.from(value).toString("utf8");
-    if (!Buffer.from(text).equals(value)) throw sqlErrors.STORE_VALUE({ key, reason: "a position must be a UTF-8 string" });
+    if (!Buffer.from(text).equals(value))
+      throw sqlErrors.STORE_VALUE({ key, reason: "a position must be a UTF-8 string" });
     return { literals: [textLiteral(text)], state: POSITIONS.state([text])! };
   },
 };
@@ -104,7 +106,8 @@ export const AGGREGATE: Layout = {
   state: ([text, version]) =>
     String(version) === "0" ? undefined : { value: Buffer.from(text!), version: String(version) },
   written({ key, value, expiresAt }, current) {
-    if (expiresAt !== undefined) throw sqlErrors.STORE_VALUE({ key, reason: "an aggregate table does not support expiry" });
+    if (expiresAt !== undefined)
+      throw sqlErrors.STORE_VALUE({ key, reason: "an aggregate table does not support expiry" });
     const version = String(BigInt(current?.version ?? 0) + 1n);
     return { literals: [textLiteral(Buffer.from(value).toString("utf8")), version], state: { value, version } };
   },

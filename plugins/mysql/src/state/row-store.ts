@@ -124,7 +124,10 @@ export class RowStore extends TableStore {
 
   /** The table's collation may treat different keys as equal. */
   private collationConflict(key: string): Error {
-    return sqlErrors.STORE_VALUE({ key, reason: `the table ${this.name} has a different key that its collation treats as equal` });
+    return sqlErrors.STORE_VALUE({
+      key,
+      reason: `the table ${this.name} has a different key that its collation treats as equal`,
+    });
   }
 
   private entryOf(key: string, state: State | undefined): StateEntry | undefined {

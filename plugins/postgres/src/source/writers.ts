@@ -64,5 +64,7 @@ async function sequenceOf(
   const [[sequence, cache] = []] = await rawRows(client, SEQUENCE, [table, column.name]);
   if (sequence == null) return undefined;
   if (cache === "1") return sequence;
-  throw unsupported(`the sequence of ${column.name} gives each session ${cache} numbers at once; use cursor_safety: lag`);
+  throw unsupported(
+    `the sequence of ${column.name} gives each session ${cache} numbers at once; use cursor_safety: lag`,
+  );
 }

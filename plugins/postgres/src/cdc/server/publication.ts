@@ -101,7 +101,11 @@ export async function syncPublications(
  * Returns the tables, partitions and child tables whose updates and deletes would fail once they are published.
  * @param tables Quoted names, or `undefined` for all tables.
  */
-async function findUnsafeTables(client: pg.ClientBase, publication: string, tables: readonly string[] | undefined): Promise<string[]> {
+async function findUnsafeTables(
+  client: pg.ClientBase,
+  publication: string,
+  tables: readonly string[] | undefined,
+): Promise<string[]> {
   const rows = await rawRows(
     client,
     `WITH RECURSIVE tree (oid) AS (
