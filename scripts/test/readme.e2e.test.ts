@@ -32,6 +32,7 @@ it("every command of the README works in the order given", async () => {
     { id: 2, total: 7 },
   ]);
   expect(lines("rejected.jsonl")).toEqual([expect.stringContaining('"total":"unknown"')]);
+  expect(printed).toContain('{"n":4}\n');
   expect(printed).toContain("Thank you, Grace!\n");
   expect(printed).toContain("3\n2\n1\n");
 });

@@ -1,3 +1,5 @@
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { ROUTE } from "./support/folder.ts";
 import { inProcessFolder } from "./support/in-process.ts";
@@ -17,6 +19,30 @@ describe("common first steps", () => {
     const { code, stdout } = await folder.mqb(["check"]);
     expect(code).toBe(0);
     expect(stdout).toMatch(/mqb\.yaml.*1 route/);
+  });
+
+  it("copy detects the separator of a CSV file", async () => {
+    folder.write("in.csv", "id;price\n1;1,50\n");
+    expect((await folder.mqb(["copy", "in.csv", "out.jsonl"])).code).toBe(0);
+    expect(readFileSync(join(folder.path, "out.jsonl"), "utf8")).toBe('{"id":"1","price":"1,50"}\n');
+  });
+
+  it.each([
+    ["csv.on_ragged", Buffer.from("id,name\n1,a,extra\n")],
+    ["csv.encoding", Buffer.from("id,name\n1,Müller\n", "latin1")],
+  ])("copy fails at a CSV row that it cannot read exactly, and suggests %s", async (option, csv) => {
+    writeFileSync(join(folder.path, "in.csv"), csv);
+    const { code, stderr } = await folder.mqb(["copy", "in.csv", "out.jsonl"]);
+    expect(code).toBe(1);
+    expect(stderr).toContain("(line 2)");
+    expect(stderr).toContain(option);
+  });
+
+  it("copy names the file and record of a rejected row, also after a filter and an edit", async () => {
+    folder.write("in.csv", "n,k\n1,a\n2,a\n3,a\n4,\n");
+    const target = "out/${payload:k}.jsonl";
+    const { stderr } = await folder.mqb(["copy", "in.csv|edit?remove=n", target, "--filter", "n > 1", "--batch-size", "2"]);
+    expect(stderr).toMatch(/COPY_DROPPED.*\(record 4 of in\.csv\)/);
   });
 
   it("format=jsonl suggests raw", async () => {

@@ -11,6 +11,15 @@ describe("taking a URI apart", () => {
     },
   );
 
+  it.each([
+    ["select 1 where a like '%2024%'", "select 1 where a like '%2024%'"],
+    ["select 1 where a like '%25%'", "select 1 where a like '%25%'"],
+    ["select a %7C%7C '%25'", "select a || '%'"],
+    ["select%20%41", "select A"],
+  ])("reads the query %s", (written, query) => {
+    expect(parse(`sqlite://a.db?query=${written}`).params).toEqual([["query", query]]);
+  });
+
   it("splits scheme, body and parameters", () => {
     expect(parse("kafka://h:9092/orders?group_id=a&format=")).toMatchObject({
       scheme: "kafka",

@@ -75,7 +75,10 @@ function expand(batch: MessageBatch, step: Step, onError: (index: number, error:
       onError(index, error);
     }
   }
-  return { parts: batchOf(parts), origins, filtered };
+  const expanded = batchOf(parts);
+  const { locate } = batch;
+  expanded.locate = locate && ((index) => locate(origins[index]!));
+  return { parts: expanded, origins, filtered };
 }
 
 function flatMapConsumer(inner: Consumer, step: Step, { accounting }: OpenContext): Consumer {
@@ -89,7 +92,7 @@ function flatMapConsumer(inner: Consumer, step: Step, { accounting }: OpenContex
         if (kindOf(error, "retryable") !== "permanent") throw error;
         rejected.push([index, error]);
       });
-      for (const [index, error] of rejected) accounting.reject(1, batch.id(index), error);
+      for (const [index, error] of rejected) accounting.reject(1, batch.id(index), error, { location: batch.locate?.(index) });
       accounting.settle("filtered", filtered);
       accounting.receive(parts.length - (batch.length - filtered - rejected.length));
       return {

@@ -37,7 +37,7 @@ export const sqlxSchema = z
       .meta({
         ...output,
         description:
-          "`auto`: write each top-level field of the JSON payload into the column of the same name. `detect`, the default in a URI: the same, unless the table has a `payload` column and the messages have no such field.",
+          "`auto`: write each top-level field of the JSON payload into the column of the same name. `detect`, the default in a URI: the same, but a field without a column stops the route, and a value that the database would reinterpret, such as `007` for an integer, is rejected. A table with a `payload` column receives whole messages, unless they have that field.",
       }),
     key: text.meta({
       ...output,

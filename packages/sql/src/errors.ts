@@ -74,6 +74,16 @@ export const errors = defineErrors("MQB_SQL", {
       `column ${p.column} cannot store the value exactly: its type, ${p.type}, was inferred from earlier rows`,
     hint: "create the table first, with a text column for this field",
   }),
+  REINTERPRETED: errorRow<{ column: string; reason: string }>({
+    kind: "permanent",
+    message: (p) => `column ${p.column} cannot store the value exactly: ${p.reason}`,
+    hint: "change the column to text, or set columns=auto to let the database convert such values",
+  }),
+  UNKNOWN_FIELDS: errorRow<{ fields: readonly string[] }>({
+    kind: "config",
+    message: (p) => `the table has no column for ${p.fields.join(", ")}`,
+    hint: "add the columns, collect such fields with extra_column=NAME, or set columns=auto to omit them",
+  }),
   NO_COLUMN: errorRow<{ field: string; column: string; target: string; columns: readonly string[] }>({
     kind: "config",
     message: (p) => `${p.field} names "${p.column}", which is not a column of ${p.target}`,
@@ -171,7 +181,7 @@ export const errors = defineErrors("MQB_SQL", {
   ENVIRONMENT: errorRow<OfDatabase>({
     kind: "connection",
     message: (p) => `cannot use ${p.target}: ${p.reason}`,
-    hint: "check the privileges, the table definition and that the database is writable; the route retries",
+    hint: "check the privileges, the table definition and that the database is writable",
   }),
   REFUSED: errorRow<OfDatabase>({
     kind: "permanent",

@@ -16,7 +16,7 @@ export const fileScheme: SchemeDefinition = {
     const compression = given("compression") ? undefined : (codecOfPath(path) ?? columnCodec);
     const isCsv =
       uri.bare && (format.format === "csv" || uri.params.some(([name, value]) => name === "format" && value === "csv"));
-    const csv = isCsv ? { csv: { ...format.csv, ...LOSSLESS_CSV[side] } } : {};
+    const csv = isCsv ? { csv: { ...LOSSLESS_CSV[side], ...format.csv } } : {};
     const lines = side === "output" && format.format === "raw" && isJsonLinesPath(path) && { single_line_json: true };
     return { path, ...format, ...csv, ...lines, ...(compression === undefined ? {} : { compression }) };
   },

@@ -39,7 +39,17 @@ it("loads a CSV file into a new table, exports it to Parquet and queries it", as
   expect(await copy(dir, `${url}?query=select count(*) from orders`, "-")).toBe('{"count":2}\n');
 
   await writeFile(dir.file("bad.csv"), "id,amount\n3,1\n4,many\n");
-  await expect(copy(dir, "bad.csv", `${url}?table=orders`)).rejects.toThrow(/amount/);
+  await expect(copy(dir, "bad.csv", `${url}?table=orders`)).rejects.toThrow(/amount.*record 2 of bad\.csv/);
+
+  await writeFile(dir.file("codes.csv"), "id\n007\n");
+  await expect(copy(dir, "codes.csv", `${url}?table=orders`)).rejects.toThrow(/column id .*leading zero.*columns=auto/);
+});
+
+it("fails the copy of a table if the target stays unwritable", async () => {
+  await using dir = await TempDir.make();
+  const { url } = await createDatabase("postgres", "CREATE TABLE a AS SELECT 1 AS id", "CREATE TABLE b (id int)");
+  const readOnly = `${url}?table=b&options=-c default_transaction_read_only%3Don`;
+  await expect(copy(dir, `${url}?table=a`, readOnly)).rejects.toThrow(/copy failed after 0 rows.*read-only/);
 });
 
 it("copies a MySQL table with its types and primary key", async () => {

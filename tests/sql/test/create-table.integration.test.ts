@@ -51,6 +51,45 @@ describe.each(["postgres", "mariadb", "sqlite"] as const)("%s", (server) => {
     expect(await database.query("SELECT * FROM t")).toEqual(["4|NULL|"]);
   });
 
+  it("rejects strings that an existing table would reinterpret", async () => {
+    const database = await createDatabase(server, "CREATE TABLE t (id int, n int, day date)");
+    const sink = await openSink(database, { columns: "detect" });
+    expect(
+      await sink.send('{"id":1,"n":"007"}', '{"id":2,"n":"+49"}', '{"id":3,"day":"04/05/31"}', '{"id":4,"n":"0","day":"2031-04-05"}'),
+    ).toEqual([
+      expect.stringMatching(/^permanent: column n .*leading zero/),
+      expect.stringMatching(/^permanent: column n .*plus sign/),
+      expect.stringMatching(/^permanent: column day .*ambiguous/),
+      "ok",
+    ]);
+    expect(await database.query("SELECT * FROM t")).toEqual(["4|0|2031-04-05"]);
+  });
+
+  it("stops at a field that an existing table has no column for", async () => {
+    const database = await createDatabase(server, "CREATE TABLE t (id int)");
+    const sink = await openSink(database, { columns: "detect" });
+    expect(await sink.send('{"id":1,"note":"x"}')).toEqual([expect.stringMatching(/^config: .*no column for note/)]);
+    expect(await database.query("SELECT * FROM t")).toEqual([]);
+  });
+
+  it("creates a column for a field without a name", async () => {
+    const database = await loadCsv(",name\n0,a\nx,b\n", { batch_size: 1 });
+    expect(await database.query("SELECT _unnamed, name FROM t ORDER BY name")).toEqual(["0|a", "x|b"]);
+  });
+
+  it("widens a decimal column to text only if its values keep their digits", async () => {
+    const sink = await openSink(await createDatabase(server), { columns: "auto", auto_create_table: true });
+    await sink.send('{"version":1.10}', '{"version":1.2}');
+    expect(await sink.send('{"version":"1.2.3"}')).toEqual([
+      server === "postgres" ? "ok" : expect.stringMatching(/^permanent: column version .*inferred/),
+    ]);
+  });
+
+  it.skipIf(server === "postgres")("names fields that differ only in case", async () => {
+    const sink = await openSink(await createDatabase(server), { columns: "auto", auto_create_table: true });
+    expect(await sink.send('{"id":1,"ID":2}')).toEqual([expect.stringMatching(/^config: .*id and ID differ only in case/)]);
+  });
+
   it("adds a column for a later field, and rejects a value that cannot be widened", async () => {
     const database = await createDatabase(server);
     const sink = await openSink(database, { columns: "auto", auto_create_table: true });

@@ -35,7 +35,7 @@ describe.each(["postgres", "mariadb"] as const)("a query on %s", (server) => {
     onTestFinished(async () => void (await bridge.stop()));
     const route = bridge.route("copy", {
       input: { sqlx: { url: source.url, query: QUERIES[server] } },
-      output: { sqlx: { url: target.url, table: "t", columns: "detect" } },
+      output: { sqlx: { url: target.url, table: "t", columns: "auto" } },
       startup_timeout_ms: 60_000,
       reconnect_interval_ms: 50,
     });

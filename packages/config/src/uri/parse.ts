@@ -85,8 +85,15 @@ function parseQuery(query: string | undefined): [string, string][] {
     .filter((pair) => pair !== "")
     .map((pair) => {
       const at = pair.indexOf("=");
-      return at < 0 ? [decode(pair), ""] : [decode(pair.slice(0, at)), decode(pair.slice(at + 1))];
+      if (at < 0) return [decode(pair), ""];
+      const [name, value] = [decode(pair.slice(0, at)), pair.slice(at + 1)];
+      return [name, name === "query" && isUnencodedSql(value) ? value : decode(value)];
     });
+}
+
+/** Detects a `%` that is a wildcard, as in `like '%2024%'`: the text has spaces, and the `%` escapes nothing that needs it. */
+function isUnencodedSql(value: string): boolean {
+  return value.includes(" ") && /%(?!2[3-6b]|7[cf]|[01][0-9a-f])/i.test(value);
 }
 
 /** Percent-decodes. A `%` that starts no code stays, and so does `+`: expressions and times hold both. */

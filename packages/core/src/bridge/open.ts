@@ -75,6 +75,7 @@ export async function openConsumer(
   const consumer = await wrapped(transport, middlewares.toReversed(), "input", scope, wrap);
   if (consumer === opened || !opened.describe) return consumer;
   return {
+    finite: opened.finite,
     receive: (max, signal) => consumer.receive(max, signal),
     close: () => consumer.close(),
     ...(consumer.status && { status: () => consumer.status!() }),

@@ -19,6 +19,8 @@ export interface Delivery {
 
 /** An open source. */
 export interface Consumer {
+  /** The source ends by itself even if the route is not draining, like a query that runs once. */
+  readonly finite?: boolean | undefined;
   /**
    * Waits for one message, then returns up to `max` without further waiting. Calls never overlap.
    *

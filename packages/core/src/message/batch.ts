@@ -23,6 +23,8 @@ export interface SlabFields {
   writeId?(index: number, into: Uint8Array, at: number): boolean;
   /** Metadata of this one message, without `shared`. */
   metadata?(index: number): Metadata | undefined;
+  /** See {@link MessageBatch.locate}. */
+  readonly locate?: MessageBatch["locate"];
 }
 
 /**
@@ -48,6 +50,11 @@ export interface MessageBatch extends Iterable<Message> {
   metadata(index: number): Metadata;
   /** Metadata common to all messages. */
   readonly shared?: Metadata;
+  /**
+   * Names the origin of a message for error reports, such as `record 7 of orders.csv`. A source may set it before it
+   * delivers the batch; `select` and `fieldsFrom` keep it.
+   */
+  locate?: ((index: number) => string) | undefined;
   /** Sum of the payload lengths, for limits. */
   readonly byteLength: number;
   /** Returns a batch of the messages at `indices`, in that order, without copying payloads. */
@@ -84,11 +91,17 @@ export function fieldsFrom(batch: MessageBatch, kept?: Uint32Array): SlabFields 
       return metadata === batch.shared ? undefined : metadata;
     },
     ...(batch.writeId && { writeId }),
+    locate: selectLocations(batch, kept),
   };
+}
+
+function selectLocations({ locate }: MessageBatch, indices: Uint32Array | undefined): MessageBatch["locate"] {
+  return locate && indices ? (index) => locate(indices[index]!) : locate;
 }
 
 class ListBatch implements MessageBatch {
   readonly shared?: Metadata;
+  locate: MessageBatch["locate"];
   private readonly messages: readonly Message[];
   private bytes = -1;
 
@@ -127,7 +140,9 @@ class ListBatch implements MessageBatch {
   select(indices: Uint32Array): MessageBatch {
     const some = new Array<Message>(indices.length);
     for (let i = 0; i < indices.length; i++) some[i] = this.at(indices[i]!);
-    return new ListBatch(some, this.shared);
+    const selection = new ListBatch(some, this.shared);
+    selection.locate = selectLocations(this, indices);
+    return selection;
   }
 
   [Symbol.iterator](): Iterator<Message> {
@@ -143,6 +158,7 @@ class SlabBatch implements MessageBatch, MessageSource {
   readonly unsafeSlab: Slab;
   readonly shared?: Metadata;
   readonly length: number;
+  locate: MessageBatch["locate"];
   private readonly fields: SelectedFields | undefined;
   private made: (Message | undefined)[] | undefined;
   private ids: (MessageId | undefined)[] | undefined;
@@ -155,6 +171,7 @@ class SlabBatch implements MessageBatch, MessageSource {
     this.unsafeSlab = slab;
     this.length = slab.starts.length;
     this.fields = fields;
+    this.locate = fields?.locate;
     if (shared) this.shared = shared;
   }
 
@@ -206,6 +223,7 @@ class SlabBatch implements MessageBatch, MessageSource {
       id: (index) => this.id(indices[index]!),
       writeId: (index, into, at) => this.writeId(indices[index]!, into, at),
       metadata: (index) => this.fields?.metadata?.(indices[index]!),
+      locate: selectLocations(this, indices),
     };
     return new SlabBatch(slabOf(this.unsafeSlab, indices), fields, this.shared);
   }

@@ -80,6 +80,10 @@ export class Connection {
     return this.pump?.progress.lastError;
   }
 
+  get hasFiniteInput(): boolean {
+    return this.consumer?.finite === true;
+  }
+
   get problem(): string | undefined {
     return this.pump?.problem;
   }

@@ -17,6 +17,8 @@ export interface DropOptions {
   readonly log?: boolean;
   /** Set if the user explicitly configured the drop. See {@link DropCount.tolerated}. */
   readonly tolerated?: boolean;
+  /** The origin of the first message, from `MessageBatch.locate`. */
+  readonly location?: string | undefined;
 }
 
 const UNKNOWN = "MQB_UNKNOWN";
@@ -36,8 +38,8 @@ export class Drops {
   }
 
   /** Records permanently failed messages. `id` identifies the first one. */
-  add(id: string, error: unknown, count = 1, { log = true, tolerated = false }: DropOptions = {}): void {
-    const cause = describeError(error);
+  add(id: string, error: unknown, count = 1, { log = true, tolerated = false, location }: DropOptions = {}): void {
+    const cause = describeError(error) + (location === undefined ? "" : ` (${location})`);
     const entry = getOrCreate(this.byCode, codeOf(error) ?? UNKNOWN, () => ({ count: 0, times: 0, cause, tolerated }));
     entry.count += count;
     entry.tolerated &&= tolerated;
@@ -68,6 +70,8 @@ export class Drops {
   private write(level: "warn" | "error", text: string, error: unknown, times: number): void {
     if (times > LOGGED_PER_CODE) return;
     const last = times === LOGGED_PER_CODE ? " (further occurrences are not logged)" : "";
-    this.log[level](text + last, { route: this.route, code: codeOf(error) ?? UNKNOWN, error });
+    const hint = times === 1 && (error as { hint?: unknown } | undefined)?.hint;
+    const fields = { route: this.route, code: codeOf(error) ?? UNKNOWN, error };
+    this.log[level](text + last, typeof hint === "string" ? { hint, ...fields } : fields);
   }
 }

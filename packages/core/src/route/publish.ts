@@ -63,7 +63,7 @@ export function classifyOutcomes(
       // Without redelivery a nack loses the message, which is intended only if the sink has ended.
       if (permanent || (!redelivers && kind !== "end")) {
         counts.dropped += 1;
-        accounting.drops?.add(batch.id(i), outcome.error);
+        accounting.drops?.add(batch.id(i), outcome.error, 1, { location: batch.locate?.(i) });
       } else {
         counts.nacked += 1;
         first ??= { index: i, error: outcome.error };

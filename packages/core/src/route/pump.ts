@@ -46,6 +46,8 @@ export interface PumpSettings {
   readonly remaining: () => number;
   /** While this returns `true`, no further batch is requested. Call `wake` when it changes. */
   readonly isPaused?: () => boolean;
+  /** Whether the route fails instead of retrying indefinitely. */
+  readonly limitsRetries: () => boolean;
   /** Called with each non-empty batch that the input delivers. Must not throw. */
   readonly onBatch?: (batch: MessageBatch) => void;
   /** Called after a commit advances the source. */
@@ -328,7 +330,7 @@ export class Pump {
     const advances = this.progress.record(sequence, this.nextSequence.commit, result);
     const { attemptsWithoutProgress: attempts, lastError: error } = this.progress;
     if (attempts >= UNHEALTHY_ATTEMPTS) this.settings.health.deliveryFailed(error);
-    if (attempts >= MAX_DRAIN_ATTEMPTS && this.options.exitOnEmpty) this.failSink({ error, kind: "config" });
+    if (attempts >= MAX_DRAIN_ATTEMPTS && this.settings.limitsRetries()) this.failSink({ error, kind: "config" });
     return advances;
   }
 

@@ -28,6 +28,8 @@ export interface RouteRunOptions {
    * connect in the background. Configuration errors always fail.
    */
   readonly unreachable?: "fail" | "keep";
+  /** A route whose source is `finite` fails like a drain if an endpoint stays unavailable. By default it keeps retrying. */
+  readonly failIfStuck?: boolean;
   /** Enables `Route.inject` and `Route.reentry`. */
   readonly interactive?: boolean;
 }
@@ -65,6 +67,8 @@ export class Route {
   private current: RouteState = "idle";
   private connection: Connection | undefined;
   private wasConnected = false;
+  private readonly failIfStuck: boolean;
+  private limitsRetries: boolean;
   private isPaused = false;
   private reconnects = 0;
   private startedAt: number | undefined;
@@ -76,6 +80,8 @@ export class Route {
     this.plan = plan;
     this.bridge = bridge;
     this.unreachable = run.unreachable ?? "fail";
+    this.failIfStuck = run.failIfStuck ?? false;
+    this.limitsRetries = plan.options.exitOnEmpty;
     this.drops = new Drops(plan.name, bridge.log);
     this.accounting = new Accounting(undefined, this.drops);
     this.backoff = createBackoff(plan.options.reconnectIntervalMs);
@@ -96,6 +102,7 @@ export class Route {
       health,
       remaining,
       isPaused: () => this.isPaused,
+      limitsRetries: () => this.limitsRetries,
       onBatch: (batch) => this.notifyObservers(batch),
       onProgress,
     };
@@ -246,7 +253,7 @@ export class Route {
       const { error } = end;
       end = { reason: "stopped" };
       if (this.stopping.signal.aborted) break;
-      const final = options.exitOnEmpty ? this.drainFailure(error) : undefined;
+      const final = this.limitsRetries ? this.drainFailure(error) : undefined;
       if (final !== undefined) {
         end = { reason: "failed", error: final };
         break;
@@ -279,6 +286,7 @@ export class Route {
       });
       if (this.current === "standby") this.bridge.log.info(`route ${this.name} has taken over`);
       this.wasConnected = true;
+      this.limitsRetries ||= this.failIfStuck && connection.hasFiniteInput;
       this.settings.health.connected();
       this.lastError = undefined;
       if (!this.stopping.signal.aborted) this.current = "running";
@@ -287,10 +295,10 @@ export class Route {
     } catch (error) {
       end = this.stopping.signal.aborted ? { reason: "stopped" } : toPumpEnd(error);
       // This configuration has worked before, so the environment changed (a dropped table, a rotated password).
-      if (end.reason === "failed" && this.wasConnected && !this.plan.options.exitOnEmpty)
+      if (end.reason === "failed" && this.wasConnected && !this.limitsRetries)
         end = { ...end, reason: "connection" };
     }
-    const retries = end.reason === "connection" && !(this.plan.options.exitOnEmpty && this.drainFailure(end.error));
+    const retries = end.reason === "connection" && !(this.limitsRetries && this.drainFailure(end.error));
     await connection.close(() => retries && !this.stopping.signal.aborted);
     this.connection = undefined;
     return end;

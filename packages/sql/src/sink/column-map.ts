@@ -1,6 +1,9 @@
 import type { ColumnInfo } from "../contract.ts";
 import type { Shape } from "./members.ts";
 
+/** The column for a field with an empty name, such as the index that pandas and R write to a CSV file. */
+export const UNNAMED_COLUMN = "_unnamed";
+
 /** Maps the members of an object shape to columns. */
 export interface Mapping {
   readonly columns: readonly ColumnInfo[];
@@ -30,6 +33,7 @@ export class ColumnMap {
       this.exact.set(column.name, column);
       const lower = column.name.toLowerCase();
       this.loose.set(lower, this.loose.has(lower) ? undefined : column);
+      if (column.name === UNNAMED_COLUMN) this.loose.set("", column);
     }
   }
 

@@ -15,6 +15,8 @@ export interface FieldTypes {
   readonly untyped: boolean;
   /** Reject a time with more fractional digits than its column has, instead of warning about it. */
   readonly rejectsRounding: boolean;
+  /** Reject a string that the database would reinterpret, and stop at a field without a column. */
+  readonly isStrict: boolean;
 }
 
 /** Returns a replacement for a value that is not null, or `undefined` to keep it. Throws if the value does not fit. */
@@ -27,6 +29,11 @@ const BOOLEANS: ReadonlyMap<string, Field> = new Map([
   ...["true", "t", "1", "\u0001"].map((text) => [text, TRUE] as const),
   ...["false", "f", "0", "\u0000"].map((text) => [text, FALSE] as const),
 ]);
+/** A leading zero or plus sign marks a code or a phone number. */
+const PADDED_NUMBER = /^\s*(?:\+|-?0\d)/;
+/** The order of day and month depends on server settings, and PostgreSQL reads some words as the current time. */
+const AMBIGUOUS_DATE = /^\s*(?:\d\d?[-/.]\d\d?[-/.]\d|now|today|tomorrow|yesterday)/i;
+const ZERO = 0x30;
 
 /** Returns the conversion from a field's type to its column's type, if the driver's encoder alone would get it wrong. */
 export function converterFor(field: string, column: ColumnInfo, types: FieldTypes): Converter | undefined {
@@ -39,13 +46,37 @@ export function converterFor(field: string, column: ColumnInfo, types: FieldType
   const isEmptyNull = untyped && !takesStrings(inferred ?? target);
   const checked = takesStrings(inferred) || inferred?.kind === "json" ? undefined : inferred;
   const convertString = stringConverter(source, target, untyped);
-  if (!isEmptyNull && !checked && !convertString) return undefined;
+  const checkString = types.isStrict && (!source || source.kind === "string") ? stringCheck(column) : undefined;
+  if (!isEmptyNull && !checked && !convertString && !checkString) return undefined;
   return (kind, bytes, start, end) => {
     if (checked && !fitsInferred(checked, untyped, kind, bytes, start, end))
       throw errors.INFERRED({ column: column.name, type: checked.kind });
     if (kind !== FieldKind.string) return undefined;
+    checkString?.(bytes, start, end);
     return isEmptyNull && end - start === 2 ? NULL : convertString?.(kind, bytes, start, end);
   };
+}
+
+/** Rejects strings that the database would accept for this column, but as another value. */
+function stringCheck({ name: column, neutral }: ColumnInfo): ((bytes: Buffer, start: number, end: number) => void) | undefined {
+  switch (neutral?.kind) {
+    case "integer":
+    case "decimal":
+    case "float":
+      return (bytes, start, end) => {
+        // Most numbers start with another digit, and need no decoding.
+        if (bytes[start + 1]! <= ZERO && PADDED_NUMBER.test(readString(bytes, start, end)))
+          throw errors.REINTERPRETED({ column, reason: "a number cannot keep its leading zero or plus sign" });
+      };
+    case "date":
+    case "timestamp":
+      return (bytes, start, end) => {
+        if (AMBIGUOUS_DATE.test(readString(bytes, start, end)))
+          throw errors.REINTERPRETED({ column, reason: "the date is ambiguous, because it is not written as YYYY-MM-DD" });
+      };
+    default:
+      return undefined;
+  }
 }
 
 function stringConverter(

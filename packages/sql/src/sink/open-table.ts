@@ -90,7 +90,7 @@ function isEnvironmentFault({ config, addedColumns, schemaState }: Sink, error: 
   switch (kindOf(error, "retryable")) {
     case "config":
       // The configuration worked when the sink opened. A deleted SQLite file stays fatal: reopening would hide the loss.
-      return codeOf(error) !== "MQB_SQLITE_GONE" && codeOf(error) !== "MQB_SQL_DEFINITION";
+      return !["MQB_SQLITE_GONE", "MQB_SQL_DEFINITION", "MQB_SQL_UNKNOWN_FIELDS"].includes(codeOf(error) ?? "");
     case "retryable":
       // Only a reconnect keeps later batches from overtaking nacked change events.
       return appliesChanges(config) && hasChangeEvents(batch);

@@ -96,6 +96,8 @@ export class RecordReader {
       .map((member) => this.members.shape.names[member]!.slice(0, MAX_NAME_LENGTH))
       .filter((name) => !this.unknownFields.has(name));
     if (names.length > 0) await verifySchema();
+    if (names.length > 0 && this.setup.extra === undefined && this.setup.types?.isStrict)
+      throw errors.UNKNOWN_FIELDS({ fields: names.slice(0, 20) });
     if (this.unknownFields.size > MAX_UNKNOWN_FIELDS) this.unknownFields.clear();
     for (const name of names) this.unknownFields.add(name);
     this.verified.add(mapping);

@@ -81,6 +81,7 @@ export class Scan {
   consumer(onClose: () => Promise<void>): Consumer {
     const closed = new AbortController();
     return {
+      finite: true,
       receive: async (max, signal) => {
         while (!signal.aborted && !closed.signal.aborted) {
           const batch = this.take(max);

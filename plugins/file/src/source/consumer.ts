@@ -87,6 +87,8 @@ export class FileConsumer implements Consumer {
   private lastMax = 0;
   /** The end of the acknowledged records in the decoded stream. */
   private ackedOffset = 0;
+  /** Whether `records` is the number of records before the decoder's position in the current file. */
+  private countsFromStart = false;
   /** Interrupts the current wait. */
   private interrupt: (() => void) | undefined;
 
@@ -176,6 +178,7 @@ export class FileConsumer implements Consumer {
     this.input = opened.input;
     this.generation = opened.regular?.generation;
     this.ackedOffset = opened.offset;
+    this.countsFromStart = opened.offset === 0 && this.records === 0;
     this.decoder = this.createDecoder(opened.offset, opened.header);
     void this.readAhead();
   }
@@ -240,8 +243,18 @@ export class FileConsumer implements Consumer {
       return;
     }
     if (!this.sawHeader) this.checkHeader();
+    this.addLocations(decoded);
     this.records += decoded.batch.length;
     this.acks.add(decoded, this.generation, this.records);
+  }
+
+  private addLocations({ batch, offsetAfter }: DecodedBatch): void {
+    if (batch.length === 0) return;
+    const { records, countsFromStart } = this;
+    const { path } = this.options;
+    const name = path === "/dev/stdin" ? "standard input" : path;
+    batch.locate = (index) =>
+      countsFromStart ? `record ${records + index + 1} of ${name}` : `the record before byte ${offsetAfter(index)} of ${name}`;
   }
 
   /** Warns about a single-column header that contains another common separator. */
@@ -381,6 +394,7 @@ export class FileConsumer implements Consumer {
     this.replaced = false;
     this.generation = regular!.generation;
     this.ackedOffset = 0;
+    this.countsFromStart = false;
     const before = this.input;
     this.input = await this.options.reopen(regular!);
     before?.releaseBuffers?.();

@@ -2,6 +2,7 @@ import type { ColumnDescription, TableDescription } from "@mqb/sdk";
 import type { Dialect, SchemaDialect, SqlDatabase } from "../../contract.ts";
 import { errors } from "../../errors.ts";
 import { qualifiedName, type TableName } from "../../table-name.ts";
+import { UNNAMED_COLUMN } from "../column-map.ts";
 
 /** Creates and alters one table. */
 export class TableDdl {
@@ -26,6 +27,7 @@ export class TableDdl {
   async create({ columns, primaryKey }: TableDescription): Promise<string> {
     const { quote, tableOptions = "" } = this.dialect;
     for (const name of [this.name.schema ?? this.name.table, this.name.table]) this.checkName(name);
+    if (this.system !== "postgres") this.checkCase(columns);
     const parts = columns.map((column) => this.definition(column, primaryKey));
     if (primaryKey.length > 0) parts.push(`PRIMARY KEY (${primaryKey.map(quote).join(", ")})`);
     const definition = `(${parts.join(", ")})`;
@@ -56,9 +58,20 @@ export class TableDdl {
   }
 
   private definition(column: ColumnDescription, key: readonly string[]): string {
-    this.checkName(column.name);
+    const name = column.name || UNNAMED_COLUMN;
+    this.checkName(name);
     const isRequired = !column.nullable || key.includes(column.name);
-    return `${this.dialect.quote(column.name)} ${this.typeOf(column, key)}${isRequired ? " NOT NULL" : ""}`;
+    return `${this.dialect.quote(name)} ${this.typeOf(column, key)}${isRequired ? " NOT NULL" : ""}`;
+  }
+
+  private checkCase(columns: readonly ColumnDescription[]): void {
+    const seen = new Map<string, string>();
+    for (const { name } of columns) {
+      const folded = name.replace(/[A-Z]/g, (letter) => letter.toLowerCase());
+      if (seen.has(folded))
+        throw errors.DEFINITION({ target: this.target, reason: `the fields ${seen.get(folded)} and ${name} differ only in case` });
+      seen.set(folded, name);
+    }
   }
 
   private checkName(name: string): void {

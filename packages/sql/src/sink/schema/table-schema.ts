@@ -61,11 +61,13 @@ export class TableSchema {
 
   get fieldTypes(): FieldTypes {
     const { source, state } = this;
+    const isStrict = this.setup.config.columns === "detect";
     return {
       described: new Map(source?.columns.map(({ name, type }) => [name, type])),
       inferred: new Map(state.inferred),
       untyped: source?.untyped === true,
-      rejectsRounding: state.isCreated === true || isMirror(this.setup.config),
+      rejectsRounding: isStrict || state.isCreated === true || isMirror(this.setup.config),
+      isStrict,
     };
   }
 
@@ -195,7 +197,7 @@ export class TableSchema {
         if (config.extra_column != null || info.columns.some(({ name }) => name === column.name)) continue;
         const definition = await ddl.addColumn(info.sql, column);
         log.info(`added the column ${definition} to ${target}; it is NULL in existing rows`);
-      } else if (inferred ? !canWiden(inferred, column.type) : !this.isOutgrown(existing, column)) continue;
+      } else if (inferred ? !canWiden(inferred, column.type, this.setup.dialect) : !this.isOutgrown(existing, column)) continue;
       else if (!inferred || ddl.typeOf(column, []) !== existing.portableType) {
         // A key of another type would compare differently.
         if (
@@ -242,9 +244,11 @@ export class TableSchema {
   }
 }
 
-/** Whether every database converts stored values from one inferred type to the other without changing them. */
-function canWiden(from: ColumnType, to: ColumnType): boolean {
+/** Whether the database converts stored values from one inferred type to the other without changing them. */
+function canWiden(from: ColumnType, to: ColumnType, dialect: Dialect): boolean {
   if (JSON.stringify(from) === JSON.stringify(to)) return false;
+  // MySQL has padded the stored fractions and SQLite has trimmed them, so the version 1.10 is no longer the same string.
+  if (from.kind === "decimal" && from.scale !== 0 && to.kind === "string" && dialect !== "postgres") return false;
   return ["integer", "decimal", "date"].includes(from.kind) && (to.kind === "decimal" || to.kind === "string");
 }
 
