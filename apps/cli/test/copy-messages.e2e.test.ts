@@ -35,12 +35,12 @@ describe("the messages of a copy", () => {
 
   it("warn about a different CSV separator, which auto detects", async () => {
     writeFileSync(file("in.csv"), "a;b\n1;2\n");
-    const wrong = await copy("in.csv?format=csv", "-?format=raw", "--drain");
+    const wrong = await copy("file:in.csv?format=csv", "-?format=raw", "--drain");
     expect(wrong).toMatchObject({ code: 0, stdout: '{"a;b":"1;2"}\n' });
     expect(wrong.stderr).toMatch(
       /WARN .*in\.csv: the header is one column, "a;b"; .*set csv\.separator to ";" or "auto"/,
     );
-    const right = await copy("in.csv?format=csv&csv.separator=auto", "-?format=raw", "--drain");
+    const right = await copy("in.csv?format=csv", "-?format=raw", "--drain");
     expect(right).toMatchObject({
       code: 0,
       stdout: '{"a":"1","b":"2"}\n',

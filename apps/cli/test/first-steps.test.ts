@@ -41,7 +41,15 @@ describe("common first steps", () => {
   it("copy names the file and record of a rejected row, also after a filter and an edit", async () => {
     folder.write("in.csv", "n,k\n1,a\n2,a\n3,a\n4,\n");
     const target = "out/${payload:k}.jsonl";
-    const { stderr } = await folder.mqb(["copy", "in.csv|edit?remove=n", target, "--filter", "n > 1", "--batch-size", "2"]);
+    const { stderr } = await folder.mqb([
+      "copy",
+      "in.csv|edit?remove=n",
+      target,
+      "--filter",
+      "n > 1",
+      "--batch-size",
+      "2",
+    ]);
     expect(stderr).toMatch(/COPY_DROPPED.*\(record 4 of in\.csv\)/);
   });
 

@@ -92,7 +92,8 @@ function flatMapConsumer(inner: Consumer, step: Step, { accounting }: OpenContex
         if (kindOf(error, "retryable") !== "permanent") throw error;
         rejected.push([index, error]);
       });
-      for (const [index, error] of rejected) accounting.reject(1, batch.id(index), error, { location: batch.locate?.(index) });
+      for (const [index, error] of rejected)
+        accounting.reject(1, batch.id(index), error, { location: batch.locate?.(index) });
       accounting.settle("filtered", filtered);
       accounting.receive(parts.length - (batch.length - filtered - rejected.length));
       return {

@@ -5,7 +5,10 @@ import { fileErrors } from "./errors.ts";
  * Bare paths are not bound to the defaults of mq-bridge: nulls and nested objects survive a round trip, and a row that
  * cannot be read exactly fails the route.
  */
-export const LOSSLESS_CSV = { input: { null: "", separator: "auto", encoding: "utf-8", on_ragged: "fail" }, output: { nested: "json" } } as const;
+export const LOSSLESS_CSV = {
+  input: { null: "", separator: "auto", encoding: "utf-8", on_ragged: "fail" },
+  output: { nested: "json" },
+} as const;
 
 /** Whether `path` names a standard stream, a file descriptor or `/dev/null`. */
 export function isDevice(path: string): boolean {

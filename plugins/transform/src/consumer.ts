@@ -22,7 +22,10 @@ export function transformReceived(inner: Consumer, transformer: Transformer, con
       if (!kept) return { batch, commit: (dispositions) => delivery.commit(dispositions), unsafeRecycle };
       const { index, failure } = rejected[0]!;
       const location = delivery.batch.locate?.(index);
-      context.accounting.reject(rejected.length, delivery.batch.id(index), errors.FAILED(failure), { log: false, location });
+      context.accounting.reject(rejected.length, delivery.batch.id(index), errors.FAILED(failure), {
+        log: false,
+        location,
+      });
       const first = failureText(failure) + (location === undefined ? "" : ` (${location})`);
       context.log.warn(`${rejected.length} message(s) were rejected and dropped; the first one: ${first}`, {
         route: context.route,

@@ -55,7 +55,12 @@ describe.each(["postgres", "mariadb", "sqlite"] as const)("%s", (server) => {
     const database = await createDatabase(server, "CREATE TABLE t (id int, n int, day date)");
     const sink = await openSink(database, { columns: "detect" });
     expect(
-      await sink.send('{"id":1,"n":"007"}', '{"id":2,"n":"+49"}', '{"id":3,"day":"04/05/31"}', '{"id":4,"n":"0","day":"2031-04-05"}'),
+      await sink.send(
+        '{"id":1,"n":"007"}',
+        '{"id":2,"n":"+49"}',
+        '{"id":3,"day":"04/05/31"}',
+        '{"id":4,"n":"0","day":"2031-04-05"}',
+      ),
     ).toEqual([
       expect.stringMatching(/^permanent: column n .*leading zero/),
       expect.stringMatching(/^permanent: column n .*plus sign/),
@@ -87,7 +92,9 @@ describe.each(["postgres", "mariadb", "sqlite"] as const)("%s", (server) => {
 
   it.skipIf(server === "postgres")("names fields that differ only in case", async () => {
     const sink = await openSink(await createDatabase(server), { columns: "auto", auto_create_table: true });
-    expect(await sink.send('{"id":1,"ID":2}')).toEqual([expect.stringMatching(/^config: .*id and ID differ only in case/)]);
+    expect(await sink.send('{"id":1,"ID":2}')).toEqual([
+      expect.stringMatching(/^config: .*id and ID differ only in case/),
+    ]);
   });
 
   it("adds a column for a later field, and rejects a value that cannot be widened", async () => {

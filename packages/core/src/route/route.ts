@@ -295,8 +295,7 @@ export class Route {
     } catch (error) {
       end = this.stopping.signal.aborted ? { reason: "stopped" } : toPumpEnd(error);
       // This configuration has worked before, so the environment changed (a dropped table, a rotated password).
-      if (end.reason === "failed" && this.wasConnected && !this.limitsRetries)
-        end = { ...end, reason: "connection" };
+      if (end.reason === "failed" && this.wasConnected && !this.limitsRetries) end = { ...end, reason: "connection" };
     }
     const retries = end.reason === "connection" && !(this.limitsRetries && this.drainFailure(end.error));
     await connection.close(() => retries && !this.stopping.signal.aborted);

@@ -58,7 +58,10 @@ export function converterFor(field: string, column: ColumnInfo, types: FieldType
 }
 
 /** Rejects strings that the database would accept for this column, but as another value. */
-function stringCheck({ name: column, neutral }: ColumnInfo): ((bytes: Buffer, start: number, end: number) => void) | undefined {
+function stringCheck({
+  name: column,
+  neutral,
+}: ColumnInfo): ((bytes: Buffer, start: number, end: number) => void) | undefined {
   switch (neutral?.kind) {
     case "integer":
     case "decimal":
@@ -72,7 +75,10 @@ function stringCheck({ name: column, neutral }: ColumnInfo): ((bytes: Buffer, st
     case "timestamp":
       return (bytes, start, end) => {
         if (AMBIGUOUS_DATE.test(readString(bytes, start, end)))
-          throw errors.REINTERPRETED({ column, reason: "the date is ambiguous, because it is not written as YYYY-MM-DD" });
+          throw errors.REINTERPRETED({
+            column,
+            reason: "the date is ambiguous, because it is not written as YYYY-MM-DD",
+          });
       };
     default:
       return undefined;

@@ -254,7 +254,9 @@ export class FileConsumer implements Consumer {
     const { path } = this.options;
     const name = path === "/dev/stdin" ? "standard input" : path;
     batch.locate = (index) =>
-      countsFromStart ? `record ${records + index + 1} of ${name}` : `the record before byte ${offsetAfter(index)} of ${name}`;
+      countsFromStart
+        ? `record ${records + index + 1} of ${name}`
+        : `the record before byte ${offsetAfter(index)} of ${name}`;
   }
 
   /** Warns about a single-column header that contains another common separator. */

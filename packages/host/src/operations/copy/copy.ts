@@ -63,7 +63,8 @@ async function runCopy(
   const error: Logger["error"] = (message, fields) =>
     log[message.startsWith(`route ${COPY_ROUTE} failed`) ? "info" : "error"](message, fields);
   const bridge = createBridge({ ...context.bridgeOptions, registry: prepared.registry, log: { ...log, error } });
-  const createRoute = (): Route => bridge.route(COPY_ROUTE, prepared.config, { failIfStuck: true, ...(limit !== undefined && { limit }) });
+  const createRoute = (): Route =>
+    bridge.route(COPY_ROUTE, prepared.config, { failIfStuck: true, ...(limit !== undefined && { limit }) });
   const started = clock.monotonic();
   const remaining = (): number => started + wait * 1000 - clock.monotonic();
 

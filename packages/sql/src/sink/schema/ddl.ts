@@ -69,7 +69,10 @@ export class TableDdl {
     for (const { name } of columns) {
       const folded = name.replace(/[A-Z]/g, (letter) => letter.toLowerCase());
       if (seen.has(folded))
-        throw errors.DEFINITION({ target: this.target, reason: `the fields ${seen.get(folded)} and ${name} differ only in case` });
+        throw errors.DEFINITION({
+          target: this.target,
+          reason: `the fields ${seen.get(folded)} and ${name} differ only in case`,
+        });
       seen.set(folded, name);
     }
   }

@@ -197,7 +197,8 @@ export class TableSchema {
         if (config.extra_column != null || info.columns.some(({ name }) => name === column.name)) continue;
         const definition = await ddl.addColumn(info.sql, column);
         log.info(`added the column ${definition} to ${target}; it is NULL in existing rows`);
-      } else if (inferred ? !canWiden(inferred, column.type, this.setup.dialect) : !this.isOutgrown(existing, column)) continue;
+      } else if (inferred ? !canWiden(inferred, column.type, this.setup.dialect) : !this.isOutgrown(existing, column))
+        continue;
       else if (!inferred || ddl.typeOf(column, []) !== existing.portableType) {
         // A key of another type would compare differently.
         if (
