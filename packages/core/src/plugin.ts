@@ -8,6 +8,7 @@ export * from "./contract/config-types.ts";
 export * from "./contract/context.ts";
 export * from "./contract/dead-letter.ts";
 export * from "./contract/definition.ts";
+export type * from "./contract/diagnostic.ts";
 export * from "./contract/disposition.ts";
 export * from "./contract/end-of-input.ts";
 export * from "./contract/endpoint.ts";

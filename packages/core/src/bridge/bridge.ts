@@ -13,7 +13,8 @@ import { Route, type RouteRunOptions, type StopOptions } from "../route/route.ts
 import type { RouteResult, RouteStatus } from "../route/status.ts";
 import { type Closable, disposeSessions } from "./close.ts";
 import { getOrCreate } from "./get-or-create.ts";
-import { type BridgeScope, type OpenScope, openConsumer, openPublisher, openStore, resolveToOpen } from "./open.ts";
+import { openConsumer, openPublisher, openStore, resolveToOpen } from "./open.ts";
+import type { BridgeScope, OpenScope } from "./scope.ts";
 import { SharedResources } from "./shared.ts";
 
 export interface BridgeOptions {

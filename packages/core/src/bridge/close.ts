@@ -1,7 +1,7 @@
 import type { Consumer, Publisher } from "../contract/endpoint.ts";
 import { describeError } from "../errors/mqb-error.ts";
 import { within } from "../route/within.ts";
-import type { OpenScope } from "./open.ts";
+import type { OpenScope } from "./scope.ts";
 
 type RouteScope = Pick<OpenScope, "route" | "bridge">;
 

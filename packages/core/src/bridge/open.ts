@@ -4,13 +4,10 @@ import { expressionsOf, type ResolvedEndpoint, type ResolvedMiddleware, resolveE
 import { findStore } from "../config/stores.ts";
 import type { InputCapabilities, OutputCapabilities } from "../contract/capabilities.ts";
 import type { MiddlewareContext, OpenContext, Side } from "../contract/context.ts";
-import type { References } from "../contract/definition.ts";
 import type { Consumer, Publisher } from "../contract/endpoint.ts";
 import type { MaybePromise } from "../contract/maybe-promise.ts";
-import type { StoreContext } from "../contract/plugin.ts";
 import type { StateStore, StoreOptions } from "../contract/store.ts";
 import { coreErrors } from "../errors/errors.ts";
-import type { Registry } from "../plugin/registry.ts";
 import { type Accounting, NestedAccounting, sideInputAccounting } from "../route/accounting.ts";
 import { countingConsumer } from "../route/counting-consumer.ts";
 import type { Injector } from "../route/injector.ts";
@@ -18,41 +15,8 @@ import { untilIdle } from "../route/until-idle.ts";
 import { orAborted } from "../route/within.ts";
 import { type Closable, closeEndpoint } from "./close.ts";
 import { getOrCreate } from "./get-or-create.ts";
-import { type Reentry, shareForReplay } from "./reentry.ts";
-import type { SharedResources } from "./shared.ts";
-
-/** State shared by all endpoints of a bridge. */
-export interface BridgeScope extends StoreContext {
-  readonly registry: Registry;
-  readonly references: References;
-  readonly shared: SharedResources;
-  /** See `BridgeOptions`. */
-  readonly drainIdleMs: number;
-  readonly reuseBuffers: boolean;
-}
-
-/** State shared by the endpoints of one route connection. */
-export interface OpenScope
-  extends Pick<
-    OpenContext,
-    | "route"
-    | "signal"
-    | "draining"
-    | "allowFaultInjection"
-    | "positions"
-    | "accounting"
-    | "willReconnect"
-    | "reachedEnd"
-    | "standby"
-  > {
-  readonly bridge: BridgeScope;
-  /** By path; outlives reconnects. */
-  readonly sessions: Map<string, Map<string, unknown>>;
-  /** Absent where payloads may differ from those that the route's input produced. */
-  readonly describeInput?: OpenContext["describeInput"] | undefined;
-  /** The open publishers that dead-letter middlewares wrap, by the middleware's path. */
-  readonly reentries?: Map<string, Reentry> | undefined;
-}
+import { shareForReplay } from "./reentry.ts";
+import type { BridgeScope, OpenScope } from "./scope.ts";
 
 /**
  * Opens a source with its middlewares: the last entry of the list is next to the transport. Rejects if `scope.signal`

@@ -1,4 +1,4 @@
-import type { Diagnostic } from "../contract/definition.ts";
+import type { Diagnostic } from "../contract/diagnostic.ts";
 import type { Path } from "./path.ts";
 import type { problemCodes } from "./problem-codes.ts";
 

@@ -1,12 +1,10 @@
 import type { Path } from "../config/path.ts";
 import type { Accounting } from "../route/accounting.ts";
-import type { OutputCapabilities } from "./capabilities.ts";
+import type { EndpointHints, InputCapabilities, OutputCapabilities } from "./capabilities.ts";
 import type { Clock } from "./clock.ts";
-import type { ResolvedChild } from "./definition.ts";
 import type { Consumer, Publisher } from "./endpoint.ts";
 import type { ExpressionCompiler } from "./expression.ts";
 import type { Logger } from "./log.ts";
-import type { FindService } from "./plugin.ts";
 import type { StateStore, StoreOptions } from "./store.ts";
 import type { TableDescription } from "./table.ts";
 
@@ -92,7 +90,15 @@ export interface MiddlewareContext<Capabilities> extends OpenContext {
   /** The capabilities of the wrapped consumer or publisher, including inner middlewares. */
   readonly below: Capabilities;
   /** The resolved nested endpoints, in the order returned by `MiddlewareDefinition.children`. */
-  readonly children: readonly Pick<ResolvedChild, "type" | "input" | "output" | "hints">[];
+  readonly children: readonly ChildDescription[];
+}
+
+/** A validated nested endpoint. Its capabilities include changes made by its middlewares. */
+export interface ChildDescription {
+  readonly type: string;
+  readonly input?: InputCapabilities;
+  readonly output?: OutputCapabilities;
+  readonly hints?: EndpointHints;
 }
 
 export type Side = "input" | "output";
@@ -103,3 +109,12 @@ export interface Shared<T> {
   /** Idempotent. */
   release(): Promise<void>;
 }
+
+/** Services that plugins provide to each other, by name. The package that defines a service augments this interface. */
+export interface PluginServices {
+  /** Converts a URI to an endpoint configuration. `registry` is the `Registry`, whose module imports this one. */
+  readonly uris: { endpoint(uri: string, side: Side, registry: object): object };
+}
+
+/** Returns a service, or `undefined` if no plugin provides it. */
+export type FindService = <K extends keyof PluginServices>(name: K) => PluginServices[K] | undefined;

@@ -1,7 +1,8 @@
 import type { EndpointHints, InputCapabilities, OutputCapabilities } from "./capabilities.ts";
 import type { Checkpoint, CheckpointContext } from "./checkpoint.ts";
-import type { MiddlewareContext, OpenContext, Side } from "./context.ts";
+import type { ChildDescription, MiddlewareContext, OpenContext, Side } from "./context.ts";
 import type { RetainedLog } from "./dead-letter.ts";
+import type { Diagnostic } from "./diagnostic.ts";
 import type { Consumer, Publisher } from "./endpoint.ts";
 import type { MaybePromise } from "./maybe-promise.ts";
 import type { ConfigSchema } from "./schema.ts";
@@ -20,24 +21,8 @@ export interface References {
   names(): readonly string[];
 }
 
-/** A validated nested endpoint. Its capabilities include changes made by its middlewares. */
-export interface ResolvedChild extends ChildEndpoint {
-  readonly type: string;
-  readonly input?: InputCapabilities;
-  readonly output?: OutputCapabilities;
-  readonly hints?: EndpointHints;
-}
-
-/** An error, warning or note about a configuration. */
-export interface Diagnostic {
-  /** Only an `error` prevents the route from starting. */
-  readonly level: "error" | "warning" | "note";
-  /** Relative to the component's configuration; empty for the configuration as a whole. */
-  readonly path: readonly (string | number)[];
-  readonly code: string;
-  readonly message: string;
-  readonly hint?: string;
-}
+/** A nested endpoint after validation. */
+export interface ResolvedChild extends ChildEndpoint, ChildDescription {}
 
 /** Passed to `check`, `capabilities` and `hints`. Compile expressions in `check` to report errors before startup. */
 export interface CheckContext extends Pick<OpenContext, "expressions" | "service"> {

@@ -1,4 +1,4 @@
-import type { OpenContext, Side } from "./context.ts";
+import type { OpenContext, PluginServices } from "./context.ts";
 import type { EndpointDefinition, MiddlewareDefinition, ProbeResult } from "./definition.ts";
 import type { ExpressionCompiler } from "./expression.ts";
 import type { MaybePromise } from "./maybe-promise.ts";
@@ -20,15 +20,6 @@ export interface StoreDefinition {
   /** See `EndpointDefinition.probe`. Called for config fields annotated with `"x-mqb-store": true`. */
   probe?(url: string, context: Pick<StoreContext, "baseDir" | "clock">): Promise<readonly ProbeResult[]>;
 }
-
-/** Services that plugins provide to each other, by name. The package that defines a service augments this interface. */
-export interface PluginServices {
-  /** Converts a URI to an endpoint configuration. `registry` is the `Registry`, whose module imports this one. */
-  readonly uris: { endpoint(uri: string, side: Side, registry: object): object };
-}
-
-/** Returns a service, or `undefined` if no plugin provides it. */
-export type FindService = <K extends keyof PluginServices>(name: K) => PluginServices[K] | undefined;
 
 export interface PluginDefinition {
   /** The package name, used in error messages. */

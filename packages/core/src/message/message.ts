@@ -1,6 +1,5 @@
 import { typeName } from "../config/value-type.ts";
 import { coreErrors } from "../errors/errors.ts";
-import type { MessageBatch } from "./batch.ts";
 import { freshId, type MessageId } from "./id.ts";
 
 /** String key-value pairs in insertion order, comparable to headers. */
@@ -19,7 +18,11 @@ export interface MessageChanges {
 }
 
 /** Provides the parts of a message that is backed by a batch. */
-export type MessageSource = Pick<MessageBatch, "payload" | "id" | "metadata">;
+export interface MessageSource {
+  payload(index: number): Uint8Array;
+  id(index: number): MessageId;
+  metadata(index: number): Metadata;
+}
 
 /**
  * An immutable message: an id, payload bytes and metadata. A missing id is generated (UUIDv7) on first access.

@@ -1,7 +1,8 @@
 import { typeName } from "../config/value-type.ts";
+import type { FindService } from "../contract/context.ts";
 import type { EndpointDefinition, MiddlewareDefinition } from "../contract/definition.ts";
 import type { ExpressionCompiler } from "../contract/expression.ts";
-import { type FindService, PLUGIN_BRAND, type Plugin, type StoreDefinition } from "../contract/plugin.ts";
+import { PLUGIN_BRAND, type Plugin, type StoreDefinition } from "../contract/plugin.ts";
 import type { SchemeDefinition } from "../contract/uri.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { checkApiVersion } from "./manifest.ts";

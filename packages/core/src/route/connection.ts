@@ -1,13 +1,7 @@
 import { closeEndpoint } from "../bridge/close.ts";
-import {
-  type BridgeScope,
-  type OpenScope,
-  openConsumer,
-  openPublisher,
-  reserveInput,
-  resolveToOpen,
-} from "../bridge/open.ts";
+import { openConsumer, openPublisher, reserveInput, resolveToOpen } from "../bridge/open.ts";
 import type { Reentry } from "../bridge/reentry.ts";
+import type { BridgeScope, OpenScope } from "../bridge/scope.ts";
 import type { Consumer, EndpointStatus, Publisher } from "../contract/endpoint.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { describeError } from "../errors/mqb-error.ts";

@@ -1,6 +1,6 @@
 import { disposeSessions } from "../bridge/close.ts";
-import type { BridgeScope } from "../bridge/open.ts";
 import type { Reentry } from "../bridge/reentry.ts";
+import type { BridgeScope } from "../bridge/scope.ts";
 import type { RoutePlan } from "../config/check-route.ts";
 import { sleep } from "../contract/clock.ts";
 import type { Disposition } from "../contract/disposition.ts";

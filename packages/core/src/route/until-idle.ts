@@ -1,4 +1,4 @@
-import type { OpenScope } from "../bridge/open.ts";
+import type { OpenScope } from "../bridge/scope.ts";
 import { endOfInput } from "../contract/end-of-input.ts";
 import type { Consumer, Delivery } from "../contract/endpoint.ts";
 import { coreErrors } from "../errors/errors.ts";

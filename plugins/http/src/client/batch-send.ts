@@ -1,5 +1,5 @@
 import { CODINGS, codingsOf, TooLarge } from "@mqb/codecs/content-encoding";
-import { ACCEPTED, failed, type MessageBatch, MqbError, type Outcome, orAborted, replied } from "@mqb/core/plugin";
+import { ACCEPTED, type Clock, failed, type MessageBatch, MqbError, type Outcome, orAborted, replied } from "@mqb/core/plugin";
 import { tlsFailure } from "@mqb/net";
 import {
   type BodySink,
@@ -11,11 +11,22 @@ import {
 import { errors as common } from "@mqb/sdk";
 import { codeOfSystem, errors, reasonOf } from "../errors.ts";
 import { markBadGateway } from "../wire/bad-gateway.ts";
+import type { DroppedHeaders } from "../wire/dropped-headers.ts";
 import { classifyStatus, type Overrides } from "./classify.ts";
-import type { HttpPublisher } from "./publisher.ts";
 import { ReplySource } from "./response.ts";
+import type { SinkSettings } from "./settings.ts";
 import { StreamedResponse } from "./streamed-response.ts";
 import { methodOf, pathOf } from "./target.ts";
+
+/** The publisher on whose behalf a batch is sent. */
+export interface SendHost {
+  readonly settings: SinkSettings;
+  readonly clock: Clock;
+  readonly dropped: DroppedHeaders;
+  dispatch(exchange: ClientExchange, headers: string[], body: Uint8Array): void;
+  untrack(exchange: ClientExchange): void;
+  finished(send: BatchSend, lastError: string | undefined): void;
+}
 
 const IDEMPOTENT_METHODS: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS", "PUT", "DELETE"]);
 /** Error codes for a connection that the server closed during a request. */
@@ -28,7 +39,7 @@ const INVALID_REQUEST: ReadonlySet<string> = new Set(["UND_ERR_INVALID_ARG", "UN
 export class BatchSend implements ExchangeEvents {
   private readonly batch: MessageBatch;
   private readonly signal: AbortSignal;
-  private readonly publisher: HttpPublisher;
+  private readonly publisher: SendHost;
   private readonly outcomes: Outcome[];
   private readonly inFlight = new Set<ClientExchange>();
   private next = 0;
@@ -39,7 +50,7 @@ export class BatchSend implements ExchangeEvents {
   private lastError: string | undefined;
   private resolve!: (outcomes: readonly Outcome[]) => void;
 
-  constructor(batch: MessageBatch, signal: AbortSignal, publisher: HttpPublisher) {
+  constructor(batch: MessageBatch, signal: AbortSignal, publisher: SendHost) {
     this.batch = batch;
     this.signal = signal;
     this.publisher = publisher;

@@ -1,6 +1,5 @@
-import type { Segment } from "./delivery.ts";
 import { corrupt } from "./fetcher.ts";
-import type { Partition } from "./partition.ts";
+import type { Partition, Segment } from "./partition.ts";
 
 /** A batch is not filled further once its records exceed this uncompressed size. */
 const MAX_BATCH_BYTES = 4 * 1024 * 1024;

@@ -1,20 +1,7 @@
 import type { MessageBatch } from "@mqb/core/plugin";
 import { type Slab, slabBatch } from "@mqb/core/unstable";
 import { type FieldOptions, RecordFields } from "../wire/fields.ts";
-import type { Partition, Taken } from "./partition.ts";
-
-/** The records of one partition within a delivery. */
-export interface Segment {
-  readonly partition: Partition;
-  /** The partition's epoch when the records were taken. */
-  readonly epoch: number;
-  readonly runs: Taken[];
-  readonly offsets: number[];
-  /** The offset to commit once all records are acked. */
-  next: number;
-  /** How many leading records transactions have already committed. */
-  transacted: number;
-}
+import type { Segment, Taken } from "./partition.ts";
 
 /** One batch of the segments' records, in order. Ids and metadata are decoded on demand. */
 export function toBatch(segments: readonly Segment[], options: FieldOptions): MessageBatch {

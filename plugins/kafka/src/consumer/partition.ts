@@ -1,10 +1,22 @@
 import type { RecordChunk } from "../wire/chunk.ts";
 import { partitionKey } from "../wire/produce.ts";
 import type { FetchedRecords } from "../wire/record-reader.ts";
-import type { Segment } from "./delivery.ts";
 
 /** Approximate memory that a queued response needs besides its records; it dominates under live traffic. */
 const RESPONSE_OVERHEAD = 1024;
+
+/** The records of one partition within a delivery. */
+export interface Segment {
+  readonly partition: Partition;
+  /** The partition's epoch when the records were taken. */
+  readonly epoch: number;
+  readonly runs: Taken[];
+  readonly offsets: number[];
+  /** The offset to commit once all records are acked. */
+  next: number;
+  /** How many leading records transactions have already committed. */
+  transacted: number;
+}
 
 /** Consecutive records of one chunk. */
 export interface Taken {

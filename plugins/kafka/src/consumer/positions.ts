@@ -3,9 +3,8 @@ import { kafkaErrors } from "../errors.ts";
 import type { TransactionOffsets } from "../transaction-source.ts";
 import { SOURCE } from "../wire/names.ts";
 import { partitionKey } from "../wire/produce.ts";
-import type { Segment } from "./delivery.ts";
 import type { CommittedOffset } from "./group.ts";
-import type { Partition } from "./partition.ts";
+import type { Partition, Segment } from "./partition.ts";
 
 /**
  * Computes the offsets to commit with a transactional batch: for each partition, the first delivered record that is in

@@ -2,9 +2,9 @@ import type { Disposition, MessageBatch, OpenContext } from "@mqb/core/plugin";
 import type { KafkaClient } from "../client/client.ts";
 import type { Assigned } from "./assigned.ts";
 import type { Commits } from "./commits.ts";
-import type { Segment } from "./delivery.ts";
-import type { SubscriberPositions } from "./subscriber-positions.ts";
+import type { Segment } from "./partition.ts";
 import { Replier, type Reply } from "./replies.ts";
+import type { SubscriberPositions } from "./subscriber-positions.ts";
 
 export interface SettlerHost {
   readonly client: KafkaClient;

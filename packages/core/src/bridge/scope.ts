@@ -1,0 +1,39 @@
+import type { OpenContext } from "../contract/context.ts";
+import type { References } from "../contract/definition.ts";
+import type { StoreContext } from "../contract/plugin.ts";
+import type { Registry } from "../plugin/registry.ts";
+import type { Reentry } from "./reentry.ts";
+import type { SharedResources } from "./shared.ts";
+
+/** State shared by all endpoints of a bridge. */
+export interface BridgeScope extends StoreContext {
+  readonly registry: Registry;
+  readonly references: References;
+  readonly shared: SharedResources;
+  /** See `BridgeOptions`. */
+  readonly drainIdleMs: number;
+  readonly reuseBuffers: boolean;
+}
+
+/** State shared by the endpoints of one route connection. */
+export interface OpenScope
+  extends Pick<
+    OpenContext,
+    | "route"
+    | "signal"
+    | "draining"
+    | "allowFaultInjection"
+    | "positions"
+    | "accounting"
+    | "willReconnect"
+    | "reachedEnd"
+    | "standby"
+  > {
+  readonly bridge: BridgeScope;
+  /** By path; outlives reconnects. */
+  readonly sessions: Map<string, Map<string, unknown>>;
+  /** Absent where payloads may differ from those that the route's input produced. */
+  readonly describeInput?: OpenContext["describeInput"] | undefined;
+  /** The open publishers that dead-letter middlewares wrap, by the middleware's path. */
+  readonly reentries?: Map<string, Reentry> | undefined;
+}
