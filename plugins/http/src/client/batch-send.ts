@@ -1,5 +1,14 @@
 import { CODINGS, codingsOf, TooLarge } from "@mqb/codecs/content-encoding";
-import { ACCEPTED, type Clock, failed, type MessageBatch, MqbError, type Outcome, orAborted, replied } from "@mqb/core/plugin";
+import {
+  ACCEPTED,
+  type Clock,
+  failed,
+  type MessageBatch,
+  MqbError,
+  type Outcome,
+  orAborted,
+  replied,
+} from "@mqb/core/plugin";
 import { tlsFailure } from "@mqb/net";
 import {
   type BodySink,
