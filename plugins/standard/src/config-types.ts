@@ -1,4 +1,4 @@
-import type { BufferConfig } from "./buffer/definition.ts";
+import type { BufferConfig } from "./buffer/config.ts";
 import type { CookieJarConfig } from "./cookie-jar/config.ts";
 import type { DelayConfig } from "./delay/definition.ts";
 import type { DlqConfig } from "./dlq/config.ts";

@@ -3,7 +3,7 @@ import { wrapConsumer } from "@mqb/sdk";
 import { joinDeliveries } from "../batch/join-deliveries.ts";
 import { ReadAhead } from "../batch/read-ahead.ts";
 import { Pauses } from "../pause.ts";
-import type { BufferSettings } from "./definition.ts";
+import type { BufferSettings } from "./config.ts";
 
 type Context = Pick<MiddlewareContext<InputCapabilities>, "accounting" | "clock" | "below">;
 

@@ -2,7 +2,7 @@ import type { Clock, EndpointStatus, MessageBatch, Outcome, Publisher } from "@m
 import { joinBatches } from "../batch/join.ts";
 import { errors } from "../errors.ts";
 import { Call } from "./call.ts";
-import type { BufferSettings } from "./definition.ts";
+import type { BufferSettings } from "./config.ts";
 
 type Outcomes = readonly Outcome[] | undefined;
 

@@ -1,5 +1,4 @@
 import { batchOf, type Delivery, type Disposition, type MessageBatch } from "@mqb/core/plugin";
-import type { MemoryConsumer } from "./consumer.ts";
 import type { Slot } from "./lane.ts";
 
 /** Shared result of commits and sends that complete synchronously. */
@@ -7,12 +6,16 @@ export const DONE: Promise<undefined> = Promise.resolve(undefined);
 
 export const NOTHING: Delivery = { batch: batchOf([]), commit: () => DONE };
 
+interface Settler {
+  settle(delivery: MemoryDelivery, dispositions: readonly Disposition[] | undefined): Promise<void>;
+}
+
 export class MemoryDelivery implements Delivery {
   readonly batch: MessageBatch;
   readonly slot: Slot;
-  private readonly consumer: MemoryConsumer;
+  private readonly consumer: Settler;
 
-  constructor(slot: Slot, consumer: MemoryConsumer) {
+  constructor(slot: Slot, consumer: Settler) {
     this.batch = slot.batch;
     this.slot = slot;
     this.consumer = consumer;

@@ -1,8 +1,3 @@
-import type { MessageBatch } from "@mqb/core/plugin";
-import { BenthosWriter } from "./benthos-writer.ts";
-import type { PackSettings } from "./config.ts";
-import { MqbWriter } from "./mqb-writer.ts";
-
 /** Metadata key for the number of messages in a packed message. */
 export const COUNT = "mqb.pack.count";
 
@@ -31,8 +26,4 @@ export interface FrameWriter {
   sizeOf(frame: Frame): number;
   /** Returns the end offset. */
   write(frame: Frame, into: Buffer, at: number): number;
-}
-
-export function writerFor(batch: MessageBatch, { format, drop_message_id }: PackSettings): FrameWriter {
-  return format === "mqb" ? new MqbWriter(batch, !drop_message_id) : new BenthosWriter(batch);
 }

@@ -1,7 +1,9 @@
 import type { MessageBatch, Metadata } from "@mqb/core/plugin";
 import { slabBatch } from "@mqb/core/unstable";
+import { BenthosWriter } from "./benthos-writer.ts";
 import type { PackSettings } from "./config.ts";
-import { COUNT, type Frame, type FrameWriter, writerFor } from "./frame-writer.ts";
+import { COUNT, type Frame, type FrameWriter } from "./frame-writer.ts";
+import { MqbWriter } from "./mqb-writer.ts";
 
 export interface Packed {
   /** The packed messages, in one slab. */
@@ -64,4 +66,8 @@ function countedBatch(slab: Parameters<typeof slabBatch>[0], frames: readonly Fr
 
 function counted({ count }: Frame): Metadata {
   return new Map([[COUNT, String(count)]]);
+}
+
+function writerFor(batch: MessageBatch, { format, drop_message_id }: PackSettings): FrameWriter {
+  return format === "mqb" ? new MqbWriter(batch, !drop_message_id) : new BenthosWriter(batch);
 }

@@ -10,9 +10,11 @@ import {
 import type {} from "@mqb/core/unstable";
 import { errors } from "../errors.ts";
 import { Summed } from "../summed.ts";
+import { BenthosReader } from "./benthos-reader.ts";
 import type { UnpackSettings } from "./config.ts";
-import { type FrameReader, readerFor } from "./frame-reader.ts";
+import type { FrameReader } from "./frame-reader.ts";
 import { type Frames, HeldDelivery } from "./held.ts";
+import { MqbReader } from "./mqb-reader.ts";
 
 export type UnpackContext = Pick<OpenContext, "accounting" | "clock" | "log" | "route">;
 
@@ -142,4 +144,8 @@ function oneBuffer(batch: MessageBatch): Omit<Frames, "counts"> {
     ends[index] = at;
   }
   return { bytes, starts, ends };
+}
+
+function readerFor(format: UnpackSettings["format"]): FrameReader {
+  return format === "mqb" ? new MqbReader() : new BenthosReader();
 }

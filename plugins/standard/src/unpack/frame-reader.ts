@@ -1,7 +1,3 @@
-import type { FrameFormat } from "../pack/config.ts";
-import { BenthosReader } from "./benthos-reader.ts";
-import { MqbReader } from "./mqb-reader.ts";
-
 /**
  * Iterates over the records of a frame. Counts and lengths are untrusted and checked against the available bytes.
  * Throws `permanent` errors with the offset of invalid data.
@@ -20,8 +16,4 @@ export interface FrameReader {
   /** Begins the frame in `bytes[start..end)`. */
   open(bytes: Buffer, start: number, end: number): void;
   next(): void;
-}
-
-export function readerFor(format: FrameFormat): FrameReader {
-  return format === "mqb" ? new MqbReader() : new BenthosReader();
 }

@@ -1,7 +1,7 @@
 import { ACCEPTED, failed } from "@mqb/core/plugin";
 import { CollectingPublisher, FakeClock, isPending, messageBatch, texts, within } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import type { BufferSettings } from "../../src/buffer/definition.ts";
+import type { BufferSettings } from "../../src/buffer/config.ts";
 import { BufferedPublisher } from "../../src/buffer/publisher.ts";
 import { busy, cut, rejected } from "../failures.ts";
 import { NEVER } from "../opened.ts";

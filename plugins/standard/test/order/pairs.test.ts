@@ -3,7 +3,7 @@ import { batchOf, definePlugin, Message, type Side } from "@mqb/core/plugin";
 import { ANY_CONFIG, CollectingPublisher, fakePlugin, ScriptedConsumer, within } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { NEVER } from "../opened.ts";
-import { entry, mirrored, ROWS, SIDES } from "./rows.ts";
+import { canCombine, entry, mirrored, NEEDS_SERVER, ROWS, SIDES } from "./rows.ts";
 import { traced } from "./traced.ts";
 import { workspacePlugins } from "./workspace.ts";
 
@@ -39,7 +39,7 @@ async function written(list: readonly unknown[], message: Message): Promise<Mess
   return sink.messages[0]!;
 }
 
-const plain = (): Message => new Message('{"n":1}', new Map([["n", "1"]]));
+const plain = (): Message => new Message('{"n":1,"items":[1]}', new Map([["n", "1"]]));
 
 /** The order in which the middlewares of a list receive a message. */
 const orders: Readonly<Record<Side, (list: readonly string[]) => Promise<readonly string[]>>> = {
@@ -66,13 +66,13 @@ const orders: Readonly<Record<Side, (list: readonly string[]) => Promise<readonl
 
 describe("a message passes a list from the bottom up", () => {
   it("every middleware has a row", () => {
-    expect(names.filter((name) => !(name in ROWS))).toEqual([]);
+    expect(names.filter((name) => !(name in ROWS))).toEqual(NEEDS_SERVER);
   });
 
   for (const side of SIDES) {
     it.each(on(side))(`on an ${side}: %s with every other one, above and below it`, async (name) => {
       for (const other of on(side)) {
-        if (other !== name) expect(await orders[side]([name, other]), `[${name}, ${other}]`).toEqual([other, name]);
+        if (canCombine(name, other)) expect(await orders[side]([name, other]), `[${name}, ${other}]`).toEqual([other, name]);
       }
     });
   }

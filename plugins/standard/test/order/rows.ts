@@ -1,3 +1,4 @@
+import { fileURLToPath } from "node:url";
 import type { Side } from "@mqb/core/plugin";
 
 /** A middleware of the table of order. */
@@ -32,8 +33,10 @@ export const ROWS: Readonly<Record<string, Row>> = {
   deduplication: { config: { store: "memory://", ttl_seconds: 60, key: "${metadata:n}" } },
   delay: { config: { delay_ms: 0 } },
   dlq: { config: { endpoint: null } },
+  edit: { config: { set: { edited: true } } },
   encryption: { config: KEY, undoes: { name: "encryption", config: KEY } },
   filter: { config: 'meta.n != "none"' },
+  handler: { config: fileURLToPath(new URL("identity-handler.ts", import.meta.url)) },
   id: { config: "${metadata:n}" },
   limiter: { config: { messages_per_second: 1_000_000 } },
   lookup: { config: { from: { static: { body: "{}", raw: true } }, into: "$" } },
@@ -42,13 +45,26 @@ export const ROWS: Readonly<Record<string, Row>> = {
   pack: { config: {} },
   random_panic: { config: {} },
   retry: { config: {} },
+  split: { config: { path: "items", keep_parent: true } },
   timeout: { config: { timeout_ms: 60_000 } },
   transform: { config: { mapping: { n: "$.n" }, on_error: "pass_through" } },
   unpack: { config: {}, undoes: { name: "pack", config: {} } },
   weak_join: { config: { group_by: "n", expected_count: 1, timeout_ms: 60_000 } },
 };
 
-/** As a user writes it. */
+/** Middlewares without a row, because no message passes them without a server. */
+export const NEEDS_SERVER = ["schema_registry"];
+
+const NEEDS_ORIGINAL_JSON = ["edit", "split"];
+const REPLACES_PAYLOAD = ["compression", "encryption", "lookup", "pack", "transform", "unpack", "weak_join"];
+
+/** Whether the test message passes both middlewares in either order. */
+export function canCombine(a: string, b: string): boolean {
+  const hasOneOf = (names: readonly string[]) => names.includes(a) || names.includes(b);
+  return a !== b && !(hasOneOf(NEEDS_ORIGINAL_JSON) && hasOneOf(REPLACES_PAYLOAD));
+}
+
+/** The list entry as a user writes it. */
 export function entry(name: string): unknown {
   return { [name]: ROWS[name]!.config };
 }

@@ -90,7 +90,7 @@ class SchemaCompiler {
     return { values, written, text: writeJson(values).toString() };
   }
 
-  private members(schema: JsonObject, path: string): Members | undefined {
+  private members(schema: JsonObject, path: string): Members<SchemaNode> | undefined {
     const properties = schema.get("properties") ?? new Map<string, JsonValue>();
     const required = schema.get("required") ?? [];
     if (!isJsonObject(properties)) throw this.invalid(path, "its properties must be an object");
@@ -100,7 +100,7 @@ class SchemaCompiler {
       Buffer.compare(Buffer.from(a), Buffer.from(b)),
     );
     if (keys.length === 0) return undefined;
-    const member = (key: string): Member => {
+    const member = (key: string): Member<SchemaNode> => {
       const inside = properties.get(key);
       const node = inside === undefined ? undefined : this.node(inside, path + keySegment(key));
       return { key, node, required: required.includes(key) };

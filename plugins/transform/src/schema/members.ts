@@ -1,18 +1,21 @@
 import { type JsonObject, readString } from "@mqb/json";
 import { keySegment } from "../field-path.ts";
-import type { SchemaNode } from "./node.ts";
 
 const BACKSLASH = 0x5c;
 
-export interface Member {
+interface HasDefault {
+  readonly default: Buffer | undefined;
+}
+
+export interface Member<Node> {
   readonly key: string;
-  readonly node: SchemaNode | undefined;
+  readonly node: Node | undefined;
   readonly required: boolean;
 }
 
 /** The properties of an object schema. Tracks which of them the current object has. */
-export class Members {
-  readonly nodes: readonly (SchemaNode | undefined)[];
+export class Members<Node extends HasDefault> {
+  readonly nodes: readonly (Node | undefined)[];
   readonly required: readonly boolean[];
   /** Each property's segment in an error path. */
   readonly segments: readonly string[];
@@ -28,7 +31,7 @@ export class Members {
   /** The predicted next property, because objects usually share their field order. */
   private next = 0;
 
-  constructor(members: readonly Member[]) {
+  constructor(members: readonly Member<Node>[]) {
     this.nodes = members.map(({ node }) => node);
     this.required = members.map(({ required }) => required);
     this.texts = members.map(({ key }) => key);

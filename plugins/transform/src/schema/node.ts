@@ -12,7 +12,7 @@ export interface SchemaNode {
   /** The default as JSON, already coerced to the schema. */
   default: Buffer | undefined;
   /** Undefined if object members are not validated. */
-  readonly members: Members | undefined;
+  readonly members: Members<SchemaNode> | undefined;
   /** Undefined if array items are not validated. */
   readonly items: SchemaNode | undefined;
   readonly content: Content | undefined;

@@ -193,7 +193,7 @@ export class SchemaStage {
     return this.mismatch(node, whole ? "integer" : "number");
   }
 
-  private object(members: Members, open: number): number {
+  private object(members: Members<SchemaNode>, open: number): number {
     const { bytes, end, from, out } = this;
     const mark = out.length;
     members.begin();
@@ -224,7 +224,7 @@ export class SchemaStage {
   }
 
   /** Appends defaults for missing fields before the closing brace. */
-  private complete(members: Members, close: number, count: number): number {
+  private complete(members: Members<SchemaNode>, close: number, count: number): number {
     const { expected } = members;
     for (let i = 0; i < expected.length; i++) {
       const index = expected[i]!;
@@ -240,7 +240,7 @@ export class SchemaStage {
     return close + 1;
   }
 
-  private missing(members: Members, index: number): number {
+  private missing(members: Members<SchemaNode>, index: number): number {
     const why = members.nodes[index]?.default ? "apply_defaults is off" : "no default is defined";
     this.fail("missing_required", `required field is missing and ${why}`);
     this.trail = members.segments[index]!;
@@ -248,7 +248,7 @@ export class SchemaStage {
   }
 
   /** Handles a failed field. A later duplicate may override it, and a missing required field takes precedence. */
-  private inside(members: Members, index: number, open: number, mark: number, from: number): number {
+  private inside(members: Members<SchemaNode>, index: number, open: number, mark: number, from: number): number {
     this.trail = members.segments[index]! + this.trail;
     const valueEnd = scanJsonValue(this.bytes, open, this.end, this.stack);
     if (valueEnd < 0) return FAILED;
@@ -278,7 +278,7 @@ export class SchemaStage {
   }
 
   /** Reprocesses an object with duplicate keys, using the last value of each. */
-  private retryWithoutDuplicates(members: Members, open: number, mark: number, from: number): number {
+  private retryWithoutDuplicates(members: Members<SchemaNode>, open: number, mark: number, from: number): number {
     const valueEnd = this.skip(open);
     if (valueEnd < 0) return valueEnd;
     this.out.length = mark;

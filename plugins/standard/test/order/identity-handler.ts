@@ -1,0 +1,1 @@
+export default <T>(message: T): T => message;
