@@ -1,5 +1,5 @@
-// Makes a clone ready to work in, with nothing but Node and npm: the pinned pnpm, the dependencies, a build.
-// Runs as a script, and everything else under scripts/ calls its functions. Doing it twice costs half a second.
+// Prepares a clone using only Node.js and npm: installs the pinned pnpm and the dependencies, then builds. Idempotent.
+// Runs as a script, and other scripts import its functions.
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, realpathSync } from "node:fs";
 import { delimiter, join } from "node:path";
@@ -9,9 +9,9 @@ import { root, workspacePackages } from "./workspace.mjs";
 const MINIMUM_NODE = [20, 19];
 
 /**
- * Brings pnpm, the dependencies and, unless told otherwise, the build.
+ * Installs pnpm and the dependencies, and builds unless `build` is false.
  * @param {{ build?: boolean }} [options]
- * @returns {NodeJS.ProcessEnv} the environment for child processes, with the pinned pnpm and the tools on the PATH
+ * @returns {NodeJS.ProcessEnv} the environment for child processes, with pnpm and the tools on the PATH
  */
 export function bootstrap({ build = true } = {}) {
   checkNode();
@@ -24,7 +24,7 @@ export function bootstrap({ build = true } = {}) {
 }
 
 /**
- * Builds what can be run; whether the tests have the right types is not asked here.
+ * Builds the packages without type-checking the tests.
  * @param {NodeJS.ProcessEnv} env
  */
 export function buildPackages(env) {
@@ -35,7 +35,7 @@ export function buildPackages(env) {
 }
 
 /**
- * Runs a tool with the terminal of this process.
+ * Runs a command with inherited stdio.
  * @param {string} command
  * @param {string[]} args
  * @param {NodeJS.ProcessEnv} env
@@ -48,7 +48,7 @@ export function run(command, args, env, cwd) {
 }
 
 /**
- * Like `run`, but returns the exit code, or what went wrong instead.
+ * Like `run`, but returns the exit code, or the signal or error message.
  * @param {string} command
  * @param {string[]} args
  * @param {NodeJS.ProcessEnv} env
@@ -68,7 +68,7 @@ function checkNode() {
   throw new Error(`this is Node ${process.versions.node}; mqb needs ${MINIMUM_NODE.join(".")} or newer`);
 }
 
-/** The pnpm that `packageManager` names, in the clone's own cache: another version would refuse to run. */
+/** Installs the pnpm version of `packageManager` in the clone's cache, because other versions do not run. */
 function bringPnpm() {
   const { packageManager } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
   const version = /^pnpm@([^+]+)/.exec(packageManager)?.[1];
@@ -91,7 +91,7 @@ function toolEnvironment(pnpmBin) {
   return { ...process.env, PATH: path, TURBO_TELEMETRY_DISABLED: "1" };
 }
 
-/** pnpm leaves a copy of the lockfile that it has installed. */
+/** pnpm stores a copy of the lockfile that it installed. */
 function isInstalled() {
   const installed = join(root, "node_modules", ".pnpm", "lock.yaml");
   if (!existsSync(installed)) return false;

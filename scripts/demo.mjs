@@ -1,5 +1,5 @@
-// `npm run demo`: makes a CSV file of orders, moves it into a SQLite table and back out as JSON lines with the routes of
-// examples/csv-into-sqlite, and compares every row without mqb. `--rows N` for another size.
+// `npm run demo` generates a CSV file of orders, copies it to SQLite and back to JSON lines with the routes of
+// examples/csv-into-sqlite, and verifies every row independently of mqb. `--rows N` sets the size.
 import { copyFileSync, mkdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
@@ -25,7 +25,7 @@ try {
 
 async function main() {
   if (!Number.isSafeInteger(rows) || rows < 1)
-    throw new Error(`--rows ${values.rows}: a whole number above 0 is needed`);
+    throw new Error(`--rows ${values.rows}: expected a positive integer`);
   const env = bootstrap({ build: false });
   step("Installing and building mqb, if needed");
   run(process.execPath, ["./mqb", "--version"], env);

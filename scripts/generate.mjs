@@ -32,7 +32,7 @@ try {
 
 async function main() {
   const first = finish(references());
-  // The build follows the references: with stale ones it says nothing about the sources.
+  // The build depends on the references, so its result is meaningless if they are stale.
   const stale = options.check && first.length > 0 ? first : [...first, ...finish(await documents())];
   if (stale.length === 0) return;
   process.stdout.write(`${stale.join("\n")}\n`);
@@ -41,7 +41,7 @@ async function main() {
   process.exitCode = 1;
 }
 
-/** The references first: the build, which everything else needs, follows them. */
+/** Runs first, because the build depends on the references. */
 function references() {
   const outputs = new Outputs();
   generateReferences(outputs, packages);
@@ -95,7 +95,7 @@ async function reference(outputs, plugins, configuration) {
 }
 
 /**
- * The JSON Schema of a whole configuration for the plugins that the command brings along.
+ * The JSON Schema of a whole configuration for the plugins that the CLI includes.
  * @param {{ name: string, plugin: unknown }[]} plugins
  */
 async function configurationSchemaOf(plugins) {

@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { bootstrap, run } from "./bootstrap.mjs";
 import { root, workspacePackages } from "./workspace.mjs";
 
-/** The name of each template; the word has no other use in it. */
+/** The name of each template, which occurs nowhere else in it. */
 const TEMPLATE_NAMES = { connector: "pigeonhole", middleware: "postmark" };
 const PARTS = { connector: "endpoints", middleware: "middlewares" };
 const LEFT_OUT = new Set(["node_modules", "dist", ".turbo"]);
@@ -84,7 +84,7 @@ function keyOf(packageName) {
   return packageName.replaceAll("-", "_");
 }
 
-/** @param {string} text the package.json of a template, which is not for the registry */
+/** @param {string} text the package.json of a template, which is private */
 function published(text) {
   const { private: _, ...manifest } = JSON.parse(text);
   return `${JSON.stringify(manifest, undefined, 2)}\n`;

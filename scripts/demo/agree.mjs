@@ -1,13 +1,13 @@
 /** @typedef {import("./read.mjs").Order} Order */
 
 /**
- * What there is to say of orders without looking at each.
+ * Totals over a set of orders.
  * @typedef {object} Figures
  * @property {bigint} rows
  * @property {bigint} cents the sum of the amounts
  * @property {bigint} ids the sum of the ids above 2^53
  * @property {bigint} noCoupon orders whose coupon is null
- * @property {bigint} emptyNotes orders whose note is an empty text
+ * @property {bigint} emptyNotes orders whose note is an empty string
  */
 
 const BASE = 2n ** 53n;
@@ -28,12 +28,12 @@ export function figuresOf(orders) {
   return figures;
 }
 
-/** The same of the table `orders`; each column is a whole number. */
+/** The same totals for the table `orders`. Each column is an integer. */
 export const FIGURES_QUERY = `SELECT count(*) AS rows, coalesce(sum(CAST(round(amount * 100) AS INTEGER)), 0) AS cents,
   coalesce(sum(id - ${BASE}), 0) AS ids, count(*) FILTER (WHERE coupon IS NULL) AS noCoupon, count(*) FILTER (WHERE note = '') AS emptyNotes FROM orders`;
 
 /**
- * Throws, naming it, for the first order that did not come back as it went in, field by field, and in its order.
+ * Throws for the first order that is missing, changed or out of order.
  * @param {readonly Order[]} before
  * @param {readonly Order[]} after
  */
@@ -51,7 +51,7 @@ export function compareRows(before, after) {
 }
 
 /**
- * Throws for a figure of two that is not the same.
+ * Throws if any total differs.
  * @param {Figures} before
  * @param {Figures} after
  * @param {string} where

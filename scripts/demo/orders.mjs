@@ -1,16 +1,16 @@
-// Orders as a shop would export them: quotes, commas and line breaks in the notes, ids of more than 53 bits, and some rows
-// that cannot be read. The same for the same number of rows.
+// Generates a deterministic export of orders, with quotes, commas and line breaks in the notes, ids above 2^53, and
+// some invalid rows.
 import { closeSync, openSync, writeSync } from "node:fs";
 import { rows } from "../../bench/rows.mjs";
 
-/** The least number that a double cannot tell from its neighbour. */
+/** Doubles cannot represent every integer above this. */
 const FIRST_ID = 2n ** 53n;
-/** Rows that nobody can read come before this one. */
+/** Invalid rows occur only before this row. */
 const SPOILT = 2000;
 const PIECE = 1 << 18;
 
 /**
- * Writes a CSV file of so many orders.
+ * Writes a CSV file of `count` orders.
  * @param {string} path
  * @param {number} count
  */
@@ -51,7 +51,7 @@ function order(n, [, amount = "", time = "", customer = "", note = ""]) {
 function written(n, amount) {
   if (n < SPOILT && n % 100 === 3) return "a lot";
   if (n < SPOILT && n % 200 === 5) return "";
-  // Sixteen digits: as many as a double can keep.
+  // Sixteen digits, the precision limit of a double.
   return n % 500 === 1 ? `123456789${amount.padStart(8, "0").slice(-8)}` : amount;
 }
 

@@ -1,4 +1,4 @@
-// What went in and what came out, read without mqb.
+// Reads the demo's input and output independently of mqb.
 import { readFileSync } from "node:fs";
 
 /**
@@ -13,7 +13,7 @@ import { readFileSync } from "node:fs";
  */
 
 /**
- * The records of a CSV file below its header, each as the texts of its fields.
+ * Yields the fields of each CSV record after the header.
  * @param {string} path
  * @returns {Generator<string[]>}
  */
@@ -25,7 +25,7 @@ export function* csvRecords(path) {
   while (field.lastIndex < text.length) {
     const at = field.lastIndex;
     const found = field.exec(text);
-    if (!found) throw new Error(`${path}: no CSV at character ${at}`);
+    if (!found) throw new Error(`${path}: invalid CSV at character ${at}`);
     record.push(found[1]?.replaceAll('""', '"') ?? found[2] ?? "");
     if (found[3] === ",") continue;
     yield record;
@@ -34,7 +34,7 @@ export function* csvRecords(path) {
 }
 
 /**
- * What becomes of each record, by the rules of the pipeline and not by its code.
+ * Computes the expected outcome of each record, independently of the pipeline.
  * @param {Iterable<string[]>} records
  */
 export function sorted(records) {
@@ -56,7 +56,7 @@ export function sorted(records) {
 }
 
 /**
- * The lines that came back out of the table.
+ * Parses the rows exported from the table.
  * @param {string} path
  * @returns {Order[]}
  */
@@ -69,7 +69,7 @@ export function jsonLines(path) {
 }
 
 /**
- * How many dead letters there are of each reason.
+ * Counts dead letters by reason.
  * @param {string} path
  * @returns {Map<string, number>}
  */
@@ -90,7 +90,7 @@ function linesOf(path) {
 }
 
 /**
- * Digit by digit: nothing is computed with.
+ * Converts without floating-point arithmetic.
  * @param {string} amount with no more than two decimals
  */
 function centsOf(amount) {

@@ -2,7 +2,7 @@ import { optionsTable } from "./options-table.mjs";
 
 /** @typedef {Readonly<Record<string, any>>} Schema a JSON Schema node */
 
-/** Parts of the schema that a table names and does not go into. */
+/** Parts of the schema that tables name without expanding. */
 const NAMED = /** @type {const} */ ({
   inputEndpoint: "endpoint",
   outputEndpoint: "endpoint",
@@ -14,7 +14,7 @@ const NAMED = /** @type {const} */ ({
 });
 
 /**
- * docs/reference/configuration.md: the options of a route, and what stands around the routes.
+ * docs/reference/configuration.md: route options and top-level keys.
  * @param {Schema} schema the JSON Schema of a whole configuration
  */
 export function configurationPage({ $defs: parts }) {
@@ -41,7 +41,7 @@ export function configurationPage({ $defs: parts }) {
 
 /**
  * @param {Schema} schema
- * @param {Schema} other whose properties are told elsewhere
+ * @param {Schema} other whose properties are documented elsewhere
  */
 function without({ properties, ...rest }, other) {
   const own = Object.entries(properties).filter(([name]) => name === "output" || !(name in other["properties"]));
@@ -49,7 +49,7 @@ function without({ properties, ...rest }, other) {
 }
 
 /**
- * A schema without what every value may be besides: null, or a variable.
+ * Removes the null and variable alternatives that every value has.
  * @param {Schema} node
  * @returns {Schema}
  */

@@ -48,7 +48,7 @@ function quote(message) {
 }
 
 /**
- * A hint as a sentence; the parameters in it must not read as HTML.
+ * Formats a hint as a sentence, and escapes parameters that look like HTML.
  * @param {string} hint
  */
 function prose(hint) {

@@ -43,7 +43,7 @@ export function tableFiles(folder) {
 }
 
 /**
- * What the codes of configuration problems mean, from the files named problem-codes.ts.
+ * The descriptions of configuration problem codes, from the files named problem-codes.ts.
  * @param {import("../workspace.mjs").WorkspacePackage[]} packages built
  * @returns {Promise<[code: string, meaning: string][]>}
  */
@@ -95,7 +95,7 @@ function isTable(value) {
  */
 function entry(make) {
   const { message, hint } = make(placeholder());
-  // A hint that is only a parameter says nothing here.
+  // Omit a hint that consists only of parameters.
   const says = hint === undefined || /^(<[\w.]+>)+$/.test(`${hint}`) ? {} : { hint: `${hint}` };
   return { code: make.code, kind: make.kind, message: `${message}`, ...says };
 }

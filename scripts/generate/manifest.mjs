@@ -1,5 +1,5 @@
 /**
- * What a plugin's package.json says about it, so that it can be listed and checked without importing it.
+ * The manifest in a plugin's package.json, so that the plugin can be listed and checked without importing it.
  * @param {any} manifest the parsed package.json
  * @param {import("../../packages/core/src/plugin.ts").PluginDefinition} plugin
  */
@@ -25,7 +25,7 @@ export function pluginManifest(manifest, plugin) {
 }
 
 /**
- * Every name under which a configuration may ask for one of them: a host looks in this list to know whom to import.
+ * All names and aliases. The host uses this list to decide which package to import.
  * @param {Readonly<Record<string, { readonly aliases?: readonly string[] }>>} [definitions]
  */
 function namesOf(definitions = {}) {

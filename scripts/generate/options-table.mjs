@@ -1,7 +1,7 @@
 /** @typedef {Readonly<Record<string, any>>} Schema a JSON Schema node */
 
 /**
- * The options of a configuration as a Markdown table; nested ones follow with the path in front.
+ * The options of a configuration as a Markdown table; nested options are prefixed with their path.
  * @param {Schema} schema
  */
 export function optionsTable(schema) {
@@ -14,8 +14,8 @@ export function optionsTable(schema) {
 /**
  * @param {Schema} node
  * @param {string} path of the node, empty at the top
- * @param {Schema} root where `$ref` looks
- * @param {Schema[]} above the nodes on the way down: a schema may contain itself
+ * @param {Schema} root the base for `$ref`
+ * @param {Schema[]} above the ancestors, to detect recursion
  * @returns {Generator<string>}
  */
 function* optionRows(node, path, root, above) {
@@ -76,7 +76,7 @@ function typeOf(node, root) {
 }
 
 /**
- * An option that may be `null` may as well be left out, so that is not said.
+ * Omits `null`, which is equivalent to omitting the option.
  * @param {string[]} types
  */
 function oneOf(types) {
@@ -113,7 +113,7 @@ function range(schema) {
 }
 
 /**
- * What a configuration without options is.
+ * Describes a configuration that has no options.
  * @param {Schema} schema
  */
 function wholeForm(schema) {
@@ -123,7 +123,7 @@ function wholeForm(schema) {
 }
 
 /**
- * Forms of the whole configuration that are no object, such as a bare string.
+ * Forms of the whole configuration that are not objects, such as a bare string.
  * @param {Schema} schema
  */
 function shortForms(schema) {
@@ -172,7 +172,7 @@ function join(path, name) {
 }
 
 /**
- * As a user writes it; quoted where blanks would not be seen.
+ * Formats a value, with quotes if whitespace would be invisible.
  * @param {unknown} value
  */
 function text(value) {

@@ -2,9 +2,9 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node
 import { dirname, join } from "node:path";
 import { root } from "../workspace.mjs";
 
-/** What the generator would write, and what is there instead. Paths are relative to the root, with slashes. */
+/** Collects generated files that differ from those on disk. Paths are relative to the root, with slashes. */
 export class Outputs {
-  /** @type {Map<string, string | undefined>} path -> wanted text; undefined = the file goes away */
+  /** @type {Map<string, string | undefined>} path -> expected content; undefined deletes the file */
   #stale = new Map();
 
   /**
@@ -16,7 +16,7 @@ export class Outputs {
   }
 
   /**
-   * A JSON file that people edit too: rewritten only when its value differs, so that its layout stays theirs.
+   * A hand-edited JSON file. It is rewritten only if its value differs, to preserve its formatting.
    * @param {string} path
    * @param {any} value
    */

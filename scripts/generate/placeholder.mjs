@@ -1,6 +1,6 @@
 /**
- * Stands for the parameters of an error's message, to show the message's shape: `there is no file <path>`. Whatever a
- * message does with a parameter (takes a member, calls a method, joins a list) gives the parameter's name in brackets.
+ * A proxy for the parameters of an error message, used to render its template. Any property access, call or join yields
+ * the parameter's name in angle brackets.
  * @param {string} [name]
  * @returns {any}
  */
@@ -22,7 +22,7 @@ export function placeholder(name = "") {
   });
 }
 
-/** Methods of text, numbers and lists: what they return is still the parameter. */
+/** String, number and array methods that return the placeholder itself. */
 const METHODS = new Set(
   (
     "charAt toUpperCase toLowerCase trim slice filter sort at toFixed toLocaleString replace replaceAll reduce concat " +

@@ -8,7 +8,7 @@ const END = "<!-- /options -->";
 /** @typedef {import("../workspace.mjs").WorkspacePackage & { schema: PluginSchema }} PluginPackage */
 
 /**
- * The README of a plugin with its options table renewed; the rest is written by people.
+ * The README of a plugin with an updated options table; the rest is hand-written.
  * @param {PluginPackage} plugin
  */
 export function pluginReadme({ name, folder, manifest, schema }) {

@@ -3,7 +3,7 @@ import { join, posix } from "node:path";
 import { root } from "../workspace.mjs";
 import { read } from "./outputs.mjs";
 
-/** Folders with a TypeScript project that are no packages. */
+/** TypeScript projects that are not packages. */
 const extraProjects = ["bench"];
 
 /**

@@ -28,7 +28,7 @@ export function fillSnippets(text, readFile) {
 }
 
 /**
- * From the comment above a declaration to the line that ends it, which begins with what closes it.
+ * Extracts a declaration, from its doc comment to its closing line.
  * @param {string} source
  * @param {string} name
  * @returns {string | undefined}

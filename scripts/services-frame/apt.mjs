@@ -1,13 +1,12 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 
-// invoke-rc.d asks this program before it starts a daemon; 101 means "not allowed".
+// invoke-rc.d runs this program before it starts a daemon; 101 means "not allowed".
 const POLICY = "/usr/sbin/policy-rc.d";
 const OUR_POLICY = "#!/bin/sh\n# made by scripts/services while it installs packages\nexit 101\n";
 
 /**
- * Installs those of the Debian packages that are missing, without starting what they bring. Does nothing, and needs no
- * root, when all are there.
+ * Installs missing Debian packages without starting their daemons. Requires root only if a package is missing.
  * @param {readonly string[]} packages
  * @param {(line: string) => void} say
  */
@@ -15,7 +14,7 @@ export function installPackages(packages, say) {
   const missing = [...new Set(packages)].filter((name) => !isInstalled(name));
   if (missing.length === 0) return;
   const list = missing.join(" ");
-  if (!isDebian()) throw new Error(`only Debian is known here; install by hand what it calls ${list}`);
+  if (!isDebian()) throw new Error(`only Debian is supported; manually install the equivalent of ${list}`);
   if (process.getuid?.() !== 0) throw new Error(`installing ${list} needs root`);
   const restore = forbidDaemons();
   try {
@@ -27,7 +26,7 @@ export function installPackages(packages, say) {
     say(`installing ${list}`);
     let failure = tryInstall(missing);
     if (failure !== undefined && !fresh) {
-      // Package lists of last month name files that the mirrors no longer have.
+      // Outdated package lists refer to files that the mirrors have removed.
       update(say);
       failure = tryInstall(missing);
     }
@@ -68,7 +67,7 @@ function tryInstall(packages) {
 
 /**
  * @param {readonly string[]} args
- * @returns {string | undefined} undefined when all went well, otherwise the end of what apt-get said
+ * @returns {string | undefined} undefined on success, otherwise the end of apt-get's output
  */
 function run(args) {
   const done = spawnSync("apt-get", ["-o", "DPkg::Lock::Timeout=300", ...args], {
@@ -84,9 +83,9 @@ function environment() {
   return { ...process.env, DEBIAN_FRONTEND: "noninteractive", UCF_FORCE_CONFFOLD: "1", LC_ALL: "C" };
 }
 
-/** @returns {() => void} puts back what was there */
+/** @returns {() => void} restores the previous policy */
 function forbidDaemons() {
-  // A policy that somebody wrote is theirs. One of ours is left over from a call that was killed.
+  // Preserve an administrator's policy. Our own is a leftover from a killed run.
   if (existsSync(POLICY) && readFileSync(POLICY, "utf8") !== OUR_POLICY) return () => {};
   writeFileSync(POLICY, OUR_POLICY, { mode: 0o755 });
   return () => rmSync(POLICY, { force: true });

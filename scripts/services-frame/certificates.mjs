@@ -6,8 +6,8 @@ import { withLock } from "./lock.mjs";
 /** @typedef {{ ca: string, certificate: string, key: string }} CertificateFiles */
 
 /**
- * One authority and one server certificate for localhost, 127.0.0.1 and ::1, made once for a scratch folder and valid
- * for ten years; clients trust `ca.pem` of that folder.
+ * Creates a CA and a server certificate for localhost, 127.0.0.1 and ::1, once per scratch directory and valid for ten
+ * years. Clients trust its `ca.pem`.
  * @param {import("./scratch.mjs").Scratch} places
  * @returns {Promise<CertificateFiles>}
  */
@@ -20,7 +20,7 @@ export async function certificates(places) {
 }
 
 /**
- * A server's own copy, whose key its user alone can read: PostgreSQL accepts no other.
+ * Copies the files for one server. Only its user can read the key, as PostgreSQL requires.
  * @param {CertificateFiles} from
  * @param {string} folder
  * @param {(path: string) => void} give  makes the server's user the owner

@@ -99,7 +99,7 @@ async function change(verb, chosen, context) {
 /** @type {(chosen: Server[], context: Context) => Promise<number>} */
 async function install(chosen, context) {
   makeScratch(context.places);
-  // A build from source may take minutes, and whoever comes second waits for it.
+  // Another process may hold the lock for minutes while it builds from source.
   await withLock(context.places.lock("install"), 3600, async () => {
     installPackages(
       chosen.flatMap(({ packages = [] }) => packages),
@@ -112,7 +112,7 @@ async function install(chosen, context) {
         makeData(means);
         await server.install(means);
       }
-      if (!isInstalled(server, means)) throw new Error(`${server.name}: its packages do not bring what is expected`);
+      if (!isInstalled(server, means)) throw new Error(`${server.name}: its packages lack the expected files`);
       process.stdout.write(`${server.name}: is installed\n`);
     }
   });

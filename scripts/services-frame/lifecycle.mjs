@@ -10,14 +10,13 @@ import { configuredPorts, isInstalled, makeData, meansOf } from "./server.mjs";
 /** @typedef {{ places: import("./scratch.mjs").Scratch, env: Readonly<Record<string, string | undefined>> }} Context */
 
 /**
- * missing: not installed · down: not started, or stopped by us · dead: started, and ended by itself ·
- * paused: by SIGSTOP · unready: runs and does not serve · up: serves
+ * missing: not installed; down: stopped; dead: exited unexpectedly; paused: by SIGSTOP; unready: running but not
+ * serving; up: serving.
  * @typedef {"missing" | "down" | "dead" | "paused" | "unready" | "up"} State
  */
 
 /**
- * The verbs that change one server. Each waits for the lock of that server, returns a line that says what it did and
- * may be called again at once; calls for different servers do not wait for each other.
+ * Commands that change one server. Each takes that server's lock and returns a status line.
  * @type {Record<string, (server: Server, context: Context) => Promise<string>>}
  */
 export const verbs = {
@@ -57,7 +56,7 @@ async function up(server, context) {
   if (state === "paused") throw new Error("is paused: run resume first");
   const logged = existsSync(places.log(server.name)) ? statSync(places.log(server.name)).size : 0;
   if (state !== "unready") {
-    // Of several processes one may have ended and others not.
+    // Some of the server's processes may still be running.
     if (state === "dead") await kill(server, context);
     for (const port of Object.values(configuredPorts(server, env))) {
       if (!(await isFree(port))) throw new Error(`port ${port} is taken by another process`);
@@ -77,7 +76,7 @@ async function up(server, context) {
         return false;
       },
     );
-    // Checked after the answer: it must not have been another server's that took the port.
+    // Checked after the probe, because another server on the same port could have responded.
     const record = readRecord(places.record(server.name));
     if (record === undefined || !record.processes.every(isAlive)) await fail("ended while it started");
     if (served) break;
@@ -87,7 +86,7 @@ async function up(server, context) {
   return `is up on port ${meansOf(server, places, env).ports["main"]} after ${Date.now() - began} ms`;
 
   /**
-   * Leaves nothing running behind, and quotes the log of this start.
+   * Kills the server and throws with its startup log.
    * @param {string} what
    * @returns {Promise<never>}
    */
@@ -109,7 +108,7 @@ async function down(server, context) {
     signal(main, server.stopSignal ?? "SIGTERM");
     if (!(await gone(members, waitMilliseconds(server, context.env)))) {
       await kill(server, context);
-      throw new Error("did not end when asked, and was killed");
+      throw new Error("did not shut down in time and was killed");
     }
   }
   removeRecord(context.places.record(server.name));
@@ -120,7 +119,7 @@ async function down(server, context) {
 async function kill(server, context) {
   const record = readRecord(context.places.record(server.name));
   if (record === undefined) return "is down already";
-  // Children too, and not before they are gone is it done: PostgreSQL's hold its shared memory.
+  // Also waits for child processes, because PostgreSQL's hold its shared memory.
   const members = record.processes.flatMap(family);
   for (const member of members) signal(member, "SIGKILL");
   if (!(await gone(members, 10_000))) throw new Error("still runs 10 s after SIGKILL");
@@ -163,6 +162,6 @@ function locked(verb) {
  */
 function waitMilliseconds(server, env) {
   const seconds = Number(env["MQB_SERVICES_WAIT"] || server.waitSeconds || 60);
-  if (!(seconds > 0)) throw new Error(`MQB_SERVICES_WAIT=${env["MQB_SERVICES_WAIT"]}: a number of seconds is needed`);
+  if (!(seconds > 0)) throw new Error(`MQB_SERVICES_WAIT=${env["MQB_SERVICES_WAIT"]}: expected a number of seconds`);
   return seconds * 1000;
 }

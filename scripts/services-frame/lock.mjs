@@ -2,8 +2,8 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 
 /**
- * Runs `work` while no other call on this machine holds the same lock. The lock is the kernel's (flock), held by a
- * child that ends when our end of its pipe closes: a killed caller leaves no stale lock behind.
+ * Runs `work` under a machine-wide flock. A child process holds it until our pipe closes, so a killed caller leaves no
+ * stale lock.
  * @template T
  * @param {string} file
  * @param {number} waitSeconds

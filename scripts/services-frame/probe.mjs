@@ -1,9 +1,9 @@
-// What a readiness probe needs: to say some bytes of a protocol to a port of this machine and look at the answer.
+// Helpers for readiness probes.
 import { connect, createServer } from "node:net";
 
 /**
- * Connects to 127.0.0.1, sends `question` and resolves with the first bytes that come back, at least `atLeast` of them.
- * Rejects when nothing is there, when the peer hangs up first, or when it is silent for two seconds.
+ * Sends `question` to a loopback port and resolves with at least `atLeast` bytes of the response. Rejects on a
+ * connection failure, an early close, or after two idle seconds.
  * @param {number} port
  * @param {string | Uint8Array} question
  * @param {number} atLeast

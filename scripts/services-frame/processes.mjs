@@ -1,4 +1,4 @@
-// Processes are known by pid, start time and boot: a pid that the system has given to somebody else since is never ours.
+// Processes are identified by pid, start time and boot id, so a reused pid is never signaled.
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
@@ -7,7 +7,7 @@ import { setTimeout as pause } from "node:timers/promises";
 /** @typedef {{ processes: Process[], ports: Record<string, number> }} RunRecord */
 
 /**
- * The running process with this pid, or undefined. A zombie does not run: it only waits to be reaped.
+ * The running process with this pid, or undefined. Zombies do not count as running.
  * @param {number} pid
  * @param {string} role
  * @returns {Process | undefined}
@@ -31,7 +31,7 @@ export function isStopped(known) {
 }
 
 /**
- * Sends the signal if that very process still runs; says whether it did.
+ * Sends the signal if the process is still running, and returns whether it was sent.
  * @param {Process} known
  * @param {NodeJS.Signals} signal
  */
@@ -46,7 +46,7 @@ export function signal(known, signal) {
 }
 
 /**
- * The process and all that it has started, parents before their children.
+ * The process and its descendants, parents before their children.
  * @param {Process} known
  * @returns {Process[]}
  */
@@ -70,7 +70,7 @@ export function family(known) {
 }
 
 /**
- * Resolves with true when none of them runs any more, with false when the time is over.
+ * Resolves with true when all have exited, or false on timeout.
  * @param {readonly Process[]} processes
  * @param {number} milliseconds
  */
@@ -99,7 +99,7 @@ export function readRecord(file) {
 }
 
 /**
- * Whoever reads the file meanwhile sees the old record or the new one, never half of one.
+ * Replaces the record atomically.
  * @param {string} file
  * @param {RunRecord} record
  */
@@ -122,7 +122,7 @@ function readStat(pid) {
   } catch {
     return undefined;
   }
-  // The second field is the command in brackets, which may itself hold spaces and brackets.
+  // The second field is the command in parentheses, which can contain spaces and parentheses.
   const fields = text.slice(text.lastIndexOf(")") + 2).split(" ");
   return { state: fields[0] ?? "", parent: Number(fields[1]), threads: Number(fields[17]), start: fields[19] ?? "" };
 }

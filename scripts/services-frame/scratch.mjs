@@ -1,4 +1,4 @@
-// The scratch folder: everything that the servers write, and nothing else.
+// The scratch directory, which holds everything that the servers write.
 import { chmodSync, lstatSync, mkdirSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
@@ -14,7 +14,7 @@ import { dirname, join, resolve } from "node:path";
  */
 
 /**
- * Names the places; makes nothing.
+ * Returns the paths without creating them.
  * @param {Readonly<Record<string, string | undefined>>} env
  * @returns {Scratch}
  */
@@ -31,8 +31,7 @@ export function scratch(env) {
 }
 
 /**
- * Makes the folders. Refuses a root that belongs to somebody else: in a shared temporary folder that is how a
- * stranger would have us write, as root, where they like.
+ * Creates the directories. Rejects a root that another user owns, who could otherwise redirect our writes.
  * @param {Scratch} places
  */
 export function makeScratch(places) {
@@ -41,7 +40,7 @@ export function makeScratch(places) {
   if (!found.isDirectory() || found.uid !== process.getuid?.()) {
     throw new Error(`${places.root} is not a folder of the current user: remove it or set MQB_SERVICES_DIR`);
   }
-  // Servers run as users of their own and must reach their data through these folders, whatever the umask is.
+  // Servers run as other users and need access regardless of the umask.
   chmodSync(places.root, 0o755);
   for (const name of ["data", "log", "run", "lock", "certificates"]) {
     mkdirSync(join(places.root, name), { recursive: true });
@@ -50,7 +49,7 @@ export function makeScratch(places) {
 }
 
 /**
- * Throws when a user other than us could not enter the scratch folder.
+ * Throws when `user` cannot enter the scratch folder.
  * @param {Scratch} places
  * @param {string} user
  */
@@ -58,7 +57,7 @@ export function checkReachable(places, user) {
   for (let folder = dirname(places.root); ; folder = dirname(folder)) {
     if ((statSync(folder).mode & 0o001) === 0) {
       throw new Error(
-        `the server runs as the user ${user}, who cannot enter ${folder}: chmod o+x it or set MQB_SERVICES_DIR to another place`,
+        `the server runs as the user ${user}, who cannot enter ${folder}: chmod o+x it or set MQB_SERVICES_DIR to another directory`,
       );
     }
     if (folder === dirname(folder)) return;

@@ -1,4 +1,4 @@
-// The contract between the frame and one file of services.d, and the means that the frame lends to it.
+// The interface of a server definition in services.d, and the helpers that it receives.
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { chownSync, closeSync, mkdirSync, openSync, readFileSync } from "node:fs";
@@ -10,7 +10,7 @@ import { identify, readRecord, writeRecord } from "./processes.mjs";
 import { checkReachable } from "./scratch.mjs";
 
 /**
- * What a file of services.d exports as default.
+ * The default export of a file in services.d.
  * @typedef {object} Server
  * @property {string} name
  * @property {string} about             one line for the list of servers
@@ -20,30 +20,30 @@ import { checkReachable } from "./scratch.mjs";
  * @property {readonly string[]} [conda]     conda-forge packages with versions, such as `redis-server=8.8.0`. Their
  *   `bin` and `sbin` directories are first on the PATH of `spawn` and `run`.
  * @property {string} [user]            the user that runs the server when the caller is root; `nobody` for conda servers
- * @property {NodeJS.Signals} [stopSignal]   asks for a clean end without waiting for clients; SIGTERM if absent
+ * @property {NodeJS.Signals} [stopSignal]   requests a clean shutdown without waiting for clients; SIGTERM if absent
  * @property {number} [waitSeconds]     how long a start or a stop may take; MQB_SERVICES_WAIT overrides it; 60 if absent
  * @property {(means: Means) => boolean} [isInstalled]  not needed for conda packages
- * @property {(means: Means) => Promise<void>} [install]  what the packages do not bring; called when they are there,
- *   and again at every `install`: it must find out for itself what is done already
- * @property {(means: Means) => Promise<void>} start  prepares the data folder if it is empty and spawns; the record says
- *   that nothing of it runs. What an earlier SIGKILL left in the data folder is to be cleared here.
+ * @property {(means: Means) => Promise<void>} [install]  additional installation steps; runs after the packages
+ *   on every `install`, so it must be idempotent
+ * @property {(means: Means) => Promise<void>} start  prepares the data folder if it is empty and spawns; called only when
+ *   the server is stopped. Must clean up after an earlier SIGKILL.
  * @property {(means: Means) => Promise<void>} ready  one attempt to speak the protocol; rejects while the server does
- *   not serve. Called again and again.
+ *   not serve. Called repeatedly.
  * @property {(means: Means) => Record<string, string>} env  what a test needs to find the server: MQB_TEST_…
  */
 
 /**
  * @typedef {object} Means
- * @property {string} data              the server's own folder, there and owned by its user
+ * @property {string} data              the data directory, owned by the server's user
  * @property {string} prefix            installation directory: the conda environment, or /usr
  * @property {Record<string, number>} ports   as the running server has them, else as configured
  * @property {(argv: readonly string[], options?: SpawnOptions) => Promise<void>} spawn  starts a process of the server
- *   in a session of its own; its output goes to the log. The processes end in the opposite order.
+ *   in a session of its own; its output goes to the log. Processes are stopped in reverse order.
  * @property {(argv: readonly string[], options?: SpawnOptions) => Promise<string>} run  runs a command to its end and
- *   returns what it printed; rejects with its complaint when it fails
+ *   returns its output; rejects on failure
  * @property {(path: string) => void} give     makes the server's user the owner of a file or folder
  * @property {() => Promise<import("./certificates.mjs").CertificateFiles>} certificates  the server's own copies
- * @property {string} ca                the authority that clients trust; there once a server has asked for certificates
+ * @property {string} ca                the CA file; exists once a server has requested certificates
  */
 
 /** @typedef {{ role?: string, env?: Record<string, string>, asRoot?: boolean }} SpawnOptions */
@@ -102,7 +102,7 @@ export function meansOf(server, places, env) {
       await once(child, "spawn");
       child.unref();
       const known = identify(/** @type {number} */ (child.pid), options.role);
-      if (known === undefined) throw new Error(`${command} ended at once`);
+      if (known === undefined) throw new Error(`${command} exited immediately`);
       const before = readRecord(record) ?? { processes: [], ports: configuredPorts(server, env) };
       writeRecord(record, { ...before, processes: [...before.processes, known] });
     },
@@ -118,7 +118,7 @@ export function isInstalled(server, means) {
 }
 
 /**
- * Makes the data folder and gives it to the server's user.
+ * Creates the data directory, owned by the server's user.
  * @param {Means} means
  */
 export function makeData(means) {
@@ -146,7 +146,7 @@ export function configuredPorts(server, env) {
 }
 
 /**
- * Who the server runs as, when that is not us.
+ * The server's user, if it differs from the current one.
  * @param {Server} server
  */
 function ownerOf(server) {

@@ -22,7 +22,7 @@ const POM = `<project xmlns="http://maven.apache.org/POM/4.0.0">
 </project>
 `;
 
-/** Outside of the clone and of the scratch folder, so that a fresh checkout does not fetch the jars again. */
+/** Outside the clone and the scratch directory, so that a fresh checkout reuses the jars. */
 const LIBRARY = join(
   process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache"),
   "mqb-services",
@@ -79,7 +79,7 @@ export default [kafka, spare, ...cluster];
 
 function common() {
   const packages = ["default-jre-headless", "maven", "openssl"];
-  // Three seconds on a machine with nothing else to do.
+  // Startup takes three seconds on an idle machine.
   return { packages, waitSeconds: 120, isInstalled, install, start, ready };
 }
 
@@ -88,7 +88,7 @@ function isInstalled() {
 }
 
 /**
- * From a Maven repository: whichever the machine's Maven is set up for.
+ * Downloads the jars from the configured Maven repository.
  * @param {import("../services-frame/server.mjs").Means} means
  */
 async function install(means) {
@@ -135,14 +135,14 @@ async function launch(means, properties) {
 }
 
 /**
- * The group coordinator is the last thing to come: FindCoordinator, version 0, for a group that nobody has. Its first
- * answer makes the topic of the offsets.
+ * Sends FindCoordinator v0 for an unused group, because the coordinator starts last. This also creates the offsets
+ * topic.
  * @param {import("../services-frame/server.mjs").Means} means
  */
 async function ready(means) {
   const answer = await ask(means.ports["main"] ?? 0, request(10, 1, text("ready"), Buffer.from([0])), 14);
   const code = answer.readInt16BE(12);
-  if (code !== 0) throw new Error(`the group coordinator is not there yet: error ${code}`);
+  if (code !== 0) throw new Error(`the group coordinator is not ready: error ${code}`);
 }
 
 /**
@@ -207,9 +207,9 @@ async function brokerSettings(means) {
     "background.threads": 2,
     "num.recovery.threads.per.data.dir": 2,
     "log.cleaner.dedupe.buffer.size": 4 << 20,
-    // Compaction within seconds, where a topic asks for it.
+    // Compacts topics within seconds.
     "log.cleaner.backoff.ms": 500,
-    // A broker that was killed holds its registration for so long: a restart waits for it.
+    // A restart must wait this long for the killed broker's registration to expire.
     "broker.session.timeout.ms": 2000,
     "broker.heartbeat.interval.ms": 200,
     "controller.quorum.election.timeout.ms": 200,

@@ -46,7 +46,7 @@ function common(serverId) {
 async function start(means, serverId) {
   const data = join(means.data, "data");
   if (!existsSync(data)) {
-    // A half-made folder, of a start that was interrupted, would be in the way.
+    // Removes the leftovers of an interrupted initialization.
     rmSync(`${data}.new`, { recursive: true, force: true });
     await means.run([
       "mariadb-install-db",
@@ -58,7 +58,7 @@ async function start(means, serverId) {
     ]);
     await means.run(["mv", `${data}.new`, data]);
   }
-  // Read before the port answers: whoever gets an answer can log in. Not in the log, which tests read.
+  // Runs before the port opens, so that clients can log in at once. Excluded from the binary log, which tests read.
   const users = join(means.data, "users.sql");
   const statements = [
     "SET SESSION sql_log_bin=0",
@@ -83,7 +83,7 @@ async function start(means, serverId) {
     "binlog-row-image": "FULL",
     "binlog-row-metadata": "FULL",
     "gtid-strict-mode": 1,
-    // A killed process loses nothing that the system has taken over.
+    // SIGKILL loses nothing that reached the page cache.
     "sync-binlog": 0,
     "innodb-flush-log-at-trx-commit": 2,
     "innodb-buffer-pool-size": "64M",
@@ -100,7 +100,7 @@ async function start(means, serverId) {
 }
 
 /**
- * Its first packet says the version of the protocol, or, while it takes nobody, that there is an error.
+ * The first packet contains the protocol version, or an error during startup.
  * @param {Means} means
  */
 async function ready(means) {

@@ -7,14 +7,14 @@ const OLD_BINARY = "/usr/sbin/nats-server";
 const USER = "mqb";
 const PASSWORD = "test-password";
 const TOKEN = "test-token";
-/** The public half of the seed below. */
+/** The public key of the seed below. */
 const NKEY = "UBLIBNZ5OTPZOKVIGZR55GU5MR2UZFCC2NVZT6RU2VCPU5HAK6VFSRTY";
 const NKEY_SEED = "SUAFH6IX5VOFGZDKEHB3XFIUXU4N3PXGUWSRITNT6RNICPUTZW73LG4N4Q";
 
-/** A mebibyte of payload, as some tests send it, has headers beside it. */
+/** Some tests send a 1 MiB payload plus headers. */
 const LARGE = "max_payload: 2MB";
 
-/** Outside of the clone and of the scratch folder, so that a fresh checkout does not build it again. */
+/** Outside the clone and the scratch directory, so that a fresh checkout reuses the build. */
 const LIBRARY = join(
   process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache"),
   "mqb-services",
@@ -22,7 +22,7 @@ const LIBRARY = join(
 );
 const BINARY = join(LIBRARY, "nats-server");
 
-/** Where Go lies when nobody has put it into the PATH: its own archive's place, and Debian's. */
+/** Default locations of Go, if it is not on the PATH. */
 const GO_FOLDERS = ["/usr/local/go/bin", "/usr/lib/go/bin"];
 
 /** @typedef {import("../services-frame/server.mjs").Means} Means */
@@ -110,7 +110,7 @@ function current() {
 }
 
 /**
- * Through the module proxy that the machine's Go is set up for.
+ * Builds the server using the configured Go module proxy.
  * @param {Means} means
  */
 async function build(means) {
@@ -140,7 +140,7 @@ async function run(means, binary, role, monitor, more = "") {
   const store = join(means.data, role);
   mkdirSync(store, { recursive: true });
   const file = join(means.data, `${role}.conf`);
-  // What is acknowledged was given to the system, so that a SIGKILL loses nothing of it.
+  // Acknowledged data is in the page cache, so it survives SIGKILL.
   const limits = "max_memory_store: 256MB, max_file_store: 8GB";
   const lines = [
     `server_name: "mqb-${means.ports[role]}"`,
@@ -154,13 +154,13 @@ async function run(means, binary, role, monitor, more = "") {
 }
 
 /**
- * Well once JetStream has read back what it holds.
+ * Succeeds once JetStream has recovered its streams.
  * @param {Means} means
  * @param {string} monitor
  */
 async function healthy(means, monitor) {
   const answer = await fetch(`http://127.0.0.1:${means.ports[monitor]}/healthz`, { signal: AbortSignal.timeout(2000) });
-  if (!answer.ok) throw new Error(`its health is ${answer.status}: ${await answer.text()}`);
+  if (!answer.ok) throw new Error(`the health check returned ${answer.status}: ${await answer.text()}`);
 }
 
 /**

@@ -59,7 +59,7 @@ function command(means) {
 }
 
 /**
- * While the file is read back the answer is -LOADING.
+ * Redis responds with -LOADING while it loads its data.
  * @param {number} port
  * @param {string} question
  */

@@ -3,7 +3,7 @@ import { bootstrap } from "../bootstrap.mjs";
 import { root } from "../workspace.mjs";
 import { ran } from "./workspace-copy.ts";
 
-it("the demo moves a CSV file into SQLite and back, says what became of its rows, and that they agree", async () => {
+it("the demo copies a CSV file to SQLite and back, and reports matching rows", async () => {
   const { code, output } = await ran(process.execPath, ["scripts/demo.mjs", "--rows", "3000"], root, bootstrap());
   if (code !== 0) throw new Error(`the demo ended with ${code}:\n${output}`);
   const said = [

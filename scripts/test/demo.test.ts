@@ -18,8 +18,8 @@ const order: Order = {
 };
 const next: Order = { ...order, id: "9007199254740994" };
 
-describe("the check of the demo", () => {
-  it("takes what came back as it went in", () => {
+describe("the demo's verification", () => {
+  it("accepts unchanged rows", () => {
     expect(() => compareRows([order, next], [{ ...order }, { ...next }])).not.toThrow();
     expect(() => compareFigures(figuresOf([order]), figuresOf([{ ...order }]), "it")).not.toThrow();
   });
@@ -37,7 +37,7 @@ describe("the check of the demo", () => {
     expect(() => compareRows([order, next], after)).toThrow(words);
   });
 
-  it("finds a figure of the table that is another one", () => {
+  it("detects a table total that differs", () => {
     const figures = figuresOf([order, next]);
     expect(figures).toEqual({ rows: 2n, cents: 25980n, ids: 3n, noCoupon: 2n, emptyNotes: 2n });
     expect(() => compareFigures(figures, { ...figures, noCoupon: 1n }, "the table")).toThrow(
@@ -46,8 +46,8 @@ describe("the check of the demo", () => {
   });
 });
 
-describe("what the demo reads", () => {
-  it("is the CSV file, with its quotes and line breaks", () => {
+describe("the demo's readers", () => {
+  it("parse CSV with quotes and line breaks", () => {
     writeFileSync(join(folder, "a.csv"), 'a,b,c\n1,"two ""2""\nlines, it is",\n,,"3"\n');
     expect([...csvRecords(join(folder, "a.csv"))]).toEqual([
       ["1", 'two "2"\nlines, it is', ""],
@@ -55,7 +55,7 @@ describe("what the demo reads", () => {
     ]);
   });
 
-  it("sorts each of its orders into one of three", () => {
+  it("classify each order into one of three outcomes", () => {
     writeOrders(join(folder, "orders.csv"), 250);
     const { rows, filtered, refused, kept } = sorted(csvRecords(join(folder, "orders.csv")));
     expect({ rows, filtered, refused }).toEqual({ rows: 250, filtered: 5, refused: 8 });
@@ -63,7 +63,7 @@ describe("what the demo reads", () => {
     expect(kept.some(({ note }) => note.includes("\n"))).toBe(true);
   });
 
-  it("takes ids and amounts digit by digit", () => {
+  it("preserve every digit of ids and amounts", () => {
     const line =
       '{"id":9007199254740993,"ordered_at":"2026-01-02","customer":"Li Na","amount":129.9,"paid":1,"coupon":null,"note":""}';
     writeFileSync(join(folder, "a.jsonl"), `${line}\n`);

@@ -5,7 +5,7 @@ const object = (properties: object, required: readonly string[] = []) => ({ type
 const rows = (schema: object) => optionsTable(schema).trimEnd().split("\n").slice(2);
 
 describe("an options table", () => {
-  it("says type, default or need, and purpose of each option", () => {
+  it("shows the type, default and description of each option", () => {
     const schema = object(
       {
         path: { type: "string", description: "The file", examples: ["a.csv"] },
@@ -21,7 +21,7 @@ describe("an options table", () => {
     ]);
   });
 
-  it("lists what is inside of objects, lists, maps and alternatives with its path", () => {
+  it("lists nested options of objects, arrays, maps and unions by path", () => {
     const inner = object({ b: { type: "boolean" } });
     const schema = object({
       one: inner,
@@ -48,7 +48,7 @@ describe("an options table", () => {
     ]);
   });
 
-  it("ends where a schema contains itself", () => {
+  it("terminates on a recursive schema", () => {
     const schema = {
       ...object({ next: { $ref: "#" }, other: { $ref: "#/$defs/leaf" } }),
       $defs: { leaf: { const: "x" } },
@@ -56,7 +56,7 @@ describe("an options table", () => {
     expect(rows(schema)).toEqual(["| `next` | object |  |  |", '| `other` | `"x"` |  |  |']);
   });
 
-  it("keeps the bars of a text from cutting a cell", () => {
+  it("escapes pipes in cells", () => {
     const schema = object({ a: { enum: ["x|y", "z"], description: "x | y\nor z" } });
     expect(rows(schema)).toEqual(['| `a` | `"x\\|y"`, `"z"` |  | x \\| y or z. |']);
   });
@@ -74,7 +74,7 @@ describe("an options table", () => {
     ).toEqual(["| `a` | integer |  |  |", "| `b` | string |  |  |"]);
   });
 
-  it("says so when there are none", () => {
+  it("states that there are no options", () => {
     expect(optionsTable(object({}))).toBe("It takes no options.\n");
     expect(optionsTable({ "x-mqb-endpoint": "input", description: "what is read" })).toBe(
       "It is written as endpoint: what is read.\n",

@@ -11,7 +11,7 @@ describe("requireService", () => {
     expect(fault).toBeUndefined();
   });
 
-  it("skips with the reason and the remedy when nobody requires the server", async () => {
+  it("skips with the reason and the remedy if the server is optional", async () => {
     const warn = vi.spyOn(console, "warn").mockReturnValue();
     expect(await requireService("redis", broken, {})).toBe("it is not installed");
     expect(warn.mock.calls.join()).toMatch(/redis: it is not installed.*scripts\/services install redis/);
@@ -23,7 +23,7 @@ describe("requireService", () => {
     );
   });
 
-  it("does not take a longer name for the server's", async () => {
+  it("does not match a longer server name", async () => {
     vi.spyOn(console, "warn").mockReturnValue();
     expect(await requireService("redis", broken, { MQB_TEST_REQUIRE: "redis-auth" })).toBe("it is not installed");
   });

@@ -1,10 +1,9 @@
 import { connect } from "node:net";
 
 /**
- * Why the tests that need this server cannot run here, or undefined when they can: for `describe.skipIf`.
- * Throws instead of answering "cannot" when MQB_TEST_REQUIRE, a comma list that CI sets, names the server: then a
- * missing server is a failure and not a skip.
- * @param findFault resolves with undefined when the server is usable, otherwise with the reason
+ * Returns the reason to skip the tests of a server, or undefined, for `describe.skipIf`. Throws instead if the
+ * comma-separated MQB_TEST_REQUIRE, which CI sets, names the server.
+ * @param findFault resolves with undefined if the server is usable, otherwise with the reason
  */
 export async function requireService(
   name: string,

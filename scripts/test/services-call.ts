@@ -32,7 +32,7 @@ export function scratchFolder(): string {
   return folder;
 }
 
-/** A port below 32768 on which nobody listens. */
+/** A free port below 32768. */
 export async function freePort(): Promise<number> {
   for (let port = 20_000 + (process.pid % 5_000); port < 32_768; port += 1) {
     const free = await new Promise<boolean>((resolve) => {

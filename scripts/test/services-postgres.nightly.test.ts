@@ -9,7 +9,7 @@ const missing = await requireService("postgres", async () =>
   existsSync("/usr/lib/postgresql") && existsSync("/usr/bin/psql") ? undefined : "PostgreSQL is not installed",
 );
 
-// One story in order: each test starts from what the one before it has left.
+// These tests run in order and share state.
 describe.skipIf(missing !== undefined)("scripts/services with a real PostgreSQL", () => {
   const folder = scratchFolder();
   let services = servicesIn(folder);
@@ -28,26 +28,26 @@ describe.skipIf(missing !== undefined)("scripts/services with a real PostgreSQL"
     rmSync(folder, { recursive: true, force: true });
   });
 
-  it("makes its data at the first start and lets clients in when up returns", async () => {
+  it("initializes its data on the first start and accepts clients when up returns", async () => {
     expect(await services("up", "postgres")).toMatchObject({ code: 0, stderr: "" });
     const lines = (await services("env", "postgres")).stdout.matchAll(/^export (\w+)='(.*)'$/gm);
     found = Object.fromEntries([...lines].map(([, name, value]) => [name, value]));
     expect(sql("show wal_level")).toBe("logical");
   });
 
-  it("speaks TLS with a certificate that the printed authority vouches for", () => {
+  it("serves TLS with a certificate signed by the printed CA", () => {
     const options = `?sslmode=verify-full&sslrootcert=${found["MQB_TEST_CA_FILE"]}`;
     expect(sql("select ssl from pg_stat_ssl where pid = pg_backend_pid()", options)).toBe("t");
   });
 
-  it("keeps what it has committed over a kill of all its processes", async () => {
+  it("preserves committed data when all processes are killed", async () => {
     sql("create table kept as select generate_series(1, 1000)");
     expect((await services("kill", "postgres")).code).toBe(0);
     expect((await services("up", "postgres")).code).toBe(0);
     expect(sql("select count(*) from kept")).toBe("1000");
   });
 
-  it("ends while a client is connected", async () => {
+  it("shuts down while a client is connected", async () => {
     const client = spawn("psql", [`${found["MQB_TEST_POSTGRES_URL"]}`, "-XAtq"], { stdio: ["pipe", "pipe", "ignore"] });
     client.stdin.write("select 'connected';\n");
     await once(client.stdout, "data");

@@ -12,7 +12,7 @@ const missing = await requireService("redis", async () =>
   isCondaInstalled(redis[0]?.conda ?? []) ? undefined : "it is not installed",
 );
 
-// One story in order: each test starts from what the one before it has left.
+// These tests run in order and share state.
 describe.skipIf(missing !== undefined)("scripts/services with a real Redis", () => {
   const folder = scratchFolder();
   const record = join(folder, "run", "redis.json");
@@ -32,7 +32,7 @@ describe.skipIf(missing !== undefined)("scripts/services with a real Redis", () 
     rmSync(folder, { recursive: true, force: true });
   });
 
-  it("refuses a port that another process has", async () => {
+  it("rejects a port that is in use", async () => {
     const other = createServer();
     await new Promise<void>((resolve) => other.listen(port, "127.0.0.1", resolve));
     const called = await services("up", "redis");
@@ -40,7 +40,7 @@ describe.skipIf(missing !== undefined)("scripts/services with a real Redis", () 
     expect(called).toMatchObject({ code: 1, stderr: `redis: port ${port} is taken by another process\n` });
   });
 
-  it("returns from up when the server answers", async () => {
+  it("returns from up when the server responds", async () => {
     expect(await services("up", "redis")).toMatchObject({ code: 0, stderr: "" });
     expect(await talk("PING", 7)).toBe("+PONG\r\n");
     expect(await state()).toBe("up");
@@ -53,12 +53,12 @@ describe.skipIf(missing !== undefined)("scripts/services with a real Redis", () 
     expect(pid()).toBe(before);
   });
 
-  it("prints where it is", async () => {
+  it("prints its address", async () => {
     expect((await services("env", "redis")).stdout).toBe(`export MQB_TEST_REDIS_URL='redis://127.0.0.1:${port}'\n`);
     expect((await services("env")).stdout).toContain(`redis://127.0.0.1:${port}`);
   });
 
-  it("keeps the data over a kill", async () => {
+  it("preserves data across a kill", async () => {
     expect(await talk("SET kept yes", 5)).toBe("+OK\r\n");
     expect(await services("kill", "redis")).toMatchObject({ code: 0, stdout: "redis: is killed\n" });
     await expect(talk("PING", 7)).rejects.toThrow(/ECONNREFUSED/);
@@ -75,7 +75,7 @@ describe.skipIf(missing !== undefined)("scripts/services with a real Redis", () 
     expect(await talk("PING", 7)).toBe("+PONG\r\n");
   });
 
-  it("is silent while paused, with its port open, and answers again after resume", async () => {
+  it("keeps its port open without responding while paused, and responds after resume", async () => {
     expect((await services("pause", "redis")).code).toBe(0);
     await expect(talk("PING", 7)).rejects.toThrow(/silent/);
     expect(await state()).toBe("paused");
@@ -85,13 +85,13 @@ describe.skipIf(missing !== undefined)("scripts/services with a real Redis", () 
     expect(await talk("PING", 7)).toBe("+PONG\r\n");
   });
 
-  it("ends a paused server too", async () => {
+  it("stops a paused server", async () => {
     await services("pause", "redis");
     expect(await services("down", "redis")).toMatchObject({ code: 0, stderr: "" });
     expect((await services("up", "redis")).code).toBe(0);
   });
 
-  it("becomes another process at restart, with the same data", async () => {
+  it("restarts as a new process with the same data", async () => {
     const before = pid();
     expect((await services("restart", "redis")).code).toBe(0);
     expect(pid()).not.toBe(before);
@@ -105,7 +105,7 @@ describe.skipIf(missing !== undefined)("scripts/services with a real Redis", () 
     expect(calls.filter(({ stdout }) => stdout.includes("already"))).toHaveLength(2);
   });
 
-  it("is down after down, and a second down says so", async () => {
+  it("is stopped by down, which is idempotent", async () => {
     expect((await services("down", "redis")).code).toBe(0);
     await expect(talk("PING", 7)).rejects.toThrow(/ECONNREFUSED/);
     expect(await services("down", "redis")).toMatchObject({ code: 0, stdout: "redis: is down already\n" });
@@ -129,7 +129,7 @@ describe.skipIf(missing !== undefined)("scripts/services with a real Redis", () 
     expect(await state()).toBe("down");
   });
 
-  it("is as new after wipe", async () => {
+  it("is empty after wipe", async () => {
     expect((await services("wipe", "redis")).stdout).toBe("redis: is wiped\n");
     expect(existsSync(join(folder, "data", "redis"))).toBe(false);
     expect((await services("up", "redis")).code).toBe(0);

@@ -10,28 +10,28 @@ const folder = scratchFolder();
 const services = servicesIn(folder);
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-// Processes are known by /proc: Linux only, like the servers' packages.
+// Requires /proc, so Linux only.
 const linux = process.platform === "linux";
 
 describe.skipIf(!linux)("scripts/services", () => {
-  it("explains itself and exits with 2 when there is nothing to do", async () => {
+  it("prints usage and exits with 2 without arguments", async () => {
     const called = await services();
     expect(called.code).toBe(2);
     expect(called.stderr).toMatch(/usage: scripts\/services VERB NAME[\s\S]*\n {2}redis /);
   });
 
-  it("refuses a verb or a server that it does not know by name", async () => {
+  it("rejects an unknown command or server", async () => {
     expect(await services("start", "redis")).toMatchObject({ code: 2, stderr: expect.stringMatching(/verb: start/) });
     expect(await services("up", "reddis")).toMatchObject({ code: 2, stderr: expect.stringMatching(/server: reddis/) });
     expect(await services("wipe")).toMatchObject({ code: 2, stderr: expect.stringMatching(/wipe what/) });
   });
 
-  it("refuses a port that outgoing connections may hold", async () => {
+  it("rejects a port in the ephemeral range", async () => {
     const called = await servicesIn(folder, { MQB_SERVICES_REDIS_PORT: "40000" })("env", "redis");
     expect(called).toMatchObject({ code: 1, stderr: expect.stringMatching(/MQB_SERVICES_REDIS_PORT=40000: a port/) });
   });
 
-  it("never signals a process that has got the pid of a server", async () => {
+  it("never signals a process that reuses a server's pid", async () => {
     const stranger = await spawnStranger();
     const known = identify(stranger.pid ?? 0);
     const earlier = { ...known, start: `${Number(known?.start) - 1}` };
@@ -50,7 +50,7 @@ describe.skipIf(!linux)("scripts/services", () => {
 });
 
 describe.skipIf(!linux)("processes", () => {
-  it("tells a running process from one that has ended", async () => {
+  it("distinguishes running from exited processes", async () => {
     const child = await spawnStranger();
     const known = identify(child.pid ?? 0);
     if (known === undefined) throw new Error("the child does not run");

@@ -7,7 +7,7 @@ import SummaryReporter from "../testing/summary-reporter.ts";
 
 const FAULT = { message: "a hook failed" };
 
-/** As much of a finished test file as the reporter looks at. */
+/** The parts of a finished test file that the reporter reads. */
 function testFile(states: readonly string[], faults: { file?: number; suites?: readonly number[] } = {}): TestModule {
   const errors = (count = 0) => ({ errors: () => new Array(count).fill(FAULT) });
   const module = { type: "module", relativeModuleId: "a.test.ts" };
@@ -50,7 +50,7 @@ describe("the closing line of a test run", () => {
     expect(lineOf([testFile(["passed"])], [FAULT])).toBe("1 passed, 1 failed, 0 skipped");
   });
 
-  it("comes after a line for each failure, which says where it is and how it begins", () => {
+  it("follows one line per failure with its location and message", () => {
     const files = [testFile(["passed", "failed"]), testFile([], { file: 1, suites: [1] })];
     expect(linesOf(files, [FAULT]).slice(0, -1)).toEqual([
       "FAILED: outside of any test: a hook failed",

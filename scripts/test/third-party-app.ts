@@ -23,7 +23,7 @@ export class ThirdPartyApp implements Disposable {
     return output;
   }
 
-  /** A package that stands in node_modules and among the dependencies, without a registry. */
+  /** Adds a dependency directly to node_modules, without a registry. */
   addPackage(name: string, manifest: object, files: Readonly<Record<string, string>>): void {
     const own = {
       name,

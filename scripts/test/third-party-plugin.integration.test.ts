@@ -70,18 +70,18 @@ describe("plugins built outside the repository from the code blocks of the guide
 });
 
 describe("a plugin of a third party, outside of the workspace", () => {
-  it("is found through the dependencies and listed with what it brings", async () => {
+  it("is discovered through the dependencies and listed with its components", async () => {
     const { code, output } = await app.mqb("plugins");
     expect({ code, output }).toMatchObject({ code: 0, output: expect.stringContaining("mqb-plugin-example") });
     for (const name of ["shelf", "countdown", "shout"]) expect(output).toContain(name);
   });
 
-  it("works in a route, beside the endpoints that come with mqb", async () => {
+  it("works in a route with built-in endpoints", async () => {
     expect(await app.mqb("run", "--config", "mqb.yaml")).toEqual({ code: 0, output: expect.any(String) });
     expect(app.read("out.jsonl")).toBe('{"COUNT":3}\n{"COUNT":2}\n{"COUNT":1}\n{"COUNT":0}\n');
   });
 
-  it("brings its URI scheme", async () => {
+  it("provides its URI scheme", async () => {
     const copied = await app.mqb("copy", "countdown:1", "file:copied.jsonl?format=raw", "--drain");
     expect(copied).toEqual({ code: 0, output: expect.stringContaining("copied 2 rows") });
     expect(app.read("copied.jsonl")).toBe('{"count":1}\n{"count":0}\n');
@@ -94,7 +94,7 @@ describe("a plugin of a third party, outside of the workspace", () => {
     expect(output).toMatch(/fail 0/);
   }, 180_000);
 
-  it("has its options checked, with the place in the file", async () => {
+  it("has its options validated, with their location in the file", async () => {
     app.write("wrong.yaml", CONFIG.replace("from: 3", "form: 3"));
     const { code, output } = await app.mqb("run", "--config", "wrong.yaml");
     expect({ code, output }).toMatchObject({ code: 1 });
@@ -102,7 +102,7 @@ describe("a plugin of a third party, outside of the workspace", () => {
     expect(output).toMatch(/wrong\.yaml:5:\d+/);
   });
 
-  it("is refused when it was made for another version of the plugin API", async () => {
+  it("is rejected if it targets another plugin API version", async () => {
     const name = "mqb-plugin-future";
     app.addPackage(
       name,
@@ -118,7 +118,7 @@ describe("a plugin of a third party, outside of the workspace", () => {
     expect(output).toMatch(/MQB_CORE_API_VERSION[\s\S]*mqb-plugin-future[\s\S]*99/);
   });
 
-  it("is refused together with another that brings the same name", async () => {
+  it("is rejected if another plugin provides the same name", async () => {
     const name = "mqb-plugin-rival";
     app.addPackage(
       name,
@@ -134,7 +134,7 @@ describe("a plugin of a third party, outside of the workspace", () => {
     for (const part of ["countdown", "mqb-plugin-example", name]) expect(output).toContain(part);
   });
 
-  it("is named when the configuration asks for it and it is not installed", async () => {
+  it("is named in the error if it is required but not installed", async () => {
     app.write("absent.yaml", `plugins: [mqb-plugin-absent]\n${CONFIG}`);
     const { code, output } = await app.mqb("run", "--config", "absent.yaml");
     expect(code).toBe(1);

@@ -7,11 +7,11 @@ import { root } from "../workspace.mjs";
 
 export interface Ran {
   readonly code: number | null;
-  /** Both streams, as they came. */
+  /** Interleaved stdout and stderr. */
   readonly output: string;
 }
 
-/** Runs a command to its end and keeps what it says. */
+/** Runs a command and captures its output. */
 export function ran(command: string, args: readonly string[], cwd: string, env = process.env): Promise<Ran> {
   return new Promise((resolve, reject) => {
     const child = spawn(command, args, { cwd, env, stdio: ["ignore", "pipe", "pipe"] });
@@ -23,7 +23,7 @@ export function ran(command: string, args: readonly string[], cwd: string, env =
   });
 }
 
-/** A copy of this checkout, also of what is not committed yet, to change and throw away. */
+/** A disposable copy of this checkout, including uncommitted changes. */
 export class WorkspaceCopy implements Disposable {
   readonly folder = mkdtempSync(join(tmpdir(), "mqb-workspace-"));
   private readonly env = { ...bootstrap({ build: false }), MQB_NO_BUILD: "" };

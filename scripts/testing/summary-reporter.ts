@@ -2,15 +2,14 @@ import { appendFileSync } from "node:fs";
 import type { Reporter, TestCase, TestModule, TestSuite } from "vitest/node";
 
 /**
- * Ends every run with a line for each failure and the line `N passed, N failed, N skipped`. A file that fails to load, a
- * hook that fails and an error outside of any test count as one failure each. Where MQB_TEST_SUMMARY names a file, the
- * numbers and failures go there instead, one JSON line a run, for a caller that adds up several runs.
+ * Prints one line per failure, then `N passed, N failed, N skipped`. Load errors, hook failures and unhandled errors
+ * count as one failure each. If MQB_TEST_SUMMARY names a file, appends one JSON line per run to it instead.
  */
 export default class SummaryReporter implements Reporter {
   private readonly file = process.env["MQB_TEST_SUMMARY"];
 
   constructor() {
-    // A test that runs tests itself has numbers of its own.
+    // Nested test runs must not write to the same file.
     delete process.env["MQB_TEST_SUMMARY"];
   }
 
@@ -46,7 +45,7 @@ function describe(it: TestCase | TestModule | TestSuite, errors: readonly unknow
   return `${where}: ${headline(errors[0])}`;
 }
 
-/** The first line of what an error says, as much as a line of a log takes. */
+/** The first line of an error message, truncated for the log. */
 function headline(error: unknown): string {
   const message = typeof error === "object" && error !== null && "message" in error ? error.message : error;
   const [first = ""] = String(message).split("\n", 1);

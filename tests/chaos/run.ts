@@ -1,4 +1,4 @@
-// pnpm test:chaos: README.md says what it does and what its figures mean.
+// `pnpm test:chaos`; see README.md.
 import { parseArgs } from "node:util";
 import { type CampaignResult, runCampaign } from "./src/campaign.ts";
 import { pairs } from "./src/pairs/index.ts";
@@ -69,9 +69,9 @@ for (const pair of pairs.filter(({ name }) => positionals.length === 0 || positi
   results.push(await runCampaign(pair, options));
 }
 console.log(report(results));
-// What was broken on purpose has to be found, in every pair.
+// An injected fault must be detected in every pair.
 const isBroken = ({ faults }: CampaignResult): boolean => faults.length > 0;
 const isFound = ({ tally, hits }: CampaignResult): boolean => tally.lost > 0 && hits > 0;
 const isAsExpected = fault === undefined ? !results.some(isBroken) : results.every(isFound);
-// A contributor may lack a server; CI lacks none. Ends at once: what a killed process has left open says nothing of the product.
+// A missing server is a failure only in CI. Exits at once, because killed processes can leave handles open.
 process.exit(isAsExpected && !(leftOut && process.env["CI"]) ? 0 : 1);

@@ -1,4 +1,4 @@
-// pnpm test:soak: README.md says what it does and what its figures mean.
+// `pnpm test:soak`; see README.md.
 import { parseArgs } from "node:util";
 import { isInstalled } from "./src/servers.ts";
 import { brokers } from "./src/soak/brokers.ts";

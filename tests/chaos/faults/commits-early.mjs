@@ -1,5 +1,5 @@
-// A plugin for the campaign alone: a middleware that settles what it has received before the sink has it. A crash then
-// loses what was on its way, which the campaign has to find.
+// A deliberately faulty middleware that commits before the sink has the batch. The chaos test must detect the resulting
+// loss.
 import { API_VERSION, defineMiddleware, definePlugin } from "@mqb/core/plugin";
 
 const ANYTHING = {

@@ -12,21 +12,21 @@ const BATCH = 64;
 const COMMIT_LIMIT = 2;
 const MOVES_WITHIN_MS = 60_000;
 const LOOK_MS = 10;
-/** On a machine that is busy with other things a process alone takes seconds until it connects. */
+/** On a loaded machine, a process takes seconds to connect. */
 const OPEN_MS = 30_000;
-/** A server may give back what was in flight only after a while; who makes no headway for so long makes none. */
+/** Maximum time without progress. A server may redeliver in-flight messages only after a delay. */
 const STANDS_STILL_MS = 120_000;
 
 export interface CampaignOptions {
   readonly rounds: number;
   readonly seed: number;
-  /** No round begins after so many minutes [no limit]. */
+  /** No round starts after this many minutes. Default: no limit. */
   readonly minutes?: number;
-  /** Only these happen [everything that can]. */
+  /** The events to choose from. Default: all that apply. */
   readonly events?: readonly EventKind[];
-  /** A middleware of `faults/` on the input: the campaign must find what it breaks. */
+  /** An input middleware from `faults/`, whose damage the test must detect. */
   readonly fault?: string;
-  /** Keep the folder and say where it is. */
+  /** Keep the working directory and print its path. */
   readonly keep?: boolean;
   readonly log?: (line: string) => void;
 }
@@ -34,25 +34,25 @@ export interface CampaignOptions {
 export interface CampaignResult {
   readonly pair: string;
   readonly seed: number;
-  /** That were run. */
+  /** Rounds completed. */
   readonly rounds: number;
   readonly tally: Tally;
-  /** How many rows may come twice. */
+  /** Maximum number of duplicates allowed. */
   readonly bound: number;
-  /** What has happened, by kind. */
+  /** Event counts by kind. */
   readonly events: Readonly<Record<string, number>>;
-  /** Events that came while rows were moving. */
+  /** Events that occurred while rows were in flight. */
   readonly hits: number;
   readonly reconnects: number;
-  /** Why the campaign has failed; empty when it has held. */
+  /** Reasons for the failure; empty on success. */
   readonly faults: readonly string[];
   readonly seconds: number;
 }
 
-/** Runs a pair for so many rounds, and says what has become of every row. */
+/** Runs the chaos test for one pair and accounts for every row. */
 export async function runCampaign(pair: Pair, options: CampaignOptions): Promise<CampaignResult> {
   const folder = mkdtempSync(join(tmpdir(), "mqb-campaign-"));
-  // Servers that run as users of their own have their data in it.
+  // Servers that run as other users store their data here.
   chmodSync(folder, 0o711);
   const began = performance.now();
   const undos: (() => unknown)[] = [];
@@ -84,8 +84,8 @@ export async function runCampaign(pair: Pair, options: CampaignOptions): Promise
       seconds: seconds(),
     };
   } catch (error) {
-    // A server that does not start, for example: no word about the product.
-    const faults = [`the campaign itself has failed: ${(error as Error).message}`];
+    // A setup failure, such as a server that does not start.
+    const faults = [`the test harness failed: ${(error as Error).message}`];
     return {
       ...ran,
       tally: judge(0, [], "none"),
@@ -103,18 +103,18 @@ export async function runCampaign(pair: Pair, options: CampaignOptions): Promise
   }
 }
 
-/** What is wrong with what came out. */
+/** Describes the violations in a tally. */
 export function faultsOf(tally: Tally, bound: number): string[] {
   const { lost, foreign, doubled, doubledRows, reordered, examples } = tally;
   const found: string[] = [];
   if (lost > 0) found.push(`${lost} rows lost`);
-  if (foreign > 0) found.push(`${foreign} lines that nobody wrote`);
+  if (foreign > 0) found.push(`${foreign} corrupt or unknown lines`);
   if (doubled > bound) found.push(`${doubled} rows came twice, ${bound} may (rows ${doubledRows?.join(" to ")})`);
-  if (reordered > 0) found.push(`${reordered} rows out of their order`);
+  if (reordered > 0) found.push(`${reordered} rows out of order`);
   return found.length > 0 ? [...found, ...examples] : found;
 }
 
-/** Events that fall where nothing moves prove nothing. */
+/** Events on an idle route prove nothing. */
 function missed(hits: number, rounds: number): string[] {
   return hits < rounds / 2 ? [`only ${hits} of ${rounds} events came while rows were moving`] : [];
 }
@@ -137,7 +137,7 @@ function setup(open: OpenPair, folder: string, fault: string | undefined): Const
   };
 }
 
-/** Slow enough that events fall into the movement. */
+/** Slows the route so that events occur while rows are in flight. */
 function slow(draining: boolean): object[] {
   return draining ? [] : [{ delay: { delay_ms: 12 } }];
 }
@@ -173,7 +173,7 @@ class Run {
     if (++this.rounds % 20 === 0) this.log(`${this.rounds} rounds, ${this.rows} rows in`);
   }
 
-  /** Everything well again, and everything brought to its end. */
+  /** Clears all faults and drains the source. */
   async end(): Promise<void> {
     const { open, product } = this;
     await settle(open.faults);
@@ -182,7 +182,7 @@ class Run {
     await product.start();
     while (!(await open.source.isEmpty())) {
       if (await standsStill()) {
-        product.complaints.push("the source was not emptied, and nothing moved any more");
+        product.complaints.push("the route stalled before the source was empty");
         break;
       }
       await wait(100);
@@ -191,7 +191,7 @@ class Run {
     await product.terminate();
   }
 
-  /** Whether nothing has arrived for so long that nothing will; a backlog may take its time. */
+  /** Returns a check for a lack of progress. A large backlog alone does not trigger it. */
   private standstill(): () => Promise<boolean> {
     let last = { progress: Number.NaN, at: performance.now() };
     return async () => {
@@ -201,10 +201,7 @@ class Run {
     };
   }
 
-  /**
-   * Each event may make come twice what was in flight; so may each time that the route has connected again by itself.
-   * What was asked to end, ends in order.
-   */
+  /** Each event and reconnect may duplicate the rows in flight. A graceful shutdown may not. */
   bound(): number {
     const { open, product, counts } = this;
     if (!open.mayDouble) return open.doubledByEnds?.() ?? 0;

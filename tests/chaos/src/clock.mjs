@@ -1,5 +1,5 @@
-// Loaded into the program under test: at SIGUSR2 its wall clock jumps, forwards and backwards in turn, further each time.
-// Only what asks Node for the date sees it; timers and monotonic clocks go on, as when somebody sets the time of a machine.
+// Preloaded into mqb. Each SIGUSR2 moves `Date` further, alternately forward and backward. Timers and monotonic clocks
+// are unaffected, as when the system time is changed.
 const RealDate = Date;
 let offset = 0;
 let jumps = 0;

@@ -4,7 +4,7 @@ import type { Faults } from "./pairs/pair.ts";
 import { EVENT_KINDS, type EventKind, type PlannedEvent } from "./plan.ts";
 import type { Product } from "./product.ts";
 
-/** What can happen to a pair with these means. */
+/** The events that these fault injectors support. */
 export function eventKinds(faults: Faults): readonly EventKind[] {
   const can = (kind: EventKind): boolean => {
     if (kind.endsWith("source")) return faults.source !== undefined;
@@ -15,7 +15,7 @@ export function eventKinds(faults: Faults): readonly EventKind[] {
   return EVENT_KINDS.filter(can);
 }
 
-/** Lets it happen, and resolves when it is over: what was stalled or taken away is there again. */
+/** Injects an event and resolves once it has ended. */
 export async function happen(event: PlannedEvent, product: Product, faults: Faults): Promise<void> {
   const { kind, lastsMs, chance } = event;
   const proxy = kind.endsWith("source") ? faults.source : faults.sink;
@@ -46,7 +46,7 @@ export async function happen(event: PlannedEvent, product: Product, faults: Faul
   }
 }
 
-/** Nothing stands in the way any more. */
+/** Clears all injected faults. */
 export async function settle({ source, sink, stateDisk }: Faults): Promise<void> {
   stateDisk?.free();
   for (const proxy of [source, sink]) {
@@ -55,7 +55,7 @@ export async function settle({ source, sink, stateDisk }: Faults): Promise<void>
   }
 }
 
-/** Half of the standstills end with a cut. */
+/** Half of the stalls end with a disconnect. */
 async function stall(proxy: FaultProxy, lastsMs: number, chance: number): Promise<void> {
   proxy.stall();
   await wait(lastsMs);

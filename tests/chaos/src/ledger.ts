@@ -1,23 +1,23 @@
-/** What went in, and what is to be said of what came out. Knows rows only: no system and no client. */
+/** Generates rows and verifies the delivered ones, independently of any system or client. */
 
-/** How many keys the rows have; a row's key follows from its number. */
+/** Number of distinct keys. A row's key is derived from its number. */
 export const KEYS = 7;
 
-/** Which order the sink must have: of everything, of the rows of a key, none. */
+/** The ordering guarantee to verify: total, per key, or none. */
 export type Order = "all" | "key" | "none";
 
-/** What a campaign finds in the sink, by row. A row that comes again counts once for each further time. */
+/** The result of comparing the sink with the source. Each repeat of a row counts as one duplicate. */
 export interface Tally {
   readonly rows: number;
   readonly lost: number;
   readonly doubled: number;
-  /** The first and the last row that came again: they tell in which rounds to look. */
+  /** The first and last duplicated row, which identify the rounds to inspect. */
   readonly doubledRows?: readonly [number, number];
-  /** Lines that nobody has put in: of another number, or changed. */
+  /** Lines that are corrupt or were never written. */
   readonly foreign: number;
-  /** First arrivals that stand behind a younger row of their order. */
+  /** Rows whose first delivery is out of order. */
   readonly reordered: number;
-  /** A few of each, for the report. */
+  /** A few examples of each violation, for the report. */
   readonly examples: readonly string[];
 }
 
@@ -28,18 +28,18 @@ export function keyOf(n: number): string {
   return `key-${n % KEYS}`;
 }
 
-/** The payload of row `n`; of another length for each. */
+/** The payload of row `n`. Lengths vary. */
 export function rowText(n: number): string {
   return `{"n":${n},"key":"${keyOf(n)}","text":"${FILLER.repeat(1 + (n % 20))}"}`;
 }
 
-/** The number of a row, or undefined for a text that is no row, to the last byte. */
+/** Returns the row's number, or undefined unless the string matches that row exactly. */
 export function rowNumber(text: string): number | undefined {
   const n = Number(/^\{"n":(\d+),/.exec(text)?.[1] ?? Number.NaN);
   return Number.isSafeInteger(n) && rowText(n) === text ? n : undefined;
 }
 
-/** Compares what has arrived, in its order, with rows 0 to `rows` - 1, each of which was put in. */
+/** Compares the delivered rows, in order, with rows 0 to `rows` - 1. */
 export function judge(rows: number, arrivals: Iterable<string>, order: Order): Tally {
   const times = new Uint32Array(rows);
   const youngest = new Map<string, number>();

@@ -1,6 +1,6 @@
 import { integer, pick, type Random, randomFrom } from "@mqb/testkit";
 
-/** What may happen to a route. Which of them can depends on the pair, and on the machine. */
+/** All events. The applicable ones depend on the pair and the machine. */
 export const EVENT_KINDS = [
   "kill",
   "terminate",
@@ -20,11 +20,11 @@ export type EventKind = (typeof EVENT_KINDS)[number];
 
 export interface PlannedEvent {
   readonly kind: EventKind;
-  /** How long after rows have begun to move. */
+  /** Delay after rows start to flow. */
   readonly afterMs: number;
-  /** How long what can last lasts. */
+  /** Duration of a stall or outage. */
   readonly lastsMs: number;
-  /** What else chance decides, from 0 to 1. */
+  /** A random number from 0 to 1 for other choices. */
   readonly chance: number;
 }
 
@@ -33,11 +33,11 @@ export interface PlannedRound {
   readonly event: PlannedEvent;
 }
 
-/** Servers take a while to come back: not in every round. */
+/** Server restarts are slow, so they are less frequent. */
 const WEIGHTS: Partial<Record<EventKind, number>> = { kill: 6, terminate: 3, "restart server": 1, "kill server": 2 };
 const WEIGHT = 2;
 
-/** The whole course of a campaign: the same for the same seed, whatever the machine does meanwhile. */
+/** Plans all rounds. The plan depends only on the arguments. */
 export function plan(seed: number, rounds: number, kinds: readonly EventKind[]): readonly PlannedRound[] {
   const random = randomFrom(seed);
   const drawn = kinds.flatMap((kind) => Array.from({ length: WEIGHTS[kind] ?? WEIGHT }, () => kind));

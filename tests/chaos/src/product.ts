@@ -8,24 +8,24 @@ const ROOT = new URL("../../../", import.meta.url);
 const CLI = fileURLToPath(new URL("apps/cli/dist/mqb.cjs", ROOT));
 const CLOCK = pathToFileURL(fileURLToPath(new URL("clock.mjs", import.meta.url))).href;
 const START_MS = 180_000;
-/** What it grants what is in flight and its ends when it is asked to end, and as much again for a busy machine. */
+/** Twice the shutdown grace period, to allow for a loaded machine. */
 const END_MS = 20_000;
 const LOOK_MS = 250;
 
 export interface Setup {
-  /** Where it runs; its configuration is written there. */
+  /** The working directory, which also holds the configuration. */
   readonly folder: string;
-  /** Package folders or files that its configuration lists. */
+  /** Plugin directories or files to list in the configuration. */
   readonly plugins: readonly string[];
-  /** The route as it is run; `draining` also decides what slows it down. */
+  /** Builds the route. `draining` selects how it is throttled. */
   readonly route: (draining: boolean) => object;
 }
 
-/** The program under test: the built command, in a process of its own, started anew again and again. */
+/** The built `mqb` command, running in a child process that is restarted repeatedly. */
 export class Product {
-  /** Reconnects of all processes so far, by their log. */
+  /** Total reconnects, counted from the logs. */
   reconnects = 0;
-  /** Ends that nobody asked for, and such as were not as they should be. */
+  /** Unexpected exits and failed shutdowns. */
   readonly complaints: string[] = [];
   private readonly setup: Setup;
   private running: RunningProcess | undefined;
@@ -34,7 +34,7 @@ export class Product {
     this.setup = setup;
   }
 
-  /** Starts it unless it runs. One that has ended by itself is a complaint. */
+  /** Starts the process unless it is running. Records an unexpected exit. */
   async start(): Promise<void> {
     const { running } = this;
     if (running && !(await hasEnded(running))) return;
@@ -50,7 +50,7 @@ export class Product {
     this.tell(running, await running.kill("SIGKILL"));
   }
 
-  /** Asks it to end, which must succeed, and soon. */
+  /** Sends SIGTERM and expects a prompt, successful exit. */
   async terminate(): Promise<void> {
     const { running } = this;
     if (!running) return;
@@ -58,19 +58,19 @@ export class Product {
     const began = performance.now();
     const end = await running.kill("SIGTERM");
     const took = performance.now() - began;
-    if (end.code !== 0) this.complain(running, `it ended with ${end.code ?? end.signal} when it was asked to end`);
-    if (took > END_MS) this.complain(running, `it took ${Math.round(took)} ms to end`);
+    if (end.code !== 0) this.complain(running, `mqb exited with ${end.code ?? end.signal} after SIGTERM`);
+    if (took > END_MS) this.complain(running, `the shutdown took ${Math.round(took)} ms`);
     this.tell(running, end);
   }
 
-  /** Runs it until every source is empty, or `standsStill` says that it never will be. */
+  /** Runs until every source is empty or `standsStill` reports a stall. */
   async drain(standsStill: () => Promise<boolean>): Promise<void> {
     await this.terminate();
     const running = this.spawn(true);
     while (!(await hasEnded(running))) {
       await Promise.race([running.ended, wait(LOOK_MS)]);
       if (!(await standsStill())) continue;
-      this.complain(running, "the drain did not end, and nothing moved any more");
+      this.complain(running, "the drain stalled");
       return this.tell(running, await running.kill());
     }
     const end = await running.ended;
@@ -78,10 +78,10 @@ export class Product {
     this.tell(running, end);
   }
 
-  /** Moves its wall clock, as somebody does who sets the time. Its other clocks go on. */
+  /** Moves the wall clock of the process. Monotonic clocks are unaffected. */
   async jump(): Promise<void> {
     const { running } = this;
-    // One that has ended by itself is found by the next start.
+    // The next start detects an unexpected exit.
     if (running?.pid !== undefined && !(await hasEnded(running))) process.kill(running.pid, "SIGUSR2");
   }
 
@@ -105,7 +105,7 @@ export class Product {
   private async endedByItself(running: RunningProcess): Promise<void> {
     const end = await running.ended;
     this.running = undefined;
-    this.complain(running, `it ended by itself with ${end.code ?? end.signal}`);
+    this.complain(running, `mqb exited unexpectedly with ${end.code ?? end.signal}`);
     this.tell(running, end);
   }
 

@@ -2,7 +2,7 @@ import type { CampaignResult } from "./campaign.ts";
 
 const HEAD = ["pair", "seed", "rounds", "rows", "lost", "twice", "may", "foreign", "reordered", "reconnects", "s", ""];
 
-/** The ledger of all campaigns as a Markdown table, and under it what was wrong. */
+/** Formats the results as a Markdown table, followed by the failures. */
 export function report(results: readonly CampaignResult[]): string {
   const rows = results.map(({ pair, seed, rounds, tally, bound, reconnects, faults, seconds }) => [
     ...[pair, seed, rounds, tally.rows, tally.lost, tally.doubled, bound, tally.foreign, tally.reordered, reconnects],

@@ -8,7 +8,7 @@ import type { World } from "./pairs/pair.ts";
 
 const SCRIPTS = new URL("../../../scripts/", import.meta.url);
 const SERVICES = fileURLToPath(new URL("services", SCRIPTS));
-/** Below the ports of outgoing connections, and away from those that tests share. */
+/** Below the ephemeral range, and separate from the ports of shared servers. */
 const PORTS = { from: 15_000, to: 19_000 };
 
 interface ServerDefinition {
@@ -16,7 +16,7 @@ interface ServerDefinition {
   readonly ports: Readonly<Record<string, number>>;
 }
 
-/** A server of the campaign alone: `scripts/services` starts it, with ports and data of its own. */
+/** A server that `scripts/services` starts with its own ports and data. */
 export class PrivateServer {
   readonly name: string;
   private readonly env: NodeJS.ProcessEnv;
@@ -28,7 +28,7 @@ export class PrivateServer {
     this.port = port;
   }
 
-  /** Starts it in the world's folder. Rejects when it is not installed. */
+  /** Starts the server in the run's directory. Rejects if it is not installed. */
   static async start(name: string, { folder, defer }: World): Promise<PrivateServer> {
     const ports = await portsOf(name);
     const env: NodeJS.ProcessEnv = {
@@ -51,7 +51,7 @@ export class PrivateServer {
     await this.call("restart");
   }
 
-  /** SIGKILL, and a new start. */
+  /** Sends SIGKILL and restarts the server. */
   async kill(): Promise<void> {
     await this.call("kill");
     await this.call("up");
@@ -62,7 +62,7 @@ export class PrivateServer {
     await this.call("wipe");
   }
 
-  /** What tests are told of it. */
+  /** The server's `MQB_TEST_*` variables. */
   async variables(): Promise<ReadonlyMap<string, string>> {
     const lines = (await this.call("env")).matchAll(/^export (\w+)=(.*)$/gm);
     return new Map(Array.from(lines, ([, key, value]) => [key!, value!.replace(/^'(.*)'$/, "$1")]));
@@ -74,15 +74,14 @@ export class PrivateServer {
   }
 }
 
-/** Whether a server can be started here, by its name. */
 export async function isInstalled(name: string): Promise<boolean> {
   const asked = promisify(execFile)(SERVICES, ["status", name]);
-  // It also ends with a failure for a server that is only not running.
+  // The command also fails for a server that is installed but stopped.
   const { stdout } = await asked.catch((error: { stdout?: string }) => ({ stdout: error.stdout ?? "missing" }));
   return !stdout.includes("missing");
 }
 
-/** A proxy that is closed in the end. */
+/** Creates a proxy that is closed during cleanup. */
 export async function proxyTo(target: Address, { defer }: World, options: FaultProxyOptions = {}): Promise<FaultProxy> {
   const proxy = await FaultProxy.to(target, options);
   defer(() => proxy.close());
@@ -102,7 +101,6 @@ async function portsOf(name: string): Promise<Record<string, number>> {
   return ports;
 }
 
-/** A port that nobody listens on now. */
 export async function freePort(): Promise<number> {
   let port = PORTS.from + Math.floor(Math.random() * (PORTS.to - PORTS.from));
   while (!(await isFree(port))) port++;

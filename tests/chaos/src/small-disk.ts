@@ -4,7 +4,7 @@ import { join } from "node:path";
 
 const BLOCK = 4096;
 
-/** A file system of its own, in memory, that can be filled. */
+/** A small in-memory file system for simulating a full disk. */
 export class SmallDisk {
   readonly path: string;
 
@@ -12,14 +12,14 @@ export class SmallDisk {
     this.path = path;
   }
 
-  /** Undefined where it cannot be mounted: it takes root on Linux. */
+  /** Returns undefined if mounting fails; it requires root on Linux. */
   static mount(path: string, mebibytes: number): SmallDisk | undefined {
     mkdirSync(path, { recursive: true });
     const done = spawnSync("mount", ["-t", "tmpfs", "-o", `size=${mebibytes}m`, "mqb-campaign", path]);
     return done.status === 0 ? new SmallDisk(path) : undefined;
   }
 
-  /** Takes all the space that is left. */
+  /** Allocates all remaining space. */
   fill(): void {
     const block = Buffer.alloc(BLOCK);
     for (let size = 1 << 20; size >= BLOCK; ) {

@@ -6,20 +6,20 @@ const ROWS = 20;
 const all = Array.from({ length: ROWS }, (_, n) => rowText(n));
 const without = (n: number): string[] => all.toSpliced(n, 1);
 
-describe("the ledger", () => {
-  it("finds nothing where every row has come once, in its order", () => {
+describe("row verification", () => {
+  it("accepts rows delivered once and in order", () => {
     const tally = judge(ROWS, all, "all");
     expect(tally).toEqual({ rows: ROWS, lost: 0, doubled: 0, foreign: 0, reordered: 0, examples: [] });
     expect(faultsOf(tally, 0)).toEqual([]);
   });
 
-  it("finds a row that is lost, the last one too", () => {
+  it("detects lost rows, including the last", () => {
     expect(judge(ROWS, without(4), "all")).toMatchObject({ lost: 1, examples: ["lost: 4"] });
     expect(judge(ROWS, without(ROWS - 1), "all")).toMatchObject({ lost: 1 });
     expect(faultsOf(judge(ROWS, without(4), "all"), 1000)).toEqual(["1 rows lost", "lost: 4"]);
   });
 
-  it("counts each further time of a row, and takes as many as may be", () => {
+  it("counts each duplicate and accepts them up to the limit", () => {
     const tally = judge(ROWS, [...all, rowText(3), rowText(3), rowText(9)], "all");
     expect(tally).toMatchObject({ lost: 0, doubled: 3, reordered: 0 });
     expect(faultsOf(tally, 3)).toEqual([]);
@@ -39,19 +39,19 @@ describe("the ledger", () => {
     expect(faultsOf(tally, 1000)).toHaveLength(2);
   });
 
-  it("finds a row that comes first behind a younger one", () => {
+  it("detects a first delivery that is out of order", () => {
     const late = [...without(5), rowText(5)];
     expect(judge(ROWS, late, "all")).toMatchObject({ reordered: 1, lost: 0 });
     expect(judge(ROWS, late, "key")).toMatchObject({ reordered: 1 });
     expect(judge(ROWS, late, "none")).toMatchObject({ reordered: 0 });
-    expect(faultsOf(judge(ROWS, late, "all"), 0)).toEqual(["1 rows out of their order", "reordered: 5 behind 19"]);
+    expect(faultsOf(judge(ROWS, late, "all"), 0)).toEqual(["1 rows out of order", "reordered: 5 behind 19"]);
   });
 
-  it("takes rows that come again behind younger ones for doubled, not for reordered", () => {
+  it("counts late redeliveries as duplicates, not as reordered", () => {
     expect(judge(ROWS, [...all.slice(0, 10), ...all.slice(5)], "all")).toMatchObject({ doubled: 5, reordered: 0 });
   });
 
-  it("asks for order within a key only, where that is what is claimed", () => {
+  it("checks only per-key order if that is the guarantee", () => {
     const swapped = all.with(0, rowText(1)).with(1, rowText(0));
     expect(judge(ROWS, swapped, "all")).toMatchObject({ reordered: 1 });
     expect(judge(ROWS, swapped, "key")).toMatchObject({ reordered: 0 });
@@ -59,7 +59,7 @@ describe("the ledger", () => {
     expect(judge(ROWS, sameKey, "key")).toMatchObject({ reordered: 1 });
   });
 
-  it("makes rows of different lengths that it knows again", () => {
+  it("generates recognizable rows of different lengths", () => {
     expect(new Set(all.map((row) => row.length)).size).toBeGreaterThan(10);
     expect(all.map(rowNumber)).toEqual(all.map((_, n) => n));
   });

@@ -6,8 +6,8 @@ const steady: Sample = { rss: 100 * MEBIBYTE, heapUsed: 20 * MEBIBYTE, external:
 const soak = (change: (n: number) => Partial<Sample>, count = 30): Sample[] =>
   Array.from({ length: count }, (_, n) => ({ ...steady, ...change(n) }));
 
-describe("the verdict of a soak", () => {
-  it("takes what stays, and what is filled in the first third", () => {
+describe("soak test evaluation", () => {
+  it("accepts constant usage and growth during warm-up", () => {
     expect(growing(soak(() => ({})))).toEqual([]);
     expect(growing(soak((n) => ({ rss: Math.min(60 + 10 * n, 150) * MEBIBYTE })))).toEqual([]);
   });
@@ -19,23 +19,23 @@ describe("the verdict of a soak", () => {
     expect(growing(soak((n) => ({ rss: (200 + 0.4 * n) * MEBIBYTE })))).toHaveLength(1);
   });
 
-  it("takes what goes up and down, and what shrinks", () => {
+  it("accepts fluctuating and decreasing usage", () => {
     expect(growing(soak((n) => ({ rss: (100 + 3 * (n % 2)) * MEBIBYTE, handles: 12 + (n % 3) })))).toEqual([]);
     expect(growing(soak((n) => ({ rss: (100 - n) * MEBIBYTE })))).toEqual([]);
   });
 
-  it("finds handles and files that are left open", () => {
+  it("detects leaked handles and files", () => {
     expect(growing(soak((n) => ({ handles: 12 + n, fds: 30 + n })))).toEqual([
       "handles grows: by 19 in the last two thirds",
       "fds grows: by 19 in the last two thirds",
     ]);
   });
 
-  it("says nothing of a few samples, which is a fault", () => {
+  it("fails with too few samples", () => {
     expect(growing(soak(() => ({}), 3))).toEqual(["only 3 samples"]);
   });
 
-  it("has the mean of each third", () => {
+  it("computes the mean of each third", () => {
     expect(thirds(soak((n) => ({ fds: n }), 9)).find(({ what }) => what === "fds")?.means).toEqual([1, 4, 7]);
   });
 });

@@ -6,18 +6,18 @@ import { within } from "@mqb/testkit";
 const READ_MS = 180_000;
 
 export interface ConsoleReading {
-  /** The folder with the jars of Kafka. */
+  /** The directory with Kafka's jars. */
   readonly library: string;
   readonly broker: string;
   readonly topic: string;
-  /** A value that stands behind everything else in each partition, and how many partitions there are. */
+  /** The sentinel value at the end of each partition. */
   readonly last: string;
   readonly partitions: number;
 }
 
 /**
- * Values of a topic as the console consumer that comes with Kafka prints them, of what is committed. Rejects when the last ones do
- * not come: a transaction that nobody ends holds up whoever reads only what is committed.
+ * Reads the committed values of a topic with Kafka's console consumer. Rejects if a sentinel does not arrive, which
+ * indicates an open transaction.
  */
 export async function readConsole({ library, broker, topic, last, partitions }: ConsoleReading): Promise<string[]> {
   const consumer = spawn(

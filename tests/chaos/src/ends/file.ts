@@ -17,14 +17,14 @@ export function fileSink(path: string): SinkEnd {
     },
     async arrivals() {
       const lines = readFileSync(path, "utf8").split("\n");
-      // Only the last one is no line: a line break ends each.
+      // The final line break leaves an empty element.
       if (lines.at(-1) === "") lines.pop();
       return lines;
     },
   };
 }
 
-/** A file source that goes on where it has stopped. */
+/** A file source that resumes from its stored position. */
 export function positionedInput(path: string): object {
   return { file: { path, format: "raw", mode: "group_subscribe", group_id: "campaign" } };
 }

@@ -4,7 +4,7 @@ import type { AddressInfo } from "node:net";
 import { type Address, type Random, randomFrom } from "@mqb/testkit";
 import type { SinkEnd } from "../pairs/pair.ts";
 
-/** What it does instead of an answer of success, and how often. */
+/** Failure modes and their frequency. */
 const MOODS = [
   ["busy", 0.02],
   ["broken", 0.02],
@@ -16,11 +16,11 @@ const MOODS = [
 type Mood = (typeof MOODS)[number][0];
 
 /**
- * An HTTP server that keeps what it is sent, and answers 429, 500, with a reset or not at all now and then; with a reset
- * and with silence also after it has kept the row, which the sender cannot know.
+ * An HTTP server that stores requests and intermittently responds with 429 or 500, resets the connection, or hangs. A
+ * reset or hang can also follow a successful store.
  */
 export class FlakyServer {
-  /** Rows that were kept without the sender being told. */
+  /** Rows stored without a response. */
   unanswered = 0;
   private readonly rows: string[] = [];
   private readonly random: Random;
@@ -57,7 +57,7 @@ export class FlakyServer {
     try {
       for await (const chunk of request as AsyncIterable<Buffer>) chunks.push(chunk);
     } catch {
-      // The sender has gone in the middle of it.
+      // The client disconnected during the request.
       return;
     }
     const mood = this.mood();

@@ -7,9 +7,9 @@ const AT_ONCE = 16;
 const ANSWER_MS = 5000;
 const PAUSE_MS = 20;
 
-/** Posts rows until each has got an answer of success, as a client does that wants to lose nothing. */
+/** Posts each row until it receives a success response. */
 export class HttpPoster {
-  /** Tries that may have had an effect, although nobody has said so. */
+  /** Attempts with an unknown outcome. */
   unclear = 0;
   private readonly target: Address;
   private readonly agent = new Agent({ keepAlive: true, maxSockets: AT_ONCE });

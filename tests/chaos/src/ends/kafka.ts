@@ -6,12 +6,12 @@ import { type PrivateServer, proxyTo } from "../servers.ts";
 import { readConsole } from "./console-consumer.ts";
 
 const TOPIC_MS = 30_000;
-/** Brokers refuse records of an hour ahead, and clocks that jump stay there: routes would stand still, as they should. */
+/** By default brokers reject timestamps more than an hour ahead, which would stall the route after a clock jump. */
 const ANY_TIME = { "message.timestamp.after.max.ms": "9223372036854775807" };
-/** Stands behind everything else in each partition when a topic is read. */
+/** Sentinel that is appended to each partition before the topic is read. */
 const LAST = "the last one";
 
-/** A topic of a private broker, filled by kafkajs and read by the console consumer that comes with Kafka. */
+/** A topic on a private broker, written with kafkajs and read with Kafka's console consumer. */
 export class KafkaTopic {
   readonly name: string;
   private readonly server: PrivateServer;
@@ -44,7 +44,7 @@ export class KafkaTopic {
     world.defer(() => topic.admin.disconnect());
     const configEntries = Object.entries({ ...ANY_TIME, ...config }).map(([key, value]) => ({ name: key, value }));
     const topics = [{ topic: name, numPartitions, replicationFactor: 1, configEntries }];
-    // Waiting for leaders fails when it asks before the broker knows the topic.
+    // `waitForLeaders` fails if it polls before the broker knows the topic.
     await topic.admin.createTopics({ topics, waitForLeaders: false });
     await eventually(() => topic.sink.progress().then((offset) => offset >= 0), "the topic", TOPIC_MS);
     return topic;
@@ -67,7 +67,7 @@ export class KafkaTopic {
         const offsets = await this.admin.fetchTopicOffsets(this.name);
         return offsets.reduce((sum, { high }) => sum + Number(high), 0);
       } catch {
-        // The broker is away for a moment.
+        // The broker is temporarily unavailable.
         return -1;
       }
     },
@@ -81,7 +81,7 @@ export class KafkaTopic {
   };
 
   private async put(messages: Message[]): Promise<void> {
-    // Idempotent: what the client sends again after a lost answer must not be in the topic twice.
+    // Idempotent, so that a retry after a lost response does not create a duplicate.
     const producer = this.client.producer({ idempotent: true, maxInFlightRequests: 1 });
     await producer.connect();
     try {
@@ -93,8 +93,8 @@ export class KafkaTopic {
 }
 
 /**
- * A proxy before a broker. Brokers tell clients where they are; those of the proxy are told the proxy's port. Host and
- * port stand in the answers of Kafka as a text and four bytes behind it, whatever the version.
+ * A broker proxy that replaces the advertised port with its own. In every protocol version, an address is a string
+ * followed by a four-byte port.
  */
 export function kafkaProxy(server: PrivateServer, world: World): Promise<FaultProxy> {
   const told = advertised(server.address);
@@ -107,7 +107,7 @@ export function kafkaProxy(server: PrivateServer, world: World): Promise<FaultPr
   });
 }
 
-/** Of a route's input: a member that was killed is given up soon, so that the next one need not wait for long. */
+/** Input options with a short session timeout, so that a killed member is replaced quickly. */
 export const GROUP = {
   group_id: "campaign",
   consumer_options: [

@@ -3,7 +3,7 @@ import { setTimeout as wait } from "node:timers/promises";
 import type { SourceEnd } from "../pairs/pair.ts";
 import type { PrivateServer } from "../servers.ts";
 
-/** Columns of rows that are JSON objects. */
+/** One column per field of a row. */
 const RECORD = "`n` bigint PRIMARY KEY, `key` varchar(16) NOT NULL, `text` varchar(255) NOT NULL";
 const TRIES = 30;
 const PAUSE_MS = 200;
@@ -14,7 +14,7 @@ interface Row {
   readonly text: string;
 }
 
-/** A database of a private server, filled by the server's own command line client. */
+/** A database on a private server, written with the MariaDB command-line client. */
 export class MariadbDatabase {
   private readonly url: URL;
 
@@ -29,7 +29,7 @@ export class MariadbDatabase {
     return new MariadbDatabase(url);
   }
 
-  /** As the program is told to reach it. */
+  /** The URL that mqb connects to. */
   through({ host, port }: { readonly host: string; readonly port: number }): string {
     const url = new URL(this.url);
     url.hostname = host;
@@ -37,13 +37,13 @@ export class MariadbDatabase {
     return url.href;
   }
 
-  /** A table with a column for each field of a row. `together`: so many rows are committed at once. */
+  /** Creates a table with one column per field. `together` is the number of rows per transaction. */
   async records(name: string, together: number): Promise<SourceEnd> {
     await this.run(`CREATE TABLE \`${name}\` (${RECORD}) ENGINE=InnoDB;`);
     return {
       append: async (rows) => {
         let statements = "";
-        // What a try has brought in before it failed is left out by the next one, also in the log.
+        // A retry skips rows that are already inserted, so they appear once in the binary log.
         for (let at = 0; at < rows.length; at += together)
           statements += `INSERT IGNORE INTO \`${name}\` VALUES ${rows
             .slice(at, at + together)
@@ -54,7 +54,7 @@ export class MariadbDatabase {
     };
   }
 
-  /** Whatever the server does meanwhile. */
+  /** Retries across server restarts. */
   private async run(statements: string): Promise<void> {
     for (let tries = 1; ; tries++) {
       try {
@@ -77,14 +77,14 @@ export class MariadbDatabase {
       child.stderr.on("data", (chunk: Buffer) => (said += chunk));
       child.on("error", reject);
       child.on("close", (code) => (code === 0 ? resolve() : reject(new Error(`mariadb ended with ${code}: ${said}`))));
-      // One that has ended does not read on; its end says why.
+      // The exit code reports the cause of a broken pipe.
       child.stdin.on("error", () => {});
       child.stdin.end(statements);
     });
   }
 }
 
-/** Keys and texts are letters, digits and hyphens. */
+/** Keys and strings contain only letters, digits and hyphens. */
 function values(text: string): string {
   const row = JSON.parse(text) as Row;
   return `(${row.n},'${row.key}','${row.text}')`;

@@ -5,7 +5,7 @@ import type { Address } from "@mqb/testkit";
 const CRLF = "\r\n";
 const ANSWER_MS = 10_000;
 
-/** A client of the protocol of NATS, as small as it can be: requests and their answers. Shares nothing with any library. */
+/** A minimal NATS request/reply client, independent of any library. */
 export class NatsClient {
   private readonly socket: Socket;
   private readonly inbox = `_INBOX.campaign.${Math.random().toString(36).slice(2)}`;
@@ -26,7 +26,7 @@ export class NatsClient {
     return new NatsClient(socket);
   }
 
-  /** Publishes with a reply subject, and resolves with the payload of the answer. */
+  /** Publishes with a reply subject and resolves with the reply's payload. */
   request(subject: string, payload: string | Buffer, header = ""): Promise<Buffer> {
     const id = String(++this.requests);
     const body = Buffer.from(payload);
@@ -36,7 +36,7 @@ export class NatsClient {
     return new Promise((resolve, reject) => {
       const timer = setTimeout(() => {
         this.waiting.delete(id);
-        reject(new Error(`NATS gave no answer on ${subject}`));
+        reject(new Error(`no NATS reply on ${subject}`));
       }, ANSWER_MS);
       this.waiting.set(id, (answer) => {
         clearTimeout(timer);
@@ -48,7 +48,7 @@ export class NatsClient {
     });
   }
 
-  /** A request of the JetStream API. Rejects with what it complains of. */
+  /** Sends a JetStream API request. Rejects with the API's error. */
   async api(name: string, body: object = {}): Promise<Record<string, unknown>> {
     const answer = JSON.parse(String(await this.request(`$JS.API.${name}`, JSON.stringify(body)))) as Record<
       string,

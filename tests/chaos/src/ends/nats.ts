@@ -17,7 +17,7 @@ interface ConsumerInfo {
   readonly num_ack_pending: number;
 }
 
-/** A stream of a private server, filled and read by a client of a few lines. */
+/** A stream on a private server, written and read with `NatsClient`. */
 export class NatsStream {
   readonly name: string;
   readonly subject: string;
@@ -35,7 +35,7 @@ export class NatsStream {
     retention: "limits" | "workqueue" = "limits",
   ): Promise<NatsStream> {
     const stream = new NatsStream(server, name);
-    // As a route makes it: many messages are confirmed at once.
+    // The same settings as for a stream that a route creates.
     const config = { name, subjects: [`${name}.>`], storage: "file", retention, max_msgs: -1 };
     await stream.with((client) => client.api(`STREAM.CREATE.${name}`, config));
     return stream;
@@ -44,7 +44,7 @@ export class NatsStream {
   readonly source: SourceEnd = {
     append: (rows) =>
       this.with(async (client) => {
-        // An id of its own: what is put in again after a lost answer must not be in the stream twice.
+        // The message id deduplicates a retry after a lost ack.
         const put = (row: string) => client.request(this.subject, row, `Nats-Msg-Id: ${row.slice(0, 20)}`);
         for (let at = 0; at < rows.length; at += AT_ONCE) {
           for (const answer of await Promise.all(rows.slice(at, at + AT_ONCE).map(put))) {
@@ -65,7 +65,7 @@ export class NatsStream {
       try {
         return await this.once(async (client) => (await this.state(client)).messages);
       } catch {
-        // The server is away for a moment.
+        // The server is temporarily unavailable.
         return -1;
       }
     },
@@ -90,7 +90,7 @@ export class NatsStream {
     return (await client.api(`STREAM.INFO.${this.name}`))["state"] as StreamState;
   }
 
-  /** Tries until the server answers: it may be on its way back. */
+  /** Retries until the server responds, because it may be restarting. */
   private async with<T>(work: (client: NatsClient) => Promise<T>): Promise<T> {
     for (let tries = 1; ; tries++) {
       try {

@@ -4,12 +4,12 @@ import pg from "pg";
 import type { SinkEnd, SourceEnd, World } from "../pairs/pair.ts";
 import type { PrivateServer } from "../servers.ts";
 
-/** Columns of rows that are JSON objects. */
+/** One column per field of a row. */
 const RECORD = "n bigint PRIMARY KEY, key text NOT NULL, text text NOT NULL";
 const QUEUE = "id bigserial PRIMARY KEY, payload bytea NOT NULL, locked_until timestamptz, created_at timestamptz";
 const TRIES = 30;
 
-/** A database of a private server, filled by the pg client and read by psql. */
+/** A database on a private server, written with `pg` and read with psql. */
 export class PostgresDatabase {
   readonly url: URL;
   private client: pg.Client | undefined;
@@ -27,7 +27,7 @@ export class PostgresDatabase {
     return database;
   }
 
-  /** As the program is told to reach it. */
+  /** The URL that mqb connects to. */
   through({ host, port }: { readonly host: string; readonly port: number }): string {
     const url = new URL(this.url);
     url.hostname = host;
@@ -35,7 +35,7 @@ export class PostgresDatabase {
     return url.href;
   }
 
-  /** A table with a column for each field of a row. */
+  /** Creates a table with one column per field. */
   async records(name: string): Promise<{ readonly source: SourceEnd; readonly sink: SinkEnd }> {
     await this.run(`CREATE TABLE ${name} (${RECORD})`);
     const insert = `INSERT INTO ${name} SELECT * FROM json_populate_recordset(NULL::${name}, $1::json) ON CONFLICT DO NOTHING`;
@@ -60,7 +60,7 @@ export class PostgresDatabase {
     };
   }
 
-  /** Whatever the server does meanwhile; a statement that may have run already does nothing twice, or was not answered. */
+  /** Retries across server restarts, so a statement may run twice. */
   private async run(text: string, values: unknown[] = []): Promise<pg.QueryResult> {
     for (let tries = 1; ; tries++) {
       try {
@@ -73,7 +73,7 @@ export class PostgresDatabase {
     }
   }
 
-  /** -1 while the server is away. */
+  /** Returns -1 while the server is unavailable. */
   private async number(query: string): Promise<number> {
     try {
       const { rows } = await (await this.connected()).query<Record<string, string>>(query);

@@ -3,7 +3,7 @@ import { statSync } from "node:fs";
 import { promisify } from "node:util";
 import type { SinkEnd, SourceEnd } from "../pairs/pair.ts";
 
-/** With Python's own client, whatever the program under test uses. */
+/** Uses Python's SQLite client, which is independent of mqb's. */
 const PROGRAM = `
 import json, sqlite3, sys
 db = sqlite3.connect(sys.argv[1], timeout=60)
@@ -31,7 +31,7 @@ export async function sqliteRecords(path: string): Promise<{ readonly source: So
   return {
     source: { append: async (rows) => void (await python(path, "fill", rows.join("\n"))) },
     sink: {
-      // Each transaction is a write of the file.
+      // Each transaction modifies the file.
       async progress() {
         return statSync(path).mtimeMs;
       },

@@ -6,9 +6,9 @@ import { PostgresDatabase } from "../ends/postgres.ts";
 import { PrivateServer, proxyTo } from "../servers.ts";
 import { type Pair, pluginFolder, type SourceEnd, type World } from "./pair.ts";
 
-/** Statements cost more than lines of a file. */
+/** Inserts are slower than appends to a file. */
 const SHARE = 0.4;
-/** Rows that are committed together: a process that is killed reads the transaction again in which it was. */
+/** Rows per transaction. A killed process reads its current transaction again. */
 const TOGETHER = 10;
 
 export const postgresCdcToFile: Pair = {
@@ -55,7 +55,7 @@ export const postgresCdcToKafka: Pair = {
   },
 };
 
-/** A table whose changes are captured from before its first row on. */
+/** A table whose changes are captured from its first row. */
 async function changes(world: World): Promise<Changes> {
   const server = await PrivateServer.start("postgres", world);
   const database = await PostgresDatabase.on(server, world);

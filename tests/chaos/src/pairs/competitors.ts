@@ -17,13 +17,13 @@ interface CompetitorsSetup {
 }
 
 interface Competitors {
-  /** Kills one of them, in turn, and starts it again. */
+  /** Kills and restarts the next process. */
   disturb(): Promise<void>;
-  /** Rows that their ends and reconnects may have made come twice. */
+  /** Duplicates that their restarts and reconnects may have caused. */
   mayDouble(): number;
 }
 
-/** Further processes of the program with the same source and the same sink. */
+/** Additional mqb processes with the same source and sink. */
 export function competitors({ count, plugins, input, output }: CompetitorsSetup, world: World): Competitors {
   const config = join(world.folder, "competitor.json");
   const route = { concurrency: 1, batch_size: BATCH, commit_concurrency_limit: 2, reconnect_interval_ms: 100 };

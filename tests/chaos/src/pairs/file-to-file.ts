@@ -26,8 +26,8 @@ export const fileToFile: Pair = {
 };
 
 /**
- * The same with a log of keys that grows, on a disk that is full now and then. A position needs no space once it is
- * there. What was written and not yet remembered when it is killed comes twice.
+ * Adds a deduplication log on a disk that is intermittently full; an existing checkpoint would need no more space. A
+ * kill duplicates rows that were written but not yet recorded.
  */
 export const fileToFileOnce: Pair = {
   ...fileToFile,

@@ -5,7 +5,7 @@ import { freePort, PrivateServer, proxyTo } from "../servers.ts";
 import { type Pair, pluginFolder } from "./pair.ts";
 
 const MOODS_SEED = 1;
-/** A request for each row. */
+/** One request per row is slow. */
 const SHARE = 0.25;
 
 export const httpToKafka: Pair = {

@@ -31,7 +31,7 @@ export const fileToKafka: Pair = {
 
 export const kafkaToKafka: Pair = betweenTopics("kafka-kafka", {}, true);
 
-/** Records and offsets in one transaction: nothing is lost, and nothing comes twice for who reads what is committed. */
+/** Records and offsets share a transaction, so a `read_committed` consumer sees each row exactly once. */
 export const kafkaToKafkaOnce: Pair = betweenTopics("kafka-kafka-tx", { transactional_id: "campaign" }, false);
 
 function betweenTopics(name: string, output: object, mayDouble: boolean): Pair {

@@ -8,9 +8,9 @@ import { PrivateServer, proxyTo } from "../servers.ts";
 import { type Pair, pluginFolder, type World } from "./pair.ts";
 
 const CLI = fileURLToPath(new URL("../../../../apps/cli/dist/mqb.cjs", import.meta.url));
-/** Statements cost more than lines of a file. */
+/** Inserts are slower than appends to a file. */
 const SHARE = 0.4;
-/** Rows that are committed together: a process that is killed reads the transaction again in which it was. */
+/** Rows per transaction. A killed process reads its current transaction again. */
 const TOGETHER = 10;
 
 export const mysqlCdcToFile: Pair = {
@@ -50,7 +50,7 @@ export const mysqlCdcToFile: Pair = {
   },
 };
 
-/** Without a stored position changes are read from the first start on: the route is started once before the first row. */
+/** Runs the route once before the first insert, because capture begins at the first start. */
 async function beginHere(
   { plugins, input, output }: { readonly plugins: readonly string[]; readonly input: object; readonly output: object },
   { folder, defer }: World,

@@ -22,7 +22,7 @@ export const natsToFile: Pair = {
       source: stream.source,
       sink: fileSink(output),
       faults: { source, servers: [server] },
-      // What was in flight comes back later, behind younger messages.
+      // In-flight messages are redelivered after newer ones.
       order: "none",
       mayDouble: true,
     };

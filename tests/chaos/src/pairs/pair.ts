@@ -4,74 +4,74 @@ import type { Order } from "../ledger.ts";
 import type { PrivateServer } from "../servers.ts";
 import type { SmallDisk } from "../small-disk.ts";
 
-/** Of the rows of a round, where brokers move them: enough that some are still to come when something happens. */
+/** The fraction of a round's rows for broker pairs, large enough that rows are in flight at the event. */
 export const BROKER_SHARE = 0.4;
 
-/** Where rows are put in: by a client that has nothing to do with the program under test. */
+/** Writes rows with a client that is independent of mqb. */
 export interface SourceEnd {
-  /** Resolves when the system has all of them, each once, or they are on their way there. */
+  /** Resolves when each row is stored exactly once, or is queued for sending. */
   append(rows: readonly string[]): Promise<void>;
-  /** Whether everything that was put in has been taken away, where that is not the end of a drain. */
+  /** Whether all rows were consumed, for sources that cannot be drained. */
   isEmpty?(): Promise<boolean>;
 }
 
-/** Where rows come out, looked at by a client that has nothing to do with the program under test. */
+/** Reads rows with a client that is independent of mqb. */
 export interface SinkEnd {
-  /** A number that grows with what has arrived. Cheap; asked for again and again. */
+  /** A number that increases as rows arrive. It is polled, so it must be cheap. */
   progress(): Promise<number>;
-  /** Everything that has arrived, in its order. */
+  /** All delivered rows, in order. */
   arrivals(): Promise<Iterable<string>>;
 }
 
-/** What can be made to go wrong. */
+/** The available fault injectors. */
 export interface Faults {
-  /** Between the program and the system that it reads from. */
+  /** The proxy between mqb and the source. */
   readonly source?: FaultProxy;
-  /** Between the program and the system that it writes to. */
+  /** The proxy between mqb and the sink. */
   readonly sink?: FaultProxy;
   readonly servers: readonly PrivateServer[];
-  /** Where the program keeps how far it has read. */
+  /** The disk that holds mqb's state. */
   readonly stateDisk?: SmallDisk;
 }
 
-/** Two ends and the route between them, set up for one campaign. */
+/** A source, a sink and the route between them, set up for one run. */
 export interface OpenPair {
-  /** Package folders that the configuration lists. */
+  /** Plugin directories to list in the configuration. */
   readonly plugins: readonly string[];
   readonly input: object;
   readonly output: object;
   readonly inputMiddlewares?: readonly object[];
   readonly outputMiddlewares?: readonly object[];
-  /** Of the route. */
+  /** The route's `concurrency`. */
   readonly concurrency: number;
-  /** Of the rows that a round is planned with, for a pair that is slower than files [1]. */
+  /** The fraction of the planned rows to use, for slow pairs. Default: 1. */
   readonly share?: number;
   readonly source: SourceEnd;
   readonly sink: SinkEnd;
   readonly faults: Faults;
   readonly order: Order;
-  /** False when no row may come twice, whatever happens. */
+  /** False if the pair guarantees no duplicates. */
   readonly mayDouble: boolean;
-  /** Rows that the ends themselves have made come twice: those that a source sent again, or a sink did not answer for. */
+  /** Duplicates caused by the test's own source retries or missing sink responses. */
   doubledByEnds?(): number;
 }
 
-/** What a pair is set up in. */
+/** The environment of a run. */
 export interface World {
-  /** Of the campaign's own; gone afterwards. */
+  /** A temporary directory. */
   readonly folder: string;
-  /** Called in the end, the last one first, also when the pair could not be set up. */
+  /** Registers a cleanup. Cleanups run in reverse order, even if setup fails. */
   defer(undo: () => unknown): void;
 }
 
 export interface Pair {
   readonly name: string;
-  /** What must be installed, by the names of `scripts/services`. */
+  /** Required servers, as named by `scripts/services`. */
   readonly needs: readonly string[];
   open(world: World): Promise<OpenPair>;
 }
 
-/** Where a plugin of this repository lies, built. */
+/** The directory of a built plugin in this repository. */
 export function pluginFolder(name: string): string {
   return fileURLToPath(new URL(`../../../../plugins/${name}`, import.meta.url));
 }

@@ -7,10 +7,10 @@ import { PrivateServer, proxyTo } from "../servers.ts";
 import { competitors } from "./competitors.ts";
 import { type Pair, pluginFolder } from "./pair.ts";
 
-/** Statements cost more than lines of a file. */
+/** Inserts are slower than appends to a file. */
 const SHARE = 0.4;
 
-/** An upsert: whatever comes again is the same row. */
+/** The upsert makes redeliveries idempotent. */
 export const fileToPostgres: Pair = {
   name: "file-postgres",
   needs: ["postgres"],
@@ -35,7 +35,7 @@ export const fileToPostgres: Pair = {
   },
 };
 
-/** Four processes take rows of one table; the others than the one under test are killed now and then as well. */
+/** Four processes consume one table, and all of them are killed intermittently. */
 export const postgresQueueToFile: Pair = {
   name: "postgres-queue-file",
   needs: ["postgres"],
@@ -95,7 +95,7 @@ export const postgresToKafka: Pair = {
   },
 };
 
-/** The position stands in the source; the sink takes each row once. */
+/** The checkpoint is in the source database, and the sink stores each row once. */
 export const sqliteToSqlite: Pair = {
   name: "sqlite-sqlite",
   needs: [],

@@ -3,16 +3,16 @@ import { NatsStream } from "../ends/nats.ts";
 import { pluginFolder, type World } from "../pairs/pair.ts";
 import { PrivateServer } from "../servers.ts";
 
-/** A broker of the soak's own, and an endpoint that is written to by one route and read by another. */
+/** A private broker, with an endpoint that one route writes and another reads. */
 export interface Broker {
   readonly server: PrivateServer;
   readonly plugins: readonly string[];
   readonly endpoint: object;
-  /** What only the reading side has. */
+  /** Additional options for the input. */
   readonly reading: object;
 }
 
-/** Both keep little of what was read: a soak is not to fill the disk. */
+/** Short retention prevents the soak test from filling the disk. */
 const KEPT = { "retention.bytes": String(256 << 20), "segment.bytes": String(32 << 20) };
 
 export const brokers: Readonly<Record<string, (world: World) => Promise<Broker>>> = {

@@ -1,4 +1,4 @@
-// Loaded into the program under test: writes down from within what it holds, every few seconds.
+// Preloaded into mqb. Records its resource usage every few seconds.
 import { appendFileSync, readdirSync } from "node:fs";
 
 const FILE = process.env["MQB_SOAK_GAUGE"];

@@ -5,7 +5,7 @@ const HEAD = ["broker", "minutes", "rows/s at most", "rows/s", "restarts", "rows
 const MORE = ["reconnects", "CPU", ""];
 const MEBIBYTE = 1 << 20;
 
-/** Two Markdown tables: what has become of the rows, and what the process held in each third of the time. */
+/** Two Markdown tables: row counts, and resource usage in each third of the run. */
 export function soakReport(results: readonly SoakResult[]): string {
   const rows = results.map((one) => [
     ...[one.broker, (one.seconds / 60).toFixed(1), Math.round(one.most), Math.round(one.rate), one.restarts],

@@ -5,10 +5,10 @@ import { rowNumber, rowText } from "../ledger.ts";
 
 const TICK_MS = 50;
 const AT_ONCE = 500;
-/** Rows that may be on their way when as many as can go through are put in. */
+/** Maximum rows in flight at an unlimited rate. */
 const AHEAD = 100_000;
 
-/** Appends rows to a file, so many a second. */
+/** Appends rows to a file at a given rate. */
 export class RowWriter {
   /** Rows that were written. */
   rows = 0;
@@ -22,7 +22,7 @@ export class RowWriter {
     this.reader = reader;
   }
 
-  /** Rows a second from now on; Infinity = as many as come out. */
+  /** Sets the rate in rows per second. Infinity matches the output rate. */
   async pace(rate: number): Promise<void> {
     await this.pause();
     this.stopped = false;
@@ -39,7 +39,7 @@ export class RowWriter {
     let due = 0;
     while (!this.stopped) {
       const now = performance.now();
-      // A machine that is busy for a while does not get all of it at once.
+      // Limits the burst after a scheduling delay.
       due = Math.min(due + ((now - last) / 1000) * rate, Math.max(rate, AT_ONCE), AHEAD + this.reader.rows - this.rows);
       last = now;
       for (; due >= 1; due -= Math.min(due, AT_ONCE)) await this.append(Math.min(Math.floor(due), AT_ONCE));
@@ -55,9 +55,9 @@ export class RowWriter {
   }
 }
 
-/** Counts how often each row comes out of a named pipe, which it keeps open while the program opens it again and again. */
+/** Counts the deliveries of each row from a named pipe, which stays open across mqb's reconnects. */
 export class RowReader {
-  /** Different rows. */
+  /** Distinct rows. */
   rows = 0;
   twice = 0;
   foreign = 0;

@@ -16,17 +16,17 @@ const GAUGE = pathToFileURL(fileURLToPath(new URL("gauge.mjs", import.meta.url))
 const BATCH = 512;
 const START_MS = 60_000;
 const LAST_LINES = 30;
-/** How long the highest rate is looked for: the first part fills what can be filled. */
+/** Warm-up before the maximum rate is measured. */
 const WARM_MS = 10_000;
 const MEASURE_MS = 15_000;
-/** A server that is back may take a while to give out what was in flight. */
+/** A restarted server may redeliver in-flight messages only after a delay. */
 const STANDS_STILL_MS = 120_000;
 
 export interface SoakOptions {
   readonly seconds: number;
-  /** Seconds between two restarts of the broker; 0 = none. */
+  /** Seconds between broker restarts; 0 disables them. */
   readonly restartEvery: number;
-  /** Rows a second [half of the most]. */
+  /** Rows per second. Default: half of the maximum. */
   readonly rate: number | undefined;
   readonly log: (line: string) => void;
 }
@@ -34,9 +34,9 @@ export interface SoakOptions {
 export interface SoakResult {
   readonly broker: string;
   readonly seconds: number;
-  /** Rows a second: what went through at most; 0 when it was not looked for. */
+  /** Maximum rows per second; 0 if not measured. */
   readonly most: number;
-  /** Rows a second that were put in. */
+  /** Rows written per second. */
   readonly rate: number;
   readonly restarts: number;
   readonly rows: number;
@@ -44,13 +44,13 @@ export interface SoakResult {
   readonly twice: number;
   readonly foreign: number;
   readonly reconnects: number;
-  /** Of the program, as a part of one core. */
+  /** CPU usage of mqb, as a fraction of one core. */
   readonly cpu: number;
   readonly samples: readonly Sample[];
   readonly faults: readonly string[];
 }
 
-/** One process with two routes, a file into the broker and the broker into a named pipe, for a long time. */
+/** Runs one process with two routes: from a file to the broker, and from the broker to a named pipe. */
 export async function runSoak(
   name: string,
   open: (world: World) => Promise<Broker>,
@@ -128,7 +128,7 @@ class Soak {
   async run(): Promise<SoakResult> {
     const { writer, reader, running, options } = this;
     const ended = running.ended.then(({ code, signal }) => {
-      this.faults.push(`the process ended by itself with ${code ?? signal}`);
+      this.faults.push(`mqb exited unexpectedly with ${code ?? signal}`);
     });
     const most = options.rate === undefined ? await this.most() : 0;
     const rate = options.rate ?? most / 2;
@@ -143,7 +143,7 @@ class Soak {
     await this.stop();
     const lost = writer.rows - reader.rows;
     if (lost > 0) this.faults.push(`${lost} rows lost`);
-    if (reader.foreign > 0) this.faults.push(`${reader.foreign} lines that nobody wrote`);
+    if (reader.foreign > 0) this.faults.push(`${reader.foreign} corrupt or unknown lines`);
     return {
       ...{ broker: this.name, seconds, most, rate: put, restarts: this.restarts, rows: writer.rows, lost },
       ...{ twice: reader.twice, foreign: reader.foreign, samples },
@@ -153,14 +153,14 @@ class Soak {
     };
   }
 
-  /** And what the process has said last. */
+  /** Appends the last output of the process. */
   private withOutput(faults: readonly string[]): readonly string[] {
     if (faults.length === 0) return faults;
     const output = `${this.running.stdout}${this.running.stderr}`.trimEnd().split("\n");
     return [...faults, ...output.slice(-LAST_LINES)];
   }
 
-  /** Rows a second that go through when as many are put in as are taken; and then everything is brought to its end. */
+  /** Measures the maximum rows per second, then waits for the backlog to clear. */
   private async most(): Promise<number> {
     const { writer, reader, options } = this;
     await writer.pace(Number.POSITIVE_INFINITY);
@@ -170,7 +170,7 @@ class Soak {
     const most = ((reader.rows - rows) / (performance.now() - began)) * 1000;
     await writer.pause();
     await this.settle();
-    options.log(`${Math.round(most)} rows a second go through at most`);
+    options.log(`maximum rate: ${Math.round(most)} rows/s`);
     return most;
   }
 
@@ -180,7 +180,7 @@ class Soak {
     while (performance.now() < end) {
       const left = end - performance.now();
       await wait(restartEvery > 0 ? Math.min(left, restartEvery * 1000) : left);
-      // One at the end would be looked at by nobody.
+      // A restart at the very end would have no observable effect.
       if (end - performance.now() < 1000) return;
       await this.broker.server.restart();
       this.restarts += 1;
@@ -191,7 +191,7 @@ class Soak {
     }
   }
 
-  /** Until every row is out, or nothing moves any more. */
+  /** Waits until every row is delivered or progress stops. */
   private async settle(): Promise<void> {
     let last = { rows: -1, at: performance.now() };
     while (this.reader.rows < this.writer.rows && performance.now() - last.at < STANDS_STILL_MS) {
@@ -203,9 +203,9 @@ class Soak {
   private async stop(): Promise<void> {
     const faults = this.faults.length;
     const { code, signal } = await this.running.kill("SIGTERM");
-    // Its own end is no fault now.
+    // This exit is expected.
     this.faults.splice(faults, this.faults.length - faults);
-    if (code !== 0) this.faults.push(`it ended with ${code ?? signal} when it was asked to end`);
+    if (code !== 0) this.faults.push(`mqb exited with ${code ?? signal} after SIGTERM`);
   }
 
   private samples(): readonly Sample[] {

@@ -1,27 +1,27 @@
-/** What the program under test holds at one moment. Bytes, and counts. */
+/** A sample of mqb's resource usage, in bytes and counts. */
 export interface Sample {
   readonly rss: number;
   readonly heapUsed: number;
   readonly external: number;
   readonly handles: number;
   readonly fds: number;
-  /** Seconds of CPU since its start. */
+  /** CPU seconds since startup. */
   readonly cpu: number;
 }
 
-/** A mean of the three thirds of a soak. */
+/** The mean of a metric in each third of the run. */
 export interface Thirds {
   readonly what: keyof Sample;
   readonly means: readonly [number, number, number];
 }
 
-/** So much may come on top over the last two thirds, by the straight line that fits them best. */
+/** Allowed growth over the last two thirds, by linear regression. */
 const SLACK: Partial<Record<keyof Sample, number>> = { rss: 4 << 20, heapUsed: 4 << 20, external: 4 << 20 };
 const COUNT_SLACK = 1;
 
 export const WATCHED = ["rss", "heapUsed", "external", "handles", "fds"] as const;
 
-/** The means of each third; the first one has the start in it, and what it fills once. */
+/** The mean of each third. The first includes startup and warm-up. */
 export function thirds(samples: readonly Sample[]): readonly Thirds[] {
   const size = Math.floor(samples.length / 3);
   const mean = (what: keyof Sample, third: number): number => {
@@ -31,7 +31,7 @@ export function thirds(samples: readonly Sample[]): readonly Thirds[] {
   return WATCHED.map((what) => ({ what, means: [mean(what, 0), mean(what, 1), mean(what, 2)] }));
 }
 
-/** What grows: too few samples say nothing, which is a fault, too. */
+/** Describes each metric that grows. Too few samples also count as a failure. */
 export function growing(samples: readonly Sample[]): string[] {
   if (samples.length < 9) return [`only ${samples.length} samples`];
   const late = samples.slice(Math.floor(samples.length / 3));
