@@ -24,8 +24,7 @@ try {
 }
 
 async function main() {
-  if (!Number.isSafeInteger(rows) || rows < 1)
-    throw new Error(`--rows ${values.rows}: expected a positive integer`);
+  if (!Number.isSafeInteger(rows) || rows < 1) throw new Error(`--rows ${values.rows}: expected a positive integer`);
   const env = bootstrap({ build: false });
   step("Installing and building mqb, if needed");
   run(process.execPath, ["./mqb", "--version"], env);

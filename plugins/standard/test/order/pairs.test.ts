@@ -72,7 +72,8 @@ describe("a message passes a list from the bottom up", () => {
   for (const side of SIDES) {
     it.each(on(side))(`on an ${side}: %s with every other one, above and below it`, async (name) => {
       for (const other of on(side)) {
-        if (canCombine(name, other)) expect(await orders[side]([name, other]), `[${name}, ${other}]`).toEqual([other, name]);
+        if (canCombine(name, other))
+          expect(await orders[side]([name, other]), `[${name}, ${other}]`).toEqual([other, name]);
       }
     });
   }
