@@ -78,7 +78,7 @@ describe("on an input", () => {
     expect(source.commits.map((one) => one.dispositions)).toEqual([undefined]);
   });
 
-  it("with on_error: fail what comes before is delivered, then the route ends and the rest is not acked", async () => {
+  it("with on_error: fail, delivers earlier messages, then ends the route without acking the rest", async () => {
     const { source, consumer, delivery } = await received(messages(), { on_error: "fail" });
     const { batch, commit } = await delivery;
     expect(texts(batch)).toEqual(["a"]);

@@ -44,7 +44,7 @@ const letters = (lines: string): unknown[] =>
     .map((line) => JSON.parse(line) as unknown);
 
 describe("pack, compression and encryption combined", () => {
-  it("reads what mq-bridge has written", async () => {
+  it("reads the output of mq-bridge", async () => {
     await using dir = await TempDir.make();
     await dir.write("in", await readFile(new URL("expected.out.jsonl", recorded)));
     const { reader } = stack("xchacha20poly1305");

@@ -11,7 +11,7 @@ import { atRest } from "../src/at-rest.ts";
 import plugin from "../src/index.ts";
 import { KEY, opener } from "./sealing.ts";
 
-/** Recorded runs of mq-bridge: a configuration, its input, and what it wrote. */
+/** Recorded runs of mq-bridge: configuration, input and output. */
 const vectors = new URL("./vectors/", import.meta.url);
 
 interface Vector {
@@ -20,7 +20,7 @@ interface Vector {
 }
 
 const names = (await readdir(vectors)).sort();
-/** Runs that dropped what they could not decrypt: mq-bridge ends with 0, as docs/compatibility.md says. */
+/** Runs that dropped undecryptable messages, where mq-bridge exits with 0; see docs/compatibility.md. */
 const DROPPING = /^(378|381|382|383)-/;
 const registry = createRegistry([standard, file, plugin]);
 /** All of them were written with this key, under one of these names. */

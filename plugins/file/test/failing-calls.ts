@@ -29,7 +29,7 @@ export class FailingCalls implements Disposable {
     return this.replace(fs, "read", (...args: unknown[]) => (args.at(-1) as Callback)(systemError(code)));
   }
 
-  /** `write` takes `bytes` of what it is given, then fails. */
+  /** `write` writes `bytes` bytes, then fails. */
   write(code: string, bytes: number): this {
     const real = fs.write as (...args: unknown[]) => void;
     let left = bytes;

@@ -52,7 +52,7 @@ describe("the status of a source", () => {
   });
 });
 
-describe("a csv block beside another format", () => {
+describe("a csv block with another format", () => {
   it("has no effect, also when it is wrong", async () => {
     await using bench = await Workbench.make();
     await bench.dir.write("in.txt", "a\n");

@@ -126,7 +126,7 @@ describe("a sink of part files", () => {
     expect(await parts(bench)).toEqual(["0-1.bin"]);
   });
 
-  it("leaves no staging file behind, and removes old ones of others", async () => {
+  it("removes its staging files and stale ones of other processes", async () => {
     await using bench = await Workbench.make();
     await (await bench.sink(config)).send(at(0));
     const now = bench.context().clock.now() / 1000;

@@ -122,7 +122,7 @@ describe.skipIf(process.platform === "win32")("a FIFO as a source", () => {
 });
 
 describe.skipIf(process.platform === "win32")("a FIFO as a sink", () => {
-  it("waits for a reader, then takes batches of any size", async () => {
+  it("waits for a reader, then accepts batches of any size", async () => {
     await using bench = await withPipe();
     const context = bench.context({ side: "output" });
     const opening = bench.sink(raw, context);

@@ -69,7 +69,7 @@ async function decompress(bytes: Buffer): Promise<string> {
   return (await decompressor.pull())!.toString();
 }
 
-/** mq-bridge gives fresh ids to what came without. */
+/** mq-bridge generates ids for records that have none. */
 function mask(text: string): string {
   return text.replace(/"[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}"/g, '"<UUID7>"');
 }

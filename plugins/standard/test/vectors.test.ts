@@ -6,10 +6,10 @@ import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
 import standard from "../src/index.ts";
 
-/** Recorded runs of mq-bridge: a configuration, its input, and what it wrote. */
+/** Recorded runs of mq-bridge: configuration, input and output. */
 const vectors = new URL("./vectors/", import.meta.url);
 
-/** What is different on purpose; `ours.*` in the directory is what mqb writes. */
+/** Deliberate differences. The `ours.*` files contain mqb's output. */
 const DIFFERENT: Readonly<Record<string, string>> = {
   "133-weak-join-branch-fire":
     "the documents let a group that is not whole fire; the original loses it at the end of a drain",
@@ -49,13 +49,13 @@ describe("recorded runs of mq-bridge", () => {
       expect(comparable(got), output).toEqual(comparable(want));
       const theirs = `expected.${output}`;
       if (!isDifferent || !files.includes(theirs)) continue;
-      // A difference that is none any more must not be listed as one.
+      // A listed difference must still exist.
       expect(comparable(got), output).not.toEqual(comparable(await readFile(new URL(theirs, source), "utf8")));
     }
   });
 });
 
-/** Lines, without what is new in each run: fresh ids, times, and the name that mq-bridge gives a route. */
+/** Lines with generated ids, timestamps and route names masked. */
 function comparable(text: string): unknown[] {
   return text
     .split("\n")

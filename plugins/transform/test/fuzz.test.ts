@@ -103,7 +103,7 @@ function randomValue(random: Random, depth: number): Json {
   return Object.fromEntries(random.some(KEYS).map((key) => [key, randomValue(random, depth - 1)]));
 }
 
-/** Mostly of the shape that the schema asks for. */
+/** Mostly conforms to the schema. */
 function randomFor(random: Random, schema: Schema): Json {
   if (random.below(12) === 0) return randomValue(random, 2);
   const { type, properties = {}, items } = schema;

@@ -16,7 +16,7 @@ const transform = {
 const ROWS = 2000;
 
 describe.each([1, 8])("transform in a route with concurrency %i", (concurrency) => {
-  it("loses and doubles nothing, on both sides, with dead letters for what does not fit", async () => {
+  it("neither loses nor duplicates messages on either side, and dead-letters invalid ones", async () => {
     await using dir = await TempDir.make();
     // Every tenth row is rejected by the input, every seventh of the others by the output.
     const rows = Array.from({ length: ROWS }, (_, n) => ({

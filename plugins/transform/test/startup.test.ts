@@ -80,7 +80,7 @@ describe("transform validation", () => {
     expect(check({ schema: { type: "integer", default: "x" }, apply_defaults: false })).toEqual([]);
   });
 
-  it("can be registered beside the expression language", () => {
+  it("can be registered together with the expression language", () => {
     expect(() => createRegistry([plugin, expression])).not.toThrow();
   });
 });

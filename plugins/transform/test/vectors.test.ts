@@ -8,10 +8,10 @@ import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
 import plugin from "../src/index.ts";
 
-/** Recorded runs of mq-bridge: a configuration, its input, and what it wrote as output and as dead letters. */
+/** Recorded runs of mq-bridge: configuration, input, output and dead letters. */
 const vectors = new URL("./vectors/", import.meta.url);
 
-/** What is different on purpose; `ours.*` in the directory is what mqb writes. */
+/** Deliberate differences. The `ours.*` files contain mqb's output. */
 const DIFFERENT: Readonly<Record<string, string>> = {
   "065-num-transform-to-string": "a number becomes a text without loss: what a double cannot hold keeps its digits",
   "067-num-expression-identity": "numbers that an expression only passes on keep their digits, at any size",

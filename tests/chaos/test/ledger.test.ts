@@ -27,8 +27,8 @@ describe("row verification", () => {
   });
 
   it.each([
-    ["a line that nobody wrote", "hello"],
-    ["a row of a number that was never given out", rowText(ROWS)],
+    ["an unknown line", "hello"],
+    ["a row number out of range", rowText(ROWS)],
     ["a row with a changed text", rowText(5).replace("abc", "abd")],
     ["a row that is cut off", rowText(5).slice(0, -1)],
     ["two rows in one line", rowText(5) + rowText(6)],

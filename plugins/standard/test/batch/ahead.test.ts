@@ -58,7 +58,7 @@ it("does not treat an aborted read as the end of input", async () => {
   expect(set.source.commits.length).toBe(1);
 });
 
-it("tells apart what it gives when the signal aborts: that is how a drain ends", async () => {
+it("marks a result that the abort signal caused, which ends a drain", async () => {
   expect((await wait(setUp(false), "the signal aborts"))!.batch.length).toBe(0);
 });
 

@@ -46,7 +46,7 @@ it("flushes after the delay and puts later messages in the next batch", async ()
   expect(source.violations).toEqual([]);
 });
 
-it("commits what it has joined one after another, each with its own dispositions", async () => {
+it("commits merged deliveries in order, each with its own dispositions", async () => {
   const { clock, source, consumer } = await setUp({ max_messages: 4 });
   source
     .push(messageBatch(1))

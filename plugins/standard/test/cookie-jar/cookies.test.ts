@@ -37,7 +37,7 @@ it("sets metadata from the jar where a message has none of its own", async () =>
   });
 });
 
-it("keeps the cookies of a message that passes, and takes a later one over an earlier one", async () => {
+it("stores the cookies of a message, and the later value wins", async () => {
   const { request } = await jarOnOutput();
   await request({}, { "set-cookie": "a=1\nb=2" });
   expect((await request({ cookie: "a=9; c=3; broken; =x" })).sent).toEqual({ cookie: "b=2; a=9; c=3" });

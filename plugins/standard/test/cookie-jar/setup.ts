@@ -9,12 +9,12 @@ interface Options {
   readonly session?: Map<string, unknown>;
 }
 
-/** A cookie_jar on an output, whose sink answers with the metadata of `answers`, one after another. */
+/** A cookie_jar on an output whose sink replies with each entry of `answers` as metadata. */
 export async function jarOnOutput(config: object = {}, options: Options = {}) {
   const context = fakeContext({ ...options, side: "output" });
   const sink = new CollectingPublisher();
   const publisher = await standard.middlewares!["cookie_jar"]!.output!(sink, cookieJarSchema.parse(config), context);
-  /** Sends one message; what the sink got, and the metadata of the reply. */
+  /** Sends one message. Returns the sink's input and the reply's metadata. */
   const request = async (metadata: Record<string, string> = {}, answer?: Record<string, string>) => {
     sink.replyWith(answer && (() => new Message("r", new Map(Object.entries(answer)))));
     const message = new Message("a", new Map(Object.entries(metadata)));

@@ -25,13 +25,13 @@ it.each([
   }
   letters.failWhen(undefined);
   expect(await publisher.send(batch, NEVER)).toEqual([DEAD_LETTERED, DEAD_LETTERED, DEAD_LETTERED]);
-  // Three are counted, each once: there is room for one that is too many.
+  // Three letters are counted once each, which is within the budget.
   expect(await publisher.send(messageBatch(1, { from: 3 }), NEVER)).toEqual([DEAD_LETTERED]);
   await expect(publisher.send(messageBatch(1, { from: 4 }), NEVER)).rejects.toMatchObject({ kind: "config" });
   expect(letters.messages.length).toBe(4);
 });
 
-it("asks an endpoint that takes nothing once per batch, however many letters there are", async () => {
+it("calls an unavailable endpoint once per batch, regardless of the letter count", async () => {
   const { sink, letters, publisher } = await setUp({ stop_after: 2 });
   sink.failWhen(() => rejected);
   letters.failWhen(() => busy);
@@ -57,7 +57,7 @@ it("a letter that is never taken keeps none of the others out, and the budget en
   await expect(publisher.send(messageBatch(1), NEVER)).rejects.toMatchObject({ code: "MQB_STANDARD_DLQ_BUDGET" });
 });
 
-it("batches that come meanwhile are not stopped by letters that are still under way", async () => {
+it("letters in flight do not stop concurrent batches", async () => {
   const { sink, letters, publisher } = await setUp({ stop_after: 0 });
   sink.failWhen((message: Message) => (message.text() === "message 0" ? rejected : undefined));
   letters.rejectNext(busy);

@@ -8,7 +8,7 @@ import { setUp } from "./setup.ts";
 
 const exhausted = errors.RETRIES_EXHAUSTED({ attempts: 2 }, { cause: busy, exhausted: true });
 
-it("passes what is accepted, and opens no letter for it", async () => {
+it("creates no dead letter for accepted messages", async () => {
   const { sink, letters, publisher } = await setUp();
   const batch = messageBatch(2);
   expect(await publisher.send(batch, NEVER)).toBeUndefined();
@@ -16,7 +16,7 @@ it("passes what is accepted, and opens no letter for it", async () => {
   expect(letters.sends).toEqual([]);
 });
 
-it("takes permanent failures and exhausted retries, in order, and nothing else", async () => {
+it("captures only permanent failures and exhausted retries, in order", async () => {
   const { sink, letters, publisher } = await setUp();
   const errorsByPosition = [undefined, rejected, busy, exhausted, cut];
   sink.failWhen((_, index) => errorsByPosition[index]);
@@ -52,7 +52,7 @@ it("adds why, from which route and when, and keeps the rest of the message", asy
   expect(letters.messages.map((message) => message.id)).toEqual([batch.id(0), batch.id(1)]);
 });
 
-it("names the cause of an error that is none of mqb", async () => {
+it("names the cause of a third-party error", async () => {
   const { sink, letters, publisher } = await setUp();
   const wrapped = new MqbError("MQB_TEST_BAD", "permanent", "cannot write row 5", {
     cause: new Error("value too long"),
@@ -64,7 +64,7 @@ it("names the cause of an error that is none of mqb", async () => {
   );
 });
 
-it("takes a batch that fails permanently as a whole", async () => {
+it("captures a whole batch that fails permanently", async () => {
   const { sink, letters, publisher } = await setUp();
   sink.rejectNext(rejected);
   expect(await publisher.send(messageBatch(2), NEVER)).toEqual([DEAD_LETTERED, DEAD_LETTERED]);

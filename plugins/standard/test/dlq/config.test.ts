@@ -13,7 +13,7 @@ it("needs an endpoint, which may be null", () => {
   expect(check({ endpoint: null })).toEqual([]);
 });
 
-it("checks the endpoint where it stands, as an output", () => {
+it("validates the nested endpoint as an output", () => {
   expect(check({ endpoint: { memory: { topik: "x" } } })).toContainEqual(
     expect.objectContaining({ level: "error", path: [...AT, "endpoint", "memory", "topik"] }),
   );
@@ -32,13 +32,13 @@ it.each([
   [{ stop_window: 10, stop_threshold: "100%" }, "stop_threshold"],
   [{ stop_threshold: "5%" }, "stop_window"],
   [{ stop_after: -1 }, "stop_after"],
-])("refuses %j and names %s", (options, field) => {
+])("rejects %j and names %s", (options, field) => {
   expect(check({ endpoint: null, ...options })).toContainEqual(
     expect.objectContaining({ level: "error", path: [...AT, field] }),
   );
 });
 
-it("is refused on an input", () => {
+it("is rejected on an input", () => {
   expect(check({ endpoint: null }, "input")).toEqual([
     expect.objectContaining({ level: "error", message: expect.stringMatching(/"dlq".*output only/) }),
   ]);

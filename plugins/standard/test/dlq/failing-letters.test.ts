@@ -23,7 +23,7 @@ it.each([
     const outcomes = await publisher.send(messageBatch(2), NEVER);
     expect(outcomes![0]).toBe(ACCEPTED);
     const failure = errorOf(outcomes![1]);
-    // Nacked by the route, and taken for settled by nobody on the way.
+    // The route nacks it, and no middleware settles it.
     expect(kindOf(failure, "permanent")).toBe("retryable");
     expect(isExhausted(failure)).toBe(false);
     expect(describeError(failure)).toContain("the sink rejects the message");
@@ -31,7 +31,7 @@ it.each([
   }
 });
 
-it("passes a connection error of the dead-letter endpoint on, with the original failure", async () => {
+it("propagates a connection error of the dead-letter endpoint with the original failure", async () => {
   for (const thrown of [true, false]) {
     const { sink, letters, publisher } = await setUp();
     sink.failAt([0], rejected);
@@ -51,7 +51,7 @@ it("settles each letter on its own", async () => {
   expect(outcomes!.map((outcome) => outcome.type)).toEqual(["dead_lettered", "failed", "dead_lettered"]);
 });
 
-it("takes an answer of the dead-letter endpoint for a success", async () => {
+it("treats a reply from the dead-letter endpoint as success", async () => {
   const { sink, letters, publisher } = await setUp();
   sink.failWhen(() => rejected);
   letters.replyWith((message) => message);

@@ -47,14 +47,14 @@ it("knows a message without an id of its own by its position in the source", asy
   expect(letters.messages).toHaveLength(2);
 });
 
-it.each(["mqb.src.http_authorization", "mqb.src.nats_subject"])("does not take %s for a position", async (name) => {
+it.each(["mqb.src.http_authorization", "mqb.src.nats_subject"])("does not treat %s as a position", async (name) => {
   const { sink, letters, publisher } = await setUp();
   sink.failAt([0], rejected);
   for (let i = 0; i < 2; i++) await publisher.send(batchOf([new Message("same", new Map([[name, "x"]]))]), NEVER);
   expect(letters.messages).toHaveLength(2);
 });
 
-it("takes a message with the same id and another payload for another one", async () => {
+it("distinguishes messages with the same id and different payloads", async () => {
   const { sink, letters, publisher } = await setUp();
   sink.failAt([0], rejected);
   const [message] = messages(1);
@@ -63,7 +63,7 @@ it("takes a message with the same id and another payload for another one", async
   expect(letters.messages).toHaveLength(2);
 });
 
-it("takes a dead letter that is played back and fails again as a new one", async () => {
+it("treats a replayed dead letter that fails again as new", async () => {
   const { sink, letters, clock, publisher } = await setUp();
   sink.failAt([0], rejected);
   await publisher.send(messageBatch(1), NEVER);

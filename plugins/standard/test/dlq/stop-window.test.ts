@@ -55,7 +55,7 @@ it("does not count a redelivered message again", async () => {
 it.each([
   ["within", [0, 2], true],
   ["beyond", [0, 3], false],
-])("takes exactly the last messages: two failures %s a window of 3", async (_, positions, stops) => {
+])("counts only the most recent messages: two failures %s a window of 3", async (_, positions, stops) => {
   const { sink, publisher } = await setUp({ stop_window: 3, stop_threshold: 1 });
   sink.failAt(positions, rejected);
   await publisher.send(messageBatch(4), NEVER);

@@ -6,7 +6,7 @@ import { busy, cut, rejected } from "../failures.ts";
 import { NEVER } from "../opened.ts";
 import { setUp, types } from "./setup.ts";
 
-it("gives every leg the batch itself, and makes no message of it", async () => {
+it("passes the same batch to every leg without materializing messages", async () => {
   const { sinks, publisher } = await setUp(3);
   const batch = lineBatch(4);
   expect(await publisher.send(batch, NEVER)).toBeUndefined();

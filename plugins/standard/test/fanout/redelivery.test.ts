@@ -23,7 +23,7 @@ it("sends a message again only to the leg that has failed it", async () => {
   ]);
 });
 
-it("does so across a reconnect, and beside messages that are new", async () => {
+it("does so across a reconnect, and in a batch with new messages", async () => {
   const first = await setUp();
   first.sinks[1]!.rejectNext(cut);
   const list = messages(4);

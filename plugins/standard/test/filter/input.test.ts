@@ -47,7 +47,7 @@ it("passes on that a middleware below has emptied a batch", async () => {
   expect((await consumer.receive(100, NEVER)).batch.length).toBe(0);
 });
 
-it("shares the slab of what it keeps", async () => {
+it("shares the slab of the matching messages", async () => {
   const { source, consumer } = await filteredSource("message 3");
   const batch = lineBatch(10);
   source.push(batch);

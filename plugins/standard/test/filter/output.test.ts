@@ -7,7 +7,7 @@ import { filteredSink } from "./setup.ts";
 
 const some = (...payloads: string[]) => batchOf(payloads.map((text) => new Message(text)));
 
-it("sends only what matches, and settles the rest as filtered", async () => {
+it("sends only matching messages and settles the rest as filtered", async () => {
   const { sink, context, publisher } = await filteredSink();
   sink.failAt([1], busy);
   expect(await publisher.send(some("drop 1", "a", "drop 2", "b"), NEVER)).toEqual([
@@ -17,7 +17,7 @@ it("sends only what matches, and settles the rest as filtered", async () => {
     failed(busy),
   ]);
   expect(texts(sink.sends[0]!)).toEqual(["a", "b"]);
-  // On this side the route settles what the outcomes say.
+  // On an output, the route settles messages according to their outcomes.
   expect(context.accounting.get("filtered")).toBe(0);
 });
 

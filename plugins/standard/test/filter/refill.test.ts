@@ -24,7 +24,7 @@ it("does not fill the last gaps of a batch message by message", async () => {
   expect(Math.min(...source.asked)).toBeGreaterThan(2);
 });
 
-it("commits what it has joined one after another, each with its own dispositions", async () => {
+it("commits merged deliveries in order, each with its own dispositions", async () => {
   const { source, consumer } = await filteredSource();
   source.push(half(0)).push(batchOf([new Message("x"), new Message("drop"), new Message("y")]));
   const delivery = await consumer.receive(10, NEVER);

@@ -10,7 +10,7 @@ const settings = (config: unknown) => {
   return result.value;
 };
 
-/** A filter that takes out what contains `drop`, around a scripted source. */
+/** A filter around a scripted source that removes messages containing `drop`. */
 export async function filteredSource(config: unknown = "drop", below: Partial<InputCapabilities> = {}) {
   const source = new ScriptedConsumer();
   const context = fakeContext({ plugins: [fakeExpressions], below });

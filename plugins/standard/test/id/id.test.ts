@@ -19,7 +19,7 @@ const idsOf = (batch: MessageBatch) => Array.from(batch, ({ metadata }) => metad
 it.each([
   ["messages", (list: Message[]) => batchOf(list)],
   ["a slab", (list: Message[]) => slabOf(list)],
-])("takes the id from the bytes of the payload, every digit kept: %s", async (_, make) => {
+])("derives the id from the payload bytes, preserving every digit: %s", async (_, make) => {
   const payloads = [
     '{"order_id":"A-1"}',
     '{"order_id":1.0}',
@@ -77,7 +77,7 @@ it("warns once per route about messages without an id", async () => {
   expect(context.log.at("debug")).toHaveLength(1);
 });
 
-it("gives keys of the message's own no power over what it reads", async () => {
+it("does not let keys in the message change which field is read", async () => {
   const batch = batchOf([new Message('{"__proto__":{"order_id":1},"constructor":2}')]);
   expect(idsOf(await received(PAYLOAD_ID, batch))).toEqual([undefined]);
   expect(idsOf(await received("${payload:constructor}", batch))).toEqual(["2"]);
@@ -96,7 +96,7 @@ it.each([["${payload:order_id"], ["orders"], [""], ["$${payload:n}"], ["${body:n
   },
 );
 
-it("names what is wrong with a constant", () => {
+it("explains why a constant is invalid", () => {
   expect(check("orders")[0]!.message).toMatch(/"orders" has no \$\{\.\.\.\} token/);
 });
 

@@ -12,7 +12,7 @@ async function setUp(messages_per_second: number, draining = false, below: Parti
   return { clock: context.clock, source, consumer };
 }
 
-it("asks for no more than a quarter of a second, and for at least one", async () => {
+it("requests at most a quarter second of messages, and at least one", async () => {
   const { clock, source, consumer } = await setUp(100);
   source.push(messageBatch(100));
   expect((await consumer.receive(512, NEVER)).batch.length).toBe(25);

@@ -11,7 +11,7 @@ it("hands on a batch as the object that was sent", async () => {
   expect((await consumer.receive(1_000, NEVER)).batch).toBe(batch);
 });
 
-it("hands out at most what is asked for, and the rest next", async () => {
+it("returns at most the requested count, and the rest on the next call", async () => {
   const bridge = new TestBridge();
   const publisher = await bridge.publisher({ memory: { topic: "t" } });
   await publisher.send(lineBatch(250), NEVER);
@@ -38,7 +38,7 @@ it("joins small batches that wait, in their order", async () => {
   expect([...texts(first.batch), ...texts(second.batch)]).toEqual(texts(messageBatch(30)));
 });
 
-it("does not take large batches apart to join them", async () => {
+it("does not split large batches to merge them", async () => {
   const bridge = new TestBridge();
   const publisher = await bridge.publisher({ memory: { topic: "t" } });
   const large = messageBatch(200);
@@ -80,7 +80,7 @@ it("reports queued batches and the capacity", async () => {
   expect(consumer.status?.()).toEqual(expected);
 });
 
-it("makes neither timers nor messages for what passes", async () => {
+it("creates no timers or message objects when forwarding", async () => {
   const bridge = new TestBridge();
   const context = bridge.context();
   const consumer = await bridge.consumer({ memory: { topic: "t", enable_nack: true } }, context);

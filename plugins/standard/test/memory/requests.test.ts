@@ -49,7 +49,7 @@ it("gives a reply the id and the correlation_id of its request, unless it has it
   expect(answers.map((answer) => answer?.metadata.get("correlation_id"))).toEqual(["one", "mine"]);
 });
 
-it("makes a correlation_id for a request without one", async () => {
+it("generates a correlation_id for a request without one", async () => {
   const { consumer, publisher } = await setUp();
   void publisher.send(messageBatch(2), NEVER);
   const { batch } = await consumer.receive(10, NEVER);

@@ -46,7 +46,7 @@ it("makes the sender wait for the slowest subscriber, and not for one that has c
   expect((await fast.receive(100, NEVER)).batch.length).toBe(100);
 });
 
-it("keeps what is sent before the first subscriber comes, up to the capacity", async () => {
+it("buffers messages up to the capacity until the first subscriber connects", async () => {
   const bridge = new TestBridge();
   const publisher = await bridge.publisher({ memory: { topic: "t", capacity: 2 } });
   await publisher.send(messageBatch(1, { from: 0 }), NEVER);

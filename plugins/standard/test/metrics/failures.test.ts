@@ -18,7 +18,7 @@ function setUp() {
 const failures = (registry: MetricsRegistry) =>
   Object.fromEntries([...registry.list()[0]!.failures].filter(([, count]) => count > 0));
 
-it("counts the messages that a sink did not take, by the kind of the error", async () => {
+it("counts failed messages by error kind", async () => {
   const { context, registry } = setUp();
   const sink = new CollectingPublisher();
   const publisher = await metrics!.output!(sink, {}, { ...context, side: "output" });
@@ -45,7 +45,7 @@ it("counts failed reads and commits, but not aborts", async () => {
   expect(failures(registry)).toEqual({ connection: 2 });
 });
 
-it("counts what a retry sends again, also without the metrics middleware", async () => {
+it("counts retried messages, even without the metrics middleware", async () => {
   const { context, registry } = setUp();
   const sink = new CollectingPublisher();
   const publisher = await retry!.output!(sink, retrySchema.parse({ max_attempts: 4 }), context);

@@ -14,7 +14,7 @@ function setUp(route = "r", scope = new FakeScope()) {
   return { context, registry, scope };
 }
 
-it("counts what is received, with the time that was waited for it", async () => {
+it("records received messages and the wait time", async () => {
   const { context, registry } = setUp();
   const source = new ScriptedConsumer();
   const consumer = await metrics.input!(source, {}, context);
@@ -29,7 +29,7 @@ it("counts what is received, with the time that was waited for it", async () => 
   expect(side).toMatchObject({ route: "r", endpoint: "input", processed: 4, durations: { count: 1, sum: 0.5 } });
 });
 
-it("counts what is sent without an error, once per batch", async () => {
+it("records successful sends once per batch", async () => {
   const { context, registry } = setUp();
   const sink = new CollectingPublisher();
   const publisher = await metrics.output!(sink, {}, { ...context, side: "output" });

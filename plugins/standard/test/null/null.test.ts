@@ -27,7 +27,7 @@ it.each([
   expect(accounting).toMatchObject(output ? { delivered: 9, filtered: 1 } : { delivered: 10 });
 });
 
-it("is no input and takes no options", () => {
+it("cannot be an input and has no options", () => {
   const bridge = createBridge({ registry: createRegistry([standard]) });
   expect(bridge.check("r", { input: { null: null } }).problems).toEqual([
     expect.objectContaining({ level: "error", message: expect.stringContaining('"null" can only be an output') }),

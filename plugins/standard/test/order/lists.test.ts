@@ -36,8 +36,8 @@ const { compression, encryption } = ROWS;
 const COMPRESSION = { compression: compression!.config };
 const ENCRYPTION = { encryption: encryption!.config };
 
-describe("the lists of the documentation, with what comes of them", () => {
-  it("[transform, retry, dlq]: a rejection goes straight to the dead letters; what fails for a time is tried again before", async () => {
+describe("the middleware lists in the documentation", () => {
+  it("[transform, retry, dlq]: a rejection is dead-lettered at once; a transient failure is retried first", async () => {
     const set = setUp();
     const tries = new Map<string, number>();
     set.sink.failWhen((message) => {
@@ -164,8 +164,8 @@ describe("the lists of the documentation, with what comes of them", () => {
     },
   );
 
-  describe.runIf(has("compression", "encryption"))("a route that reads what another one wrote", () => {
-    /** What an input list makes of what an output list has written. */
+  describe.runIf(has("compression", "encryption"))("a route that reads the output of another", () => {
+    /** Passes messages through an output list and then an input list. */
     async function read(written: readonly unknown[], list: readonly unknown[]): Promise<readonly string[]> {
       const { source, sink, bridge } = setUp();
       const publisher = await bridge.openPublisher({ sink: {}, middlewares: written });
@@ -203,7 +203,7 @@ describe("the lists of the documentation, with what comes of them", () => {
     });
   });
 
-  it("a nested list follows the rule by itself, apart from the list that it stands in", async () => {
+  it("a nested list is ordered independently of its parent list", async () => {
     const set = setUp();
     const calls: string[] = [];
     set.sink.failWhen(() => busy);

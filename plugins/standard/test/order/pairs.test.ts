@@ -30,7 +30,7 @@ function setUp() {
   return { seen, source, sink, bridge: createBridge({ registry }) };
 }
 
-/** What a list of an output makes of a message. */
+/** Returns the message that an output list produces. */
 async function written(list: readonly unknown[], message: Message): Promise<Message> {
   const { sink, bridge } = setUp();
   const publisher = await bridge.openPublisher({ sink: {}, middlewares: list });
@@ -47,8 +47,7 @@ const orders: Readonly<Record<Side, (list: readonly string[]) => Promise<readonl
     const { seen, source, bridge } = setUp();
     source.push([await written(mirrored(list), plain())]);
     const consumer = await bridge.openConsumer({ source: {}, middlewares: list.map(entry) });
-    // What weak_join and lookup make of a payload is nothing that a cipher or codec above them could undo: that fails,
-    // behind both.
+    // Decryption and decompression fail on the payloads of weak_join and lookup, but only after both were reached.
     const [received] = await within(Promise.allSettled([consumer.receive(10, NEVER)]), `a message passes ${list}`);
     if (received.status === "fulfilled") await received.value.commit();
     await consumer.close();

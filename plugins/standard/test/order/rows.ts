@@ -5,7 +5,7 @@ import type { Side } from "@mqb/core/plugin";
 export interface Row {
   /** A configuration under which every message passes, whatever the other middleware of the pair has made of it. */
   readonly config: unknown;
-  /** On an input, what it takes in is what this middleware makes on an output, with the configuration here. */
+  /** The output middleware that produces this middleware's input. */
   readonly undoes?: { readonly name: string; readonly config: unknown };
 }
 
@@ -69,7 +69,7 @@ export function entry(name: string): unknown {
   return { [name]: ROWS[name]!.config };
 }
 
-/** The output list that writes what an input list reads: its mirror. */
+/** The output list whose messages the given input list can read. */
 export function mirrored(list: readonly string[]): unknown[] {
   return list
     .toReversed()

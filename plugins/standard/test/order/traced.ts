@@ -10,7 +10,7 @@ export function traced(plugin: Plugin, seen: string[]): Plugin {
   return definePlugin({ ...plugin, middlewares: Object.fromEntries(watched) });
 }
 
-/** From below on an input, from above on an output: the way that messages go. */
+/** Records messages as they enter the middleware: from the source on an input, from the route on an output. */
 function watch(name: string, definition: MiddlewareDefinition, seen: string[]): MiddlewareDefinition {
   const { input, output, ...rest } = definition;
   return {

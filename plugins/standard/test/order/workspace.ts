@@ -6,7 +6,7 @@ interface Manifest {
   readonly mqb?: { readonly middlewares?: readonly string[] };
 }
 
-/** Every plugin of the workspace, with the middlewares that its package says it brings. */
+/** Loads every plugin in the workspace. */
 export async function workspacePlugins(): Promise<readonly Plugin[]> {
   const root = new URL("../../../../", import.meta.url);
   const folders = ["packages/", "plugins/"].flatMap((group) =>

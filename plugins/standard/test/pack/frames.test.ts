@@ -33,14 +33,14 @@ describe("a packed message", () => {
     expect(one!.id).toMatch(/^.{14}7/);
   });
 
-  it("leaves the ids out when told so, 16 bytes less for each message", async () => {
+  it("optionally omits ids, saving 16 bytes per message", async () => {
     const batch = lineBatch(10);
     const [withIds] = await packed(batch);
     const [without] = await packed(batch, { drop_message_id: true });
     expect(withIds!.payload.length - without!.payload.length).toBe(160);
   });
 
-  it("takes no room for metadata where no message has any, also beside a packed message with some", async () => {
+  it("uses no space for metadata in a frame without any, even if another frame has some", async () => {
     const plain = new Message("a");
     const rich = new Message("a", new Map([["k", "v"]]));
     const config = { drop_message_id: true, max_messages: 1 };

@@ -11,7 +11,7 @@ it("returns no outcomes if all packed messages are accepted", async () => {
   expect(await publisher.send(lineBatch(5), NEVER)).toBeUndefined();
 });
 
-it("does not ask the sink for an empty batch", async () => {
+it("does not call the sink for an empty batch", async () => {
   const { sink, publisher } = packedSink();
   expect(await publisher.send(batchOf([]), NEVER)).toBeUndefined();
   expect(sink.sends).toHaveLength(0);
@@ -35,7 +35,7 @@ it("keeps the outcomes of batches apart that are sent at the same time", async (
   expect((await Promise.all(sending)).map(types)).toEqual([["failed", "failed", "accepted"], undefined]);
 });
 
-it("passes on what a middleware above has made of a packed message", async () => {
+it("propagates another middleware's outcome for a packed message", async () => {
   const { sink, publisher } = packedSink({ max_messages: 2 });
   sink.send = async () => [FILTERED, DEAD_LETTERED];
   const outcomes = await publisher.send(lineBatch(3), NEVER);

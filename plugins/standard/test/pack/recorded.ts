@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { Message } from "@mqb/core/plugin";
 import type { PackConfig } from "../../src/pack/config.ts";
 
-/** What mq-bridge has made of messages: both sides as they stood in files. */
+/** Messages and their packed form, recorded with mq-bridge. */
 export interface Recorded {
   readonly name: string;
   readonly config: PackConfig;

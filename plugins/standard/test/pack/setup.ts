@@ -10,7 +10,7 @@ export function packedSink(config: PackConfig = {}) {
   return { sink, publisher: packPublisher(sink, packSchema.parse(config)) };
 }
 
-/** What `pack` makes of the messages. */
+/** Returns the output of `pack` for the messages. */
 export async function packed(batch: MessageBatch, config: PackConfig = {}): Promise<readonly Message[]> {
   const { sink, publisher } = packedSink(config);
   await publisher.send(batch, NEVER);

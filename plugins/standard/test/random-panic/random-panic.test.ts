@@ -90,7 +90,7 @@ const bridge = createBridge({ registry: createRegistry([standard]) });
 const check = (random_panic: object, route: object = {}) =>
   bridge.check("orders", { input: { memory: { topic: "a" }, middlewares: [{ random_panic }] }, ...route }).problems;
 
-it("says in the check that it does nothing without permission, and starts", () => {
+it("starts without permission, and the check reports that it is disabled", () => {
   expect(check({})).toEqual([
     expect.objectContaining({ level: "note", message: expect.stringMatching(/random_panic.*"orders"/) }),
   ]);

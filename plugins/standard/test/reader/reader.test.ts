@@ -114,7 +114,7 @@ it.each([
   expect(await publisher.send(messageBatch(1), NEVER)).toMatchObject([{ type: "replied" }]);
 });
 
-it("fails when the source does not take the acknowledgement", async () => {
+it("fails when the source's commit fails", async () => {
   const { source, publisher } = await setUp();
   source.push(messageBatch(1));
   source.failNextCommit(cut);

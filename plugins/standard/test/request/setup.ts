@@ -4,7 +4,7 @@ import standard from "../../src/index.ts";
 
 export interface RequestOptions {
   readonly discards?: boolean;
-  /** What `forward_to` does is a reply. */
+  /** The behavior of `forward_to` is to reply. */
   readonly answers?: boolean;
 }
 
@@ -13,7 +13,7 @@ export async function setUp({ discards = false, answers = false }: RequestOption
   const to = new CollectingPublisher();
   const forward = new CollectingPublisher();
   const opened: string[] = [];
-  /** What opening `to` fails with, for as long as it is set. */
+  /** While set, opening `to` fails with this error. */
   const down: { error?: unknown } = {};
   const clock = new FakeClock();
   const declared: OutputCapabilities = {

@@ -30,7 +30,7 @@ it("opens without it where the replies are discarded, and opens it later", async
   expect(texts(to.messages)).toEqual(["message 9"]);
 });
 
-it("discards failures and answers of every kind", async () => {
+it("discards all failures and replies", async () => {
   const { to, forward, open } = await setUp({ discards: true });
   const publisher = await open();
   to.failAt([0], busy);
@@ -70,7 +70,7 @@ it("reconnects after a connection loss, once pending sends have finished", async
   expect(opened).toEqual(["to", "forward_to", "to"]);
 });
 
-it("closes what is opened late, and opens nothing after its close", async () => {
+it("closes an endpoint that opens late, and opens none after close", async () => {
   const { to, down, open, opened, clock } = await setUp({ discards: true });
   down.error = cut;
   const publisher = await open();

@@ -2,13 +2,13 @@ import { messageBatch } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { NEVER, TestBridge } from "../opened.ts";
 
-it("answers each message with itself", async () => {
+it("replies to each message with itself", async () => {
   const publisher = await new TestBridge().publisher({ response: {} });
   const batch = messageBatch(3, { metadata: true });
   expect(await publisher.send(batch, NEVER)).toEqual([...batch].map((message) => ({ type: "replied", message })));
 });
 
-it("answers the sender through a topic", async () => {
+it("replies to the sender through a topic", async () => {
   const bridge = new TestBridge();
   const asking = await bridge.publisher({ memory: { topic: "t", request_reply: true } });
   const consumer = await bridge.consumer({ memory: { topic: "t" } });

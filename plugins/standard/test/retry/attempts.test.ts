@@ -22,7 +22,7 @@ it("passes a batch that is accepted as it is", async () => {
   expect(clock.armed).toBe(0);
 });
 
-it("sends only what failed again, in order, and puts the results into their places", async () => {
+it("resends only failed messages, in order, and maps the results to their indexes", async () => {
   const { sink, clock, publisher } = setUp();
   sink.failWhen(failing({ "message 1": 1, "message 3": 2 }));
   const outcomes = await clock.runUntil(publisher.send(messageBatch(5), NEVER));
@@ -46,7 +46,7 @@ it("writes the number of the attempt into the metadata, from the second on", asy
   expect(new Set(sink.sends.map((batch) => batch.id(0))).size).toBe(1);
 });
 
-it("marks what still fails after the last attempt as exhausted, with the cause", async () => {
+it("marks messages that fail the last attempt as exhausted, with the cause", async () => {
   const { sink, clock, publisher } = setUp({ max_attempts: 2 });
   sink.failWhen(failing({ "message 1": 9 }));
   const outcomes = await clock.runUntil(publisher.send(messageBatch(2), NEVER));
@@ -70,7 +70,7 @@ it("does not send a second time with max_attempts 1", async () => {
   expect(sink.sends).toHaveLength(1);
 });
 
-it("lets permanent failures pass and retries the others beside them", async () => {
+it("passes permanent failures through and retries the rest of the batch", async () => {
   const { sink, clock, publisher } = setUp();
   let first = true;
   sink.failWhen((message) => (message.text() === "message 0" ? rejected : first ? busy : undefined));
@@ -82,13 +82,13 @@ it("lets permanent failures pass and retries the others beside them", async () =
   expect(texts(sink.sends[1]!)).toEqual(["message 1", "message 2"]);
 });
 
-it("takes an error of unknown kind as retryable", async () => {
+it("treats an unclassified error as retryable", async () => {
   const { sink, clock, publisher } = setUp();
   sink.failWhen(failing({ "message 0": 1 }, new Error("what?")));
   expect(await clock.runUntil(publisher.send(messageBatch(1), NEVER))).toEqual([ACCEPTED]);
 });
 
-it("does not retry what an inner retry has given up", async () => {
+it("does not retry messages that an inner retry exhausted", async () => {
   const inner = setUp();
   inner.sink.failAt([0], busy);
   const [given] = (await inner.clock.runUntil(inner.publisher.send(messageBatch(1), NEVER)))!;
@@ -120,7 +120,7 @@ it.each([
   ["retryable", busy, "MQB_STANDARD_RETRIES_EXHAUSTED"],
   ["connection", cut, "MQB_TEST_CUT"],
   ["permanent", rejected, "MQB_TEST_REJECTED"],
-])("keeps what the first attempt delivered when the second one fails as a whole (%s)", async (_, error, code) => {
+])("preserves the first attempt's successes when the second fails entirely (%s)", async (_, error, code) => {
   const { sink, clock, publisher } = setUp({ max_attempts: 2 });
   sink.failAt([1], busy);
   const sent = publisher.send(messageBatch(3), NEVER);

@@ -28,7 +28,7 @@ it.each([
   ["multiplier", [0.5, 0, -1, "2"], /number of at least 1/],
   ["jitter", [-0.1, 1.1, true], /number from 0 to 1/],
   ["max_asked_wait_ms", [-1, "1d"], /integer from 0 to 2147483647/],
-])("refuses a %s out of range, and says what is allowed", (field, values, allowed) => {
+])("rejects a %s out of range and reports the valid range", (field, values, allowed) => {
   for (const value of values) {
     const [problem, ...others] = check({ [field]: value });
     expect(others).toEqual([]);
@@ -38,7 +38,7 @@ it.each([
   }
 });
 
-it("is refused on an input", () => {
+it("is rejected on an input", () => {
   expect(check({}, "input")).toEqual([
     expect.objectContaining({ level: "error", message: expect.stringMatching(/"retry".*output only/) }),
   ]);

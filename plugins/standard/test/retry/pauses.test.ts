@@ -7,7 +7,7 @@ import { busy } from "../failures.ts";
 import { NEVER } from "../opened.ts";
 import { setUp } from "./setup.ts";
 
-/** The pauses that a send of a message that always fails makes. */
+/** The backoff delays for a message that always fails. */
 async function pauses(config: object, error: unknown = busy): Promise<number[]> {
   const { sink, clock, publisher } = setUp(config);
   sink.failAt([0], error);
@@ -30,7 +30,7 @@ it("grows from attempt to attempt up to the longest pause", async () => {
   expect(await pauses({ initial_interval_ms: 700, max_interval_ms: 50 })).toEqual([50, 50]);
 });
 
-it("waits as long as the other side asks for, also when an error in the chain of causes says so", async () => {
+it("honors a requested retry delay, including one in the cause chain", async () => {
   const asks = new MqbError("MQB_TEST_LATER", "retryable", "later", { retryAfterMs: 9_000 });
   expect(await pauses({}, asks)).toEqual([9_000, 9_000]);
   expect(await pauses({}, new Error("wrapped", { cause: asks }))).toEqual([9_000, 9_000]);
@@ -38,7 +38,7 @@ it("waits as long as the other side asks for, also when an error in the chain of
   expect(await pauses({}, soon)).toEqual([100, 200]);
 });
 
-it("is not made where the other side asks for a longer one than it may: the messages that can be sent again fail at once", async () => {
+it("is skipped if the requested delay exceeds the maximum: retryable messages fail at once", async () => {
   const { sink, clock, publisher } = setUp({ max_asked_wait_ms: 10_000 });
   const asks = new MqbError("MQB_TEST_LATER", "retryable", "later", { retryAfterMs: 10_001 });
   sink.failAt([1], asks);
@@ -52,7 +52,7 @@ it("is not made where the other side asks for a longer one than it may: the mess
   expect(await pauses({ max_asked_wait_ms: 10_000 }, most)).toEqual([10_000, 10_000]);
 });
 
-it("is made for the other messages of a batch of which one is asked to wait too long", async () => {
+it("still applies to the rest of a batch when one requested delay is too long", async () => {
   const asking = (retryAfterMs: number) =>
     failed(new MqbError("MQB_TEST_LATER", "retryable", "later", { retryAfterMs }));
   const answers = [[asking(3_600_000), asking(500)]];
@@ -76,7 +76,7 @@ it("is shortened by a random share up to the jitter", async () => {
   expect(await pauses({ jitter: 0.5 })).toEqual([75, 150]);
 });
 
-it("ends with the signal; what failed stays retryable", async () => {
+it("ends on abort; failed messages stay retryable", async () => {
   const { sink, clock, publisher } = setUp();
   sink.failAt([1], busy);
   const stop = new AbortController();

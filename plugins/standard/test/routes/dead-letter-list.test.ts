@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { busy, rejected } from "../failures.ts";
 import { run, setUp } from "./setup.ts";
 
-it("the dead-letter endpoint has a list of its own, apart from the one that the dlq stands in", async () => {
+it("the dead-letter endpoint has its own middleware list", async () => {
   const { source, sink, dead, bridge } = setUp();
   source.push(messageBatch(3)).pushEnd();
   sink.failWhen((message: Message) => (message.text() === "message 1" ? rejected : undefined));

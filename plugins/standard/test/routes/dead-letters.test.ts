@@ -18,7 +18,7 @@ function failFirst(times: number, error: unknown) {
   };
 }
 
-it("retries first and dead-letters last when the dlq stands last", async () => {
+it("retries before dead-lettering when the dlq is listed last", async () => {
   const { source, sink, dead, bridge } = setUp();
   source.push(messageBatch(3)).pushEnd();
   sink.failWhen(failFirst(2, busy));
@@ -31,7 +31,7 @@ it("retries first and dead-letters last when the dlq stands last", async () => {
   expect(dead.messages).toEqual([]);
 });
 
-it("dead-letters what still fails after the last attempt", async () => {
+it("dead-letters messages that fail the last attempt", async () => {
   const { source, sink, dead, bridge } = setUp();
   source.push(messageBatch(3)).pushEnd();
   sink.failWhen((message) => (message.text() === "message 1" ? busy : undefined));
@@ -44,7 +44,7 @@ it("dead-letters what still fails after the last attempt", async () => {
   expect(texts(dead.messages)).toEqual(["message 1"]);
 });
 
-it("does not dead-letter exhausted retries when the dlq stands before them: the route nacks", async () => {
+it("nacks exhausted retries when the dlq is listed before retry", async () => {
   const { source, sink, dead, bridge } = setUp();
   source.push(messageBatch(2));
   sink.failWhen((message) => (message.text() === "message 1" ? busy : undefined));

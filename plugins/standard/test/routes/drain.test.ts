@@ -3,7 +3,7 @@ import { texts } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { run, setUp } from "./setup.ts";
 
-it("takes exactly one batch from a static source", async () => {
+it("reads exactly one batch from a static source", async () => {
   const { sink, bridge } = setUp();
   const config = { input: { static: "n${gen:counter}" }, output: { sink: {} }, batch_size: 3, exit_on_empty: true };
   expect(await run(bridge, "r", config)).toMatchObject({ outcome: "completed", accounting: { delivered: 3 } });

@@ -8,7 +8,7 @@ import { fakeExpressions } from "../fake-expressions.ts";
 import { NEVER } from "../opened.ts";
 import { run } from "./setup.ts";
 
-/** A bridge with the sinks `a`, `b`, `dead`, and a filled topic `t` that takes back what is not settled. */
+/** A bridge with the sinks `a`, `b` and `dead`, and a filled topic `t` that requeues unsettled messages. */
 async function setUp(batches: number, ordered = false) {
   const sinks = { a: new CollectingPublisher(), b: new CollectingPublisher(), dead: new CollectingPublisher() };
   // A route that reconnects closes its sinks; these continue.
@@ -52,7 +52,7 @@ it.each([1, 8])(
   },
 );
 
-it("retries a leg that failed without the other, and dead-letters what it rejects", async () => {
+it("retries only the failed leg, and dead-letters its rejections", async () => {
   const { a, b, dead, bridge } = await setUp(10);
   const refused = (message: Message) => message.text().endsWith("3");
   let flaky = 0;
@@ -80,7 +80,7 @@ it("retries a leg that failed without the other, and dead-letters what it reject
   );
 });
 
-it("parks what one leg rejects in that leg's own dlq, and the others continue", async () => {
+it("sends a leg's rejections to its own dlq while the others continue", async () => {
   const { a, b, dead, bridge } = await setUp(2);
   b.failWhen(() => rejected);
   const result = await run(bridge, "r", {
@@ -112,7 +112,7 @@ it("writes nothing twice to the leg that had it when the route reconnects becaus
   expect(texts(b.messages).sort()).toEqual(all(400).sort());
 });
 
-it("keeps the order of every leg that asks for it", async () => {
+it("preserves order for every leg that requires it", async () => {
   const { a, b, bridge } = await setUp(30, true);
   await run(bridge, "r", {
     input: INPUT,
@@ -156,7 +156,7 @@ it("fans out to a switch that fans out", async () => {
   expect([a, b, dead].map((sink) => texts(sink.messages))).toEqual([all(20), without1, without1]);
 });
 
-it("answers from one leg, and the asker hears of a failure of another", async () => {
+it("replies from one leg, and reports another leg's failure to the requester", async () => {
   const { b, bridge } = await setUp(0);
   const route = bridge.route("r", {
     input: { memory: { topic: "ask" } },

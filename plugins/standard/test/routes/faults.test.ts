@@ -24,7 +24,7 @@ it.each([
   ["panic", { delivered: 2, deadLettered: 0 }],
   ["timeout", { delivered: 2, deadLettered: 0 }],
   ["json_format_error", { delivered: 0, deadLettered: 2 }],
-])("a sink that fails once with %s: what retry and dlq make of it", async (mode, accounting) => {
+])("retry and dlq with a sink that fails once with %s", async (mode, accounting) => {
   const { source, dead, bridge } = setUp();
   source.push(messageBatch(2)).pushEnd();
   const middlewares = [

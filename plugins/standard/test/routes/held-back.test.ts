@@ -37,7 +37,7 @@ it("a drain does not wait for the buffer's delay", async () => {
   expect(texts(sink.messages)).toEqual(["message 0", "message 1", "message 2", "message 3", "message 4"]);
 });
 
-it("a buffer on an input makes one batch of many small ones, and loses nothing at a stop", async () => {
+it("an input buffer merges small batches and loses nothing on stop", async () => {
   const clock = new FakeClock();
   const { source, sink, bridge } = setUp({ clock });
   for (let n = 0; n < 6; n++) source.push(messageBatch(1, { from: n }));
@@ -71,7 +71,7 @@ it.each(["input", "output"])(
   },
 );
 
-it("a stop ends the pause of a limiter at once; what it held goes back to the source", async () => {
+it("a stop interrupts a limiter's wait and nacks the held messages", async () => {
   const clock = new FakeClock();
   const { source, sink, bridge } = setUp({ clock });
   source.push(messageBatch(1)).push(messageBatch(1, { from: 1 }));

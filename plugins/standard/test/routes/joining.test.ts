@@ -19,7 +19,7 @@ it("a joined message that fails brings its members back, which are joined again"
   const route = bridge.route("r", { input, output: { sink: {} }, exit_on_empty: true });
   await route.start();
   const result = await clock.runUntil(route.done, 60_000);
-  // Both members were received twice; one of them stands for the group that failed.
+  // Both members were received twice; one of them represents the failed group.
   expect(result).toMatchObject({
     outcome: "completed",
     accounting: { received: 6, delivered: 2, filtered: 3, nacked: 1, dropped: 0, inFlight: 0 },
@@ -77,12 +77,12 @@ it("many groups in many small batches all arrive, each once, with many workers",
   expect(source.deliveries.every((one) => one.commits === 1)).toBe(true);
 });
 
-it("a drain ends at a sink that never takes a joined message, however many batches its members come in", async () => {
+it("a drain ends if the sink always fails a joined message, however its members are batched", async () => {
   const clock = new FakeClock();
   const { source, sink, bridge } = setUp({ clock });
   sink.failWhen(() => busy);
   const members = [message("x", "1"), message("x", "2")];
-  // What is nacked is redelivered, one message at a time.
+  // Nacked messages are redelivered one at a time.
   const again = (): void => {
     for (const one of members) source.push([one]);
   };
@@ -106,7 +106,7 @@ it("a drain ends at a sink that never takes a joined message, however many batch
   expect(sink.sends.length).toBe(10);
 });
 
-it("a drain ends at a sink that never takes a joined message, also of a source that does not know its end", async () => {
+it("a drain ends if the sink always fails a joined message, even with an unbounded source", async () => {
   const clock = new FakeClock();
   const { sink, bridge } = setUp({ clock, drainIdleMs: 1_000 });
   sink.failWhen(() => busy);

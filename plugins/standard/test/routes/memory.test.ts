@@ -62,7 +62,7 @@ it("delivers the good message although one before it always fails, and rests bet
   expect(tries).toBeLessThan(40);
 });
 
-it("answers requests of one route by another one", async () => {
+it("one route replies to the requests of another", async () => {
   const { source, bridge } = setUp();
   source.push(batchOf([new Message("ping"), new Message("pong")]));
   const back = bridge.route("back", {
@@ -99,7 +99,7 @@ it("gives every subscribing route everything", async () => {
   expect(texts(dead.messages)).toEqual(texts(messageBatch(30)));
 });
 
-it("fails the start of a route that reads a topic in the other way", async () => {
+it("fails to start a route that reads a topic in a conflicting mode", async () => {
   const { bridge } = setUp();
   const one = bridge.route("one", { input: { memory: { topic: "t" } } });
   const two = bridge.route("two", { input: { memory: { topic: "t", subscribe_mode: true } } });

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { run, setUp } from "./setup.ts";
 
 describe.each([1, 8])("with a concurrency of %i", (concurrency) => {
-  it("what was packed comes out of the other route as it was, in order, each message counted", async () => {
+  it("another route unpacks the messages unchanged and in order, and counts each", async () => {
     const { source, sink, bridge } = setUp();
     const names = Array.from({ length: 5000 }, (_, n) => `message ${n}`);
     for (let at = 0; at < 5000; at += 500) source.push(lineBatch(500, { from: at, metadata: true }));

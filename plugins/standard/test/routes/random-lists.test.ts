@@ -72,7 +72,7 @@ const OUTPUT: readonly Make[] = [
 const listOf = (makes: readonly Make[], dice: Dice) =>
   Array.from({ length: dice.roll(5) }, () => dice.pick(makes)(dice));
 
-/** Message `n`, which `filter` or `drops_some` takes out when its text reports it. */
+/** Message `n`. Its payload determines whether `filter` or `drops_some` removes it. */
 function message(n: number, dice: Dice): Message {
   const text = `m${n}. ${dice.pick(["", "", "", "", "filtered", "dropped"])}`;
   return new Message(text, new Map([["g", String(n % 7)]]));

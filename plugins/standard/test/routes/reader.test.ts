@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { NEVER } from "../opened.ts";
 import { setUp } from "./setup.ts";
 
-/** A drain with `asked` questions, of a memory topic that holds `held` answers and does not know its end. */
+/** Drains `asked` requests against an unbounded memory topic that holds `held` messages. */
 async function drain(asked: number, held: number) {
   const clock = new FakeClock();
   const { source, bridge } = setUp({ clock, drainIdleMs: 1_000 });
@@ -23,7 +23,7 @@ it("a drain ends when the topic that it reads has a reply for every question", a
   expect(await drain(2, 3)).toMatchObject({ outcome: "completed", accounting: { received: 2, inFlight: 0 } });
 });
 
-it.each([0, 1])("a drain ends when the topic that it reads has %d answers for two questions", async (held) => {
+it.each([0, 1])("a drain ends when the topic has %d messages for two requests", async (held) => {
   const result = await drain(2, held);
   expect(result.accounting).toMatchObject({ received: 2, inFlight: 0, nacked: 2 - held });
 });

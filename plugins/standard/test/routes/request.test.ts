@@ -5,13 +5,13 @@ import standard from "../../src/index.ts";
 import { busy } from "../failures.ts";
 import { NEVER } from "../opened.ts";
 
-it("does not ask again, nor pass the question on, where a reply was wanted and the request failed", async () => {
+it("neither retries nor forwards a failed request when a reply is expected", async () => {
   const asked = new CollectingPublisher();
   const parked = new CollectingPublisher();
   asked.failWhen(() => busy);
   const fakes = fakePlugin({ asked: { publisher: asked }, parked: { publisher: parked, output: { replies: false } } });
   const bridge = createBridge({ registry: createRegistry([standard, fakes]) });
-  // A fanout answers because one of its legs does: the other one must not be sent the question.
+  // The fanout replies because one leg does. The other leg must not receive the request.
   const next = { fanout: [{ parked: {} }, { response: {} }] };
   const route = bridge.route("r", {
     input: { memory: { topic: "ask" } },

@@ -11,7 +11,7 @@ interface Given {
   readonly session?: Map<string, unknown>;
   readonly scope?: FakeScope;
   readonly marker?: boolean;
-  /** What the second phase fails to open with. */
+  /** The error with which the second phase fails to open. */
   readonly refusal?: unknown;
 }
 
@@ -155,7 +155,7 @@ it("does not wait indefinitely for a phase that does not close", async () => {
   expect((await clock.runUntil(read())).texts).toEqual(["message 0"]);
 });
 
-it("reads nothing of the next phase when it was told to stop meanwhile", async () => {
+it("does not read the next phase after a stop", async () => {
   const { sources, consumer } = await setUp();
   const stop = new AbortController();
   sources[0]!.pushEnd();

@@ -38,6 +38,6 @@ it.each([
   expect(found[0]!.path.at(-1)).toBe(field);
 });
 
-it("takes unknown namespaces, escapes and empty bodies", () => {
+it("accepts unknown namespaces, escapes and empty bodies", () => {
   for (const body of ["${other:x}", "$${gen:nope}", "$$", ""]) expect(check(body)).toEqual([]);
 });

@@ -18,7 +18,7 @@ async function answers(endpoint: unknown): Promise<Message[]> {
   });
 }
 
-it("answers with the body as a JSON string, under the id of the request", async () => {
+it("replies with the body as a JSON string and the request's id", async () => {
   const replies = await answers("OK");
   expect(replies.map((reply) => reply.text())).toEqual(['"OK"', '"OK"']);
   expect(replies.map((reply) => reply.id)).toEqual([requests.id(0), requests.id(1)]);

@@ -53,7 +53,7 @@ it("combines the guarantees and requirements of all legs and cases", () => {
   });
 });
 
-it("takes from `request` what `forward_to` promises, and order when one of both asks for it", () => {
+it("`request` inherits the guarantees of `forward_to`, and is ordered if either endpoint is", () => {
   const ask = (to: object, next: unknown) => abilities({ request: { to, forward_to: next } });
   expect(ask({ sink: {} }, { mute: {} })).toMatchObject({ confirms: true, replies: false, ordered: false });
   expect(ask({ sink: {} }, { careless: {} })).toMatchObject({ confirms: false });
@@ -88,7 +88,7 @@ it.each([
     'request.to: `request.to` is "memory", which never replies as it is configured; it does with `request_reply: true`',
   ],
   [{ response: { status: 200 } }, "response.status"],
-])("rejects %j and says where and why", (output, expected) => {
+])("rejects %j with the location and cause", (output, expected) => {
   const problems = found(output).filter((line) => line.startsWith("error"));
   expect(problems).toEqual([expect.stringContaining(expected)]);
 });
@@ -106,7 +106,7 @@ it.each([
   expect(found(output)).toEqual([]);
 });
 
-it.each(["fanout", "switch", "request", "response"])("is no input: %s", (name) => {
+it.each(["fanout", "switch", "request", "response"])("cannot be an input: %s", (name) => {
   const { problems } = bridge.check("r", { input: { [name]: {} } as never });
   expect(problems.some(({ message }) => message.includes(`"${name}" can only be an output`))).toBe(true);
 });

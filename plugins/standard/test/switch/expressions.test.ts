@@ -65,7 +65,7 @@ it("routes each message by the first matching expression", async () => {
     B: ["b1", "b2"],
     D: ["c"],
   });
-  // Once per expression and batch, and a later one only for what no earlier one took.
+  // Each expression runs once per batch, on the messages that no earlier one matched.
   expect(tested).toEqual([
     ["a", ["b1", "ab", "c", "a1", "b2"]],
     ["b", ["b1", "c", "b2"]],

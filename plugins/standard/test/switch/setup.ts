@@ -4,7 +4,7 @@ import standard from "../../src/index.ts";
 import { switchSchema } from "../../src/switch/config.ts";
 import { fakeExpressions } from "../fake-expressions.ts";
 
-/** A switch into collecting sinks, which stand in its configuration by their names. */
+/** A switch whose configuration refers to collecting sinks by name. */
 export async function setUp(config: object, expressions: Plugin = fakeExpressions) {
   const sinks: Record<string, CollectingPublisher> = {};
   const clock = new FakeClock();

@@ -13,7 +13,7 @@ function ofKinds(...kinds: (string | undefined)[]): Message[] {
   return kinds.map((kind, n) => new Message(String(n), kind === undefined ? undefined : new Map([["kind", kind]])));
 }
 
-it("sends each message by the exact value, in order, and what matches nothing to the default", async () => {
+it("routes by exact value, in order, and sends unmatched messages to the default", async () => {
   const { sinks, publisher } = await setUp(CASES);
   const batch = batchOf(ofKinds("a", "200", "A", undefined, "a", "", "200"));
   expect(await publisher.send(batch, NEVER)).toBeUndefined();
@@ -96,7 +96,7 @@ it("sends parts concurrently and preserves outcomes if one ignores an abort", as
   ]);
 });
 
-it.each(["__proto__", "constructor", "toString", ""])("takes %j for a value like any other", async (value) => {
+it.each(["__proto__", "constructor", "toString", ""])("treats %j as an ordinary value", async (value) => {
   const { sinks, publisher } = await setUp({ metadata_key: "kind", cases: { a: "A" }, default: "D" });
   await publisher.send(batchOf(ofKinds(value)), NEVER);
   expect(texts(sinks["D"]!.messages)).toEqual(["0"]);

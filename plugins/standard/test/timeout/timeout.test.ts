@@ -31,7 +31,7 @@ function setUp(sink: Publisher, ms = 1_000, below: object = {}) {
 
 const timedOut = expect.objectContaining({ code: "MQB_STANDARD_SEND_TIMEOUT", kind: "retryable" });
 
-it("passes a reply that comes in time, and leaves no timer behind", async () => {
+it("returns a timely reply and clears its timer", async () => {
   const sink = new CollectingPublisher();
   const { clock, publisher } = setUp(sink);
   sink.failAt([1], rejected);
@@ -75,7 +75,7 @@ it.each([
   ["the reason of its signal", undefined, timedOut],
   ["a connection error", cut, timedOut],
   ["a permanent error", rejected, rejected],
-])("a sink that is told to stop and rejects with %s", async (_, given, wanted) => {
+])("an aborted sink that rejects with %s", async (_, given, wanted) => {
   const sink = new DeafSink();
   const { clock, publisher } = setUp(sink);
   const sending = publisher.send(messageBatch(1), NEVER);
@@ -124,7 +124,7 @@ it("does not overlap sends to an ordered sink", async () => {
   expect(await within(third, "the third is taken")).toBeUndefined();
 });
 
-it("passes an abort of the route on, and is no timeout then", async () => {
+it("propagates a route abort without reporting a timeout", async () => {
   const sink = new DeafSink();
   const { publisher } = setUp(sink);
   const stop = new AbortController();

@@ -7,7 +7,7 @@ import { unpackedSource } from "./setup.ts";
 
 const frame = (count: number, from = 0) => packedMessage(messages(count, { from }));
 
-it("hands out no more than it is asked for, and the rest at the next call", async () => {
+it("returns at most the requested count, and the rest on the next call", async () => {
   const { source, consumer } = unpackedSource();
   source.push([await frame(5)]);
   expect(texts((await consumer.receive(2, NEVER)).batch)).toEqual(["message 0", "message 1"]);
@@ -87,7 +87,7 @@ it("acks a packed message with nothing in it at once, and it is not the end of t
   expect(context.accounting.snapshot()).toMatchObject({ received: 1, filtered: 1, inFlight: 0 });
 });
 
-it("asks the source for no more packed messages than fill a batch", async () => {
+it("requests only enough packed messages to fill a batch", async () => {
   const { source, consumer } = unpackedSource();
   for (let i = 0; i < 4; i++) source.push([await frame(100, 100 * i)]);
   for (let i = 0; i < 4; i++) await (await consumer.receive(100, NEVER)).commit();

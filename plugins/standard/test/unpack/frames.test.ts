@@ -52,7 +52,7 @@ it("slices payloads out of the packed message, without a copy", async () => {
   for (const one of await unpacked(payload)) expect(one.payload.buffer).toBe(payload.buffer);
 });
 
-it("reads what was packed twice by unpacking twice", async () => {
+it("unpacks a doubly packed message in two steps", async () => {
   const { messages } = RECORDED[0]!;
   const outer = await packedMessage([await packedMessage(messages)]);
   const [inner] = await unpacked(outer.payload);

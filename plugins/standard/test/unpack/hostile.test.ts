@@ -16,7 +16,7 @@ const some = [
   new Message("x".repeat(130), new Map([["k", ""]])),
 ];
 
-/** The code of what is wrong, below that of the message; undefined when it was taken. */
+/** The code of the error's cause, or undefined if the payload was accepted. */
 async function refusal(payload: Uint8Array, format: (typeof FORMATS)[number]): Promise<string | undefined> {
   try {
     await unpacked(payload, { format });
@@ -92,7 +92,7 @@ it("metadata that is not UTF-8 is rejected, and keys like __proto__ are keys", a
   expect(({} as { x?: unknown }).x).toBeUndefined();
 });
 
-it("many empty messages in few bytes come in batches of the size that is asked for", async () => {
+it("delivers many empty messages in batches of the requested size", async () => {
   const count = 100_000;
   const frame = Buffer.alloc(4 + 4 * count);
   frame.writeUInt32BE(count);

@@ -44,7 +44,7 @@ it("marks a batch of which everything was dropped, so that it is committed and i
   expect(source.commits).toHaveLength(1);
 });
 
-it("rejects more messages than max_messages, and takes as many", async () => {
+it("accepts exactly max_messages and rejects more", async () => {
   expect(await unpacked((await good(3)).payload, { max_messages: 3 })).toHaveLength(3);
   const error = await unpacked((await good(4)).payload, { max_messages: 3 }).catch((thrown: unknown) => thrown);
   expect(describeError(error)).toContain("it holds 4 messages; `unpack.max_messages` allows 3");

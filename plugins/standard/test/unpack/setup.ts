@@ -11,7 +11,7 @@ export function unpackedSource(config: UnpackConfig = {}) {
   return { source, context, consumer: new UnpackingConsumer(source, unpackSchema.parse(config), context) };
 }
 
-/** What `unpack` makes of one payload. */
+/** Returns the output of `unpack` for one payload. */
 export async function unpacked(payload: Uint8Array, config: UnpackConfig = {}): Promise<Message[]> {
   const { source, consumer } = unpackedSource(config);
   source.push(batchOf([new Message(payload)]));

@@ -24,7 +24,7 @@ it("acks a member only when its joined message is committed", async () => {
   expect(source.violations).toEqual([]);
 });
 
-it("a nack of the joined message nacks its members, a reply answers them", async () => {
+it("propagates a nack or reply of the joined message to its members", async () => {
   const { source, receive } = await setUp();
   const answer = new Message("done");
   source.push([
@@ -57,7 +57,7 @@ it("commits batches in the order in which they came where the source needs that,
   expect(types(source.commits)).toEqual([["nack"], "all acked", ["nack"]]);
 });
 
-it("commits nothing behind a commit that failed, where the source needs an order", async () => {
+it("commits nothing after a failed commit if the source requires order", async () => {
   const { source, receive } = await setUp({}, { below: { orderedCommit: true } });
   source.push([message("x", "1"), message("x", "2")]).push([message("y", "3"), message("y", "4")]);
   const first = await receive();
@@ -76,7 +76,7 @@ it("counts one member as forwarded and the others as filtered", async () => {
   expect(context.accounting.imbalance()).toBe(0);
 });
 
-it("with on_receive, acknowledges at once and keeps what is open over a reconnect", async () => {
+it("with on_receive, acknowledges at once and keeps open groups across a reconnect", async () => {
   const session = new Map<string, unknown>();
   const first = await setUp({ ack: "on_receive" }, { session });
   first.source.push([message("x", "1"), message("y", "2")]);
@@ -94,7 +94,7 @@ it("with on_receive, acknowledges at once and keeps what is open over a reconnec
   expect(again.source.violations).toEqual([]);
 });
 
-it("with on_receive, keeps what is joined and not handed on yet over a reconnect", async () => {
+it("with on_receive, keeps undelivered joined messages across a reconnect", async () => {
   const session = new Map<string, unknown>();
   const first = await setUp({ ack: "on_receive" }, { session });
   first.source.push([message("x", "1"), message("y", "2"), message("z", "3")]);
@@ -143,7 +143,7 @@ it("with on_join, discards open groups if the source redelivers in process", asy
   expect((await setUp({}, { session, below })).consumer.status!().details).toMatchObject({ open_messages: 0 });
 });
 
-it("with on_join, what was open goes back to the source at a close", async () => {
+it("with on_join, nacks open groups on close", async () => {
   const session = new Map<string, unknown>();
   const first = await setUp({}, { session });
   first.source.push([message("x", "1")]);

@@ -19,7 +19,7 @@ it.each([
   ]);
 });
 
-it("warns of required branches that no key tells apart", () => {
+it("warns of required branches that no key distinguishes", () => {
   expect(check({ ...good, required: ["a"] }).problems).toEqual([
     expect.objectContaining({ level: "warning", code: "MQB_STANDARD_JOIN_NO_BRANCHES" }),
   ]);

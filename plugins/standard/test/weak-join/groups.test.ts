@@ -36,7 +36,7 @@ it("counts a message that a later one of its branch replaces as rejected", async
   expect(context.accounting.snapshot()).toMatchObject({ rejected: 1, filtered: 1 });
 });
 
-it("takes what is nested too deeply as a string, and does not fail", async () => {
+it("treats a payload that is nested too deeply as a string", async () => {
   const { source, receive } = await setUp();
   const deep = (levels: number, between = "") => `${`[${between}`.repeat(levels)}${"]".repeat(levels)}`;
   source.push([message("x", deep(600, "\n")), message("x", deep(100_000))]);
@@ -79,7 +79,7 @@ it("joins messages that name no group with each other, and logs it once", async 
   expect(context.log.at("warn")).toEqual([expect.stringContaining('without the metadata "g"')]);
 });
 
-it("gives at most as many joined messages as it is asked for, and the rest next", async () => {
+it("returns at most the requested count, and the rest on the next call", async () => {
   const { source, receive } = await setUp({ expected_count: 1 });
   source.push([message("x", "1"), message("y", "2"), message("z", "3")]);
   expect(payloads((await receive(2)).batch)).toEqual(["[1]", "[2]"]);

@@ -11,7 +11,7 @@ it.each(["the time of a group is over", "its signal aborts"])(
     source.push([message("x", "1")]);
     await receive();
     const read = source.receive.bind(source);
-    // It brings a message at the moment at which it is told to stop.
+    // Delivers a message at the moment it is aborted.
     source.receive = async (max, signal) => {
       const delivery = await read(max, signal);
       return signal.aborted ? { ...delivery, batch: batchOf([message("y", "2")]) } : delivery;
@@ -30,7 +30,7 @@ it.each(["the time of a group is over", "its signal aborts"])(
   },
 );
 
-it("over one that takes back, its read stays open", async () => {
+it("over a source that requeues, its read stays open", async () => {
   const { clock, source, consumer, receive } = await setUp();
   source.push([message("x", "1")]);
   await receive();

@@ -8,7 +8,7 @@ it.each([
   ["by number", {}],
   ["by branches", { branch_by: "src" }],
   ["by required branches", { branch_by: "src", required: ["last", "0"] }],
-])("a message of a large group costs what one of a small group does, %s", (_, more) => {
+])("the cost per message is independent of the group size, %s", (_, more) => {
   const size = 2_000;
   const settings = weakJoinSchema.parse({ group_by: "g", expected_count: size + 1, timeout_ms: 1_000, ...more });
   const batch = batchOf(Array.from({ length: size }, (_, n) => message("x", "1", { src: String(n) })));

@@ -82,7 +82,7 @@ describe("a socket is claimed", () => {
     }
   });
 
-  it("at a path of the greatest length that the system takes", async () => {
+  it("at a path of the maximum length", async () => {
     await using dir = await TempDir.make();
     const limit = process.platform === "linux" ? 107 : 103;
     for (const nameLength of [1, 12]) {

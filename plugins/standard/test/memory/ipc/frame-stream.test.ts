@@ -59,7 +59,7 @@ describe("the bytes of a connection", () => {
     ["more than is allowed", 104_857_601, /104857601 bytes, and 104857600 are allowed/],
     ["four gigabytes", 0xffffffff, /4294967295 bytes/],
     ["nothing", 0, /empty/],
-  ])("are rejected at a frame that says it has %s", (_, length, reason) => {
+  ])("are rejected at a frame that declares %s", (_, length, reason) => {
     const header = Buffer.alloc(4);
     header.writeUInt32BE(length);
     for (const pieces of [[header], [header.subarray(0, 1), header.subarray(1)]]) {

@@ -21,7 +21,7 @@ export interface Shown {
   readonly metadata: readonly (readonly [string, string])[];
 }
 
-/** What a batch holds, to compare; payloads as latin1. */
+/** A comparable form of a batch, with payloads as latin1. */
 export function shown(batch: Iterable<Message>): Shown[] {
   return Array.from(batch, (message) => ({
     id: message.id,

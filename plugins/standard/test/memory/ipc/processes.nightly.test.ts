@@ -37,7 +37,7 @@ it("a drain of another process gets everything to the last message, in order", a
   expect(existsSync(dir.file("q.sock"))).toBe(false);
 });
 
-it("a publisher's route continues when the consumer is stopped and started again; what that costs is said", async () => {
+it("a publisher's route survives a consumer restart, and any loss is reported", async () => {
   await using dir = await TempDir.make();
   const url = `ipc://${dir.file("q.sock")}`;
   const out = dir.file("out");

@@ -61,7 +61,7 @@ export class Socketed implements AsyncDisposable {
     return publisher;
   }
 
-  /** A client that writes what it likes. */
+  /** A client that writes arbitrary bytes. */
   async client(): Promise<Socket> {
     const socket = connect(this.path);
     socket.on("error", () => {});
@@ -110,7 +110,7 @@ export async function take(
   return { deliveries, messages };
 }
 
-/** Receives `count` messages and commits them. Gives their texts. */
+/** Receives and commits `count` messages, and returns their payloads as strings. */
 export async function settle(
   consumer: Consumer,
   count: number,
@@ -121,7 +121,7 @@ export async function settle(
   return messages.map((message) => message.text());
 }
 
-/** A batch of texts. */
+/** A batch of string payloads. */
 export function text(...list: string[]): MessageBatch {
   return batchOf(list.map((one) => new Message(one)));
 }
