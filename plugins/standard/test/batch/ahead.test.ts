@@ -27,7 +27,7 @@ const late: Consumer = {
 type End = "its time is over" | "the signal aborts";
 const ENDS: End[] = ["its time is over", "the signal aborts"];
 
-/** A read that waits no longer. */
+/** A read that is already aborted. */
 async function wait({ clock, ahead }: ReturnType<typeof setUp>, end: End): Promise<Delivery | undefined> {
   const stop = new AbortController();
   const waiting = ahead.within(10, 5, stop.signal);

@@ -1,11 +1,11 @@
 import { expect, it } from "vitest";
 import { Deque } from "../../src/batch/deque.ts";
 
-it("behaves like a list of which the first is taken", () => {
+it("behaves like an array with push and shift", () => {
   const deque = new Deque<number>();
   const list: number[] = [];
   let next = 0;
-  // A fixed walk through many mixes of the operations.
+  // A deterministic mix of operations.
   for (let step = 0; step < 20_000; step++) {
     const choice = (step * 7919) % 11;
     if (choice < 5) {

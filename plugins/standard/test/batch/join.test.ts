@@ -10,7 +10,7 @@ const slabs = () => [lineBatch(2), lineBatch(3, { from: 2 })];
 it.each([
   ["batches of messages", lists],
   ["batches that lie in slabs", slabs],
-])("reads like its parts one after another: %s", (_, parts) => {
+])("reads as the concatenation of its parts: %s", (_, parts) => {
   const made: MessageBatch[] = parts();
   const joined = joinBatches(made);
   expect(joined.length).toBe(5);
@@ -44,7 +44,7 @@ it("keeps no terminator that only some parts have", () => {
   expect(joined.unsafeSlab?.bytes.toString()).toBe("message 0message 0");
 });
 
-it("gives a single batch back", () => {
+it("returns a single batch unchanged", () => {
   const batch = batchOf([]);
   expect(joinBatches([batch])).toBe(batch);
 });

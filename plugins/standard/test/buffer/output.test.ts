@@ -51,7 +51,7 @@ it("with a delay of 0, batches only the sends that arrive while one is in flight
   expect([sizes(sink), sink.maxInFlight, clock.armed]).toEqual([[1, 3], 1, 0]);
 });
 
-it("has one batch in flight at a time, and cuts no batch", async () => {
+it("has one batch in flight at a time, and never splits a batch", async () => {
   const { sink, send } = setUp();
   sink.stall();
   const sends = [send(0, 10), send(10, 3), send(13, 2), send(15, 9)];

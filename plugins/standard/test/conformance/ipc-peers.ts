@@ -53,7 +53,7 @@ export class Feeder {
     socket.on("close", () => {
       this.socket = undefined;
       if (this.stopped) return;
-      // The consumer is not there yet, or is just reconnecting. Nothing announces it.
+      // The consumer is starting or reconnecting, which can only be detected by polling.
       this.timer = setTimeout(() => {
         this.timer = undefined;
         this.work();

@@ -100,7 +100,7 @@ it("uses the configured metadata keys", async () => {
   expect((await request()).sent).toEqual({ Cookie: "a=1" });
 });
 
-it("passes a batch on as it is while the jar is empty, and leaves bytes where they are when it is not", async () => {
+it("passes a batch unchanged while the jar is empty, and never copies payloads", async () => {
   const { sink, publisher, request } = await jarOnOutput();
   const batch = messageBatch(2);
   await publisher.send(batch, NEVER);

@@ -40,7 +40,7 @@ it("calls an unavailable endpoint once per batch, regardless of the letter count
   expect(letters.sends.length).toBe(1);
 });
 
-it("a letter that is never taken keeps none of the others out, and the budget ends the route", async () => {
+it("a letter that always fails does not block others, and the budget ends the route", async () => {
   const { sink, letters, publisher } = await setUp({ stop_after: 2 });
   sink.failWhen(() => rejected);
   letters.failWhen((message: Message) => (message.text() === "message 1" ? busy : undefined));

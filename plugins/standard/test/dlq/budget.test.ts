@@ -8,21 +8,21 @@ import { setUp } from "./setup.ts";
 const codeOf = (outcome: Outcome | undefined) =>
   outcome?.type === "failed" ? (outcome.error as { code?: string }).code : outcome?.type;
 
-it("stops after so many dead letters, however many messages went well between them", async () => {
+it("stops after the configured number of dead letters, regardless of successes in between", async () => {
   const { sink, letters, publisher } = await setUp({ stop_after: 2 });
   sink.failWhen((message) => (message.text().endsWith("9") ? rejected : undefined));
   for (let from = 0; from < 20; from += 10) {
     const outcomes = await publisher.send(messageBatch(10, { from }), NEVER);
     expect(outcomes![9]).toBe(DEAD_LETTERED);
   }
-  // The one that is too many is still kept; then nothing is sent any more.
+  // The letter that exceeds the budget is still stored; nothing is sent after it.
   expect((await publisher.send(messageBatch(10, { from: 20 }), NEVER))![9]).toBe(DEAD_LETTERED);
   const stopped = await publisher.send(messageBatch(1, { from: 30 }), NEVER).catch((error: unknown) => error);
   expect(stopped).toMatchObject({ code: "MQB_STANDARD_DLQ_BUDGET", kind: "config" });
   expect(texts(letters.messages)).toEqual(["message 9", "message 19", "message 29"]);
 });
 
-it("0 stops at the first one; the rest of its batch goes back to the source", async () => {
+it("0 stops at the first letter and nacks the rest of its batch", async () => {
   const { sink, letters, publisher } = await setUp({ stop_after: 0 });
   sink.failWhen((_, index) => (index > 0 ? rejected : undefined));
   const outcomes = (await publisher.send(messageBatch(3), NEVER))!;
@@ -31,7 +31,7 @@ it("0 stops at the first one; the rest of its batch goes back to the source", as
   expect(letters.messages.length).toBe(1);
 });
 
-it("counts on after a reconnect", async () => {
+it("keeps its count across a reconnect", async () => {
   const first = await setUp({ stop_after: 1 });
   first.sink.failWhen(() => rejected);
   await first.publisher.send(messageBatch(1), NEVER);

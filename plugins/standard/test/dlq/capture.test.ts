@@ -30,7 +30,7 @@ it("captures only permanent failures and exhausted retries, in order", async () 
   expect(letters.sends.map((batch) => texts(batch))).toEqual([["message 1", "message 3"]]);
 });
 
-it("adds why, from which route and when, and keeps the rest of the message", async () => {
+it("adds the error, route and time, and preserves the rest of the message", async () => {
   const { sink, letters, clock, publisher } = await setUp();
   sink.failWhen((_, index) => (index === 0 ? rejected : exhausted));
   const batch = messageBatch(2, { metadata: true });

@@ -14,7 +14,7 @@ it.each([
   ["permanent", rejected],
   ["exhausted", exhausted],
   ["unknown", new Error("what?")],
-])("keeps a message with its source when its letter is not taken: %s", async (_, error) => {
+])("leaves a message at its source if dead-lettering fails: %s", async (_, error) => {
   for (const thrown of [true, false]) {
     const { sink, letters, publisher } = await setUp();
     sink.failAt([1], rejected);

@@ -26,6 +26,6 @@ it.each([[[dlq, retry]], [[dlq, delay, retry]]])(
   },
 );
 
-it.each([[[retry, dlq]], [[retry, delay, dlq, delay]], [[dlq]], [[dlq, retry, dlq]]])("%j is in order", (list) => {
+it.each([[[retry, dlq]], [[retry, delay, dlq, delay]], [[dlq]], [[dlq, retry, dlq]]])("%j is a valid order", (list) => {
   expect(check(list).problems).toEqual([]);
 });

@@ -7,7 +7,7 @@ import { setUp } from "./setup.ts";
 
 const byText = (rules: Record<string, unknown>) => (message: Message) => rules[message.text()];
 
-it("dead-letters a message once, however often an outage of others brings it back", async () => {
+it("dead-letters a message once, however often its batch is redelivered", async () => {
   const { sink, letters, publisher } = await setUp();
   const batch = messageBatch(5);
   sink.failWhen(byText({ "message 2": rejected, "message 4": busy }));
@@ -31,7 +31,7 @@ it("remembers it across a reconnect", async () => {
   expect(second.letters.messages).toEqual([]);
 });
 
-it("knows a message without an id of its own by its position in the source", async () => {
+it("identifies a message without an id by its source position", async () => {
   const { sink, letters, publisher } = await setUp();
   sink.failAt([0], rejected);
   const read = (offset: string) =>
@@ -72,7 +72,7 @@ it("treats a replayed dead letter that fails again as new", async () => {
   expect(letters.messages).toHaveLength(2);
 });
 
-it("forgets a letter that was not taken", async () => {
+it("does not record a letter that failed", async () => {
   const { sink, letters, publisher } = await setUp();
   sink.failAt([0], rejected);
   letters.rejectNext(busy);
@@ -82,7 +82,7 @@ it("forgets a letter that was not taken", async () => {
   expect(letters.messages).toHaveLength(1);
 });
 
-it("remembers a bounded number", async () => {
+it("records a bounded number of letters", async () => {
   const { sink, letters, publisher } = await setUp();
   sink.failWhen(() => rejected);
   const old = messageBatch(1);

@@ -27,7 +27,7 @@ it("sends nothing any more after that", async () => {
   expect(sink.sends).toHaveLength(1);
 });
 
-it("forgets failures that lie further back than the window", async () => {
+it("ignores failures older than the window", async () => {
   const { sink, publisher } = await setUp({ stop_window: 100, stop_threshold: 2 });
   sink.failWhen((_, index) => (index === 0 ? rejected : undefined));
   for (let i = 0; i < 50; i++) {
@@ -35,7 +35,7 @@ it("forgets failures that lie further back than the window", async () => {
   }
 });
 
-it("counts batches that are accepted without a word", async () => {
+it("counts batches that are accepted without outcomes", async () => {
   const { sink, publisher } = await setUp({ stop_window: 10, stop_threshold: 1 });
   for (let i = 0; i < 10; i++) {
     sink.failAt([0], rejected);

@@ -75,7 +75,7 @@ describe("a filter that has kept nothing", () => {
     expect(said()).toEqual([]);
   });
 
-  it("looks at a hundred messages of the first batch, and at one of each later batch", async () => {
+  it("samples a hundred messages of the first batch, and one of each later batch", async () => {
     const { publisher, looks } = await filteredSink();
     await publisher.send(some(...new Array<string>(1000).fill("a")), NEVER);
     expect(looks).toHaveLength(100);

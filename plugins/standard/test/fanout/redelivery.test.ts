@@ -34,7 +34,7 @@ it("does so across a reconnect, and in a batch with new messages", async () => {
   expect(texts(second.sinks[1]!.messages)).toEqual(["message 0", "message 1", "message 2", "message 3"]);
 });
 
-it("remembers over several failures which legs are left", async () => {
+it("tracks the remaining legs across several failures", async () => {
   const { sinks, publisher } = await setUp(3);
   const batch = messageBatch(1);
   sinks[1]!.rejectNext(busy);
@@ -53,7 +53,7 @@ it("evicts a message once all legs have accepted it", async () => {
   expect(sinks.map((sink) => sink.messages.length)).toEqual([2, 2]);
 });
 
-it("gives the reply that was made before the failure", async () => {
+it("returns the reply from before the failure", async () => {
   const { sinks, publisher } = await setUp();
   sinks[0]!.replyWith((message) => new Message(`answer to ${message.text()}`));
   sinks[1]!.rejectNext(busy);

@@ -41,7 +41,7 @@ it("marks a batch that it has emptied, so that it is committed and is not the en
   expect(empty.batch.length).toBe(0);
 });
 
-it("passes on that a middleware below has emptied a batch", async () => {
+it("propagates the emptied flag of an inner middleware", async () => {
   const { source, consumer } = await filteredSource();
   source.pushEmpty();
   expect((await consumer.receive(100, NEVER)).batch.length).toBe(0);

@@ -53,7 +53,7 @@ it("passes a short batch on at once", async () => {
   expect(source.asked).toEqual([11]);
 });
 
-it("does not wait for a source that has nothing more, and loses nothing that comes later", async () => {
+it("does not wait for an idle source, and loses no later messages", async () => {
   const { source, context, consumer } = await filteredSource();
   source.push(half(0));
   const first = consumer.receive(10, NEVER);

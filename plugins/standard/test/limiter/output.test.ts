@@ -68,7 +68,7 @@ it("reassigns the slot of an aborted send", async () => {
     stop.abort();
     await sends;
   }
-  // 4 seconds at 10 messages in a second, in threes, of which none can wait for longer than 200 ms.
+  // Four seconds at 10 messages per second, in batches of three that each wait at most 200 ms.
   expect(sink.messages.length).toBeGreaterThanOrEqual(30);
   expect(sink.messages.length).toBeLessThanOrEqual(43);
   expect(clock.pending).toBe(0);

@@ -41,7 +41,7 @@ it("uses the largest configured capacity", async () => {
   expect(publisher.status?.().capacity).toBe(3);
 });
 
-it("lets waiting senders in when another side gives a larger capacity", async () => {
+it("admits waiting senders when another endpoint raises the capacity", async () => {
   const bridge = new TestBridge();
   const publisher = await bridge.publisher({ memory: { topic: "t", capacity: 1 } });
   await publisher.send(messageBatch(1), NEVER);
@@ -66,7 +66,7 @@ it("aborts only the send whose signal aborts", async () => {
   expect([...texts(first.batch), ...texts(second.batch)]).toEqual(["message 0", "message 2"]);
 });
 
-it("rejects to wait with a signal that is aborted already", async () => {
+it("rejects a wait whose signal is already aborted", async () => {
   const bridge = new TestBridge();
   const publisher = await bridge.publisher({ memory: { topic: "t", capacity: 1 } });
   await publisher.send(messageBatch(1), NEVER);

@@ -15,7 +15,7 @@ it("redelivers nacked messages in order, before newer ones", async () => {
   expect(texts((await consumer.receive(10, NEVER)).batch)).toEqual(["message 4", "message 5"]);
 });
 
-it("does not let a message that always fails hold up the others", async () => {
+it("does not let a message that always fails block the others", async () => {
   const bridge = new TestBridge();
   const consumer = await bridge.consumer({ memory: { topic: "t", enable_nack: true } });
   const publisher = await bridge.publisher({ memory: { topic: "t" } });

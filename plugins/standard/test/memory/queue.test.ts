@@ -2,7 +2,7 @@ import { lineBatch, messageBatch, texts } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { NEVER, TestBridge } from "../opened.ts";
 
-it("hands on a batch as the object that was sent", async () => {
+it("delivers the same batch object that was sent", async () => {
   const bridge = new TestBridge();
   const consumer = await bridge.consumer({ memory: { topic: "t" } });
   const publisher = await bridge.publisher({ memory: { topic: "t" } });
@@ -59,7 +59,7 @@ it("shares the messages between the consumers of a topic", async () => {
   expect(batches.map(({ batch }) => batch.length)).toEqual([100, 50]);
 });
 
-it("keeps topics apart, also those of other bridges", async () => {
+it("isolates topics, including those of other bridges", async () => {
   const bridge = new TestBridge();
   const publisher = await bridge.publisher({ memory: { topic: "t" } });
   await publisher.send(messageBatch(1), NEVER);

@@ -62,7 +62,7 @@ it("buffers messages up to the capacity until the first subscriber connects", as
 it.each([
   [QUEUE, SUBSCRIBE],
   [SUBSCRIBE, QUEUE],
-])("rejects a topic that is read in both ways", async (first, second) => {
+])("rejects a topic that is read as both a queue and a subscription", async (first, second) => {
   const bridge = new TestBridge();
   await bridge.consumer(first);
   const refused = bridge.consumer(second);
@@ -77,7 +77,7 @@ it("lets a publisher decide that the topic has subscribers", async () => {
   expect((await bridge.consumer(SUBSCRIBE)).status?.().details).toEqual({ mode: "subscribers" });
 });
 
-it("brings a nacked message back to its subscriber alone", async () => {
+it("redelivers a nacked message only to its subscriber", async () => {
   const bridge = new TestBridge();
   const one = await bridge.consumer({ memory: { topic: "t", subscribe_mode: true, enable_nack: true } });
   const two = await bridge.consumer(SUBSCRIBE);

@@ -43,7 +43,7 @@ it("does not count messages that returned to the source as pending", async () =>
   expect(side.inFlight).toBe(0);
 });
 
-it("passes dispositions and a batch that was emptied on", async () => {
+it("forwards dispositions and emptied batches", async () => {
   const { source, consumer, take } = await opened();
   await (await take(1)).commit([NACK]);
   expect(source.commits[0]!.dispositions).toEqual([NACK]);

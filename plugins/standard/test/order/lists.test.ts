@@ -56,7 +56,7 @@ describe("the middleware lists in the documentation", () => {
     ]);
   });
 
-  it("[dlq, retry]: exhausted retries never come back through the dlq, and the route returns the message", async () => {
+  it("[dlq, retry]: exhausted retries bypass the dlq, and the route nacks the message", async () => {
     const set = setUp();
     set.sink.failWhen(() => busy);
     const outcomes = await send([DLQ, RETRY], json("1"), set);
@@ -64,7 +64,7 @@ describe("the middleware lists in the documentation", () => {
     expect([set.sink.sends.length, set.dead.messages.length]).toEqual([3, 0]);
   });
 
-  it("[timeout, retry]: each attempt has the time for itself", async () => {
+  it("[timeout, retry]: the timeout applies to each attempt", async () => {
     const set = setUp();
     set.sink.stall();
     const sending = send([{ timeout: { timeout_ms: 5 } }, RETRY, DLQ], json("1"), set);
@@ -72,7 +72,7 @@ describe("the middleware lists in the documentation", () => {
     expect(set.sink.sends.length).toBe(3);
   });
 
-  it("[retry, timeout]: all attempts together have the time of one", async () => {
+  it("[retry, timeout]: the timeout applies to all attempts together", async () => {
     const set = setUp();
     set.sink.failWhen(() => busy);
     const slow = { retry: { max_attempts: 100, initial_interval_ms: 3_600_000, max_interval_ms: 3_600_000 } };
@@ -81,7 +81,7 @@ describe("the middleware lists in the documentation", () => {
     expect(set.sink.sends.length).toBe(1);
   });
 
-  it("a handler runs once, however often the sink is tried, and its own failures are no dead letters", async () => {
+  it("a handler runs once regardless of sink retries, and its failures are not dead-lettered", async () => {
     const { source, sink, dead, bridge } = setUp();
     let failures = 2;
     sink.failWhen(() => (failures-- > 0 ? busy : undefined));

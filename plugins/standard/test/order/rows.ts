@@ -1,9 +1,9 @@
 import { fileURLToPath } from "node:url";
 import type { Side } from "@mqb/core/plugin";
 
-/** A middleware of the table of order. */
+/** The test configuration of a middleware. */
 export interface Row {
-  /** A configuration under which every message passes, whatever the other middleware of the pair has made of it. */
+  /** A configuration that passes the test message, even after the other middleware of the pair changed it. */
   readonly config: unknown;
   /** The output middleware that produces this middleware's input. */
   readonly undoes?: { readonly name: string; readonly config: unknown };
@@ -12,10 +12,7 @@ export interface Row {
 const KEY = { key: Buffer.alloc(32, 7).toString("base64") };
 const GZIP = { algorithm: "gzip" };
 
-/**
- * One row for every middleware that there is; the test of the table fails when one is missing. The sides come from the
- * definitions.
- */
+/** One row per middleware; pairs.test.ts fails if one is missing. */
 export const ROWS: Readonly<Record<string, Row>> = {
   aggregate: {
     config: {

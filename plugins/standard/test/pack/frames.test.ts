@@ -48,7 +48,7 @@ describe("a packed message", () => {
     expect(lengths[1]! - lengths[0]!).toBe("..k.v".length);
   });
 
-  it("does not carry source positions, which are of the route that has read", async () => {
+  it("omits source positions, which belong to the reading route", async () => {
     const stamped = new Map([
       ["mqb.src.file_record", "7"],
       ["kind", "a"],

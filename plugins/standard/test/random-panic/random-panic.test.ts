@@ -59,7 +59,7 @@ it.each(["panic", "disconnect", "timeout", "nack"])(
   },
 );
 
-it("json_format_error brings a message of its own that is not JSON, counted and committed apart from the source", async () => {
+it("json_format_error injects a non-JSON message that is counted and committed separately", async () => {
   const { context, source, consumer } = await around({ mode: "json_format_error" });
   const delivery = await consumer.receive(10, NEVER);
   expect(delivery.batch.length).toBe(1);
@@ -68,7 +68,7 @@ it("json_format_error brings a message of its own that is not JSON, counted and 
   expect([source.asked, source.commits, context.accounting.get("received")]).toEqual([[], [], 1]);
 });
 
-it("a fault with a number happens once, also when it made the route open its ends again", async () => {
+it("a numbered fault occurs once, even if it causes a reconnect", async () => {
   const session = new Map<string, unknown>();
   const first = await around({ mode: "disconnect", trigger_on_message: 1 }, true, session);
   await first.failure(first.consumer.receive(1, NEVER));
@@ -98,7 +98,7 @@ it("starts without permission, and the check reports that it is disabled", () =>
   expect(check({ trigger_on_message: 1 }, { allow_fault_injection: true })).toEqual([]);
 });
 
-it("warns of a drain that every receive keeps from its end", () => {
+it("warns of a drain that cannot end because every receive fails", () => {
   expect(check({}, { allow_fault_injection: true, exit_on_empty: true })).toEqual([
     expect.objectContaining({ level: "warning", code: "MQB_STANDARD_FAULTS_NO_END" }),
   ]);

@@ -17,7 +17,7 @@ it("opens without it where the replies are discarded, and opens it later", async
   down.error = cut;
   const publisher = await open();
   expect(publisher.status!()).toMatchObject({ healthy: true, details: { to: { healthy: false } } });
-  // Not with every batch, while it stays away.
+  // It does not reconnect for every batch during the outage.
   for (let n = 0; n < 5; n++) expect(await publisher.send(messageBatch(1), NEVER)).toBeUndefined();
   expect(opened).toEqual(["to", "forward_to", "to"]);
   expect(context.log.at("warn")).toEqual([
@@ -41,7 +41,7 @@ it("discards all failures and replies", async () => {
   expect(forward.sends).toEqual([]);
 });
 
-it("is still rejected where the replies are discarded, when it is the configuration that is wrong", async () => {
+it("rejects an invalid configuration even if replies are discarded", async () => {
   const { down, open } = await setUp({ discards: true });
   const { failures } = await import("../failures.ts");
   down.error = failures.CONFIG({});

@@ -5,7 +5,7 @@ import { busy, cut, rejected } from "../failures.ts";
 import { NEVER } from "../opened.ts";
 import { setUp } from "./setup.ts";
 
-/** Fails a message with these payloads so often. */
+/** Fails each listed payload the given number of times. */
 function failing(times: Record<string, number>, error: unknown = busy) {
   const left = { ...times };
   return (message: Message) => ((left[message.text()] ?? 0) > 0 && left[message.text()]!-- > 0 ? error : undefined);

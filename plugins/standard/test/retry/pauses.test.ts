@@ -22,7 +22,7 @@ async function pauses(config: object, error: unknown = busy): Promise<number[]> 
   return seen;
 }
 
-it("grows from attempt to attempt up to the longest pause", async () => {
+it("grows with each attempt up to the maximum", async () => {
   expect(await pauses({})).toEqual([100, 200]);
   expect(await pauses({ max_attempts: 6, initial_interval_ms: 10, max_interval_ms: 100, multiplier: 3 })).toEqual([
     10, 30, 90, 100, 100,
@@ -68,7 +68,7 @@ it("still applies to the rest of a batch when one requested delay is too long", 
   ]);
 });
 
-it("is shortened by a random share up to the jitter", async () => {
+it("is shortened by a random fraction up to the jitter", async () => {
   const random = vi.spyOn(Math, "random");
   random.mockReturnValue(0);
   expect(await pauses({ jitter: 0.5 })).toEqual([100, 200]);

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { rejected } from "../failures.ts";
 import { run, setUp } from "./setup.ts";
 
-it("loses nothing of the batch in which the budget is used up: each message is sent, dead-lettered or given back", async () => {
+it("sends, dead-letters or nacks every message of the batch that exhausts the budget", async () => {
   const { source, sink, dead, bridge } = setUp();
   source
     .push(messageBatch(100))

@@ -8,7 +8,7 @@ import { run, setUp } from "./setup.ts";
 const RETRY = { retry: { max_attempts: 3, initial_interval_ms: 1 } };
 const DLQ = { dlq: { endpoint: { dead: {} } } };
 
-/** Fails each message so often before it is accepted. */
+/** Fails each message the given number of times. */
 function failFirst(times: number, error: unknown) {
   const seen = new Map<string, number>();
   return (message: Message) => {
@@ -57,7 +57,7 @@ it("nacks exhausted retries when the dlq is listed before retry", async () => {
   await bridge.stop();
 });
 
-it("keeps a message with its source when its letter is not taken", async () => {
+it("leaves a message at its source if dead-lettering fails", async () => {
   const { source, sink, dead, bridge } = setUp();
   source.push(messageBatch(2));
   sink.failAt([0], rejected);

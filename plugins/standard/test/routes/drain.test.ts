@@ -10,7 +10,7 @@ it("reads exactly one batch from a static source", async () => {
   expect(texts(sink.messages)).toEqual(["n0", "n1", "n2"]);
 });
 
-it("ends when everything is filtered out, and not before the last message was looked at", async () => {
+it("ends after the last message when everything is filtered out", async () => {
   const { source, sink, bridge } = setUp();
   const drops = (count: number) => batchOf(Array.from({ length: count }, (_, i) => new Message(`drop ${i}`)));
   for (let i = 0; i < 20; i++) source.push(drops(10));

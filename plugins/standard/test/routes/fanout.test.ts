@@ -93,7 +93,7 @@ it("sends a leg's rejections to its own dlq while the others continue", async ()
   expect(a.messages).toHaveLength(40);
 });
 
-it("writes nothing twice to the leg that had it when the route reconnects because of the other", async () => {
+it("does not resend to a successful leg when another leg causes a reconnect", async () => {
   const { a, b, bridge } = await setUp(20);
   let calls = 0;
   const accept = b.send.bind(b);
@@ -125,7 +125,7 @@ it("preserves order for every leg that requires it", async () => {
   expect([a.maxInFlight, b.maxInFlight]).toEqual([1, 1]);
 });
 
-it("is not disturbed by a mirror that is out of reach", async () => {
+it("is not affected by an unreachable mirror", async () => {
   const { a, bridge } = await setUp(2);
   const result = await run(bridge, "r", {
     input: INPUT,

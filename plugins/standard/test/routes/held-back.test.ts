@@ -86,7 +86,7 @@ it("a stop interrupts a limiter's wait and nacks the held messages", async () =>
   expect(await source.deliveries[1]!.committed).toMatchObject([{ type: "nack" }]);
 });
 
-it("a sink that is stuck fails by its timeout, again and again, and the route can be stopped", async () => {
+it("a stuck sink times out repeatedly, and the route can be stopped", async () => {
   const clock = new FakeClock();
   const { source, sink, dead, bridge } = setUp({ clock });
   source.push(messageBatch(2)).push(messageBatch(1, { from: 2 }));

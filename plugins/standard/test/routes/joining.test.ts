@@ -8,7 +8,7 @@ import { run, setUp } from "./setup.ts";
 
 const JOIN = { weak_join: { group_by: "g", expected_count: 2, timeout_ms: 60_000 } };
 
-it("a joined message that fails brings its members back, which are joined again", async () => {
+it("members of a failed joined message are redelivered and joined again", async () => {
   const clock = new FakeClock();
   const { sink, bridge } = setUp({ clock, drainIdleMs: 1_000 });
   const publisher = await bridge.openPublisher({ memory: { topic: "t", capacity: 100 } });
@@ -27,7 +27,7 @@ it("a joined message that fails brings its members back, which are joined again"
   expect(texts(sink.messages)).toEqual(["[2,3]", "[1,4]"]);
 });
 
-it("a drain of a source that is only silent at its end lets open groups fire without their time", async () => {
+it("a drain that ends by idle timeout fires open groups before their timeout", async () => {
   const clock = new FakeClock();
   const { sink, bridge } = setUp({ clock, drainIdleMs: 1_000 });
   const publisher = await bridge.openPublisher({ memory: { topic: "t", capacity: 100 } });

@@ -25,7 +25,7 @@ it("carries everything from route to route, in order, through small topics", asy
   expect(texts(sink.messages)).toEqual(texts(messageBatch(1_000)));
 });
 
-it("loses nothing and settles nothing twice with many workers and a sink that fails now and then", async () => {
+it("settles each message exactly once with many workers and an intermittently failing sink", async () => {
   const { sink, bridge } = setUp();
   let calls = 0;
   sink.failWhen(() => (++calls % 13 === 0 ? busy : undefined));
@@ -43,7 +43,7 @@ it("loses nothing and settles nothing twice with many workers and a sink that fa
   expect(texts(sink.messages).sort()).toEqual(texts(messageBatch(2_000)).sort());
 });
 
-it("delivers the good message although one before it always fails, and rests between the tries", async () => {
+it("delivers a valid message after one that always fails, and backs off between attempts", async () => {
   const { sink, bridge } = setUp();
   sink.failWhen((message) => (message.text() === "message 0" ? busy : undefined));
   const publisher = await bridge.openPublisher({ memory: { topic: "t" } });

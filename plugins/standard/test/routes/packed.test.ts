@@ -31,7 +31,7 @@ describe.each([1, 8])("with a concurrency of %i", (concurrency) => {
   });
 });
 
-it("a message that is nacked brings its whole packed message back", async () => {
+it("a nack redelivers the whole packed message", async () => {
   const { source, sink, bridge } = setUp();
   source.push(lineBatch(4)).pushEnd();
   const topic = { topic: "again", enable_nack: true };

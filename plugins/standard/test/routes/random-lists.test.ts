@@ -7,7 +7,7 @@ import { busy, cut, rejected } from "../failures.ts";
 import { fakeExpressions } from "../fake-expressions.ts";
 import { NEVER } from "../opened.ts";
 
-/** Numbers that look random and are the same for the same seed. */
+/** A seeded pseudorandom generator. */
 class Dice {
   private readonly random: Random;
 
@@ -15,7 +15,7 @@ class Dice {
     this.random = randomFrom(seed);
   }
 
-  /** A integer below `sides`. */
+  /** An integer below `sides`. */
   roll(sides: number): number {
     return integer(this.random, 0, sides - 1);
   }
@@ -168,7 +168,7 @@ async function run(seed: number) {
   return { config, sent, result, sink, dead, refused, violations, left: await remaining(bridge, clock), clock };
 }
 
-/** Whether a middleware may have taken a message out: itself, or the joined message that it went into. */
+/** Whether a middleware may have removed the message, or the joined message that contains it. */
 function takenOut(one: Message, sent: readonly Message[], list: readonly object[]): boolean {
   const joins = list.flatMap((entry) => ("weak_join" in entry ? [entry.weak_join as { on_timeout: string }] : []));
   if (joins.some((join) => join.on_timeout === "discard")) return true;

@@ -19,7 +19,7 @@ async function drain(asked: number, held: number) {
   return clock.runUntil(route.done, 300_000);
 }
 
-it("a drain ends when the topic that it reads has a reply for every question", async () => {
+it("a drain ends when the topic has a message for every request", async () => {
   expect(await drain(2, 3)).toMatchObject({ outcome: "completed", accounting: { received: 2, inFlight: 0 } });
 });
 

@@ -3,7 +3,7 @@ import { TempDir } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import standard from "../../src/index.ts";
 
-/** Takes a URI apart as the configuration package does. */
+/** Parses a URI as the configuration package does. */
 function parse(text: string): EndpointUri {
   const [, scheme, body, query = ""] = /^([a-z]+):([^?]*)(?:\?(.*))?$/s.exec(text)!;
   return { scheme: scheme!, body: body!, params: [...new URLSearchParams(query)] };
@@ -91,7 +91,7 @@ it("reads the body of a static message from a file", async () => {
   expect(config(`static:?body_file=${encodeURIComponent(path)}`)).toEqual({ static: { body: "from a file\n" } });
 });
 
-it("keeps a metadata name that every object has", () => {
+it("preserves a metadata key that is also an Object.prototype property", () => {
   const { static: made } = config("static:?body=x&__proto__=y&constructor=z") as { static: { metadata: object } };
   expect(Object.entries(made.metadata)).toEqual([
     ["__proto__", "y"],

@@ -220,7 +220,7 @@ it.each([
   ["0 file,kafka", "MQB_STANDARD_SEQUENCE_OTHER", /file,kafka.*kind_0,kind_1/],
   ["2 kind_0,kind_1", "MQB_STANDARD_SEQUENCE_MARKER", /2 kind_0/],
   ["int:5", "MQB_STANDARD_SEQUENCE_MARKER", /int:5/],
-])("rejects to start with the marker %s", async (text, code, message) => {
+])("fails to start with the marker %s", async (text, code, message) => {
   const scope = new FakeScope();
   const store = await fakeContext({ scope }).openStore("memory:");
   await store.putMany([{ key: "sequence:c", value: Buffer.from(text) }]);

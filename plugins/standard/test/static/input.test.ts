@@ -17,7 +17,7 @@ it("emits the requested number of copies of the body", async () => {
   expect(batch.unsafeSlab?.bytes.toString()).toBe("hi\nhi\n");
 });
 
-it("renders a template for each message and counts on", async () => {
+it("renders a template per message with an increasing counter", async () => {
   const consumer = await bridge.consumer({ static: { body: '{"n":${gen:counter}}', metadata: { k: "v" } } });
   const first = (await consumer.receive(2, NEVER)).batch;
   const second = (await consumer.receive(1, NEVER)).batch;
@@ -54,7 +54,7 @@ it("redelivers the nacked messages of a drain, then ends", async () => {
   await expect(consumer.receive(3, NEVER)).rejects.toSatisfy(isEndOfInput);
 });
 
-it("gives the batch of a drain again after a reconnect when it was not settled", async () => {
+it("redelivers the unsettled batch of a drain after a reconnect", async () => {
   const context = bridge.context({ draining: true });
   const endpoint = { static: "n${gen:counter}" };
   const first = await (await bridge.consumer(endpoint, context)).receive(2, NEVER);

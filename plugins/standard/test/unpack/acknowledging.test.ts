@@ -57,7 +57,7 @@ it("forwards a reply only for a single-message frame", async () => {
   expect(source.commits.map(({ dispositions }) => dispositions)).toEqual([[answer], undefined]);
 });
 
-it("lets a failed commit of the source through at the last part, so that the route reconnects", async () => {
+it("propagates a failed source commit at the last part, so that the route reconnects", async () => {
   const { source, consumer } = unpackedSource();
   source.push([await frame(2)]);
   const [first, last] = [await consumer.receive(1, NEVER), await consumer.receive(1, NEVER)];
@@ -76,7 +76,7 @@ it("counts every message that comes out of a packed one", async () => {
   expect(context.accounting.imbalance()).toBe(0);
 });
 
-it("acks a packed message with nothing in it at once, and it is not the end of the source", async () => {
+it("acks an empty packed message at once without ending the input", async () => {
   const { source, context, consumer } = unpackedSource({ format: "benthos_binary" });
   context.accounting.receive(1);
   source.push(batchOf([new Message(Buffer.alloc(4))]));

@@ -31,7 +31,7 @@ const MALFORMED = "MQB_STANDARD_UNPACK_MALFORMED";
 const mqb = (...rest: number[]) => Buffer.from([...Buffer.from("MQB1"), 1, 0, ...rest]);
 
 describe.each(FORMATS)("a packed message of the format %s", (format) => {
-  it("is rejected when it is cut off anywhere", async () => {
+  it("is rejected when truncated at any offset", async () => {
     const { payload } = await packedMessage(some, { format });
     for (let length = 0; length < payload.length; length++)
       expect(await refusal(payload.subarray(0, length), format), `cut to ${length}`).toBe(MALFORMED);
@@ -69,7 +69,7 @@ describe("oversized counts and lengths", () => {
     ["a payload of 2^35 bytes", "mqb", mqb(0, 0, 1, 0x80, 0x80, 0x80, 0x80, 0x80, 0x01)],
     ["2^28 metadata pairs", "mqb", mqb(1, 0, 1, 0, 0x80, 0x80, 0x80, 0x80, 0x01)],
     ["more messages than ids fit", "mqb", mqb(2, 0, 3, ...new Array<number>(40).fill(0))],
-  ] as const)("are rejected before memory is taken: %s", async (_, format, bytes) => {
+  ] as const)("are rejected before allocation: %s", async (_, format, bytes) => {
     expect(await refusal(bytes, format)).toBe(MALFORMED);
   });
 

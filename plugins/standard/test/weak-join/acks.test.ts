@@ -41,7 +41,7 @@ it("propagates a nack or reply of the joined message to its members", async () =
   expect(source.commits[0]!.dispositions).toEqual([ACK, nack(cut), reply(answer), nack(cut), ACK, reply(answer)]);
 });
 
-it("commits batches in the order in which they came where the source needs that, also when groups end in another", async () => {
+it("commits batches in arrival order if the source requires it, even when groups complete out of order", async () => {
   const { source, receive } = await setUp({}, { below: { orderedCommit: true } });
   source
     .push([message("x", "1")])
@@ -127,7 +127,7 @@ it("with on_join, retains open groups across a reconnect if the source does not 
   const joined = await again.receive();
   expect(payloads(joined.batch)).toEqual(["[1,3]"]);
   await joined.commit();
-  // Of the batches only that of this opening is committed: the other belongs to a source that is closed.
+  // Only the current connection's batch is committed; the other belongs to a closed source.
   expect([first.source.commits, again.source.commits].map(({ length }) => length)).toEqual([0, 1]);
   expect(again.source.violations).toEqual([]);
 });

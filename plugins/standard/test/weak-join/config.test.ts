@@ -26,7 +26,7 @@ it("warns of required branches that no key distinguishes", () => {
   expect(check({ ...good, required: ["a"], branch_by: "b" }).problems).toEqual([]);
 });
 
-it("with on_receive, declares that nothing comes back", () => {
+it("with on_receive, declares no redelivery", () => {
   expect(check({ ...good, ack: "on_receive" }).plan!.input.input).toMatchObject({
     redelivery: "none",
     replies: false,

@@ -62,7 +62,7 @@ it("joins by branches as an object in their alphabetical order; the last message
   });
 });
 
-it("without required branches, waits for so many different ones", async () => {
+it("without required branches, waits for the expected number of distinct ones", async () => {
   const { source, receive } = await setUp({ branch_by: "src" });
   source.push([
     message("x", "1", { src: "a" }),

@@ -57,7 +57,7 @@ describe("a socket is claimed", () => {
     await closed(server);
   });
 
-  it("by one of many who find the same abandoned file at the same time", async () => {
+  it("by exactly one of several processes that race for a stale file", async () => {
     await using dir = await TempDir.make();
     const path = dir.file("q.sock");
     for (let round = 0; round < 5; round++) {

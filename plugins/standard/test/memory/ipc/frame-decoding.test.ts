@@ -119,7 +119,7 @@ describe("an invalid frame is rejected", () => {
     expect(() => read(frame)).toThrow(InvalidFrameError);
   });
 
-  it("a frame cut off at any place", () => {
+  it("a frame truncated at any offset", () => {
     const whole = body(
       0x92,
       0x93,
@@ -181,7 +181,7 @@ describe("an invalid frame is rejected", () => {
   });
 });
 
-/** Numbers from 0 up to a bound, the same for the same seed. */
+/** Seeded pseudorandom integers below a bound. */
 function seeded(seed: number): (bound: number) => number {
   let state = seed;
   return (bound) => {

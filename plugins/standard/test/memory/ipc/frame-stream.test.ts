@@ -34,11 +34,11 @@ describe("the bytes of a connection", () => {
     }
   });
 
-  it("give one batch for all frames that lie together", () => {
+  it("yield one batch for all frames in a chunk", () => {
     expect(readAll(new FrameStream(), [bytes]).map((batch) => batch.length)).toEqual([12]);
   });
 
-  it("give a frame of several mebibytes that comes in pieces", () => {
+  it("yield a frame of several mebibytes that arrives in chunks", () => {
     const large = new Message(Buffer.alloc(5_000_000, "0123456789abcdef"), undefined, ID);
     const frame = frameOf(large, sent[0]!);
     const pieces = function* () {

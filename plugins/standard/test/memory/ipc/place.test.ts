@@ -11,7 +11,7 @@ import { resolveConnectPath, resolveListenPath, type SocketEnvironment } from ".
 const named: IpcAddress = { url: "ipc://jobs", kind: "name", name: "jobs" };
 const mode = async (path: string): Promise<string> => ((await stat(path)).mode & 0o777).toString(8);
 
-/** A file in the place of `/run`, so that no directory can be made there, also by root. */
+/** A regular file replaces `/run`, so that even root cannot create a directory there. */
 async function around(dir: TempDir, changes: Partial<SocketEnvironment> = {}): Promise<SocketEnvironment> {
   await dir.write("run", "");
   await dir.write("tmp-is-a-file", "");
@@ -119,7 +119,7 @@ describe("the socket of a path", () => {
     expect(await mode(dir.file("a", "b"))).toBe("700");
   });
 
-  it("is rejected when its directory cannot be made", async () => {
+  it("is rejected when its directory cannot be created", async () => {
     await using dir = await TempDir.make();
     const file = await dir.write("file", "");
     const path = join(file, "q.sock");

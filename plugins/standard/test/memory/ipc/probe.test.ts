@@ -38,7 +38,7 @@ it("an input requires a writable or creatable directory", async () => {
   expect(await look(file, "input")).toMatchObject({ check: "free", ok: false });
 });
 
-it("a name is looked for where it would be put", async () => {
+it("a name is probed at the path where it would be created", async () => {
   await using dir = await TempDir.make();
   await mkdir(dir.file("tmp"));
   const around = { run: dir.file("run"), runtimeDir: undefined, tmp: dir.file("tmp"), user: process.getuid!() };

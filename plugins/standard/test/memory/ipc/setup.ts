@@ -22,7 +22,7 @@ import {
 import standard from "../../../src/index.ts";
 import { NEVER } from "../../opened.ts";
 
-/** A socket of its own for one test, and the ends at it. Everything that was opened is closed after the test. */
+/** A socket and its endpoints for one test. All are closed after the test. */
 export class Socketed implements AsyncDisposable {
   readonly path: string;
   readonly url: string;
