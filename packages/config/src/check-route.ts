@@ -1,20 +1,20 @@
 import { type CheckedRoute, checkRoute, type References, type Registry } from "@mqb/core";
 import { isMap } from "@mqb/core/plugin";
 
-/** Route options that a host gives to routes which do not write them. */
+/** The host's defaults for route options. */
 export interface RouteDefaults {
   readonly concurrency: number;
-  /** For sinks that do not name a size of their own. */
+  /** Used when the sink has no default batch size. */
   readonly batch_size: number;
 }
 
 export interface RouteCheck {
-  /** With the defaults filled in; what `Bridge.route` takes. */
+  /** The route with defaults applied, as passed to `Bridge.route`. */
   readonly config: unknown;
   readonly checked: CheckedRoute;
 }
 
-/** Checks a route after filling in the host's defaults. An option that is `null` counts as not written. */
+/** Validates a route after applying the host's defaults. An option set to `null` is treated as omitted. */
 export function checkWithDefaults(
   registry: Registry,
   name: string,
@@ -25,7 +25,7 @@ export function checkWithDefaults(
   const config = withDefaults(written, defaults);
   const checked = checkRoute(registry, name, config, references);
   if (!isMap(config) || (config["batch_size"] ?? undefined) !== undefined) return { config, checked };
-  // What suits the sink is known only now; it changes nothing of what was checked.
+  // The sink's preferred batch size is known only after validation and does not affect it.
   const size = checked.plan?.output.hints.defaultBatchSize ?? usual;
   const sized = { ...config, batch_size: size };
   if (!checked.plan) return { config: sized, checked };

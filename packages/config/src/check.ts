@@ -2,11 +2,11 @@ import { type Problem, type References, type Registry, ROUTE_FIELDS, type RouteP
 import { checkWithDefaults, type RouteDefaults } from "./check-route.ts";
 import { createExcerpts, type Range, textLeaves } from "./document/excerpt.ts";
 import type { Configuration } from "./document/load.ts";
-import { isText, locate, nearestPlace, type Path, type Place, pathAsWritten } from "./document/place.ts";
+import { isText, locate, nearestNode, type Path, type SourceNode, pathAsWritten } from "./document/source-map.ts";
 import { type DocumentProblem, inDocumentOrder } from "./document/problem.ts";
 import { documentPath, type WrittenRoute } from "./document/routes.ts";
-import { explainMisfit, writtenAs } from "./fields/explain.ts";
-import { type Fitted, fitRoute, keyOfPath } from "./fields/fit.ts";
+import { explainInvalidValue, writtenAs } from "./fields/explain.ts";
+import { type CoercedRoute, coerceRoute, keyOfPath } from "./fields/coerce.ts";
 import { misplacedHint } from "./fields/misplaced.ts";
 import { reworded, withoutConsequences } from "./fields/reworded.ts";
 import { createSchemas, type Schemas, withSchemasOnce } from "./fields/schemas.ts";
@@ -17,31 +17,31 @@ import { asWritten } from "./redact/as-written.ts";
 import { secretText } from "./redact/secret-text.ts";
 import { redactUri } from "./redact/uri.ts";
 
-/** Shorter ones are words of every text. */
+/** Shorter secrets would match ordinary words. */
 const SHORTEST_SECRET = 4;
 
-/** An enabled route of a configuration after the check. */
+/** An enabled route after validation. */
 export interface ConfiguredRoute {
   readonly name: string;
-  /** With the host's defaults filled in; what `Bridge.route` takes. */
+  /** The route with the host's defaults applied, as passed to `Bridge.route`. */
   readonly config: unknown;
-  /** Absent when it cannot start. */
+  /** Absent if the route cannot start. */
   readonly plan?: RoutePlan;
   readonly problems: readonly DocumentProblem[];
 }
 
 export interface CheckedConfiguration {
   readonly routes: readonly ConfiguredRoute[];
-  /** Endpoints by name, for `ref`; what `createBridge` takes. */
+  /** Named endpoints for `ref`, as passed to `createBridge`. */
   readonly endpoints: Readonly<Record<string, unknown>>;
-  /** Everything that is wrong with the document, its routes included, in document order; one per missing package. */
+  /** All problems, including those of routes, in document order. A missing package is reported once. */
   readonly problems: readonly DocumentProblem[];
-  /** The plugins that it was checked against. */
+  /** The registry used for validation. */
   readonly registry: Registry;
 }
 
 export interface CheckOptions {
-  /** The command that installs a package, for what is not installed. Default: `install @mqb/kafka`. */
+  /** Formats the install command for a missing package. Default: `install @mqb/kafka`. */
   readonly install?: Install;
 }
 
@@ -67,22 +67,22 @@ export function checkConfiguration(
 }
 
 /**
- * Whether a problem keeps only its own route from starting: it names an endpoint or middleware that is not installed.
- * Any other error is a fault of the document, and nothing of it may start.
+ * Whether a problem blocks only its own route, because an endpoint or middleware is not installed. Any other error
+ * prevents all routes from starting.
  */
 export function concernsOneRoute(problem: DocumentProblem): boolean {
   return isNotInstalled(problem);
 }
 
-/** A configuration without a route is no fault, but hardly what somebody wanted. */
+/** A configuration without routes is valid but probably unintended. */
 function nothingToRun({ routes, problems, place: { source } }: Configuration): DocumentProblem[] {
   if (routes.length > 0 || problems.some((problem) => problem.level === "error")) return [];
-  const told = { message: "nothing to run: the configuration has no routes", hint: "write them under `routes:`" };
+  const explain = { message: "nothing to run: the configuration has no routes", hint: "write them under `routes:`" };
   const at = { source, offset: 0, line: 0, column: 0 };
-  return [{ level: "warning", code: "MQB_CONFIG_EMPTY", path: [], ...told, at }];
+  return [{ level: "warning", code: "MQB_CONFIG_EMPTY", path: [], ...explain, at }];
 }
 
-/** A publisher that several consumers use has its faults once. */
+/** Reports the problems of a publisher once, even if several consumers use it. */
 function withoutRepeats(problems: readonly DocumentProblem[]): DocumentProblem[] {
   const seen = new Set<string>();
   return problems.filter(({ code, path, message }) => {
@@ -117,7 +117,7 @@ class Check {
         enabled: true,
         config: { output: publisher.endpoint },
       };
-      const { config } = this.fitted({ ...route, sides: { output: publisher.path } });
+      const { config } = this.coerced({ ...route, sides: { output: publisher.path } });
       endpoints[publisher.name] = (config as { readonly output: unknown }).output;
     }
     this.endpoints = endpoints;
@@ -125,24 +125,24 @@ class Check {
   }
 
   route(route: WrittenRoute): ConfiguredRoute {
-    const { config: written, left } = this.fitted(route);
+    const { config: written, left } = this.coerced(route);
     const { config, checked } = checkWithDefaults(this.registry, route.name, written, this.defaults, this.references);
     const { name } = route;
     const { plan } = checked;
     const subject = plan && subjectOf({ name, config, plan }, this.schemas);
     if (subject) this.subjects.set(name, subject);
     const linted = subject ? lintSubject(subject, this.where(route)) : [];
-    // What an endpoint says of one of its fields itself needs no second word.
-    const said = new Set(checked.problems.map((problem) => problem.path.join("\n")));
+    // Skip lints for fields that already have a problem.
+    const reportedPaths = new Set(checked.problems.map((problem) => problem.path.join("\n")));
     const found = [
       ...checked.problems,
-      ...linted.filter(({ level, path }) => level !== "note" || !said.has(path.join("\n"))),
+      ...linted.filter(({ level, path }) => level !== "note" || !reportedPaths.has(path.join("\n"))),
     ];
     const startable = plan && !found.some((problem) => problem.level === "error") ? { plan } : {};
     return { name, config, problems: this.shown(found, route, written, left), ...startable };
   }
 
-  /** What routes do to each other: adds it to the one that comes later. */
+  /** Adds conflicts between routes to the later route. */
   together(written: readonly WrittenRoute[], checked: readonly ConfiguredRoute[]): readonly ConfiguredRoute[] {
     const startable = checked.flatMap(({ name, plan }) => (plan ? [this.subjects.get(name)!] : []));
     const { services } = this.configuration.settings;
@@ -162,7 +162,7 @@ class Check {
     found: readonly Problem[],
     route: WrittenRoute,
     config: unknown,
-    left: Fitted["left"],
+    left: CoercedRoute["left"],
     isTogether = false,
   ): readonly DocumentProblem[] {
     if (found.length === 0) return [];
@@ -173,7 +173,7 @@ class Check {
     return withoutConsequences(found.map((problem) => this.located(problem, route, config, visited, left, around)));
   }
 
-  /** The same routes, with the lines that their problems are about. */
+  /** Adds source excerpts to the problems of each route. */
   withExcerpts(routes: readonly ConfiguredRoute[]): readonly ConfiguredRoute[] {
     const excerptOf = createExcerpts(() => this.hidden());
     return routes.map((route) => {
@@ -185,41 +185,41 @@ class Check {
     const { place: root } = this.configuration;
     return {
       isInClear: (path) => {
-        const { place, found } = nearestPlace(root, documentPath(route, path));
+        const { place, found } = nearestNode(root, documentPath(route, path));
         return found && isText(place.source) && !place.filled;
       },
     };
   }
 
-  private fitted(route: WrittenRoute): Fitted {
+  private coerced(route: WrittenRoute): CoercedRoute {
     const { place, hasFilled: hasAny } = this.configuration;
     if (!hasAny) return { config: route.config, left: new Map() };
-    const sides = [route.path, ...Object.values(route.sides ?? {})].map((path) => nearestPlace(place, path).place);
+    const sides = [route.path, ...Object.values(route.sides ?? {})].map((path) => nearestNode(place, path).place);
     if (!sides.some(hasFilled)) return { config: route.config, left: new Map() };
-    const placeAt = (path: Path): Place | undefined => {
-      const { place: found, found: isWritten } = nearestPlace(place, documentPath(route, path));
+    const nodeAt = (path: Path): SourceNode | undefined => {
+      const { place: found, found: isWritten } = nearestNode(place, documentPath(route, path));
       return isWritten ? found : undefined;
     };
-    return fitRoute(route.config, placeAt, this.registry, this.schemas);
+    return coerceRoute(route.config, nodeAt, this.registry, this.schemas);
   }
 
-  /** A circle of references is told at the reference in the route; the way through the others is in its message. */
+  /** A reference cycle is reported at the route's own `ref`. The message lists the rest of the cycle. */
   private shownPath({ code }: Problem, path: Path, visited: ReadonlyMap<string, Visited>): Path {
     const { place: root, hasFilled: hasAny } = this.configuration;
     if (code !== "MQB_CONFIG_CYCLE") {
       return hasAny ? pathAsWritten(root, path, (key) => this.names(visited).has(key)) : path;
     }
     const shown = [...path];
-    while (shown.length > 0 && !nearestPlace(root, shown).found) shown.pop();
+    while (shown.length > 0 && !nearestNode(root, shown).found) shown.pop();
     return shown;
   }
 
-  /** Where the values stand that a problem of a route may quote. */
-  private around(route: WrittenRoute, isTogether: boolean): readonly Place[] {
+  /** The source nodes of the values that a route's problem may quote. */
+  private around(route: WrittenRoute, isTogether: boolean): readonly SourceNode[] {
     const { place: root, publishers } = this.configuration;
     if (isTogether) return [root];
     const paths = [route.path, ...Object.values(route.sides ?? {}), ...publishers.map(({ path }) => path)];
-    return paths.map((path) => nearestPlace(root, path).place);
+    return paths.map((path) => nearestNode(root, path).place);
   }
 
   private located(
@@ -227,37 +227,37 @@ class Check {
     route: WrittenRoute,
     config: unknown,
     visited: ReadonlyMap<string, Visited>,
-    left: Fitted["left"],
-    around: readonly Place[],
+    left: CoercedRoute["left"],
+    around: readonly SourceNode[],
   ): DocumentProblem {
     const { place: root } = this.configuration;
     const path = documentPath(route, problem.path);
     const at = locate(root, path, problem.code === "MQB_CONFIG_VALUE" ? "value" : "key");
-    const said = this.asWritten(withoutSecrets(problem, visited), path, around, visited);
-    const told = { ...said, ...this.told(said, path, visited, left), path: this.shownPath(problem, path, visited), at };
-    return withInstall(told, config, problem.path, this.registry, this.options.install);
+    const reportedPaths = this.asWritten(withoutSecrets(problem, visited), path, around, visited);
+    const explain = { ...reportedPaths, ...this.explain(reportedPaths, path, visited, left), path: this.shownPath(problem, path, visited), at };
+    return withInstall(explain, config, problem.path, this.registry, this.options.install);
   }
 
-  /** A definition may quote what variables put in. */
+  /** Replaces substituted values that a plugin's message quotes with their variable references. */
   private asWritten(
     problem: Problem,
     path: Path,
-    around: readonly Place[],
+    around: readonly SourceNode[],
     visited: ReadonlyMap<string, Visited>,
   ): Problem {
     if (!this.configuration.hasFilled) return problem;
-    const own = nearestPlace(this.configuration.place, path).place;
+    const own = nearestNode(this.configuration.place, path).place;
     const isPublic = (text: string): boolean => this.names(visited).has(text);
     const words = problem.code.startsWith("MQB_EXPRESSION_");
     const shown = (text: string): string => asWritten(text, { own, around, words }, isPublic);
     const { hint } = problem;
     const message = shown(problem.message);
-    // The mark below an expression would not stand where it belongs any more.
+    // The caret under an expression would no longer line up.
     const kept = message === problem.message ? message : message.split("\n")[0]!;
     return { ...problem, message: kept, ...(hint === undefined ? {} : { hint: shown(hint) }) };
   }
 
-  /** Words of mqb itself and names of this configuration, which are no secrets. */
+  /** Built-in names and names from this configuration, which are never masked. */
   private names(visited: ReadonlyMap<string, Visited>): ReadonlySet<string> {
     const names = new Set([...this.registry.names("endpoint"), ...this.registry.names("middleware")]);
     for (const { name } of this.configuration.routes) names.add(name);
@@ -269,7 +269,7 @@ class Check {
     return names;
   }
 
-  /** Keys that variables were put into: of what kind they are is not known. */
+  /** Keys that contain substituted variables and may therefore be secret. */
   private filledKeys(): ReadonlySet<string> {
     if (this.filled) return this.filled;
     const keys = new Set<string>();
@@ -281,12 +281,12 @@ class Check {
     return (this.filled = keys);
   }
 
-  /** What the configuration knows better than the schema: what was written, and what it came from. */
-  private told(
+  /** Improves a schema problem with the configured value and its origin. */
+  private explain(
     problem: Problem,
     path: Path,
     visited: ReadonlyMap<string, Visited>,
-    left: Fitted["left"],
+    left: CoercedRoute["left"],
   ): Partial<Problem> {
     const empty = left.get(keyOfPath(problem.path));
     if (empty && problem.code === "MQB_CONFIG_MISSING") {
@@ -295,13 +295,13 @@ class Check {
         hint: `it is written, but ${empty.variables.length > 1 ? `the variables ${names} are` : `the variable ${names} is`} empty`,
       };
     }
-    // A name that is near was found already.
+    // The hint already suggests a similar name.
     if (problem.code === "MQB_CONFIG_UNKNOWN_FIELD" && problem.hint?.startsWith("known:")) {
       const hint = misplacedHint(problem, visited);
       return hint === undefined ? {} : { hint };
     }
     const one = visited.get(keyOfPath(problem.path));
-    const { place, found } = nearestPlace(this.configuration.place, path);
+    const { place, found } = nearestNode(this.configuration.place, path);
     const { publishers } = this.configuration;
     const known = {
       isWritten: found,
@@ -311,15 +311,15 @@ class Check {
     };
     if (problem.code !== "MQB_CONFIG_VALUE" || !one) return reworded(problem, known) ?? {};
     const came = found ? { source: place.source, variables: place.filled?.variables ?? [] } : { variables: [] };
-    const explained = explainMisfit(one, came);
+    const explained = explainInvalidValue(one, came);
     return explained ?? reworded(problem, { ...known, shown: writtenAs(one, came) }) ?? {};
   }
 
-  /** Remembers which values may be shown in the line of a problem, and which are secret. */
+  /** Records which values may appear in an excerpt and which are secret. */
   private learn(route: WrittenRoute, visited: ReadonlyMap<string, Visited>): void {
     for (const { path, value, field, isSecret } of visited.values()) {
       if (typeof value === "object" && value !== null) continue;
-      const { place, found } = nearestPlace(this.configuration.place, documentPath(route, path));
+      const { place, found } = nearestNode(this.configuration.place, documentPath(route, path));
       if (!found || !isText(place.source)) continue;
       const key = `${place.source.name}:${place.value}`;
       const holdsSecret = isSecret || (typeof value === "string" && redactUri(value) !== value);
@@ -328,20 +328,20 @@ class Check {
     }
   }
 
-  /** Every value of the texts, except those that a schema knows and that are not secret. */
+  /** The ranges of all values except those that a schema describes as not secret. */
   private hidden(): readonly Range[] {
     const { texts } = this.configuration;
     const values = texts.flatMap(textLeaves).filter(({ source, start }) => {
       const key = `${source.name}:${start}`;
       return this.secret.has(key) || !this.known.has(key);
     });
-    // A text without a range is taken for one that could not be parsed, of which nothing is shown.
+    // A source without ranges is treated as unparsable and masked entirely.
     const nothing = texts.flatMap(({ source }) => (isText(source) ? [{ source, start: 0, end: 0 }] : []));
     return [...nothing, ...values];
   }
 }
 
-/** A definition may quote what it finds wrong. */
+/** A plugin's message may quote a secret value. */
 function withoutSecrets(problem: Problem, visited: ReadonlyMap<string, Visited>): Problem {
   const secrets = [...visited.values()].flatMap(({ path, value, isSecret }) => {
     const text = isSecret ? secretText(value, String(path.at(-1))) : undefined;
@@ -357,7 +357,7 @@ function isOption(path: Path): boolean {
   return path.length === 1 && (ROUTE_FIELDS as readonly unknown[]).includes(path[0]);
 }
 
-function hasFilled(place: Place): boolean {
+function hasFilled(place: SourceNode): boolean {
   if (place.filled) return true;
   for (const child of place.children.values()) if (hasFilled(child)) return true;
   return false;

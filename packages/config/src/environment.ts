@@ -1,2 +1,2 @@
-/** Variables by name, as `process.env` has them. */
+/** Environment variables, such as `process.env`. */
 export type Environment = Readonly<Record<string, string | undefined>>;

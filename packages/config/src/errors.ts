@@ -1,6 +1,6 @@
 import { defineErrors, errorRow } from "@mqb/core/plugin";
 
-/** Every error that the configuration package throws. Faults inside a document are problems, not errors. */
+/** The errors thrown by this package. Errors in a document are reported as problems instead. */
 export const configErrors = defineErrors("MQB_CONFIG", {
   CANNOT_READ: errorRow<{ path: string; reason: string }>({
     kind: "config",
@@ -13,13 +13,13 @@ export const configErrors = defineErrors("MQB_CONFIG", {
   }),
   URI_NO_SCHEME: errorRow<{ uri: string; near?: string }>({
     kind: "config",
-    message: (p) => `"${p.uri}" is no endpoint URI: it has no scheme`,
+    message: (p) => `"${p.uri}" is not an endpoint URI: it has no scheme`,
     hint: (p) => `for a file write file:${p.near ?? p.uri}`,
   }),
   URI_PASSWORD: errorRow<{ uri: string }>({
     kind: "config",
-    message: (p) => `the password in "${p.uri}" ends where it should not: it holds a /, ? or # that is not encoded`,
-    hint: "percent-encode it (/ is %2F, ? is %3F, # is %23, @ is %40), or use the field for the password, where there is one",
+    message: (p) => `the password in "${p.uri}" contains an unencoded /, ? or #`,
+    hint: "percent-encode it (/ is %2F, ? is %3F, # is %23, @ is %40), or use the password field if the endpoint has one",
   }),
   URI_VARIABLE: errorRow<{ name: string; uri: string }>({
     kind: "config",
@@ -28,10 +28,10 @@ export const configErrors = defineErrors("MQB_CONFIG", {
   }),
   URI_TEMPLATE: errorRow<{ token: string; escaped: string }>({
     kind: "config",
-    message: (p) => `${p.token} is a message template, and in a URI \${…} stands for an environment variable`,
+    message: (p) => `${p.token} is a message template, and in a URI \${…} refers to an environment variable`,
     hint: (p) => `write ${p.escaped}`,
   }),
-  /** `known`: a package brings it; `installed`: that package is here, but without it. */
+  /** `known`: an mqb package provides the scheme. `installed`: the installed version of that package lacks it. */
   URI_SCHEME: errorRow<{ scheme: string; hint: string; known: boolean; installed: boolean }>({
     kind: "config",
     message: (p) =>
@@ -64,7 +64,7 @@ export const configErrors = defineErrors("MQB_CONFIG", {
   }),
   URI_KEY: errorRow<{ name: string; owner: string; key: string }>({
     kind: "config",
-    message: (p) => `the query param "${p.name}" of "${p.owner}" has the key "${p.key}", which none may be called`,
+    message: (p) => `the query param "${p.name}" of "${p.owner}" has the key "${p.key}", which is not allowed`,
   }),
   URI_CHOICE: errorRow<{ name: string; owner: string; value: string; hint: string }>({
     kind: "config",
@@ -97,6 +97,6 @@ export const configErrors = defineErrors("MQB_CONFIG", {
   }),
   SIZE_BY_EXPRESSION: errorRow<Record<string, never>>({
     kind: "config",
-    message: () => "the batch size that a sink asks for depends on an expression, so that its schema cannot say it",
+    message: () => "the default batch size of a sink depends on an expression and cannot be included in its schema",
   }),
 });

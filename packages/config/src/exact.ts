@@ -1,17 +1,20 @@
-/** Private use characters stand around the digits of a number that JSON.parse and JSON.stringify would change or refuse. */
+/** Private use characters delimit integers that JSON.parse would round and JSON.stringify would reject. */
 const MARKED = /^\uE000(-?\d+)\uE001$/;
 const MARKS = /"\uE000(-?\d+)\uE001"/g;
 const TEXT_OR_NUMBER = /"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*/g;
 /** Numbers with fewer digits are exact. */
 const MANY_DIGITS = /\d{16}/;
 
-/** The whole number that a text writes, with every digit: a bigint where a number would lose some. */
-export function wholeNumber(text: string): number | bigint {
+/** Parses an integer, as a bigint if it is outside the safe range. */
+export function parseInteger(text: string): number | bigint {
   const number = Number(text);
   return Number.isSafeInteger(number) ? number : BigInt(text);
 }
 
-/** JSON.parse, with whole numbers that no number holds as bigints. Throws a SyntaxError when the text is no JSON. */
+/**
+ * Like JSON.parse, but returns unsafe integers as bigints.
+ * @throws SyntaxError for invalid JSON.
+ */
 export function parseExactJson(text: string): unknown {
   const value: unknown = JSON.parse(text);
   if (!MANY_DIGITS.test(text)) return value;
@@ -25,7 +28,7 @@ export function parseExactJson(text: string): unknown {
   });
 }
 
-/** JSON.stringify, with bigints as the numbers that they are. What JSON does not have is `null`. */
+/** Like JSON.stringify, but writes bigints as numbers and unsupported values as `null`. */
 export function exactJson(value: unknown, indent?: number): string {
   let hasLong = false;
   const mark = (_: string, member: unknown): unknown => {

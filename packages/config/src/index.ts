@@ -1,4 +1,4 @@
-/** Configuration of mqb: from text, variables and URIs to checked routes. Knows endpoints only through the registry. */
+/** Loads and validates mqb configurations from files, environment variables and URIs. */
 
 export {
   type CheckedConfiguration,
@@ -10,15 +10,15 @@ export {
 export { type Configuration, loadConfiguration, readSource } from "./document/load.ts";
 export { originOf } from "./document/origin.ts";
 export {
-  type Filled,
+  type SubstitutedValue,
   type Location,
   locate,
-  type Place,
+  type SourceNode,
   type Source,
   type SourceText,
   type SourceValue,
   type SourceVariable,
-} from "./document/place.ts";
+} from "./document/source-map.ts";
 export { type DocumentProblem, type Excerpt, inDocumentOrder } from "./document/problem.ts";
 export type { NamedEndpoint } from "./document/publishers.ts";
 export { documentPath, type WrittenRoute } from "./document/routes.ts";

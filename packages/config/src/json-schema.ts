@@ -1,6 +1,6 @@
 import type { JsonSchema } from "@mqb/core/plugin";
 
-/** The schemas that a value may follow: those of `anyOf` and `oneOf`, through references; `allOf` counts as one. */
+/** Flattens `anyOf` and `oneOf` into a list of alternatives, following references. `allOf` counts as one. */
 export function alternatives(schema: JsonSchema, root: JsonSchema, depth = 0): JsonSchema[] {
   if (depth > 16) return [];
   const reference = schema["$ref"];
@@ -24,12 +24,12 @@ function resolveReference(reference: string, root: JsonSchema): JsonSchema {
   return (node as JsonSchema | undefined) ?? {};
 }
 
-/** Whether a schema itself says that its values are secret. */
+/** Whether the schema itself is annotated as secret. */
 export function isMarked(schema: JsonSchema): boolean {
   return schema["secret"] === true || schema["x-mqb-secret"] === true;
 }
 
-/** The JSON types of a schema that is no choice of others; none = anything. */
+/** The JSON types of a non-union schema; empty means any. */
 export function typesOf(schema: JsonSchema): readonly string[] {
   if (typeof schema.type === "string") return [schema.type];
   if (Array.isArray(schema.type)) return schema.type as string[];

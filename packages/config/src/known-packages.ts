@@ -1,5 +1,5 @@
-/** What a package brings, as far as it helps to say which one to install. */
-interface Brings {
+/** The names that a package provides. */
+interface ProvidedNames {
   readonly endpoints?: readonly string[];
   readonly middlewares?: readonly string[];
   readonly stores?: readonly string[];
@@ -10,10 +10,10 @@ const SEARCH_ENGINES = ["meilisearch", "elasticsearch", "typesense", "qdrant"];
 const withTls = (scheme: string) => [scheme, `${scheme}s`, `${scheme}+https`];
 
 /**
- * The packages that belong to mqb, and the names that each brings. Only for messages: what is installed says for itself
- * what it brings. A name in several packages lists them all.
+ * The official packages and the names they provide, used only for install hints. Installed plugins declare their own
+ * names. A name may appear in several packages.
  */
-const PACKAGES: Readonly<Record<string, Brings>> = {
+const PACKAGES: Readonly<Record<string, ProvidedNames>> = {
   "@mqb/standard": {
     endpoints: [
       "memory",
@@ -107,13 +107,13 @@ const PACKAGES: Readonly<Record<string, Brings>> = {
 
 const TABLE = { endpoint: "endpoints", middleware: "middlewares", store: "stores", scheme: "schemes" } as const;
 
-/** The package to install for a name, e.g. `@mqb/kafka`; undefined for a name that nobody here brings. */
+/** The package that provides a name, such as `@mqb/kafka`, or undefined. */
 export function packageFor(what: keyof typeof TABLE, name: string): string | undefined {
-  const bringing = Object.entries(PACKAGES).filter(([, brings]) => brings[TABLE[what]]?.includes(name));
+  const bringing = Object.entries(PACKAGES).filter(([, provider]) => provider[TABLE[what]]?.includes(name));
   return bringing.length === 0 ? undefined : bringing.map(([packageName]) => packageName).join(" or ");
 }
 
-/** All names of a kind that an mqb package brings, installed or not. */
+/** All names of one kind that official packages provide, installed or not. */
 export function knownNames(what: keyof typeof TABLE): string[] {
-  return [...new Set(Object.values(PACKAGES).flatMap((brings) => brings[TABLE[what]] ?? []))].sort();
+  return [...new Set(Object.values(PACKAGES).flatMap((provider) => provider[TABLE[what]] ?? []))].sort();
 }

@@ -1,10 +1,10 @@
 export const LEVELS = ["debug", "info", "warn", "error", "off"] as const;
 export type Level = (typeof LEVELS)[number];
 
-/** What is logged: from a level on, and from another one on for some modules. */
+/** The minimum log level, with overrides per module. */
 export interface LogFilter {
   readonly level: Level;
-  /** By module: the key of an endpoint or a middleware. */
+  /** Keyed by endpoint or middleware name. */
   readonly modules: ReadonlyMap<string, Level>;
 }
 
@@ -17,13 +17,13 @@ const NAMES: Readonly<Record<string, Level>> = {
   error: "error",
   off: "off",
 };
-/** Names of the whole of mqb, as configurations of mq-bridge write them. */
+/** Module names that mean the whole application, including those of mq-bridge. */
 const WHOLE = ["mqb", "mq_bridge", "mq_bridge_app"];
 
 /**
- * The filter that a setting asks for: a level, or a list such as `info,kafka=debug`. A module may be written as a path
- * (`mq_bridge::endpoints::kafka`), of which the last part counts. Without a level of its own, the list leaves `info` for
- * everything else. Undefined when a level in it is none, or when it is empty.
+ * Parses a level or a list such as `info,kafka=debug`. Only the last segment of a module path
+ * (`mq_bridge::endpoints::kafka`) is used. The default level is `info`. Returns undefined for an empty or invalid
+ * filter.
  */
 export function parseFilter(text: string): LogFilter | undefined {
   const parts = text
@@ -51,7 +51,7 @@ export function parseFilter(text: string): LogFilter | undefined {
   return parts.length === 0 ? undefined : { level: whole ?? level ?? "info", modules };
 }
 
-/** The level for a module; without a name, for what belongs to none. */
+/** The level for a module, or the default level. */
 export function levelOf(filter: LogFilter, module?: string): Level {
   return (module === undefined ? undefined : filter.modules.get(moduleName(module))) ?? filter.level;
 }

@@ -1,17 +1,17 @@
 import { formatPath, type Registry } from "@mqb/core";
 import { isMap } from "@mqb/core/plugin";
-import type { Path } from "./document/place.ts";
+import type { Path } from "./document/source-map.ts";
 import type { DocumentProblem } from "./document/problem.ts";
 
-/** How a host installs a package: `npm i @mqb/kafka`. */
+/** Formats the host's install command, such as `npm i @mqb/kafka`. */
 export type Install = (packageName: string) => string;
 
 const WHAT = { MQB_CONFIG_UNKNOWN_ENDPOINT: "endpoint", MQB_CONFIG_UNKNOWN_MIDDLEWARE: "middleware" } as const;
-/** The code of core for an expression that nobody can compile. */
+/** Core's error code for a missing expression compiler. */
 const NO_EXPRESSIONS = "MQB_CORE_NO_EXPRESSIONS";
 const EXPRESSIONS = "@mqb/expression";
-/** Places that one message lists. */
-const MOST = 20;
+/** Maximum number of locations in one message. */
+const MAX_LOCATIONS = 20;
 
 type NotInstalled = keyof typeof WHAT;
 
@@ -19,7 +19,7 @@ export function isNotInstalled(problem: { readonly code: string }): boolean {
   return problem.code === NO_EXPRESSIONS || Object.hasOwn(WHAT, problem.code);
 }
 
-/** Says with the host's command how to install what a problem finds missing. `path` is its path in the route. */
+/** Adds the install command to a problem caused by a missing package. `path` is relative to the route. */
 export function withInstall(
   problem: DocumentProblem,
   config: unknown,
@@ -28,32 +28,32 @@ export function withInstall(
   install: Install | undefined,
 ): DocumentProblem & { readonly package?: string } {
   if (!isNotInstalled(problem)) return problem;
-  const brings =
+  const provider =
     problem.code === NO_EXPRESSIONS ? EXPRESSIONS : bringing(problem.code as NotInstalled, config, path, registry);
-  if (brings === undefined) return problem;
-  const packages = brings.split(" or ");
-  const hint = install ? packages.map(install).join(", or ") : `install ${brings}`;
-  return { ...problem, hint, package: brings };
+  if (provider === undefined) return problem;
+  const packages = provider.split(" or ");
+  const hint = install ? packages.map(install).join(", or ") : `install ${provider}`;
+  return { ...problem, hint, package: provider };
 }
 
-/** One problem per package that is not installed, where it is needed first, with all places that need it. */
+/** Merges the problems of each missing package into the first one, which then lists all locations. */
 export function onePerPackage(
   problems: readonly (DocumentProblem & { readonly package?: string })[],
 ): DocumentProblem[] {
   const first = new Map<string, number>();
   const others = new Map<string, DocumentProblem[]>();
   const kept: DocumentProblem[] = [];
-  for (const { package: brings, ...problem } of problems) {
-    if (brings === undefined) kept.push(problem);
-    else if (!first.has(brings)) {
-      first.set(brings, kept.length);
+  for (const { package: provider, ...problem } of problems) {
+    if (provider === undefined) kept.push(problem);
+    else if (!first.has(provider)) {
+      first.set(provider, kept.length);
       kept.push(problem);
-    } else others.set(brings, [...(others.get(brings) ?? []), problem]);
+    } else others.set(provider, [...(others.get(provider) ?? []), problem]);
   }
-  for (const [brings, also] of others) {
-    const at = first.get(brings)!;
-    const places = also.slice(0, MOST).map(placeText);
-    const more = also.length > MOST ? ` and ${also.length - MOST} more places` : "";
+  for (const [provider, also] of others) {
+    const at = first.get(provider)!;
+    const places = also.slice(0, MAX_LOCATIONS).map(placeText);
+    const more = also.length > MAX_LOCATIONS ? ` and ${also.length - MAX_LOCATIONS} more places` : "";
     const message = `${kept[at]!.message}; it is also needed at ${places.join(", ")}${more}`;
     kept[at] = { ...kept[at]!, message, also: also.map(({ path, at: where }) => ({ path, at: where })) };
   }
@@ -65,18 +65,18 @@ function bringing(code: NotInstalled, config: unknown, path: Path, registry: Reg
   return name === undefined ? undefined : packageOf(WHAT[code], name, valueAt(config, path), registry);
 }
 
-/** `sqlx` comes with one package per database: the URL says which. */
+/** `sqlx` has one package per database, selected by the URL. */
 function packageOf(
   what: (typeof WHAT)[NotInstalled],
   name: string,
   config: unknown,
   registry: Registry,
 ): string | undefined {
-  const brings = registry.packageFor(what, name);
-  if (brings === undefined || !brings.includes(" or ") || !isMap(config)) return brings;
+  const provider = registry.packageFor(what, name);
+  if (provider === undefined || !provider.includes(" or ") || !isMap(config)) return provider;
   const scheme = /^([a-z][a-z0-9+.-]*):/i.exec(String(config["url"]))?.[1];
   const exact = scheme === undefined ? undefined : registry.packageFor("scheme", scheme.toLowerCase());
-  return exact !== undefined && brings.split(" or ").includes(exact) ? exact : brings;
+  return exact !== undefined && provider.split(" or ").includes(exact) ? exact : provider;
 }
 
 function nameAt(config: unknown, path: Path): string | undefined {

@@ -1,25 +1,24 @@
 import { isMap } from "@mqb/core/plugin";
-/** What a configuration names, so that a host imports only the plugins that bring it. May hold names too many. */
+/** The names used by a configuration, so that a host imports only the plugins it needs. May include false positives. */
 export interface Names {
   readonly endpoints: ReadonlySet<string>;
   readonly middlewares: ReadonlySet<string>;
   /** Schemes of endpoint URIs. */
   readonly schemes: ReadonlySet<string>;
-  /** Schemes of URLs that may be those of state stores. */
+  /** URL schemes that may refer to state stores. */
   readonly stores: ReadonlySet<string>;
-  /** Something takes an expression. */
+  /** Whether any expression is used. */
   readonly expressions: boolean;
 }
 
-/** Keys under which an expression is written. */
+/** Keys whose value is an expression. */
 const EXPRESSION_KEYS = ["filter", "when", "expression"];
 const SCHEME = /^([a-z][a-z0-9+._-]*):/i;
-/** Keys under which the place of a state store is written. One without a scheme is a path. */
+/** Keys whose value is a state store URL or a path. */
 const STORE_KEYS = ["checkpoint_store", "store"];
-/** A scheme has two letters: one is a drive's. */
+/** A single letter is a Windows drive, not a scheme. */
 const STORE_URL = /^[a-z][a-z0-9+._-]+:/i;
 
-/** Names while they are collected. */
 export interface MutableNames {
   readonly endpoints: Set<string>;
   readonly middlewares: Set<string>;
@@ -32,7 +31,9 @@ export function noNames(): MutableNames {
   return { endpoints: new Set(), middlewares: new Set(), schemes: new Set(), stores: new Set(), expressions: false };
 }
 
-/** Collects the names in routes as written. Knows no endpoint: what looks like one, anywhere inside, counts. */
+/**
+ * Collects names from unvalidated routes. No registry is available yet, so anything that looks like an endpoint counts.
+ */
 export function namesInRoutes(routes: readonly unknown[]): Names {
   const names = noNames();
   for (const route of routes) {
@@ -46,12 +47,12 @@ export function namesInRoutes(routes: readonly unknown[]): Names {
   return names;
 }
 
-/** A path where a state store is named stands for `file:`. */
+/** A state store path implies the `file:` scheme. */
 export function collectStorePath(key: string, value: unknown, names: MutableNames): void {
   if (STORE_KEYS.includes(key) && typeof value === "string" && !STORE_URL.test(value)) names.stores.add("file");
 }
 
-/** Every map may be an endpoint, and the keys of an endpoint are its type; fields that are called like one do no harm. */
+/** Treats every key as a possible endpoint type. False positives are harmless. */
 export function collectNames(value: unknown, names: MutableNames): void {
   if (typeof value === "string") {
     const scheme = SCHEME.exec(value)?.[1];
@@ -73,7 +74,7 @@ export function collectNames(value: unknown, names: MutableNames): void {
     names.endpoints.add(key);
     if (key === "custom" && isMap(inner) && typeof inner["name"] === "string") names.endpoints.add(inner["name"]);
     if (EXPRESSION_KEYS.includes(key)) names.expressions = true;
-    // The plugin of the middleware encrypts files, too.
+    // The middleware's plugin also provides file encryption.
     if (key === "encryption") names.middlewares.add(key);
     collectStorePath(key, inner, names);
     collectNames(inner, names);

@@ -2,19 +2,19 @@ import { formatPath } from "@mqb/core";
 import type { DocumentProblem, Excerpt } from "./document/problem.ts";
 
 export interface RenderOptions {
-  /** Adds the line of the text and a caret below what is wrong, where there is a text. Default: false. */
+  /** Appends the source line with a caret under the problem. Default: false. */
   readonly frame?: boolean;
   /** Default: false. */
   readonly color?: boolean;
 }
 
 const COLORS = { error: 31, warning: 33, note: 36 } as const;
-/** A longer line, such as a whole document in one, is shown around the place. */
+/** Longer lines are truncated around the problem. */
 const WIDTH = 120;
 
 /**
- * One line: `config.yml:12:7 routes.r.output.file.pth: "file" has no field "pth"; did you mean "path"?` With `frame`, the
- * line of the text follows. What came from a variable shows the variable's name instead of line and column.
+ * Formats a problem as one line: `config.yml:12:7 routes.r.output.file.pth: …`. A value set by an override variable
+ * shows the variable name instead of line and column.
  */
 export function renderProblem(problem: DocumentProblem, options: RenderOptions = {}): string {
   const { source, line, column } = problem.at;
@@ -29,7 +29,7 @@ export function renderProblem(problem: DocumentProblem, options: RenderOptions =
 }
 
 /**
- * The line with its number, and a caret under the part that is meant:
+ * The line with its number, and a caret under the problem:
  *
  *     12 |       pth: out.jsonl
  *        |       ^^^
@@ -39,7 +39,7 @@ function frameOf({ line, column, length }: Excerpt, number: number, mark: (text:
   const shown = line.slice(start, start + WIDTH);
   const before = start > 0 ? "… " : "";
   const after = start + WIDTH < line.length ? " …" : "";
-  // A tab stays a tab below a tab, so that the caret stands right at any width.
+  // Preserve tabs so that the caret lines up at any tab width.
   const indent = (before.replace(/./g, " ") + shown.slice(0, column - start)).replace(/[^\t]/g, " ");
   const carets = "^".repeat(Math.max(1, Math.min(length, shown.length - (column - start))));
   const gutter = String(number).padStart(5);

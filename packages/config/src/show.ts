@@ -3,19 +3,19 @@ import { isMap } from "@mqb/core/plugin";
 import type { CheckedConfiguration } from "./check.ts";
 import type { Configuration } from "./document/load.ts";
 import { describePlace } from "./document/origin.ts";
-import { nearestPlace, type Path, pathAsWritten } from "./document/place.ts";
+import { nearestNode, type Path, pathAsWritten } from "./document/source-map.ts";
 import { documentPath, type WrittenRoute } from "./document/routes.ts";
 import { type Field, memberOf, membersOf } from "./fields/field.ts";
-import { keyOfPath } from "./fields/fit.ts";
+import { keyOfPath } from "./fields/coerce.ts";
 import { createSchemas } from "./fields/schemas.ts";
 import { type Visited, walkRoute } from "./fields/walk.ts";
 import { isSecretName, mayBeSecretName } from "./redact/secret-names.ts";
 import { secretText } from "./redact/secret-text.ts";
 import { redactUri } from "./redact/uri.ts";
 
-/** One value of a resolved configuration, fit to be shown. */
+/** One value of a resolved configuration, with secrets masked. */
 export interface ShownValue {
-  /** From the document's root. */
+  /** Relative to the document root. */
   readonly path: Path;
   /** A scalar, or an empty list or map; `***` for a secret, and a URL without its password. */
   readonly value: unknown;
@@ -31,8 +31,8 @@ const SETTINGS: readonly (readonly [string, unknown])[] = [
 ];
 
 /**
- * Every value of a configuration with where it comes from: what is written anywhere, in document order, and after the
- * members of a map the defaults of those that are not written. No secret is among them.
+ * Lists every configuration value with its origin, in document order. Defaults follow the configured members of each
+ * map. Secrets are masked.
  */
 export function listValues(configuration: Configuration, checked: CheckedConfiguration): readonly ShownValue[] {
   return new Listing(configuration, checked).list();
@@ -47,14 +47,14 @@ interface Known {
 class Listing {
   private readonly configuration: Configuration;
   private readonly values: ShownValue[] = [];
-  /** What is known of the values of routes, by their path in the document. */
+  /** Schema information for route values, keyed by document path. */
   private readonly known = new Map<string, Known>();
-  /** Options that a route does not write, by the route's path. */
+  /** Defaulted route options, keyed by route path. */
   private readonly options = new Map<string, readonly (readonly [string, unknown])[]>();
-  /** Texts that are secret somewhere, and so everywhere. */
+  /** Strings that are secret in any field are masked in all fields. */
   private readonly secrets: Set<string>;
   private readonly routes: ReadonlySet<string>;
-  /** Names that are no secret, whatever they came from. */
+  /** Names that are never masked. */
   private readonly names: ReadonlySet<string>;
 
   constructor(configuration: Configuration, checked: CheckedConfiguration) {
@@ -88,7 +88,7 @@ class Listing {
   }
 
   private learn(route: WrittenRoute, { path, value, field, owner, isSecret: isMarked }: Visited): void {
-    // A field that its endpoint does not know is misspelt, and may be the one with the password.
+    // An unknown field may be a misspelled password field.
     const isSecret = isMarked || (owner !== undefined && !field);
     const text = isMarked ? secretText(value, String(path.at(-1))) : undefined;
     if (text !== undefined && text.length > 3) this.secrets.add(text);
@@ -101,7 +101,7 @@ class Listing {
   private walk(written: unknown, path: Path, inherited: boolean): void {
     const known = this.known.get(keyOfPath(path));
     const name = path.at(-1);
-    // A route may be called anything.
+    // A route name does not make its contents secret.
     const isNamed =
       typeof name === "string" &&
       !this.routes.has(keyOfPath(path)) &&
@@ -116,7 +116,7 @@ class Listing {
       if (isMap(written)) this.defaults(written, path, known?.field, isSecret);
       return;
     }
-    // A text that its field takes for a number is shown as one.
+    // Show the coerced value of a substituted string.
     const value = known && typeof known.value !== "object" ? known.value : written;
     this.add(path, value ?? null, this.originOf(path), isSecret);
   }
@@ -147,12 +147,12 @@ class Listing {
   }
 
   private originOf(path: Path): string {
-    const { place, found } = nearestPlace(this.configuration.place, path);
+    const { place, found } = nearestNode(this.configuration.place, path);
     return found ? describePlace(place) : "default";
   }
 }
 
-/** The options that the host and core give to a route which does not write them. */
+/** The route options defaulted by the host and core. */
 function optionsOf(route: WrittenRoute, plan: RoutePlan | undefined): readonly (readonly [string, unknown])[] {
   if (!plan || !isMap(route.config)) return [];
   const written = route.config;

@@ -1,4 +1,4 @@
-/** The part of this package that a command line without a configuration file needs: URIs, no YAML. */
+/** Entry point for endpoint URIs. Does not load the YAML parser. */
 
 export { checkWithDefaults, type RouteCheck, type RouteDefaults } from "./check-route.ts";
 export type { Environment } from "./environment.ts";

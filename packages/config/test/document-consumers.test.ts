@@ -159,7 +159,7 @@ consumers: [{name: a, endpoint: {file: {path: p}}, message_capture: {enabled: tr
     const text =
       "config_security: {mode: durable}\nencrypted_config: {v: 1, alg: AES-256-GCM, kid: k, nonce: n, ciphertext: c}";
     expect(checkText(text).lines).toContain(
-      "c.yml:2:1 encrypted_config: this configuration is encrypted (config_security.mode is durable), and mqb reads only what is not; open it in mq-bridge-app, set config_security.mode to unencrypted or balanced, save it, and give mqb that file",
+      "c.yml:2:1 encrypted_config: this configuration is encrypted (config_security.mode is durable), which mqb does not support; open it in mq-bridge-app, set config_security.mode to unencrypted or balanced, save it, and give mqb that file",
     );
     expect(checkText("config_security: {mode: durabel}").lines.at(-1)).toMatch(/did you mean "durable"\?/);
   });

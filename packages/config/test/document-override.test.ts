@@ -63,7 +63,7 @@ describe("a variable MQB__A__B__C", () => {
     const text = "routes:\n  a-b: {input: {file: {path: p}}}\n  a_b: {input: {file: {path: p}}}";
     const { checked, lines } = checkText(text, { MQB__ROUTES__A_B__INPUT__FILE__PATH: "b" });
     expect(lines).toEqual([
-      'MQB__ROUTES__A_B__INPUT__FILE__PATH: the variable may mean "a-b" and "a_b", which differ only in case, - and _; rename one of them, or write the name as it stands there',
+      'MQB__ROUTES__A_B__INPUT__FILE__PATH: the variable may mean "a-b" and "a_b", which differ only in case, - and _; rename one of them, or use the exact spelling of the key',
     ]);
     expect(checked.problems[0]!.level).toBe("error");
     expect(checkText(text, { MQB__ROUTES__a_b__INPUT__FILE__PATH: "b" }).lines).toEqual([]);

@@ -68,7 +68,7 @@ describe("the text of a configuration", () => {
   });
 
   it("stops aliases that stand inside themselves or multiply", () => {
-    expect(lines(load("a: &a [*a]"))[0]).toMatch(/^c\.yml:1:8 a\[0\]: an alias stands inside its own anchor/);
+    expect(lines(load("a: &a [*a]"))[0]).toMatch(/^c\.yml:1:8 a\[0\]: an alias refers to its own ancestor/);
     const levels = Array.from({ length: 9 }, (_, i) => `l${i + 1}: &l${i + 1} [${Array(10).fill(`*l${i}`).join(",")}]`);
     const bomb = ["l0: &l0 [x]", ...levels].join("\n");
     expect(lines(load(bomb))).toEqual([

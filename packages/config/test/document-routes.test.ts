@@ -46,7 +46,7 @@ describe("the three spellings of routes", () => {
       { name: "a", path: ["a"], enabled: false, config: { input: { x: {} } } },
     ]);
     expect(load("a: {input: {x: {}}, enabled: maybe}").lines).toEqual([
-      'c0:1:21 a.enabled: "enabled" is true or false',
+      'c0:1:21 a.enabled: "enabled" must be true or false',
     ]);
   });
 
@@ -139,7 +139,7 @@ describe("the other keys of the top level", () => {
     ["plugins: [{a: 1}]", "c0:1:11 plugins[0]: a plugin is a package name or a path"],
     ["logger: xml", 'c0:1:1 logger: "logger" is plain or json, not "xml"'],
     ["log_level: 3", 'c0:1:1 log_level: "log_level" takes a text; put it in quotes'],
-    ["- a", "c0:1:1: a configuration is a map, e.g. with `routes:`"],
+    ["- a", "c0:1:1: a configuration must be a map, for example with `routes:`"],
   ])("refuse %s", (text, line) => {
     expect(load(text).lines).toEqual([line]);
   });
@@ -153,8 +153,8 @@ describe("laying texts over each other", () => {
     );
     expect(routes[0]!.config).toEqual({ input: { x: { path: "p", list: [3] } }, batch_size: 9 });
     expect(lines).toEqual([
-      'c0:4:5 routes.a.enabled: "enabled" is true or false',
-      'c1:1:70 routes.b.enabled: "enabled" is true or false',
+      'c0:4:5 routes.a.enabled: "enabled" must be true or false',
+      'c1:1:70 routes.b.enabled: "enabled" must be true or false',
     ]);
   });
 

@@ -1,7 +1,7 @@
 import { formatPath, type Problem } from "@mqb/core";
 import { isMap } from "@mqb/core/plugin";
 import { readConsumers } from "./consumers.ts";
-import type { Path, Place } from "./place.ts";
+import type { Path, SourceNode } from "./source-map.ts";
 import { type NamedEndpoint, readPublishers } from "./publishers.ts";
 import { readRoutes, reportUnknownKeys, type WrittenRoute } from "./routes.ts";
 import { type AppSettings, readSettings } from "./settings.ts";
@@ -14,10 +14,10 @@ export interface AppDocument {
 }
 
 /**
- * Takes a whole document apart: the application's keys, and routes in any of their spellings: under `routes`, as maps at
- * the top level, as one route that is the top level, or as `consumers`. Pure; every fault is a problem with its path.
+ * Splits a document into settings and routes. Routes may be under `routes`, top-level maps, the document itself, or
+ * `consumers`. Errors are returned as problems.
  */
-export function readApp(document: unknown, place?: Place): AppDocument {
+export function readApp(document: unknown, place?: SourceNode): AppDocument {
   const problems: Problem[] = [];
   const isEmpty = document === null || document === undefined;
   if (!isEmpty && !isMap(document)) {
@@ -25,7 +25,7 @@ export function readApp(document: unknown, place?: Place): AppDocument {
       level: "error",
       code: "MQB_CONFIG_TYPE",
       path: [],
-      message: "a configuration is a map, e.g. with `routes:`",
+      message: "a configuration must be a map, for example with `routes:`",
     });
   }
   const { root, at } = isMap(document) ? unwrap(document, problems) : { root: {}, at: [] };
@@ -56,7 +56,7 @@ function unwrap(document: Record<string, unknown>, problems: Problem[]): { root:
     code: "MQB_CONFIG_AMBIGUOUS",
     path: ["config"],
     message: `"config" at the top level is ambiguous`,
-    hint: `write it alone, around the whole document; no route can be called "config"`,
+    hint: `make it the only top-level key; a route cannot be named "config"`,
   });
   const { config: _, ...root } = document;
   return { root, at: [] };

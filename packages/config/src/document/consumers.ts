@@ -1,21 +1,21 @@
 import { type Problem, suggest } from "@mqb/core";
 import { isMap } from "@mqb/core/plugin";
-import type { Path, Place } from "./place.ts";
+import type { Path, SourceNode } from "./source-map.ts";
 import type { NamedEndpoint } from "./publishers.ts";
 import { readEnabled, type WrittenRoute } from "./routes.ts";
 
 const MODES = ["none", "publisher", "response"];
 
 /**
- * Reads `consumers`: each is a route whose input is the consumer's endpoint. Its output mode says where the messages go:
- * nowhere, to a publisher, or back as a response.
+ * Converts `consumers` to routes. The output mode selects whether messages are discarded, published or answered with a
+ * response.
  */
 export function readConsumers(
   value: unknown,
   at: Path,
   publishers: readonly NamedEndpoint[],
   problems: Problem[],
-  place?: Place,
+  place?: SourceNode,
 ): WrittenRoute[] {
   if (value === undefined || value === null) return [];
   if (!Array.isArray(value)) {
@@ -35,7 +35,7 @@ function readConsumer(
   path: Path,
   publishers: readonly NamedEndpoint[],
   problems: Problem[],
-  place: Place | undefined,
+  place: SourceNode | undefined,
 ): WrittenRoute {
   const { id, name, enabled, endpoint, comment: _, response, output, message_capture: capture, ...options } = consumer;
   const called = textOf(name) ?? textOf(id) ?? `consumer_${Number(path.at(-1)) + 1}`;
@@ -69,7 +69,7 @@ function readOutput(
   problems: Problem[],
 ): Target {
   const path = [...consumer, "output"];
-  // Before there were output modes, a consumer with a response answered.
+  // Legacy format without output modes: a `response` implies mode `response`.
   if (output === undefined || output === null) {
     if (legacy !== undefined && legacy !== null) return answer(legacy, [...consumer, "response"], problems);
     return { endpoint: null, path };
@@ -95,7 +95,7 @@ function readOutput(
   return { endpoint: null, path };
 }
 
-/** What a consumer answers: a text of its own with headers, or, without one, the message itself. */
+/** The response endpoint of a consumer: a static payload with headers, or the message itself. */
 function answer(response: unknown, path: Path, problems: Problem[]): Target {
   if (response === undefined || response === null) return { endpoint: { response: {} }, path };
   if (!isMap(response)) {

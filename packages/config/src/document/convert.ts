@@ -1,56 +1,56 @@
 import { isMap } from "@mqb/core/plugin";
-import { wholeNumber } from "../exact.ts";
+import { parseInteger } from "../exact.ts";
 import type { DeferredText } from "./deferred.ts";
 import type { TextMap, TextNode, TextPair } from "./nodes.ts";
 import {
-  type FilledPart,
-  type FilledText,
+  type Substitution,
+  type SubstitutedText,
   type IndexedText,
   locationAt,
   NO_CHILDREN,
   type Path,
-  type Place,
-} from "./place.ts";
+  type SourceNode,
+} from "./source-map.ts";
 import type { DocumentProblem } from "./problem.ts";
 import { substitute, withoutDefaults } from "./substitute.ts";
 
 export interface ConvertOptions {
-  /** The value of a variable. */
+  /** Returns the value of a variable. */
   readonly lookup: (name: string) => string | undefined;
-  /** The text had its references taken out before it was parsed. */
+  /** Set if variable references were replaced by placeholders before parsing. */
   readonly deferred?: DeferredText;
 }
 
 export interface Converted {
   readonly value: unknown;
-  readonly place: Place;
+  readonly place: SourceNode;
   readonly problems: readonly DocumentProblem[];
-  /** Names of all variables that the text refers to. */
+  /** Names of all referenced variables. */
   readonly variables: ReadonlySet<string>;
-  /** There were more values than are looked at: places are not complete. */
-  readonly gaveUp: boolean;
+  /** A size or depth limit was exceeded, so the source map is incomplete. */
+  readonly limitExceeded: boolean;
 }
 
-/** Aliases may make this many values in all; more is an attack or an accident. */
+/** Limits alias expansion ("billion laughs"). */
 const MAX_VALUES = 100_000;
 const MAX_DEPTH = 100;
 const WHOLE = /^(?:[-+]?\d+|0o[0-7]+|0x[\da-fA-F]+)$/;
 
 /**
- * Makes plain values of a parsed document (or one node of it), with variables put in and the place of each value. A text
- * that variables were put into stays a text, and its place says so: its field decides what it means.
+ * Converts parsed nodes to plain values with a source map and substitutes variables. A substituted value remains a
+ * string until its field's schema determines the type.
  */
 export function convert(root: TextNode | undefined, source: IndexedText, options: ConvertOptions): Converted {
   const conversion = new Conversion(source, options);
   const { value, place: written } = conversion.node(root, 0, [], []);
   const { discarded } = conversion;
   const place = discarded.length === 0 ? written : { ...written, discarded };
-  return { value, place, problems: conversion.problems, variables: conversion.variables, gaveUp: conversion.gaveUp };
+  return { value, place, problems: conversion.problems, variables: conversion.variables, limitExceeded: conversion.limitExceeded };
 }
 
-interface Placed {
+interface LocatedValue {
   readonly value: unknown;
-  readonly place: Place;
+  readonly place: SourceNode;
 }
 
 class Conversion {
@@ -59,34 +59,34 @@ class Conversion {
   private readonly source: IndexedText;
   private readonly options: ConvertOptions;
   private values = 0;
-  readonly discarded: Place[] = [];
-  gaveUp = false;
+  readonly discarded: SourceNode[] = [];
+  limitExceeded = false;
 
   constructor(source: IndexedText, options: ConvertOptions) {
     this.source = source;
     this.options = options;
   }
 
-  /** `around` is the offset for a value that is not written; `open` are the nodes that this one is inside of. */
-  node(node: TextNode | undefined, around: number, path: Path, open: readonly TextNode[]): Placed {
+  /** `around` is the fallback offset for an omitted value; `open` holds the ancestors of the node. */
+  node(node: TextNode | undefined, around: number, path: Path, open: readonly TextNode[]): LocatedValue {
     const offset = node?.start === undefined ? around : this.origin(node.start);
     const end = node?.end === undefined ? undefined : this.origin(node.end);
-    const leaf = (value: unknown): Placed => ({ value, place: this.place(offset, end, NO_CHILDREN) });
+    const leaf = (value: unknown): LocatedValue => ({ value, place: this.place(offset, end, NO_CHILDREN) });
     this.values += 1;
-    if (this.gaveUp || this.values > MAX_VALUES || open.length > MAX_DEPTH) {
-      this.giveUp(offset, path, open.length > MAX_DEPTH);
+    if (this.limitExceeded || this.values > MAX_VALUES || open.length > MAX_DEPTH) {
+      this.exceedLimit(offset, path, open.length > MAX_DEPTH);
       return leaf(null);
     }
     if (node?.kind === "alias") {
       const { target } = node;
       if (target === undefined) {
-        // Without its name, which may be a secret that begins with *.
-        const hint = "an anchor stands before its aliases; put a value that begins with * in quotes";
-        this.report("MQB_CONFIG_SYNTAX", offset, path, "no anchor of this name before the alias", hint);
+        // Omit the alias name: it may be a secret that starts with *.
+        const hint = "define the anchor before its aliases, or quote a value that starts with *";
+        this.report("MQB_CONFIG_SYNTAX", offset, path, "the alias refers to an undefined anchor", hint);
         return leaf(null);
       }
       if (open.includes(target)) {
-        this.report("MQB_CONFIG_TOO_MUCH", offset, path, "an alias stands inside its own anchor");
+        this.report("MQB_CONFIG_TOO_MUCH", offset, path, "an alias refers to its own ancestor");
         return leaf(null);
       }
       return this.node(target, offset, path, open);
@@ -96,12 +96,12 @@ class Conversion {
       return { value, place: this.place(offset, end, children) };
     }
     if (node?.kind === "list") {
-      const items: Placed[] = [];
+      const items: LocatedValue[] = [];
       for (const item of node.items) {
-        if (this.gaveUp) break;
+        if (this.limitExceeded) break;
         items.push(this.node(item, offset, [...path, items.length], [...open, node]));
       }
-      const children = new Map<string | number, Place>(items.map((item, index) => [index, item.place]));
+      const children = new Map<string | number, SourceNode>(items.map((item, index) => [index, item.place]));
       return { value: items.map((item) => item.value), place: this.place(offset, end, children) };
     }
     if (!node) return leaf(null);
@@ -120,14 +120,14 @@ class Conversion {
     return { value: text, place: { ...this.place(offset, end, NO_CHILDREN), filled } };
   }
 
-  private place(value: number, end: number | undefined, children: Place["children"]): Place {
+  private place(value: number, end: number | undefined, children: SourceNode["children"]): SourceNode {
     const { source } = this;
     return end === undefined ? { source, value, children } : { source, value, end, children };
   }
 
-  private giveUp(offset: number, path: Path, tooDeep: boolean): void {
-    if (this.gaveUp) return;
-    this.gaveUp = true;
+  private exceedLimit(offset: number, path: Path, tooDeep: boolean): void {
+    if (this.limitExceeded) return;
+    this.limitExceeded = true;
     const what = tooDeep ? `values are nested more than ${MAX_DEPTH} deep` : `there are more than ${MAX_VALUES} values`;
     this.report("MQB_CONFIG_TOO_MUCH", offset, path, what, "anchors and aliases count each time they are used");
   }
@@ -137,12 +137,12 @@ class Conversion {
     offset: number,
     path: Path,
     open: readonly TextNode[],
-  ): { value: Record<string, unknown>; children: Map<string | number, Place> } {
+  ): { value: Record<string, unknown>; children: Map<string | number, SourceNode> } {
     const value: Record<string, unknown> = {};
-    const children = new Map<string | number, Place>();
-    const merged: Placed[] = [];
+    const children = new Map<string | number, SourceNode>();
+    const merged: LocatedValue[] = [];
     for (const pair of pairs) {
-      if (this.gaveUp) break;
+      if (this.limitExceeded) break;
       const keyOffset = pair.key?.start === undefined ? offset : this.origin(pair.key.start);
       if (isMergeKey(pair)) {
         merged.push(...this.merged(pair, keyOffset, path, open));
@@ -184,15 +184,15 @@ class Conversion {
     return { value, children };
   }
 
-  /** The maps that `<<` brings in; an earlier one wins, and what is written in the map itself wins over all. */
-  private merged({ value }: TextPair, offset: number, path: Path, open: readonly TextNode[]): Placed[] {
+  /** The maps merged by `<<`. Earlier maps take precedence over later ones, and the map's own keys over all of them. */
+  private merged({ value }: TextPair, offset: number, path: Path, open: readonly TextNode[]): LocatedValue[] {
     const nodes = value?.kind === "list" ? value.items : [value];
-    const maps: Placed[] = [];
+    const maps: LocatedValue[] = [];
     for (const node of nodes) {
-      if (this.gaveUp) break;
+      if (this.limitExceeded) break;
       const placed = this.node(node, offset, [...path, "<<"], open);
       if (typeof placed.value === "object" && placed.value !== null && !Array.isArray(placed.value)) maps.push(placed);
-      else if (!this.gaveUp) {
+      else if (!this.limitExceeded) {
         this.discarded.push(placed.place);
         this.report("MQB_CONFIG_TYPE", offset, [...path, "<<"], "<< takes a map, or a list of maps");
       }
@@ -204,7 +204,7 @@ class Conversion {
     node: TextNode | undefined,
     offset: number,
     path: Path,
-  ): { readonly key: string; readonly filled?: FilledText } | undefined {
+  ): { readonly key: string; readonly filled?: SubstitutedText } | undefined {
     if (!node) return { key: "null" };
     if (node.kind !== "scalar") {
       this.report("MQB_CONFIG_TYPE", offset, path, "a key must be a plain value, not a list or a map");
@@ -224,7 +224,7 @@ class Conversion {
     text: string,
     offset: number,
     path: Path,
-  ): { text: string; used: readonly FilledPart[]; written: string } {
+  ): { text: string; used: readonly Substitution[]; written: string } {
     const { deferred, lookup } = this.options;
     const written = deferred?.restore(text) ?? text;
     if (!written.includes("$")) return { text: written, used: [], written };
@@ -268,8 +268,8 @@ function isPlainValue(value: unknown): boolean {
   return value === null || typeof value === "boolean";
 }
 
-/** A whole number keeps every digit: an order number that was rounded is another order's. */
+/** Parses large integers as bigints so that no digit is lost. */
 function exactNumber(value: number, written: string): number | bigint {
   if (Number.isSafeInteger(value) || !WHOLE.test(written)) return value;
-  return wholeNumber(written);
+  return parseInteger(written);
 }

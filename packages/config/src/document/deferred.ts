@@ -1,24 +1,24 @@
 import { substitute } from "./substitute.ts";
 
-/** Private use characters stand around the number of a reference that was taken out of the text. */
+/** Private use characters delimit the index of a deferred reference. */
 const OPEN = "\uE000";
 const CLOSE = "\uE001";
 const STANDIN = /\uE000(\d+)\uE001/g;
 const REFERENCE = /\$\$|\$\{[A-Za-z_]\w*(?::-[^}\n]*)?\}/g;
 
 /**
- * A text whose `${…}` references were replaced by words that YAML takes anywhere, so that a reference written without
- * quotes inside `{ … }` can be parsed. They are put back after parsing; no value can change the structure.
+ * Source text in which `${…}` references are replaced by placeholders, so that an unquoted reference inside `{ … }`
+ * parses as YAML. References are restored after parsing, so a variable cannot change the structure.
  */
 export interface DeferredText {
   readonly text: string;
-  /** Puts the references back, as they were written. */
+  /** Replaces placeholders with the original references. */
   restore(scalar: string): string;
-  /** The offset in the original text. */
+  /** Maps an offset back to the original text. */
   origin(offset: number): number;
 }
 
-/** Defers every reference that `lookup` knows or that has a default; the others stay in the text. */
+/** Defers the references that `lookup` resolves or that have a default. */
 export function deferReferences(text: string, lookup: (name: string) => string | undefined): DeferredText {
   const references: string[] = [];
   const moves: { readonly at: number; readonly shift: number }[] = [];
@@ -31,7 +31,7 @@ export function deferReferences(text: string, lookup: (name: string) => string |
     moves.push({ at: at + written.length - shift, shift });
     return standin;
   };
-  // A reference ends on its line. Behind the last brace of a line its end would be looked for from each one that begins.
+  // Match each line only up to its last brace. Unclosed references would otherwise take quadratic time.
   let from = 0;
   const lines = text.split("\n").map((line) => {
     const end = line.lastIndexOf("}") + 1;
@@ -46,7 +46,7 @@ export function deferReferences(text: string, lookup: (name: string) => string |
   };
 }
 
-/** The last of the moves (sorted by where they are) that is not behind an offset. It is asked for with every value. */
+/** Binary search for the last move at or before an offset. */
 function lastUpTo<Move extends { readonly at: number }>(moves: readonly Move[], offset: number): Move | undefined {
   let low = 0;
   let high = moves.length;

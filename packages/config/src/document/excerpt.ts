@@ -1,7 +1,7 @@
-import { type IndexedText, indexLines, isText, type Place, type SourceText } from "./place.ts";
+import { type IndexedText, indexLines, isText, type SourceNode, type SourceText } from "./source-map.ts";
 import type { DocumentProblem, Excerpt } from "./problem.ts";
 
-/** A part of a text that is not shown. */
+/** A range of source text to mask. */
 export interface Range {
   readonly source: SourceText;
   readonly start: number;
@@ -9,16 +9,16 @@ export interface Range {
 }
 
 const SECRET = "…";
-/** Of a longer line, only so much is shown on either side of the place. */
+/** Maximum characters shown on each side of the problem. */
 const AROUND = 500;
-/** What a line begins with that names something, and so is no value. */
+/** Matches a key at the start of a line. */
 const LEADING_KEY = /^\s*(?:-\s+)*(?:"[^"\n]*"|'[^'\n]*'|[\w.-]+)\s*:(?=\s|$)/;
-/** What is neither space nor punctuation of YAML. */
+/** Matches anything except whitespace and YAML punctuation. */
 const WORD = /[^\s{}[\],:"'|>$]+/g;
 
 /**
- * Gives each problem the line that it is about. Nothing of `hidden` is in it; of a text that could not be parsed, no value
- * is, since nobody can tell what is secret there. `hidden` is asked once, and only when there is a problem.
+ * Returns a function that adds the source line to a problem, with the `hidden` ranges masked. In an unparsable source
+ * all values are masked, because secrets cannot be identified. `hidden` is called lazily, at most once.
  */
 export function createExcerpts(hidden: () => readonly Range[]): (problem: DocumentProblem) => DocumentProblem {
   let bySource: ReadonlyMap<string, readonly Range[]> | undefined;
@@ -46,7 +46,7 @@ function rangesBySource(hidden: readonly Range[]): ReadonlyMap<string, readonly 
     if (ranges) ranges.push(range);
     else bySource.set(range.source.name, [range]);
   }
-  // A value that aliases repeat is there many times.
+  // Aliases produce duplicate ranges.
   const once = (ranges: Range[]): Range[] =>
     ranges
       .sort((a, b) => a.start - b.start || b.end - a.end)
@@ -54,8 +54,8 @@ function rangesBySource(hidden: readonly Range[]): ReadonlyMap<string, readonly 
   return new Map([...bySource].map(([name, ranges]) => [name, once(ranges)]));
 }
 
-/** Every scalar value of a tree that stands in a text. */
-export function textLeaves(root: Place): Range[] {
+/** The ranges of all scalar values in a source map. */
+export function textLeaves(root: SourceNode): Range[] {
   const ranges: Range[] = [];
   const open = [root, ...(root.discarded ?? [])];
   for (let place = open.pop(); place; place = open.pop()) {
@@ -68,7 +68,7 @@ export function textLeaves(root: Place): Range[] {
 
 type Part = readonly [start: number, end: number];
 
-/** All the parts of a line, counted from its start, that ranges (sorted by their start) cover. */
+/** The parts of a line covered by the sorted ranges, relative to the start of the line. */
 function within(ranges: readonly Range[], start: number, end: number): Part[] {
   let low = 0;
   let high = ranges.length;
@@ -81,7 +81,7 @@ function within(ranges: readonly Range[], start: number, end: number): Part[] {
   for (let at = low - 1; at >= 0; at--) {
     const range = ranges[at]!;
     if (range.end > start) parts.push([Math.max(0, range.start - start), Math.min(range.end, end) - start]);
-    // Values do not overlap, except for those that aliases repeat: what begins before an earlier line's value ends first.
+    // Ranges are disjoint or identical, so no earlier range can reach this line.
     else if (range.start < start) break;
   }
   return parts.reverse();
@@ -110,7 +110,7 @@ function excerptOf(line: string, hidden: readonly Part[], at: number): Excerpt {
   return { line: shown + line.slice(from), column: Math.max(0, column), length };
 }
 
-/** How long the word at a place is: a key, a value, or a sign. */
+/** The length of the key, value or symbol at an offset. */
 function lengthAt(line: string, at: number): number {
   const word = /^(?:"(?:[^"\\]|\\.)*"|'[^']*'|[^\s:,[\]{}#"']+)/.exec(line.slice(at))?.[0];
   return word?.length ?? 1;

@@ -4,48 +4,51 @@ import { configErrors } from "../errors.ts";
 import { variableSecrets } from "../redact/variable-secrets.ts";
 import { readApp } from "./app.ts";
 import { createExcerpts, textLeaves } from "./excerpt.ts";
-import { overlay, type Placed } from "./merge.ts";
+import { overlay, type LocatedValue } from "./merge.ts";
 import { override } from "./override.ts";
 import { parseText } from "./parse.ts";
-import { locate, NO_CHILDREN, type Place, type Source, type SourceText, type SourceValue } from "./place.ts";
-import { placeValue } from "./place-value.ts";
+import { locate, NO_CHILDREN, type SourceNode, type Source, type SourceText, type SourceValue } from "./source-map.ts";
+import { locateValue } from "./locate-value.ts";
 import { type DocumentProblem, inDocumentOrder } from "./problem.ts";
 import type { NamedEndpoint } from "./publishers.ts";
 import type { WrittenRoute } from "./routes.ts";
 import type { AppSettings } from "./settings.ts";
 
-/** A configuration as written: parsed, variables put in, taken apart; its routes are not checked yet. */
+/** A parsed configuration with variables substituted. Its routes are not validated yet. */
 export interface Configuration {
   readonly settings: AppSettings;
   readonly routes: readonly WrittenRoute[];
-  /** Endpoints with a name, for `ref`. */
+  /** Named endpoints for `ref`. */
   readonly publishers: readonly NamedEndpoint[];
-  /** The whole of it, as plain values. What variables were put into is a text until its field says what it takes. */
+  /** The whole document as plain values. Substituted values are still strings. */
   readonly document: unknown;
-  /** Where every value was written. */
-  readonly place: Place;
-  /** Whether variables were put into any value. */
+  /** The source map of the merged document. */
+  readonly place: SourceNode;
+  /** Whether any value contains a substituted variable. */
   readonly hasFilled: boolean;
-  /** The places of each source by itself, also of what later ones replaced. */
-  readonly texts: readonly Place[];
-  /** Of the texts and their top level. With an error among them, `routes` may be incomplete. */
+  /** The source map of each source, including values that later sources override. */
+  readonly texts: readonly SourceNode[];
+  /** Syntax and top-level problems. If any is an error, `routes` may be incomplete. */
   readonly problems: readonly DocumentProblem[];
-  /** What it was read from; later ones win. Variables that set a value come last. */
+  /** In ascending order of precedence. Override variables come last. */
   readonly sources: readonly Source[];
-  /** Values of the variables that stand in secret fields, beside the fields themselves. */
+  /** Values of the variables used in secret fields. */
   readonly secrets: readonly string[];
 }
 
-/** Reads a file as configuration text: `.json` is JSON, everything else YAML. Throws a `config` error when it cannot. */
+/**
+ * Reads a configuration file: JSON if its name ends in `.json`, otherwise YAML.
+ * @throws A `config` error if the file cannot be read.
+ */
 export async function readSource(path: string): Promise<SourceText> {
   let bytes: Buffer;
   try {
     bytes = await readFile(path);
   } catch (error) {
-    // The system's own words would say the same once more, with the path.
+    // No cause: the system error would only repeat the reason and path.
     throw configErrors.CANNOT_READ({ path, reason: reasonOf(error as NodeJS.ErrnoException) });
   }
-  if (bytes.includes(0)) throw configErrors.CANNOT_READ({ path, reason: "it is no UTF-8 text; save it as UTF-8" });
+  if (bytes.includes(0)) throw configErrors.CANNOT_READ({ path, reason: "it is not UTF-8 text; save it as UTF-8" });
   const text = bytes.toString("utf8").replace(/^\uFEFF/, "");
   return { name: path, text, format: /\.json$/i.test(path) ? "json" : "yaml" };
 }
@@ -56,8 +59,8 @@ function reasonOf({ code, message }: NodeJS.ErrnoException): string {
 }
 
 /**
- * Reads sources and lays each over the ones before it; the variables `MQB__A__B__C` of the environment come last. Without
- * a source the configuration is empty. Throws nothing: what is wrong is a problem with a place.
+ * Parses and merges sources in order, then applies the `MQB__A__B__C` environment variables. Never throws: errors are
+ * returned as problems with a location.
  */
 export function loadConfiguration(
   sources: readonly (SourceText | SourceValue)[],
@@ -65,14 +68,14 @@ export function loadConfiguration(
 ): Configuration {
   const problems: DocumentProblem[] = [];
   const referenced = new Set<string>();
-  const trees: Place[] = [];
-  let document: Placed = { value: undefined, place: NOWHERE };
+  const trees: SourceNode[] = [];
+  let document: LocatedValue = { value: undefined, place: NOWHERE };
   for (const source of sources) {
-    const parsed = "text" in source ? parseText(source, environment) : placeValue(source);
+    const parsed = "text" in source ? parseText(source, environment) : locateValue(source);
     problems.push(...parsed.problems);
     trees.push(parsed.place);
     for (const name of parsed.variables) referenced.add(name);
-    // An empty text has nothing to lay over; it is still the place where nothing is written.
+    // An empty source contributes no values but still serves as the location of problems.
     if (document.place === NOWHERE) document = { ...document, place: parsed.place };
     document = overlay(document, { value: parsed.value ?? undefined, place: parsed.place });
   }
@@ -96,7 +99,7 @@ export function loadConfiguration(
   };
 }
 
-const NOWHERE: Place = {
+const NOWHERE: SourceNode = {
   source: { name: "(no configuration)", text: "", format: "yaml" },
   value: 0,
   children: NO_CHILDREN,

@@ -1,14 +1,14 @@
 import { isMap } from "@mqb/core/plugin";
-import type { Place } from "./place.ts";
+import type { SourceNode } from "./source-map.ts";
 
-/** A value with the place of everything in it. */
-export interface Placed {
+/** A value with its source map. */
+export interface LocatedValue {
   readonly value: unknown;
-  readonly place: Place;
+  readonly place: SourceNode;
 }
 
-/** Lays one document over another: maps merge member by member, everything else is replaced. */
-export function overlay(below: Placed, above: Placed): Placed {
+/** Merges two documents. Maps are merged recursively; other values are replaced. */
+export function overlay(below: LocatedValue, above: LocatedValue): LocatedValue {
   if (above.value === undefined) return below;
   if (!isMap(below.value) || !isMap(above.value)) return above;
   const value: Record<string, unknown> = { ...below.value };

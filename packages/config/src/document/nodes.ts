@@ -13,11 +13,11 @@ interface Written {
 
 export interface TextScalar extends Written {
   readonly kind: "scalar";
-  /** What it means in YAML 1.2: a text, a number, true, false, null, or what a tag makes of it. */
+  /** The YAML 1.2 value: a string, number, boolean, null, or the result of a tag. */
   readonly value: unknown;
-  /** As it stands in the text; without quotes and escapes. */
+  /** The source text, with quotes and escapes resolved. */
   readonly text: string;
-  /** Written without quotes. */
+  /** Whether the scalar is unquoted. */
   readonly isPlain: boolean;
   readonly isQuoted: boolean;
 }
@@ -39,7 +39,7 @@ export interface TextList extends Written {
 
 export interface TextAlias extends Written {
   readonly kind: "alias";
-  /** The last node before it that has the anchor. */
+  /** The closest preceding node with that anchor. */
   readonly target: TextNode | undefined;
 }
 

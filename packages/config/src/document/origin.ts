@@ -1,13 +1,13 @@
 import type { Configuration } from "./load.ts";
-import { isText, locationAt, nearestPlace, type Path, type Place } from "./place.ts";
+import { isText, locationAt, nearestNode, type Path, type SourceNode } from "./source-map.ts";
 
-/** Where the value at a path of the document comes from, for people; `default` for what is not written anywhere. */
+/** Describes where the value at a path was set, or returns `default`. */
 export function originOf(configuration: Pick<Configuration, "place">, path: Path): string {
-  const { place, found } = nearestPlace(configuration.place, path);
+  const { place, found } = nearestNode(configuration.place, path);
   return found ? describePlace(place) : "default";
 }
 
-export function describePlace(place: Place): string {
+export function describePlace(place: SourceNode): string {
   const { source, filled } = place;
   const variables = filled?.variables ?? [];
   const from = variables.length > 0 ? `, from ${variables.join(", ")}` : "";

@@ -1,29 +1,29 @@
 import { nearest, ROUTE_FIELDS } from "@mqb/core";
 import { isMap } from "@mqb/core/plugin";
-import type { Path } from "./place.ts";
+import type { Path } from "./source-map.ts";
 import { APP_KEYS } from "./settings.ts";
 
-/** What the name of an overriding variable stands for. */
+/** The result of resolving the name of an override variable. */
 export type OverridePath =
   | { readonly path: Path }
-  /** Keys of one map that the name fits equally well. */
+  /** Keys of one map that all match the name. */
   | { readonly ambiguous: readonly string[] }
   | {
       readonly unknown: string;
       readonly what: "key" | "route" | "entry";
-      /** Where it was looked for; empty = the top level. */
+      /** The path that was searched; empty for the top level. */
       readonly within: string;
       readonly known: readonly string[];
     };
 
 const SEPARATOR = "__";
-/** Names that an object has by itself; a configuration has no such key. */
+/** Rejected to prevent prototype pollution. */
 const NO_KEYS = ["__proto__", "constructor", "prototype"];
 
 /**
- * Finds the path that `ROUTES__ORDERS__INPUT__KAFKA__TOPIC` means in a document. What is written there is found whatever
- * its case and whether it has - or _; what is not written is taken in lower case. `all` are the names of all such
- * variables: a route may be made of them alone.
+ * Resolves a name such as `ROUTES__ORDERS__INPUT__KAFKA__TOPIC` to a document path. Existing keys match regardless of
+ * case, `-` and `_`; new keys are lowercased. `all` lists every override variable, because a route may be defined by
+ * variables alone.
  */
 export function findPath(document: unknown, name: string, all: readonly string[]): OverridePath {
   if (first(name) === "") return nothing(name, "key", "", APP_KEYS);
@@ -45,7 +45,7 @@ export function findPath(document: unknown, name: string, all: readonly string[]
   }
   const setting = APP_KEYS.find((key) => sameStart(key, name));
   if (setting !== undefined) return descend(undefined, name.slice(setting.length + SEPARATOR.length), [setting]);
-  // The spelling of the library: the route's name comes first.
+  // The mq-bridge library form, which starts with the route name.
   const listed = take(routes, name);
   if (listed && "ambiguous" in listed) return listed;
   if (listed) return descend(routes[listed.key], listed.rest, ["routes", listed.key]);
@@ -72,7 +72,7 @@ function inRoutes(routes: Readonly<Record<string, unknown>>, name: string, all: 
   return descend(undefined, name.slice(route.length + SEPARATOR.length), ["routes", route]);
 }
 
-/** The rest of the path below `value`. */
+/** Resolves the rest of the name below `value`. */
 function descend(value: unknown, name: string, path: Path): OverridePath {
   if (name === "") return { path };
   if (Array.isArray(value)) return inList(value, name, path);
@@ -84,12 +84,12 @@ function descend(value: unknown, name: string, path: Path): OverridePath {
   const part = first(name);
   const rest = name.slice(part.length + SEPARATOR.length);
   if (part === "" || NO_KEYS.includes(part)) return nothing(part, "key", path.join("."), []);
-  // A list that is not written yet begins with 0.
+  // Index 0 creates a new list.
   const isIndex = part === "0" && (value === undefined || value === null);
   return descend(undefined, rest, [...path, isIndex ? 0 : part]);
 }
 
-/** By number; what has a name or an id, also by that. */
+/** List entries match by index, name or id. */
 function inList(list: readonly unknown[], name: string, path: Path): OverridePath {
   const part = first(name);
   if (/^\d{1,6}$/.test(part)) {
@@ -109,7 +109,7 @@ function inList(list: readonly unknown[], name: string, path: Path): OverridePat
   return nothing(part, "entry", `"${path.join(".")}"`, Object.keys(names));
 }
 
-/** The written key that a name begins with, and what of the name is left. The longest one, since a key may hold `__`. */
+/** Splits a name into a matching key and the rest. The longest key wins, because a key may contain `__`. */
 function take(
   map: Readonly<Record<string, unknown>>,
   name: string,
@@ -123,7 +123,7 @@ function take(
   return others.length > 0 ? { ambiguous: longest } : { key: key!, rest: name.slice(length + SEPARATOR.length) };
 }
 
-/** Whether a name is a key, or goes on after it; one character of the one is one of the other. */
+/** Whether the name equals the key or has it as a prefix, compared character by character. */
 function sameStart(key: string, name: string): boolean {
   const start = normal(name.slice(0, key.length));
   const after = name.slice(key.length);

@@ -1,31 +1,30 @@
 import { type Problem, suggest } from "@mqb/core";
 import { isMap } from "@mqb/core/plugin";
 import type { Environment } from "../environment.ts";
-import type { Placed } from "./merge.ts";
+import type { LocatedValue } from "./merge.ts";
 import { findPath, type OverridePath } from "./override-path.ts";
-import { locationAt, NO_CHILDREN, type Path, type Place, type SourceVariable } from "./place.ts";
+import { locationAt, NO_CHILDREN, type Path, type SourceNode, type SourceVariable } from "./source-map.ts";
 import type { DocumentProblem } from "./problem.ts";
 
 const PREFIX = /^MQB__/i;
-/** As in a document, by which more cannot be meant. */
+/** The same limit as for documents. */
 const MAX_DEPTH = 100;
 
-export interface Overridden extends Placed {
+export interface Overridden extends LocatedValue {
   readonly problems: readonly DocumentProblem[];
   readonly sources: readonly SourceVariable[];
 }
 
 /**
- * Lays the variables `MQB__A__B__C` over a document: each sets the value at the path `a.b.c`. Names are compared with what
- * is written without regard to case, `-` and `_`. Empty variables are left out. `referenced` are variables that the
- * document uses by `${…}`; such a one may also be meant for nothing else.
+ * Applies `MQB__A__B__C` variables, each of which sets the path `a.b.c`. Matching ignores case, `-` and `_`. Empty
+ * variables are skipped. Variables in `referenced` are used as `${…}` and need not match a path.
  */
-export function override(document: Placed, environment: Environment, referenced: ReadonlySet<string>): Overridden {
+export function override(document: LocatedValue, environment: Environment, referenced: ReadonlySet<string>): Overridden {
   const problems: DocumentProblem[] = [];
   const sources: SourceVariable[] = [];
   const names = Object.keys(environment)
     .filter((name) => PREFIX.test(name) && environment[name] !== undefined && environment[name] !== "")
-    // Numbers by their size, so that a list grows from its start.
+    // Sort numerically so that lists are filled in order.
     .sort((a, b) => a.localeCompare(b, "en", { numeric: true }));
   let result = document;
   for (const name of names) {
@@ -46,7 +45,7 @@ function faultOf(found: OverridePath): Problem {
   if ("ambiguous" in found) {
     const keys = found.ambiguous.map((key) => `"${key}"`).join(" and ");
     const message = `the variable may mean ${keys}, which differ only in case, - and _`;
-    return { ...base, level: "error", message, hint: "rename one of them, or write the name as it stands there" };
+    return { ...base, level: "error", message, hint: "rename one of them, or use the exact spelling of the key" };
   }
   if ("unknown" in found) {
     const { unknown, within, known, what } = found;
@@ -54,18 +53,18 @@ function faultOf(found: OverridePath): Problem {
     const message = `the variable sets nothing: ${where} has no ${what} "${unknown}"`;
     return { ...base, level: "warning", message, ...(known.length > 0 ? { hint: suggest(unknown, known) } : {}) };
   }
-  return { ...base, level: "warning", message: "the variable sets nothing: its name is no path" };
+  return { ...base, level: "warning", message: "the variable sets nothing: its name is not a valid path" };
 }
 
-function leaf(source: SourceVariable, text: string): Placed {
+function leaf(source: SourceVariable, text: string): LocatedValue {
   const written = `\${${source.name}}`;
   const filled = { plain: true, variables: [], whole: text, written, parts: [{ name: source.name, text }] };
   return { value: text, place: { source, key: 0, value: 0, children: NO_CHILDREN, filled } };
 }
 
-function setAt(below: Placed, [part, ...rest]: Path, value: Placed, source: SourceVariable): Placed {
+function setAt(below: LocatedValue, [part, ...rest]: Path, value: LocatedValue, source: SourceVariable): LocatedValue {
   if (part === undefined) return value;
-  const place: Place = below.place;
+  const place: SourceNode = below.place;
   const child = place.children.get(part) ?? { source, key: 0, value: 0, children: NO_CHILDREN };
   if (typeof part === "number") {
     const items = Array.isArray(below.value) ? [...(below.value as unknown[])] : [];

@@ -3,21 +3,21 @@ import type { Environment } from "../environment.ts";
 import { type ConvertOptions, convert } from "./convert.ts";
 import { type DeferredText, deferReferences } from "./deferred.ts";
 import { nodesOf, type TextNode } from "./nodes.ts";
-import { type IndexedText, indexLines, locationAt, NO_CHILDREN, type Place, type SourceText } from "./place.ts";
+import { type IndexedText, indexLines, locationAt, NO_CHILDREN, type SourceNode, type SourceText } from "./source-map.ts";
 import type { DocumentProblem } from "./problem.ts";
 import { substitute } from "./substitute.ts";
 
-/** A text turned into plain values, with the place of each. */
+/** A parsed source: plain values and their source map. */
 export interface ParsedText {
   /** Absent when the text cannot be parsed. */
   readonly value?: unknown;
-  readonly place: Place;
+  readonly place: SourceNode;
   readonly problems: readonly DocumentProblem[];
-  /** Names of all variables that the text refers to. */
+  /** Names of all referenced variables. */
   readonly variables: ReadonlySet<string>;
 }
 
-/** How the parser says that a value holds `: `. */
+/** The parser's message for an unquoted value that contains `: `. */
 const COLON_IN_VALUE = "Nested mappings are not allowed in compact mappings";
 const HINTS: Partial<Record<ErrorCode, string>> = {
   TAB_AS_INDENT: "indent with spaces",
@@ -26,12 +26,12 @@ const HINTS: Partial<Record<ErrorCode, string>> = {
   BLOCK_AS_IMPLICIT_KEY: "put the whole value in quotes",
   TAG_RESOLVE_FAILED: "put a value that begins with ! in quotes",
 };
-/** In UTF-16 units; parsing takes time in proportion, and a configuration of 5,000 routes has less. */
+/** In UTF-16 code units. Enough for 5,000 routes. */
 const MAX_TEXT = 1024 * 1024;
-/** One slip may make the parser stumble over everything that follows. */
+/** One typo can cause a cascade of parser errors. */
 const MAX_ERRORS = 50;
 
-/** Reads YAML 1.2 or JSON and puts variables in. Throws nothing: what is wrong with the text is a problem with a place. */
+/** Parses YAML 1.2 or JSON and substitutes variables. Errors are returned as problems. */
 export function parseText(written: SourceText, environment: Environment): ParsedText {
   if (written.text.length > MAX_TEXT) return tooLong(written);
   const source = indexLines(written);
@@ -43,8 +43,8 @@ export function parseText(written: SourceText, environment: Environment): Parsed
   }
   if (source.format === "json") return failed(source, asWritten.errors);
 
-  // `{ path: ${FILE} }` is no YAML until the variable is put in. That cannot be one of the file's own env_vars, which are
-  // known only after parsing.
+  // `{ path: ${FILE} }` is invalid YAML before substitution. Only the process environment applies here, because
+  // `env_vars` is known only after parsing.
   const deferred = deferReferences(source.text, fromProcess);
   if (deferred.text === source.text) return failed(source, asWritten.errors);
   const again = parseYaml(deferred.text, source, deferred);
@@ -60,8 +60,8 @@ interface Parsed {
 }
 
 function parseYaml(text: string, source: IndexedText, deferred?: DeferredText): Parsed {
-  // With `silent`, a second document would be left out without a word. Duplicate keys are found in the conversion: the
-  // parser compares every key with every other.
+  // Log level `silent` would drop a second document without an error. Duplicate keys are detected during conversion,
+  // because the parser's check is quadratic.
   const document = parseDocument(text, {
     merge: source.format === "yaml",
     prettyErrors: false,
@@ -74,7 +74,7 @@ function parseYaml(text: string, source: IndexedText, deferred?: DeferredText): 
   const lines = new Set<number>();
   for (const error of [...document.errors, ...document.warnings]) {
     const at = locationAt(source, deferred?.origin(error.pos[0]) ?? error.pos[0]);
-    // One slip makes the parser stumble over the rest of the line.
+    // Report only the first error of each line.
     if (lines.has(at.line)) continue;
     if (lines.size >= MAX_ERRORS) break;
     lines.add(at.line);
@@ -84,7 +84,7 @@ function parseYaml(text: string, source: IndexedText, deferred?: DeferredText): 
   return { root: nodesOf(document), errors };
 }
 
-/** YAML takes more than JSON does: comments, single quotes, a comma at the end. */
+/** Rejects YAML syntax that is invalid in JSON: comments, single quotes and trailing commas. */
 function strictJson(source: IndexedText): DocumentProblem[] {
   try {
     JSON.parse(source.text);
@@ -92,7 +92,7 @@ function strictJson(source: IndexedText): DocumentProblem[] {
   } catch (error) {
     const { message } = error as Error;
     const offset = Number(/at position (\d+)/.exec(message)?.[1] ?? 0);
-    // Node may quote the text around the place, which may be a secret that nobody has learned yet.
+    // Node.js may quote the surrounding text, which can contain a secret unknown to the redactor.
     const reason = message.replace(/, (?:\.\.\.)?".*$/s, "");
     return [
       {
@@ -115,10 +115,10 @@ function describe(
   const fault = { code: "MQB_CONFIG_SYNTAX" };
   if (code === "MULTIPLE_DOCS") {
     const hint = "remove the line ---, and put the routes into one map";
-    return { ...fault, message: "a second document begins here; a configuration is one", hint };
+    return { ...fault, message: "a second YAML document starts here, but only one is allowed", hint };
   }
   if (/call stack/.test(message))
-    return { code: "MQB_CONFIG_TOO_MUCH", message: "values are nested more deeply than any configuration is" };
+    return { code: "MQB_CONFIG_TOO_MUCH", message: "values are nested too deeply" };
   const line = source.text.slice(source.lines[at.line - 1], source.lines[at.line]);
   const what = message.startsWith(COLON_IN_VALUE) ? 'the value holds ": ", which begins a map' : withoutQuotes(message);
   const text = `${notWhat(source)}: ${what}`;
@@ -134,7 +134,7 @@ function notWhat({ format }: SourceText): string {
   return `not ${format === "json" ? "JSON" : "YAML"}`;
 }
 
-/** The parser finds at the end of the text that a quote is not closed; what follows from that is no fault of its own. */
+/** Reports an unclosed quote where it opens, instead of the follow-up errors at the end of the text. */
 function unclosedQuote(document: Document.Parsed, source: IndexedText, deferred?: DeferredText): DocumentProblem[] {
   if (!document.errors.some(({ message }) => /^Missing closing ["']quote/.test(message))) return [];
   let start: number | undefined;
@@ -156,7 +156,7 @@ function nameOf(reference: string): string {
   return reference.replace(/:-.*$/, ":-…}");
 }
 
-/** The parser quotes what it stumbled over, which may be a part of a secret that nobody has learned yet. */
+/** The parser quotes the offending text, which can contain a secret unknown to the redactor. */
 function withoutQuotes(message: string): string {
   return message
     .replace(/(?<=\w): .*$/s, "")
@@ -165,9 +165,9 @@ function withoutQuotes(message: string): string {
 }
 
 function finish(root: TextNode | undefined, source: IndexedText, options: ConvertOptions): ParsedText {
-  const { value, place, problems, variables, gaveUp } = convert(root, source, options);
-  // Nobody has looked at all values, so none may be shown.
-  if (gaveUp) return failed(source, problems);
+  const { value, place, problems, variables, limitExceeded } = convert(root, source, options);
+  // Not all values were inspected for secrets, so none may be shown.
+  if (limitExceeded) return failed(source, problems);
   if (problems.some((problem) => problem.level === "error")) return { place, problems, variables };
   return { value, place, problems, variables };
 }
@@ -184,7 +184,7 @@ function tooLong({ name, format, text }: SourceText): ParsedText {
   return failed(source, [{ level: "error", code: "MQB_CONFIG_TOO_MUCH", path: [], message, at }]);
 }
 
-/** The `env_vars` of the document, as text. They may refer to the process environment. */
+/** The document's `env_vars` as strings. They may reference the process environment. */
 function envVars(
   root: TextNode | undefined,
   lookup: (name: string) => string | undefined,
@@ -197,7 +197,7 @@ function envVars(
       continue;
     for (const { key: name, value: item } of value.pairs) {
       if (name?.kind !== "scalar" || item?.kind !== "scalar") continue;
-      // A number such as 012345 is its text here, as in the environment.
+      // Use the source text so that 012345 keeps its leading zero.
       vars[name.text] = substitute(deferred?.restore(item.text) ?? item.text, lookup).text;
     }
   }

@@ -1,23 +1,23 @@
 import type { Problem } from "@mqb/core";
-import type { Location, Path, Source } from "./place.ts";
+import type { Location, Path, Source } from "./source-map.ts";
 
-/** A problem with the point in the text where it was written. The path starts at the document's root. */
+/** A problem with its source location. The path is relative to the document root. */
 export interface DocumentProblem extends Problem {
   readonly at: Location;
-  /** The line that it is about, fit to be shown. */
+  /** The source line, with secrets masked. */
   readonly excerpt?: Excerpt;
-  /** Where else it concerns: a package that is not installed is one problem, however often it is needed. */
+  /** Other locations of the same problem, such as further uses of a missing package. */
   readonly also?: readonly { readonly path: Path; readonly at: Location }[];
 }
 
-/** A line of a text in which nothing is secret any more, and what of it to point at (column from 0, in UTF-16 units). */
+/** A source line with secrets masked, and the span to underline (zero-based, in UTF-16 code units). */
 export interface Excerpt {
   readonly line: string;
   readonly column: number;
   readonly length: number;
 }
 
-/** Sorts by source, in the given order, and by place, so that a list reads like the document. */
+/** Sorts problems by source, then by position. */
 export function inDocumentOrder<P extends DocumentProblem>(problems: readonly P[], sources: readonly Source[]): P[] {
   const order = new Map<string, number>();
   for (const { name } of [...sources, ...problems.map((problem) => problem.at.source)])

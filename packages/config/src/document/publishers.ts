@@ -1,17 +1,17 @@
 import { type Problem, suggest } from "@mqb/core";
 import { isMap } from "@mqb/core/plugin";
-import type { Path } from "./place.ts";
+import type { Path } from "./source-map.ts";
 
-/** An endpoint under `publishers`: consumers and `ref` name it. */
+/** An endpoint under `publishers`, which consumers and `ref` refer to by name. */
 export interface NamedEndpoint {
   readonly name: string;
   readonly id?: string;
-  /** Where its endpoint stands in the document. */
+  /** The document path of the endpoint. */
   readonly path: Path;
   readonly endpoint: unknown;
 }
 
-/** The rest is what the web UI keeps for sending by hand. */
+/** The fields after `comment` are used only by the mq-bridge web UI. */
 const FIELDS = ["id", "name", "endpoint", "comment", "payload", "headers", "sort_order"];
 
 /** Reads `publishers`: a list of `{ name, endpoint }`, or a map of endpoints by name. */
@@ -59,7 +59,7 @@ export function readPublishers(value: unknown, at: Path, problems: Problem[]): N
   return publishers;
 }
 
-/** `name: endpoint`, or the same with the fields of a list entry. */
+/** Reads `name: endpoint` or `name: { endpoint, … }`. */
 function ofMember(name: string, value: unknown, path: Path): NamedEndpoint {
   const hasFields =
     isMap(value) && Object.hasOwn(value, "endpoint") && Object.keys(value).every((key) => FIELDS.includes(key));

@@ -1,23 +1,23 @@
 import { formatPath, nearest, type Problem, suggest } from "@mqb/core";
 import { isMap } from "@mqb/core/plugin";
-import { nearestPlace, type Path, type Place } from "./place.ts";
+import { nearestNode, type Path, type SourceNode } from "./source-map.ts";
 import { APP_KEYS } from "./settings.ts";
 
-/** A route as written. */
+/** A route before validation. */
 export interface WrittenRoute {
   readonly name: string;
-  /** Where it stands in the document: `["routes", "orders"]`, or empty for a bare route. */
+  /** The document path: `["routes", "orders"]`, or empty for a top-level route. */
   readonly path: Path;
   readonly enabled: boolean;
-  /** The route without the keys that belong to the application. */
+  /** The route without application-level keys. */
   readonly config: unknown;
-  /** Where in the document its sides stand, when they are not members of the route, as those of a consumer. */
+  /** The document paths of input and output if they are not members of the route, as for a consumer. */
   readonly sides?: Readonly<Partial<Record<"input" | "output", Path>>>;
 }
 
 const BARE_ROUTE = "route";
 
-/** The path in the document of a path in the route. */
+/** Converts a route-relative path to a document path. */
 export function documentPath(route: WrittenRoute, path: Path): Path {
   const [side, ...rest] = path;
   const moved = side === "input" || side === "output" ? route.sides?.[side] : undefined;
@@ -28,7 +28,7 @@ export function readRoutes(
   root: Record<string, unknown>,
   at: Path,
   problems: Problem[],
-  place: Place | undefined,
+  place: SourceNode | undefined,
 ): WrittenRoute[] {
   const routes: WrittenRoute[] = [];
   const add = (name: string, path: Path, value: unknown): void => {
@@ -56,7 +56,7 @@ export function readRoutes(
   return routes;
 }
 
-/** Says which keys of the top level nobody knows. One that is why there are no routes, or fewer, is an error. */
+/** Reports unknown top-level keys: as an error if the key probably hides routes, otherwise as a warning. */
 export function reportUnknownKeys(
   root: Record<string, unknown>,
   at: Path,
@@ -66,11 +66,11 @@ export function reportUnknownKeys(
   if (isRoute(root)) return;
   const known = [...APP_KEYS, "input", "output"];
   for (const [key, value] of Object.entries(root)) {
-    // What begins with x- is there for anchors.
+    // Keys that start with x- are reserved for YAML anchors.
     if (APP_KEYS.includes(key) || key.startsWith("x-") || (isMap(value) && isRoute(value))) continue;
-    const isSlip = routes.length === 0 ? nearest(key, known) !== undefined : isMisspelt(key, value);
+    const isTypo = routes.length === 0 ? nearest(key, known) !== undefined : isMisspelled(key, value);
     problems.push({
-      level: isSlip ? "error" : "warning",
+      level: isTypo ? "error" : "warning",
       code: "MQB_CONFIG_UNKNOWN_KEY",
       path: [...at, key],
       message: `unknown top-level key "${key}": it is neither a setting nor a route`,
@@ -79,8 +79,8 @@ export function reportUnknownKeys(
   }
 }
 
-/** Routes, under a name that is nearly the one for them. */
-function isMisspelt(key: string, value: unknown): boolean {
+/** Whether the key is a misspelling of `routes` and contains routes. */
+function isMisspelled(key: string, value: unknown): boolean {
   if (typeof value !== "object" || value === null || nearest(key, ["routes", "consumers"]) === undefined) return false;
   return Object.values(value).some((one) => isMap(one) && (isRoute(one) || Object.hasOwn(one, "endpoint")));
 }
@@ -90,19 +90,19 @@ function readRoute(
   path: Path,
   value: unknown,
   problems: Problem[],
-  place: Place | undefined,
+  place: SourceNode | undefined,
 ): WrittenRoute {
   if (!isMap(value)) return { name, path, enabled: true, config: value };
   const { enabled, ...config } = value;
   return { name, path, enabled: readEnabled(enabled, [...path, "enabled"], problems, place), config };
 }
 
-/** A route is enabled unless it says otherwise. */
-export function readEnabled(value: unknown, path: Path, problems: Problem[], place?: Place): boolean {
+/** Routes are enabled by default. */
+export function readEnabled(value: unknown, path: Path, problems: Problem[], place?: SourceNode): boolean {
   if (value === undefined || value === null || typeof value === "boolean") return value !== false;
-  const isFilled = place !== undefined && nearestPlace(place, path).place.filled !== undefined;
+  const isFilled = place !== undefined && nearestNode(place, path).place.filled !== undefined;
   if (isFilled && (value === "true" || value === "false" || value === "")) return value !== "false";
-  problems.push(error("MQB_CONFIG_TYPE", path, `"enabled" is true or false`));
+  problems.push(error("MQB_CONFIG_TYPE", path, `"enabled" must be true or false`));
   return true;
 }
 

@@ -2,20 +2,20 @@ import { nearest, type Problem } from "@mqb/core";
 import { isMap } from "@mqb/core/plugin";
 import { parseAddress } from "@mqb/net";
 import { LEVELS, parseFilter } from "../log-filter.ts";
-import type { Path } from "./place.ts";
+import type { Path } from "./source-map.ts";
 
-/** What a document says besides its routes. */
+/** The application-level settings of a document. */
 export interface AppSettings {
   /** A level, or a filter list such as `info,kafka=debug`. */
   readonly logLevel: string;
   readonly logger: "plain" | "json";
-  /** Packages or paths, as written. */
+  /** Package names or paths, unresolved. */
   readonly plugins: readonly string[];
-  /** Keys that ask for a service which only other hosts offer, with what they ask for, e.g. `ui_addr`. */
+  /** Settings for services of the host, such as `ui_addr`. */
   readonly services: Readonly<Record<string, string>>;
 }
 
-/** The keys of the top level that are no routes. */
+/** Top-level keys that are not route names. */
 export const APP_KEYS: readonly string[] = [
   "log_level",
   "logger",
@@ -43,7 +43,7 @@ export const SECURITY_MODES: readonly string[] = [
   "durable",
 ];
 
-/** Keys that mean something to the web UI or to a program that saves configurations, and why nothing comes of them here. */
+/** mq-bridge settings that are accepted but have no effect, with the reason. */
 const INERT: Readonly<Record<string, string>> = {
   history: "it belongs to the web UI",
   default_tab: "it belongs to the web UI",
@@ -125,7 +125,7 @@ function checkEnvVars(root: Record<string, unknown>, at: Path, problems: Problem
     }
     for (const [name, value] of Object.entries(vars)) {
       if (typeof value === "object" && value !== null)
-        problems.push(wrong("MQB_CONFIG_TYPE", [...at, key, name], "the value of a variable is a text"));
+        problems.push(wrong("MQB_CONFIG_TYPE", [...at, key, name], "the value of a variable must be a string"));
     }
   }
 }
@@ -149,7 +149,7 @@ function checkSecurity(root: Record<string, unknown>, at: Path, problems: Proble
     wrong(
       "MQB_CONFIG_ENCRYPTED",
       [...at, "encrypted_config"],
-      `this configuration is encrypted${shown}, and mqb reads only what is not`,
+      `this configuration is encrypted${shown}, which mqb does not support`,
       "open it in mq-bridge-app, set config_security.mode to unencrypted or balanced, save it, and give mqb that file",
     ),
   );

@@ -1,4 +1,4 @@
-import type { FilledPart } from "./place.ts";
+import type { Substitution } from "./source-map.ts";
 
 /** A reference to a variable: `${NAME}`, `${NAME:-default}` or `$NAME`. `$$` is skipped: it escapes a template. */
 const REFERENCE = /\$\$|\$\{([A-Za-z_]\w*)(?::-([^}]*))?\}|\$([A-Za-z_]\w*)/g;
@@ -6,19 +6,19 @@ const BARE_REFERENCE = /\$\$|\$([A-Za-z_]\w*)/g;
 
 export interface Substituted {
   readonly text: string;
-  /** The references that were replaced, by a value or by a default. */
-  readonly used: readonly FilledPart[];
-  /** Names written as `${NAME}` that nobody knows; they stay as written. `$name` is often not meant as one. */
+  /** The references that were replaced by a value or a default. */
+  readonly used: readonly Substitution[];
+  /** Unset `${NAME}` references. An unset `$name` is not listed, because it is often literal text. */
   readonly unknown: readonly string[];
 }
 
 /**
- * Replaces references by their values. A default stands in for a variable that is absent or empty; what is neither
- * known nor has a default stays as written. Values are not looked at again.
+ * Substitutes variables, non-recursively. A default applies if the variable is unset or empty. Unresolved references
+ * are left unchanged.
  */
 export function substitute(text: string, lookup: (name: string) => string | undefined): Substituted {
   const unknown: string[] = [];
-  const used: FilledPart[] = [];
+  const used: Substitution[] = [];
   const replaced = (written: string, braced?: string, fallback?: string, bare?: string): string => {
     if (written === "$$") return written;
     const name = (braced ?? bare)!;
@@ -32,7 +32,7 @@ export function substitute(text: string, lookup: (name: string) => string | unde
     used.push({ name, text: put });
     return put;
   };
-  // Behind the last brace none is closed, and the end of it would be looked for from each one that is opened.
+  // Stop at the last brace. Unclosed references would otherwise take quadratic time.
   const end = text.lastIndexOf("}") + 1;
   const head = text.slice(0, end).replace(REFERENCE, replaced);
   const tail = text
@@ -41,7 +41,7 @@ export function substitute(text: string, lookup: (name: string) => string | unde
   return { text: head + tail, used, unknown };
 }
 
-/** A text with references as messages show it: without the defaults, which may be secrets. */
+/** Removes the default values from references, because they may be secrets. */
 export function withoutDefaults(text: string): string {
   return text.replace(/(\$\{[A-Za-z_]\w*:-)[^}]*\}/g, "$1…}");
 }

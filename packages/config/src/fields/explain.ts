@@ -1,5 +1,5 @@
 import { formatPath, nearest } from "@mqb/core";
-import type { Source } from "../document/place.ts";
+import type { Source } from "../document/source-map.ts";
 import { isSecretName } from "../redact/secret-names.ts";
 import { redactUri } from "../redact/uri.ts";
 import type { Field } from "./field.ts";
@@ -11,8 +11,8 @@ export interface Explanation {
   readonly hint?: string;
 }
 
-/** Where a value came from, as far as messages name it. */
-export interface Came {
+/** The origin of a value, for messages. */
+export interface ValueOrigin {
   readonly source?: Source;
   readonly variables: readonly string[];
 }
@@ -20,10 +20,10 @@ export interface Came {
 const LONGEST = 60;
 
 /**
- * Says of a value that does not fit its field what was written and what the field takes; undefined when the value has a
- * type and a size that the field takes, so that only the schema itself knows what is wrong.
+ * Describes the actual and expected value of an invalid field. Returns undefined if type and range are valid, in which
+ * case the schema's own message applies.
  */
-export function explainMisfit(one: Visited, came: Came): Explanation | undefined {
+export function explainInvalidValue(one: Visited, origin: ValueOrigin): Explanation | undefined {
   const { field, owner, value } = one;
   if (!field || !owner || field.types.size === 0 || value === undefined) return undefined;
   if (fits(value, field)) return undefined;
@@ -32,15 +32,15 @@ export function explainMisfit(one: Visited, came: Came): Explanation | undefined
   const hint = hintFor(one, field);
   const isNumberForText = !one.isSecret && typeof value === "number" && field.types.has("string");
   return {
-    message: `${subject} takes ${takenBy(field)}, not ${isNumberForText ? "the number " : ""}${writtenAs(one, came)}`,
+    message: `${subject} takes ${takenBy(field)}, not ${isNumberForText ? "the number " : ""}${writtenAs(one, origin)}`,
     ...(hint === undefined ? {} : { hint }),
   };
 }
 
-/** A value as messages show it: short, without secrets, and with the variables that it came from. */
-export function writtenAs({ value, isSecret }: Pick<Visited, "value" | "isSecret">, came: Came): string {
-  const names = [...came.variables, ...(came.source && "variable" in came.source ? [came.source.name] : [])];
-  const from = came.variables.length > 0 ? ` (from ${came.variables.join(", ")})` : "";
+/** Formats a value for a message: truncated, without secrets, and with the variables it came from. */
+export function writtenAs({ value, isSecret }: Pick<Visited, "value" | "isSecret">, origin: ValueOrigin): string {
+  const names = [...origin.variables, ...(origin.source && "variable" in origin.source ? [origin.source.name] : [])];
+  const from = origin.variables.length > 0 ? ` (from ${origin.variables.join(", ")})` : "";
   if (isSecret || names.some(isSecretVariable)) return `${typeText(value)}${from}`;
   if (typeof value === "string") {
     const shown = redactUri(shortened(value));
@@ -95,7 +95,7 @@ function takenBy(field: Field): string {
 function typeWords(type: string, option: Readonly<Record<string, unknown>>): string {
   if (type === "integer" || type === "number") {
     const [min, max] = rangeOf(option);
-    const what = type === "integer" ? "a whole number" : "a number";
+    const what = type === "integer" ? "an integer" : "a number";
     const isOpen = max >= Number.MAX_SAFE_INTEGER;
     if (min <= Number.MIN_SAFE_INTEGER) return isOpen ? what : `${what} of at most ${max}`;
     if (isOpen && option["exclusiveMinimum"] === min) return `${what} > ${min}`;
@@ -135,7 +135,7 @@ function hintFor({ value, isSecret, owner }: Visited, field: Field): string | un
   }
   const isOpen = field.options.every((option) => rangeOf(option)[1] >= Number.MAX_SAFE_INTEGER);
   if (typeof value === "bigint" && value > 0 && isOpen && (takes("number") || takes("integer"))) {
-    return `the largest whole number here is ${Number.MAX_SAFE_INTEGER}`;
+    return `the largest supported integer is ${Number.MAX_SAFE_INTEGER}`;
   }
   return undefined;
 }

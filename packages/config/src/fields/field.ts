@@ -2,30 +2,30 @@ import type { JsonSchema } from "@mqb/core/plugin";
 import { alternatives, isMarked, typesOf } from "../json-schema.ts";
 
 const MARK = "x-mqb-";
-const MOST_INNER = 1000;
+const MAX_CACHED_MEMBERS = 1000;
 
-/** What a place in a configuration takes, by its schema. */
+/** The values that a configuration field accepts, derived from its schema. */
 export interface Field {
-  /** The schemas that a value may follow. */
+  /** The alternative schemas for the value. */
   readonly options: readonly JsonSchema[];
-  /** The document that their references point into. */
+  /** The schema against which `$ref` is resolved. */
   readonly root: JsonSchema;
-  /** JSON types; empty = anything. */
+  /** JSON types; empty means any. */
   readonly types: ReadonlySet<string>;
-  /** The texts that it takes; empty = no text or any. */
+  /** The allowed strings of an enum; otherwise empty. */
   readonly choices: readonly string[];
   readonly isSecret: boolean;
-  /** What the schema says of it under `x-mqb-…`, by the name after that. */
+  /** The `x-mqb-…` annotations, keyed without the prefix. */
   readonly marks: Readonly<Record<string, unknown>>;
-  /** What it is when it is not written; undefined = nothing. */
+  /** The default value, if any. */
   readonly fallback: unknown;
-  /** Members and entries that were asked for: many routes ask for the same ones. */
+  /** Cache for `memberOf` and `entryOf`. */
   readonly inner: Map<string, Field | undefined>;
-  /** What `membersMarked` has found: it is asked for each endpoint. */
+  /** Cache for `membersMarked`. */
   readonly marked: Map<string, readonly Marked[]>;
 }
 
-/** A member whose schema has a mark, and the mark. */
+/** A member name and the value of its annotation. */
 export type Marked = readonly [member: string, mark: unknown];
 
 export function fieldOf(schema: JsonSchema, root: JsonSchema, isSecret = false): Field {
@@ -47,7 +47,7 @@ export function fieldOf(schema: JsonSchema, root: JsonSchema, isSecret = false):
     root,
     types: takesAnything ? new Set() : types,
     choices: takesAnyText || takesAnything ? [] : choices,
-    // A reference may carry the mark beside it.
+    // The annotation may be a sibling of `$ref`.
     isSecret: isSecret || isMarked(schema) || options.some(isMarked),
     marks: marksOf([...options, schema]),
     fallback: schema.default ?? options.find((option) => option.default !== undefined)?.default,
@@ -56,7 +56,7 @@ export function fieldOf(schema: JsonSchema, root: JsonSchema, isSecret = false):
   };
 }
 
-/** The field of a member of a map; undefined when no schema knows it. */
+/** The field of a map member, or undefined if no schema describes it. */
 export function memberOf(field: Field, key: string): Field | undefined {
   return known(field, `.${key}`, () => makeMember(field, key));
 }
@@ -87,12 +87,12 @@ function makeEntry(field: Field, index: number): Field | undefined {
   return together(schemas, field);
 }
 
-/** Members with a name of their own. */
+/** The names of the declared properties. */
 export function membersOf(field: Field): string[] {
   return [...new Set(field.options.flatMap((option) => Object.keys(option.properties ?? {})))];
 }
 
-/** Members that their schema marks with `x-mqb-<name>`. */
+/** The members annotated with `x-mqb-<name>`. */
 export function membersMarked({ options, marked }: Field, name: string): readonly Marked[] {
   let found = marked.get(name);
   if (!found) {
@@ -107,8 +107,8 @@ export function membersMarked({ options, marked }: Field, name: string): readonl
 }
 
 function known({ inner }: Field, key: string, make: () => Field | undefined): Field | undefined {
-  // Members of any name would fill the memory of a long-running host.
-  if (inner.has(key) || inner.size > MOST_INNER) return inner.has(key) ? inner.get(key) : make();
+  // Bound the cache, because a map may have arbitrary keys.
+  if (inner.has(key) || inner.size > MAX_CACHED_MEMBERS) return inner.has(key) ? inner.get(key) : make();
   const made = make();
   inner.set(key, made);
   return made;

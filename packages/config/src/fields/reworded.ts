@@ -4,21 +4,21 @@ import { unitHint } from "./unit.ts";
 
 export type Rewording = Pick<Problem, "hint"> & { readonly message?: string };
 
-/** What is known of the place of a problem in a document. */
+/** The document context of a problem. */
 export interface Known {
-  /** Whether something is written there, and what. */
+  /** Whether the path has a value. */
   readonly isWritten: boolean;
   readonly value: unknown;
-  /** The value as messages may show it. */
+  /** The value formatted for messages. */
   readonly shown: string;
-  /** Of the publishers of the document; absent when it is none. */
+  /** The names of the document's publishers; absent without a document. */
   readonly publishers?: readonly string[];
 }
 
 const GUARANTEES = ["at_most_once", "at_least_once", "effectively_once"];
 const NOT_KNOWN = "neither mqb nor a known plugin has it; see docs/reference for the";
 
-/** Says what core and the plugins find in the words of a document; undefined where theirs are the best. */
+/** Rephrases a problem from core or a plugin in terms of the document. Returns undefined to keep it unchanged. */
 export function reworded(problem: Problem, known: Known): Rewording | undefined {
   const { code, path, message, hint } = problem;
   const name = String(path.at(-1));
@@ -52,7 +52,7 @@ function isOutput(path: Problem["path"]): boolean {
   return path.length === 1 && path[0] === "output";
 }
 
-/** Core knows the names that are installed. */
+/** Core's suggestions cover only installed names. */
 function notKnown(code: string, message: string): Rewording {
   const what = code === "MQB_CONFIG_UNKNOWN_ENDPOINT" ? "endpoint" : "middleware";
   const written = /"(.*)"$/.exec(message)?.[1] ?? "";
@@ -89,7 +89,7 @@ function misfit({ path, message }: Problem, { value, shown }: Known): Rewording 
   return { message: told, ...(hint === undefined ? {} : { hint }) };
 }
 
-/** The fields that are missing because their names or their places are wrong are told once, with what was written. */
+/** Drops "missing field" problems that are caused by a misspelled or misplaced field that is also reported. */
 export function withoutConsequences<P extends Problem>(problems: readonly P[]): readonly P[] {
   const unknown = problems.filter(({ code }) => code === "MQB_CONFIG_UNKNOWN_FIELD");
   if (unknown.length === 0) return problems;
@@ -99,8 +99,8 @@ export function withoutConsequences<P extends Problem>(problems: readonly P[]): 
     const around = one.path.slice(0, -1);
     const owner = String(around.at(-1));
     return !unknown.some(({ path, hint }) => {
-      const isBeside = path.length === one.path.length && around.every((step, index) => path[index] === step);
-      if (isBeside) return hint === `did you mean "${name}"?`;
+      const isSibling = path.length === one.path.length && around.every((step, index) => path[index] === step);
+      if (isSibling) return hint === `did you mean "${name}"?`;
       return path.at(-1) === name && hint === `"${name}" is a field of "${owner}": indent it below "${owner}"`;
     });
   });

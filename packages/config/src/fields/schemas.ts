@@ -2,10 +2,10 @@ import type { Registered, Registry } from "@mqb/core";
 import { type ConfigSchema, type JsonSchema, jsonSchemaOf } from "@mqb/core/plugin";
 import { type Field, fieldOf } from "./field.ts";
 
-/** JSON Schemas of definitions; each is made once, since that takes longer than a check. One per check. */
+/** Caches the JSON Schemas of definitions for one check. Generating them costs more than the check itself. */
 export interface Schemas {
   of(schema: ConfigSchema): JsonSchema;
-  /** What a whole configuration takes. */
+  /** The root field of a configuration schema. */
   field(schema: ConfigSchema): Field;
 }
 
@@ -16,14 +16,11 @@ export function createSchemas(): Schemas {
   return { of, field: (schema) => once(fields, schema, () => fieldOf(of(schema), of(schema))) };
 }
 
-/**
- * The same registry, whose definitions make their JSON Schema once however often they are asked. A check does so by itself; a
- * host that checks again and again keeps one.
- */
+/** Wraps a registry so that each JSON Schema is generated once. Use it in a host that validates repeatedly. */
 export function withSchemasOnce(registry: Registry): Registry {
   const endpoints = new Map<string, ReturnType<Registry["endpoint"]>>();
   const middlewares = new Map<string, ReturnType<Registry["middleware"]>>();
-  // What is not found is not remembered: documents may hold any name.
+  // Misses are not cached, because documents may contain arbitrary names.
   return {
     ...registry,
     endpoint: (name) => endpoints.get(name) ?? keep(endpoints, name, withSchemaOnce(registry.endpoint(name))),

@@ -9,7 +9,7 @@ const SIZES: Readonly<Record<string, number>> = {
   gib: 1024 ** 3,
 };
 
-/** What the end of a field's name says about its numbers. */
+/** The unit implied by the suffix of a field name. */
 const NAMED: readonly {
   readonly end: RegExp;
   readonly unit: string;
@@ -21,7 +21,7 @@ const NAMED: readonly {
   { end: /_bytes$/, unit: "bytes", of: SIZES, each: 1 },
 ];
 
-/** What to write for `30s` in a field that takes a number; undefined for what is no number with a unit. */
+/** Suggests the number to use instead of a value such as `30s`. Returns undefined if the value has no unit. */
 export function unitHint(text: string, field: string): string | undefined {
   const [, number, unit = ""] = /^(\d+(?:\.\d+)?)\s*([a-z]+)$/i.exec(text) ?? [];
   const short = unit.toLowerCase();

@@ -1,29 +1,26 @@
 import type { Registry } from "@mqb/core";
 import { isMap } from "@mqb/core/plugin";
-import type { Path } from "../document/place.ts";
+import type { Path } from "../document/source-map.ts";
 import { isSecretName, isSecretPair } from "../redact/secret-names.ts";
 import { entryOf, type Field, memberOf, membersOf } from "./field.ts";
 import type { Schemas } from "./schemas.ts";
 
-/** A value of a route as written, with what is known of it. */
+/** A value of an unvalidated route, with its schema information. */
 export interface Visited {
-  /** From the route. */
+  /** Relative to the route. */
   readonly path: Path;
   readonly value: unknown;
-  /** Absent where no schema says anything: an option of the route, an unknown field, a name that is not installed. */
+  /** Absent for route options, unknown fields and plugins that are not installed. */
   readonly field?: Field;
-  /** The endpoint or middleware that it belongs to, with its path in that one's configuration. */
+  /** The enclosing endpoint or middleware, and the path within its configuration. */
   readonly owner?: { readonly name: string; readonly path: Path };
-  /** Its schema says so, or its name or that of something around it. */
+  /** Determined by the schema, or by the name of the value or of an ancestor. */
   readonly isSecret: boolean;
 }
 
 const MAX_DEPTH = 64;
 
-/**
- * Visits every value of a route as written, also of one that is wrong: options, endpoints, middlewares, and endpoints nested
- * in them. The schemas of what the registry knows say what each field takes.
- */
+/** Visits every value of a route, valid or not: options, endpoints, middlewares and nested endpoints. */
 export function walkRoute(route: unknown, registry: Registry, schemas: Schemas, visit: (one: Visited) => void): void {
   if (!isMap(route)) return;
   const walk = new Walk(registry, schemas, visit);
@@ -33,8 +30,8 @@ export function walkRoute(route: unknown, registry: Registry, schemas: Schemas, 
   }
 }
 
-/** A text where a map with secrets belongs is most likely one of them: `encryption: ${KEY}`. */
-function standsForSecrets(value: unknown, field: Field | undefined): boolean {
+/** A string in place of a map with secrets is probably a secret: `encryption: ${KEY}`. */
+function replacesSecretMap(value: unknown, field: Field | undefined): boolean {
   if (!field || typeof value === "object" || value === undefined || field.types.has(typeof value)) return false;
   return field.types.has("object") && holdsSecrets(field, 0);
 }
@@ -70,13 +67,13 @@ class Walk {
   value(one: Visited): void {
     const { path, value, field, owner, isSecret } = one;
     if (path.length > MAX_DEPTH) return;
-    // Where a schema takes anything, it may be an endpoint, also one that it does not mark.
+    // An untyped field may contain an endpoint even without an annotation.
     const mayBe = field && field.types.size === 0 && this.isEndpoint(value);
     if (mayBe || (field?.marks["endpoint"] !== undefined && isMap(value))) {
       this.endpoint(value, path, isSecret);
       return;
     }
-    this.visit(standsForSecrets(value, field) ? { ...one, isSecret: true } : one);
+    this.visit(replacesSecretMap(value, field) ? { ...one, isSecret: true } : one);
     const inner = (key: string | number, member: unknown, known: Field | undefined): void =>
       this.value({
         path: [...path, key],
@@ -88,7 +85,7 @@ class Walk {
           (known?.isSecret ?? false) ||
           (typeof key === "string" ? isSecretName(key) : key === 1 && isSecretPair(value)),
       });
-    // What takes anything takes anything inside, too.
+    // The members of an untyped field are untyped too.
     const open = field && field.types.size === 0 ? field : undefined;
     if (Array.isArray(value)) {
       for (const [index, member] of value.entries()) inner(index, member, field && (entryOf(field, index) ?? open));

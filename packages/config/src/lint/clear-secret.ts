@@ -4,7 +4,7 @@ import { credentialsOf } from "./credentials.ts";
 import { problem, type Written } from "./lint.ts";
 import type { Part, Subject } from "./subject.ts";
 
-/** A secret in the text of the configuration, where it is read by whoever reads that. */
+/** Reports secrets that are stored in the configuration in plain text. */
 export function clearSecret({ parts }: Subject, where: Written): Problem[] {
   return parts.flatMap((part) =>
     credentialsOf(part).flatMap(({ path, value, field }) => {

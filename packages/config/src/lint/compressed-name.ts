@@ -5,15 +5,14 @@ import { problem } from "./lint.ts";
 import { fieldsMarked, type Subject, settingOf } from "./subject.ts";
 
 /**
- * In a URI the name `rows.csv.gz` says how the file is compressed, in a configuration it does not: what is written there
- * is no gzip, and what is read is taken as it is. `x-mqb-suffixes` marks the field that says it, with the suffix of each
- * of its values; `x-mqb-file` the fields that name files. Whoever writes the field means it.
+ * Warns about a name such as `rows.csv.gz` without a compression setting. URIs infer the codec from the extension;
+ * configurations do not. `x-mqb-suffixes` annotates the codec field and `x-mqb-file` the path fields.
  */
 export function compressedName({ endpoints }: Subject): Problem[] {
   return endpoints.flatMap((part) => {
     const { written, field, middlewares } = part;
     const [codecField, suffixes] = membersMarked(field, "suffixes")[0] ?? [];
-    // A middleware of this name compresses each payload by itself.
+    // The middleware of the same name compresses individual payloads.
     if (codecField === undefined || !isMap(written) || middlewares.some(({ name }) => name === "compression"))
       return [];
     if ((written[codecField] ?? null) !== null) return [];
@@ -25,8 +24,8 @@ export function compressedName({ endpoints }: Subject): Problem[] {
         ) ?? [];
       if (codec === undefined) return [];
       const done = part.side === "input" ? "read as it is, not decompressed" : "written uncompressed";
-      const message = `"${name}" of "${part.name}" ends in ${suffix}, but the file is ${done}: in a configuration its name alone says nothing`;
-      const hint = `write ${codecField}: ${codec}, or ${codecField}: none if that is meant`;
+      const message = `"${name}" of "${part.name}" ends in ${suffix}, but the file is ${done}: a configuration does not infer compression from the file name`;
+      const hint = `write ${codecField}: ${codec}, or ${codecField}: none if this is intended`;
       return [problem("warning", "MQB_LINT_COMPRESSED_NAME", [...part.path, name], message, hint)];
     });
   });

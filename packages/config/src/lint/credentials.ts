@@ -2,7 +2,7 @@ import { isSecretName } from "../redact/secret-names.ts";
 import { passwordsIn } from "../redact/uri.ts";
 import { type Leaf, leavesOf, type Part } from "./subject.ts";
 
-/** The values of a part as written that are, or hold, something secret. */
+/** The configured values of a part that are or contain secrets. */
 export function credentialsOf(part: Part): Leaf[] {
   return leavesOf(part).filter(({ path, value, field }) => {
     if (typeof value !== "string" || value === "") return false;

@@ -4,14 +4,14 @@ import { problem } from "./lint.ts";
 import { sourceOf } from "./source-facts.ts";
 import type { EndpointPart, Subject } from "./subject.ts";
 
-/** A middleware that sends to the endpoint it stands at, such as a dead-letter queue that is the queue itself. */
+/** Warns if a middleware, such as `dlq`, sends to the endpoint that it wraps. */
 export function deadLetters({ endpoints }: Subject): Problem[] {
   return endpoints.flatMap((one) => {
     const around = one.servedBy;
     if (!around || one.side !== "output" || around.side !== "output" || !isSame(one, around)) return [];
     const source = sourceOf(one);
     const target = source ? `${source.shown} of "${one.name}"` : `the same "${one.name}"`;
-    const message = `what fails is sent to ${target}, which is the output that just failed`;
+    const message = `failed messages are sent to ${target}, which is the output that just failed`;
     return [problem("warning", "MQB_LINT_DEAD_LETTERS", one.path, message, "use another target")];
   });
 }

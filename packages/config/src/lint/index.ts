@@ -12,7 +12,7 @@ import { listening } from "./listening.ts";
 import { loop } from "./loop.ts";
 import { metadataOrder } from "./metadata-order.ts";
 import { middlewareOrder } from "./middleware-order.ts";
-import { noAnswer } from "./no-answer.ts";
+import { unsupportedReply } from "./unsupported-reply.ts";
 import { nullWithOptions } from "./null-with-options.ts";
 import { oneWorker } from "./one-worker.ts";
 import { otherSide } from "./other-side.ts";
@@ -49,15 +49,15 @@ const ROUTE: readonly RouteLint[] = [
   certificates,
   tls,
   deadLetters,
-  noAnswer,
+  unsupportedReply,
   freshIds,
 ];
 const CONFIGURATION: readonly ConfigurationLint[] = [listening, sharedSource];
 
-/** A checked route that has a plan. */
+/** A route that passed validation. */
 export interface LintedRoute {
   readonly name: string;
-  /** As written, or with defaults. */
+  /** With or without defaults applied. */
   readonly config: unknown;
   readonly plan: RoutePlan;
 }
@@ -65,19 +65,19 @@ export interface LintedRoute {
 const UNKNOWN: Written = { isInClear: () => false };
 
 /**
- * What can be seen of a route without running it, beyond what its parts check by themselves: orders that do the opposite of
- * what was meant, settings without effect, secrets, loops. Opens nothing. An error among it keeps the route from starting.
+ * Statically checks a valid route for wrong middleware order, ineffective settings, exposed secrets and loops. A
+ * problem of level `error` prevents the route from starting.
  */
 export function lintRoute(route: LintedRoute, where?: Written, schemas: Schemas = createSchemas()): Problem[] {
   return lintSubject(subjectOf(route, schemas), where);
 }
 
-/** As `lintRoute`, of a route that was taken apart already. */
+/** Like `lintRoute`, for a prepared subject. */
 export function lintSubject(subject: Subject, where: Written = UNKNOWN): Problem[] {
   return ROUTE.flatMap((lint) => lint(subject, where));
 }
 
-/** What routes of one configuration do to each other, and to the addresses that the process itself listens on. */
+/** Finds conflicts between routes, and between routes and the host's listen addresses. */
 export function lintConfiguration(subjects: readonly Subject[], services: Services = {}): FoundInRoute[] {
   return CONFIGURATION.flatMap((lint) => lint(subjects, services));
 }

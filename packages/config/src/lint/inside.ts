@@ -3,12 +3,12 @@ import { isMap } from "@mqb/core/plugin";
 import { problem } from "./lint.ts";
 import { type EndpointPart, factOf, type Part, type Subject } from "./subject.ts";
 
-/** `x-mqb-inside` of a middleware: endpoints with others inside, into which it is to be written. */
+/** `x-mqb-inside`: composite endpoints whose children the middleware should be applied to instead. */
 interface InsideRule {
   readonly others: readonly string[];
-  /** Values of its own fields with which it does no harm around them. */
+  /** Settings with which the middleware may wrap the composite endpoint. */
   readonly unless?: Readonly<Record<string, unknown>>;
-  /** What happens around them, as a sentence of its own. */
+  /** The consequence of violating the rule, as a full sentence. */
   readonly otherwise: string;
 }
 
@@ -23,7 +23,7 @@ function around(one: Part, { name }: EndpointPart): Problem[] {
       return [];
     const message = `"${one.name}" stands around "${name}": ${otherwise}`;
     return [
-      problem("warning", "MQB_LINT_ORDER", one.path, message, "write it into the middlewares of each input inside"),
+      problem("warning", "MQB_LINT_ORDER", one.path, message, "move it to the middlewares of each nested input"),
     ];
   });
 }

@@ -1,26 +1,26 @@
 import type { Problem } from "@mqb/core";
-import type { Path } from "../document/place.ts";
+import type { Path } from "../document/source-map.ts";
 import type { lintCodes } from "./codes.ts";
 import type { Subject } from "./subject.ts";
 
-/** A look at one route that could start. Pure. */
+/** A pure check of one valid route. */
 export type RouteLint = (route: Subject, where: Written) => readonly Problem[];
 
-/** A look at all routes that could start, side by side. */
+/** A check across all valid routes. */
 export type ConfigurationLint = (routes: readonly Subject[], services: Services) => readonly FoundInRoute[];
 
-/** Addresses that the process itself listens on, by the setting that gives them. */
+/** The host's listen addresses, keyed by setting name. */
 export type Services = Readonly<Record<string, string>>;
 
 export interface FoundInRoute {
-  /** The name of the route in which it is shown. */
+  /** The route for which the problem is reported. */
   readonly route: string;
   readonly problem: Problem;
 }
 
-/** What is known of where a value came from. */
+/** Information about the origin of values. */
 export interface Written {
-  /** Whether it stands in a text as it is, with no variable put into it. */
+  /** Whether the value is a literal in a source text, without variables. */
   isInClear(path: Path): boolean;
 }
 

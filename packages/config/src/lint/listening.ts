@@ -5,11 +5,11 @@ import { type EndpointPart, type Subject, settingOf } from "./subject.ts";
 
 /** `x-mqb-listens` of a field: the endpoint listens on the address in it. */
 interface ListenFacts {
-  /** Only on this side. */
+  /** Applies only to this side. */
   readonly side?: Side;
-  /** Only with this flag. */
+  /** Applies only if this flag is set. */
   readonly when?: string;
-  /** Not with this flag. */
+  /** Does not apply if this flag is set. */
   readonly unless?: string;
   /** A regular expression for values that are remote URLs. */
   readonly except?: string;
@@ -35,7 +35,7 @@ interface Listener extends Address {
 
 const ANY_HOST = ["0.0.0.0", "[::]", "::", "*", ""];
 
-/** Two endpoints of one configuration, or one and a service of the process, that listen on the same address. */
+/** Reports endpoints that listen on the same address as another endpoint or a service of the host. */
 export function listening(routes: readonly Subject[], services: Services): FoundInRoute[] {
   const listeners = routes.flatMap(({ name, endpoints }) => endpoints.flatMap((part) => listenersOf(name, part)));
   const taken = Object.entries(services).flatMap(([name, address]) => addressOf(address, name));

@@ -4,7 +4,7 @@ import { problem } from "./lint.ts";
 import { sourceOf } from "./source-facts.ts";
 import type { Subject } from "./subject.ts";
 
-/** A route whose output is its own input, so that each message goes round for ever. Files are refused elsewhere. */
+/** Warns if a route's output is its own input. Files are covered by `sameFile`. */
 export function loop({ plan, endpoints }: Subject): Problem[] {
   const input = endpoints.find((one) => one.endpoint === plan.input)!;
   const source = sourceOf(input);
@@ -16,8 +16,8 @@ export function loop({ plan, endpoints }: Subject): Problem[] {
         "warning",
         "MQB_LINT_LOOP",
         one.path,
-        `the route writes to ${source.shown} of "${one.name}", which is what it reads: each message goes round for ever`,
-        "write to another one, or leave some out with a filter",
+        `the route writes to ${source.shown} of "${one.name}", which it also reads, so messages loop forever`,
+        "use a different target, or add a filter that breaks the loop",
       ),
     );
 }

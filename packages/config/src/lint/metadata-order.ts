@@ -2,7 +2,7 @@ import type { Problem } from "@mqb/core";
 import { problem } from "./lint.ts";
 import { type EndpointPart, factOf, leavesOf, type Part, type Subject } from "./subject.ts";
 
-/** A middleware that reads metadata which another of the list sets, but handles the message before that one. */
+/** Warns if a middleware reads metadata before another middleware sets it. */
 export function metadataOrder({ endpoints }: Subject): Problem[] {
   return endpoints.flatMap((endpoint) =>
     endpoint.middlewares.flatMap((setter, at) =>
@@ -17,7 +17,7 @@ function tooEarly(key: string, setter: Part, at: number, { middlewares }: Endpoi
       .filter(({ value }) => typeof value === "string" && readsKey(value, key))
       .map(({ path }) => {
         const message = `"${reader.name}" reads the metadata ${key} before "${setter.name}" sets it`;
-        const hint = `a list is read from the bottom up: write "${setter.name}" below "${reader.name}"`;
+        const hint = `middlewares run from last to first: put "${setter.name}" below "${reader.name}"`;
         return problem("warning", "MQB_LINT_UNSET", [...reader.path, ...path], message, hint);
       }),
   );

@@ -3,13 +3,13 @@ import type { Side } from "@mqb/core/plugin";
 import { problem } from "./lint.ts";
 import { type EndpointPart, factOf, type Part, type Subject } from "./subject.ts";
 
-/** `x-mqb-order` of a middleware: a place in the list that it is not made for. */
+/** `x-mqb-order`: a constraint on the position of a middleware in the list. */
 interface OrderRule {
   readonly side: Side;
   readonly others: readonly string[];
-  /** Which of the two must handle a message first: the last one of a list does. */
+  /** When this middleware must run relative to the other. The last list entry runs first. */
   readonly handles: "before" | "after";
-  /** What becomes of it in the wrong order, as a sentence of its own. */
+  /** The consequence of the wrong order, as a full sentence. */
   readonly otherwise: string;
   readonly level?: "warning" | "note";
 }
@@ -27,7 +27,7 @@ function misplaced(one: Part, at: number, { middlewares }: EndpointPart): Proble
     const other = middlewares.find(isWrong);
     if (!other) return [];
     const message = `"${one.name}" handles messages ${handles === "before" ? "after" : "before"} "${other.name}": ${otherwise}`;
-    const hint = `a list is read from the bottom up: write "${one.name}" ${handles === "before" ? "below" : "above"} "${other.name}"`;
+    const hint = `middlewares run from last to first: put "${one.name}" ${handles === "before" ? "below" : "above"} "${other.name}"`;
     return [problem(level, "MQB_LINT_ORDER", one.path, message, hint)];
   });
 }

@@ -2,7 +2,7 @@ import type { Problem } from "@mqb/core";
 import { problem } from "./lint.ts";
 import { factOf, type Subject } from "./subject.ts";
 
-/** `x-mqb-one-worker`: what goes wrong when batches are processed side by side. */
+/** Warns about concurrency in a route with a part that requires ordering (`x-mqb-one-worker`). */
 export function oneWorker({ parts, plan }: Subject): Problem[] {
   const { concurrency } = plan.options;
   if (concurrency === 1) return [];

@@ -3,7 +3,7 @@ import { formatPath } from "@mqb/core";
 import { problem } from "./lint.ts";
 import { leavesOf, type Subject } from "./subject.ts";
 
-/** `x-mqb-side`: settings that are written on a side on which they do nothing. */
+/** Reports settings that apply only to the other side (`x-mqb-side`). */
 export function otherSide({ parts }: Subject): Problem[] {
   return parts.flatMap((part) => {
     const reported = new Set<string>();

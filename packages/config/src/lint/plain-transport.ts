@@ -5,7 +5,7 @@ import { credentialsOf } from "./credentials.ts";
 import { problem } from "./lint.ts";
 import { type Part, type Subject, settingOf } from "./subject.ts";
 
-/** URL schemes that are not encrypted by themselves, with what encrypts them. */
+/** Unencrypted URL schemes, and how to enable TLS for each. */
 const PLAIN: Readonly<Record<string, string>> = {
   amqp: "amqps:// or tls.required",
   mqtt: "mqtts:// or tls.required",
@@ -30,10 +30,10 @@ const PLAIN: Readonly<Record<string, string>> = {
 };
 const ENCRYPTED =
   /[?&](?:sslmode=(?:require|verify-ca|verify-full)|ssl-mode=(?:required|verify_ca|verify_identity)|(?:tls|ssl)=true)(?:&|$)/i;
-/** What does not go to the server; of a seed, only signatures do. */
+/** Secrets that are never sent to the server. An NKey seed only signs a challenge. */
 const LOCAL = ["tls", "encryption", "nkey_seed"];
 
-/** A password or token that whoever sits on the way can read. */
+/** Warns if a password or token is sent unencrypted. */
 export function plainTransport({ parts }: Subject): Problem[] {
   return parts.flatMap((part) => {
     const url = plainUrl(part);
@@ -52,12 +52,12 @@ export function schemeOf(config: unknown): string | undefined {
   return typeof url === "string" ? /^([a-z][a-z0-9+.-]*):\/\//i.exec(url)?.[1]?.toLowerCase() : undefined;
 }
 
-/** Whether a scheme is known to be unencrypted by itself. */
+/** Whether a scheme is unencrypted by default. */
 export function isPlainScheme(scheme: string): boolean {
   return Object.hasOwn(PLAIN, scheme);
 }
 
-/** The scheme and host of a URL that leaves the machine unencrypted. */
+/** The scheme and host of an unencrypted, non-local URL. */
 function plainUrl(part: Part): { readonly scheme: string; readonly host: string } | undefined {
   const block = settingOf(part, "tls");
   const scheme = schemeOf(part.config);

@@ -5,8 +5,8 @@ import { problem } from "./lint.ts";
 import { type EndpointPart, fieldsMarked, leavesOf, type Subject, settingOf } from "./subject.ts";
 
 /**
- * A route that appends to the file that it reads never comes to its end, by whatever name it has it: a link, a redirected
- * standard stream. `x-mqb-file` marks the fields that name files.
+ * Rejects a route that writes to its own input file, including through links and redirected standard streams.
+ * `x-mqb-file` annotates path fields.
  */
 export function sameFile({ endpoints }: Subject): Problem[] {
   const sources = endpoints.filter((one) => one.side === "input").flatMap(filesOf);
@@ -35,13 +35,13 @@ function filesOf(part: EndpointPart): NamedFile[] {
 
 const STREAMS = { input: "/dev/stdin", output: "/dev/stdout" };
 
-/** Device and inode, or the path of what is not there yet. Pipes and devices have none: what goes in does not come out again. */
+/** Device and inode, or the path if the file does not exist. Undefined for pipes and devices, which cannot loop. */
 function identityOf(path: string): string | undefined {
   let found: BigIntStats | undefined;
   try {
     found = statSync(path, { bigint: true, throwIfNoEntry: false });
   } catch {
-    // What cannot be looked at is told apart by its name.
+    // Fall back to comparing paths.
   }
   if (found) return found.isFile() ? `${found.dev}:${found.ino}` : undefined;
   return path.startsWith("/dev/") ? undefined : resolve(path);

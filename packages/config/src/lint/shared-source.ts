@@ -8,7 +8,7 @@ interface Reader {
   readonly source: NamedSource;
 }
 
-/** Two routes that read the same in ways that do not go together. */
+/** Reports routes that read the same source in incompatible ways. */
 export function sharedSource(routes: readonly Subject[]): FoundInRoute[] {
   const readers = routes.flatMap(({ name, endpoints }) =>
     endpoints.flatMap((part): Reader[] => {
@@ -35,7 +35,7 @@ function differing({ route, part, source }: Reader, other: Reader): FoundInRoute
     .filter((field) => settingOf(part, field) !== settingOf(other.part, field))
     .map((field) => {
       const [on, off] = settingOf(part, field) === true ? [route, other.route] : [other.route, route];
-      const message = `${source.shown} of "${part.name}" is read with ${field} by route "${on}" and as a queue by route "${off}": it is one or the other`;
+      const message = `${source.shown} of "${part.name}" is read with ${field} by route "${on}" and as a queue by route "${off}": the two modes are incompatible`;
       const path = part.path;
       return { route, problem: problem("error", "MQB_LINT_MODES", path, message, `set ${field} on both, or on none`) };
     });
@@ -47,7 +47,7 @@ function taking(reader: Reader, other: Reader): FoundInRoute[] {
     if (!taker) return [];
     const { route, part, source } = reader;
     const victim = taker === reader ? other : reader;
-    const message = `${source.shown} of "${part.name}" is read by routes "${taker.route}" and "${victim.route}", and with ${field} "${taker.route}" takes away what the other has not read yet`;
+    const message = `${source.shown} of "${part.name}" is read by routes "${taker.route}" and "${victim.route}", and with ${field} "${taker.route}" removes messages that the other has not read yet`;
     return [{ route, problem: problem("warning", "MQB_LINT_TAKEN", part.path, message) }];
   });
 }
@@ -56,7 +56,7 @@ function sharing({ route, part, source }: Reader, other: Reader): FoundInRoute[]
   return (source.apart ?? []).flatMap((field) => {
     const [value, others] = [part, other.part].map((one) => settingOf(one, field) ?? source.otherwise?.[field]);
     if (typeof value !== "string" || value !== others) return [];
-    const message = `routes "${other.route}" and "${route}" read ${source.shown} of "${part.name}" with one ${field}: both move its position, and each misses what the other has read`;
+    const message = `routes "${other.route}" and "${route}" read ${source.shown} of "${part.name}" with one ${field}: they share one position, so each misses the messages that the other reads`;
     const hint = `give each a ${field} of its own`;
     return [{ route, problem: problem("warning", "MQB_LINT_TAKEN", [...part.path, field], message, hint) }];
   });

@@ -2,7 +2,7 @@ import type { Problem } from "@mqb/core";
 import { problem } from "./lint.ts";
 import { type EndpointPart, fieldsMarked, type Part, type Subject, settingOf } from "./subject.ts";
 
-/** `x-mqb-gives-up` around `x-mqb-waits`: a limit of time that a middleware inside of it uses up by waiting. */
+/** Warns if a timeout (`x-mqb-gives-up`) is shorter than the delays of an inner middleware (`x-mqb-waits`). */
 export function shortTimeout({ endpoints }: Subject): Problem[] {
   return endpoints.filter(({ side }) => side === "output").flatMap(shortTimeoutsOf);
 }
@@ -10,7 +10,7 @@ export function shortTimeout({ endpoints }: Subject): Problem[] {
 function shortTimeoutsOf({ middlewares }: EndpointPart): Problem[] {
   return middlewares.flatMap((outer, index) =>
     timesOf(outer, "gives-up").flatMap((limit) => {
-      // The last one handles a message first: those before it are inside of it.
+      // The last entry is the outermost, so earlier entries run inside it.
       const waits = middlewares
         .slice(0, index)
         .flatMap((part) => timesOf(part, "waits").map((wait) => ({ ...wait, part })));
@@ -20,8 +20,8 @@ function shortTimeoutsOf({ middlewares }: EndpointPart): Problem[] {
         .filter(({ ms }) => ms > 0)
         .map(({ part, field, ms }) => `"${part.name}" (${field}: ${ms})`)
         .join(" and ");
-      const message = `${limit.field} of "${outer.name}" is ${limit.ms}, and a send may wait that long in ${inside}: it is given up for nothing`;
-      const hint = `raise ${limit.field}, or write "${outer.name}" above what waits`;
+      const message = `${limit.field} of "${outer.name}" is ${limit.ms}, and a send may wait that long in ${inside}, so it can time out before it is attempted`;
+      const hint = `raise ${limit.field}, or write "${outer.name}" above the middleware that waits`;
       return [problem("warning", "MQB_LINT_TIMEOUT", [...outer.path, limit.field], message, hint)];
     }),
   );

@@ -1,35 +1,35 @@
 import { type EndpointPart, factOf, settingOf } from "./subject.ts";
 
-/** `x-mqb-source` of an endpoint: what its readers and writers meet at, and how readers get along there. */
+/** `x-mqb-source`: identifies the resource an endpoint uses and how readers can share it. */
 export interface SourceFacts {
-  /** Fields that together name it: a topic, a path. */
+  /** Fields that together identify the resource, such as a topic or path. */
   readonly named: readonly string[];
-  /** Fields that all its readers set alike: they decide how it works for all. */
+  /** Fields that must be equal for all readers. */
   readonly alike?: readonly string[];
-  /** Flags of a reader that takes away what others read. */
+  /** Flags that make a reader remove messages that others need. */
   readonly alone?: readonly string[];
-  /** Fields in which readers differ, or they share one position. */
+  /** Fields that must differ between readers, which otherwise share one position. */
   readonly apart?: readonly string[];
-  /** What fields of `apart` are where they are left out. */
+  /** Defaults for the fields in `apart`. */
   readonly otherwise?: Readonly<Record<string, string>>;
-  /** What readers meet at instead, once they set the field `when`. */
+  /** Alternative rules for readers that set the field `when`. */
   readonly instead?: SourceFacts & { readonly when: string };
 }
 
 export interface NamedSource extends SourceFacts {
-  /** Equal for two endpoints that name the same. */
+  /** Equal for endpoints that use the same resource. */
   readonly key: string;
-  /** As messages call it. */
+  /** The name used in messages. */
   readonly shown: string;
 }
 
-/** What the endpoint reads or writes. */
+/** The resource that the endpoint reads or writes. */
 export function sourceOf(part: EndpointPart): NamedSource | undefined {
   const facts = factOf<SourceFacts>(part, "source");
   return facts && named(part, facts);
 }
 
-/** Where the endpoint, a reader, meets others. */
+/** The resource that the endpoint shares with other readers. */
 export function readerSourceOf(part: EndpointPart): NamedSource | undefined {
   const facts = factOf<SourceFacts>(part, "source");
   const isOther = facts?.instead !== undefined && settingOf(part, facts.instead.when) != null;

@@ -1,16 +1,16 @@
 import type { ResolvedEndpoint, RoutePlan } from "@mqb/core";
 import { isMap, type Side } from "@mqb/core/plugin";
-import type { Path } from "../document/place.ts";
+import type { Path } from "../document/source-map.ts";
 import { entryOf, type Field, memberOf, membersMarked } from "../fields/field.ts";
 import type { Schemas } from "../fields/schemas.ts";
 
-/** A route that could start, as lints look at it. */
+/** A valid route, prepared for linting. */
 export interface Subject {
   readonly name: string;
   readonly plan: RoutePlan;
-  /** Every endpoint of the route, those nested in others and in middlewares included; the outer ones first. */
+  /** All endpoints, including nested ones, outermost first. */
   readonly endpoints: readonly EndpointPart[];
-  /** All of them and their middlewares. */
+  /** All endpoints and middlewares. */
   readonly parts: readonly Part[];
 }
 
@@ -18,32 +18,32 @@ export interface Subject {
 export interface Part {
   readonly name: string;
   readonly side: Side;
-  /** Where its configuration stands, from the route. */
+  /** The path of its configuration, relative to the route. */
   readonly path: Path;
-  /** Checked, with its defaults. */
+  /** Validated, with defaults applied. */
   readonly config: unknown;
-  /** As written; undefined when it is not written in the route itself, as behind a `ref`. */
+  /** Before validation. Undefined if it is defined outside the route, as with `ref`. */
   readonly written: unknown;
   readonly field: Field;
-  /** Every value of it as written that is no map and no list and whose field is known; found once for all lints. */
+  /** The configured scalar values that a schema describes. */
   readonly leaves: readonly Leaf[];
 }
 
 export interface EndpointPart extends Part {
   readonly endpoint: ResolvedEndpoint;
-  /** In written order: the last one handles a message first. */
+  /** In configuration order: the last entry runs first. */
   readonly middlewares: readonly Part[];
-  /** The endpoint that a middleware with this one inside stands at. */
+  /** For an endpoint nested in a middleware, the endpoint that the middleware wraps. */
   readonly servedBy?: EndpointPart;
 }
 
-/** A value somewhere in a configuration as written, with what its schema says. */
+/** A configured scalar value with its schema information. */
 export interface Leaf {
-  /** From the part's configuration. */
+  /** Relative to the part's configuration. */
   readonly path: Path;
   readonly value: unknown;
   readonly field: Field;
-  /** Marks of the field and of everything around it. */
+  /** Annotations of the field and its ancestors. */
   readonly marks: Readonly<Record<string, unknown>>;
 }
 
@@ -84,7 +84,7 @@ function writtenAt(route: unknown, path: Path): unknown {
   }, route);
 }
 
-/** Every value of a part that is no map and no list and whose field is known; not those of endpoints nested in it. */
+/** The scalar values of a part, excluding those of nested endpoints. */
 export function leavesOf({ leaves }: Part): readonly Leaf[] {
   return leaves;
 }
@@ -111,7 +111,7 @@ function leavesIn(written: unknown, field: Field): Leaf[] {
 
 const NO_MARKS: Leaf["marks"] = {};
 
-/** Without those of a bare text that may stand for the whole. */
+/** Excludes the annotations of a string shorthand. */
 function marksOfMembers({ marks, options }: Field): Leaf["marks"] {
   if (!options.some((option) => option.type === "string")) return marks;
   const ofText = options.filter((option) => option.type === "string").flatMap((option) => Object.keys(option));
@@ -128,7 +128,7 @@ export function fieldsMarked({ field }: Part, mark: string): string[] {
   return membersMarked(field, mark).map(([member]) => member);
 }
 
-/** What a definition says of itself under `x-mqb-<name>`, at the root of its schema. */
+/** The `x-mqb-<name>` annotation at the root of a definition's schema. */
 export function factOf<T>(part: Part, name: string): T | undefined {
   return part.field.marks[name] as T | undefined;
 }

@@ -26,8 +26,8 @@ export function template({ parts }: Subject): Problem[] {
         const message = `${name}"${part.name}" contains ${reference}, which only templates and encryption keys support`;
         return [problem("error", "MQB_LINT_TEMPLATE", at, message, `write \${${variable}} for the variable`)];
       }
-      const message = `${name}"${part.name}" holds ${token}, but no template is filled in here, so it is used as written`;
-      return [problem("warning", "MQB_LINT_TEMPLATE", at, message, "write a fixed text")];
+      const message = `${name}"${part.name}" holds ${token}, but the field is not a template, so it is used literally`;
+      return [problem("warning", "MQB_LINT_TEMPLATE", at, message, "use a literal value")];
     }),
   );
 }

@@ -7,7 +7,7 @@ import { type EndpointPart, type Subject, settingOf } from "./subject.ts";
 const HTTP = ["http", "ws"];
 const FILES = ["ca_file", "cert_file", "key_file"];
 
-/** A `tls` block that contradicts itself or its URL, or that nothing turns on. */
+/** Reports a `tls` block that is inconsistent, contradicts the URL, or is not enabled. */
 export function tls({ endpoints }: Subject): Problem[] {
   return endpoints.flatMap((one) => {
     const block = settingOf(one, "tls");
@@ -17,7 +17,7 @@ export function tls({ endpoints }: Subject): Problem[] {
 
 type Block = Readonly<Record<string, unknown>>;
 
-/** Where TLS is a scheme of its own, a URL without it cannot be made secure by the block. */
+/** If TLS has its own URL scheme, the block cannot enable it. */
 function contradiction({ name, path, config }: EndpointPart, block: Block): Problem[] {
   const scheme = schemeOf(config);
   if (block["required"] !== true || scheme === undefined || !HTTP.includes(scheme)) return [];
@@ -27,8 +27,8 @@ function contradiction({ name, path, config }: EndpointPart, block: Block): Prob
 
 function halfIdentity({ name, path }: EndpointPart, block: Block): Problem[] {
   if (typeof block["key_file"] !== "string" || typeof block["cert_file"] === "string") return [];
-  const message = `tls.key_file of "${name}" needs tls.cert_file beside it`;
-  return [problem("error", "MQB_LINT_TLS", [...path, "tls", "key_file"], message, "name the certificate of the key")];
+  const message = `tls.key_file of "${name}" requires tls.cert_file`;
+  return [problem("error", "MQB_LINT_TLS", [...path, "tls", "key_file"], message, "set it to the certificate for this key")];
 }
 
 function turnedOff({ name, path, config }: EndpointPart, block: Block): Problem[] {
@@ -36,6 +36,6 @@ function turnedOff({ name, path, config }: EndpointPart, block: Block): Problem[
   const scheme = schemeOf(config);
   const isOff = block["required"] !== true && (scheme === undefined || isPlainScheme(scheme));
   if (written === undefined || !isOff) return [];
-  const message = `tls.${written} of "${name}" has no effect: nothing turns TLS on`;
+  const message = `tls.${written} of "${name}" has no effect: TLS is not enabled`;
   return [problem("warning", "MQB_LINT_TLS", [...path, "tls", written], message, "set tls.required: true")];
 }

@@ -1,6 +1,6 @@
 /**
- * Finds the next match of a pattern from places that only grow; what lies ahead is looked for once and not from each of
- * them, so that all answers together take time in proportion to the text.
+ * Returns a function that finds the next match from an offset. Offsets must not decrease: the last match is cached,
+ * which keeps the total time linear.
  */
 export function ahead(text: string, pattern: RegExp): (from: number) => number {
   const own = new RegExp(pattern.source, `${pattern.flags}g`);
@@ -13,7 +13,7 @@ export function ahead(text: string, pattern: RegExp): (from: number) => number {
   };
 }
 
-/** The last `@` between `from` and a limit, or -1; both only grow. */
+/** Finds the last `@` between `from` and `limit`, or -1. Neither argument may decrease between calls. */
 export function lastAt(text: string): (from: number, limit: number) => number {
   let known = { limit: -1, at: -1 };
   return (from, limit) => {
@@ -25,7 +25,10 @@ export function lastAt(text: string): (from: number, limit: number) => number {
   };
 }
 
-/** Where the parameter begins in whose value an `@` stands, or -1 when it begins before `from`; both only grow. */
+/**
+ * Finds the start of the parameter that contains the `@`, or -1 if it starts before `from`. Neither argument may
+ * decrease between calls.
+ */
 export function paramAround(text: string): (from: number, at: number) => number {
   let known = { at: -1, param: -1 };
   return (from, at) => {

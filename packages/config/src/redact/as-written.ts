@@ -1,25 +1,24 @@
-import type { Place } from "../document/place.ts";
+import type { SourceNode } from "../document/source-map.ts";
 
-/** A text that came from variables, and what to show for it. */
+/** A substituted string and the reference to show instead. */
 interface Replacement {
   readonly text: string;
   readonly shown: string;
-  /** What one variable put in. */
+  /** Whether it is the value of a single variable. */
   readonly isPart: boolean;
 }
 
-/** Shorter ones are parts of every text. */
+/** Shorter strings would match ordinary words. */
 const SHORTEST = 4;
 
 /**
- * Shows in a message what came from variables as it was written, so that no value of a variable is in it: everything that
- * stands in `own`, the value that the message is about, also as a part of a word; what stands in `around`, only as a
- * whole. With `words`, also single words of `own`, for messages that quote a part of it. A text of `names` is public and
- * stays.
+ * Replaces substituted values in a message with their variable references. Values in `own`, the subject of the message,
+ * also match inside words; values in `around` match only as a whole. With `words`, single words of `own` match too.
+ * Strings in `names` are public and are kept.
  */
 export function asWritten(
   message: string,
-  { own, around, words = false }: { readonly own: Place; readonly around: readonly Place[]; readonly words?: boolean },
+  { own, around, words = false }: { readonly own: SourceNode; readonly around: readonly SourceNode[]; readonly words?: boolean },
   names: (text: string) => boolean,
 ): string {
   const known = new Map<string, string>();
@@ -42,7 +41,7 @@ export function asWritten(
   return message.replace(new RegExp(any.join("|"), "g"), (text) => known.get(text)!);
 }
 
-function replacementsIn(place: Place): Replacement[] {
+function replacementsIn(place: SourceNode): Replacement[] {
   const found: Replacement[] = [];
   const open = [place];
   for (let one = open.pop(); one; one = open.pop()) {

@@ -1,22 +1,22 @@
-/** A parameter as it stands in a text: `?name=value`. */
+/** A `?name=value` parameter within a string. */
 export interface WrittenParam {
   readonly name: string;
   readonly value: string;
-  /** Where the value ends. */
+  /** The end offset of the value. */
   readonly to: number;
 }
 
 const START = /[?&|]([^=&?|\s]+)=/g;
 /** A value ends before one of these, unless it is a JSON literal. */
 const END = /[&|\s"]/;
-/** Behind a literal these belong to the text around it. */
+/** Punctuation after a literal, which belongs to the surrounding text. */
 const PUNCTUATION = /^[)\]}>,.;:!?'`…\\]*$/;
-/** What a line of a JSON literal may begin with, when the literal goes on in it. */
-const GOES_ON = /^\s*(?:\\*"|[[\]{},\d-]|true\b|false\b|null\b)/;
-/** So far it is looked for in the line. */
-const MOST_INDENT = 200;
+/** Matches a continuation line of a JSON literal. */
+const CONTINUATION = /^\s*(?:\\*"|[[\]{},\d-]|true\b|false\b|null\b)/;
+/** Maximum number of characters inspected on a continuation line. */
+const MAX_INDENT = 200;
 
-/** The parameters in a text, in their order. A JSON literal may hold spaces, and quotes, which end any other value. */
+/** Yields the parameters in a string. Only JSON literals may contain spaces and quotes. */
 export function* paramsIn(text: string): Generator<WrittenParam> {
   let behind = 0;
   for (const { 0: start, 1: name = "", index } of text.matchAll(START)) {
@@ -27,7 +27,7 @@ export function* paramsIn(text: string): Generator<WrittenParam> {
   }
 }
 
-/** The text with each parameter's value replaced, where `change` gives another one. */
+/** Replaces each parameter value for which `change` returns a string. */
 export function replaceParams(text: string, change: (param: WrittenParam) => string | undefined): string {
   const parts: string[] = [];
   let at = 0;
@@ -55,13 +55,12 @@ function plainEnd(text: string, from: number): number {
 }
 
 /**
- * Where a JSON literal ends: behind the bracket that closes it. One that is broken off ends where a mark, a quote of the
- * text around it or a line that cannot belong to it stands, else with the text: rather too much is taken for it than too
- * little. The literal may itself stand inside quotes, with its own quotes escaped.
+ * Finds the end of a JSON literal. A truncated literal ends at a marker, an enclosing quote, a line that cannot be
+ * JSON, or the end of the text, erring toward masking too much. The literal may itself be quoted and escaped.
  */
 function literalEnd(text: string, from: number): { readonly end: number; readonly whole: boolean } {
   let depth = 0;
-  /** How many backslashes stand before each of its quotes. */
+  /** The number of backslashes that escape the literal's own quotes. */
   let level: number | undefined;
   let inText = false;
   let backslashes = 0;
@@ -78,7 +77,7 @@ function literalEnd(text: string, from: number): { readonly end: number; readonl
     } else if (!inText) {
       if (char === "{" || char === "[") depth += 1;
       else if ((char === "}" || char === "]") && --depth === 0) return { end: at + 1, whole: true };
-      else if (char === "\n" && !GOES_ON.test(text.slice(at + 1, at + MOST_INDENT))) return broken(at);
+      else if (char === "\n" && !CONTINUATION.test(text.slice(at + 1, at + MAX_INDENT))) return broken(at);
     }
     backslashes = char === "\\" ? backslashes + 1 : 0;
     if (char !== "\\" && !/\s/.test(char)) before = char;
@@ -86,7 +85,7 @@ function literalEnd(text: string, from: number): { readonly end: number; readonl
   return broken(text.length);
 }
 
-/** Each time a text is quoted, a backslash becomes two and a quote gets one more: `"`, `\"`, `\\\"`. */
+/** Each level of quoting doubles the backslashes and adds one: `"`, `\"`, `\\\"`. */
 function closes(backslashes: number, level: number): boolean {
   const own = (backslashes - level) / (level + 1);
   return Number.isInteger(own) && own % 2 === 0;

@@ -3,12 +3,12 @@ import { type ConfigSchema, type JsonSchema, jsonSchemaOf } from "@mqb/core/plug
 import { alternatives, isMarked, typesOf } from "../json-schema.ts";
 import { secretText } from "./secret-text.ts";
 
-/** Every text and number, as its text, in a checked route that a schema marks as a secret, its middlewares and nested endpoints included. */
+/** The values that schemas annotate as secret in a route, including its middlewares and nested endpoints. */
 export function secretsOfPlan(plan: RoutePlan): string[] {
   return secretsOfPlans([plan]);
 }
 
-/** Those of several routes, each once. */
+/** The distinct secrets of several routes. */
 export function secretsOfPlans(plans: readonly RoutePlan[]): string[] {
   const found = new Set<string>();
   const collect = (value: unknown): void => {
@@ -20,10 +20,7 @@ export function secretsOfPlans(plans: readonly RoutePlan[]): string[] {
   return [...found];
 }
 
-/**
- * Calls `found` for every value of checked routes that a schema marks as a secret, with its path in its route; not again
- * for what is inside of one. To say a schema as JSON Schema takes longer than to walk through it: it is done once.
- */
+/** Calls `found` with each outermost secret value and its route-relative path. Each JSON Schema is generated once. */
 export function eachMarked(plans: readonly RoutePlan[], found: (value: unknown, path: Path) => void): void {
   const schemas = new Map<ConfigSchema, JsonSchema | undefined>();
   const marked = new WeakMap<JsonSchema, boolean>();
@@ -48,21 +45,20 @@ export function eachMarked(plans: readonly RoutePlan[], found: (value: unknown, 
   }
 }
 
-/** A reference may lead to a mark. */
+/** A `$ref` may lead to an annotation. */
 const MARK_INSIDE = /"(?:x-mqb-)?secret":true|"\$ref":/;
 
 interface Search {
   readonly root: JsonSchema;
-  /** Whether anything in a schema is marked: most of one is not. */
+  /** Whether a schema may contain a secret. Used to skip subtrees. */
   readonly mayHold: (schema: JsonSchema) => boolean;
   readonly found: (value: unknown, path: Path) => void;
 }
 
 function walk(schema: JsonSchema, value: unknown, path: Path, search: Search): void {
-  // What is not there is no secret.
   if (value === undefined || value === null) return;
   const options = alternatives(schema, search.root);
-  // A reference may carry the mark beside it.
+  // The annotation may be a sibling of `$ref`.
   if (isMarked(schema) || options.some((option) => isMarked(option) && mayBe(value, option))) {
     search.found(value, path);
     return;
@@ -77,7 +73,7 @@ function walk(schema: JsonSchema, value: unknown, path: Path, search: Search): v
   }
 }
 
-/** Of a union, the form of another type says nothing of a value. */
+/** Whether a union member has the type of the value. */
 function mayBe(value: unknown, option: JsonSchema): boolean {
   const types = typesOf(option);
   const isObject = typeof value === "object";

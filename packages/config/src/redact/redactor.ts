@@ -5,23 +5,24 @@ import { redactUri } from "./uri.ts";
 import { userInfos } from "./user-info.ts";
 import { oddPasswords } from "./user-passwords.ts";
 
-/** Keeps secrets out of everything that a process prints. One per process; text goes through it just before it is written. */
+/** Masks secrets in output. Create one per process and apply it immediately before writing. */
 export interface Redactor {
-  /** Remembers a value that must not be shown. Shorter ones than four characters are not remembered. */
+  /** Registers a secret. Values shorter than four characters are ignored. */
   add(secret: string): void;
-  /** Remembers the secrets of a configuration: members with secret names, also numbers, and passwords of URLs, at any depth. */
+  /** Registers the secrets in a configuration: members with secret names and URL passwords, at any depth. */
   learn(value: unknown): void;
-  /** Like `add` for each of them, found out only when a text has to be written: that may never happen. */
+  /** Registers secrets lazily: the function is called when text is first redacted. */
   addLater(secrets: () => readonly string[]): void;
   text(text: string): string;
-  /** A copy of a JSON value with every text in it, and every name of a member, as `text` gives it; a number that is a secret
-   * becomes a text. For what is put together of several texts: what one of them holds hides nothing of the next, and quotes
-   * stay what they are. */
+  /**
+   * Redacts every string and key of a JSON value separately, which preserves its structure. A secret number becomes a
+   * string.
+   */
   json<T>(value: T): T;
 }
 
 const SHORTEST = 4;
-/** A text in its place is most likely the key that belongs into it. */
+/** A string in place of this map is probably the key itself. */
 const KEY_MAP = "encryption";
 
 export function createRedactor(): Redactor {
@@ -48,7 +49,7 @@ export function createRedactor(): Redactor {
         const [head, ...tail] = password.split(/[/?#]/);
         if (tail.length > 0)
           for (const part of [`${user}:${head}`, ...password.split(/[/?#@]/), `${tail.at(-1)}@`]) add(part);
-        // A short one alone stands in too many words.
+        // A short password alone would match ordinary words.
         if (password.length < SHORTEST) add(`:${password}@`);
       }
       for (const { from, to } of oddPasswords(value)) add(value.slice(from, to));
@@ -65,7 +66,7 @@ export function createRedactor(): Redactor {
   };
   const text = (text: string): string => {
     complete();
-    // The longest first: one secret may be a part of another.
+    // Longest first, because one secret may contain another.
     ordered ??= [...secrets].sort((a, b) => b.length - a.length);
     let shown = text;
     for (const secret of ordered) if (shown.includes(secret)) shown = maskSecret(shown, secret);
@@ -83,7 +84,7 @@ export function createRedactor(): Redactor {
     const names = new Set<string>();
     for (const [key, member] of Object.entries(value)) {
       let name = text(key);
-      // Two hidden names are two members all the same.
+      // Keep masked keys distinct.
       while (names.has(name)) name += "*";
       names.add(name);
       shown.push([name, json(member)]);
@@ -92,7 +93,7 @@ export function createRedactor(): Redactor {
   };
   return {
     add,
-    // A configuration takes its time, and nothing may have to be written.
+    // Deferred, because the process may never print anything.
     learn: (value) =>
       void later.push(() => {
         learn(value);
@@ -104,7 +105,7 @@ export function createRedactor(): Redactor {
   };
 }
 
-/** A secret as it may stand in a text: as it is, in a URI, or quoted as JavaScript and JSON quote it. */
+/** The forms in which a secret may appear: raw, percent-encoded, or escaped as in JavaScript and JSON. */
 function formsOf(secret: string): string[] {
   const plain = [secret, safely(decodeURIComponent, secret)];
   const quoted = plain.flatMap((text) => {
@@ -115,7 +116,7 @@ function formsOf(secret: string): string[] {
   return [...plain, ...quoted, encoded, encoded.replace(/%../g, (code) => code.toLowerCase())];
 }
 
-/** What is no text for a URI, such as half a surrogate pair, stays as it is. */
+/** Returns the input unchanged if it cannot be encoded or decoded, such as a lone surrogate. */
 function safely(change: (text: string) => string, text: string): string {
   try {
     return change(text);

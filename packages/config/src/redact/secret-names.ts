@@ -1,6 +1,6 @@
 import { nearest } from "@mqb/core";
 
-/** Words anywhere in a name; keys by what they are of; maps whose members are not known by name. */
+/** Matches secret words anywhere in a name, specific kinds of keys, and free-form maps. */
 const SECRET_NAME = new RegExp(
   [
     "password|passwd|passphrase|token|secret|credential|authorization|cookie|signature|apikey",
@@ -9,7 +9,7 @@ const SECRET_NAME = new RegExp(
   ].join("|"),
 );
 
-/** Whether the value of a field or parameter of this name is to be hidden. `partition_key` and its like are not. */
+/** Whether a field or parameter name denotes a secret. Names such as `partition_key` do not. */
 export function isSecretName(name: string): boolean {
   const words = name
     .replace(/([a-z0-9])([A-Z])/g, "$1_$2")
@@ -39,10 +39,7 @@ const UNDESCRIBED = [
   "cookie",
 ];
 
-/**
- * Whether the value of a field that no schema describes may be a secret: one of a plugin that is not installed, or one that
- * is misspelt. What is spelt nearly like the name of a secret counts, too.
- */
+/** Like `isSecretName`, but also matches misspellings. Used for fields that no schema describes. */
 export function mayBeSecretName(name: string): boolean {
   return isSecretName(name) || nearest(name, UNDESCRIBED) !== undefined;
 }

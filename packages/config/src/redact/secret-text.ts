@@ -1,6 +1,6 @@
 /**
- * A secret as the text that is to be hidden; one may be written as a number. Undefined for what has no text of its own, and
- * for a number that is only about a secret by its `name`, such as `max_cookies` or `token_ttl_seconds`.
+ * The string to mask for a secret value. Undefined for other types, and for numbers that only describe a secret, such
+ * as `max_cookies` or `token_ttl_seconds`.
  */
 export function secretText(value: unknown, name = ""): string | undefined {
   if (typeof value === "string") return value;

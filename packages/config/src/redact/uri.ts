@@ -4,13 +4,12 @@ import { userInfos } from "./user-info.ts";
 import type { Range } from "./user-passwords.ts";
 
 const HIDDEN = "***";
-/** A pair of a connection string: `Server=x;Password=a b`. Behind a semicolon the value goes on to the next one. */
+/** A connection string pair: `Server=x;Password=a b`. After a semicolon, the value extends to the next one. */
 const PAIR = /(^|[\s"])([\w.:-]{1,64})=([^;"\s&|?]*)|;([^;=\n"]{1,64})=([^;"\n]*)/g;
 
 /**
- * A URI, or a text with URIs in it, fit to be shown: passwords of the user info and values of parameters that hold
- * secrets become `***`, also in URIs nested in parameters. Rather hides too much than too little: a password may hold
- * any character, also `/`, `?`, `#` and `@` that are not encoded.
+ * Replaces passwords and secret parameters with `***` in all URIs in a string, including nested URIs. Errs toward
+ * masking too much, because a password may contain an unencoded `/`, `?`, `#` or `@`.
  */
 export function redactUri(text: string): string {
   const parts: string[] = [];
@@ -23,12 +22,12 @@ export function redactUri(text: string): string {
   return redactParams(parts.join(""));
 }
 
-/** The passwords, and the tokens without a user, in the user info of the URLs in a text. */
+/** The passwords and bare tokens in the user info of all URLs in a string. */
 export function passwordsIn(text: string): string[] {
   return userInfos(text).map(({ password }) => password);
 }
 
-/** The values of parameters that hold secrets, as offsets in a URL. */
+/** The ranges of secret parameter values in a URL. */
 export function secretParams(url: string): (Range & { readonly name: string })[] {
   return [...paramsIn(url)].flatMap(({ name, value, to }) =>
     value !== "" && isSecretParam(decoded(name)) ? [{ name: decoded(name), from: to - value.length, to }] : [],
@@ -56,20 +55,20 @@ function redactPairs(text: string): string {
   });
 }
 
-/** A dotted name reaches into an object: `encryption.key`, `custom_headers.x-api-key`. */
+/** A dotted name addresses a nested member: `encryption.key`, `custom_headers.x-api-key`. */
 function isSecretParam(name: string): boolean {
   // Redis socket URLs carry the password as `pass`.
   return name === "pass" || name.split(".").some(isSecretName) || /\.key$/.test(name);
 }
 
 function redactNested(inner: string, value: string): string {
-  // What is not encoded was looked at as a part of the whole.
+  // Unencoded values were already redacted with the enclosing string.
   if (inner === value || !/^[a-z][a-z0-9+._-]*:/i.test(inner)) return inner;
   const shown = redactUri(inner);
   return shown === inner ? inner : shown.replace(/[%&#|?]/g, (one) => encodeURIComponent(one));
 }
 
-/** Hides members with secret names, at any depth of a JSON literal. What cannot be parsed is hidden as a whole. */
+/** Masks members with secret names in a JSON literal. Invalid JSON is masked entirely. */
 function redactJson(text: string, owner: string): string {
   try {
     let hid = false;

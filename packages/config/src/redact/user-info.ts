@@ -1,27 +1,25 @@
 import { ahead, lastAt, paramAround } from "./ahead.ts";
 
-/** The `user:password@` of a URL, or a token before the `@`, as offsets in the text around it. */
+/** The `user:password@` or `token@` part of a URL within a string. */
 export interface UserInfo {
   readonly scheme: string;
-  /** Behind `://`. */
+  /** The offset after `://`. */
   readonly start: number;
-  /** Undefined = a token alone. */
+  /** Undefined for a bare token. */
   readonly user: string | undefined;
   readonly password: string;
-  /** Of the `@`. */
+  /** The offset of the `@`. */
   readonly end: number;
 }
 
-/** A longer word before `://` is no scheme. */
 const LONGEST_SCHEME = 32;
-/** Where a user alone is a name. Elsewhere it may be a token, as for `nats:` and for `https:` to a git host. */
+/** Schemes in which user info without a password is a user name. In others, such as `nats:`, it may be a token. */
 const USER_ALONE =
   /^(?:postgres(?:ql)?(?:-cdc)?|pgcdc|mysql|mariadb|mongodb(?:\+srv)?|rediss?|valkeys?|redis_streams|amqps?|rabbitmqs?|clickhouses?|sftp|ssh|abfss?)$/i;
 
 /**
- * The user infos of all URLs in a text, in order and without overlap. A password may hold any character, also `/`, `?`,
- * `#` and `@` that are not encoded, so it goes on to the last `@` before a URL ends or another one begins in a parameter.
- * Takes time in proportion to the length of the text, whatever it holds.
+ * Finds the user info of all URLs in a string, in linear time. A password may contain unencoded delimiters, so it
+ * extends to the last `@` before the URL ends or a nested URL starts.
  */
 export function userInfos(text: string): UserInfo[] {
   const found: UserInfo[] = [];
@@ -52,7 +50,7 @@ function userInfoReader(text: string): (scheme: string, start: number) => UserIn
   const nextAt = ahead(text, /@/);
   const last = lastAt(text);
   const param = paramAround(text);
-  /** `host:8080/path?mail=a@b` is a host with a port: what stands before the first `@` is a parameter. */
+  /** In `host:8080/path?mail=a@b`, the `@` belongs to a parameter and the colon introduces a port. */
   const isHost = (colon: number): boolean => {
     const port = /^\d{1,5}[/?]/.exec(text.slice(colon + 1, colon + 7));
     return port !== null && param(colon, nextAt(colon)) > colon + port[0].length;

@@ -1,15 +1,11 @@
 import { ahead, lastAt, paramAround } from "./ahead.ts";
 
-/** A part of a text, as offsets. */
 export interface Range {
   readonly from: number;
   readonly to: number;
 }
 
-/**
- * The passwords of the URLs in a text that is a URI as a whole: everything between the user's colon and the last `@` that
- * may belong to it, since a password may hold any character.
- */
+/** The password ranges in a string that is a single URI. Each extends from the colon to the last possible `@`. */
 export function userPasswords(text: string): Range[] {
   const found: Range[] = [];
   const nested = ahead(text, /[?&][\w.-]+=[a-z][a-z0-9+._-]{0,31}:/i);
@@ -19,11 +15,11 @@ export function userPasswords(text: string): Range[] {
   const param = paramAround(text);
   for (const { 0: start, 1: user = "", 2: colon, index } of text.matchAll(/[a-z0-9+._-]:\/\/([^:@/?#|]*)(:?)/gi)) {
     const from = index + start.length;
-    // What stands inside of a password is a part of it.
+    // Skip matches inside the previous password.
     if (from <= (found.at(-1)?.to ?? -1)) continue;
     const end = nested(from);
     const pipe = nextPipe(from);
-    // An `@` behind the first `|` belongs to a middleware, unless nothing before it looks like a host.
+    // An `@` after the first `|` belongs to a middleware if the preceding text looks like a host.
     const isHost = /^\d{1,5}(?:[/?|]|$)/.test(text.slice(from, Math.min(end, from + 6)));
     const to = last(from, pipe < end && (nextAt(from) < pipe || isHost) ? pipe : end);
     if (to < 0) continue;
@@ -34,15 +30,12 @@ export function userPasswords(text: string): Range[] {
   return found;
 }
 
-/** Those of them with a character that ends a URL inside a longer text. */
+/** The passwords that contain a character that would end a URL embedded in text. */
 export function oddPasswords(uri: string): Range[] {
   return userPasswords(uri).filter(({ from, to }) => /[|\s"]/.test(uri.slice(from, to)));
 }
 
-/**
- * Whether the user info of a URL cannot be told from the rest: a password with a `/`, `?` or `#` in it makes the host and
- * the path begin elsewhere than was meant.
- */
+/** Whether a password contains an unencoded `/`, `?` or `#`, which makes the URL parse incorrectly. */
 export function isAmbiguous(url: string): boolean {
   const text = url.replace(/\$\{[^{}]*\}/g, "x");
   const [, authority, rest = ""] = /^[a-z][a-z0-9+._-]{0,31}:\/\/([^/?#|]*)([^|]*)/i.exec(text) ?? [];

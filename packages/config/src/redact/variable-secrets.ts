@@ -1,17 +1,17 @@
 import { isMap } from "@mqb/core/plugin";
-import type { Place } from "../document/place.ts";
+import type { SourceNode } from "../document/source-map.ts";
 import type { Environment } from "../environment.ts";
 import { isSecretName, isSecretPair } from "./secret-names.ts";
 import { passwordsIn } from "./uri.ts";
 
 /**
- * The values of variables that stand in secret fields and in passwords of URLs. The field as a whole is known to be
- * secret; a message of a server may show the variable's part of it alone.
+ * The values of variables used in secret fields and URL passwords. A server error may quote such a value without the
+ * rest of the field.
  */
-export function variableSecrets(document: unknown, root: Place, environment: Environment): string[] {
+export function variableSecrets(document: unknown, root: SourceNode, environment: Environment): string[] {
   const own = ownVariables(document);
   const secrets = new Set<string>();
-  const walk = (value: unknown, place: Place | undefined, isSecret: boolean): void => {
+  const walk = (value: unknown, place: SourceNode | undefined, isSecret: boolean): void => {
     if (!place) return;
     if (typeof value === "string") {
       if (!place.filled) return;

@@ -8,23 +8,21 @@ import { routeProperties, routeSchema } from "./route.ts";
 import { settingProperties } from "./settings.ts";
 
 /**
- * The JSON Schema (draft 2020-12) of a whole configuration for the plugins of a registry: for editors, and for programs
- * that write configurations. Holds the three spellings of routes, what each endpoint and middleware takes on its side, and
- * where endpoints are nested. Where a value that is no text may come from a variable, a text with `$` is allowed too. What
- * a schema cannot say (rules between fields, files that must exist) is left to `mqb check`.
+ * The JSON Schema (draft 2020-12) of a configuration for the plugins in a registry, for editors and generators.
+ * Non-string fields also accept a variable reference. Cross-field rules and file checks are left to `mqb check`.
  */
 export function configurationSchema(registry: Registry): JsonSchema {
   const route = routeProperties();
   const named: Properties = { ...settingProperties(), routes: ROUTES };
   const whole = { ...named, ...route };
-  // A copy: who gets it may resolve its references in place, as editors do.
+  // Return a copy, because editors resolve references in place.
   return structuredClone<JsonSchema>({
     $schema: "https://json-schema.org/draft/2020-12/schema",
     title: "mqb configuration",
-    description: "Routes of mqb, and the settings around them.",
+    description: "mqb routes and application settings.",
     type: ["object", "null"],
-    properties: { ...whole, config: { description: "The whole document, as an export writes it." } },
-    // A route that is the whole document makes its own keys those of the top level.
+    properties: { ...whole, config: { description: "The whole document, in the export format." } },
+    // A top-level route shares the top level with the settings.
     if: { anyOf: [{ required: ["input"] }, { required: ["output"] }] },
     // biome-ignore lint/suspicious/noThenProperty: a keyword of JSON Schema
     then: {
@@ -62,7 +60,7 @@ const ROUTES: JsonSchema = {
   additionalProperties: ref("route"),
 };
 
-/** Keys for anchors. */
+/** Keys reserved for YAML anchors. */
 const ANCHORS = { "^x-": true };
 
 const VARIABLE: JsonSchema = {

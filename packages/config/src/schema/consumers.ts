@@ -2,11 +2,11 @@ import type { JsonSchema } from "@mqb/core/plugin";
 import { objectSchema, type Properties, ref } from "./node.ts";
 import { flag } from "./route.ts";
 
-const id: JsonSchema = { description: "A name that never changes.", type: ["string", "number", "null"] };
-const name: JsonSchema = { description: "What it is called.", type: ["string", "number", "null"] };
+const id: JsonSchema = { description: "A stable identifier.", type: ["string", "number", "null"] };
+const name: JsonSchema = { description: "The display name.", type: ["string", "number", "null"] };
 const comment: JsonSchema = { description: "For people.", type: ["string", "null"] };
 
-/** `consumers` and `publishers`: the spelling of routes that a web UI saves. */
+/** Schemas for `consumers` and `publishers`, the format saved by the mq-bridge web UI. */
 export function consumerSchemas(route: Properties): Readonly<Record<string, JsonSchema>> {
   const { input: _, output: __, enabled, ...options } = route;
   return {
@@ -16,7 +16,7 @@ export function consumerSchemas(route: Properties): Readonly<Record<string, Json
         id,
         name,
         enabled: enabled!,
-        endpoint: { description: "The endpoint that is read.", ...ref("inputEndpoint") },
+        endpoint: { description: "The endpoint to read from.", ...ref("inputEndpoint") },
         comment,
         output: ref("consumerOutput"),
         response: { ...ref("consumerResponse"), deprecated: true },
@@ -24,7 +24,7 @@ export function consumerSchemas(route: Properties): Readonly<Record<string, Json
           description: "Belongs to the web UI; has no effect here.",
           type: ["object", "null"],
           properties: {
-            enabled: flag("Keep messages to look at.", true),
+            enabled: flag("Capture messages for inspection.", true),
             keep_last: { type: ["integer", "null"] },
             keepLast: { type: ["integer", "null"] },
           },
@@ -34,23 +34,23 @@ export function consumerSchemas(route: Properties): Readonly<Record<string, Json
       ["endpoint"],
     ),
     consumerOutput: {
-      description: "Where the messages of a consumer go.",
+      description: "The destination of a consumer's messages.",
       anyOf: [
         objectSchema("Nowhere.", { mode: { const: "none" }, publisher: NULL, publisher_id: NULL, response: NULL }, [
           "mode",
         ]),
         objectSchema(
-          "To a publisher.",
+          "Send to a publisher.",
           {
             mode: { const: "publisher" },
             publisher: { description: "Its name.", type: ["string", "number", "null"] },
-            publisher_id: { description: "Its id, which goes before its name.", type: ["string", "number", "null"] },
+            publisher_id: { description: "The publisher's ID. Takes precedence over its name.", type: ["string", "number", "null"] },
             response: NULL,
           },
           ["mode"],
         ),
         objectSchema(
-          "Back, as a response.",
+          "Reply to the sender.",
           { mode: { const: "response" }, response: ref("consumerResponse"), publisher: NULL, publisher_id: NULL },
           ["mode"],
         ),
@@ -58,10 +58,10 @@ export function consumerSchemas(route: Properties): Readonly<Record<string, Json
       ],
     },
     consumerResponse: {
-      ...objectSchema("What a consumer answers.", {
+      ...objectSchema("The response of a consumer.", {
         payload: { description: "The body; a template.", type: ["string", "null"] },
         headers: {
-          description: "Metadata of the answer.",
+          description: "Metadata of the response.",
           type: ["object", "null"],
           additionalProperties: { type: "string" },
         },
@@ -73,7 +73,7 @@ export function consumerSchemas(route: Properties): Readonly<Record<string, Json
       {
         id,
         name,
-        endpoint: { description: "The endpoint that is written.", ...ref("outputEndpoint") },
+        endpoint: { description: "The endpoint to write to.", ...ref("outputEndpoint") },
         comment,
         payload: { description: "Belongs to the web UI." },
         headers: { description: "Belongs to the web UI." },

@@ -20,7 +20,7 @@ const SELF_CONTAINED = ["null", "response", "static", "stream_buffer"].map((name
 
 const SIDES: readonly Side[] = ["input", "output"];
 
-/** What each endpoint and middleware takes, under the name that `definitionName` gives. */
+/** The schemas of all endpoints and middlewares, keyed by `definitionName`. */
 export function definitionSchemas(registry: Registry): Readonly<Record<string, JsonSchema>> {
   const schemas: Record<string, JsonSchema> = {};
   for (const kind of ["endpoint", "middleware"] as const) {
@@ -34,7 +34,7 @@ export function definitionSchemas(registry: Registry): Readonly<Record<string, J
   return schemas;
 }
 
-/** Those that a side offers, in alphabetical order. */
+/** The definitions available on a side, sorted by name. */
 export function offered(registry: Registry, kind: Kind, side: Side): readonly Registered<Definition>[] {
   return registry
     .names(kind)
@@ -43,21 +43,21 @@ export function offered(registry: Registry, kind: Kind, side: Side): readonly Re
     .filter((one) => one.definition[side] !== undefined);
 }
 
-/** Both sides share a schema, unless it holds an endpoint of its owner's side. */
+/** Both sides share a schema unless it contains an endpoint on the owner's side. */
 export function definitionName(kind: Kind, name: string, schema: ConfigSchema, side: Side): string {
   const isSided = JSON.stringify(jsonSchemaOf(schema) ?? {}).includes('"x-mqb-endpoint":"same"');
   return `${kind}.${name}${isSided ? `.${side}` : ""}`;
 }
 
-/** Whether it may be written without a configuration. */
-export function needsNothing({ schema }: Definition): boolean {
+/** Whether the configuration may be omitted. */
+export function hasOptionalConfig({ schema }: Definition): boolean {
   const result = schema["~standard"].validate({});
   return !(result instanceof Promise) && !result.issues;
 }
 
 function definitionSchema(key: string, definition: Definition, side: Side): JsonSchema {
   const root = jsonSchemaOf(definition.schema);
-  // A schema of a library that has no JSON Schema takes anything, as far as an editor knows.
+  // Without a JSON Schema, accept any value.
   if (!root) return { description: definition.description };
   const { $schema: _, ...schema } = embedded(root, `#/$defs/${key}`, side);
   const isStructural = ("structural" in definition && definition.structural) || SELF_CONTAINED.includes(key);
@@ -70,7 +70,7 @@ function definitionSchema(key: string, definition: Definition, side: Side): Json
   };
 }
 
-/** A schema as a part of a larger one: its references point to the new place, nested endpoints are those of the document. */
+/** Rebases a schema's references for embedding and points nested endpoints to the document's definitions. */
 function embedded(schema: JsonSchema, base: string, side: Side): JsonSchema {
   const nested = schema["x-mqb-endpoint"];
   if (typeof nested === "string") {
@@ -97,7 +97,7 @@ function embeddedValue(keyword: string, value: unknown, base: string, side: Side
     return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, inner(one)]));
   }
   if (IN_LISTS.includes(keyword) && Array.isArray(value)) return value.map(inner);
-  // A name is never a variable.
+  // Property names cannot be variables.
   return SINGLE.includes(keyword) && keyword !== "propertyNames" ? inner(value) : value;
 }
 
@@ -105,7 +105,7 @@ function isSchema(value: unknown): value is JsonSchema {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-/** The batch size that a sink asks for in its plainest configuration. */
+/** The default batch size of a sink in its minimal configuration. */
 function batchSizeOf(definition: EndpointDefinition, root: JsonSchema): number | undefined {
   const required = (root["required"] ?? []) as readonly string[];
   const plainest = Object.fromEntries(

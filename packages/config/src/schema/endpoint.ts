@@ -1,9 +1,9 @@
 import type { Registry } from "@mqb/core";
 import type { JsonSchema, Side } from "@mqb/core/plugin";
-import { definitionName, type Kind, needsNothing, offered } from "./definitions.ts";
+import { definitionName, type Kind, hasOptionalConfig, offered } from "./definitions.ts";
 import { objectSchema, ref } from "./node.ts";
 
-/** What may stand where an endpoint or a list of middlewares is written, on either side. */
+/** The schemas of endpoints and middleware lists for both sides. */
 export function endpointSchemas(registry: Registry): Readonly<Record<string, JsonSchema>> {
   return {
     inputEndpoint: endpointSchema(registry, "input"),
@@ -11,17 +11,17 @@ export function endpointSchemas(registry: Registry): Readonly<Record<string, Jso
     inputMiddlewares: middlewaresSchema(registry, "input"),
     outputMiddlewares: middlewaresSchema(registry, "output"),
     custom: objectSchema(
-      "An endpoint or middleware by the name of its registration.",
+      "An endpoint or middleware selected by its registered name.",
       {
         name: { description: "The name.", type: "string" },
-        config: { description: "What it takes; {} for nothing." },
+        config: { description: "Its configuration; {} if it has none." },
       },
       ["name", "config"],
     ),
   };
 }
 
-/** A map with one endpoint key, beside an optional `middlewares` list. An output may discard. */
+/** A map with one endpoint key and optional `middlewares`. An output may also be null. */
 function endpointSchema(registry: Registry, side: Side): JsonSchema {
   const types = members(registry, "endpoint", side);
   const one = [...Object.keys(types)].map((name) => ({ required: [name] }));
@@ -40,13 +40,13 @@ function middlewaresSchema(registry: Registry, side: Side): JsonSchema {
   const entries = members(registry, "middleware", side);
   const bare = Object.keys(entries).filter((name) => {
     const found = registry.middleware(name);
-    return found !== undefined && needsNothing(found.definition);
+    return found !== undefined && hasOptionalConfig(found.definition);
   });
   return {
     description:
       side === "input"
-        ? "Middlewares of a source. The last one is next to it and touches a message first."
-        : "Middlewares of a sink. The last one touches a message first, the first one is next to the sink.",
+        ? "Middlewares of a source. The last entry is closest to the source and runs first."
+        : "Middlewares of a sink. The last entry runs first; the first entry is closest to the sink.",
     type: ["array", "null"],
     items: {
       anyOf: [
@@ -61,7 +61,7 @@ function middlewaresSchema(registry: Registry, side: Side): JsonSchema {
 function members(registry: Registry, kind: Kind, side: Side): Record<string, JsonSchema> {
   const schemas = offered(registry, kind, side).flatMap(({ name, definition }) => {
     const own = ref(definitionName(kind, name, definition.schema, side));
-    const schema: JsonSchema = needsNothing(definition)
+    const schema: JsonSchema = hasOptionalConfig(definition)
       ? { description: definition.description, anyOf: [own, { type: "null" }] }
       : { description: definition.description, ...own };
     return [name, ...(definition.aliases ?? [])].map((key): [string, JsonSchema] => [key, schema]);

@@ -6,7 +6,7 @@ export function ref(name: string): JsonSchema {
   return { $ref: `#/$defs/${name}` };
 }
 
-/** An object that has these members and no others. */
+/** An object schema without additional properties. */
 export function objectSchema(
   description: string,
   properties: Properties,
@@ -21,7 +21,7 @@ export function objectSchema(
   };
 }
 
-/** The words around a schema, which belong to the whole of it when it becomes one of several. */
+/** Annotations that move to the enclosing schema when a schema is wrapped in a union. */
 const ANNOTATIONS = ["title", "description", "default", "examples", "deprecated"];
 
 export function annotationsOf(schema: JsonSchema): JsonSchema {
@@ -40,10 +40,10 @@ function pickKeys(schema: JsonSchema, wanted: (key: string) => boolean): JsonSch
   return Object.fromEntries(Object.entries(schema).filter(([key]) => wanted(key)));
 }
 
-/** Leaves only what has no text among its values to be taken for a variable. */
+/** Types that do not already accept a variable reference as a string. */
 const TYPED = ["integer", "number", "boolean"];
 
-/** A value that is no free text may be written as a variable. */
+/** Extends a schema to accept a variable reference. */
 export function orVariable(schema: JsonSchema): JsonSchema {
   const types = typeof schema.type === "string" ? [schema.type] : ((schema.type ?? []) as readonly string[]);
   const listed = schema.enum ?? ("const" in schema ? [schema["const"]] : []);

@@ -3,42 +3,42 @@ import { objectSchema, orVariable, type Properties, ref } from "./node.ts";
 
 const MAX_TIMER = 2 ** 31 - 1;
 
-/** The fields of a route; each may be null, which is its default. */
+/** The fields of a route. Null selects the default. */
 export function routeProperties(): Properties {
   return {
-    input: { description: "The endpoint that is read.", ...ref("inputEndpoint") },
+    input: { description: "The endpoint to read from.", ...ref("inputEndpoint") },
     output: {
-      description: "The endpoint that is written; left out, every message is discarded.",
+      description: "The endpoint to write to. If omitted, messages are discarded.",
       ...ref("outputEndpoint"),
     },
-    enabled: flag("A route that is false is not started.", true),
+    enabled: flag("Set to false to disable the route.", true),
     description: { description: "For people.", type: ["string", "null"] },
-    concurrency: integer("Batches that are processed and published at the same time.", 1, 1, 1_000_000),
+    concurrency: integer("Number of batches processed and published concurrently.", 1, 1, 1_000_000),
     batch_size: integer(
-      "Most messages of a batch: a cap, not a target. Default: what the output asks for.",
+      "Maximum number of messages per batch. Default: the output's preferred size.",
       512,
       1,
       100_000_000,
     ),
-    commit_concurrency_limit: integer("Batches that may wait for their commit.", 4096, 1, 1_000_000),
+    commit_concurrency_limit: integer("Maximum number of batches awaiting commit.", 4096, 1, 1_000_000),
     startup_timeout_ms: integer(
-      "How long a start waits for both endpoints; 0 = one try that must not wait.",
+      "Timeout for opening both endpoints at startup; 0 allows one attempt without waiting.",
       5000,
       0,
       MAX_TIMER,
     ),
-    reconnect_interval_ms: integer("First pause before a reconnect; the following ones grow.", 5000, 0, MAX_TIMER),
-    empty_batch_delay_ms: integer("Pause after an empty batch.", 10, 0, MAX_TIMER),
+    reconnect_interval_ms: integer("Initial reconnect delay; increases with each attempt.", 5000, 0, MAX_TIMER),
+    empty_batch_delay_ms: integer("Delay after an empty batch.", 10, 0, MAX_TIMER),
     max_in_flight_bytes: integer(
-      "Payload bytes that may be in flight before reading pauses.",
+      "Maximum payload bytes in flight before reading pauses.",
       67_108_864,
       1,
       Number.MAX_SAFE_INTEGER,
     ),
-    exit_on_empty: flag("End at the first empty batch.", false),
+    exit_on_empty: flag("Stop at the first empty batch.", false),
     allow_fault_injection: flag("Lets `random_panic` work.", false),
     required_delivery: orVariable({
-      description: "Refuse to start when the inferred guarantee is weaker.",
+      description: "Fail at startup if the inferred guarantee is weaker.",
       enum: ["at_most_once", "at_least_once", "effectively_once", null],
     }),
   };

@@ -8,30 +8,30 @@ const text = (description: string, more: JsonSchema = {}): JsonSchema => ({
   ...more,
 });
 
-/** What a document says besides its routes. */
+/** The application-level settings. */
 export function settingProperties(): Properties {
   return {
     log_level: text("debug, info, warn, error or off; also a list such as `info,kafka=debug`.", { default: "info" }),
     logger: orVariable({
-      description: "How log lines are written.",
+      description: "The log format.",
       default: "plain",
       enum: ["plain", "json", "", null],
     }),
     ui_addr: text("The host:port at which to serve the web console and the admin API."),
     metrics_addr: text("Address at which metrics are served."),
     plugins: {
-      description: "Plugins to load: packages, or paths from this file.",
+      description: "Plugins to load: package names, or paths relative to this file.",
       type: ["array", "null"],
       items: { type: "string", minLength: 1 },
       examples: [["@mqb/kafka"]],
     },
     consumers: {
-      description: "Routes as the web UI writes them: an endpoint, and where its messages go.",
+      description: "Routes in the format of the mq-bridge web UI: an endpoint and an output mode.",
       type: ["array", "null"],
       items: ref("consumer"),
     },
     publishers: {
-      description: "Endpoints that consumers and `ref` name.",
+      description: "Named endpoints for consumers and `ref`.",
       anyOf: [
         { type: "array", items: ref("publisher") },
         { type: "object", additionalProperties: { anyOf: [ref("outputEndpoint"), ref("publisher")] } },
@@ -39,8 +39,8 @@ export function settingProperties(): Properties {
       ],
     },
     history: { description: "Belongs to the web UI; has no effect here." },
-    env_vars: variables("Variables for `${NAME}`; the environment goes before them."),
-    envVars: variables("Another spelling of `env_vars`."),
+    env_vars: variables("Variables for `${NAME}`; the environment takes precedence."),
+    envVars: variables("Alias of `env_vars`."),
     config_security: {
       description: "How a web UI saves this configuration; has no effect here.",
       type: ["object", "null"],

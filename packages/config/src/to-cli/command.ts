@@ -10,19 +10,19 @@ import { toUri } from "../uri/write.ts";
 import { SecretVariables, secretPaths } from "./secrets.ts";
 import { shellQuoted } from "./shell.ts";
 
-/** A command line that does what a configuration does. */
+/** A command line equivalent to a configuration. */
 export interface Command {
-  /** Quoted for a POSIX shell; holds no secret. */
+  /** Quoted for a POSIX shell. Contains no secrets. */
   readonly command: string;
-  /** The variables that have to be set, in alphabetical order. */
+  /** The environment variables to set, sorted by name. */
   readonly requiredEnv: readonly string[];
-  /** Those of them whose value has to be percent-encoded, since it stands in a URI. */
+  /** The subset of `requiredEnv` that is used in URIs and must be percent-encoded. */
   readonly encodedEnv: readonly string[];
 }
 
 /**
- * `mqb --config-str '…' --no-ui --no-metrics` for a loaded configuration: what its variables gave is written out, and
- * secrets are replaced by variables. Relative plugin paths are to be made absolute before.
+ * Converts a configuration to `mqb --config-str '…' --no-ui --no-metrics`. Variables are inlined and secrets are
+ * replaced by variables. The caller must make plugin paths absolute first.
  */
 export function toCommand(
   configuration: Configuration,
@@ -56,7 +56,7 @@ export function toCommand(
   return { command, requiredEnv: [...secrets.values.keys()].sort(), encodedEnv: [] };
 }
 
-/** Options of a route that `mqb copy` has no flag for, with the value that it has anyway. */
+/** Route options without an `mqb copy` flag, and the values that the command uses. */
 const FIXED: Readonly<Record<string, unknown>> = {
   commit_concurrency_limit: 4096,
   startup_timeout_ms: 5000,
@@ -68,8 +68,7 @@ const FIXED: Readonly<Record<string, unknown>> = {
 const FLAGS = ["input", "output", "description", "concurrency", "batch_size", "exit_on_empty"];
 
 /**
- * `mqb copy SOURCE TARGET …` for a configuration with one enabled route, or why there is none: an endpoint without a URI
- * form, or an option that only a configuration can hold.
+ * Converts a single-route configuration to `mqb copy SOURCE TARGET …`, or returns the reason why that is not possible.
  */
 export function toCopyCommand(
   checked: CheckedConfiguration,
@@ -79,7 +78,7 @@ export function toCopyCommand(
   const [route, second] = checked.routes;
   if (!route?.plan || second) {
     const count = checked.routes.length === 1 ? "a route that cannot start" : `${checked.routes.length} routes`;
-    return { refused: `the configuration has ${count}, and a copy is one` };
+    return { refused: `the configuration has ${count}, but a copy runs exactly one` };
   }
   const { plan } = route;
   const config = withoutNulls(route.config) as Record<string, unknown>;

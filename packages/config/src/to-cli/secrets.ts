@@ -1,7 +1,7 @@
 import type { Path, Registry, RoutePlan } from "@mqb/core";
 import { substitute } from "../document/substitute.ts";
 import type { Environment } from "../environment.ts";
-import { keyOfPath } from "../fields/fit.ts";
+import { keyOfPath } from "../fields/coerce.ts";
 import type { Schemas } from "../fields/schemas.ts";
 import { walkRoute } from "../fields/walk.ts";
 import { eachMarked } from "../redact/plan-secrets.ts";
@@ -10,9 +10,8 @@ import { secretParams } from "../redact/uri.ts";
 import { userInfos } from "../redact/user-info.ts";
 import { oddPasswords, type Range } from "../redact/user-passwords.ts";
 
-/** Takes secrets out of values and keeps the variables that stand for them. */
+/** Replaces secrets with variables and records their values. */
 export class SecretVariables {
-  /** By name, with the value that each has to have. */
   readonly values = new Map<string, string>();
   private readonly environment: Environment;
 
@@ -21,9 +20,9 @@ export class SecretVariables {
   }
 
   /**
-   * A copy of a route's configuration, or of the part of it at `at`, with `replace(name)` for every secret: what is
-   * `marked` (as `secretPaths` says it), members with secret names, passwords of URLs. A text that would be changed by variables of the environment is taken out too: it came from
-   * a variable, and is not to be looked at again.
+   * Copies the route configuration at `at`, with `replace(name)` in place of `marked` paths, members with secret names
+   * and URL passwords. Strings that look like variable references are replaced too, so that they are not substituted
+   * twice.
    */
   hide(
     config: unknown,
@@ -63,7 +62,7 @@ export class SecretVariables {
     return parts.join("") + text.slice(at);
   }
 
-  /** `MQB__…` would be taken for an override of the configuration. */
+  /** Avoid the `MQB__` prefix, which denotes an override. */
   private variable(path: Path, value: string): string {
     const base = `MQB_SECRET_${path.map((part) => String(part).replace(/[^A-Za-z0-9]/g, "_")).join("_")}`.toUpperCase();
     for (let count = 1; ; count++) {
@@ -75,7 +74,7 @@ export class SecretVariables {
   }
 }
 
-/** Passwords, tokens and parameters that hold secrets, in the order of the text. */
+/** The ranges of passwords, tokens and secret parameters, in order. */
 function secretsInUrl(text: string): (Range & { readonly name: string })[] {
   const usual = userInfos(text).map(({ start, user, end }) => ({
     from: user === undefined ? start : start + user.length + 1,
@@ -87,8 +86,8 @@ function secretsInUrl(text: string): (Range & { readonly name: string })[] {
 }
 
 /**
- * A part of a route's configuration with `***` for every secret in it; `at` is where the part stands in the route. For
- * identities that a new password must not change.
+ * Replaces the secrets in the route configuration at `at` with `***`. Used for identities that must survive a password
+ * change.
  */
 export function withoutSecrets(config: unknown, plan: RoutePlan, at: Path): unknown {
   const secrets = new SecretVariables({});
@@ -96,8 +95,7 @@ export function withoutSecrets(config: unknown, plan: RoutePlan, at: Path): unkn
 }
 
 /**
- * A route's configuration with `${NAME}` for every secret that is no reference yet, and the names, in alphabetical order.
- * For what is written down.
+ * Replaces literal secrets in a route with `${NAME}` so that it can be saved. Also returns the sorted variable names.
  */
 export function withReferences(
   config: unknown,
@@ -116,8 +114,8 @@ export function withReferences(
 }
 
 /**
- * Where in a route as written a schema marks a secret, or one may be that no schema describes: also in a route that is not
- * enabled or that cannot start, and in plugins that are not installed.
+ * The paths of known and possible secrets in a route. Works for disabled and invalid routes and for plugins that are
+ * not installed.
  */
 export function secretPaths(route: unknown, registry: Registry, schemas: Schemas): ReadonlySet<string> {
   const found = new Set<string>();
@@ -129,7 +127,7 @@ export function secretPaths(route: unknown, registry: Registry, schemas: Schemas
   return found;
 }
 
-/** Where in a route that was checked schemas have a secret. */
+/** The paths that schemas annotate as secret in a validated route. */
 function markedPaths(plan: RoutePlan): ReadonlySet<string> {
   const found = new Set<string>();
   eachMarked([plan], (_, path) => found.add(keyOfPath(path)));

@@ -6,15 +6,15 @@ type Map = Record<string, unknown>;
 
 const DISCARD = "null";
 
-/** An endpoint taken apart as far as its notation goes. */
+/** The syntactic parts of an endpoint. */
 export interface WrittenEndpoint {
   readonly type: string;
   readonly config: unknown;
   readonly middlewares: readonly { readonly name: string; readonly config: unknown }[];
 }
 
-/** Type, configuration and middlewares of an endpoint as written; undefined when it has not the form of one. */
-export function takeApart(endpoint: unknown, side: Side): WrittenEndpoint | undefined {
+/** Splits an endpoint into type, configuration and middlewares. Returns undefined if it is malformed. */
+export function splitEndpoint(endpoint: unknown, side: Side): WrittenEndpoint | undefined {
   if (endpoint === null || endpoint === undefined || endpoint === DISCARD) return discard([]);
   if (!isMap(endpoint)) return undefined;
   const middlewares = readMiddlewares(endpoint["middlewares"]);
@@ -25,12 +25,9 @@ export function takeApart(endpoint: unknown, side: Side): WrittenEndpoint | unde
   return entry && { type: entry.name, config: entry.config, middlewares };
 }
 
-/**
- * An endpoint in the one form that all its notations share: canonical names, defaults filled in, members that are null
- * left out. Two endpoints with equal forms do the same.
- */
+/** Normalizes an endpoint for comparison: resolves aliases, applies defaults and removes null members. */
 export function canonicalEndpoint(endpoint: unknown, side: Side, registry: Registry, depth = 0): unknown {
-  const parts = depth > 32 ? undefined : takeApart(endpoint, side);
+  const parts = depth > 32 ? undefined : splitEndpoint(endpoint, side);
   if (!parts) return endpoint;
   const whole = (
     found: { readonly name: string; readonly definition: Parent } | undefined,
@@ -43,7 +40,7 @@ export function canonicalEndpoint(endpoint: unknown, side: Side, registry: Regis
     return withoutNulls(checked(found.definition.schema, changed));
   };
   const type = registry.endpoint(parts.type);
-  // Where an endpoint may be left out, nothing and the sink that discards are the same.
+  // An omitted optional endpoint is equivalent to the null sink.
   if (parts.type === DISCARD && parts.middlewares.length === 0) return null;
   return {
     [type?.name ?? parts.type]: whole(type, parts.config),
@@ -56,7 +53,7 @@ export function canonicalEndpoint(endpoint: unknown, side: Side, registry: Regis
 
 type Parent = Parameters<typeof mapChildren>[0];
 
-/** Members that are null, or not there, are the same to every schema of an optional field. */
+/** Removes null members, which optional fields treat as omitted. */
 export function withoutNulls(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withoutNulls);
   if (!isMap(value) || Object.getPrototypeOf(value) !== Object.prototype) return value;
@@ -84,7 +81,7 @@ function readMiddlewares(list: unknown): WrittenEndpoint["middlewares"] | undefi
   return entries.every((entry) => entry !== undefined) ? entries : undefined;
 }
 
-/** `name: config`, or the same spelt `custom: { name, config }`. */
+/** Reads `name: config` or `custom: { name, config }`. */
 function readEntry(key: string, value: unknown): { readonly name: string; readonly config: unknown } | undefined {
   if (key !== "custom") return { name: key, config: value ?? {} };
   if (!isMap(value) || typeof value["name"] !== "string") return undefined;

@@ -1,20 +1,20 @@
-import { wholeNumber } from "../exact.ts";
+import { parseInteger } from "../exact.ts";
 import type { UriField } from "./fields.ts";
 import { FORBIDDEN_KEY, hasForbiddenKey, parseLiteral } from "./literal.ts";
 
-/** What a parameter's text means for a field: a value, or why it cannot be one. */
+/** The converted value of a parameter, or the reason it is invalid. */
 export type Converted =
   | { readonly value: unknown }
-  /** The field takes only a JSON literal, and this is none. */
+  /** The field requires a JSON literal. */
   | { readonly json: "an object" | "a list" }
-  /** The field takes only certain texts, and this is none of them. */
+  /** The value is not one of the allowed strings. */
   | { readonly choices: readonly string[] }
-  /** The literal has a key that no configuration may have. */
+  /** The literal contains a forbidden key. */
   | { readonly key: string };
 
 /**
- * Turns a parameter's text into a value of the field. Texts stay as they are where the field takes texts. What does not
- * fit otherwise is passed on as text, so that the check of the configuration says what the field takes.
+ * Converts a parameter to the type of its field. Other invalid values are passed on as strings, so that validation
+ * reports the expected type.
  */
 export function convertParam(value: string, field: UriField): Converted {
   const takes = (type: string): boolean => field.types.has(type);
@@ -28,12 +28,12 @@ export function convertParam(value: string, field: UriField): Converted {
   if (isAnything) return { value };
   if (takes("string") && (field.choices.length === 0 || field.choices.includes(value))) return { value };
   if (takes("boolean") && (value === "true" || value === "false")) return { value: value === "true" };
-  if ((takes("integer") || takes("number")) && /^[-+]?\d+$/.test(value)) return { value: wholeNumber(value) };
+  if ((takes("integer") || takes("number")) && /^[-+]?\d+$/.test(value)) return { value: parseInteger(value) };
   if (takes("number") && value.trim() !== "" && Number.isFinite(Number(value))) return { value: Number(value) };
   if (takes("null") && value === "null") return { value: null };
   if (field.choices.length > 0) return { choices: field.choices };
   const isScalar = ["string", "boolean", "integer", "number"].some(takes);
-  // A single value stands for a list of one. With a comma it would be ambiguous.
+  // A single value becomes a one-element list. A comma would be ambiguous.
   if (takes("array") && !takes("object") && !isScalar && /^[^\s[{,][^,]*$/.test(value)) return { value: [value] };
   return isStructured && !isScalar ? { json: takes("object") ? "an object" : "a list" } : { value };
 }

@@ -19,20 +19,19 @@ import { unknownMiddleware, unknownScheme } from "./unknown.ts";
 
 type Config = Record<string, unknown>;
 
-/** Deeper than any configuration; a longer chain is an accident. */
 const MAX_DEPTH = 32;
 
 /**
- * The endpoint that a URI stands for, as a configuration would write it. With an environment, variables are put in. What
- * the scheme, the parameters and the middlewares are is known from the registry alone. Throws a `config` error that names
- * what was written; whether the values fit is left to the check of the route.
+ * Converts a URI to an endpoint configuration, substituting variables if an environment is given. Field values are
+ * validated later, with the route.
+ * @throws A `config` error for an unknown scheme, parameter or middleware.
  */
 export function endpointFromUri(uri: string, side: Side, registry: Registry, environment?: Environment): Config {
   const parsed = parseUri(uri, side, environment);
   return withoutSecretsOf(parsed.text, () => new UriReader(registry).endpoint(parsed, side));
 }
 
-/** Makes endpoints of parsed URIs. */
+/** Converts parsed URIs to endpoints. */
 export class UriReader extends UriNesting {
   endpoint(uri: ParsedUri, side: Side): Config {
     const { type, config } = this.typed(uri, side);
@@ -80,7 +79,7 @@ export class UriReader extends UriNesting {
   }
 }
 
-/** An endpoint without a scheme of its own is reached by its name, and takes its fields as parameters. */
+/** An endpoint without a URI scheme uses its name as the scheme and its fields as parameters. */
 function ownScheme(uri: ParsedUri, registry: Registry): SchemeDefinition | undefined {
   const endpoint = [uri.scheme, uri.scheme.replaceAll("-", "_")].find((name) => registry.endpoint(name));
   if (endpoint === undefined) return undefined;
@@ -106,7 +105,7 @@ function withParams(
   }
   if (left.length === 0) return config;
   const names = [...shape.fields.keys()];
-  // A slip in a field's name must not become a parameter of the driver, which may ignore it.
+  // A misspelled field must not be passed to the driver, which may ignore it.
   const refused =
     urlField === undefined || urlField in fields
       ? left[0]
@@ -120,7 +119,7 @@ function addToUrl(url: string, params: readonly (readonly [string, string])[]): 
   return `${url}${url.includes("?") ? "&" : "?"}${query}`;
 }
 
-/** Half a surrogate pair, which no code stands for, becomes the sign for what cannot be read. */
+/** Lone surrogates cannot be encoded and become U+FFFD. */
 function encoded(text: string): string {
   return encodeURIComponent(text.replace(/\p{Surrogate}/gu, "\uFFFD"));
 }

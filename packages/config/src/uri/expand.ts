@@ -5,8 +5,8 @@ const REFERENCE = /\$\$|\$\{([^{}]*)\}|\$([A-Za-z_]\w*)/g;
 const NAME = /^([A-Za-z_]\w*)(?::-(.*))?$/s;
 
 /**
- * Puts environment variables into a URI as text, before it is taken apart: a variable may hold a part of it or all of
- * it. Unlike in a file, a variable that is not set is an error: there is nothing else that the text could mean.
+ * Substitutes environment variables before a URI is parsed, so a variable may contain any part of it. Unlike in a file,
+ * an unset variable is an error.
  */
 export function expandVariables(uri: string, shown: string, environment: Environment): string {
   return uri.replace(REFERENCE, (written: string, braced?: string, bare?: string) => {
@@ -19,10 +19,10 @@ export function expandVariables(uri: string, shown: string, environment: Environ
     }
     const value = environment[name];
     if (fallback !== undefined && (value === undefined || value === "")) return fallback;
-    // Where it is hidden, a `$` without braces may be a character of a password, and the name the rest of it.
+    // In a masked part of the URI, `$name` may be part of a password.
     const isSecret = value === undefined && bare !== undefined && !shown.match(REFERENCE)?.includes(written);
     if (value === undefined)
-      throw configErrors.URI_VARIABLE({ name: isSecret ? "behind a $ of a secret" : name, uri: shown });
+      throw configErrors.URI_VARIABLE({ name: isSecret ? "after a $ in a secret" : name, uri: shown });
     return value;
   });
 }

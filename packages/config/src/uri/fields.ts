@@ -1,32 +1,32 @@
 import { type ConfigSchema, isMap, type JsonSchema, jsonSchemaOf } from "@mqb/core/plugin";
 import { alternatives, typesOf } from "../json-schema.ts";
 
-/** What a field of a configuration takes, as far as a URI parameter is concerned. */
+/** The values that a URI parameter accepts. */
 export interface UriField {
-  /** JSON types; empty = anything. */
+  /** JSON types; empty means any. */
   readonly types: ReadonlySet<string>;
-  /** The texts it takes when it takes only certain ones. */
+  /** The allowed strings of an enum. */
   readonly choices: readonly string[];
-  /** Members by name, of a field that takes an object. */
+  /** The declared properties of an object. */
   readonly members: ReadonlyMap<string, UriField>;
-  /** Members of any name. */
+  /** The field for additional properties. */
   readonly anyMember?: UriField;
   /** Hints for invalid values that users commonly write, from `x-mqb-elsewhere`. */
   readonly valueHints?: Readonly<Record<string, unknown>>;
-  /** A value that fits, for messages. */
+  /** A valid value, for hints. */
   readonly example?: unknown;
 }
 
-/** What a whole configuration takes: named fields, or (also) a plain text. */
+/** The fields of a configuration, and whether it also accepts a string. */
 export interface UriShape {
   readonly fields: ReadonlyMap<string, UriField>;
   readonly text: boolean;
 }
 
-/** Schemas may contain themselves; a parameter reaches no deeper than this. */
+/** Limits recursion into self-referencing schemas. */
 const MAX_DEPTH = 6;
 
-/** The shapes of definitions' schemas. To make a JSON Schema takes longer than all the rest, so each is looked at once. */
+/** Caches the shape of each definition, because generating a JSON Schema is expensive. */
 export class UriShapes {
   private readonly known = new Map<ConfigSchema, UriShape>();
 

@@ -2,7 +2,7 @@ import { parseExactJson } from "../exact.ts";
 
 const MAX_DEPTH = 64;
 
-/** A JSON object or list from a parameter; undefined when the text is none, or nested beyond reason. */
+/** Parses a JSON object or array. Returns undefined if it is invalid or nested too deeply. */
 export function parseLiteral(text: string): unknown {
   if (!/^\s*[{[]/.test(text) || depthOf(text) > MAX_DEPTH) return undefined;
   try {
@@ -25,7 +25,7 @@ function depthOf(text: string): number {
   return deepest;
 }
 
-/** A key with this name would be taken for an object's prototype further on. */
+/** Rejected to prevent prototype pollution. */
 export const FORBIDDEN_KEY = "__proto__";
 
 /** Whether a literal has the forbidden key, at any depth. */

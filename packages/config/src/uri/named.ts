@@ -3,10 +3,10 @@ import { parseLiteral } from "./literal.ts";
 import { type ParsedUri, parseUri } from "./parse.ts";
 
 const MAX_DEPTH = 32;
-/** What may be an endpoint: a URI, standard input or output, a path. */
+/** Matches a possible endpoint: a URI, `-` or a path. */
 const ENDPOINT = /^(?:[a-z][a-z0-9+._-]*:|-$|-[?|]|[^?\s]*[./])/i;
 
-/** What a parsed URI names, its nested URIs included, so that a host imports only the plugins that bring it. */
+/** The names used by a URI and its nested URIs, so that a host imports only the plugins it needs. */
 export function namesInUri(uri: ParsedUri, side: "input" | "output"): Names {
   const names = noNames();
   const visit = (one: ParsedUri, depth: number): void => {
@@ -20,7 +20,7 @@ export function namesInUri(uri: ParsedUri, side: "input" | "output"): Names {
     }
     for (const [name, value] of params) {
       if (name === "when" || name === "expression") names.expressions = true;
-      // The plugin of the middleware encrypts files, too.
+      // The middleware's plugin also provides file encryption.
       if (name.split(".", 1)[0] === "encryption") names.middlewares.add("encryption");
       collectStorePath(name.slice(name.lastIndexOf(".") + 1), value, names);
       collectNames(parseLiteral(value) ?? {}, names);
@@ -35,7 +35,7 @@ export function namesInUri(uri: ParsedUri, side: "input" | "output"): Names {
   return names;
 }
 
-/** A text that looks like a URI and is none is nobody's name. */
+/** Returns undefined for an invalid URI. */
 function parsed(text: string, side: "input" | "output"): ParsedUri | undefined {
   try {
     return parseUri(text, side);

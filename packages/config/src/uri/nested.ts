@@ -13,8 +13,8 @@ type Parent = { readonly schema: ConfigSchema } & Pick<EndpointDefinition | Midd
 type Config = Record<string, unknown>;
 
 /**
- * Changes the endpoints inside a configuration: wherever its definition says that an endpoint stands, `change` gives what
- * is to stand there. A configuration that does not fit comes back as it is: the check of the route says why.
+ * Maps the nested endpoints of a configuration. An invalid configuration is returned unchanged and reported by
+ * validation.
  */
 export function mapChildren(
   definition: Parent,
@@ -33,8 +33,7 @@ export function mapChildren(
 }
 
 /**
- * Turns the URIs inside a configuration that came from a URI into endpoints, at any depth: in what a scheme has made, and
- * in JSON literals. `null` as a text stands for the sink that discards.
+ * Recursively converts nested URIs to endpoints, including those in JSON literals. The string `null` is the null sink.
  */
 export function nestEndpoints(
   definition: Parent,
@@ -49,7 +48,7 @@ export function nestEndpoints(
   });
 }
 
-/** An endpoint that is written out may have URIs further inside. */
+/** An endpoint object may contain further URIs. */
 function nestInside(
   endpoint: Config,
   side: Side,
@@ -82,7 +81,7 @@ function validated(definition: Parent, config: unknown): { readonly value: unkno
   return checked instanceof Promise || checked.issues ? undefined : checked;
 }
 
-/** What is registered under a name is no part of the configuration. */
+/** Endpoints referenced by name are not part of the configuration. */
 function childrenOf(definition: Parent, config: unknown, side: Side): readonly ChildEndpoint[] {
   try {
     return definition.children!(config, side, { get: () => undefined, names: () => [] });
@@ -92,7 +91,7 @@ function childrenOf(definition: Parent, config: unknown, side: Side): readonly C
   }
 }
 
-/** The steps of a child's path in its owner's configuration. A key in a written one may hold dots: `cases.order.new`. */
+/** Splits a child's path into segments. Keys may contain dots: `cases.order.new`. */
 function stepsTo(path: ChildEndpoint["path"], node: unknown): readonly (string | number)[] {
   if (typeof path !== "string") return path;
   if (path === "") return [];
@@ -104,7 +103,7 @@ function stepsTo(path: ChildEndpoint["path"], node: unknown): readonly (string |
   const keys = isMap(node) ? Object.keys(node).filter((key) => startsWithKey(path, key)) : [];
   const key = keys.sort((a, b) => b.length - a.length)[0] ?? /^[^.[]*/.exec(path)![0];
   const rest = path.slice(key.length).replace(/^\./, "");
-  // What is neither a key nor the start of one has nothing inside.
+  // No key matches, so this is the last segment.
   if (rest === path) return [path];
   return [key, ...stepsTo(rest, isMap(node) ? node[key] : undefined)];
 }

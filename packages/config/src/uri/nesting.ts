@@ -1,7 +1,7 @@
 import type { Registry } from "@mqb/core";
 import { UriShapes } from "./fields.ts";
 
-/** What reads or writes a URI and, with another one like it a level deeper, those that are nested in it. */
+/** Base class that tracks the nesting depth for URI readers and writers. */
 export abstract class UriNesting {
   protected readonly registry: Registry;
   protected readonly shapes: UriShapes;

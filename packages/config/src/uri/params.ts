@@ -8,15 +8,15 @@ import { FORBIDDEN_KEY } from "./literal.ts";
 type Param = readonly [name: string, value: string];
 type Config = Record<string, unknown>;
 
-/** Whose parameters they are, and whether a driver behind it takes what is no field. */
+/** The endpoint or middleware that the parameters belong to, and whether its driver accepts unknown ones. */
 interface Owner {
   readonly name: string;
   readonly driver: boolean;
 }
 
 /**
- * Parameters as fields: `field=value`, and `field.member=value` into a field that takes an object. `left` are those that
- * a driver may take: no field, or an object field without a JSON literal. Throws a `config` error for what does not fit.
+ * Maps `field=value` and `field.member=value` parameters to fields. `left` holds the parameters to pass to the driver.
+ * @throws A `config` error for an invalid parameter.
  */
 export function matchParams(
   params: readonly Param[],
@@ -41,7 +41,7 @@ export function matchParams(
   return { fields, left };
 }
 
-/** Why the name is no parameter: the one that was meant, and all there are. */
+/** Suggests a similar parameter and lists the valid ones. */
 export function paramHint(name: string, { fields }: UriShape): string {
   const known = [...fields.keys()];
   const [head = "", ...rest] = name.split(".");
@@ -56,7 +56,7 @@ interface FieldPath {
   readonly field: UriField;
 }
 
-/** A field of this very name first; else `head.member`, however deep. */
+/** An exact field name takes precedence over a dotted path. */
 function pathOf(name: string, fields: ReadonlyMap<string, UriField>): FieldPath | undefined {
   const own = fields.get(name);
   if (own) return { steps: [name], field: own };

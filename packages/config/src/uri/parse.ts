@@ -7,20 +7,20 @@ import { shownUri, withoutSecretsOf } from "./secrets.ts";
 
 /** One `|name?…` of a URI. */
 export interface UriMiddleware {
-  /** With `_` for `-`. */
+  /** Hyphens are normalized to underscores. */
   readonly name: string;
   /** Everything after the `?`, decoded; absent without a `?`. */
   readonly query?: string;
   readonly params: EndpointUri["params"];
 }
 
-/** An endpoint URI taken apart; no plugin has looked at it yet. */
+/** A parsed endpoint URI, before a plugin interprets it. */
 export interface ParsedUri extends EndpointUri {
-  /** In written order. */
+  /** In URI order. */
   readonly middlewares: readonly UriMiddleware[];
-  /** As the user wrote it, without its secrets. For messages. */
+  /** The original URI with secrets masked, for messages. */
   readonly shown: string;
-  /** With variables put in. Never for messages. */
+  /** The URI with variables substituted. May contain secrets. */
   readonly text: string;
 }
 
@@ -30,18 +30,18 @@ const PIPE = /^-(?=$|\?)/;
 const PATH = /^[^?]*[./]/;
 
 /**
- * Takes `scheme:body?k=v|middleware?k=v` apart. `-` is standard input as a source and standard output as a target; what
- * looks like a path and has no scheme is a file. With an environment, `$VAR` and `${VAR}` are put in first; a nested URI is parsed without one, since its owner has done that.
- * Throws a `config` error.
+ * Parses `scheme:body?k=v|middleware?k=v`. `-` means standard input or output, and a path without a scheme is a file.
+ * Variables are substituted first if an environment is given; omit it for nested URIs.
+ * @throws A `config` error for an invalid URI.
  */
 export function parseUri(written: string, side: "input" | "output", environment?: Environment): ParsedUri {
   const shown = shownUri(written);
   const text = environment ? expandVariables(written, shown, environment) : written;
   if (isAmbiguous(text)) throw configErrors.URI_PASSWORD({ uri: shown });
-  return withoutSecretsOf(text, () => takeApart(text, shown, side));
+  return withoutSecretsOf(text, () => splitEndpoint(text, shown, side));
 }
 
-function takeApart(text: string, shown: string, side: "input" | "output"): ParsedUri {
+function splitEndpoint(text: string, shown: string, side: "input" | "output"): ParsedUri {
   const [first = "", ...chain] = text.split("|");
   const endpoint = withScheme(first, side);
   if (endpoint.trim() === "") throw configErrors.URI_EMPTY({});

@@ -6,14 +6,14 @@ import { oddPasswords, userPasswords } from "../redact/user-passwords.ts";
 import { parseLiteral } from "./literal.ts";
 
 const HIDDEN = "***";
-/** Pieces of a password that are shorter stand in too many words. */
+/** Shorter password fragments would match ordinary words. */
 const SHORTEST = 3;
 /** Each level of nesting is encoded once more. */
 const MAX_LEVELS = 6;
 
 /**
- * Runs what reads a URI. An error that quotes a part of a secret in it (a password with an `&` in it looks like two
- * parameters) has that part replaced by `***`.
+ * Runs `read` and masks fragments of the URI's secrets in any error. For example, a password that contains `&` is
+ * parsed as two parameters.
  */
 export function withoutSecretsOf<T>(uri: string, read: () => T): T {
   try {
@@ -23,7 +23,7 @@ export function withoutSecretsOf<T>(uri: string, read: () => T): T {
   }
 }
 
-/** A URI as it may be shown, also with a password that holds a `|` or a space. */
+/** Masks the secrets in a URI, including passwords that contain `|` or a space. */
 export function shownUri(uri: string): string {
   const parts: string[] = [];
   let at = 0;
@@ -32,7 +32,7 @@ export function shownUri(uri: string): string {
     at = to;
   }
   const whole = parts.join("") + uri.slice(at);
-  // A user and a password without a scheme before them.
+  // Credentials without a scheme.
   return redactUri(whole.replace(/^(\/\/[^:@/?#]*|[a-z]):(?!\/\/)[^@]*@/i, `$1:${HIDDEN}@`));
 }
 
@@ -45,7 +45,7 @@ function hiding(pieces: readonly string[], error: MqbError): MqbError {
   return new MqbError(error.code, error.kind, message, { ...(hint === undefined ? {} : { hint }), cause });
 }
 
-/** What must not be quoted, the longest first. */
+/** The fragments to mask, longest first. */
 function secretPieces(uri: string): string[] {
   const found = new Set<string>();
   let text = uri;
@@ -68,7 +68,7 @@ function secretPieces(uri: string): string[] {
   return [...found].sort((a, b) => b.length - a.length);
 }
 
-/** Values of parameters with secret names, and such members of JSON literals. */
+/** The values of parameters and JSON members with secret names. */
 function secretParams(text: string): string[] {
   return [...text.matchAll(/[?&|]([^=&?|\s]{1,200})=([^&|]*)/g)].flatMap(([, name, value]) => {
     if (isSecretName(decoded(name!).split(".").at(-1)!) || /(?:^|\.)(?:key|decrypt_keys)$/.test(name!)) {

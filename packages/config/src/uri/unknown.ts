@@ -2,11 +2,11 @@ import { nearest, type Registry, suggest } from "@mqb/core";
 import { configErrors } from "../errors.ts";
 import { knownNames, packageFor } from "../known-packages.ts";
 
-/** The scheme is none that is installed: says which package brings it, or which one was meant. */
+/** Creates the error for an unknown scheme, with an install hint or a spelling suggestion. */
 export function unknownScheme(scheme: string, registry: Registry): Error {
   const endpoint = scheme.replaceAll("-", "_");
-  const brings = registry.packageFor("scheme", scheme) ?? registry.packageFor("endpoint", endpoint);
-  if (brings !== undefined) return configErrors.URI_SCHEME({ scheme, ...missing(brings, registry) });
+  const provider = registry.packageFor("scheme", scheme) ?? registry.packageFor("endpoint", endpoint);
+  if (provider !== undefined) return configErrors.URI_SCHEME({ scheme, ...missing(provider, registry) });
   const installed = registry.names("scheme");
   const near = nearest(scheme, [...installed, ...knownNames("scheme")]);
   const hint = `${nearHint(near, installed)}known schemes: ${installed.join(", ") || "none"}`;
@@ -14,16 +14,16 @@ export function unknownScheme(scheme: string, registry: Registry): Error {
 }
 
 export function unknownMiddleware(name: string, registry: Registry): Error {
-  const brings = registry.packageFor("middleware", name);
-  if (brings !== undefined) return configErrors.URI_MIDDLEWARE({ name, ...missing(brings, registry) });
+  const provider = registry.packageFor("middleware", name);
+  if (provider !== undefined) return configErrors.URI_MIDDLEWARE({ name, ...missing(provider, registry) });
   const hint = suggest(name, registry.names("middleware"));
   return configErrors.URI_MIDDLEWARE({ name, known: false, installed: false, hint });
 }
 
-/** A package that is installed and does not have it will not have it after it was installed again. */
-function missing(brings: string, registry: Registry): { known: true; installed: boolean; hint: string } {
-  const installed = registry.plugins.some((plugin) => plugin.name === brings);
-  const hint = installed ? `the installed ${brings} does not have it; a newer version may` : `install ${brings}`;
+/** Do not suggest installing a package that is already installed. */
+function missing(provider: string, registry: Registry): { known: true; installed: boolean; hint: string } {
+  const installed = registry.plugins.some((plugin) => plugin.name === provider);
+  const hint = installed ? `the installed ${provider} does not have it; a newer version may` : `install ${provider}`;
   return { known: true, installed, hint };
 }
 

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Registry } from "@mqb/core";
 import { type EndpointDefinition, isMap, isMqbError, type SchemeDefinition, type Side } from "@mqb/core/plugin";
 import { exactJson } from "../exact.ts";
-import { canonicalEndpoint, takeApart, type WrittenEndpoint, withoutNulls } from "./canonical.ts";
+import { canonicalEndpoint, splitEndpoint, type WrittenEndpoint, withoutNulls } from "./canonical.ts";
 import { encodeBody, encodeQuery, encodeText, type Param } from "./encode.ts";
 import { UriReader } from "./endpoint.ts";
 import type { UriField } from "./fields.ts";
@@ -15,8 +15,8 @@ type Config = Record<string, unknown>;
 const MAX_DEPTH = 16;
 
 /**
- * The URI that stands for an endpoint as a configuration writes it, or undefined when it has none. What is returned was
- * parsed again and gives the same configuration, whatever the environment: `$` is written `%24`.
+ * Converts an endpoint to a URI, or returns undefined if it has no URI form. The result is verified by parsing it
+ * again. `$` is encoded as `%24`.
  */
 export function toUri(endpoint: unknown, side: Side, registry: Registry): string | undefined {
   return new UriWriter(registry).write(endpoint, side);
@@ -24,7 +24,7 @@ export function toUri(endpoint: unknown, side: Side, registry: Registry): string
 
 class UriWriter extends UriNesting {
   write(endpoint: unknown, side: Side): string | undefined {
-    const parts = this.depth > MAX_DEPTH ? undefined : takeApart(endpoint, side);
+    const parts = this.depth > MAX_DEPTH ? undefined : splitEndpoint(endpoint, side);
     const chain = parts && this.chain(parts.middlewares, side);
     if (!parts || chain === undefined) return undefined;
     const wanted = canonicalEndpoint(endpoint, side, this.registry);
@@ -45,7 +45,7 @@ class UriWriter extends UriNesting {
     }
   }
 
-  /** URIs without middlewares that may stand for it, the most readable first. */
+  /** Candidate URIs without middlewares, most readable first. */
   private *heads({ type, config }: WrittenEndpoint, side: Side): Generator<string> {
     const found = this.registry.endpoint(type);
     if (!found) return;
@@ -74,7 +74,7 @@ class UriWriter extends UriNesting {
     return chain;
   }
 
-  /** With nested endpoints as URIs; one that has none stays written out, as a JSON literal. */
+  /** Converts nested endpoints to URIs where possible. The others remain JSON literals. */
   private withUris(definition: Pick<EndpointDefinition, "schema" | "children">, config: unknown, side: Side): unknown {
     const inner = new UriWriter(this.registry, this.shapes, this.depth + 1);
     return mapChildren(definition, config, side, (child, childSide) => inner.write(child, childSide) ?? child);
@@ -90,7 +90,7 @@ function* schemeHeads(
 ): Generator<string> {
   const own = scheme.uri?.(config, side);
   if (own) {
-    const params = scheme.ownParams ? [] : fieldsBeside(scheme, { ...own, scheme: name }, config, fields, side);
+    const params = scheme.ownParams ? [] : remainingFields(scheme, { ...own, scheme: name }, config, fields, side);
     yield `${name}:${encodeBody(own.body)}${encodeQuery([...own.params, ...params])}`;
   }
   if (!isMap(config) || scheme.ownParams) return;
@@ -98,15 +98,15 @@ function* schemeHeads(
   if (typeof url === "string" && url.toLowerCase().startsWith(`${name}:`)) {
     const { [scheme.driverParams!]: _, ...rest } = config;
     const query = encodeQuery(paramsOf(rest, fields));
-    // What stands in the URL already is encoded already, except for what the grammar takes for something else.
+    // The URL is already encoded, except for the grammar's own delimiters.
     const encoded = url.slice(name.length + 1).replace(/[|$]/g, encodeURIComponent);
     yield `${name}:${encoded}${encoded.includes("?") ? query.replace("?", "&") : query}`;
   }
   yield `${name}:${encodeQuery(paramsOf(config, fields))}`;
 }
 
-/** The fields that the URI of a scheme does not give by itself. */
-function fieldsBeside(
+/** The fields that the scheme's URI does not already imply. */
+function remainingFields(
   scheme: SchemeDefinition,
   uri: Parameters<SchemeDefinition["config"]>[0],
   config: unknown,
@@ -131,7 +131,7 @@ function derivedFrom(scheme: SchemeDefinition, uri: Parameters<SchemeDefinition[
   }
 }
 
-/** Fields as parameters; members of a flat object one by one, since that reads better than JSON. */
+/** Converts fields to parameters. Flat objects use dotted names, which are more readable than JSON. */
 function paramsOf(config: Config, fields: ReadonlyMap<string, UriField>): Param[] {
   return Object.entries(withoutNulls(config) as Config).flatMap(([name, value]): Param[] => {
     const field = fields.get(name);

@@ -9,7 +9,7 @@ it.each([
   const file = `{file: {path: ${path}}}`;
   const suffix = /\.\w+$/.exec(path)![0];
   const told = (side: string, done: string) =>
-    `warning MQB_LINT_COMPRESSED_NAME c:1:${side === "input" ? 20 : 41} r.${side}.file.path: "path" of "file" ends in ${suffix}, but the file is ${done}: in a configuration its name alone says nothing; write compression: ${codec}, or compression: none if that is meant`;
+    `warning MQB_LINT_COMPRESSED_NAME c:1:${side === "input" ? 20 : 41} r.${side}.file.path: "path" of "file" ends in ${suffix}, but the file is ${done}: a configuration does not infer compression from the file name; write compression: ${codec}, or compression: none if this is intended`;
   expect(routeLines(`input: ${file}`)).toEqual([told("input", "read as it is, not decompressed")]);
   expect(routeLines(`input: {static: x}, output: ${file}`)).toEqual([told("output", "written uncompressed")]);
 });

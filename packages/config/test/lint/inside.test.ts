@@ -9,7 +9,7 @@ describe("a middleware around several inputs that is made for each of them", () 
   it("is remarked on, with where to write it", () => {
     expect(lines(`sequence: {endpoints: [{${FILE}}, {memory: {topic: a}}]}, ${join()}`)).toEqual([
       expect.stringMatching(
-        /^warning MQB_LINT_ORDER .*input\.middlewares\[0\]\.weak_join: "weak_join" stands around "sequence": .*timeout_ms.*; write it into the middlewares of each input inside$/,
+        /^warning MQB_LINT_ORDER .*input\.middlewares\[0\]\.weak_join: "weak_join" stands around "sequence": .*timeout_ms.*; move it to the middlewares of each nested input$/,
       ),
     ]);
   });

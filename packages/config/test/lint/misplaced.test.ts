@@ -11,7 +11,7 @@ describe("a field in the wrong place", () => {
     [
       "below what it stands beside",
       "input: {file: {path: a, csv: {delimiter: x}}}",
-      /csv\.delimiter: .*; "delimiter" stands beside "csv", not inside it$/,
+      /csv\.delimiter: .*; "delimiter" belongs next to "csv", not inside it$/,
     ],
   ])("is told where it belongs: %s", (_, sides, message) => {
     expect(routeLines(sides)).toEqual([expect.stringMatching(message)]);
@@ -48,7 +48,7 @@ describe("a slip in `middlewares`", () => {
       expect.stringMatching(/; "middlewares" belongs next to the endpoint type, not inside it$/),
     ]);
     expect(routeLines(`input: {static: x}, middleware: ${list}`)).toEqual([
-      expect.stringMatching(/; "middlewares" stands in "input" or "output", beside the endpoint$/),
+      expect.stringMatching(/; "middlewares" belongs in "input" or "output", next to the endpoint$/),
     ]);
   });
 });

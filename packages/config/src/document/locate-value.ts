@@ -1,17 +1,17 @@
 import { isMap } from "@mqb/core/plugin";
 import type { ParsedText } from "./parse.ts";
-import { locationAt, NO_CHILDREN, type Place, type SourceValue } from "./place.ts";
+import { locationAt, NO_CHILDREN, type SourceNode, type SourceValue } from "./source-map.ts";
 
 const MAX_DEPTH = 100;
 
-/** Gives a configuration that is a value already the places of one that was read. */
-export function placeValue(source: SourceValue): ParsedText {
+/** Builds a source map for a configuration that was passed as an object. */
+export function locateValue(source: SourceValue): ParsedText {
   const variables = new Set<string>();
   try {
     return { value: source.value, place: placeOf(source.value, source, 0), problems: [], variables };
   } catch (error) {
     if (!(error instanceof RangeError)) throw error;
-    const message = `values are nested more than ${MAX_DEPTH} deep, or hold themselves`;
+    const message = `values are nested more than ${MAX_DEPTH} deep, or are circular`;
     const problem = {
       level: "error" as const,
       code: "MQB_CONFIG_TOO_MUCH",
@@ -23,7 +23,7 @@ export function placeValue(source: SourceValue): ParsedText {
   }
 }
 
-function placeOf(value: unknown, source: SourceValue, depth: number): Place {
+function placeOf(value: unknown, source: SourceValue, depth: number): SourceNode {
   if (depth > MAX_DEPTH) throw new RangeError("too deep");
   const entries: [string | number, unknown][] = Array.isArray(value)
     ? value.map((one, index) => [index, one])

@@ -1,41 +1,41 @@
 import type { Registry } from "@mqb/core";
 import { isMap } from "@mqb/core/plugin";
-import type { Filled, Path, Place } from "../document/place.ts";
+import type { SubstitutedValue, Path, SourceNode } from "../document/source-map.ts";
 import { guessPlain } from "../document/plain.ts";
 import { parseExactJson } from "../exact.ts";
 import type { Field } from "./field.ts";
 import type { Schemas } from "./schemas.ts";
 import { type Visited, walkRoute } from "./walk.ts";
 
-export interface Fitted {
+export interface CoercedRoute {
   readonly config: unknown;
-  /** Members left out because the variable in them is empty, by `keyOfPath`. */
-  readonly left: ReadonlyMap<string, Filled>;
+  /** Members omitted because their variable is empty, keyed by `keyOfPath`. */
+  readonly left: ReadonlyMap<string, SubstitutedValue>;
 }
 
-const NOTHING_LEFT: Fitted["left"] = new Map();
-/** Route options that take texts; the others take numbers or true and false. */
+const NOTHING_LEFT: CoercedRoute["left"] = new Map();
+/** Route options of type string. The others are numbers or booleans. */
 const TEXT_OPTIONS = ["description", "required_delivery"];
-const LEFT_OUT = Symbol("left out");
+const OMITTED = Symbol("left out");
 
 /**
- * Gives texts that variables were put into the type that their field takes: a number field gets a number, a text field
- * keeps `012345` and `null` as they are. `placeAt` finds where a value of the route was written.
+ * Coerces substituted values to the type of their field: a number field gets a number, while a string field keeps
+ * `012345` and `null` unchanged. `nodeAt` returns the source node of a route path.
  */
-export function fitRoute(
+export function coerceRoute(
   config: unknown,
-  placeAt: (path: Path) => Place | undefined,
+  nodeAt: (path: Path) => SourceNode | undefined,
   registry: Registry,
   schemas: Schemas,
-): Fitted {
+): CoercedRoute {
   const changes: { path: Path; value: unknown }[] = [];
-  const left = new Map<string, Filled>();
+  const left = new Map<string, SubstitutedValue>();
   walkRoute(config, registry, schemas, (one) => {
     if (typeof one.value !== "string") return;
-    const filled = placeAt(one.path)?.filled;
+    const filled = nodeAt(one.path)?.filled;
     if (!filled) return;
     const value = fit(one.value, filled, one);
-    if (value === LEFT_OUT) left.set(keyOfPath(one.path), filled);
+    if (value === OMITTED) left.set(keyOfPath(one.path), filled);
     if (value !== one.value) changes.push({ path: one.path, value });
   });
   if (changes.length === 0) return { config, left: NOTHING_LEFT };
@@ -46,15 +46,15 @@ export function keyOfPath(path: Path): string {
   return JSON.stringify(path);
 }
 
-function fit(text: string, filled: Filled, { path, field }: Visited): unknown {
+function fit(text: string, filled: SubstitutedValue, { path, field }: Visited): unknown {
   const isOption = path.length === 1;
   if (isOption && TEXT_OPTIONS.includes(String(path[0]))) return text;
   if (!field || field.types.size === 0) return filled.plain || isOption ? guessPlain(text) : text;
   const takes = (type: string): boolean => field.types.has(type);
-  // Nothing written and a variable that holds nothing come to the same.
+  // An empty variable is equivalent to an omitted value.
   if (text === "" && filled.plain) {
     if (takes("null")) return null;
-    if (typeof path.at(-1) === "string") return LEFT_OUT;
+    if (typeof path.at(-1) === "string") return OMITTED;
   }
   if (takes("string") && (field.choices.length === 0 || field.choices.includes(text))) return text;
   const guessed = guessPlain(text.trim());
@@ -80,7 +80,7 @@ function replaceAt(node: unknown, [key, ...rest]: Path, value: unknown): unknown
   if (key === undefined) return value;
   if (Array.isArray(node)) return node.map((item, index) => (index === key ? replaceAt(item, rest, value) : item));
   if (!isMap(node)) return node;
-  if (rest.length === 0 && value === LEFT_OUT) {
+  if (rest.length === 0 && value === OMITTED) {
     const { [key]: _, ...others } = node;
     return others;
   }
