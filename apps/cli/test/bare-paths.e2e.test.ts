@@ -111,7 +111,7 @@ describe("a bare path", () => {
 
 it("warns about a copy whose target is its source", async () => {
   const { stderr } = await copy("memory:rows", "memory:rows", "--drain");
-  expect(stderr).toMatch(/WARN.*target.*which is what it reads/);
+  expect(stderr).toMatch(/WARN.*target.*which it also reads/);
 });
 
 describe("a target that has content", () => {

@@ -9,7 +9,7 @@ const ROUTE = "a:\n  input: {static: x}\n";
 describe("a configuration that was copied from somewhere", () => {
   it("is refused when a second document follows, which would be left out", () => {
     expect(lines(`${ROUTE}---\nb:\n  input: {static: y}\n`)).toEqual([
-      expect.stringMatching(/^c\.yml:3:\d: a second document begins here/),
+      expect.stringMatching(/^c\.yml:3:\d: a second YAML document starts here/),
     ]);
   });
 

@@ -138,7 +138,7 @@ describe("the other keys of the top level", () => {
     ["plugins: p", 'c0:1:1 plugins: "plugins" is a list of packages or paths; write each as `- name`'],
     ["plugins: [{a: 1}]", "c0:1:11 plugins[0]: a plugin is a package name or a path"],
     ["logger: xml", 'c0:1:1 logger: "logger" is plain or json, not "xml"'],
-    ["log_level: 3", 'c0:1:1 log_level: "log_level" takes a text; put it in quotes'],
+    ["log_level: 3", 'c0:1:1 log_level: "log_level" takes a string; put it in quotes'],
     ["- a", "c0:1:1: a configuration must be a map, for example with `routes:`"],
   ])("refuse %s", (text, line) => {
     expect(load(text).lines).toEqual([line]);

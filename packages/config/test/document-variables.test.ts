@@ -71,7 +71,7 @@ describe("what a variable holds is of the type of its field", () => {
 
   it("a value that does not fit is named with its variable, and a secret is not shown", () => {
     expect(checkText(route("batch: $N"), { N: "many" }).lines).toEqual([
-      'c.yml:5:14 r.input.file.batch: "batch" of "file" takes a whole number, not "many" (from N)',
+      'c.yml:5:14 r.input.file.batch: "batch" of "file" takes an integer, not "many" (from N)',
     ]);
     const { framed } = checkText(route("batch: $DB_PASSWORD"), { DB_PASSWORD: "hunter22" });
     expect(framed).toContain("not a text (from DB_PASSWORD)");

@@ -8,13 +8,13 @@ const field = (text: string): string[] =>
 
 describe("a value that does not fit", () => {
   it.each([
-    ["path: 7", '"path" of "file" takes a text, not the number 7; write "7"'],
-    ["path: true", '"path" of "file" takes a text, not true; write "true"'],
-    ["path: [a]", '"path" of "file" takes a text, not a list'],
-    ["path: null", '"path" of "file" takes a text, not nothing (null)'],
-    ["batch: 1.5", '"batch" of "file" takes a whole number, not 1.5'],
-    ['batch: "5"', '"batch" of "file" takes a whole number, not "5"; write it without quotes'],
-    ["batch: 5s", '"batch" of "file" takes a whole number, not "5s"; write the number alone'],
+    ["path: 7", '"path" of "file" takes a string, not the number 7; write "7"'],
+    ["path: true", '"path" of "file" takes a string, not true; write "true"'],
+    ["path: [a]", '"path" of "file" takes a string, not a list'],
+    ["path: null", '"path" of "file" takes a string, not nothing (null)'],
+    ["batch: 1.5", '"batch" of "file" takes an integer, not 1.5'],
+    ['batch: "5"', '"batch" of "file" takes an integer, not "5"; write it without quotes'],
+    ["batch: 5s", '"batch" of "file" takes an integer, not "5s"; write the number alone'],
     ["delete: yes", '"delete" of "file" takes true or false, not "yes"; write true'],
     ["delete: 'off'", '"delete" of "file" takes true or false, not "off"; write false'],
     ["format: csvv", '"format" of "file" takes normal, raw or csv, not "csvv"; did you mean "csv"?'],
@@ -22,7 +22,7 @@ describe("a value that does not fit", () => {
     ["source: maybe", '"source" of "file" takes true, false or auto, not "maybe"'],
     ["csv: raw", '"csv" of "file" takes a map, not "raw"'],
     ["columns: a", '"columns" of "file" takes a list, not "a"; write it as a list: [ … ]'],
-    ["csv: {separator: 1}", '"csv.separator" of "file" takes a text, not the number 1; write "1"'],
+    ["csv: {separator: 1}", '"csv.separator" of "file" takes a string, not the number 1; write "1"'],
   ])("%s: says what was written and what is taken", (text, message) => {
     const lines = text.startsWith("path") ? checkText(`r: {input: {file: {${text}}}}`).lines : field(text);
     expect(lines.map((line) => line.replace(/^\S+ \S+: /, ""))).toEqual([message]);
@@ -30,7 +30,7 @@ describe("a value that does not fit", () => {
 
   it("shows nothing of a secret", () => {
     expect(field("sealing: {key: 12345678}")[0]).toBe(
-      '"sealing.key" of "file" takes a text, not a number; put it in quotes',
+      '"sealing.key" of "file" takes a string, not a number; put it in quotes',
     );
   });
 });

@@ -29,7 +29,7 @@ describe("an editor with the schema", () => {
   });
 
   it("explains a field", async () => {
-    expect(await editor.hover("routes:\n  r:\n    concurrency: 4\n", 3, 6)).toMatch(/published at the same time/);
+    expect(await editor.hover("routes:\n  r:\n    concurrency: 4\n", 3, 6)).toMatch(/published concurrently/);
     expect(await editor.hover("routes:\n  r:\n    input:\n      file: { path: a }\n", 4, 7)).toMatch(
       /appends to a file/,
     );

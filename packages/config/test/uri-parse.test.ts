@@ -59,7 +59,7 @@ describe("taking a URI apart", () => {
 
   it.each([
     ["", /is empty/],
-    ["orders?format=raw", /"orders\?format=raw" is no endpoint URI.*no scheme/],
+    ["orders?format=raw", /"orders\?format=raw" is not an endpoint URI.*no scheme/],
     ["file:a|", /not followed by a middleware/],
     ["file:a||retry", /not followed by a middleware/],
   ])("refuses %j", (uri, message) => {
@@ -89,7 +89,7 @@ describe("variables in a URI", () => {
     expect(() => parse("file:${NOPE_VAR}")).toThrow(/variable NOPE_VAR .* is not set/);
     expect(() => parse("nats://u:pw12@h?subject=$NOPE_VAR")).toThrow(/variable NOPE_VAR .* is not set/);
     for (const uri of ["nats://u:pa$sWord7@h", "nats://h?password=pa$sWord7"])
-      expect(() => parse(uri)).toThrow(/^(?!.*sWord7).*behind a \$ of a secret .* is not set/s);
+      expect(() => parse(uri)).toThrow(/^(?!.*sWord7).*after a \$ in a secret .* is not set/s);
     expect(() => parse("file:a?x=$nope")).toThrow(/variable nope/);
   });
 

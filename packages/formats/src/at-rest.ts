@@ -4,22 +4,25 @@ import type * as z from "zod";
 import type { encryptionConfig } from "./config.ts";
 import { formatErrors } from "./errors.ts";
 
-/** A checked `encryption` block. */
+/** A validated `encryption` block. */
 export type EncryptionSettings = z.output<typeof encryptionConfig>;
 
-/** Encryption of what endpoints keep in files and objects; a plugin brings it as the service `atRest`. */
+/** Encryption for files and objects. A plugin provides it as the `atRest` service. */
 export interface AtRestEncryption {
-  /** What is wrong with a block; paths are relative to it. Reads the environment, and no file. */
+  /** Validates a block and returns problems with paths relative to it. Reads the environment, but no files. */
   check(settings: EncryptionSettings): readonly Diagnostic[];
-  /** Reads the keys; a relative path begins at `baseDir`. Throws `config` errors. Once per opening. */
+  /**
+   * Loads the keys, resolving relative paths against `baseDir`.
+   * @throws A `config` error if a key cannot be loaded.
+   */
   open(settings: EncryptionSettings, baseDir: string): AtRestCipher;
 }
 
 /** The keys of one opened endpoint. */
 export interface AtRestCipher {
-  /** One sealed frame, to be appended as a whole. Once per write. */
+  /** Encrypts the bytes of one write as one frame. */
   seal(bytes: Uint8Array): Buffer;
-  /** What frames one after another hold, frame by frame. `source` names the data in errors, which are `permanent`. */
+  /** Decrypts a sequence of frames. Errors are `permanent` and name `source`. */
   unseal(source: string): Decompressor;
 }
 
@@ -29,7 +32,7 @@ declare module "@mqb/core/plugin" {
   }
 }
 
-/** The faults of an `encryption` block, relative to the endpoint's configuration; that no plugin encrypts is one. */
+/** Validates an `encryption` block, including that a plugin provides encryption. Paths are relative to the endpoint. */
 export function checkEncryption(
   settings: EncryptionSettings,
   context: Pick<CheckContext, "service">,
@@ -40,7 +43,10 @@ export function checkEncryption(
   return [{ level: "error", path: ["encryption"], code, message, ...(hint === undefined ? {} : { hint }) }];
 }
 
-/** Opens an `encryption` block; undefined without one. Throws `config` errors. */
+/**
+ * Loads the cipher for an `encryption` block, if there is one.
+ * @throws A `config` error if a key cannot be loaded.
+ */
 export function openEncryption(
   settings: EncryptionSettings | null | undefined,
   { service, baseDir }: Pick<OpenContext, "service" | "baseDir">,

@@ -33,7 +33,7 @@ export const csvConfig = z
       .nullish()
       .meta({
         description:
-          "Quote character, or `none`: every byte is data then, and a sink refuses a value that it would have to quote.",
+          "Quote character, or `none`: quotes are ordinary data, and a sink rejects values that need quoting.",
         default: '"',
         examples: ["'", "none"],
       }),
@@ -42,7 +42,7 @@ export const csvConfig = z
       .nullish()
       .meta({
         description:
-          "Source: character that takes the next one literally inside quotes, as MySQL exports write it; doubled quotes stay understood. Refused on a sink, which quotes by doubling.",
+          "Source: the escape character inside quotes, as in MySQL exports. Doubled quotes are still recognized. Not allowed on a sink, which always doubles quotes.",
         examples: ["\\"],
       }),
     header: z.boolean().nullish().meta({
@@ -54,7 +54,7 @@ export const csvConfig = z
       .nullish()
       .meta({
         description:
-          "Column names. Source: instead of the header's; needed without a header. Sink: exactly these columns, in this order.",
+          "Column names. Source: replaces the header's names; required without a header. Sink: exactly these columns, in this order.",
         examples: [["id", "name"]],
       }),
     null: z
@@ -89,11 +89,11 @@ export const csvConfig = z
       .max(1024 * 1024 * 1024)
       .default(MAX_FIELD_BYTES)
       .meta({
-        description: "Source: a longer field (most likely a quote that is never closed) ends the route with its line.",
+        description: "Source: a longer field (most likely a quote that is never closed) fails the route with its line number.",
       }),
   })
   .meta({
-    description: "How CSV is written; used with `format: csv` only.",
+    description: "The CSV dialect; used with `format: csv` only.",
   });
 
 export type CsvConfig = z.input<typeof csvConfig>;
@@ -106,7 +106,7 @@ export const formatConfig = z
   .default("normal")
   .meta({
     description:
-      "The record format. `normal`, `json` and `text` keep id and metadata beside the payload (aliases `envelope`, `envelope_json`, `envelope_text`), `raw` is the payload alone (alias `payload`), `csv` and `parquet` a row, and `json_array` an item of a JSON array.",
+      "The record format. `normal`, `json` and `text` store the ID and metadata with the payload (aliases `envelope`, `envelope_json`, `envelope_text`), `raw` is the payload alone (alias `payload`), `csv` and `parquet` a row, and `json_array` an item of a JSON array.",
     "x-mqb-elsewhere": {
       ndjson: "for plain JSON lines write raw",
       jsonl: "for plain JSON lines write raw",
@@ -115,14 +115,14 @@ export const formatConfig = z
 
 export const compressionConfig = z.enum(CODEC_NAMES).default("none").meta({
   description:
-    "Codec of the file at rest. A sink writes one member per batch; the file stays readable with `zcat`, `lz4 -d`, `zstdcat`. With `format: parquet`, the codec of the columns.",
+    "The compression codec of the file. A sink writes one member per batch; the file stays readable with `zcat`, `lz4 -d`, `zstdcat`. With `format: parquet`, the codec of the columns.",
 });
 
 export const delimiterConfig = z
   .string()
   .nullish()
   .meta({
-    description: "What ends a record: text of 1 to 16 bytes, or one byte as `0xNN`.",
+    description: "The record delimiter: a string of 1 to 16 bytes, or one byte as `0xNN`.",
     default: "\n",
     examples: ["\r\n", "|", "0x00"],
   });
@@ -131,22 +131,22 @@ const middlewareOnly = (field: string) =>
   z
     .never({ error: `${field} belongs to the encryption middleware only; data at rest has no metadata of its own` })
     .optional()
-    .meta({ description: "Refused here: belongs to the encryption middleware." });
+    .meta({ description: "Not allowed here; applies only to the encryption middleware." });
 
 /** The at-rest `encryption` block. */
 export const encryptionConfig = z.strictObject({
   cipher: z.enum(["xchacha20poly1305", "aes256gcm"]).default("xchacha20poly1305").meta({ description: "AEAD cipher." }),
   key_id: z.string().default("default").meta({
-    description: "Name of the key, which is written in clear beside the data: the reader finds the key by it.",
+    description: "The key ID. It is stored unencrypted with the data so that readers can select the key.",
   }),
   key: z.string().meta({
     description:
-      "32 bytes in base64, or where they are: `${env:NAME}` names an environment variable, `${file:path}` a file.",
+      "A 32-byte key in base64, or a reference to one: `${env:NAME}` or `${file:path}`.",
     secret: true,
     "x-mqb-template": true,
   }),
   decrypt_keys: z.record(z.string(), z.string()).nullish().meta({
-    description: "More keys for reading, by their name, written like `key`: those that were used before.",
+    description: "Previous keys by ID, in the same form as `key`. Used only for decryption.",
     secret: true,
     "x-mqb-template": true,
   }),

@@ -3,14 +3,14 @@ import type { CsvDialect } from "@mqb/kernel";
 import { type CsvConfig, MAX_FIELD_BYTES } from "./config.ts";
 import { parseDelimiter } from "./delimiter.ts";
 
-/** A `csv` block with names and escapes turned into bytes. Valid: `checkCsv` found nothing. */
+/** A validated `csv` block with character names resolved to bytes. */
 export interface CsvSettings {
   readonly separator: number | "auto";
-  /** Null = quotes mean nothing. */
+  /** Null disables quoting. */
   readonly quote: number | null;
   readonly escape: number | undefined;
   readonly header: boolean;
-  /** Empty = from the header or the first record. */
+  /** If empty, the columns come from the header or the first record. */
   readonly columns: readonly string[];
   readonly nullMarker: string | undefined;
   readonly encoding: NonNullable<CsvConfig["encoding"]> | undefined;
@@ -29,7 +29,7 @@ const NAMES: Readonly<Record<string, string>> = {
   pipe: "|",
 };
 
-/** One byte written as a character, a name or `0x..`; a text about what is wrong with it otherwise. */
+/** Parses a character, a name or `0x..`. Returns an error message if the value is invalid. */
 function parseByte(text: string): number | string {
   const named = NAMES[text] ?? text;
   const hex = /^0x([0-9a-f]{1,2})$/i.exec(named);
@@ -40,7 +40,10 @@ function parseByte(text: string): number | string {
   return byte;
 }
 
-/** The settings of a checked block. Throws a RangeError for one that `checkCsv` refuses. */
+/**
+ * Resolves a `csv` block.
+ * @throws RangeError if the block does not pass `checkCsv`.
+ */
 export function csvSettings(csv: CsvConfig | undefined): CsvSettings {
   const separator = csv?.separator ?? ",";
   const quote = csv?.quote ?? '"';
@@ -59,7 +62,7 @@ export function csvSettings(csv: CsvConfig | undefined): CsvSettings {
   };
 }
 
-/** The kernel's dialect of these settings; `auto` must be settled before. */
+/** Converts the settings to a kernel dialect. An `auto` separator must be resolved first. */
 export function kernelDialect(settings: CsvSettings, delimiter: Uint8Array): CsvDialect {
   return {
     separator: settings.separator === "auto" ? 44 : settings.separator,
@@ -69,10 +72,10 @@ export function kernelDialect(settings: CsvSettings, delimiter: Uint8Array): Csv
   };
 }
 
-/** What is wrong with a `csv` block on this side. Paths are those of the owner's configuration. */
+/** Validates a `csv` block for one side. Paths are relative to the endpoint's configuration. */
 export function checkCsv(csv: CsvConfig | undefined, delimiter: string | null | undefined, side: Side): Diagnostic[] {
   const findings: Diagnostic[] = [];
-  const refuse = (field: keyof CsvConfig, message: string, hint?: string): void => {
+  const report = (field: keyof CsvConfig, message: string, hint?: string): void => {
     findings.push({
       level: "error",
       path: ["csv", field],
@@ -85,18 +88,18 @@ export function checkCsv(csv: CsvConfig | undefined, delimiter: string | null | 
     if (text === except) return undefined;
     const parsed = parseByte(text);
     if (typeof parsed === "number") return parsed;
-    refuse(field, `csv.${field} ${JSON.stringify(text)} ${parsed}`);
+    report(field, `csv.${field} ${JSON.stringify(text)} ${parsed}`);
     return undefined;
   };
   const separator = byte("separator", csv?.separator ?? ",", "auto");
   const quote = byte("quote", csv?.quote ?? '"', "none");
   const escaping = csv?.escape == null ? undefined : byte("escape", csv.escape);
   if (separator !== undefined && separator === quote)
-    refuse("separator", "csv.separator and csv.quote are the same character");
+    report("separator", "csv.separator and csv.quote are the same character");
   if (escaping !== undefined && escaping === separator)
-    refuse("escape", "csv.escape and csv.separator are the same character");
+    report("escape", "csv.escape and csv.separator are the same character");
   if (escaping !== undefined && csv?.quote === "none")
-    refuse("escape", "csv.escape works inside quotes, but csv.quote is none");
+    report("escape", "csv.escape works inside quotes, but csv.quote is none");
 
   const bytes = parseDelimiter(delimiter);
   for (const [name, value] of [
@@ -110,18 +113,18 @@ export function checkCsv(csv: CsvConfig | undefined, delimiter: string | null | 
       path: ["delimiter"],
       code: "MQB_FORMATS_CSV",
       message: `delimiter ${JSON.stringify(delimiter)} contains the character of csv.${name}`,
-      hint: "delimiter ends a record; csv.separator stands between fields",
+      hint: "delimiter separates records; csv.separator separates fields",
     });
   }
 
   const reserved = [quote, ...(bytes ?? []), ...(csv?.separator === "auto" ? Buffer.from(",;|") : [separator])];
   if (Buffer.from(csv?.null ?? "").some((one) => reserved.includes(one)))
-    refuse("null", "csv.null contains the separator, the quote or a byte of the delimiter");
+    report("null", "csv.null contains the separator, the quote or a byte of the delimiter");
 
   const columns = csv?.columns ?? [];
   const seen = new Set<string>();
   const twice = columns.find((name) => seen.size === seen.add(name).size);
-  if (twice !== undefined) refuse("columns", `csv.columns names "${twice}" twice`);
+  if (twice !== undefined) report("columns", `csv.columns names "${twice}" twice`);
   const unused = (field: keyof CsvConfig, other: string): void => {
     findings.push({
       level: "warning",
@@ -134,25 +137,25 @@ export function checkCsv(csv: CsvConfig | undefined, delimiter: string | null | 
     if (csv?.on_mismatch === "warn") unused("on_mismatch", "sinks");
     if (csv?.nested === "json") unused("nested", "sinks");
     if (csv?.header === false && columns.length === 0)
-      refuse("columns", "csv.header is false, so a source needs csv.columns to name the fields");
+      report("columns", "csv.header is false, so a source needs csv.columns to name the fields");
     if (csv?.on_mismatch === "fail")
-      refuse("on_mismatch", "csv.on_mismatch: fail is for a sink only", "a source has csv.on_ragged: fail");
+      report("on_mismatch", "csv.on_mismatch: fail is for a sink only", "a source has csv.on_ragged: fail");
   } else {
     if (csv?.separator === "auto")
-      refuse("separator", "csv.separator: auto is for sources only", "name the separator to write");
+      report("separator", "csv.separator: auto is for sources only", "name the separator to write");
     if (csv?.escape != null)
-      refuse(
+      report(
         "escape",
         "csv.escape is for sources only",
-        "a sink quotes by doubling; a reader of it needs no csv.escape",
+        "a sink doubles quotes, so its output can be read without csv.escape",
       );
     if (csv?.encoding != null && csv.encoding !== "utf-8")
-      refuse("encoding", "csv.encoding is for sources only", "a sink always writes UTF-8");
+      report("encoding", "csv.encoding is for sources only", "a sink always writes UTF-8");
     if (csv?.on_ragged === "warn") unused("on_ragged", "sources");
     if (csv?.max_field_bytes !== undefined && csv.max_field_bytes !== MAX_FIELD_BYTES)
       unused("max_field_bytes", "sources");
     if (csv?.on_ragged === "fail")
-      refuse("on_ragged", "csv.on_ragged is for sources only", "a sink has csv.on_mismatch: fail");
+      report("on_ragged", "csv.on_ragged is for sources only", "a sink has csv.on_mismatch: fail");
   }
   return findings;
 }

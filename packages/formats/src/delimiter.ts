@@ -2,8 +2,8 @@
 export const LINE_FEED = Buffer.from("\n");
 
 /**
- * The bytes of a `delimiter` as configured: text as UTF-8, or one byte as `0xNN`. Undefined stands for LF; an empty
- * text, or one of more than 16 bytes, gives undefined back: nothing could be split by it.
+ * Parses a `delimiter`: a UTF-8 string or one byte as `0xNN`. Defaults to LF. Returns undefined if it is empty or
+ * longer than 16 bytes.
  */
 export function parseDelimiter(text: string | null | undefined): Buffer | undefined {
   if (text === undefined || text === null) return LINE_FEED;
@@ -13,10 +13,10 @@ export function parseDelimiter(text: string | null | undefined): Buffer | undefi
 }
 
 /**
- * Whether a record with the delimiter behind it is cut at another place than its end: it holds the delimiter, or its last
- * bytes and the first of the delimiter make one (`a|` before `||`).
+ * Whether a reader would split the record early: it contains the delimiter, or its end overlaps with the delimiter that
+ * follows (`a|` before `||`).
  */
-export function cutsElsewhere(record: Uint8Array, delimiter: Buffer): boolean {
+export function splitsEarly(record: Uint8Array, delimiter: Buffer): boolean {
   const bytes = Buffer.from(record.buffer, record.byteOffset, record.length);
   if (bytes.indexOf(delimiter) >= 0) return true;
   for (let held = 1; held < delimiter.length && held <= bytes.length; held++) {
@@ -26,7 +26,7 @@ export function cutsElsewhere(record: Uint8Array, delimiter: Buffer): boolean {
   return false;
 }
 
-/** A delimiter as people read it: `"\n"`, `0x00`. */
+/** Formats a delimiter for messages: `"\n"`, `0x00`. */
 export function describeDelimiter(bytes: Uint8Array): string {
   const printable = bytes.every((byte) => (byte >= 32 && byte < 127) || byte === 10 || byte === 13 || byte === 9);
   return printable ? JSON.stringify(Buffer.from(bytes).toString()) : `0x${Buffer.from(bytes).toString("hex")}`;

@@ -1,26 +1,26 @@
 import { defineErrors, errorRow } from "@mqb/core/plugin";
 
-/** Where something stands in a file: the path, and the byte offset in it when one is known. */
-interface Place {
+/** A file path with an optional byte offset. */
+interface FileLocation {
   readonly source: string;
   readonly offset?: number | undefined;
 }
 
-const at = (p: Place): string => (p.offset === undefined ? p.source : `${p.source}, byte ${p.offset}`);
+const at = (p: FileLocation): string => (p.offset === undefined ? p.source : `${p.source}, byte ${p.offset}`);
 
 /** Every error that the record formats report. */
 export const formatErrors = defineErrors("MQB_FORMATS", {
-  UTF16: errorRow<Place>({
+  UTF16: errorRow<FileLocation>({
     kind: "permanent",
     message: (p) => `${p.source} is UTF-16, which is not supported`,
     hint: "convert it to UTF-8, e.g. with iconv -f UTF-16 -t UTF-8",
   }),
-  UNTERMINATED_QUOTE: errorRow<Place & { line: number | undefined }>({
+  UNTERMINATED_QUOTE: errorRow<FileLocation & { line: number | undefined }>({
     kind: "permanent",
     message: (p) => `${at(p)}${inLine(p.line)}: a quoted field begins here and is never closed`,
     hint: "check csv.quote, and the file's end",
   }),
-  FIELD_TOO_LONG: errorRow<Place & { line: number | undefined; limit: number; quoted: boolean }>({
+  FIELD_TOO_LONG: errorRow<FileLocation & { line: number | undefined; limit: number; quoted: boolean }>({
     kind: "permanent",
     message: (p) =>
       `${at(p)}${inLine(p.line)}: the ${p.quoted ? "quoted field that opens here" : "field that begins here"} is longer than ${p.limit} bytes`,
@@ -29,12 +29,12 @@ export const formatErrors = defineErrors("MQB_FORMATS", {
         ? "is its closing quote missing? Otherwise raise csv.max_field_bytes"
         : "raise csv.max_field_bytes, or check csv.separator",
   }),
-  RECORD_TOO_LONG: errorRow<Place & { limit: number }>({
+  RECORD_TOO_LONG: errorRow<FileLocation & { limit: number }>({
     kind: "permanent",
     message: (p) => `${at(p)}: the record that begins here is longer than ${p.limit} bytes`,
-    hint: "raise max_message_bytes, pass over such records with on_oversize: skip, or check the delimiter",
+    hint: "raise max_message_bytes, skip such records with on_oversize: skip, or check the delimiter",
   }),
-  INVALID_JSON_ARRAY: errorRow<Place & { reason: string }>({
+  INVALID_JSON_ARRAY: errorRow<FileLocation & { reason: string }>({
     kind: "permanent",
     message: (p) => `${at(p)}: ${p.reason}`,
     hint: "correct the file, or read one payload per line with format: raw",
@@ -44,24 +44,24 @@ export const formatErrors = defineErrors("MQB_FORMATS", {
     message: () => "the payload is not JSON, so it cannot be an item of a JSON array",
     hint: "use format: raw, or add a dlq middleware to keep such messages",
   }),
-  RAGGED_ROW: errorRow<Place & { line: number | undefined; fields: number; columns: number }>({
+  RAGGED_ROW: errorRow<FileLocation & { line: number | undefined; fields: number; columns: number }>({
     kind: "permanent",
     message: (p) => `${at(p)}${inLine(p.line)}: the row has ${p.fields} fields, the header ${p.columns}`,
     hint: "correct the row, check csv.separator, or read such rows with csv.on_ragged: warn",
   }),
-  INVALID_UTF8: errorRow<Place & { line: number | undefined }>({
+  INVALID_UTF8: errorRow<FileLocation & { line: number | undefined }>({
     kind: "permanent",
     message: (p) => `${at(p)}${inLine(p.line)}: the line is not valid UTF-8`,
     hint: "set csv.encoding to the encoding of the file, for example windows-1252",
   }),
-  BARE_CR: errorRow<Place>({
+  BARE_CR: errorRow<FileLocation>({
     kind: "permanent",
     message: (p) => `${p.source}: the header ends with a carriage return that no line feed follows`,
     hint: 'set delimiter: "\\r", or delimiter=0x0d in a URI',
   }),
   COMPRESSED: errorRow<{ source: string; codec: string }>({
     kind: "config",
-    message: (p) => `${p.source} holds ${p.codec} data, but no compression is set`,
+    message: (p) => `${p.source} contains ${p.codec} data, but no compression is set`,
     hint: (p) => `set compression: ${p.codec}`,
   }),
   SEALED: errorRow<{ source: string }>({
@@ -71,19 +71,19 @@ export const formatErrors = defineErrors("MQB_FORMATS", {
   }),
   NO_ENCRYPTION: errorRow<Record<string, never>>({
     kind: "config",
-    message: () => "encryption is set, but no plugin that encrypts is installed",
+    message: () => "encryption is set, but the encryption plugin is not installed",
     hint: "install @mqb/encryption",
   }),
   HEADER_UNREADABLE: errorRow<{ source: string; reason: string }>({
     kind: "connection",
     message: (p) => `the CSV header of ${p.source} cannot be read: ${p.reason}`,
-    hint: "rows are appended only below a header that is known",
+    hint: "rows can be appended only to a file with a readable header",
   }),
   HEADER_DIFFERS: errorRow<{ source: string; found: readonly string[]; wanted: readonly string[] }>({
     kind: "config",
     message: (p) =>
       `csv.columns is [${p.wanted.join(", ")}], but ${p.source} already has the columns [${p.found.join(", ")}]`,
-    hint: "write into another file, or take the columns of the file",
+    hint: "write to another file, or use the file's columns",
   }),
   CSV_NOT_OBJECT: errorRow<{ what: string }>({
     kind: "permanent",
@@ -98,7 +98,7 @@ export const formatErrors = defineErrors("MQB_FORMATS", {
     kind: "permanent",
     message: (p) =>
       `none of the payload's keys (${some(p.keys)}) is a column (${some(p.columns)}): its row would be empty`,
-    hint: "is it the right file, and csv.separator that of its header?",
+    hint: "check the path, and that csv.separator matches the file's header",
   }),
   CSV_MISSING_KEYS: errorRow<{ supplied: number; columns: number }>({
     kind: "permanent",
@@ -125,17 +125,17 @@ export const formatErrors = defineErrors("MQB_FORMATS", {
   }),
   LONE_SURROGATE: errorRow<{ what: string }>({
     kind: "permanent",
-    message: (p) => `${p.what} holds half of a surrogate pair, which has no UTF-8 form`,
+    message: (p) => `${p.what} contains a lone surrogate, which cannot be encoded as UTF-8`,
   }),
   DELIMITER_IN_SYNTAX: errorRow<{ delimiter: string }>({
     kind: "permanent",
     message: (p) =>
       `the delimiter ${p.delimiter} occurs in the JSON syntax of this record, so the record could not be read back`,
-    hint: "use a delimiter that JSON does not need, or format: raw",
+    hint: "use a delimiter that is not part of JSON syntax, or format: raw",
   }),
   DELIMITER_IN_PAYLOAD: errorRow<{ delimiter: string }>({
     kind: "permanent",
-    message: (p) => `the payload holds the delimiter ${p.delimiter}, or its end and the delimiter make an earlier one`,
+    message: (p) => `the payload contains the delimiter ${p.delimiter}, or ends with a part of it`,
     hint: "use another delimiter, or a format with envelopes",
   }),
   POSITION_MISSING: errorRow<Record<string, never>>({

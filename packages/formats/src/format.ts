@@ -1,9 +1,9 @@
-/** How a record stands in a file. Aliases of the configuration are resolved. */
+/** A record format, with aliases resolved. */
 export type RecordFormat = "normal" | "json" | "text" | "raw" | "csv" | "json_array";
 
 export type FormatName = RecordFormat | "envelope" | "envelope_json" | "envelope_text" | "payload";
 
-/** Every spelling that a configuration may use. */
+/** All format names and aliases. */
 export const FORMAT_NAMES: readonly FormatName[] = [
   "normal",
   "json",
@@ -24,7 +24,7 @@ const ALIASES: Readonly<Record<string, RecordFormat>> = {
   payload: "raw",
 };
 
-/** The format that a spelling stands for. */
+/** Resolves an alias. */
 export function formatOf(name: FormatName): RecordFormat {
   return ALIASES[name] ?? (name as RecordFormat);
 }
@@ -37,5 +37,5 @@ export function isEnvelope(format: RecordFormat): boolean {
 /** Metadata keys that the formats themselves set and read. */
 export const ORIGINAL_FORMAT = "mq_bridge.original_format";
 export const PAYLOAD_BYTES = "mq_bridge.payload_bytes";
-/** Keys with this prefix are source positions: no sink writes them. */
+/** The prefix of source position keys, which sinks never write. */
 export const SOURCE_PREFIX = "mqb.src.";

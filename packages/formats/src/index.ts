@@ -1,6 +1,6 @@
-/** Record formats, batch codecs and part names, shared by the endpoints that keep records in files and objects. */
+/** Record formats, compression and part names for the file and object store endpoints. */
 
-export { CHUNK_HEADROOM, giveBackKernelBuffer, isKernelBuffer, takeKernelBuffer } from "@mqb/kernel";
+export { CHUNK_HEADROOM, releaseKernelBuffer, isKernelBuffer, takeKernelBuffer } from "@mqb/kernel";
 export {
   type AtRestCipher,
   type AtRestEncryption,

@@ -2,19 +2,19 @@ import type { CodecName, Compressor, Decompressor } from "@mqb/codecs";
 import { openCompressor, openDecompressor } from "@mqb/codecs";
 import type { AtRestCipher } from "./at-rest.ts";
 
-/** What is done to the records of one write before they are stored: compressed first, then encrypted. */
+/** How records are stored: compressed first, then encrypted. */
 export interface Packing {
   readonly compression: CodecName | undefined;
   readonly cipher: AtRestCipher | undefined;
 }
 
-/** Packs what one write stores; undefined when it is stored as it is. Loads the codec. */
+/** Loads the codec and returns a packer, or undefined if the data is stored unchanged. */
 export async function openPacker({ compression, cipher }: Packing): Promise<Compressor | undefined> {
   const compressor = compression && (await openCompressor(compression));
   return cipher ? new SealingCompressor(compressor, cipher) : compressor;
 }
 
-/** Undoes what packers did; undefined when records are stored as they are. `source` names the data in errors. */
+/** The inverse of `openPacker`. `source` names the data in errors. */
 export async function openUnpacker(
   { compression, cipher }: Packing,
   source: string,
@@ -25,7 +25,7 @@ export async function openUnpacker(
   return decompressor ? new Chain(unsealer, decompressor) : unsealer;
 }
 
-/** All members of one write in one frame. */
+/** Encrypts all compressed members of one write as one frame. */
 class SealingCompressor implements Compressor {
   private readonly inner: Compressor | undefined;
   private readonly cipher: AtRestCipher;
@@ -42,7 +42,7 @@ class SealingCompressor implements Compressor {
   }
 }
 
-/** What comes out of the first goes into the second. */
+/** Pipes the first decompressor into the second. */
 class Chain implements Decompressor {
   private readonly first: Decompressor;
   private readonly second: Decompressor;

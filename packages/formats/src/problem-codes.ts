@@ -1,4 +1,4 @@
-/** What the codes of problems mean that this package finds in a configuration; for the reference. */
+/** Descriptions of this package's problem codes, for the reference documentation. */
 export const problemCodes = {
-  MQB_FORMATS_CSV: "a `csv` block that cannot be meant so: a separator, quote, escape or column list that does not fit",
+  MQB_FORMATS_CSV: "a `csv` block has an invalid separator, quote, escape or column list",
 };

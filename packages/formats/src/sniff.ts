@@ -1,10 +1,7 @@
-/** How many bytes of a stream `sniffCodec` and `looksSealed` want to see. */
+/** The number of leading bytes that `sniffCodec` and `looksSealed` need. */
 export const SNIFF_BYTES = 64;
 
-/**
- * Whether a file looks like one of encrypted frames: an 8-byte length that fits the file, then version, cipher and the
- * length of a printable key id.
- */
+/** Whether a file starts like an encrypted frame: a plausible 8-byte length, version, cipher and a printable key ID. */
 export function looksSealed(head: Uint8Array, fileSize: number): boolean {
   if (head.length < 12) return false;
   const view = Buffer.from(head.buffer, head.byteOffset, head.length);

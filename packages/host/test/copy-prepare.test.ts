@@ -70,7 +70,7 @@ describe("a copy to an in-process topic", () => {
 
 describe("a value that does not fit its field", () => {
   it.each([
-    ["null:|retry?max_attempts=abc", 'retry.max_attempts: "max_attempts" of "retry" takes a whole number', '"abc"'],
+    ["null:|retry?max_attempts=abc", 'retry.max_attempts: "max_attempts" of "retry" takes an integer', '"abc"'],
     ["null:|retry?max_attempts=1_000", "retry.max_attempts: ", '"1_000"'],
     ["file:a?fsync_interval_ms=soon", "file.fsync_interval_ms: ", '"soon"'],
     ["memory://t?subscribe_mode=yes", "memory.subscribe_mode: ", '"yes"'],

@@ -4,7 +4,7 @@ import { BACKSLASH, CR, LF, QUOTE } from "./layout";
 // @ts-ignore: decorator
 @inline
 export function jsonSpecial(v: v128): v128 {
-  // With one bit turned, `"` is the next one behind what is below 0x20.
+  // Flipping one bit maps `"` to 0x20, so one comparison covers it and the control bytes.
   const turned = v128.xor(v, i8x16.splat(2));
   return v128.or(i8x16.eq(v, i8x16.splat(92)), i8x16.eq(i8x16.min_u(turned, i8x16.splat(32)), turned));
 }
@@ -21,7 +21,7 @@ function hexDigit(n: u32): u32 {
   return n + (n < 10 ? 48 : 87);
 }
 
-// Writes the JSON escape of one byte; returns the address behind it.
+// Writes the JSON escape of one byte and returns the end address.
 export function writeEscape(c: u32, o: usize): usize {
   let letter: u32 = 0;
   if (c == LF) letter = 110;
@@ -56,7 +56,7 @@ export function hex4(p: usize): i32 {
 
 export const BROKEN: i32 = -1;
 export const LONE: i32 = -2;
-// Where readEscape has left off.
+// The end address of the last `readEscape`.
 export let escapeEnd: usize = 0;
 
 // The code point of the escape whose backslash is at p, or BROKEN or LONE. It must end at `end` or before.
@@ -81,7 +81,7 @@ export function readEscape(p: usize, end: usize): i32 {
   return 0x10000 + ((unit - 0xd800) << 10) + (low - 0xdc00);
 }
 
-// Writes a code point as UTF-8; returns the address behind it.
+// Writes a code point as UTF-8 and returns the end address.
 export function writeUtf8(o: usize, code: u32): usize {
   if (code < 0x80) {
     store<u8>(o, <u8>code);
@@ -105,7 +105,7 @@ export function writeUtf8(o: usize, code: u32): usize {
   return o + 4;
 }
 
-// Whether `size` bytes at a and b are the same; up to 15 bytes behind both may be read.
+// Whether `size` bytes at a and b are equal. May read 15 bytes past both.
 // @ts-ignore: decorator
 @inline
 export function same(a: usize, b: usize, size: usize): bool {
@@ -118,7 +118,7 @@ export function same(a: usize, b: usize, size: usize): bool {
   return (mask(i8x16.eq(v128.load(a + i), v128.load(b + i))) & rest) == rest;
 }
 
-// First address from p on that holds no JSON blank, or `end`.
+// The address of the first non-whitespace byte from p, or `end`.
 // @ts-ignore: decorator
 @inline
 export function skipBlank(p: usize, end: usize): usize {

@@ -1,4 +1,4 @@
-// CSV records to JSON lines, 16 bytes at a time. The twin of src/loops/csv.ts, which says what goes in and out.
+// Converts CSV records to JSON lines, 16 bytes at a time. See src/loops/csv.ts for the contract.
 import { jsonSpecial, mask, writeEscape } from "./bytes";
 import {
   CFG_DELIMITER_LENGTH,
@@ -40,7 +40,7 @@ import {
   STRIDE,
 } from "./layout";
 
-// What stopped a field or record.
+// How a field or record ended.
 const RECORD_ENDS: u32 = 1;
 const OUTPUT_FULL: u32 = 2;
 const QUOTE_OPEN: u32 = 3;
@@ -59,7 +59,7 @@ function isMarker(p: usize, length: usize): bool {
   return true;
 }
 
-// Copies a key's piece; up to 15 bytes more are written behind it.
+// Copies a key fragment. May write 15 bytes past its end.
 // @ts-ignore: decorator
 @inline
 function copyKey(key: usize, o: usize): usize {
@@ -76,8 +76,8 @@ function copyKey(key: usize, o: usize): usize {
   return o + length;
 }
 
-// `lines`: the delimiter is LF with an optional CR, and there is no escape byte. Inlined twice, so that the usual dialect
-// pays for nothing else.
+// `lines`: the delimiter is LF with an optional CR, and there is no escape byte. Inlined twice to specialize the common
+// dialect.
 // @ts-ignore: decorator
 @inline
 function convert(
@@ -109,7 +109,7 @@ function convert(
   let ragged = ragged0;
 
   const separators = i8x16.splat(<i8>separator);
-  // A quote that there is none of is looked for as LF, which stops the search anyway.
+  // Without a quote byte, search for LF instead, which ends the search anyway.
   const quotes = i8x16.splat(quote < 256 ? <i8>quote : 10);
   const escapes = i8x16.splat(escape < 256 ? <i8>escape : 10);
   const firsts = i8x16.splat(<i8>first);
@@ -284,7 +284,7 @@ function convert(
       break;
     }
     if (stop != RECORD_ENDS || (p >= inEnd && !final)) {
-      // Not whole: wait for more, unless what is there, a part of the delimiter aside, is already too much.
+      // Incomplete: wait for more input, unless the field already exceeds the limit without a partial delimiter.
       fault = fieldStart - inp;
       if (stop == FIELD_LONG || p - fieldStart > maxField + length) status = STATUS_FIELD_TOO_LONG;
       else if (p - recordStart > maxRecord + length) status = STATUS_RECORD_TOO_LONG;

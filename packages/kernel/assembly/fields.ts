@@ -1,23 +1,23 @@
-// Several fields of many documents, 16 bytes at a time, with the whole of each document checked. What it gives is what the
-// finder of @mqb/json gives, or ODD; src/fields.ts writes the table of steps.
+// Finds fields in many documents and validates them, 16 bytes at a time. The result equals that of the @mqb/json
+// finder, or is ODD. src/field-rows.ts builds the table of steps.
 import { jsonSpecial, mask, same, skipBlank } from "./bytes";
 import { MALFORMED, MAX_DEPTH, scanString, scanValue, TOO_DEEP } from "./json";
 import { BACKSLASH, QUOTE, STRIDE } from "./layout";
 import { plainNumber } from "./plain-number";
 
-// Words of a step, in bytes: how many keys, paths that end here, paths below here; the last document that had it.
+// Byte offsets in a step: the counts of keys, of paths that end here and of paths below; the last document that had it.
 const KEY_COUNT: usize = 0;
 const ENDING_COUNT: usize = 4;
 const BELOW_COUNT: usize = 8;
 const SEEN: usize = 12;
-// Documents of one origin have the same keys in the same order, so what stands before the values of one is looked for in
-// the next: the bytes from a comma or brace up to the value, as address, length, step and flags, for so many members.
+// Documents from one source usually have the same key order. For this many members, a step caches the bytes from the
+// comma or brace to the value (address, length, step, flags) and tries them on the next document.
 const LEARNED: usize = 16;
 const LEARNED_SIZE: usize = 16;
 const LEARNED_END: usize = LEARNED + 32 * LEARNED_SIZE;
-// Behind them stays one that knows nothing.
+// An empty sentinel entry follows.
 const HEAD: usize = LEARNED_END + LEARNED_SIZE;
-// Of each key behind that: where its bytes lie, how many they are, and its step. Then the numbers of the paths.
+// Each key has an address, a length and a step. The path indices follow the keys.
 const KEY_SIZE: usize = 12;
 
 const BLANKS: u32 = 8;
@@ -26,17 +26,17 @@ const ESCAPES: u32 = 32;
 const ODD: u32 = 255;
 const OBJECT: u32 = 6;
 
-// Of the document at hand.
+// State of the current document.
 let starts: usize = 0;
 let ends: usize = 0;
 let kinds: usize = 0;
 let shift: u32 = 0;
 let flags: u32 = 0;
 let serial: u32 = 0;
-// Set by a string that has some.
+// Set if a string contains escapes.
 let escapes: u32 = 0;
 let stack: usize = 0;
-// Of all documents of a call.
+// Shared by all documents of a call.
 let marks: usize = 0;
 let marked: usize = 0;
 
@@ -51,7 +51,7 @@ function kindOf(first: u32): u32 {
   return first == 110 ? 1 : 4;
 }
 
-// Skips blanks, and remembers that there were some.
+// Skips whitespace and records that there was some.
 // @ts-ignore: decorator
 @inline
 function blank(p: usize, end: usize): usize {
@@ -61,8 +61,7 @@ function blank(p: usize, end: usize): usize {
   return behind;
 }
 
-// Where `"`, `\` and what is below 0x20 stand, one bit a byte, for everything from `from` on: found for all documents in one
-// loop that nothing in them makes branch.
+// Builds a bitmap of the `"`, `\` and control bytes of all documents in one branch-free pass.
 function mark(from: usize, to: usize): void {
   marked = from;
   let at = marks;
@@ -72,7 +71,7 @@ function mark(from: usize, to: usize): void {
     store<u16>(at, <u16>mask(jsonSpecial(v128.load(from, 32))), 4);
     store<u16>(at, <u16>mask(jsonSpecial(v128.load(from, 48))), 6);
   }
-  // What is looked at behind the end.
+  // Clear the word that is read past the end.
   store<u64>(at, 0);
 }
 
@@ -92,14 +91,14 @@ function stringEnd(p: usize, end: usize): usize {
     if (c != BACKSLASH) break;
     escapes = ESCAPES;
     const letter: u32 = load<u8>(p, 1);
-    // Escapes of another kind are rare.
+    // Other escapes are rare.
     if (letter != QUOTE && letter != BACKSLASH && letter != 110) return scanString(p, end);
     p += 2;
   }
   return MALFORMED;
 }
 
-// p: first byte of a value. The address behind it, or MALFORMED.
+// Returns the address after the value at p, or MALFORMED.
 // @ts-ignore: decorator
 @inline
 function skip(p: usize, end: usize): usize {
@@ -111,7 +110,7 @@ function skip(p: usize, end: usize): usize {
   return p == TOO_DEEP ? MALFORMED : p;
 }
 
-// p: first byte of a value, `behind` the address behind it. Writes it down for the paths that end here.
+// Records the value [p, behind) for the paths that end at this step.
 // @ts-ignore: decorator
 @inline
 function found(p: usize, behind: usize, step: usize): void {
@@ -135,7 +134,7 @@ function value(p: usize, end: usize, step: usize): usize {
   return behind;
 }
 
-// A field that paths lead on through: of a key that is there twice the last one counts.
+// An intermediate field of a path. If its key is repeated, the last one wins.
 // @ts-ignore: decorator
 @inline
 function enter(step: usize): void {
@@ -159,7 +158,7 @@ function members(p: usize, end: usize, step: usize): usize {
     if (known != 0 && same(p, load<u32>(learned), known)) {
       p += known;
       inside = load<u32>(learned, 8);
-      // Most are a short string with a comma or brace right behind it. What lies before its end lies before that of the document.
+      // Fast path for a short string directly followed by a comma or brace. It cannot extend past the document.
       if (<u32>load<u8>(p) == QUOTE) {
         const offset = p + 1 - marked;
         const bits = load<u64>(marks + (offset >> 3)) >> <u64>(offset & 7);
@@ -178,7 +177,7 @@ function members(p: usize, end: usize, step: usize): usize {
         }
       }
       if (p >= end) return MALFORMED;
-      // Here blanks may follow where there were none.
+      // Unlike in the previous document, whitespace may follow.
       p = blank(p, end);
       flags |= load<u32>(learned, 12);
     } else {
@@ -193,7 +192,7 @@ function members(p: usize, end: usize, step: usize): usize {
       if (p >= end || <u32>load<u8>(p) != QUOTE) return MALFORMED;
       const key = p + 1;
       p = stringEnd(key, end);
-      // It can be spelled with escapes.
+      // The key may contain escapes.
       if (p == MALFORMED || hasEscape(key, p)) return MALFORMED;
       inside = stepOf(key, <u32>(p - key), step);
       p = blank(p + 1, end);
@@ -238,8 +237,8 @@ function stepOf(key: usize, length: u32, step: usize): usize {
   return 0;
 }
 
-// The doubles that some fields of a document write, NaN for those that are not plain numbers; `slots` are their `left` paths.
-// A pass of its own over all documents: within the walk over one, it waits for what that guesses wrong.
+// Parses the fields of `left` paths in `slots` as doubles, or NaN. A separate pass, because branch mispredictions would
+// stall it inside the document walk.
 // @ts-ignore: decorator
 @inline
 function readNumbers(row: usize, slots: usize, left: u32): void {
@@ -256,9 +255,9 @@ function readNumbers(row: usize, slots: usize, left: u32): void {
   }
 }
 
-// See FieldTable in src/field-rows.ts: ranges in the first two slot arrays. From `out` on: rows of `numbers` doubles, then rows
-// of `width` starts, ends and kinds, each kind of array behind the one before, then one byte a document. Returns how many of
-// the documents are no objects.
+// See FieldTable in src/field-rows.ts. The input ranges are in the first two slot arrays. Writes consecutive arrays
+// from `out`: `numbers` doubles, then `width` starts, ends and kinds per document, then one byte per document. Returns
+// the number of non-objects.
 export function fields(
   count: u32,
   slots: usize,

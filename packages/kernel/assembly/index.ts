@@ -1,4 +1,4 @@
-// One module for all loops: no heap, numbers in, numbers out. Who calls owns every area and the slack behind it.
+// One module for all loops, without a heap. The caller owns every area and the slack after it.
 export { csv } from "./csv";
 export { fields } from "./fields";
 export { pieces } from "./pieces";

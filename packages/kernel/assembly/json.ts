@@ -1,13 +1,13 @@
-// Checks of JSON text. The twin of src/loops/json-walk.ts.
+// JSON validation. Mirrors src/loops/json-walk.ts.
 import { hex4, jsonSpecial, mask, skipBlank } from "./bytes";
 import { BACKSLASH, QUOTE } from "./layout";
 
 export const MAX_DEPTH: u32 = 1024;
-// Neither is an address.
+// Sentinels that are never valid addresses.
 export const MALFORMED: usize = 0;
 export const TOO_DEEP: usize = 1;
 
-// p: first byte inside a string. Its closing quote, or MALFORMED when it is not a well-made JSON string.
+// Given the first byte inside a string, returns the address of its closing quote, or MALFORMED.
 export function scanString(p: usize, end: usize): usize {
   while (p < end) {
     const bits = mask(jsonSpecial(v128.load(p)));
@@ -40,7 +40,7 @@ export function scanString(p: usize, end: usize): usize {
   return MALFORMED;
 }
 
-// p: where a key should begin. The address of its value, or MALFORMED.
+// Skips the key at p and returns the address of its value, or MALFORMED.
 function scanKey(p: usize, end: usize): usize {
   if (p >= end || <u32>load<u8>(p) != QUOTE) return MALFORMED;
   p = scanString(p + 1, end);
@@ -82,7 +82,7 @@ function scanNumber(p: usize, end: usize): usize {
   return p;
 }
 
-// p: first byte of a number, `true`, `false` or `null`. The address behind it, or MALFORMED.
+// Returns the address after the number, `true`, `false` or `null` at p, or MALFORMED.
 function scanPlain(p: usize, end: usize): usize {
   if (p >= end) return MALFORMED;
   const c: u32 = load<u8>(p);
@@ -93,7 +93,7 @@ function scanPlain(p: usize, end: usize): usize {
   return MALFORMED;
 }
 
-// p: first byte of any JSON value; stack: MAX_DEPTH bytes. The address behind it, or MALFORMED or TOO_DEEP.
+// Returns the address after the JSON value at p, MALFORMED or TOO_DEEP. `stack` has MAX_DEPTH bytes.
 export function scanValue(p: usize, end: usize, stack: usize): usize {
   let depth: u32 = 0;
   while (true) {
@@ -120,7 +120,7 @@ export function scanValue(p: usize, end: usize, stack: usize): usize {
         if (p == MALFORMED) return MALFORMED;
       }
     }
-    // A value ends before p: close what it closes.
+    // A value ends before p. Consume any closing brackets.
     while (true) {
       if (depth == 0) return p;
       p = skipBlank(p, end);

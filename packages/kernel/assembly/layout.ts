@@ -1,4 +1,4 @@
-// Addresses that both twins know: src/layout.ts, times four where that counts words.
+// Mirrors src/layout.ts, with word indices converted to byte addresses.
 export const RES_CONSUMED: usize = 64;
 export const RES_WRITTEN: usize = 68;
 export const RES_STATUS: usize = 72;

@@ -1,8 +1,8 @@
-// Puts pieces of two buffers together; src/pieces.ts writes the list.
+// Concatenates pieces of two buffers. src/pieces.ts builds the list.
 import { PIECE_OF_TEXT } from "./layout";
 
-// list: of each piece its position and its size, with PIECE_OF_TEXT where it lies in the text. `source` and `text` are what
-// is added to the positions. Up to 31 bytes behind each piece are read, and written. The address behind the last one.
+// `list` holds the position and size of each piece, with PIECE_OF_TEXT set for text pieces. `source` and `text` are
+// base addresses. May read and write 31 bytes past each piece. Returns the end address.
 export function pieces(count: u32, list: usize, source: usize, text: usize, out: usize): usize {
   for (; count > 0; count--, list += 8) {
     const word: u32 = load<u32>(list, 4);

@@ -1,11 +1,11 @@
-// The numbers that fields are compared with and computed with: short, and written plainly.
+// Fast parsing of short decimal numbers.
 import { mask } from "./bytes";
 import { POWERS } from "./layout";
 
 const SHORT: usize = 15;
 
-// The double that these bytes write: up to 15 characters, digits with perhaps a sign before them and a point between. The
-// same as that of their text, as numerator and power of ten are exact; NaN for everything else. Up to 16 bytes behind are read.
+// Parses an optionally signed decimal of up to 15 characters, or returns NaN. The result is correctly rounded, because
+// the numerator and the power of ten are exact. May read 16 bytes past the end.
 export function plainNumber(start: usize, end: usize): f64 {
   const negative: usize = <u32>load<u8>(start) == 45 ? 1 : 0;
   const first = start + negative;
@@ -22,7 +22,7 @@ export function plainNumber(start: usize, end: usize): f64 {
     if ((others & (others - 1)) != 0 || point == 0 || point + 1 == length || <u32>load<u8>(first + point) != 46) return NaN;
   }
   const count: u32 = length - <u32>(point < length);
-  // The digits without the point, up to the last byte of 16; zeros before them.
+  // Right-align the digits in 16 bytes, without the point, and pad with zeros.
   const places = i8x16.sub(i8x16(0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15), i8x16.splat(<i8>(16 - count)));
   const from = i8x16.sub(places, i8x16.ge_s(places, i8x16.splat(<i8>point)));
   const row = i8x16.swizzle(values, from);

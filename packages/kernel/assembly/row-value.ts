@@ -1,4 +1,4 @@
-// One value of a CSV row. Part of rows.ts, whose twin is src/loops/rows.ts.
+// Writes one value of a CSV row for rows.ts.
 import { escapeEnd, mask, readEscape, writeUtf8 } from "./bytes";
 import {
   BACKSLASH,
@@ -17,18 +17,18 @@ import {
 export const LONE_SURROGATE: u32 = 4;
 export const UNQUOTABLE: u32 = 7;
 export const NO_BYTE: u32 = 256;
-// Neither is an address.
+// Sentinels that are never valid addresses.
 export const REFUSE: usize = 0;
 export const FULL: usize = 1;
 
-// Settings of the present call.
+// Settings of the current call.
 export let separator: u32 = 0;
 export let quote: u32 = 0;
 export let delimiterLength: usize = 0;
 export let nullLength: usize = 0;
 export let plainLines = true;
 export let outLimit: usize = 0;
-// Why a value was refused.
+// The reason why the last value was rejected.
 export let valueReason: u32 = 0;
 
 export function setDialect(limit: usize): void {
@@ -44,7 +44,7 @@ export function setDialect(limit: usize): void {
   outLimit = limit;
 }
 
-// Puts a quote before what stands from start to o. The address behind it, or REFUSE when there is no quote byte.
+// Inserts a quote before [start, o). Returns the end address, or REFUSE if quoting is disabled.
 function openQuote(start: usize, o: usize): usize {
   if (quote == NO_BYTE) {
     valueReason = UNQUOTABLE;
@@ -55,7 +55,7 @@ function openQuote(start: usize, o: usize): usize {
   return o + 1;
 }
 
-// Whether the delimiter stands in [start, o), or would begin there if it followed at once.
+// Whether the delimiter occurs in [start, o), or overlaps with its end when appended.
 function meetsDelimiter(start: usize, o: usize): bool {
   for (let p = start; p < o; p++) {
     let i: usize = 0;
@@ -79,7 +79,7 @@ function looksNull(start: usize, o: usize): bool {
   return true;
 }
 
-// Writes one value, quoted when it has to be. The address behind it, or REFUSE or FULL.
+// Writes one value, quoted if necessary. Returns the end address, REFUSE or FULL.
 export function writeValue(p: usize, end: usize, o: usize): usize {
   if (<u32>load<u8>(p) == 110 && nullLength != NO_MARKER) return writeNull(o);
   const start = o;

@@ -1,4 +1,4 @@
-// JSON objects to CSV rows. The twin of src/loops/rows.ts, which says what goes in and out.
+// Converts JSON objects to CSV rows. See src/loops/rows.ts for the contract.
 import { escapeEnd, jsonSpecial, LONE, mask, readEscape, same, skipBlank, writeUtf8 } from "./bytes";
 import { MALFORMED, MAX_DEPTH, scanString, scanValue, TOO_DEEP } from "./json";
 import {
@@ -42,7 +42,7 @@ import {
 } from "./row-value";
 import { REFUSED } from "./text";
 
-// No address either.
+// Another sentinel.
 const MISS: usize = 2;
 
 const NOT_JSON: u32 = 1;
@@ -55,7 +55,7 @@ const DEEP: u32 = 8;
 const COLUMN_SCRATCH: usize = 16;
 const MAX_PATH: usize = 4096;
 
-// Settings and state of the present call.
+// Settings and state of the current call.
 let columns: usize = 0;
 let columnCount: u32 = 0;
 let table: usize = 0;
@@ -79,7 +79,7 @@ function isColumn(column: u32, length: usize): bool {
   return load<u32>(at, 4) == <u32>length && same(load<u32>(at), path, length);
 }
 
-// The column whose name lies at `path`, or -1. Keys mostly come in the order of the columns.
+// The column named by `path`, or -1. Keys usually arrive in column order.
 function columnOf(length: usize): i32 {
   if (expected < columnCount && isColumn(expected, length)) return <i32>(expected++);
   let hash: u32 = 0x811c9dc5;
@@ -96,7 +96,7 @@ function columnOf(length: usize): i32 {
   }
 }
 
-// Appends the key at p (behind its quote) to the path. Its closing quote, or REFUSE.
+// Appends the key whose content starts at p to the path. Returns the address of its closing quote, or REFUSE.
 function readKey(p: usize, end: usize, prefix: usize): usize {
   let o = path + prefix;
   const full = path + MAX_PATH;
@@ -107,7 +107,7 @@ function readKey(p: usize, end: usize, prefix: usize): usize {
     const bits = mask(jsonSpecial(v));
     let skip: usize = bits == 0 ? 16 : <usize>ctz(bits);
     if (skip > end - p) skip = end - p;
-    // As long as nothing but the closing quote may follow.
+    // Do not copy past the path limit.
     if (skip > full - o) skip = full - o;
     p += skip;
     o += skip;
@@ -132,7 +132,7 @@ function readKey(p: usize, end: usize, prefix: usize): usize {
   return REFUSE;
 }
 
-// Of two values for one column the less nested counts, of equals the last.
+// If a column has two values, the less nested one wins, then the later one.
 // @ts-ignore: decorator
 @inline
 function note(column: u32, start: usize, end: usize, depth: u32): void {
@@ -146,7 +146,7 @@ function note(column: u32, start: usize, end: usize, depth: u32): void {
   store<u32>(at, stamp, 12);
 }
 
-// Notes where the value of each column lies. Whether the object may become a row; otherwise `reason` says why not.
+// Records the position of each column's value. Returns false and sets `reason` if the object is rejected.
 function walk(p: usize, end: usize): bool {
   let depth: u32 = 0;
   let prefix: usize = 0;
@@ -204,7 +204,7 @@ function walk(p: usize, end: usize): bool {
   return !empty;
 }
 
-// Writes the row at o. The address behind it, or REFUSE or FULL.
+// Writes the row at o. Returns the end address, REFUSE or FULL.
 function write(o: usize): usize {
   const rowOut = o;
   for (let column: u32 = 0; column < columnCount; column++) {
@@ -228,9 +228,8 @@ function endRow(rowOut: usize, o: usize): usize {
   return o;
 }
 
-// The row of an object whose members are the columns, each once and in their order: it is written while it is read. MISS
-// for any other, whatever is wrong with it: `walk` finds out. The delimiter is line breaks, and `walk` takes each column's
-// name as it stands there.
+// Single-pass fast path for an object whose members are exactly the columns, in order. Returns MISS otherwise, and
+// `walk` takes over. Requires a line delimiter and plain column names.
 function writeOrdered(p: usize, end: usize, o: usize): usize {
   const rowOut = o;
   const separators = i8x16.splat(<i8>separator);
@@ -292,7 +291,7 @@ function writeOrdered(p: usize, end: usize, o: usize): usize {
   return endRow(rowOut, o);
 }
 
-// Why the object that was walked last may not become a row, or 0.
+// The reason to reject the last object, or 0.
 function mismatch(): u32 {
   if (unknown > 0) return UNKNOWN_KEY;
   return present < columnCount ? MISSING_COLUMN : 0;

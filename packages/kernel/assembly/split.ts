@@ -1,4 +1,4 @@
-// Records by delimiter, 64 bytes at a time. The twin of src/loops/split.ts.
+// Splits records at a delimiter, 64 bytes at a time. Mirrors src/loops/split.ts.
 import { mask } from "./bytes";
 import {
   CFG_DELIMITER_LENGTH,
@@ -19,7 +19,7 @@ import {
   STRIDE,
 } from "./layout";
 
-// Where the byte stands in the 64 bytes from p on, one bit each. Most pieces of data have none.
+// A bitmap of the byte's occurrences in the 64 bytes at p. Usually zero.
 // @ts-ignore: decorator
 @inline
 function matchesOf(p: usize, byte: v128): u64 {
@@ -46,7 +46,7 @@ export function split(inp: usize, inEnd: usize, slot: usize, max: u32): u32 {
   let uneven: u32 = 0;
   let status = STATUS_INPUT_USED;
   let fault: usize = 0;
-  // Matches before this address lie within a delimiter that was used.
+  // Matches before this address are inside a consumed delimiter.
   let from = inp;
   let block = inp;
   while (block < inEnd) {

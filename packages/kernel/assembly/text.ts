@@ -1,4 +1,4 @@
-// JSON string content to and from text, and base64 of bytes and back, 16 bytes at a time. The twin of src/loops/text.ts.
+// JSON string escaping and base64, 16 bytes at a time. Mirrors src/loops/text.ts.
 import { escapeEnd, jsonSpecial, mask, readEscape, writeEscape, writeUtf8 } from "./bytes";
 import {
   BACKSLASH,
@@ -19,7 +19,7 @@ import {
 } from "./layout";
 
 export const REFUSED: u32 = 0xffffffff;
-// Neither is an address.
+// Sentinels that are never valid addresses.
 const REFUSE: usize = 0;
 const FULL: usize = 1;
 
@@ -31,7 +31,7 @@ function spread(v: v128, set: u32): v128 {
   return v128.or(bytes, v128.and(i8x16.eq(bytes, i8x16.splat(0)), i8x16.splat(92)));
 }
 
-// Both return the address behind the output, or REFUSE or FULL.
+// Both return the end address of the output, REFUSE or FULL.
 function escape(p: usize, end: usize, o: usize, outLimit: usize): usize {
   while (p < end) {
     const v = v128.load(p);
@@ -45,7 +45,7 @@ function escape(p: usize, end: usize, o: usize, outLimit: usize): usize {
       p += size;
       o += size;
     } else if ((mask(i8x16.eq(i8x16.min_u(v, i8x16.splat(31)), v)) & within) == 0) {
-      // Quotes and backslashes alone, of which JSON as a text is full.
+      // Fast path for only quotes and backslashes, which are common in embedded JSON.
       const low = bits & 255;
       v128.store(o, spread(v, low));
       if (size > 8) {
@@ -127,7 +127,7 @@ function base64(v: v128): v128 {
       v128.and(i32x4.shl(pairs, 8), i32x4.splat(0x3f000000)),
     ),
   );
-  // How far a digit is from its character, by the range it is in: 13 = A-Z, 0 = a-z, 1 to 10 = 0-9, 11 = +, 12 = /.
+  // The offset from a digit to its character, by range: 13 = A-Z, 0 = a-z, 1 to 10 = 0-9, 11 = +, 12 = /.
   const range = v128.or(
     i8x16.sub_sat_u(digits, i8x16.splat(51)),
     v128.and(i8x16.lt_u(digits, i8x16.splat(26)), i8x16.splat(13)),
@@ -160,7 +160,7 @@ function upperHalf(v: v128): v128 {
   return v128.and(i32x4.shr_u(v, 4), i8x16.splat(15));
 }
 
-// Bits of a character's halves that meet where it is no character of base64.
+// Nibble lookups whose bits intersect for characters that are not base64.
 // @ts-ignore: decorator
 @inline
 function foreign(v: v128, upper: v128): v128 {
@@ -169,7 +169,7 @@ function foreign(v: v128, upper: v128): v128 {
   return v128.and(i8x16.swizzle(byLower, v128.and(v, i8x16.splat(15))), i8x16.swizzle(byUpper, upper));
 }
 
-// The 12 bytes of 16 characters of base64.
+// Decodes 16 base64 characters to 12 bytes.
 // @ts-ignore: decorator
 @inline
 function unbase64(v: v128, upper: v128): v128 {
@@ -205,17 +205,17 @@ function fromBase64(p: usize, end: usize, o: usize, outLimit: usize): usize {
     i8x16(0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15),
     i8x16.splat(<i8>(left - padding)),
   );
-  // An A is six bits of zero.
+  // Pad with "A", which decodes to zero.
   const v = v128.bitselect(v128.load(p), i8x16.splat(65), there);
   const upper = upperHalf(v);
   if (v128.any_true(v128.or(wrong, foreign(v, upper)))) return REFUSE;
   v128.store(o, unbase64(v, upper));
   o += (left / 4) * 3 - padding;
-  // Bits that no byte is made of.
+  // Leftover bits must be zero.
   return padding != 0 && load<u8>(o) != 0 ? REFUSE : o;
 }
 
-// The 36 characters of the UUID of 16 bytes.
+// Formats 16 bytes as a 36-character UUID.
 // @ts-ignore: decorator
 @inline
 function writeId(id: usize, o: usize): void {

@@ -3,21 +3,24 @@ import { createJsLoops } from "./loops/index.ts";
 import { createSimdLoops } from "./simd.ts";
 
 /**
- * The byte loops over one memory. Addresses and counts go in, a count comes out, everything else is left in the
- * memory's result words (`RES` in layout.ts). Each loop is described at its JavaScript twin in `loops/`.
+ * The byte loops over one memory. Each takes addresses and counts and returns a count; other results are written to
+ * `RES` (layout.ts). The JavaScript implementations in `loops/` document their contracts.
  */
 export interface Loops {
   /** Converts records to JSON lines; see loops/csv.ts. Returns the number of records. */
   csv(inp: number, inEnd: number, out: number, outLimit: number, slot: number, max: number, final: number): number;
   /** Finds records in bytes; see loops/split.ts. Returns the number of records. */
   split(inp: number, inEnd: number, slot: number, max: number): number;
-  /** Escapes (`mode` 0), unescapes (1), copies (2) or writes as base64 (3) ranges of text; see loops/text.ts. Returns the number of ranges done. */
+  /**
+   * Escapes (`mode` 0), unescapes (1), copies (2) or base64-encodes (3) ranges; see loops/text.ts. Returns the number
+   * of ranges processed.
+   */
   text(mode: number, count: number, slots: number, out: number, outLimit: number): number;
-  /** Writes JSON objects as CSV rows; see loops/rows.ts. Returns the number of objects looked at. */
+  /** Writes JSON objects as CSV rows; see loops/rows.ts. Returns the number of objects processed. */
   rows(count: number, slots: number, out: number, outLimit: number): number;
-  /** Puts pieces of a source and of a text together; see pieces.ts. Returns the address behind the last one. WebAssembly only. */
+  /** Concatenates pieces of two buffers; see pieces.ts. Returns the end address. WebAssembly only. */
   pieces?(count: number, list: number, source: number, text: number, out: number): number;
-  /** Finds several fields in each of many documents; see field-rows.ts. Returns how many are no objects. WebAssembly only. */
+  /** Finds fields in many documents; see field-rows.ts. Returns the number of non-objects. WebAssembly only. */
   fields?(
     count: number,
     slots: number,
@@ -31,10 +34,10 @@ export interface Loops {
   ): number;
 }
 
-/** Those that are never used cost address space only. */
+/** Unused chunk buffers cost only address space. */
 const CHUNKS = 8;
 
-/** A memory with the loops that run over it. What lies in it belongs to `owner`; anyone else must load it anew. */
+/** A memory and its loops. Its contents belong to `owner`; any other user must reload them. */
 export interface Arena {
   readonly simd: boolean;
   readonly memory: Buffer;
@@ -42,32 +45,32 @@ export interface Arena {
   readonly layout: Layout;
   readonly loops: Loops;
   owner: object | undefined;
-  /** Addresses of its chunk buffers that nobody has. */
+  /** Addresses of the free chunk buffers. */
   readonly freeChunks: number[];
-  /** Those that somebody has, by their addresses. */
-  readonly lentChunks: Map<number, Buffer>;
+  /** The chunk buffers in use, by address. */
+  readonly borrowedChunks: Map<number, Buffer>;
 }
 
-/** An arena on the JavaScript heap, for what does not fit the shared one. Garbage when the caller drops it. */
+/** Creates a temporary arena on the JavaScript heap, for input that does not fit the shared one. */
 export function privateArena(layout: Layout): Arena {
   const buffer = new ArrayBuffer(layout.size);
   return arenaOver(buffer, layout, false, createJsLoops);
 }
 
 /**
- * The one allowed module-level state: every WebAssembly.Memory reserves 10 GiB of address space and every instance costs a
- * compilation, so there is one per thread for all readers. Nothing depends on what it holds: each user claims the arena
- * (`owner`) and loads it anew after somebody else did. It is never grown, since growing detaches every view.
+ * One arena per thread, because each WebAssembly.Memory reserves 10 GiB of address space and each instance needs a
+ * compilation. Users claim it through `owner` and reload it after another user. It never grows, because growing
+ * detaches all views.
  */
 let simdArena: Arena | undefined;
 let jsArena: Arena | undefined;
-let simdRefused = false;
+let simdUnavailable = false;
 
 export function sharedArena(engine: "auto" | "simd" | "js"): Arena {
-  if (engine !== "js" && simdArena === undefined && !simdRefused) {
+  if (engine !== "js" && simdArena === undefined && !simdUnavailable) {
     const layout = new Layout({ chunks: CHUNKS });
     const made = createSimdLoops(layout);
-    if (made === undefined) simdRefused = true;
+    if (made === undefined) simdUnavailable = true;
     else simdArena = arenaOver(made.buffer, layout, true, () => made.loops);
   }
   if (engine !== "js" && simdArena !== undefined) return simdArena;
@@ -75,7 +78,7 @@ export function sharedArena(engine: "auto" | "simd" | "js"): Arena {
   return jsArena;
 }
 
-/** An arena over a memory that exists. */
+/** Creates an arena over existing memory. */
 export function arenaOver(
   buffer: ArrayBuffer,
   layout: Layout,
@@ -93,6 +96,6 @@ export function arenaOver(
     loops: loops(memory, words),
     owner: undefined,
     freeChunks,
-    lentChunks: new Map(),
+    borrowedChunks: new Map(),
   };
 }

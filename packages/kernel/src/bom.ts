@@ -1,9 +1,6 @@
 export type BomEncoding = "utf-8" | "utf-16le" | "utf-16be";
 
-/**
- * The encoding that a byte-order mark at `bytes[start]` names, or `undefined` when there is none. `FF FE 00 00` (also
- * UTF-32LE) counts as UTF-16LE: neither can be read as UTF-8.
- */
+/** The encoding indicated by a byte-order mark at `bytes[start]`, if any. UTF-32LE is reported as UTF-16LE. */
 export function detectBom(bytes: Uint8Array, start = 0): BomEncoding | undefined {
   const first = bytes[start];
   const second = bytes[start + 1];

@@ -1,6 +1,6 @@
 const EMPTY = Buffer.alloc(0);
 
-/** Bytes held back between chunks: a queue in one buffer that grows by doubling. */
+/** A growable queue for the bytes carried over between chunks. */
 export class Carry {
   #buffer: Buffer = EMPTY;
   #start = 0;
@@ -10,12 +10,12 @@ export class Carry {
     return this.#end - this.#start;
   }
 
-  /** The held bytes; valid until the next `append`. */
+  /** The buffered bytes; valid until the next `append`. */
   get bytes(): Buffer {
     return this.#buffer.subarray(this.#start, this.#end);
   }
 
-  /** Appends a copy of `source[from .. to)`. `limit` is the most that will ever be held, so that doubling stops there. */
+  /** Appends a copy of `source[from .. to)`. The capacity does not double beyond `limit`. */
   append(source: Buffer, from: number, to: number, limit = Number.MAX_SAFE_INTEGER): void {
     const size = to - from;
     if (size === 0) return;
@@ -30,14 +30,14 @@ export class Carry {
     if (this.#start === this.#end) this.clear();
   }
 
-  /** Forgets everything; a buffer that was large is let go. */
+  /** Empties the queue and releases a large buffer. */
   clear(): void {
     this.#start = 0;
     this.#end = 0;
     if (this.#buffer.length > 1 << 20) this.#buffer = EMPTY;
   }
 
-  /** Hands the held bytes over to the caller and starts afresh. */
+  /** Transfers the buffered bytes to the caller and resets the queue. */
   release(): Buffer {
     const bytes = this.bytes;
     this.#buffer = EMPTY;

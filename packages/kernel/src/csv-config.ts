@@ -3,7 +3,7 @@ import { configureNullMarker, type ResolvedDialect } from "./csv-dialect.ts";
 import type { CsvKeys } from "./csv-keys.ts";
 import { CFG, DELIMITER, FLAG, Layout, RES, STATUS } from "./layout.ts";
 
-/** What the CSV loop is told besides the input. */
+/** The settings of the CSV loop. */
 export interface CsvLoopConfig {
   readonly dialect: ResolvedDialect;
   readonly keys: CsvKeys;
@@ -13,7 +13,7 @@ export interface CsvLoopConfig {
   readonly maxRecordBytes: number;
 }
 
-/** What stands for no limit; sums of it and a delimiter's length still fit 32 bits. */
+/** Means "no limit". Adding a delimiter length still fits in 32 bits. */
 export const NO_LIMIT = 0x7fff_ffff;
 
 /** Writes the configuration and the keys into an arena. */
@@ -37,14 +37,14 @@ export function configureCsv(arena: Arena, config: CsvLoopConfig): void {
 }
 
 export interface ConvertedRecord {
-  /** The JSON object and an LF; the caller's. */
+  /** The JSON object and an LF, owned by the caller. */
   readonly json: Buffer;
   readonly short: number;
   readonly long: number;
   readonly fields: number;
 }
 
-/** Converts one whole record of any size on the JavaScript heap. The limits have been checked by who found its end. */
+/** Converts one complete record of any size on the JavaScript heap. The caller has checked the limits. */
 export function convertRecord(record: Buffer, config: CsvLoopConfig): ConvertedRecord {
   let output = Math.ceil(record.length * 1.25) + config.keys.size + 2 * config.keys.slack;
   for (;;) {
@@ -59,7 +59,7 @@ export function convertRecord(record: Buffer, config: CsvLoopConfig): ConvertedR
     const end = layout.input + record.length;
     arena.loops.csv(layout.input, end, layout.output, layout.output + output - config.keys.slack, layout.slots, 1, 1);
     if (words[RES.status] === STATUS.outputFull) {
-      // Six bytes for one is the most that an escape makes.
+      // An escape expands one byte to at most six.
       output = output > 3 * record.length ? output * 2 : 6 * record.length + output;
       continue;
     }

@@ -1,20 +1,17 @@
 import type { Arena } from "./arena.ts";
 import { CFG, NO_MARKER, NULL_MARKER } from "./layout.ts";
 
-/** How fields and records are told apart. Bytes are given as numbers. */
+/** The syntax of a CSV file. Bytes are given as numbers. */
 export interface CsvDialect {
   /** Separator byte; default 44 (`,`). Not LF, CR, a byte above 127 or the quote. */
   readonly separator?: number;
-  /** Quote byte; default 34 (`"`); `null` = quotes mean nothing. Special only as the first byte of a field. */
+  /** Quote byte; default 34 (`"`); `null` disables quoting. Recognized only as the first byte of a field. */
   readonly quote?: number | null;
-  /**
-   * Inside quotes, this byte takes the next byte literally (`\"`, `\\`). Default none: only doubled quotes. Doubled
-   * quotes stay understood beside it.
-   */
+  /** Escapes the next byte inside quotes (`\"`, `\\`). Default: none. Doubled quotes are always recognized. */
   readonly escape?: number;
   /**
-   * What ends a record; 1 to 16 bytes. Default LF, with one CR before it dropped; any other value is matched exactly,
-   * and LF and CR are then ordinary bytes.
+   * The record delimiter, 1 to 16 bytes. Default: LF with an optional CR. With any other value, LF and CR are ordinary
+   * bytes.
    */
   readonly delimiter?: Uint8Array;
   /**
@@ -24,7 +21,7 @@ export interface CsvDialect {
   readonly nullMarker?: string;
 }
 
-/** A dialect with every default filled in and checked. */
+/** A validated dialect with defaults applied. */
 export interface ResolvedDialect {
   readonly separator: number;
   /** 256 when there is none, so that no byte equals it. */
@@ -42,7 +39,10 @@ const LF = 10;
 const CR = 13;
 const MAX_DELIMITER = 16;
 
-/** Fills in the defaults. Throws a RangeError that names what does not fit; the caller's configuration error comes first. */
+/**
+ * Applies the defaults.
+ * @throws RangeError if the dialect is invalid.
+ */
 export function resolveDialect(dialect: CsvDialect): ResolvedDialect {
   const separator = plainByte("separator", dialect.separator ?? 44);
   const quote = dialect.quote === null ? NO_BYTE : plainByte("quote", dialect.quote ?? 34);

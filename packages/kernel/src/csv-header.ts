@@ -4,18 +4,18 @@ import { CsvScanner, matches, type ScanLimits, withoutDelimiter } from "./csv-sc
 import { isRecordFault } from "./records.ts";
 
 export interface CsvHeader {
-  /** Unique column names in order; ill-formed UTF-8 replaced. A name is any text: empty, `__proto__`, with blanks. */
+  /** Unique column names in order, with invalid UTF-8 replaced. A name may be any string, including `__proto__`. */
   readonly columns: readonly string[];
-  /** Names as they stand in the file, where that differs (duplicates): same length as `columns`. */
+  /** The names as they appear in the file, before duplicates are renamed. */
   readonly written: readonly string[];
-  /** Position just behind the header record. */
+  /** The offset after the header record. */
   readonly end: number;
 }
 
 /**
- * Reads the first record that is not blank as column names, a UTF-8 byte-order mark before it dropped. `undefined`
- * when `bytes` ends inside it and `final` is false, or when there is none. Throws a `RecordFault` for a quote that is
- * never closed (only with `final`).
+ * Reads the first non-blank record as column names, skipping a UTF-8 byte-order mark. Returns `undefined` if there is
+ * none, or if it is incomplete and `final` is false.
+ * @throws RecordFault for an unclosed quote if `final` is true.
  */
 export function parseCsvHeader(bytes: Buffer, dialect: CsvDialect, final: boolean): CsvHeader | undefined {
   const resolved = resolveDialect(dialect);
@@ -26,13 +26,10 @@ export function parseCsvHeader(bytes: Buffer, dialect: CsvDialect, final: boolea
   return { columns: uniqueNames(written), written, end: start + found.end };
 }
 
-/**
- * Makes names unique: a repeated name gets `_2`, `_3`, …, whichever is the first that no other column has, so that
- * `a,a,a_2` becomes `a,a_3,a_2`. The first of equal names keeps its spelling.
- */
+/** Appends the first unused suffix `_2`, `_3`, … to each repeated name: `a,a,a_2` becomes `a,a_3,a_2`. */
 export function uniqueNames(names: readonly string[]): string[] {
   const taken = new Set(names);
-  // The number to try next: counting from 2 again for each would take quadratic time.
+  // The next suffix to try. Restarting at 2 each time would take quadratic time.
   const next = new Map<string, number>();
   return names.map((name) => {
     let number = next.get(name);
@@ -52,19 +49,18 @@ const UNLIMITED: ScanLimits = { maxFieldBytes: Number.MAX_VALUE, maxRecordBytes:
 const CANDIDATES = [",", ";", "\t", "|"].map((text) => text.charCodeAt(0));
 
 /**
- * The separator of the first record that is not blank: the most frequent of comma, semicolon, tab and pipe outside
- * quotes; the earlier in that list wins a tie, comma when there is none. A quote opens only where a field starts.
- * `undefined` when `bytes` ends inside that record and `final` is false.
+ * Detects the separator of the first non-blank record: the most frequent of comma, semicolon, tab and pipe outside
+ * quotes, with ties resolved in that order. Returns `undefined` if the record is incomplete and `final` is false.
  */
 export function detectSeparator(bytes: Uint8Array, dialect: CsvDialect, final: boolean): number | undefined {
   return new SeparatorScan(resolveDialect({ ...dialect, separator: CANDIDATES[0]! })).scan(bytes, final);
 }
 
-/** Finds the separator of a record that arrives in pieces, looking at each byte once. See `detectSeparator`. */
+/** An incremental `detectSeparator` that reads each byte once. */
 export class SeparatorScan {
   readonly #dialect: ResolvedDialect;
   readonly #counts = CANDIDATES.map(() => 0);
-  /** The next byte to look at; -1 while blank records may come. */
+  /** The next offset to read; -1 while skipping blank records. */
   #at = -1;
   #quoted = false;
   #fieldStart = true;
@@ -73,7 +69,7 @@ export class SeparatorScan {
     this.#dialect = dialect;
   }
 
-  /** `bytes` begin at the same place each time. */
+  /** `bytes` must start at the same offset in every call. */
   scan(bytes: Uint8Array, final: boolean): number | undefined {
     const { quote, escape: escapeByte, delimiter } = this.#dialect;
     const counts = this.#counts;
@@ -95,7 +91,7 @@ export class SeparatorScan {
       }
       const candidate = CANDIDATES.indexOf(byte);
       if (candidate >= 0) counts[candidate]!++;
-      // Behind a closing quote a second one re-opens the field: that is a doubled quote.
+      // A quote directly after a closing quote is a doubled quote and reopens the field.
       if (byte === quote && this.#fieldStart) this.#quoted = true;
       else this.#fieldStart = candidate >= 0;
     }
@@ -103,11 +99,11 @@ export class SeparatorScan {
   }
 }
 
-/** Finds the first record that is not blank in bytes that arrive in pieces, looking at each byte once. */
+/** Finds the first non-blank record incrementally, reading each byte once. */
 export class FirstRecord {
   readonly #dialect: ResolvedDialect;
   readonly #scanner: CsvScanner;
-  /** Where it begins; -1 while blank records may come. */
+  /** The start of the record; -1 while skipping blank records. */
   #start = -1;
 
   constructor(dialect: ResolvedDialect, limits: ScanLimits) {
@@ -116,8 +112,8 @@ export class FirstRecord {
   }
 
   /**
-   * Where it lies, or `undefined` when it is not complete. `bytes` begin at the same place each time; the offset of a
-   * `RecordFault` is relative to them.
+   * Returns the record's range, or `undefined` if it is incomplete. `bytes` must start at the same offset in every
+   * call; the offset of a `RecordFault` is relative to it.
    */
   find(bytes: Buffer, final: boolean): { start: number; end: number } | undefined {
     if (this.#start < 0) {
@@ -135,12 +131,12 @@ export class FirstRecord {
   }
 }
 
-/** Whether more bytes could not make what stands at `start` a blank record. */
+/** Whether the record at `start` is non-blank regardless of further input. */
 function isSettled(start: number, bytes: Uint8Array, { delimiter }: ResolvedDialect, final: boolean): boolean {
   return final || bytes.length - start > delimiter.length;
 }
 
-/** Position behind the blank records that `bytes` begins with. */
+/** The offset after any leading blank records. */
 export function skipBlank(bytes: Uint8Array, dialect: ResolvedDialect, final: boolean): number {
   const { delimiter, lines } = dialect;
   let at = 0;
@@ -152,14 +148,14 @@ export function skipBlank(bytes: Uint8Array, dialect: ResolvedDialect, final: bo
   }
 }
 
-/** The fields of one whole record as text. Slow and plain: for headers. */
+/** Splits one complete record into strings. Slow; used for headers. */
 export function splitFields(record: Uint8Array, dialect: ResolvedDialect): string[] {
   const { separator, quote, escape: escapeByte } = dialect;
   const end = withoutDelimiter(record, 0, record.length, dialect);
-  // As the original reads it: text first, so that an ill-formed sequence never reaches across a quote.
+  // Decode first, as mq-bridge does, so that an invalid sequence never spans a quote.
   const bytes = Buffer.from(Buffer.from(record.buffer, record.byteOffset, end).toString("utf8"));
   const fields: string[] = [];
-  // What was taken of the present field, written over the record's own text, of which it is never longer.
+  // The field is unescaped in place, since it can only shrink.
   let from = 0;
   let to = 0;
   let quoted = false;

@@ -1,12 +1,12 @@
 import type { Arena } from "./arena.ts";
 import { Carry } from "./carry.ts";
 
-/** Input is copied into the arena in pieces of this size: they stay in the processor's cache. */
+/** Input is copied into the arena in windows of this size, which fit the CPU cache. */
 const WINDOW = 256 * 1024;
 
 /**
- * The input of one reader that has not been consumed: bytes carried over, then the present chunk. A prefix of it may be
- * loaded in an arena at `[from, to)`; whether it still is, the arena's `owner` tells.
+ * A reader's unconsumed input: carried-over bytes, then the current chunk. A prefix may be loaded at `[from, to)` of an
+ * arena, and is valid while the reader is the arena's `owner`.
  */
 export class CsvInput {
   readonly #carry = new Carry();
@@ -31,14 +31,14 @@ export class CsvInput {
   }
 
   feed(bytes: Buffer, start: number, end: number): void {
-    if (this.#chunk !== undefined) throw new TypeError("feed: the chunk before is not used up; call take first");
+    if (this.#chunk !== undefined) throw new TypeError("feed: the previous chunk is not used up; call take first");
     if (this.ended) throw new TypeError("feed: the input has ended");
     this.#chunk = bytes;
     this.#at = start;
     this.#end = end;
   }
 
-  /** Everything that is not consumed, in one piece. Ends the present chunk. Valid until more is gathered. */
+  /** Returns all unconsumed input as one buffer and finishes the current chunk. Valid until the next call. */
   gather(limit?: number): Buffer {
     if (this.#chunk !== undefined) {
       this.#carry.append(this.#chunk, this.#at, this.#end, limit);
@@ -57,18 +57,18 @@ export class CsvInput {
     this.#at += count - carried;
   }
 
-  /** Whether the arena holds all there is. */
+  /** Whether all input is loaded in the arena. */
   loadedAll(): boolean {
     return this.to - this.from === this.pending;
   }
 
-  /** Nothing of the input is taken to be in the arena any more. */
+  /** Marks the input as not loaded. */
   unload(arena: Arena): void {
     this.from = arena.layout.input;
     this.to = this.from;
   }
 
-  /** Brings the next piece into the arena, behind what is loaded. False when the input area is full. */
+  /** Appends the next window to the arena. Returns false if the input area is full. */
   load(arena: Arena): boolean {
     const { memory, layout } = arena;
     const loaded = this.to - this.from;

@@ -1,13 +1,13 @@
 import type { Arena } from "./arena.ts";
 import { CFG } from "./layout.ts";
 
-/** Column names as the pieces of JSON text that stand before each value: `{"a":"`, then `","b":"`. */
+/** Column names as the JSON fragments that precede each value: `{"a":"`, then `","b":"`. */
 export class CsvKeys {
   readonly #pieces: readonly Buffer[];
   readonly count: number;
-  /** Bytes the table and the pieces take in an arena. */
+  /** The size of the table and fragments in bytes. */
   readonly size: number;
-  /** What has to stay free behind the place where a field begins, so that no bounds are checked while a piece is written. */
+  /** The free space required after the start of a field, so that fragments can be written without bounds checks. */
   readonly slack: number;
 
   constructor(columns: readonly string[]) {
@@ -23,7 +23,7 @@ export class CsvKeys {
     this.slack = 64 + 2 * align(longest);
   }
 
-  /** Writes table and pieces at the arena's key area and points the configuration at them. */
+  /** Writes the table and fragments to the arena's key area and updates its configuration. */
   load(arena: Arena): void {
     const { memory, words, layout } = arena;
     words[CFG.keys] = layout.keys;

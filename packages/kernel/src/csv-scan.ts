@@ -10,8 +10,7 @@ const CR = 13;
 const LF = 10;
 
 /**
- * Finds the end of one record in bytes that arrive in pieces, looking at each byte once. For records that do not fit
- * the kernel, and for the first record of an input; everything else never comes here.
+ * Finds the end of one record incrementally. Used only for the first record and for records too large for the arena.
  */
 export class CsvScanner {
   readonly #dialect: ResolvedDialect;
@@ -25,7 +24,7 @@ export class CsvScanner {
     this.#limits = limits;
   }
 
-  /** Begins a record at byte 0 of what `scan` will be given. */
+  /** Starts a new record at offset 0. */
   reset(): void {
     this.#at = 0;
     this.#fieldStart = 0;
@@ -33,13 +32,13 @@ export class CsvScanner {
   }
 
   /**
-   * Looks on in `bytes`, which begin with the record and hold everything since `reset`. Returns the position just behind
-   * the record's delimiter (behind the last byte when `final`), or -1 when more is needed. Throws a `RecordFault` whose
-   * offset is relative to the record.
+   * Continues scanning `bytes`, which hold all input since `reset`. Returns the offset after the delimiter (or the end,
+   * if `final`), or -1 if more input is needed.
+   * @throws RecordFault with an offset relative to the record.
    */
   scan(bytes: Buffer, final: boolean): number {
     const end = this.#walk(bytes, final);
-    // While it is not whole, its last bytes may be a part of the delimiter.
+    // The last bytes of an incomplete record may be part of the delimiter.
     const reached =
       end < 0 && !final
         ? bytes.length - this.#dialect.delimiter.length
@@ -87,7 +86,7 @@ export class CsvScanner {
     return end;
   }
 
-  /** From inside a quoted field to the byte behind its closing quote; otherwise as far as can be told. */
+  /** Advances past the closing quote of a field, or as far as the input allows. */
   #skipQuoted(bytes: Buffer, from: number, final: boolean): number {
     const { quote, escape: escapeByte } = this.#dialect;
     const { length } = bytes;
@@ -111,7 +110,7 @@ export class CsvScanner {
   }
 }
 
-/** Whether the delimiter stands whole at `bytes[at]`, within `length`. */
+/** Whether the complete delimiter occurs at `bytes[at]`, within `length`. */
 export function matches(bytes: Uint8Array, at: number, length: number, delimiter: Uint8Array): boolean {
   if (at + delimiter.length > length) return false;
   for (let i = 0; i < delimiter.length; i++) if (bytes[at + i] !== delimiter[i]) return false;
@@ -132,7 +131,7 @@ export function withoutDelimiter(bytes: Uint8Array, start: number, end: number, 
   return last;
 }
 
-/** LF bytes in a range: what line numbers are counted by. */
+/** Counts the LF bytes in a range. */
 export function countLines(bytes: Uint8Array, start: number, end: number): number {
   let lines = 0;
   for (let at = bytes.indexOf(LF, start); at >= 0 && at < end; at = bytes.indexOf(LF, at + 1)) lines++;

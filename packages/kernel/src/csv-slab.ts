@@ -2,16 +2,16 @@ import type { Arena } from "./arena.ts";
 import { SLOT_STRIDE } from "./layout.ts";
 import type { RecordSlab } from "./records.ts";
 
-/** One row whose number of fields is not that of the columns. */
+/** A row with too few or too many fields. */
 export interface RaggedRow {
-  /** Which record of the slab. */
+  /** The index in the slab. */
   readonly index: number;
   readonly fields: number;
   /** Absolute input offset of its first byte. */
   readonly offset: number;
-  /** Line of its first byte, from 1; `undefined` when the reader began in the middle. */
+  /** The one-based line of its first byte; `undefined` if the reader started mid-file. */
   readonly line: number | undefined;
-  /** The row as it stands in the file, without its delimiter. A copy. */
+  /** A copy of the original row, without its delimiter. */
   readonly raw: Buffer;
 }
 
@@ -38,7 +38,7 @@ export interface CsvSlab extends RecordSlab {
 
 const LF = Buffer.from("\n");
 
-/** What one `take` has gathered in an arena's output area and slots. */
+/** Collects the output of one `take` in an arena's output area and slots. */
 export class SlabBuilder {
   /** Absolute input offset of the slab's first byte; the `after` slots are relative to it. */
   readonly base: number;
@@ -73,7 +73,7 @@ export class SlabBuilder {
     return new FinishedSlab(this, bytes, slots(0), slots(1), slots(2));
   }
 
-  /** The slab of a single record that was converted elsewhere; `size` is its length in the input. */
+  /** Creates a slab for one record converted outside the arena. `size` is its input length. */
   finishOne(json: Buffer, size: number): CsvSlab {
     return new FinishedSlab(this, json, Uint32Array.of(0), Uint32Array.of(json.length - 1), Uint32Array.of(size));
   }

@@ -13,31 +13,31 @@ import { CFG, FLAG, Layout, MAX_SLOTS, RES, SLOT_STRIDE, STATUS } from "./layout
 import { isRecordFault, RecordFault, type RecordReader } from "./records.ts";
 
 export interface CsvToJsonOptions extends Omit<CsvDialect, "separator"> {
-  /** As in `CsvDialect`, or `auto`: settled by the first record (see `detectSeparator`). */
+  /** As in `CsvDialect`, or `auto` to detect it from the first record (see `detectSeparator`). */
   readonly separator?: number | "auto";
-  /** Whether the first record names the columns; default true. It is read over even when `columns` is given. */
+  /** Whether the first record is a header; default true. It is skipped even if `columns` is given. */
   readonly header?: boolean;
-  /** Column names instead of the header's. Needed when `header` is false. */
+  /** Overrides the header's column names. Required if `header` is false. */
   readonly columns?: readonly string[];
   /**
-   * What a row with too few fields becomes: `empty` (default, as the original reads it) writes the missing columns as
-   * empty strings, `omit` leaves them out of the object. Fields beyond the columns are always dropped.
+   * How to fill the missing columns of a short row: with empty strings (`empty`, the default, as in mq-bridge) or not
+   * at all (`omit`). Extra fields are always dropped.
    */
   readonly shortRows?: "empty" | "omit";
   /** List rows with too few or too many fields in `CsvSlab.ragged`; default false: they are only counted. */
   readonly listRagged?: boolean;
-  /** Longest field in bytes as it stands in the file, quotes included; default 16 MiB. More is a `RecordFault`. */
+  /** Maximum field size in input bytes, including quotes; default 16 MiB. Exceeding it is a `RecordFault`. */
   readonly maxFieldBytes?: number;
-  /** Longest record in bytes; default 64 MiB. More is a `RecordFault`. */
+  /** Maximum record size in bytes; default 64 MiB. Exceeding it is a `RecordFault`. */
   readonly maxRecordBytes?: number;
-  /** Absolute offset of the first byte that will be fed; default 0. A byte-order mark is looked for only at 0. */
+  /** Absolute offset of the first input byte; default 0. A byte-order mark is recognized only at 0. */
   readonly offset?: number;
-  /** Line number of that byte; default 1 at offset 0, otherwise unknown and left out of faults and ragged rows. */
+  /** Line number of that byte; default 1 at offset 0, otherwise unknown and not reported. */
   readonly line?: number;
   /** Decodes an ASCII-compatible single-byte encoding. Default: the input is UTF-8. */
   readonly decode?: (bytes: Buffer) => string;
   readonly engine?: Engine;
-  /** Where slabs come from; default `Buffer.allocUnsafeSlow`. Must return a buffer of exactly that size. */
+  /** Allocates slabs of exactly the given size; default `Buffer.allocUnsafeSlow`. */
   readonly allocate?: (size: number) => Buffer;
 }
 
@@ -45,8 +45,8 @@ export interface CsvToJsonOptions extends Omit<CsvDialect, "separator"> {
 const RAGGED_WORDS = 5;
 
 /**
- * CSV bytes to one JSON object per record, every value a string or null, keys in column order, LF behind each. Blank records are
- * passed over. Ill-formed UTF-8 is replaced by U+FFFD and reported in the slab. See `RecordReader` for how it is driven.
+ * Converts CSV to JSON lines whose values are strings or null, with keys in column order. Blank records are skipped.
+ * Invalid UTF-8 is replaced by U+FFFD and reported in the slab. See `RecordReader` for usage.
  */
 export class CsvToJson implements RecordReader<CsvSlab> {
   readonly #options: CsvToJsonOptions;
@@ -56,19 +56,19 @@ export class CsvToJson implements RecordReader<CsvSlab> {
   #dialect: ResolvedDialect;
   #separatorKnown: boolean;
   #columns: readonly string[] | undefined;
-  /** What was seen of the first record, before it is whole. */
+  /** Scan state for the first record while it is incomplete. */
   #separatorScan: SeparatorScan | undefined;
   #first: FirstRecord | undefined;
   #ready = false;
   #arena: Arena;
   #loop: CsvLoopConfig | undefined;
-  /** Set while a record that does not fit the arena is being put together. */
+  /** Set while a record too large for the arena is being assembled. */
   #scanner: CsvScanner | undefined;
   #fault: RecordFault | undefined;
   /** Reported with the first slab. */
   #invalidHeader: InvalidRow | undefined;
 
-  /** `arena` is for the tests, which need small ones. */
+  /** Tests pass a small `arena`. */
   constructor(options: CsvToJsonOptions = {}, arena: Arena = arenaOf(options.engine)) {
     const { separator, columns, header, offset = 0, line } = options;
     this.#options = options;
@@ -87,12 +87,12 @@ export class CsvToJson implements RecordReader<CsvSlab> {
     this.#arena = arena;
   }
 
-  /** Column names, once the first record has been read (at once when they were given). */
+  /** The configured column names, or those of the header once it has been read. */
   get columns(): readonly string[] | undefined {
     return this.#columns;
   }
 
-  /** The separator byte, once it is settled. */
+  /** The separator byte, once it is known. */
   get separator(): number | undefined {
     return this.#separatorKnown ? this.#dialect.separator : undefined;
   }
@@ -126,7 +126,7 @@ export class CsvToJson implements RecordReader<CsvSlab> {
     return undefined;
   }
 
-  /** Reads what stands before the first data record: byte-order mark, header. False while more input is needed. */
+  /** Consumes the byte-order mark and header. Returns false if more input is needed. */
   #prepare(): boolean {
     const input = this.#input;
     let bytes = input.gather();
@@ -147,7 +147,7 @@ export class CsvToJson implements RecordReader<CsvSlab> {
         this.#first = undefined;
       }
     }
-    // Also when the separator is open still: the limits hold for the first record too.
+    // The limits apply to the first record even while the separator is unknown.
     if (this.#options.header !== false || !this.#separatorKnown) {
       const record = this.#firstRecord(bytes);
       if (record === undefined && input.ended) input.consume(bytes.length, countLines(bytes, 0, bytes.length));
@@ -185,7 +185,7 @@ export class CsvToJson implements RecordReader<CsvSlab> {
     }
   }
 
-  /** Converts what fits the arena. Leaves `#fault` or `#scanner` set when that is what stopped it. */
+  /** Converts the records that fit the arena. Sets `#fault` or `#scanner` if it stops early. */
   #convert(max: number): CsvSlab | undefined {
     const arena = this.#arena;
     const { layout, loops, words } = arena;
@@ -267,7 +267,7 @@ export class CsvToJson implements RecordReader<CsvSlab> {
     return { index, offset: offset + start, line: line === undefined ? undefined : line + lines };
   }
 
-  /** Makes the arena this reader's own: configuration, keys, and the first piece of input. */
+  /** Claims the arena and loads the configuration, keys and first input window. */
   #claim(): void {
     const arena = this.#arena;
     if (arena.owner === this) return;
@@ -277,7 +277,7 @@ export class CsvToJson implements RecordReader<CsvSlab> {
     this.#input.load(arena);
   }
 
-  /** Takes over the rows that the loop has listed in its last run. */
+  /** Collects the ragged rows from the last run of the loop. */
   #listRagged(slab: SlabBuilder): void {
     if (this.#options.listRagged !== true) return;
     const { memory, words } = this.#arena;
@@ -298,8 +298,8 @@ export class CsvToJson implements RecordReader<CsvSlab> {
   }
 
   /**
-   * The last run met bytes that are not UTF-8: converts its records once more from repaired text, in the same place. Where
-   * records end in the input stays as the first run saw it. Returns how many fitted; the arena must be claimed anew.
+   * Converts the records of the last run again after replacing invalid UTF-8, keeping their input offsets. Returns the
+   * number that fit. The arena must be claimed again afterwards.
    */
   #convertRepaired(slab: SlabBuilder, got: number, consumed: number, outLimit: number): number {
     const arena = this.#arena;
@@ -310,7 +310,7 @@ export class CsvToJson implements RecordReader<CsvSlab> {
     const afterAt = (slot + 2 * SLOT_STRIDE) / 4;
     const after = words.slice(afterAt, afterAt + got);
     const before = input.offset - slab.base;
-    // One ill-formed byte becomes three.
+    // One invalid byte becomes three.
     let some = got;
     while (some > 0 && (after[some - 1]! - before) * 3 > layout.inputSize) some--;
     const size = some === got ? consumed : some === 0 ? 0 : after[some - 1]! - before;
@@ -323,7 +323,7 @@ export class CsvToJson implements RecordReader<CsvSlab> {
     words[CFG.maxRecord] = NO_LIMIT;
     const fitted = arena.loops.csv(layout.input, layout.input + text.length, out, outLimit, slot, got + 1, 1);
     if (fitted < got) {
-      // Blank records behind the last one that fitted are not consumed, so their lines do not count.
+      // Blank records after the last converted one are not consumed, so their lines are not counted.
       const end = fitted === 0 ? layout.input : (words[afterAt + fitted - 1]! + words[CFG.inBase]!) >>> 0;
       words[RES.lines] = countLines(memory, layout.input, end);
     }
@@ -337,7 +337,7 @@ export class CsvToJson implements RecordReader<CsvSlab> {
     return fitted;
   }
 
-  /** The next record does not fit the arena: from here on it grows in the input until its end is found. */
+  /** The next record is too large for the arena, so buffer input until its end is found. */
   #beginLarge(): void {
     this.#scanner = new CsvScanner(this.#dialect, this.#limits);
     if (this.#arena.owner === this) this.#arena.owner = undefined;
@@ -348,7 +348,7 @@ export class CsvToJson implements RecordReader<CsvSlab> {
     let bytes = input.gather(this.#limits.maxRecordBytes);
     let end = this.#scan(scanner, bytes);
     while (end > 0 && withoutDelimiter(bytes, 0, end, this.#dialect) === 0) {
-      // A blank record came first after all.
+      // The record turned out to be blank.
       input.consume(end, countLines(bytes, 0, end));
       bytes = input.gather();
       scanner.reset();
@@ -382,7 +382,7 @@ export class CsvToJson implements RecordReader<CsvSlab> {
     }
   }
 
-  /** A fault that the loop has met, at an address of the arena. */
+  /** Records an error that the loop reported at an arena address. */
   #failAt(status: number, address: number): void {
     const { memory } = this.#arena;
     const input = this.#input;
@@ -398,7 +398,7 @@ export class CsvToJson implements RecordReader<CsvSlab> {
     } else this.#fail(new RecordFault("record_too_long", { ...place, limit: this.#limits.maxRecordBytes }));
   }
 
-  /** A fault within `bytes`, which begin at the input's offset. */
+  /** Records an error within `bytes`, which start at the input's offset. */
   #failWithin(error: unknown, bytes: Buffer): unknown {
     if (!isRecordFault(error)) return error;
     const { offset, line } = this.#input;

@@ -1,17 +1,17 @@
 import { type Arena, sharedArena } from "./arena.ts";
 
 /**
- * Which twin runs the loops. `auto` takes SIMD and falls back to JavaScript when the module cannot be made
- * (`--jitless`, a processor without 128-bit SIMD, too little address space); `simd` throws a TypeError then.
+ * Selects the implementation. `auto` uses SIMD and falls back to JavaScript if the module cannot be instantiated
+ * (`--jitless`, no 128-bit SIMD, too little address space). `simd` throws a TypeError in that case.
  */
 export type Engine = "auto" | "simd" | "js";
 
-/** Whether `auto` means SIMD in this thread. The first call makes the module (about 1 ms). */
+/** Whether SIMD is available in this thread. The first call instantiates the module (about 1 ms). */
 export function simdAvailable(): boolean {
   return sharedArena("auto").simd;
 }
 
-/** The arena that `engine` stands for. Shared by everything in this thread: what lies in it is gone at the next call. */
+/** The thread's shared arena for `engine`. Any other kernel call may overwrite its contents. */
 export function arenaOf(engine: Engine | undefined): Arena {
   const arena = sharedArena(engine ?? "auto");
   if (engine === "simd" && !arena.simd) throw new TypeError("engine: simd is not available in this process; use auto");

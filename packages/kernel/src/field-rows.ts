@@ -3,30 +3,29 @@ import { arenaOf, type Engine } from "./engine.ts";
 import { loadRanges, type Ranges, RUN_BYTES, shiftOf } from "./ranges.ts";
 
 /**
- * Where fields lie in many documents: of document `d` and path `p` at `d * width + p`. Kinds are those of the finder of
- * @mqb/json, 0 = absent, which leaves the positions meaningless.
+ * Field positions for many documents, indexed by `document * width + path`. Kinds are those of the @mqb/json finder;
+ * for kind 0 (absent) the position is undefined.
  */
 export interface FieldRows {
   readonly kinds: Uint8Array;
   readonly starts: Uint32Array;
   readonly ends: Uint32Array;
-  /** The doubles that are asked for, of document `d` and the nth of them at `d * number of them + n`; see `FieldTable.of`. */
+  /** The requested doubles, indexed by `document * count + n`; see `FieldTable.of`. */
   readonly numbers: Float64Array;
-  /** By document: the kind of the document itself with `FIELD_FLAGS`, or `ODD_DOCUMENT`. */
+  /** Per document: its kind combined with `FIELD_FLAGS`, or `ODD_DOCUMENT`. */
   readonly roots: Uint8Array;
 }
 
 /**
- * What else is known of a document, where paths lead: blanks between its tokens, a field that came twice; and that a string
- * that was found has an escape in it.
+ * Flags for the visited parts of a document: whitespace between tokens, a duplicate field, an escape in a found string.
  */
 export const FIELD_FLAGS = { blanks: 8, repeated: 16, escapes: 32 } as const;
-/** Not one JSON document, or one that the kernel leaves to others: nothing is known of it. */
+/** The document is invalid or unsupported by the kernel. The caller must use the @mqb/json finder. */
 export const ODD_DOCUMENT = 255;
 
 const HEAD = 4 + 33 * 4;
 const KEY = 3;
-/** The loop calls itself for each step of a path. */
+/** Bounds the recursion, which is one call per path segment. */
 const MAX_STEPS = 64;
 
 interface Step {
@@ -37,8 +36,8 @@ interface Step {
 }
 
 /**
- * Finds many fields of many documents, each in one pass that checks the whole of it. In WebAssembly only: its twin is
- * the finder of @mqb/json, which walks over one document in place, and which does what this one leaves.
+ * Finds many fields in many documents, validating each document in the same pass. WebAssembly only; the fallback is the
+ * finder of @mqb/json.
  */
 export class FieldTable {
   private readonly arena: Arena;
@@ -46,7 +45,7 @@ export class FieldTable {
   private readonly width: number;
   private readonly numberCount: number;
   private readonly doubles: Float64Array;
-  /** How many of the documents that were looked at last are no objects. */
+  /** The number of non-objects in the last call. */
   others = 0;
 
   private constructor(arena: Arena, table: Buffer, width: number, numberCount: number) {
@@ -58,9 +57,9 @@ export class FieldTable {
   }
 
   /**
-   * Undefined where there is no SIMD, and for paths that it does not do: with positions in arrays, or too many of them.
-   * `numbers`: paths, by their position, whose values are also read as doubles where they are plain numbers or texts of
-   * such, with up to 15 characters: digits, perhaps with a sign before them and a point between; otherwise they are NaN.
+   * Returns undefined without SIMD, or if there are too many paths or they contain array indices. `numbers` lists the
+   * paths whose values are also parsed as doubles. Only plain decimals of up to 15 characters, quoted or not, are
+   * parsed; other values become NaN.
    */
   static of(
     paths: readonly (readonly (string | number)[])[],
@@ -81,8 +80,8 @@ export class FieldTable {
   }
 
   /**
-   * Fills the rows of documents from `index` on, as many as there is room for in the kernel; returns how many. Positions are
-   * those of `ranges.bytes`.
+   * Fills the rows of as many documents from `index` as fit in the arena and returns their count. Positions are
+   * relative to `ranges.bytes`.
    */
   find(ranges: Ranges, index: number, rows: FieldRows): number {
     const { arena, width, table, numberCount } = this;
@@ -108,7 +107,7 @@ export class FieldTable {
   }
 }
 
-/** `numbers`, then the steps as words, as assembly/fields.ts reads them, from `base` on, and the bytes of the keys behind them. */
+/** Builds the table that assembly/fields.ts reads at `base`: `numbers`, the steps, then the key bytes. */
 function tableOf(paths: readonly (readonly string[])[], numbers: readonly number[], base: number): Buffer {
   const steps: Step[] = [];
   const first = newStep(steps);

@@ -1,11 +1,11 @@
 import type { Arena } from "./arena.ts";
 
-/** Gives a buffer of exactly `size` bytes, which then belongs to the slab's reader. */
+/** Allocates a buffer of exactly `size` bytes, which the slab's consumer then owns. */
 export type Allocate = (size: number) => Buffer;
 
 const EMPTY = Buffer.alloc(0);
 
-/** Output of one or more runs, copied out of the arena once; only output of several runs is copied a second time. */
+/** Collects the output of one or more runs. The output of a single run is copied only once. */
 export class Gathered {
   readonly #allocate: Allocate;
   readonly #parts: Buffer[] = [];
@@ -15,7 +15,7 @@ export class Gathered {
     this.#allocate = allocate;
   }
 
-  /** Copies what the last run has written at the arena's output area. */
+  /** Copies the output of the last run out of the arena. */
   add(arena: Arena, written: number): void {
     if (written === 0) return;
     const { memory, layout } = arena;

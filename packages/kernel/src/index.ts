@@ -1,6 +1,6 @@
 /**
- * Byte loops: CSV to JSON and back, record splitting, JSON string escaping, finding fields. Each exists twice with
- * the same behaviour, in WebAssembly SIMD and in plain JavaScript; where the module cannot be made the second is used.
+ * Byte loops for CSV conversion, record splitting, JSON string escaping and field lookup, implemented in WebAssembly
+ * SIMD with a JavaScript fallback.
  */
 export { type BomEncoding, detectBom } from "./bom.ts";
 export type { CsvDialect } from "./csv-dialect.ts";
@@ -28,7 +28,7 @@ export {
   JsonToCsv,
   type JsonToCsvOptions,
 } from "./json-to-csv.ts";
-export { giveBackKernelBuffer, isKernelBuffer, takeKernelBuffer } from "./kernel-buffers.ts";
+export { releaseKernelBuffer, isKernelBuffer, takeKernelBuffer } from "./kernel-buffers.ts";
 export {
   MAX_DEPTH as MAX_JSON_DEPTH,
   scanString as scanJsonString,

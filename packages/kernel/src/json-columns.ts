@@ -4,9 +4,9 @@ import { MAX_DEPTH, scanString, scanValue, skipBlank } from "./loops/json-walk.t
 const NONE: ReadonlySet<string> = new Set();
 
 /**
- * The column names of one JSON object: its keys in the order they are written, each once; with `flatten`, those of a
- * nested object as `a.b` (an empty one counts as a value, and so does one whose name is in `known`). `undefined` when it is not a well-made JSON object with at least one key, or
- * a key holds half a surrogate pair. With `nulls: "omit"`, keys whose value is null are not listed. Slow: not for every record.
+ * The distinct keys of a JSON object in order. With `flatten`, nested keys become `a.b`, unless the nested object is
+ * empty or its name is in `known`. With `nulls: "omit"`, null values are skipped. Returns `undefined` for invalid JSON,
+ * a non-object, an empty object or a key with a lone surrogate. Too slow to call per record.
  */
 export function jsonColumns(
   record: Buffer,
@@ -25,7 +25,7 @@ export function jsonColumns(
   let prefix = "";
   let p = skipBlank(record, start + 1, end);
   if (record[p] === 125) return undefined;
-  // The text is known to be well made from here on.
+  // The JSON is known to be valid from here on.
   for (;;) {
     const close = scanString(record, p + 1, end);
     const name: string = prefix + JSON.parse(record.toString("utf8", p, close + 1));

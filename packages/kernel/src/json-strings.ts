@@ -8,24 +8,24 @@ import { loadRanges, type Ranges, rangeAt } from "./ranges.ts";
 
 export interface TextOptions {
   readonly engine?: Engine;
-  /** Tell where each text lies; default true. Otherwise `starts` and `ends` are empty. */
+  /** Whether to fill `starts` and `ends`; default true. */
   readonly positions?: boolean;
-  /** Where the result's buffer comes from; default `Buffer.allocUnsafeSlow`. Must return exactly that size. */
+  /** Allocates the result, with exactly the given size; default `Buffer.allocUnsafeSlow`. */
   readonly allocate?: Allocate;
 }
 
 export interface AroundOptions extends TextOptions {
-  /** Bytes to write before each text; `starts` lie behind them. A refused text is empty. 64 KiB at most. */
+  /** A prefix for each string, at most 64 KiB. It is not part of the string's range. */
   readonly before?: Uint8Array;
-  /** Bytes to write behind each text; `ends` lie before them. 64 KiB at most. */
+  /** A suffix for each string, at most 64 KiB. It is not part of the string's range. */
   readonly after?: Uint8Array;
-  /** The 16 bytes of one UUID a text, one after another; their 36 characters are written over `before`, from `at` on. */
+  /** One 16-byte UUID per string. Its 36-character form overwrites `before` at offset `at`. */
   readonly ids?: { readonly bytes: Uint8Array; readonly at: number };
 }
 
-/** Result texts, one after another in a buffer that is the caller's, with nothing between but what was asked for. */
+/** The resulting strings, stored consecutively in a buffer that the caller owns. */
 export interface TextBatch extends Ranges {
-  /** Inputs that could not be done, in order; their range in the result is empty. */
+  /** The indices of invalid inputs, in order. Their result ranges are empty. */
   readonly refused: readonly number[];
 }
 
@@ -39,41 +39,35 @@ const NONE: ReadonlySet<number> = new Set();
 const STRIDE = SLOT_STRIDE / 4;
 const ID_BYTES = 16;
 const ID_LENGTH = 36;
-/** Behind an output limit the loops may write this much. */
+/** The loops may write this many bytes past the output limit. */
 const SLACK = 64;
 const AROUND_MAX = 64 * 1024;
 const NOTHING = new Uint8Array(0);
 
-/**
- * The content of a JSON string, without its quotes, for each range of UTF-8 text, byte for byte as JSON.stringify writes
- * it. Refused: a range that is not well-formed UTF-8.
- */
+/** Escapes each range exactly as JSON.stringify does, without the quotes. Rejects invalid UTF-8. */
 export function escapeJsonStrings(ranges: Ranges, options: AroundOptions = {}): TextBatch {
   return run(ESCAPE, ranges, options);
 }
 
 /**
- * The text that the content of a JSON string stands for, for each range (without the quotes). Refused: half a surrogate
- * pair, a broken escape, a control byte or an unescaped quote, ill-formed UTF-8.
+ * Unescapes the unquoted content of each JSON string. Rejects lone surrogates, invalid escapes, control bytes,
+ * unescaped quotes and invalid UTF-8.
  */
 export function unescapeJsonStrings(ranges: Ranges, options: TextOptions = {}): TextBatch {
   return run(UNESCAPE, ranges, options);
 }
 
-/** The ranges as they are, one after another, with what is to stand around each of them. Nothing is refused. */
+/** Concatenates the ranges, adding the prefix and suffix to each. */
 export function joinRanges(ranges: Ranges, options: AroundOptions = {}): TextBatch {
   return run(COPY, ranges, options);
 }
 
-/** The base64 of each range, with `=` at its end where needed. Nothing is refused. */
+/** Encodes each range as padded base64. */
 export function encodeBase64(ranges: Ranges, options: AroundOptions = {}): TextBatch {
   return run(BASE64, ranges, options);
 }
 
-/**
- * The bytes that each range of base64 stands for. Refused: anything but the one spelling that an encoder gives, padded, with
- * no other character and no bit left over.
- */
+/** Decodes each range from base64. Rejects anything but the canonical, padded encoding. */
 export function decodeBase64(ranges: Ranges, options: TextOptions = {}): TextBatch {
   return run(UNBASE64, ranges, options);
 }
@@ -84,7 +78,7 @@ function run(mode: number, ranges: Ranges, options: AroundOptions): TextBatch {
   const around = aroundOf(options, count);
   const bad = mode >= COPY ? NONE : illFormed(ranges);
   const result = new TextResult(count, bad, options);
-  const room = around.ids === undefined ? MAX_SLOTS : Math.floor(roomForIds(arena) / ID_BYTES);
+  const room = around.ids === undefined ? MAX_SLOTS : Math.floor(idCapacity(arena) / ID_BYTES);
   for (let index = 0; index < count; ) {
     const loaded = loadRanges(arena, ranges, index, bad, room);
     const done = loaded === 0 ? 0 : runLoop(arena, mode, index, loaded, around);
@@ -93,7 +87,7 @@ function run(mode: number, ranges: Ranges, options: AroundOptions): TextBatch {
       index += done;
     } else {
       const text = bad.has(index) ? EMPTY : rangeAt(ranges, index);
-      // An escape makes at most 6 bytes of one; an unescape never makes more.
+      // Escaping expands one byte to at most six; unescaping never expands.
       const output = around.before.length + text.length * 6 + around.after.length + SLACK;
       const scratch = 2 * AROUND_MAX + ID_BYTES;
       const wide = privateArena(new Layout({ input: text.length, output, keys: 0, scratch }));
@@ -123,8 +117,8 @@ function aroundOf({ before = NOTHING, after = NOTHING, ids }: AroundOptions, cou
   return { before, after, ids };
 }
 
-/** Ids lie behind the two texts around. */
-function roomForIds({ layout }: Arena): number {
+/** The IDs are stored after the prefix and suffix. */
+function idCapacity({ layout }: Arena): number {
   return layout.scratchSize - 2 * AROUND_MAX;
 }
 

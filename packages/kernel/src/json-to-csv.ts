@@ -10,19 +10,19 @@ import { REFUSED } from "./loops/text.ts";
 import { loadRanges, type Ranges, rangeAt } from "./ranges.ts";
 
 export interface JsonToCsvOptions extends Omit<CsvDialect, "escape"> {
-  /** Column names in order, at least one, each once. */
+  /** Distinct column names in order; at least one. */
   readonly columns: readonly string[];
   /**
-   * `flatten` (default): the value of column `a.b` is also looked for in the nested object `a`. An object whose own name is a
-   * column is written as JSON text. `json`: every nested object is.
+   * `flatten` (default) also looks up column `a.b` in the nested object `a`, unless `a` is itself a column. `json`
+   * writes every nested object as JSON text.
    */
   readonly nested?: "flatten" | "json";
-  /** An object whose keys are not exactly the columns: `write` (default) what fits, or `refuse` it. */
+  /** For an object whose keys differ from the columns: `write` (default) the matching values, or `refuse` it. */
   readonly mismatch?: "write" | "refuse";
   readonly engine?: Engine;
-  /** Tell where each row lies and which object it came from; default true. Otherwise `starts` and `ends` are empty. */
+  /** Whether to report each row's range and source object; default true. */
   readonly positions?: boolean;
-  /** Where row buffers come from; default `Buffer.allocUnsafeSlow`. Must return exactly that size. */
+  /** Allocates row buffers of exactly the given size; default `Buffer.allocUnsafeSlow`. */
   readonly allocate?: Allocate;
 }
 
@@ -34,25 +34,25 @@ export type CsvRefusalReason =
   | "lone_surrogate"
   | "unknown_key"
   | "missing_column"
-  /** A field holds the separator, the delimiter, CR or LF, and there is no quote. */
+  /** A field contains the separator, the delimiter, CR or LF, and quoting is disabled. */
   | "unquotable"
   | "too_deep";
 
 /** An object that did not become a row. */
 export interface CsvRefusal {
-  /** Which of the objects given. */
+  /** The index of the object. */
   readonly index: number;
   readonly reason: CsvRefusalReason;
-  /** For `unknown_key`: the first key that is no column. */
+  /** For `unknown_key`: the first key without a column. */
   readonly key?: string;
   /** For `missing_column`: how many of the columns the object has. */
   readonly present?: number;
 }
 
-/** Rows in a buffer that is the caller's, each followed by `terminator`, nothing between them. */
+/** Consecutive rows, each followed by `terminator`, in a buffer that the caller owns. */
 export interface CsvRows extends Ranges {
   readonly terminator: Uint8Array;
-  /** Which object row i came from; `undefined` when every object became a row, or with `positions: false`. */
+  /** The object index of each row; `undefined` if every object became a row, or with `positions: false`. */
   readonly records: Uint32Array | undefined;
   readonly refused: readonly CsvRefusal[];
   /** With `mismatch: "write"`: rows that lack columns, rows with keys that were dropped, and the first of either. */
@@ -63,13 +63,13 @@ export interface CsvRows extends Ranges {
 
 const EMPTY = Buffer.alloc(0);
 const STRIDE = SLOT_STRIDE / 4;
-/** Behind an output limit the loop may write this much. */
+/** The loop may write this many bytes past the output limit. */
 const SLACK = 64;
 
 /**
- * JSON objects to CSV rows for fixed columns. Text is unescaped; null and missing values become `nullMarker`;
- * numbers and booleans are written as they are spelled; arrays and empty objects as the JSON text they have. Quoted is a field with the separator, the quote, CR, LF or
- * the delimiter, and an empty field that is the whole row.
+ * Converts JSON objects to CSV rows with fixed columns. Strings are unescaped, null and missing values become
+ * `nullMarker`, and other values keep their JSON text. A field is quoted if it contains the separator, quote, CR, LF or
+ * delimiter, or if it is empty and the only field.
  */
 export class JsonToCsv {
   readonly columns: readonly string[];
@@ -106,7 +106,7 @@ export class JsonToCsv {
     this.#allocate = options.allocate ?? Buffer.allocUnsafeSlow;
   }
 
-  /** Called once a batch. Nothing is thrown for an object that cannot be written: it is in `refused`. */
+  /** Encodes one batch. Objects that cannot be written are listed in `refused`. */
   encode(objects: Ranges): CsvRows {
     const bad = illFormed(objects);
     const result = new RowsResult(this.#positions ? objects.count : 0, this.#allocate);
@@ -132,7 +132,7 @@ export class JsonToCsv {
     };
   }
 
-  /** The shared arena, or one with more room when the columns need it. */
+  /** The shared arena, or a larger private one if the columns need it. */
   #claim(): Arena {
     const shared = arenaOf(this.#engine);
     const scratch = this.#scratchSize();
@@ -156,7 +156,7 @@ export class JsonToCsv {
     );
   }
 
-  /** One object that does not fit the arena, or whose row does not. */
+  /** Encodes one object that is too large for the arena. */
   #runWide(object: Buffer): Arena {
     const sizes = { keys: this.#keysSize, input: object.length, scratch: this.#scratchSize() };
     for (let output = object.length + 2 * this.columns.length + 1024; ; output *= 2) {
@@ -219,7 +219,7 @@ class RowsResult {
   unknown = 0;
   /** The first object whose keys are not the columns, or -1. */
   first = -1;
-  /** As many as there are objects, or none. */
+  /** One entry per object, or empty. */
   readonly #starts: Uint32Array;
   readonly #ends: Uint32Array;
   readonly #records: Uint32Array;
@@ -267,7 +267,7 @@ class RowsResult {
   }
 }
 
-/** JSON writes it as it is, and it is no longer than a path. */
+/** Whether the name needs no JSON escaping and fits the path limit. */
 function isPlainName(name: string): boolean {
   return JSON.stringify(name).length === name.length + 2 && Buffer.byteLength(name) <= MAX_PATH;
 }
@@ -290,8 +290,8 @@ const REASONS: readonly (CsvRefusalReason | undefined)[] = Object.entries({
 );
 
 /**
- * The names as one CSV row with its delimiter, quoted like fields. Throws a RangeError for a name that needs a quote when
- * the dialect has none.
+ * Encodes the header row, including its delimiter.
+ * @throws RangeError if a name needs quotes and quoting is disabled.
  */
 export function csvHeaderRow(columns: readonly string[], dialect: Omit<CsvDialect, "escape"> = {}): Buffer {
   const { nullMarker: _, ...plain } = dialect;

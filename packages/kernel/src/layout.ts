@@ -1,6 +1,6 @@
 /**
- * Where things lie in an arena. The fixed part is known to the loops of both twins (assembly/layout.ts repeats it); the
- * areas behind it are passed to them as addresses.
+ * The memory layout of an arena. Both implementations know the fixed part, which assembly/layout.ts repeats. The other
+ * areas are passed as addresses.
  */
 
 import { CHUNK_HEADROOM } from "./records.ts";
@@ -16,7 +16,7 @@ export const RES = {
   lines: 21,
   ragged: 22,
   fault: 23,
-  /** Texts and rows: how many ranges were refused. */
+  /** Text and row loops: the number of rejected ranges. */
   refused: 24,
 } as const;
 
@@ -38,12 +38,12 @@ export const CFG = {
   scratch: 44,
   scratchEnd: 45,
   maxRecord: 46,
-  /** Bytes that the text loop writes before and behind each text. */
+  /** The prefix and suffix that the text loop writes around each string. */
   before: 47,
   beforeLength: 48,
   after: 49,
   afterLength: 50,
-  /** 16 bytes a text, whose 36 characters as a UUID are written over the bytes before it, at `idAt`; 0 = none. */
+  /** Address of one 16-byte UUID per string, formatted into the prefix at `idAt`; 0 for none. */
   ids: 51,
   idAt: 52,
   /** CSV: the length of the marker at `NULL_MARKER`, or `NO_MARKER`. */
@@ -58,31 +58,28 @@ export const FLAG = {
   listRagged: 2,
   /** The delimiter is LF, and one CR before it is dropped. */
   dropCr: 4,
-  /** Splitter: records of no bytes are passed over. */
+  /** Splitter: skip empty records. */
   skipEmpty: 8,
   /** CSV writer: nested objects become columns `a.b`. */
   flatten: 16,
-  /** CSV writer: an object whose keys are not exactly the columns is refused. */
+  /** CSV writer: reject objects whose keys differ from the columns. */
   exact: 32,
-  /** CSV writer: no column's name holds what JSON escapes, nor is it too long for a path. */
+  /** CSV writer: no column name needs JSON escaping or exceeds the path limit. */
   plainNames: 64,
 } as const;
 
-/** The delimiter's bytes (at most 16) lie here. */
+/** Address of the delimiter (at most 16 bytes). */
 export const DELIMITER = 256;
 
 /** Address of the CSV null marker (at most 16 bytes). */
 export const NULL_MARKER = 288;
 export const NO_MARKER = 0xffff_ffff;
 
-/** The powers of ten from 0 to 14, as doubles; for the SIMD twin. */
+/** Address of the powers of ten from 0 to 14, as doubles. SIMD only. */
 export const POWERS = 512;
 export const POWER_COUNT = 15;
 
-/**
- * How 8 bytes are spread when some of them get a backslash: for each of 256 sets of them 16 positions, for a swizzle.
- * Only the SIMD twin needs it.
- */
+/** Address of 256 swizzle masks, one per subset of 8 bytes that need a backslash. SIMD only. */
 export const ESCAPE_TABLE = 4096;
 export const ESCAPE_TABLE_SIZE = 256 * 16;
 
@@ -96,25 +93,25 @@ export const STATUS = {
   recordTooLong: 5,
 } as const;
 
-/** In the size of a piece: it lies in the text, not in the source. */
+/** Flag in the size of a piece: it refers to the text buffer instead of the source. */
 export const PIECE_OF_TEXT = 0x8000_0000;
 
-/** At most this many records or ranges a call. */
+/** Maximum number of records or ranges per call. */
 export const MAX_SLOTS = 65_536;
 
-/** Index arrays lie this far apart: one slot array plus a line, so that four streams do not share their cache sets. */
+/** The distance between slot arrays, padded by a cache line so that they use different cache sets. */
 export const SLOT_STRIDE = MAX_SLOTS * 4 + 128;
 
 const SLOT_ARRAYS = 4;
-/** Loops read up to this far behind an area's end, and write so too. */
+/** Loops may read and write this many bytes past the end of an area. */
 export const SLACK = 128;
 
 const KIB = 1024;
 const PAGE = 4 * KIB;
 
-/** What is read from a file at once, with room before it for what is carried over: see `CHUNK_HEADROOM`. */
+/** The size of one file read, including `CHUNK_HEADROOM`. */
 export const CHUNK_SIZE = 1024 * KIB + CHUNK_HEADROOM;
-/** Where a large buffer of malloc begins in its page, for which that room is made. */
+/** The page offset of large malloc allocations, which the headroom assumes. */
 const MALLOC_OFFSET = 16;
 
 export interface LayoutSizes {
@@ -123,7 +120,7 @@ export interface LayoutSizes {
   readonly output?: number;
   readonly ragged?: number;
   readonly scratch?: number;
-  /** How many buffers for chunks; see kernel-buffers.ts. */
+  /** The number of chunk buffers; see kernel-buffers.ts. */
   readonly chunks?: number;
 }
 
@@ -154,8 +151,8 @@ export class Layout {
     this.scratch = this.ragged + this.raggedSize + SLACK;
     this.slots = this.scratch + this.scratchSize + SLACK;
     this.input = this.slots + SLOT_ARRAYS * SLOT_STRIDE + SLACK;
-    // Half a page off: copying to a fresh buffer, 16 bytes behind a page, from the beginning of a page is up to 13 times
-    // slower (see CHUNK_HEADROOM).
+    // Offset by half a page: copying from a page boundary to a new buffer at page offset 16 is up to 13 times slower
+    // (see CHUNK_HEADROOM).
     this.output = Math.ceil((this.input + this.inputSize + SLACK) / PAGE) * PAGE + PAGE / 2;
     const end = align(this.output + this.outputSize + SLACK);
     const [first, room] = [Math.ceil(end / PAGE) * PAGE, Math.ceil((MALLOC_OFFSET + CHUNK_SIZE + SLACK) / PAGE) * PAGE];

@@ -4,17 +4,17 @@ import type { Allocate } from "./gathered.ts";
 import { PIECE_OF_TEXT, SLOT_STRIDE } from "./layout.ts";
 
 const NOTHING = Buffer.alloc(0);
-const LEAST = 1024;
-/** Bytes for constants in front of the text. */
+const INITIAL_CAPACITY = 1024;
+/** Bytes reserved for constants at the start of the text buffer. */
 const CONSTANTS = 4096;
-/** Longer texts are copied by the system. */
+/** Longer pieces use a native copy. */
 const SHORT = 64;
 const SIZE = ~PIECE_OF_TEXT;
-const MOST_CONSTANTS = 256;
-/** What fits into the slot arrays, which lie one behind the other. */
-const MOST = Math.floor((4 * SLOT_STRIDE) / 8);
+const MAX_CONSTANTS = 256;
+/** The capacity of the contiguous slot arrays. */
+const MAX_PIECES = Math.floor((4 * SLOT_STRIDE) / 8);
 
-/** Pieces that follow each other, by their places in the list, and what they lie in. */
+/** A run of consecutive pieces and the buffer ranges that they refer to. */
 interface Part {
   readonly from: number;
   to: number;
@@ -26,25 +26,25 @@ interface Part {
 }
 
 /**
- * Bytes that are pieces of one source and text between them: the pieces are only listed while they are appended, and all of
- * them are put together at the end, by one call of the kernel. What is appended must not change before that.
+ * Builds output from pieces of one source buffer and inserted text. Appending only records a piece; `join` copies them
+ * all in one kernel call. Appended bytes must not change until then.
  */
 export class Pieces {
   private readonly engine: Engine;
   private source: Uint8Array = NOTHING;
-  /** Constants up to `CONSTANTS`, then what is new. */
+  /** Constants up to `CONSTANTS`, followed by inserted text. */
   private text = Buffer.allocUnsafeSlow(2 * CONSTANTS);
   private textLength = CONSTANTS;
   private readonly constants: Uint8Array[] = [];
-  /** Where each of them lies, and where the next one would. */
-  private readonly places = [0];
-  /** The one that followed the last time. */
+  /** The offset of each constant, and of the next one. */
+  private readonly constantOffsets = [0];
+  /** The constant that is expected next. */
   private expected = 0;
   /** Position and size of each piece. */
-  private list = new Uint32Array(LEAST);
+  private list = new Uint32Array(INITIAL_CAPACITY);
   private used = 0;
   private size = 0;
-  /** Where the pieces of the source lie. */
+  /** The range of the source that the pieces cover. */
   private low = 0;
   private high = 0;
 
@@ -52,7 +52,7 @@ export class Pieces {
     this.engine = engine;
   }
 
-  /** Begins anew, with no byte. */
+  /** Starts a new, empty output. */
   begin(source: Uint8Array): void {
     this.source = source;
     this.textLength = CONSTANTS;
@@ -63,7 +63,7 @@ export class Pieces {
     this.high = 0;
   }
 
-  /** How many bytes there are; set back, the last ones are gone. */
+  /** The output length. Setting it truncates the output. */
   get length(): number {
     return this.size;
   }
@@ -92,17 +92,17 @@ export class Pieces {
     this.foreign(bytes, 0, bytes.length);
   }
 
-  /** Appends bytes that never change, which are kept from one time to the next and known again by the object that they are. */
+  /** Appends immutable bytes, which are cached by object identity across outputs. */
   constant(bytes: Uint8Array): void {
-    const { constants, expected, places } = this;
-    const at = constants[expected] === bytes ? expected : this.placeOf(bytes);
+    const { constants, expected, constantOffsets } = this;
+    const at = constants[expected] === bytes ? expected : this.constantIndex(bytes);
     if (at < 0) return void this.put(bytes);
     this.expected = at + 1 < constants.length ? at + 1 : 0;
-    const size = places[at + 1]! - places[at]!;
-    if (size > 0) this.append(places[at]!, size + PIECE_OF_TEXT, size);
+    const size = constantOffsets[at + 1]! - constantOffsets[at]!;
+    if (size > 0) this.append(constantOffsets[at]!, size + PIECE_OF_TEXT, size);
   }
 
-  /** Appends `from[start .. end)`: without a copy where it is the source. */
+  /** Appends `from[start .. end)`, without copying if `from` is the source. */
   copy(from: Uint8Array, start: number, end: number): void {
     const size = end - start;
     if (from !== this.source) this.foreign(from, start, size);
@@ -121,25 +121,25 @@ export class Pieces {
     this.written(size);
   }
 
-  /** All of it, in a buffer of exactly its size that `allocate` gives. */
+  /** Concatenates all pieces into a buffer from `allocate`. */
   join(allocate: Allocate): Buffer {
     const out = allocate(this.size);
     const arena = arenaOf(this.engine);
     arena.owner = undefined;
     if (arena.simd && this.high > this.low) this.joinInKernel(arena, out);
-    else this.joinHere(out, 0, 0, this.used);
+    else this.joinInJs(out, 0, 0, this.used);
     return out;
   }
 
-  /** Which of the constants these bytes are, as a new one too; -1 where there is no room for them. */
-  private placeOf(bytes: Uint8Array): number {
-    const { constants, places, text } = this;
+  /** The index of a constant, adding it if necessary; -1 if the cache is full. */
+  private constantIndex(bytes: Uint8Array): number {
+    const { constants, constantOffsets, text } = this;
     const known = constants.indexOf(bytes);
     if (known >= 0) return known;
-    const at = places[constants.length]!;
-    if (at + bytes.length > CONSTANTS || constants.length >= MOST_CONSTANTS) return -1;
+    const at = constantOffsets[constants.length]!;
+    if (at + bytes.length > CONSTANTS || constants.length >= MAX_CONSTANTS) return -1;
     text.set(bytes, at);
-    places.push(at + bytes.length);
+    constantOffsets.push(at + bytes.length);
     return constants.push(bytes) - 1;
   }
 
@@ -158,7 +158,7 @@ export class Pieces {
     this.text = larger;
   }
 
-  /** Text that was written follows the text before it, if that is the last piece. */
+  /** Records inserted text, extending the last piece if it is text too. */
   private written(size: number): void {
     const { list, used, textLength } = this;
     this.textLength = textLength + size;
@@ -195,14 +195,14 @@ export class Pieces {
       else {
         part.to += 2;
         part.size = this.list[from + 1]! & SIZE;
-        this.joinHere(out, at, from, part.to);
+        this.joinInJs(out, at, from, part.to);
       }
       from = part.to;
       at += part.size;
     }
   }
 
-  /** As many pieces as there is room for at once; none where the first alone is too large. */
+  /** The longest run of pieces that fits the arena; empty if the first is too large. */
   private partOf(arena: Arena, from: number): Part {
     const { list, used } = this;
     const none = Number.POSITIVE_INFINITY;
@@ -227,14 +227,14 @@ export class Pieces {
     if (high > low) memory.set(this.source.subarray(low, high), input);
     if (textHigh > textLow) memory.set(this.text.subarray(textLow, textHigh), scratch);
     words.set(this.list.subarray(from, to), slots / 4);
-    // Where there is none of them, nothing is added to anything.
+    // An unused buffer needs no address offset.
     const [source, text] = [high > low ? input - low : 0, textHigh > textLow ? scratch - textLow : 0];
     loops.pieces!((to - from) / 2, slots, source, text, output);
     memory.copy(out, at, output, output + size);
   }
 
-  /** The twin: piece by piece. */
-  private joinHere(out: Buffer, at: number, from: number, to: number): void {
+  /** The JavaScript fallback. */
+  private joinInJs(out: Buffer, at: number, from: number, to: number): void {
     const { list } = this;
     for (let i = from; i < to; i += 2) {
       const word = list[i + 1]!;
@@ -251,6 +251,6 @@ function fits({ layout }: Arena, { from, to, low, high, textLow, textHigh, size 
     high - low <= layout.inputSize &&
     textHigh - textLow <= layout.scratchSize &&
     size <= layout.outputSize &&
-    to - from <= 2 * MOST
+    to - from <= 2 * MAX_PIECES
   );
 }

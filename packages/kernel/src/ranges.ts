@@ -3,31 +3,30 @@ import { MAX_SLOTS, SLOT_STRIDE } from "./layout.ts";
 
 const NONE: ReadonlySet<number> = new Set();
 const STRIDE = SLOT_STRIDE / 4;
-/** Ranges that are loaded in runs of this many bytes stay in the processor's cache from the copy to the last pass. */
+/** Runs of this size stay in the CPU cache from the copy to the last pass. */
 export const RUN_BYTES = 128 * 1024;
 
-/** Many pieces of one buffer: piece i is `bytes[starts[i] .. ends[i])`. A slab is one. */
+/** Ranges of one buffer, such as a slab: range i is `bytes[starts[i] .. ends[i])`. */
 export interface Ranges {
   readonly bytes: Buffer;
   readonly starts: Uint32Array;
   readonly ends: Uint32Array;
   readonly count: number;
-  /** These bytes stand behind each piece. Saves looking at its edges. */
+  /** The bytes that follow each range, if known. Avoids boundary checks. */
   readonly terminator?: Uint8Array;
 }
 
 /**
- * Copies ranges into the arena's input area from `index` on, where they do not lie in its memory already, as many as fit and lie in ascending order, gaps included,
- * and writes their addresses into the first two slot arrays. Returns how many; 0 when the first alone does not fit. Those
- * in `emptied` become empty ranges. At most `most`, and never more than there are slots; more than one only while they take
- * no more than `size` bytes.
+ * Loads ascending ranges from `index` into the arena's input area, unless they are already in its memory, and writes
+ * their addresses to the first two slot arrays. Ranges in `emptied` become empty. Loads at most `maxCount` ranges, and more
+ * than one only within `size` bytes. Returns the count, or 0 if the first range does not fit.
  */
 export function loadRanges(
   arena: Arena,
   ranges: Ranges,
   index: number,
   emptied: ReadonlySet<number> = NONE,
-  most: number = MAX_SLOTS,
+  maxCount: number = MAX_SLOTS,
   size: number = arena.layout.inputSize,
 ): number {
   const { bytes, starts, ends, count } = ranges;
@@ -35,7 +34,7 @@ export function loadRanges(
   const low = starts[index]!;
   if (ends[index]! - low > layout.inputSize) return 0;
   const shift = shiftOf(arena, ranges, index);
-  const last = Math.min(count, index + most);
+  const last = Math.min(count, index + maxCount);
   let high = low;
   let to = index;
   for (let at = layout.slots / 4; to < last; to++, at++) {
@@ -55,12 +54,12 @@ export function loadRanges(
   return to - index;
 }
 
-/** What is added to the positions of ranges that are loaded from `index` on: those in the arena's memory stay where they are. */
+/** The offset from range positions to arena addresses for a load from `index`. */
 export function shiftOf({ memory, layout }: Arena, { bytes, starts }: Ranges, index: number): number {
   return bytes.buffer === memory.buffer ? bytes.byteOffset : layout.input - starts[index]!;
 }
 
-/** One range as ranges of its own. */
+/** A `Ranges` with only one of the ranges. */
 export function rangeAt(ranges: Ranges, index: number): Buffer {
   return ranges.bytes.subarray(ranges.starts[index]!, ranges.ends[index]!);
 }

@@ -1,7 +1,6 @@
 /**
- * Records found in the input, lying one after another in one buffer that belongs to the caller: nothing in this
- * package touches it again, and no part of it is a view over kernel memory, unless the chunk that was fed is one
- * (`takeKernelBuffer`).
+ * Records stored in one buffer that the caller owns. It is not a view of kernel memory, unless the input chunk came
+ * from `takeKernelBuffer`.
  */
 export interface RecordSlab {
   /** Record `i` is `bytes[starts[i] .. ends[i])`. */
@@ -10,14 +9,13 @@ export interface RecordSlab {
   readonly starts: Uint32Array;
   /** Exactly `count` entries. */
   readonly ends: Uint32Array;
-  /** How many records. 0 only when the slab reports something else, such as a skipped oversize record. */
+  /** The number of records. 0 only if the slab reports something else, such as a skipped oversize record. */
   readonly count: number;
-  /** What stands behind each record in `bytes`: LF for CSV to JSON, the delimiter for a splitter. */
+  /** The bytes after each record: LF for CSV to JSON, the delimiter for a splitter. */
   readonly terminator: Uint8Array;
   /**
-   * True when every record, the last one too, is followed by exactly `terminator` and the next record starts right
-   * behind it: a sink with the same delimiter writes `bytes[starts[0] .. ends[count - 1] + terminator.length)` as it
-   * is. Never true for `count` 0.
+   * True if every record is followed by exactly `terminator`, with no gaps, so that a sink with the same delimiter can
+   * write `bytes[starts[0] .. ends[count - 1] + terminator.length)` directly. False for an empty slab.
    */
   readonly contiguous: boolean;
   /** Absolute input offset at which reading continues after the whole slab: the checkpoint of a settled batch. */
@@ -27,40 +25,37 @@ export interface RecordSlab {
 }
 
 /**
- * Turns chunks of bytes into slabs of records. Synchronous and single-threaded; one reader per open input.
- *
- * Drive it so: `feed` a chunk, `take` until it answers `undefined`, then `feed` the next chunk or `end`; after `end`,
- * `take` until `undefined` again. A record that spans chunks is put together inside.
+ * Synchronously splits the chunks of one input into slabs of records, joining records that span chunks. After each
+ * `feed` and after `end`, call `take` until it returns `undefined`.
  */
 export interface RecordReader<S extends RecordSlab = RecordSlab> {
   /**
-   * Gives the next chunk, `bytes[start .. end)`. Allowed only while `take` has nothing more to give (a TypeError
-   * otherwise) and before `end`. The reader owns `bytes` from here on: slabs may be views of it, and it may write into
-   * `bytes[0 .. start)`. A chunk read at `start` = `CHUNK_HEADROOM` lets a carried-over record be joined in place.
+   * Provides the next chunk, `bytes[start .. end)`. The reader then owns `bytes`: slabs may be views of it, and it may
+   * write to `bytes[0 .. start)`. With `start` = `CHUNK_HEADROOM`, a carried-over record is joined in place.
+   * @throws TypeError if the previous chunk is not used up or the input has ended.
    */
   feed(bytes: Buffer, start?: number, end?: number): void;
-  /** No more input will come; what is left becomes the last record. Idempotent. */
+  /** Ends the input; the remaining bytes become the last record. Idempotent. */
   end(): void;
   /**
-   * The next 1 to `max` records, or `undefined` when more input is needed (after `end`: when the input is used up).
-   * Fewer than `max` come when the chunk, the output area or 65,536 records is the limit. Records before a fault are
-   * handed out first; the call after that throws the `RecordFault`, and so does every later one.
+   * Returns up to `max` records (at most 65,536), or `undefined` if more input is needed or the input is exhausted.
+   * @throws RecordFault once the records before the error have been returned, and on every later call.
    */
   take(max: number): S | undefined;
-  /** Absolute input offset of the first byte that no slab has covered yet. */
+  /** Absolute input offset of the first byte not yet returned in a slab. */
   readonly offset: number;
-  /** Bytes of an unfinished record that are being held back. */
+  /** The number of buffered bytes of an incomplete record. */
   readonly pending: number;
 }
 
 /**
- * Room to leave in front of a chunk (`feed(bytes, CHUNK_HEADROOM)`) so that carried-over records need no own slab. The odd
- * 48 bytes: malloc gives large buffers at 16 bytes behind a page, and the kernel's copy out of the page cache to there took five
- * times as long as to 64 (AMD EPYC, `rep movsb` to a few bytes behind the source's place in its page).
+ * Space to reserve before a chunk (`feed(bytes, CHUNK_HEADROOM)`) so that a carried-over record needs no separate slab.
+ * The extra 48 bytes move the data from page offset 16, where malloc places large buffers, to 64. Reading from the page
+ * cache is five times faster there (AMD EPYC, `rep movsb`).
  */
 export const CHUNK_HEADROOM = 16 * 1024 + 48;
 
-/** Why a reader cannot go on. */
+/** The kinds of unrecoverable input errors. */
 export type RecordFaultKind =
   /** The input ended inside a quoted field. `offset` is that of the opening quote. */
   | "unterminated_quote"
@@ -71,7 +66,7 @@ export type RecordFaultKind =
   /** The first bytes are the byte-order mark of UTF-16. `offset` is 0. */
   | "utf16";
 
-interface FaultPlace {
+interface FaultLocation {
   readonly offset: number;
   readonly line?: number | undefined;
   readonly limit?: number | undefined;
@@ -79,23 +74,23 @@ interface FaultPlace {
 }
 
 /**
- * The input is broken at a place from which no further record can be found. Packages above make their own coded error
- * of it; test with `isRecordFault`, never with `instanceof`.
+ * An input error after which no further record can be found. Callers convert it to a coded error. Test for it with
+ * `isRecordFault`, not `instanceof`.
  */
 export class RecordFault extends Error {
   override readonly name = "RecordFault";
   readonly "mqb.kernel.fault" = true;
   readonly kind: RecordFaultKind;
-  /** Absolute input offset, as `kind` says. */
+  /** Absolute input offset; see `RecordFaultKind`. */
   readonly offset: number;
-  /** Line of that offset, from 1; `undefined` when the reader does not count lines or began in the middle. */
+  /** The one-based line; `undefined` if the reader does not count lines or started mid-file. */
   readonly line: number | undefined;
-  /** The limit that was passed, in bytes, for the `too_long` kinds. */
+  /** The exceeded limit in bytes, for the `too_long` kinds. */
   readonly limit: number | undefined;
   /** For `field_too_long`: the field begins with a quote, so a missing closing quote is the likely cause. */
   readonly quoted: boolean;
 
-  constructor(kind: RecordFaultKind, at: FaultPlace) {
+  constructor(kind: RecordFaultKind, at: FaultLocation) {
     super(describeFault(kind, at));
     this.kind = kind;
     this.offset = at.offset;
@@ -104,7 +99,7 @@ export class RecordFault extends Error {
     this.quoted = at.quoted ?? false;
   }
 
-  /** The same fault `by` bytes further on, at the given line. */
+  /** A copy with the offset advanced by `by` bytes and the given line. */
   moved(by: number, line?: number): RecordFault {
     return new RecordFault(this.kind, { offset: this.offset + by, line, limit: this.limit, quoted: this.quoted });
   }
@@ -114,7 +109,7 @@ export function isRecordFault(error: unknown): error is RecordFault {
   return typeof error === "object" && error !== null && "mqb.kernel.fault" in error;
 }
 
-function describeFault(kind: RecordFaultKind, at: FaultPlace): string {
+function describeFault(kind: RecordFaultKind, at: FaultLocation): string {
   const where = at.line === undefined ? `byte ${at.offset}` : `line ${at.line} (byte ${at.offset})`;
   switch (kind) {
     case "unterminated_quote":

@@ -2,7 +2,7 @@ import type { Loops } from "./arena.ts";
 import { KERNEL } from "./generated/kernel.gen.ts";
 import { ESCAPE_TABLE, ESCAPE_TABLE_SIZE, type Layout, POWER_COUNT, POWERS } from "./layout.ts";
 
-/** The little of WebAssembly that is used: the compiler's Node types do not declare it. */
+/** The subset of the WebAssembly API used here. The Node.js type definitions do not declare it. */
 declare const WebAssembly: {
   Memory: new (size: { initial: number; maximum: number }) => { readonly buffer: ArrayBuffer };
   Module: new (bytes: Uint8Array) => object;
@@ -11,7 +11,7 @@ declare const WebAssembly: {
 
 const PAGE = 65_536;
 
-/** Makes the kernel and its memory; `undefined` where that cannot be done. */
+/** Instantiates the module and its memory, or returns `undefined` if that is not possible. */
 export function createSimdLoops(layout: Layout): { buffer: ArrayBuffer; loops: Loops } | undefined {
   try {
     const pages = Math.ceil(layout.size / PAGE);
@@ -29,7 +29,7 @@ export function createSimdLoops(layout: Layout): { buffer: ArrayBuffer; loops: L
   }
 }
 
-/** A position of 16 and more gives a zero, which the loop takes for a backslash. */
+/** A swizzle index of 16 or more yields zero, which the loop replaces with a backslash. */
 function fillEscapeTable(table: Uint8Array): void {
   table.fill(16);
   for (let set = 0; set < 256; set++) {

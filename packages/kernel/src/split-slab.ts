@@ -1,7 +1,7 @@
 import { matches } from "./csv-scan.ts";
 import type { RecordSlab } from "./records.ts";
 
-/** A record that was longer than `maxRecordBytes` and was let go. */
+/** A record that was discarded because it exceeds `maxRecordBytes`. */
 export interface OversizeRecord {
   /** Absolute input offset of its first byte. */
   readonly offset: number;
@@ -16,7 +16,7 @@ export interface SplitSlab extends RecordSlab {
   readonly oversize: OversizeRecord | undefined;
 }
 
-/** A slab over a chunk, or over one record that was put together. */
+/** A slab over a chunk, or over one record that spanned chunks. */
 export class ChunkSlab implements SplitSlab {
   readonly bytes: Buffer;
   readonly starts: Uint32Array;
@@ -27,7 +27,7 @@ export class ChunkSlab implements SplitSlab {
   readonly oversize: OversizeRecord | undefined;
   /** Absolute input offset of byte 0 of `bytes`. */
   readonly #base: number;
-  /** Where reading continues behind the whole slab, when the delimiter of the last record does not tell. */
+  /** The resume offset, if it cannot be derived from the last record's delimiter. */
   readonly #after: number | undefined;
 
   constructor(
@@ -59,7 +59,7 @@ export class ChunkSlab implements SplitSlab {
     const end = this.ends[index];
     if (end === undefined) throw new RangeError(`record ${index} is not in a slab of ${this.count}`);
     if (this.#after !== undefined && index === this.count - 1) return this.#after;
-    // Where a CR was dropped, the delimiter stands one further on.
+    // If a CR was dropped, the delimiter starts one byte later.
     const dropped = matches(this.bytes, end, this.bytes.length, this.terminator) ? 0 : 1;
     return this.#base + end + dropped + this.terminator.length;
   }

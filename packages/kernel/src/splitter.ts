@@ -7,19 +7,19 @@ import { RecordFault, type RecordReader } from "./records.ts";
 import { ChunkSlab, type SplitSlab } from "./split-slab.ts";
 
 export interface RecordSplitterOptions {
-  /** What ends a record; 1 to 16 bytes, default LF. */
+  /** The record delimiter, 1 to 16 bytes; default LF. */
   readonly delimiter?: Uint8Array;
   /** Drop one CR before the delimiter; default false. */
   readonly dropCr?: boolean;
-  /** Pass over records of no bytes (after `dropCr`); default false. */
+  /** Skip empty records (after `dropCr`); default false. */
   readonly skipEmpty?: boolean;
   /** Drop a UTF-8 byte-order mark at offset 0; default false. */
   readonly dropBom?: boolean;
-  /** Longest record in bytes without its delimiter; default 64 MiB. Memory stays below about twice of it. */
+  /** Maximum record size in bytes without its delimiter; default 64 MiB. Memory use stays below about twice that. */
   readonly maxRecordBytes?: number;
   /**
-   * What a longer record does. `fault` (default): `take` throws a `RecordFault`. `report`: its bytes are let go as they
-   * come, and a slab of count 0 with `oversize` set stands in its place.
+   * How to handle a longer record. `fault` (default): `take` throws a `RecordFault`. `report`: the record is discarded
+   * and reported by an empty slab with `oversize` set.
    */
   readonly onOversize?: "fault" | "report";
   /** Absolute offset of the first byte that will be fed; default 0. */
@@ -29,9 +29,9 @@ export interface RecordSplitterOptions {
 
 const CR = 13;
 const HEAD = 1024;
-/** Records of this mean length and more are found sooner by `indexOf` in place than by copying to the kernel. */
+/** From this mean record length, `indexOf` in place is faster than copying to the kernel. */
 const FAR = 300;
-/** Input is copied into the arena in pieces of this size: they stay in the processor's cache. */
+/** Input is copied into the arena in windows of this size, which fit the CPU cache. */
 const WINDOW = 128 * 1024;
 const LF = Buffer.from("\n");
 const NONE = new Uint32Array(0);
@@ -39,8 +39,8 @@ const EMPTY = Buffer.alloc(0);
 const BOM = Buffer.of(0xef, 0xbb, 0xbf);
 
 /**
- * Splits bytes into records by a delimiter. Slabs are views of the chunks that were fed: nothing is copied but a record
- * that spans chunks. See `RecordReader` for how it is driven. The last record needs no delimiter behind it.
+ * Splits bytes at a delimiter, which is optional after the last record. Slabs are views of the input chunks; only
+ * records that span chunks are copied. See `RecordReader` for usage.
  */
 export class RecordSplitter implements RecordReader<SplitSlab> {
   readonly #delimiter: Buffer;
@@ -48,7 +48,7 @@ export class RecordSplitter implements RecordReader<SplitSlab> {
   readonly #maxRecord: number;
   readonly #reportOversize: boolean;
   readonly #arena: Arena;
-  /** The beginning of a record whose end has not come yet; while skipping, what may be the beginning of a delimiter. */
+  /** The start of an incomplete record or, while skipping, a possible partial delimiter. */
   readonly #carry = new Carry();
   #chunk: Buffer | undefined;
   /** The part of the chunk that is not indexed yet. */
@@ -56,25 +56,25 @@ export class RecordSplitter implements RecordReader<SplitSlab> {
   #end = 0;
   /** Absolute offset of the chunk's byte 0. */
   #base = 0;
-  /** Absolute offset behind everything that was fed. */
+  /** Absolute offset of the end of all input so far. */
   #fed: number;
-  /** Records of the chunk that were found; those before `#next` have been handed out. */
+  /** The indexed records of the chunk. Those before `#next` have been returned. */
   #starts = NONE;
   #ends = NONE;
   #next = 0;
   #uneven = false;
-  /** Of the records found last. */
+  /** The mean length of the most recently indexed records. */
   #meanLength = 0;
-  /** A record of the chunk, at `#at`, is too long, and its delimiter stands here; otherwise -1. */
+  /** The delimiter position of an oversize record at `#at`; otherwise -1. */
   #oversizeEnd = -1;
-  /** The record that is being let go as it comes. */
+  /** The oversize record that is being discarded. */
   #skipped: { readonly offset: number; readonly head: Buffer } | undefined;
   #bomOpen: boolean;
   #ended = false;
   #offset: number;
   #fault: RecordFault | undefined;
 
-  /** `arena` is for the tests, which need small ones. */
+  /** Tests pass a small `arena`. */
   constructor(options: RecordSplitterOptions = {}, arena: Arena = arenaOf(options.engine)) {
     const { delimiter = LF, maxRecordBytes = 64 * 1024 * 1024, offset = 0 } = options;
     if (delimiter.length < 1 || delimiter.length > 16) throw new RangeError("delimiter must have 1 to 16 bytes");
@@ -100,7 +100,7 @@ export class RecordSplitter implements RecordReader<SplitSlab> {
   }
 
   feed(bytes: Buffer, start = 0, end = bytes.length): void {
-    if (this.#chunk !== undefined) throw new TypeError("feed: the chunk before is not used up; call take first");
+    if (this.#chunk !== undefined) throw new TypeError("feed: the previous chunk is not used up; call take first");
     if (this.#ended) throw new TypeError("feed: the input has ended");
     this.#chunk = bytes;
     this.#at = start;
@@ -151,7 +151,7 @@ export class RecordSplitter implements RecordReader<SplitSlab> {
     return this.#hand(new ChunkSlab(this.#chunk!, starts, ends, this.#delimiter, this.#base, this.#uneven));
   }
 
-  /** Finds records in the chunk from `#at` on: as many as the slots hold, none only when there is no whole one left. */
+  /** Indexes complete records from `#at`, up to the slot capacity. */
   #index(chunk: Buffer): void {
     const { layout, words, simd } = this.#arena;
     const kernel = simd && this.#meanLength < FAR;
@@ -164,7 +164,7 @@ export class RecordSplitter implements RecordReader<SplitSlab> {
       count += kernel ? this.#runLoop(chunk, size, count) : this.#scan(chunk, count, MAX_SLOTS);
       if (this.#at > from || this.#oversizeEnd >= 0) continue;
       if (from + size >= this.#end) break;
-      // A record longer than the window: one by one until it is behind.
+      // Scan a record that is longer than the window in place.
       count += this.#scan(chunk, count, count + 1);
       if (this.#at === from) break;
     }
@@ -175,7 +175,7 @@ export class RecordSplitter implements RecordReader<SplitSlab> {
     this.#ends = words.slice(slots + SLOT_STRIDE / 4, slots + SLOT_STRIDE / 4 + count);
   }
 
-  /** The kernel over the next `size` bytes of the chunk. */
+  /** Runs the kernel loop on the next `size` bytes of the chunk. */
   #runLoop(chunk: Buffer, size: number, count: number): number {
     const { memory, words, layout, loops } = this.#arena;
     const { slots } = layout;
@@ -195,7 +195,7 @@ export class RecordSplitter implements RecordReader<SplitSlab> {
     return found;
   }
 
-  /** The JavaScript loop over the chunk itself, into the arena's slots from `count` up to `limit`. */
+  /** Runs the JavaScript loop on the chunk in place, filling the slots from `count` to `limit`. */
   #scan(chunk: Buffer, count: number, limit: number): number {
     const { words, layout } = this.#arena;
     this.#arena.owner = undefined;
@@ -215,7 +215,7 @@ export class RecordSplitter implements RecordReader<SplitSlab> {
     return result.count;
   }
 
-  /** Looks for the end of the record in hand. `undefined` when it did not come, or the record was empty. */
+  /** Completes the carried-over record. Returns `undefined` if it is still incomplete or was skipped as empty. */
   #finishCarried(chunk: Buffer): SplitSlab | undefined {
     const size = this.#delimiter.length;
     const carried = this.#carry.length;
@@ -244,7 +244,7 @@ export class RecordSplitter implements RecordReader<SplitSlab> {
     return this.#single(this.#carry.release(), size, start);
   }
 
-  /** Where in the chunk's coordinates the next delimiter stands; it may begin in the carried bytes, before `#at`. */
+  /** The chunk offset of the next delimiter. It may start in the carried bytes, before `#at`. */
   #findDelimiter(chunk: Buffer): number | undefined {
     const size = this.#delimiter.length;
     const tail = this.#carry.bytes.subarray(Math.max(0, this.#carry.length - size + 1));
@@ -257,11 +257,11 @@ export class RecordSplitter implements RecordReader<SplitSlab> {
     return found < 0 ? undefined : this.#at + found;
   }
 
-  /** Carries over what is left of the chunk, or lets it go when its record is longer than allowed. */
+  /** Carries over the rest of the chunk, or discards it if its record exceeds the limit. */
   #keepRest(chunk: Buffer): void {
     if (this.#skipped === undefined) {
       this.#carry.append(chunk, this.#at, this.#end, this.#maxRecord);
-      // What may be the beginning of a delimiter does not count yet.
+      // A possible partial delimiter does not count toward the limit.
       if (this.#carry.length - (this.#delimiter.length - 1) > this.#maxRecord) this.#beginSkip();
     } else {
       this.#carry.append(chunk, Math.max(this.#at, this.#end - this.#delimiter.length + 1), this.#end);
@@ -288,7 +288,9 @@ export class RecordSplitter implements RecordReader<SplitSlab> {
     return this.#single(this.#carry.release(), 0, start);
   }
 
-  /** A slab of one record, `delimiter` bytes before the end of `bytes`; `undefined` when it is empty and passed over. */
+  /**
+   * A slab of one record that ends `delimiter` bytes before the end of `bytes`; `undefined` if it is skipped as empty.
+   */
   #single(bytes: Buffer, delimiter: number, offset: number): SplitSlab | undefined {
     let end = bytes.length - delimiter;
     if ((this.#flags & FLAG.dropCr) !== 0 && end > 0 && bytes[end - 1] === CR) end--;
@@ -316,7 +318,7 @@ export class RecordSplitter implements RecordReader<SplitSlab> {
       new ChunkSlab(EMPTY, NONE, NONE, this.#delimiter, offset, true, after, {
         offset,
         size: end - offset,
-        // What was kept may end with the beginning of the delimiter.
+        // The retained bytes may end with a partial delimiter.
         head: Buffer.from(bytes.subarray(0, Math.min(HEAD, end - offset))),
       }),
     );
@@ -327,7 +329,7 @@ export class RecordSplitter implements RecordReader<SplitSlab> {
     return slab;
   }
 
-  /** Whether it is known that there is no byte-order mark any more. */
+  /** Handles a byte-order mark. Returns false if more input is needed to decide. */
   #settleBom(): boolean {
     if (this.#carry.length > 0 && (this.#chunk !== undefined || this.#ended)) {
       const rest = this.#chunk?.subarray(this.#at, this.#end) ?? EMPTY;

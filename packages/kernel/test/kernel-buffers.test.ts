@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it } from "vitest";
 import { FieldTable } from "../src/field-rows.ts";
 import { escapeJsonStrings, joinRanges } from "../src/json-strings.ts";
-import { giveBackKernelBuffer, isKernelBuffer, takeKernelBuffer } from "../src/kernel-buffers.ts";
+import { releaseKernelBuffer, isKernelBuffer, takeKernelBuffer } from "../src/kernel-buffers.ts";
 import { CHUNK_SIZE } from "../src/layout.ts";
 import type { Ranges } from "../src/ranges.ts";
 import { RecordSplitter } from "../src/splitter.ts";
@@ -21,7 +21,7 @@ function takeAll(): Buffer[] {
 }
 
 afterEach(() => {
-  for (const bytes of taken.splice(0)) giveBackKernelBuffer(bytes);
+  for (const bytes of taken.splice(0)) releaseKernelBuffer(bytes);
 });
 
 describe("kernel buffers", () => {
@@ -30,18 +30,18 @@ describe("kernel buffers", () => {
     expect(all.length).toBeGreaterThan(2);
     expect(new Set(all.map(({ byteOffset }) => byteOffset)).size).toBe(all.length);
     for (const bytes of all) expect([bytes.length, isKernelBuffer(bytes)]).toEqual([CHUNK_SIZE, true]);
-    giveBackKernelBuffer(all[1]!);
-    giveBackKernelBuffer(all[1]!);
+    releaseKernelBuffer(all[1]!);
+    releaseKernelBuffer(all[1]!);
     expect(take()!.byteOffset).toBe(all[1]!.byteOffset);
     expect(take()).toBeUndefined();
   });
 
   it("are not taken from their new owner by a late return of the old one", () => {
     const before = takeAll().at(-1)!;
-    giveBackKernelBuffer(before);
+    releaseKernelBuffer(before);
     const now = take()!;
     expect(now.byteOffset).toBe(before.byteOffset);
-    expect(giveBackKernelBuffer(before)).toBe(false);
+    expect(releaseKernelBuffer(before)).toBe(false);
     expect(take()).toBeUndefined();
   });
 
@@ -62,8 +62,8 @@ describe("kernel buffers", () => {
 
   it("are not made of others that are given back", () => {
     const all = takeAll();
-    giveBackKernelBuffer(Buffer.allocUnsafeSlow(CHUNK_SIZE));
-    giveBackKernelBuffer(all[0]!.subarray(64));
+    releaseKernelBuffer(Buffer.allocUnsafeSlow(CHUNK_SIZE));
+    releaseKernelBuffer(all[0]!.subarray(64));
     expect(take()).toBeUndefined();
   });
 });

@@ -3,7 +3,7 @@ import { defineErrors, errorRow } from "@mqb/core/plugin";
 export const errors = defineErrors("MQB_TESTKIT", {
   INVALID_CONFIG: errorRow<{ path: string; issues: string }>({
     kind: "config",
-    message: ({ path, issues }) => `the configuration at ${path} is refused: ${issues}`,
+    message: ({ path, issues }) => `the configuration at ${path} is invalid: ${issues}`,
   }),
   UNKNOWN_ENDPOINT: errorRow<{ path: string; keys: string; known: string }>({
     kind: "config",
@@ -13,7 +13,7 @@ export const errors = defineErrors("MQB_TESTKIT", {
   }),
   UNKNOWN_MIDDLEWARE: errorRow<{ path: string; key: string }>({
     kind: "config",
-    message: ({ path, key }) => `no plugin given to the test brings the middleware ${key} at ${path}`,
+    message: ({ path, key }) => `no plugin given to the test provides the middleware ${key} at ${path}`,
   }),
   WRONG_SIDE: errorRow<{ path: string; key: string; side: string }>({
     kind: "config",
@@ -21,12 +21,12 @@ export const errors = defineErrors("MQB_TESTKIT", {
   }),
   UNKNOWN_STORE: errorRow<{ url: string }>({
     kind: "config",
-    message: ({ url }) => `no plugin given to the test brings a state store for ${url}`,
-    hint: "Pass the plugin in `fakeContext({ plugins })`; `memory:` works without.",
+    message: ({ url }) => `no plugin given to the test provides a state store for ${url}`,
+    hint: "Pass the plugin in `fakeContext({ plugins })`; `memory:` needs none.",
   }),
   NO_EXPRESSIONS: errorRow<Record<string, never>>({
     kind: "config",
-    message: () => "the test gave no plugin that compiles expressions",
+    message: () => "no plugin given to the test compiles expressions",
     hint: "Pass it in `fakeContext({ plugins })`.",
   }),
   STORE_CLOSED: errorRow<Record<string, never>>({

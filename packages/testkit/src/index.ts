@@ -1,4 +1,4 @@
-/** Conformance suites for connectors, middlewares and state stores, and the fakes that they are made of. */
+/** Conformance suites for connectors, middlewares and state stores, and fakes for unit tests. */
 
 export { type TestCertificates, testCertificates } from "./certificates/certificates.ts";
 export { testConnector } from "./connector/index.ts";

@@ -1,7 +1,7 @@
-/** Numbers from 0 up to but without 1. */
+/** Returns a number in [0, 1). */
 export type Random = () => number;
 
-/** Numbers that look random and are the same for the same seed (mulberry32). For tests that must be repeatable. */
+/** A seeded pseudorandom generator (mulberry32) for reproducible tests. */
 export function randomFrom(seed: number): Random {
   let state = seed >>> 0;
   return () => {
@@ -12,12 +12,12 @@ export function randomFrom(seed: number): Random {
   };
 }
 
-/** One of the items. */
+/** Picks a random item. */
 export function pick<T>(random: Random, items: readonly T[]): T {
   return items[Math.floor(random() * items.length)]!;
 }
 
-/** A whole number from `least` to `most`. */
+/** A random integer in an inclusive range. */
 export function integer(random: Random, least: number, most: number): number {
   return least + Math.floor(random() * (most - least + 1));
 }

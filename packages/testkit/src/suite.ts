@@ -1,10 +1,10 @@
 import type { Runner } from "./runner.ts";
 
-/** One behaviour that a suite asks for. `S` is what is tested and what it declares, `L` the set-up of one test. */
+/** One required behavior. `S` is the subject under test and `L` the setup of one test. */
 export interface Scenario<S, L> {
   readonly name: string;
-  /** Why this subject need not have the behaviour, by what it declares; undefined = the scenario runs. */
-  readonly leftOut?: (subject: S) => string | undefined;
+  /** Returns the reason why the scenario does not apply to the subject, or undefined to run it. */
+  readonly skipReason?: (subject: S) => string | undefined;
   readonly run: (lab: L) => Promise<void>;
 }
 
@@ -13,7 +13,7 @@ export interface Suite<S, L extends AsyncDisposable> {
   readonly subject: S;
   readonly scenarios: readonly Scenario<S, L>[];
   readonly timeoutMs: number;
-  /** Called once per scenario; disposed of after it, also when it failed. */
+  /** Creates the setup for one scenario. It is disposed of even if the scenario fails. */
   readonly lab: () => Promise<L>;
 }
 
@@ -28,7 +28,7 @@ export function registerSuite<S, L extends AsyncDisposable>(runner: Runner, suit
 }
 
 export function applies<S, L>(scenario: Scenario<S, L>, subject: S): boolean {
-  return scenario.leftOut?.(subject) === undefined;
+  return scenario.skipReason?.(subject) === undefined;
 }
 
 async function runOne<S, L extends AsyncDisposable>(scenario: Scenario<S, L>, suite: Suite<S, L>): Promise<void> {
@@ -36,7 +36,7 @@ async function runOne<S, L extends AsyncDisposable>(scenario: Scenario<S, L>, su
   try {
     await scenario.run(lab);
   } catch (error) {
-    // What the scenario found says more than what fails in its wake.
+    // Report the scenario's error rather than a follow-up error from cleanup.
     await Promise.allSettled([lab[Symbol.asyncDispose]()]);
     throw error;
   }

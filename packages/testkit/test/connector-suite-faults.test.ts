@@ -9,7 +9,7 @@ import { batchFaults, payloadFaults } from "./faults/payload-faults.ts";
 import { publishFaults, replyFaults } from "./faults/publish-faults.ts";
 import { pressureFaults, stateFaults, suiteFaults } from "./faults/state-faults.ts";
 import { trafficFaults } from "./faults/traffic-faults.ts";
-import { wholeFaults } from "./faults/whole-faults.ts";
+import { systemFaults } from "./faults/system-faults.ts";
 import { CapturedRunner } from "./support/captured-runner.ts";
 import { logPlugin } from "./support/log-connector.ts";
 import { queuePlugin } from "./support/queue-connector.ts";
@@ -28,7 +28,7 @@ const FAULTS: Faults = {
   ...stateFaults(leaks),
   ...pressureFaults,
   ...suiteFaults,
-  ...wholeFaults,
+  ...systemFaults,
   ...trafficFaults,
 };
 

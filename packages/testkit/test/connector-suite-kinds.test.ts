@@ -50,7 +50,7 @@ describe("with a sink only, which the fixture reads,", () => {
 describe("with a source that listens,", () => {
   const listening = new Listening(false);
   const place = () => ({ input: { topic: `listening ${n++}` } });
-  const named = (name: string): boolean => name.startsWith("clients that are connected");
+  const named = (name: string): boolean => name.startsWith("idle clients");
   testConnector(
     { describe, it: (name, options, body) => named(name) && it(name, options, body) },
     {

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { bufferReuse } from "../src/connector/scenarios/buffer-reuse.ts";
 import { closingBlocked } from "../src/connector/scenarios/closing-blocked.ts";
-import { disturbed } from "../src/connector/scenarios/disturbed.ts";
+import { disturbed } from "../src/connector/scenarios/network-failures.ts";
 import { handles } from "../src/connector/scenarios/handles.ts";
 import { lostHandles } from "../src/connector/scenarios/lost-handles.ts";
 import { manyMessages } from "../src/connector/scenarios/payloads.ts";

@@ -14,7 +14,7 @@ import { publishFaults, replyFaults } from "./faults/publish-faults.ts";
 import { pressureFaults, stateFaults } from "./faults/state-faults.ts";
 import { storeFaults } from "./faults/store-faults.ts";
 import { trafficFaults } from "./faults/traffic-faults.ts";
-import { wholeFaults } from "./faults/whole-faults.ts";
+import { systemFaults } from "./faults/system-faults.ts";
 import { wireFaults } from "./faults/wire-faults.ts";
 
 /** A scenario that nothing has ever failed may be one that cannot fail. */
@@ -32,7 +32,7 @@ describe("every scenario is known to find a fault", () => {
     ...pressureFaults,
     ...wireFaults,
     ...networkFaults,
-    ...wholeFaults,
+    ...systemFaults,
     ...trafficFaults,
   };
 

@@ -95,7 +95,7 @@ describe("fakeContext", () => {
       code: "MQB_TESTKIT_UNKNOWN_MIDDLEWARE",
     });
     await expect(context.openStore("redis://host")).rejects.toMatchObject({ code: "MQB_TESTKIT_UNKNOWN_STORE" });
-    expect(() => context.expressions()).toThrow("no plugin that compiles expressions");
+    expect(() => context.expressions()).toThrow("compiles expressions");
   });
 
   it("opens a store of the scope that outlives its handles", async () => {

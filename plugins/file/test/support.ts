@@ -2,7 +2,7 @@ import { closeSync, openSync, writeSync } from "node:fs";
 import { appendFile } from "node:fs/promises";
 import type { Consumer, Delivery, Message, MessageBatch, OpenContext, Outcome, Publisher } from "@mqb/core/plugin";
 import { batchOf } from "@mqb/core/plugin";
-import { CHUNK_HEADROOM, giveBackKernelBuffer, takeKernelBuffer } from "@mqb/formats";
+import { CHUNK_HEADROOM, releaseKernelBuffer, takeKernelBuffer } from "@mqb/formats";
 import {
   emptyAtEnd,
   type FakeClock,
@@ -123,7 +123,7 @@ export function freeKernelBuffers(): number {
   const taken: Buffer[] = [];
   const take = (): Buffer | undefined => takeKernelBuffer(1024 * 1024 + CHUNK_HEADROOM);
   for (let bytes = take(); bytes; bytes = take()) taken.push(bytes);
-  for (const bytes of taken) giveBackKernelBuffer(bytes);
+  for (const bytes of taken) releaseKernelBuffer(bytes);
   return taken.length;
 }
 

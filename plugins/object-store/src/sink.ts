@@ -167,7 +167,7 @@ class ObjectWriter implements Writer<Item> {
       const done = Promise.all(Array.from({ length: Math.min(PARALLEL_PARTS, plan.parts.length) }, worker));
       this.uploading.set(done, plan.parts);
       await done.finally(() => this.uploading.delete(done));
-      return await this.writeUnplaced(upload, plan.unplaced, plan.repeated);
+      return await this.writeUnplaced(upload, plan.withoutPosition, plan.repeated);
     }
   }
 
@@ -195,10 +195,10 @@ class ObjectWriter implements Writer<Item> {
   }
 
   /** Handles messages without a position of their own. Only an exact copy of another message is omitted. */
-  private async writeUnplaced(upload: Upload, unplaced: readonly number[], repeated: readonly number[]): Promise<void> {
+  private async writeUnplaced(upload: Upload, withoutPosition: readonly number[], repeated: readonly number[]): Promise<void> {
     const { batch, outcomes } = upload;
     const rest: number[] = [];
-    for (const index of unplaced) {
+    for (const index of withoutPosition) {
       if (configuredNaming(this.context.config) === "auto") rest.push(index);
       else outcomes[index] = failed(formatErrors.POSITION_MISSING({}));
     }

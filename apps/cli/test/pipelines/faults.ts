@@ -5,7 +5,7 @@ type None = Record<string, never>;
 
 const errors = defineErrors("MQB_TEST", {
   BUSY: errorRow<None>({ kind: "retryable", message: () => "the sink is busy" }),
-  POISON: errorRow<None>({ kind: "permanent", message: () => "the sink refuses this message" }),
+  POISON: errorRow<None>({ kind: "permanent", message: () => "the sink rejects this message" }),
   CUT: errorRow<None>({ kind: "connection", message: () => "the connection is cut" }),
 });
 

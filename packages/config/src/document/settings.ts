@@ -56,7 +56,7 @@ export function readSettings(root: Record<string, unknown>, at: Path, problems: 
     const value = root[key];
     if (value === undefined || value === null) return "";
     if (typeof value === "string") return value;
-    problems.push(wrong("MQB_CONFIG_TYPE", [...at, key], `"${key}" takes a text`, "put it in quotes"));
+    problems.push(wrong("MQB_CONFIG_TYPE", [...at, key], `"${key}" takes a string`, "put it in quotes"));
     return "";
   };
   const logger = text("logger") || "plain";

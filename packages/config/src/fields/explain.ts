@@ -101,7 +101,7 @@ function typeWords(type: string, option: Readonly<Record<string, unknown>>): str
     if (isOpen && option["exclusiveMinimum"] === min) return `${what} > ${min}`;
     return isOpen ? `${what} of at least ${min}` : `${what} from ${min} to ${max}`;
   }
-  return type === "string" ? "a text" : type === "array" ? "a list" : "a map";
+  return type === "string" ? "a string" : type === "array" ? "a list" : "a map";
 }
 
 function rangeOf(option: Readonly<Record<string, unknown>>): readonly [number, number] {
@@ -155,7 +155,7 @@ function typeText(value: unknown): string {
   if (Array.isArray(value)) return "a list";
   if (typeof value === "object") return "a map";
   if (typeof value === "bigint") return "a number";
-  return typeof value === "string" ? "a text" : `a ${typeof value}`;
+  return typeof value === "string" ? "a string" : `a ${typeof value}`;
 }
 
 function joined(parts: readonly string[]): string {

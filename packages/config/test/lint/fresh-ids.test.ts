@@ -7,7 +7,7 @@ const lines = (endpoint: string, key = "") => routeLines(`input: {${endpoint}, m
 it("warns of a deduplication by ids that the source makes anew at each reading", () => {
   expect(lines("file: {path: in.csv, format: csv}")).toEqual([
     expect.stringMatching(
-      /^warning MQB_LINT_FRESH_IDS .*"deduplication" uses the message_id, which "file" makes anew/,
+      /^warning MQB_LINT_FRESH_IDS .*"deduplication" uses the message_id, which "file" regenerates/,
     ),
   ]);
 });

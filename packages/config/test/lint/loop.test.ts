@@ -3,7 +3,7 @@ import { routeLines } from "./linted.ts";
 
 it("warns of a route that writes to the topic that it reads", () => {
   expect(routeLines("input: {memory: {topic: a}}, output: {memory: {topic: memory://a}}")).toEqual([
-    expect.stringMatching(/^warning MQB_LINT_LOOP .* r\.output\.memory: .*"a" of "memory".*round for ever/),
+    expect.stringMatching(/^warning MQB_LINT_LOOP .* r\.output\.memory: .*"a" of "memory".*loop forever/),
   ]);
 });
 

@@ -8,7 +8,7 @@ const lines = (list: string) => routeLines(`input: {memory: {topic: a}, middlewa
 it("warns of metadata that is read before it is set", () => {
   expect(lines(`${ID}, ${DEDUP}`)).toEqual([
     expect.stringMatching(
-      /^warning MQB_LINT_UNSET .*deduplication\.key: "deduplication" reads the metadata mqb\.id before "id" sets it; .*write "id" below/,
+      /^warning MQB_LINT_UNSET .*deduplication\.key: "deduplication" reads the metadata mqb\.id before "id" sets it; .*put "id" below/,
     ),
   ]);
 });

@@ -28,7 +28,7 @@ describe("dead letters", () => {
 describe("a response", () => {
   it("is warned of over an input that passes no answers on", () => {
     expect(routeLines("input: {file: {path: a}}, output: {response: {}}")).toEqual([
-      expect.stringMatching(/^warning MQB_LINT_NO_ANSWER .*"file" passes no answers on/),
+      expect.stringMatching(/^warning MQB_LINT_NO_ANSWER .*"file" does not support replies/),
     ]);
     const nested = 'output: {request: {to: {http: {url: "https://h"}}, forward_to: {response: {}}}}';
     expect(routeLines(`input: {file: {path: a}}, ${nested}`)).toHaveLength(1);

@@ -6,11 +6,11 @@ import { LINE_FEED } from "../delimiter.ts";
 import { OutputPool } from "../encode/output-pool.ts";
 import { formatErrors } from "../errors.ts";
 import type { CsvStreamHeader, DecodedBatch, DecoderOptions, RecordDecoder, Stamp } from "./decoder.ts";
-import { readingError } from "./faults.ts";
+import { readingError } from "./reading-error.ts";
 import { slabOf, stampFields } from "./lines.ts";
 
 const NOTHING = batchOf([]);
-/** As many slabs as a route with four workers has in flight, and the ones that are made meanwhile. */
+/** Covers the batches in flight in a route with four workers, plus those being decoded. */
 const SLABS = 6;
 
 /** `csv`: one JSON object of strings per row. */
@@ -20,8 +20,8 @@ export class CsvDecoder implements RecordDecoder {
   private readonly reader: CsvToJson;
   private readonly options: DecoderOptions;
   private readonly bareCr: BareCrDetector | undefined;
-  /** A fault to throw once the rows before it have been handed out. */
-  private fault: unknown;
+  /** An error to throw after the preceding rows have been returned. */
+  private pendingError: unknown;
 
   constructor(options: DecoderOptions) {
     this.options = options;
@@ -54,7 +54,7 @@ export class CsvDecoder implements RecordDecoder {
   feed(bytes: Buffer, start = 0, end = bytes.length): void {
     // A UTF-16 file has a more specific error.
     if (bytes[start]! < 0xfe && this.bareCr?.detects(bytes, start, end))
-      this.fault ??= formatErrors.BARE_CR({ source: this.options.source });
+      this.pendingError ??= formatErrors.BARE_CR({ source: this.options.source });
     this.reader.feed(bytes, start, end);
   }
 
@@ -63,7 +63,7 @@ export class CsvDecoder implements RecordDecoder {
   }
 
   take(max: number, stamp?: Stamp): DecodedBatch | undefined {
-    if (this.fault) throw this.fault;
+    if (this.pendingError) throw this.pendingError;
     let slab: CsvSlab | undefined;
     try {
       slab = this.reader.take(max);
@@ -94,7 +94,7 @@ export class CsvDecoder implements RecordDecoder {
 
   /** Returns the rows before the fatal one; the next call throws. */
   private upTo({ index, error }: FatalRow, slab: CsvSlab, stamp: Stamp | undefined): DecodedBatch {
-    this.fault = error;
+    this.pendingError = error;
     if (index === 0) throw error;
     const whole = wrap(slab, stamp);
     const before = whole.batch.select(Uint32Array.from({ length: index }, (_, at) => at));
@@ -139,8 +139,8 @@ function decoderOf(encoding: CsvSettings["encoding"]): ((bytes: Buffer) => strin
 }
 
 /**
- * What the first record of a CSV stream says, of the stream's first bytes; undefined when it does not end within them.
- * `final`: no more bytes follow.
+ * Parses the header from the first bytes of a CSV stream. Returns undefined if it is incomplete. `final` means that no
+ * more bytes follow.
  */
 export function readStreamHeader(
   csv: CsvSettings,
@@ -154,16 +154,13 @@ export function readStreamHeader(
   try {
     reader.take(1);
   } catch {
-    // The header is what counts here; faults behind it come up when the rows are read.
+    // Errors after the header are reported when the rows are read.
   }
   const { columns, separator } = reader;
   return columns === undefined || separator === undefined ? undefined : { columns, separator };
 }
 
-/**
- * Where the header record of a CSV stream ends, of the stream's first bytes: 0 when it has none, undefined when it does
- * not end within them. The separator must be settled.
- */
+/** The end offset of the header: 0 without a header, undefined if it is incomplete. The separator must be resolved. */
 export function headerEnd(
   csv: CsvSettings & { readonly separator: number },
   delimiter: Uint8Array,
@@ -172,9 +169,9 @@ export function headerEnd(
   return csv.header ? parseCsvHeader(head, kernelDialect(csv, delimiter), false)?.end : 0;
 }
 
-/** The columns that the first record of a CSV file names; undefined when there is no such record in `head`. */
+/** The column names in the first record of `head`, or undefined if it has no record. */
 export function parseHeader(csv: CsvSettings, delimiter: Uint8Array, head: Buffer): readonly string[] | undefined {
-  // The original never mends a missing last line break, so the end of the bytes may end the header.
+  // mq-bridge does not add a missing final line break, so the header may end at the end of the data.
   return parseCsvHeader(head, kernelDialect(csv, delimiter), true)?.columns;
 }
 

@@ -4,39 +4,37 @@ import type { CsvSettings } from "../csv-dialect.ts";
 import type { Foreign } from "../envelope/parse.ts";
 import type { RecordFormat } from "../format.ts";
 
-/** Records that were read together. */
 export interface DecodedBatch {
   readonly batch: MessageBatch;
-  /** Offset in the decoded stream at which reading goes on after the whole batch. */
+  /** The offset in the decoded stream at which to resume after this batch. */
   readonly offset: number;
-  /** The same after message `index`. */
+  /** The offset at which to resume after message `index`. */
   offsetAfter(index: number): number;
-  /** A record that was too long and has been passed over; the batch is empty then. */
+  /** A record that was skipped because it is too long. If set, the batch is empty. */
   readonly oversize?: OversizeRecord;
-  /** Nobody looks at the batch any more: its memory may be used again. Called once at most; not calling it is fine. */
+  /** Recycles the batch's memory. Optional; call it at most once, when the batch is no longer referenced. */
   release?(): void;
 }
 
 /**
- * What the source knows of a record beyond its bytes. Called when somebody looks at a message's metadata, with its
- * index in the batch and the offset behind it.
+ * Provides source metadata for a record, given its batch index and end offset. Called lazily when the metadata is read.
  */
 export type Stamp = (index: number, offsetAfter: number, into: Map<string, string>) => void;
 
 /**
- * Turns the chunks of one stream into batches of messages. `feed` a chunk, `take` until `undefined`, `feed` the next or
- * `end`; after `end`, `take` until `undefined`. Batches are handed out up to a fault, then `take` throws it, a
- * `permanent` error that names source and offset. Fed chunks belong to the decoder; it may write to them.
+ * Decodes the chunks of one stream into batches. After each `feed` and after `end`, call `take` until it returns
+ * `undefined`. On invalid data, `take` first returns the preceding records and then throws a `permanent` error with the
+ * source and offset. The decoder owns the chunks and may modify them.
  */
 export interface RecordDecoder {
-  /** Whether batches are views of the chunks. Otherwise a chunk is free again when `take` has answered `undefined`. */
+  /** Whether batches are views of the chunks. If not, a chunk can be reused once `take` returns `undefined`. */
   readonly keepsChunks: boolean;
   feed(bytes: Buffer, start?: number, end?: number): void;
   end(): void;
   take(max: number, stamp?: Stamp): DecodedBatch | undefined;
-  /** Offset of the first byte that no batch has covered. */
+  /** The offset of the first byte not yet returned in a batch. */
   readonly offset: number;
-  /** Bytes of an unfinished record that are held back. */
+  /** The number of buffered bytes of an incomplete record. */
   readonly pending: number;
 }
 
@@ -46,13 +44,13 @@ export interface DecoderOptions {
   readonly csv: CsvSettings;
   /** Names the stream in errors. */
   readonly source: string;
-  /** Offset of the first byte that will be fed. A byte-order mark and a CSV header stand at 0 only. */
+  /** The offset of the first chunk. A byte-order mark and a CSV header are expected only at offset 0. */
   readonly offset: number;
-  /** What the header said, when a CSV stream is taken up behind it. */
+  /** The CSV header, when resuming after it. */
   readonly header?: CsvStreamHeader;
   readonly maxMessageBytes: number;
   readonly onOversize: "fail" | "skip";
-  /** A record is no envelope: its whole text becomes the payload. Told once per kind. */
+  /** Called once per kind if a record is not an envelope. The whole record becomes the payload. */
   readonly onForeign?: (kind: Foreign, offset: number) => void;
   /** Called per batch and kind for CSV rows that have too few or too many fields. */
   readonly onRagged?: (rows: RaggedReport) => void;
@@ -72,6 +70,6 @@ export interface RaggedReport {
   readonly kind: "short" | "long";
   readonly count: number;
   readonly columns: number;
-  /** The row stands before this offset, among the rows that were read together. */
+  /** The end offset of the batch that contains the row. */
   readonly before: number;
 }

@@ -11,8 +11,8 @@ import { decoded, LineDecoder, RAW_METADATA } from "./lines.ts";
 const NOTHING = Buffer.alloc(0);
 
 /**
- * `normal`, `json`, `text`. Records in our own spelling are recognised by a few bytes and their payloads unescaped all
- * at once; any other record is parsed, and what is no envelope becomes a payload as a whole.
+ * Decodes `normal`, `json` and `text`. Records in the canonical layout take a fast path that unescapes all payloads at
+ * once. Other records are parsed; a record that is not an envelope becomes the payload.
  */
 export class EnvelopeDecoder extends LineDecoder {
   private readonly format: EnvelopeFormat;
@@ -48,7 +48,7 @@ export class EnvelopeDecoder extends LineDecoder {
     if (binary.length > 0) payloads = decodeBinary(bytes, binary, slow, payloads, starts, ends);
     const parsed = slow.length > 0 ? new Map<number, ParsedEnvelope | undefined>() : undefined;
     if (parsed) payloads = this.parseSlow(lines, slow, parsed, payloads, starts, ends, metadata);
-    const shared = sameForAll(metadata);
+    const shared = sharedMetadata(metadata);
     const fields = new EnvelopeFields(lines, parsed, shared ? undefined : metadata, stamp);
     return decoded(
       lines,
@@ -56,7 +56,7 @@ export class EnvelopeDecoder extends LineDecoder {
     );
   }
 
-  /** Ranges of the payloads' string contents; returns the records that are not canonical. Those in base64 go to `binary`. */
+  /** Finds the payload string ranges and returns the non-canonical records. Base64 payloads are added to `binary`. */
   private strings(
     lines: SplitSlab,
     starts: Uint32Array,
@@ -69,7 +69,7 @@ export class EnvelopeDecoder extends LineDecoder {
     for (let i = 0; i < count; i++) {
       const start = lines.starts[i]!;
       const value = start + VALUE_AT;
-      if (this.canonical.look(bytes, start, lines.ends[i]!)) {
+      if (this.canonical.match(bytes, start, lines.ends[i]!)) {
         const end = this.canonical.valueEnd;
         if (end - value >= 2 && bytes[value] === 34 && bytes[end - 1] === 34) {
           starts[i] = value + 1;
@@ -78,9 +78,9 @@ export class EnvelopeDecoder extends LineDecoder {
           continue;
         }
       }
-      // Anywhere within the span, so that the ranges still ascend.
+      // An empty range that keeps the offsets ascending.
       starts[i] = ends[i] = start;
-      if (this.canonical.lookBase64(bytes, start, lines.ends[i]!)) {
+      if (this.canonical.matchBase64(bytes, start, lines.ends[i]!)) {
         metadata[i] = this.canonical.metadataOfLast();
         binary.push(i, start + BASE64_AT, this.canonical.valueEnd);
         continue;
@@ -91,7 +91,7 @@ export class EnvelopeDecoder extends LineDecoder {
     return slow;
   }
 
-  /** Ranges of the payloads' JSON. */
+  /** Finds the ranges of JSON payloads. */
   private jsonValues(lines: SplitSlab, starts: Uint32Array, ends: Uint32Array, metadata: Metadata[]): number[] {
     const { bytes, count } = lines;
     const slow: number[] = [];
@@ -101,9 +101,9 @@ export class EnvelopeDecoder extends LineDecoder {
       const start = lines.starts[i]!;
       const value = start + VALUE_AT;
       metadata[i] = NO_METADATA;
-      if (wellFormed && this.canonical.look(bytes, start, lines.ends[i]!)) {
+      if (wellFormed && this.canonical.match(bytes, start, lines.ends[i]!)) {
         const end = this.canonical.valueEnd;
-        // An array may stand for bytes; the slow path looks for the marker.
+        // An array may encode bytes. The slow path checks for the marker.
         if (bytes[value] !== 91 && isJson(bytes, value, end, stack)) {
           starts[i] = value;
           ends[i] = end;
@@ -152,8 +152,8 @@ export class EnvelopeDecoder extends LineDecoder {
 }
 
 /**
- * Appends what is in base64 to the other payloads. `binary` holds for each record its position, and where its value begins
- * and ends with its quotes. What is not in its one spelling goes to `slow`.
+ * Decodes base64 payloads and appends them to the others. `binary` holds the index and quoted value range of each.
+ * Non-canonical base64 is added to `slow`.
  */
 function decodeBinary(
   bytes: Buffer,
@@ -186,7 +186,7 @@ function decodeBinary(
   return payloads.length === 0 ? found.bytes : Buffer.concat([payloads, found.bytes]);
 }
 
-/** Ids and metadata, worked out of the records when somebody asks. */
+/** Extracts IDs and metadata from the records lazily. */
 class EnvelopeFields implements SlabFields {
   readonly metadata?: (index: number) => Metadata | undefined;
   private readonly lines: SplitSlab;
@@ -226,8 +226,8 @@ class EnvelopeFields implements SlabFields {
   }
 }
 
-/** The one metadata of all records, if it is one object. */
-function sameForAll(metadata: readonly Metadata[]): Metadata | undefined {
+/** The metadata object shared by all records, if any. */
+function sharedMetadata(metadata: readonly Metadata[]): Metadata | undefined {
   const first = metadata[0];
   for (let i = 1; i < metadata.length; i++) if (metadata[i] !== first) return undefined;
   return first;

@@ -4,7 +4,7 @@ import { EnvelopeDecoder } from "./envelopes.ts";
 import { JsonArrayDecoder } from "./json-array.ts";
 import { RawDecoder } from "./lines.ts";
 
-/** A decoder for one stream. */
+/** Creates a decoder for one stream. */
 export function createDecoder(options: DecoderOptions): RecordDecoder {
   switch (options.format) {
     case "raw":

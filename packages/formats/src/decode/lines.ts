@@ -4,12 +4,12 @@ import { detectBom, RecordSplitter, type SplitSlab } from "@mqb/kernel";
 import { formatErrors } from "../errors.ts";
 import { ORIGINAL_FORMAT } from "../format.ts";
 import type { DecodedBatch, DecoderOptions, RecordDecoder, Stamp } from "./decoder.ts";
-import { readingError } from "./faults.ts";
+import { readingError } from "./reading-error.ts";
 
 export const RAW_METADATA: Metadata = new Map([[ORIGINAL_FORMAT, "raw"]]);
 const NOTHING = batchOf([]);
 
-/** Records between delimiters. Empty ones are passed over; with LF, one CR before it is dropped. */
+/** Splits records at a delimiter. Skips empty records, and drops a CR before an LF delimiter. */
 export abstract class LineDecoder implements RecordDecoder {
   readonly keepsChunks = true;
   private readonly splitter: RecordSplitter;
@@ -40,7 +40,7 @@ export abstract class LineDecoder implements RecordDecoder {
   }
 
   feed(bytes: Buffer, start = 0, end = bytes.length): void {
-    if (!this.started) this.refuseUtf16(bytes, start, end);
+    if (!this.started) this.rejectUtf16(bytes, start, end);
     this.splitter.feed(bytes, start, end);
   }
 
@@ -63,8 +63,8 @@ export abstract class LineDecoder implements RecordDecoder {
 
   protected abstract decode(slab: SplitSlab, stamp: Stamp | undefined): DecodedBatch;
 
-  /** A byte-order mark alone could begin a binary record; one that a UTF-16 character follows does not. */
-  private refuseUtf16(bytes: Buffer, start: number, end: number): void {
+  /** A binary record may start with the bytes of a byte-order mark, so a UTF-16 character must follow too. */
+  private rejectUtf16(bytes: Buffer, start: number, end: number): void {
     if (end - start < 4) return;
     this.started = true;
     const bom = detectBom(bytes, start);
@@ -84,7 +84,7 @@ export function decoded(slab: SplitSlab, batch: DecodedBatch["batch"]): DecodedB
   return { batch, offset: slab.offset, offsetAfter: (index) => slab.offsetAfter(index) };
 }
 
-/** The payloads as they stand in the chunk. */
+/** A slab of views into the chunk. */
 export function slabOf(slab: {
   readonly bytes: Buffer;
   readonly starts: Uint32Array;
@@ -96,7 +96,7 @@ export function slabOf(slab: {
   return contiguous ? { bytes, starts, ends, terminator } : { bytes, starts, ends };
 }
 
-/** Metadata that the stamp alone gives. */
+/** Slab fields whose only metadata comes from the stamp. */
 export function stampFields(
   slab: { offsetAfter(index: number): number },
   stamp: Stamp | undefined,

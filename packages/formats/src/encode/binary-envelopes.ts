@@ -8,12 +8,12 @@ const LABEL = Buffer.from('","payload_base64":"');
 const ID_LENGTH = 36;
 const QUOTE = 34;
 const PADDING = 61;
-/** Both characters of 12 bits in base64. */
+/** Lookup tables for the two base64 characters of each 12-bit value. */
 const [FIRST, SECOND] = charactersOf("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/");
 
 /**
- * A `normal` batch of which no payload is UTF-8, as compressed and encrypted ones are: written in one pass, with no text or
- * buffer for each message. `tailOf` gives what stands behind a payload's closing quote.
+ * Encodes a `normal` batch of binary payloads in one pass, without per-message allocations. `tailOf` returns the bytes
+ * after a payload's closing quote.
  */
 export function encodeBinaryEnvelopes(
   batch: MessageBatch,
@@ -52,19 +52,19 @@ export function areBinary({ bytes, starts, ends, count }: Payloads): boolean {
 
 const LOOKED_AT = 64;
 
-/** Mostly the first byte that is no ASCII tells, or what follows it. */
+/** The first non-ASCII byte and its successor usually decide. */
 function isBinary(bytes: Buffer, start: number, end: number): boolean {
   for (let at = start; at < end && at < start + LOOKED_AT; at++) {
     const byte = bytes[at]!;
     if (byte < 0x80) continue;
-    // No character begins so, and none ends behind its first byte.
+    // An invalid lead byte, or a lead byte without a continuation byte.
     if (byte < 0xc2 || byte > 0xf4 || at + 1 === end || (bytes[at + 1]! & 0xc0) !== 0x80) return true;
     break;
   }
   return !isUtf8(bytes.subarray(start, end));
 }
 
-/** Short texts; a call for each would take longer than the loop. */
+/** For short inputs, a loop is faster than a native call. */
 function copy(from: Uint8Array, into: Uint8Array, at: number): number {
   for (let i = 0; i < from.length; i++) into[at++] = from[i]!;
   return at;

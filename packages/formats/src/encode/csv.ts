@@ -12,16 +12,16 @@ const BOM = Buffer.from("\ufeff");
 /** Metadata key that SQL inputs set if a column holds the JSON value `null` rather than SQL NULL. */
 const JSON_NULLS = "mqb.sql.json_nulls";
 
-/** What the file or object already holds. */
+/** The current state of the target file or object. */
 export interface CsvTarget {
-  /** Its columns; undefined when it has none yet. */
+  /** Undefined if the target has no columns yet. */
   readonly columns: readonly string[] | undefined;
-  /** It has no byte yet, so that a header goes first. */
+  /** Whether the target is empty and needs a header. */
   readonly empty: boolean;
 }
 
 export interface EncodedRows extends EncodedBatch {
-  /** The columns that the rows have; undefined when no message could become a row. */
+  /** The columns of the rows, or undefined if no message could be encoded. */
   readonly columns: readonly string[] | undefined;
 }
 
@@ -60,7 +60,7 @@ export class CsvEncoder {
   encode(batch: MessageBatch, target: CsvTarget): EncodedRows {
     const payloads = payloadsOf(batch);
     let columns = target.columns ?? this.chooseColumns(payloads);
-    if (columns === undefined) return { chunks: [], refused: this.refuseAll(payloads), columns: undefined };
+    if (columns === undefined) return { chunks: [], refused: this.rejectAll(payloads), columns: undefined };
     let result = this.writer(columns).encode(payloads);
     if (this.keepsFields && target.columns === undefined && result.unknown > 0) {
       columns = widenColumns(columns, payloads, this.csv.nested, (names) => this.headerOf(names) !== undefined);
@@ -80,7 +80,7 @@ export class CsvEncoder {
     return { chunks, refused, columns };
   }
 
-  /** As `RecordEncoder.release`. */
+  /** See `RecordEncoder.release`. */
   release(chunks: readonly Buffer[]): void {
     this.pool.release(chunks);
   }
@@ -160,14 +160,14 @@ export class CsvEncoder {
       this.onLoss("json_nulls", count, () => "have a JSON null, which is written like SQL NULL; use format: normal");
   }
 
-  /** With configured columns and `on_mismatch: fail`, further keys are dropped but a missing one refuses the record. */
+  /** With configured columns and `on_mismatch: fail`, extra keys are dropped but a missing key rejects the record. */
   private incomplete(payloads: Payloads, columns: readonly string[]): Refused[] {
     const refused: Refused[] = [];
     const known = new Set(columns);
     for (let index = 0; index < payloads.count; index++) {
       const keys = jsonColumns(payloadAt(payloads, index), this.nested, known);
       if (keys === undefined) continue;
-      // Its keys come once each.
+      // The keys are unique.
       const supplied = keys.filter((key) => known.has(key)).length;
       if (supplied < columns.length)
         refused.push({ index, error: formatErrors.CSV_MISSING_KEYS({ supplied, columns: columns.length }) });
@@ -175,7 +175,7 @@ export class CsvEncoder {
     return refused;
   }
 
-  /** Whether there may be a row without any value: one that would drop everything that its record holds. */
+  /** Whether any row may be empty, which would drop all data of its record. */
   private hasEmptyRow(rows: Buffer, columns: readonly string[]): boolean {
     const { separator, quote, delimiter, nullMarker } = this.dialect;
     const cells = columns.map(() => nullMarker).join(String.fromCharCode(separator));
@@ -186,7 +186,7 @@ export class CsvEncoder {
     return rows.indexOf(row) === 0 || rows.indexOf(Buffer.concat([delimiter, row])) >= 0;
   }
 
-  /** Records that hold none of the columns: not rows of this file, whatever `on_mismatch` says. */
+  /** Records that have none of the columns. They are rejected regardless of `on_mismatch`. */
   private foreign(payloads: Payloads, columns: readonly string[]): Refused[] {
     const refused: Refused[] = [];
     const known = new Set(columns);
@@ -221,7 +221,7 @@ export class CsvEncoder {
     return undefined;
   }
 
-  private refuseAll(payloads: Payloads): readonly Refused[] {
+  private rejectAll(payloads: Payloads): readonly Refused[] {
     const columns = ["_"];
     const refused = new JsonToCsv({ ...this.dialect, columns }).encode(payloads).refused;
     const reasons = new Map(refused.map((one) => [one.index, refusalError(one, columns)]));

@@ -1,14 +1,13 @@
-import { cutsElsewhere, describeDelimiter } from "../delimiter.ts";
+import { splitsEarly, describeDelimiter } from "../delimiter.ts";
 import { formatErrors } from "../errors.ts";
 import { skipString } from "../json/scan.ts";
 
 /**
- * Makes a JSON record safe for a delimiter that is not LF: where the delimiter occurs within a string, its first
- * character becomes `\uXXXX`; in JSON syntax nothing can be done. Returns the record, the same one when nothing was to
- * be done. Throws a `permanent` error.
+ * Escapes a custom delimiter inside JSON strings as `\uXXXX`. Returns the same buffer if there is nothing to escape.
+ * @throws A `permanent` error if the delimiter occurs outside a string.
  */
 export function guardDelimiter(record: Buffer, delimiter: Buffer): Buffer {
-  if (!cutsElsewhere(record, delimiter)) return record;
+  if (!splitsEarly(record, delimiter)) return record;
   const pieces: Buffer[] = [];
   let copied = 0;
   for (let at = 0; at < record.length; ) {
@@ -28,12 +27,12 @@ export function guardDelimiter(record: Buffer, delimiter: Buffer): Buffer {
   }
   pieces.push(record.subarray(copied));
   const guarded = Buffer.concat(pieces);
-  if (cutsElsewhere(guarded, delimiter))
+  if (splitsEarly(guarded, delimiter))
     throw formatErrors.DELIMITER_IN_SYNTAX({ delimiter: describeDelimiter(delimiter) });
   return guarded;
 }
 
-/** A JSON string with every character that begins or contains the delimiter's first byte written as `\uXXXX`. */
+/** Escapes every character of a JSON string that contains the delimiter's first byte. */
 function escapeIn(json: Buffer, delimiter: Buffer): Buffer {
   const text = JSON.parse(json.toString()) as string;
   let out = "";
@@ -44,7 +43,7 @@ function escapeIn(json: Buffer, delimiter: Buffer): Buffer {
 
 function escaped(char: string, delimiter: Buffer): string {
   const json = JSON.stringify(char).slice(1, -1);
-  // `\n` written for a line feed holds an `n`.
+  // The delimiter may be part of an escape sequence, such as the `n` of `\n`.
   return json.length > 1 && Buffer.from(json).includes(delimiter[0]!) ? unicodeEscape(char) : json;
 }
 

@@ -6,18 +6,18 @@ export interface Refused {
   readonly error: unknown;
 }
 
-/** The records of one batch, ready to be written one chunk after another with nothing between. */
+/** An encoded batch, as chunks to write consecutively. */
 export interface EncodedBatch {
-  /** Views of the batch where that saves copying; not to be written to. Empty when every message was refused. */
+  /** Read-only, because they may be views of the batch. Empty if every message was rejected. */
   readonly chunks: readonly Buffer[];
-  /** Messages that have no record in this format, ascending. */
+  /** The messages that cannot be encoded in this format, in ascending order. */
   readonly refused: readonly Refused[];
 }
 
-/** Turns batches into the bytes of their records, each followed by the delimiter. */
+/** Encodes batches as records, each followed by the delimiter. */
 export interface RecordEncoder {
   encode(batch: MessageBatch): EncodedBatch;
-  /** The chunks of a batch have been written and nobody looks at them any more. Not calling it costs memory only. */
+  /** Recycles the chunks of a batch after they were written. Optional. */
   release(chunks: readonly Buffer[]): void;
 }
 

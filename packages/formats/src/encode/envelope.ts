@@ -15,18 +15,15 @@ import { byteArray, jsonValues, type Special, type Values } from "./values.ts";
 
 const PAYLOAD = Buffer.from('","payload":');
 const BASE64 = Buffer.from('","payload_base64":');
-/** Bytes of a record before its payload's value, id apart. */
+/** The number of bytes before the payload value, excluding the ID. */
 const FIXED = HEAD.length + BASE64.length;
 const ID_LENGTH = 36;
-/** A record up to its payload's value; the id is filled in later. */
+/** The record prefix up to the payload value. The ID is filled in later. */
 const BEFORE_JSON = Buffer.concat([HEAD, Buffer.alloc(ID_LENGTH), PAYLOAD]);
 const BEFORE_TEXT = Buffer.concat([BEFORE_JSON, Buffer.from('"')]);
 const BEFORE_BASE64 = Buffer.concat([HEAD, Buffer.alloc(ID_LENGTH), BASE64, Buffer.from('"')]);
 
-/**
- * `normal`, `json`, `text`: one JSON object per message. The payloads of a batch are escaped all at once; ids and
- * metadata are written around them.
- */
+/** Encodes `normal`, `json` and `text`: one JSON object per message. All payloads of a batch are escaped at once. */
 export class EnvelopeEncoder implements RecordEncoder {
   private readonly format: EnvelopeFormat;
   private readonly delimiter: Buffer;
@@ -38,7 +35,7 @@ export class EnvelopeEncoder implements RecordEncoder {
   constructor(format: EnvelopeFormat, delimiter: Uint8Array) {
     this.format = format;
     this.delimiter = Buffer.from(delimiter);
-    // JSON strings hold no line break, so LF and CR LF need no second look.
+    // JSON strings contain no line breaks, so LF and CR LF need no guard.
     this.guarded = !(delimiter[delimiter.length - 1] === 10 && (delimiter.length === 1 || delimiter[0] === 13));
   }
 
@@ -88,8 +85,8 @@ export class EnvelopeEncoder implements RecordEncoder {
   }
 
   /**
-   * The usual batch: all messages have the same metadata and a payload that is text, or JSON in `json`, or binary.
-   * Everything but the ids is written in one pass of the kernel. Undefined for other batches.
+   * Fast path for batches with shared metadata and one kind of payload: the kernel writes everything but the IDs in one
+   * pass. Returns undefined for other batches.
    */
   private encodeUniform(
     batch: MessageBatch,
@@ -100,7 +97,7 @@ export class EnvelopeEncoder implements RecordEncoder {
     if (this.guarded || (json && json.special.size > 0)) return undefined;
     const metadata = batch.metadata(0);
     for (let i = 1; i < batch.length; i++) if (batch.metadata(i) !== metadata) return undefined;
-    const after = this.tailBehind(metadata, json ? "" : '"');
+    const after = this.tailAfterQuote(metadata, json ? "" : '"');
     if (after === undefined) return undefined;
     const before = json ? BEFORE_JSON : binary ? BEFORE_BASE64 : BEFORE_TEXT;
     const write = json ? joinRanges : binary ? encodeBase64 : escapeJsonStrings;
@@ -122,7 +119,7 @@ export class EnvelopeEncoder implements RecordEncoder {
     return bytes;
   }
 
-  /** A batch of payloads that are no text. Undefined for other batches. */
+  /** Fast path for batches of binary payloads. Returns undefined for other batches. */
   private encodeBinary(batch: MessageBatch, payloads: Payloads): Buffer | undefined {
     if (this.guarded || this.format !== "normal" || !areBinary(payloads)) return undefined;
     const uniform = this.encodeUniform(batch, payloads, undefined, true);
@@ -130,23 +127,23 @@ export class EnvelopeEncoder implements RecordEncoder {
     try {
       return encodeBinaryEnvelopes(batch, payloads, this.pool, (index) => this.tail(batch.metadata(index)));
     } catch {
-      // The general way says which messages have metadata that cannot be written.
+      // The general path reports the messages with invalid metadata.
       return undefined;
     }
   }
 
-  /** The tail behind a value's closing quote; undefined when it cannot be written, or is very long. */
-  private tailBehind(metadata: Metadata, quote: string): Buffer | undefined {
+  /** The bytes after the value's closing quote, or undefined if they are invalid or too long. */
+  private tailAfterQuote(metadata: Metadata, quote: string): Buffer | undefined {
     try {
       const tail = Buffer.concat([Buffer.from(quote), this.tail(metadata)]);
       return tail.length <= 32 * 1024 ? tail : undefined;
     } catch {
-      // The general way says which messages it is about.
+      // The general path reports the affected messages.
       return undefined;
     }
   }
 
-  /** Texts escaped together; what is not UTF-8 becomes base64, in `text` an array of byte values. */
+  /** Escapes all payloads at once. Invalid UTF-8 becomes base64, or an array of bytes in the `text` format. */
   private stringValues(payloads: Payloads): Values {
     const texts = escapeJsonStrings(payloads);
     const special = new Map<number, Special>();
@@ -162,20 +159,20 @@ export class EnvelopeEncoder implements RecordEncoder {
     return { ...texts, quoted: true, special };
   }
 
-  /** Everything behind the payload's value, the delimiter included. */
+  /** The bytes after the payload value, including the delimiter. */
   private tail(metadata: Metadata): Buffer {
     if (metadata !== this.lastMetadata) {
-      this.lastTail = this.makeTail(metadataJson(metadata));
+      this.lastTail = this.buildTail(metadataJson(metadata));
       this.lastMetadata = metadata;
     }
     return this.lastTail;
   }
 
   private markedTail(metadata: Metadata): Buffer {
-    return this.makeTail(metadataJson(metadata, [PAYLOAD_BYTES, "1"]));
+    return this.buildTail(metadataJson(metadata, [PAYLOAD_BYTES, "1"]));
   }
 
-  private makeTail(json: string | undefined): Buffer {
+  private buildTail(json: string | undefined): Buffer {
     const object = json ?? (this.format === "normal" ? undefined : "{}");
     return Buffer.concat([Buffer.from(object === undefined ? "}" : `,"metadata":${object}}`), this.delimiter]);
   }

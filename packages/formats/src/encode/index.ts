@@ -4,7 +4,7 @@ import { EnvelopeEncoder } from "./envelope.ts";
 import { JsonArrayEncoder } from "./json-array.ts";
 import { RawEncoder } from "./raw.ts";
 
-/** An encoder of a format whose records do not depend on each other. For `csv` see `CsvEncoder`. */
+/** Creates an encoder for a stateless format. For `csv`, use `CsvEncoder`. */
 export function createEncoder(
   format: Exclude<RecordFormat, "csv">,
   delimiter: Uint8Array,

@@ -4,8 +4,8 @@ import { SOURCE_PREFIX } from "../format.ts";
 import { hasLoneSurrogate } from "../json/compact.ts";
 
 /**
- * A message's metadata as a JSON object, without source positions; `extra` is added last. Undefined when there is
- * nothing. Throws a `permanent` error for text that has no UTF-8 form.
+ * Serializes metadata without source positions and appends `extra`. Returns undefined if the result is empty.
+ * @throws A `permanent` error for a lone surrogate.
  */
 export function metadataJson(metadata: Metadata, extra?: readonly [string, string]): string | undefined {
   let json = "";

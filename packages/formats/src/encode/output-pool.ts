@@ -1,35 +1,32 @@
 import { poisonRecycled } from "@mqb/core/unstable";
 
-const KEPT_BYTES = 16 * 1024 * 1024;
+const MAX_POOLED_BYTES = 16 * 1024 * 1024;
 
-/**
- * Buffers for what is made of a batch. One that was written goes back and is used again: otherwise each batch would leave one
- * behind, and collecting them costs more than filling them.
- */
+/** A pool of output buffers. Garbage-collecting one buffer per batch would cost more than filling it. */
 export class OutputPool {
   private readonly free: Buffer[] = [];
-  /** Memory that was given out, so that nothing else is ever taken back. */
-  private readonly given = new WeakSet<ArrayBufferLike>();
-  /** At most this many lie here unused. */
-  private readonly kept: number;
+  /** The buffers allocated by this pool. No others are recycled. */
+  private readonly allocated = new WeakSet<ArrayBufferLike>();
+  /** Maximum number of idle buffers. */
+  private readonly maxIdle: number;
 
-  constructor(kept = 2) {
-    this.kept = kept;
+  constructor(maxIdle = 2) {
+    this.maxIdle = maxIdle;
   }
 
-  /** A buffer of exactly this size, with anything in it. */
+  /** Returns an uninitialized buffer of exactly this size. */
   readonly take = (size: number): Buffer => {
     const at = this.free.findIndex((buffer) => buffer.length >= size);
     const whole = at < 0 ? Buffer.allocUnsafeSlow(roundUp(size)) : this.free.splice(at, 1)[0]!;
-    this.given.add(whole.buffer);
+    this.allocated.add(whole.buffer);
     return whole.subarray(0, size);
   };
 
-  /** Takes back what `take` has given, once nobody looks at it any more; other buffers are none of its business. */
+  /** Recycles buffers from `take` that are no longer referenced. Other buffers are ignored. */
   release(chunks: readonly Buffer[]): void {
     for (const { buffer } of chunks) {
-      if (!this.given.delete(buffer) || buffer.byteLength > KEPT_BYTES) continue;
-      if (this.free.length >= this.kept) this.free.shift();
+      if (!this.allocated.delete(buffer) || buffer.byteLength > MAX_POOLED_BYTES) continue;
+      if (this.free.length >= this.maxIdle) this.free.shift();
       const bytes = Buffer.from(buffer);
       poisonRecycled(bytes);
       this.free.push(bytes);
@@ -37,7 +34,7 @@ export class OutputPool {
   }
 }
 
-/** So that the batches of a stream, which are of similar size, fit each other's buffers. */
+/** Rounds up so that batches of similar size can reuse each other's buffers. */
 function roundUp(size: number): number {
   return size <= 4096 ? 4096 : 2 ** Math.ceil(Math.log2(size));
 }

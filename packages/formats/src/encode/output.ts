@@ -1,9 +1,9 @@
 import type { OutputPool } from "./output-pool.ts";
 
-/** How every envelope begins. */
+/** The prefix of every envelope. */
 export const HEAD = Buffer.from('{"message_id":"');
 
-/** Records that are put together piece by piece, in a buffer that grows. */
+/** A growable output buffer. */
 export class Output {
   at = 0;
   private readonly pool: OutputPool;
@@ -51,7 +51,7 @@ export class Output {
     return this.bytes.subarray(start, end);
   }
 
-  /** Puts other bytes in the place of everything from `start` on. */
+  /** Replaces everything from `start` to the end. */
   replace(start: number, bytes: Buffer, delimiter: Buffer): void {
     if (bytes.buffer === this.bytes.buffer && bytes.byteOffset === this.bytes.byteOffset + start) return;
     this.at = start;

@@ -2,7 +2,7 @@ import type { Payloads } from "@mqb/codecs";
 import type { MessageBatch } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
 
-/** A slab as it is; payloads of message objects are copied together. */
+/** Returns a slab unchanged, or copies the payloads of message objects into one buffer. */
 export function payloadsOf(batch: MessageBatch): Payloads {
   const count = batch.length;
   const { unsafeSlab: slab } = batch;

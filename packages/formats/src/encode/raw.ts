@@ -2,17 +2,17 @@ import { isUtf8 } from "node:buffer";
 import { asBuffer, batchOf, type MessageBatch } from "@mqb/core/plugin";
 import type { Slab } from "@mqb/core/unstable";
 import { joinRanges } from "@mqb/kernel";
-import { cutsElsewhere, describeDelimiter } from "../delimiter.ts";
+import { splitsEarly, describeDelimiter } from "../delimiter.ts";
 import { formatErrors } from "../errors.ts";
 import { type EncodedBatch, NONE_REFUSED, type OnLoss, type RecordEncoder, type Refused } from "./encoder.ts";
 import { OutputPool } from "./output-pool.ts";
 
-/** With more runs than this, or shorter ones, one copy costs less than many pieces. */
+/** Beyond these limits, one copy is cheaper than writing many chunks. */
 const MAX_RUNS = 256;
 const MIN_RUN_BYTES = 4096;
 const LF = 0x0a;
 
-/** `raw`: payloads as they are. A slab whose records end in the delimiter already is written without a look at it. */
+/** `raw`: writes payloads unchanged. A slab that already contains the delimiters is written without being scanned. */
 export class RawEncoder implements RecordEncoder {
   private readonly delimiter: Buffer;
   private readonly pool = new OutputPool();
@@ -38,7 +38,7 @@ export class RawEncoder implements RecordEncoder {
       this.reportSplit(batch, chunk);
       return { chunks: [chunk], refused: NONE_REFUSED };
     }
-    const refused = this.cutElsewhere(batch);
+    const refused = this.rejectAmbiguous(batch);
     if (refused.length === 0) return { chunks: [this.copy(batch)], refused };
     if (refused.length === batch.length) return { chunks: [], refused };
     const out = new Set(refused.map(({ index }) => index));
@@ -67,10 +67,10 @@ export class RawEncoder implements RecordEncoder {
   }
 
   /** Rejects payloads that would be read back as different records. */
-  private cutElsewhere(batch: MessageBatch): Refused[] {
+  private rejectAmbiguous(batch: MessageBatch): Refused[] {
     const refused: Refused[] = [];
     for (let index = 0; index < batch.length; index++) {
-      if (!cutsElsewhere(batch.payload(index), this.delimiter)) continue;
+      if (!splitsEarly(batch.payload(index), this.delimiter)) continue;
       refused.push({
         index,
         error: formatErrors.DELIMITER_IN_PAYLOAD({ delimiter: describeDelimiter(this.delimiter) }),
@@ -128,7 +128,7 @@ function isJson(payload: Buffer): boolean {
   }
 }
 
-/** The payloads with the delimiters behind them, as few pieces as possible; undefined when there would be too many. */
+/** The delimited payloads as contiguous runs, or undefined if there would be too many. */
 function runsOf(slab: Slab, gap: number): Buffer[] | undefined {
   const { bytes, starts, ends } = slab;
   const count = starts.length;

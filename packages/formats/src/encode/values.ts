@@ -3,11 +3,11 @@ import type { Payloads } from "@mqb/codecs";
 import { compactJson } from "../json/compact.ts";
 import { jsonStack, skipSpace, skipValue } from "../json/scan.ts";
 
-/** Where the value of a message's payload stands, and how it is to be labelled. */
+/** The encoded payload values of a batch. */
 export interface Values extends Payloads {
-  /** Stand between quotes, which `bytes` does not hold. */
+  /** Whether the values need quotes, which `bytes` does not include. */
   readonly quoted: boolean;
-  /** Values that need another form: binary payloads, payloads with line breaks. */
+  /** Values with a different encoding: binary payloads and payloads with line breaks. */
   readonly special: ReadonlyMap<number, Special>;
 }
 
@@ -18,7 +18,9 @@ export interface Special {
   readonly marked?: boolean;
 }
 
-/** JSON payloads as they are; white space goes only around them, and where it would break the line. Others become byte arrays. */
+/**
+ * Keeps JSON payloads unchanged except for surrounding whitespace and line breaks. Other payloads become byte arrays.
+ */
 export function jsonValues(payloads: Payloads, terminator: Uint8Array | undefined): Values {
   const { bytes, count } = payloads;
   const starts = new Uint32Array(count);
@@ -26,9 +28,9 @@ export function jsonValues(payloads: Payloads, terminator: Uint8Array | undefine
   const special = new Map<number, Special>();
   const stack = jsonStack();
   const span = bytes.subarray(Math.min(...edges(payloads.starts)), Math.max(...edges(payloads.ends)));
-  // A value begins and ends with ASCII, so it is well-formed when the whole span is.
+  // Values start and end with ASCII, so each is valid UTF-8 if the whole span is.
   const wellFormed = isUtf8(span);
-  // What ends the records of a file occurs in none of them.
+  // The source's delimiter does not occur inside its records.
   const oneLine = !span.includes(13) && (terminator?.includes(10) === true || !span.includes(10));
   for (let i = 0; i < count; i++) {
     const limit = payloads.ends[i]!;
@@ -45,13 +47,13 @@ export function jsonValues(payloads: Payloads, terminator: Uint8Array | undefine
   return { bytes, starts, ends, count, quoted: false, special };
 }
 
-/** Enough of a list of positions to know its bounds: its ends where it ascends, else all of it. */
+/** The offsets needed to find the bounds: the first and last if they ascend, otherwise all. */
 function edges(positions: Uint32Array): Uint32Array {
   for (let i = 1; i < positions.length; i++) if (positions[i]! < positions[i - 1]!) return positions;
   return Uint32Array.of(positions[0]!, positions[positions.length - 1]!);
 }
 
-/** JSON strings hold none, so it stands between tokens. */
+/** JSON strings cannot contain a raw line break, so any line break is between tokens. */
 function hasLineBreak(bytes: Buffer, start: number, end: number): boolean {
   const value = bytes.subarray(start, end);
   return value.includes(10) || value.includes(13);

@@ -12,7 +12,7 @@ export interface ParsedEnvelope {
   readonly metadata: Metadata;
 }
 
-/** Why a record is no envelope. */
+/** The reason why a record is not an envelope. */
 export type Foreign = "not_json" | "not_envelope";
 
 interface Members {
@@ -22,7 +22,7 @@ interface Members {
   metadata?: Buffer;
 }
 
-/** Reads one record by the lenient rules: any member order, any spelling that the original takes. */
+/** Parses an envelope in any member order and any form that mq-bridge accepts. */
 export function parseEnvelope(record: Buffer, format: EnvelopeFormat): ParsedEnvelope | Foreign {
   if (!isUtf8(record) || !isJson(record, 0, record.length)) return "not_json";
   const members = splitMembers(record);
@@ -35,7 +35,7 @@ export function parseEnvelope(record: Buffer, format: EnvelopeFormat): ParsedEnv
   return { id, payload, metadata: metadata.size > 0 ? metadata : NO_METADATA };
 }
 
-/** The values of the members that matter; undefined when the record is no object, or has one of them twice. */
+/** Extracts the envelope members. Returns undefined if the record is not an object or repeats a member. */
 function splitMembers(record: Buffer): Members | undefined {
   const end = record.length;
   let at = skipSpace(record, 0, end);
@@ -73,11 +73,11 @@ function readId(json: Buffer): MessageId | undefined {
   return number < 1n << 64n ? idFromBigInt(number) : undefined;
 }
 
-/** String values only; source positions of a foreign source are dropped. */
+/** Accepts only string values. Source positions are dropped. */
 export function readMetadata(json: Buffer): Map<string, string> | undefined {
   if (json[0] !== 123) return undefined;
   const pairs = new Map<string, string>();
-  // JSON.parse would lose a repeated key silently and order integers first; Map keeps what stands there.
+  // JSON.parse would hide duplicate keys and reorder integer keys.
   const end = json.length;
   let at = skipSpace(json, 1, end);
   while (json[at] === 34) {
@@ -122,7 +122,7 @@ function decodeBase64(text: string): Buffer | undefined {
   return bytes.toString("base64") === text ? bytes : undefined;
 }
 
-/** The bytes of a JSON array of whole numbers of 0 to 255; undefined for any other array. */
+/** Decodes a JSON array of integers from 0 to 255. Returns undefined for any other array. */
 function byteArray(json: Buffer): Buffer | undefined {
   const text = json.toString("latin1");
   if (!/^\[(?:[\s\d,])*\]$/.test(text)) return undefined;

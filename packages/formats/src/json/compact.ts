@@ -1,6 +1,6 @@
 import { skipSpace, skipString, skipValue } from "./scan.ts";
 
-/** JSON without white space between its tokens; every token as it was written. `bytes` must be JSON. */
+/** Removes the whitespace between tokens. `bytes` must be valid JSON. */
 export function compactJson(bytes: Buffer): Buffer {
   const out = Buffer.allocUnsafe(bytes.length);
   let to = 0;
@@ -13,9 +13,8 @@ export function compactJson(bytes: Buffer): Buffer {
 }
 
 /**
- * JSON as the original writes a value again that it has parsed: no white space, strings with the shortest escapes,
- * numbers in their shortest spelling (`12.50` -> `12.5`, `1E2` -> `100.0`) where that keeps their exact value, else as
- * written. Undefined when a string holds half a surrogate pair.
+ * Normalizes JSON as mq-bridge does: no whitespace, minimal escapes, and the shortest exact form of each number
+ * (`12.50` -> `12.5`, `1E2` -> `100.0`). Returns undefined if a string contains a lone surrogate.
  */
 export function rewriteJson(bytes: Buffer): string | undefined {
   let text = "";
@@ -39,7 +38,7 @@ export function rewriteJson(bytes: Buffer): string | undefined {
   return text;
 }
 
-/** The text of a JSON string with its quotes; undefined when it holds half a surrogate pair. */
+/** Parses a quoted JSON string. Returns undefined if it contains a lone surrogate. */
 export function parseString(json: string): string | undefined {
   const text = JSON.parse(json) as string;
   return hasLoneSurrogate(text) ? undefined : text;
@@ -64,12 +63,12 @@ function floatText(value: number): string {
   const [digits = "", exponent = ""] = value.toExponential().split("e");
   const power = Number(exponent);
   if (value !== 0 && (power >= 16 || power < -5)) return `${digits}e${power}`;
-  // toString turns to exponents outside of 1e-7 .. 1e21, which lies beyond these bounds.
+  // toString uses exponents only outside 1e-7 .. 1e21, which includes this range.
   const text = String(value);
   return text.includes(".") ? text : `${text}.0`;
 }
 
-/** Whether two decimal texts are the same number, exactly. */
+/** Whether two decimal strings denote exactly the same number. */
 function sameDecimal(a: string, b: string): boolean {
   const left = normalDecimal(a);
   const right = normalDecimal(b);

@@ -1,6 +1,6 @@
 import type { PartRange } from "./part-name.ts";
 
-/** Which source positions are already written, per topic and partition. Ranges that touch are merged. */
+/** The source positions already written, per topic and partition. Adjacent ranges are merged. */
 export class CoveredRanges {
   private readonly sequences = new Map<string, { start: bigint; end: bigint }[]>();
 
@@ -28,7 +28,7 @@ export class CoveredRanges {
   }
 }
 
-/** The first range that ends at or behind `value`. */
+/** The index of the first range that ends at or after `value`. */
 function lowerBound(list: readonly { end: bigint }[], value: bigint): number {
   let low = 0;
   let high = list.length;

@@ -2,7 +2,7 @@ import { CODEC_SUFFIX } from "@mqb/codecs";
 import type { Packing } from "../packing.ts";
 import { pad } from "./position.ts";
 
-/** A contiguous run of source positions: what one part holds. Both ends belong to it. */
+/** The inclusive, contiguous range of source positions in one part. */
 export interface PartRange {
   readonly topic: string;
   readonly partition: number;
@@ -13,14 +13,13 @@ export interface PartRange {
 const NAME = /^part-(.+)-(\d{1,10})-(\d{1,20})-(\d{1,20})\.[a-z0-9.]+$/i;
 
 /**
- * The name of a part. Numbers are padded so that names sort as positions do. `extension` without a dot, e.g.
- * `jsonl.gz`.
+ * Formats a part name. Numbers are padded so that names sort by position. `extension` has no leading dot: `jsonl.gz`.
  */
 export function partName(range: PartRange, extension: string): string {
   return `part-${range.topic}-${pad(range.partition, 10)}-${pad(range.start, 20)}-${pad(range.end, 20)}.${extension}`;
 }
 
-/** The range that a part's name says it holds; also of older names without padding. Undefined for other names. */
+/** Parses a part name, with or without padding. Returns undefined for other names. */
 export function parsePartName(name: string): PartRange | undefined {
   const match = NAME.exec(name);
   if (!match) return undefined;
@@ -33,7 +32,7 @@ export function parsePartName(name: string): PartRange | undefined {
   return range.start <= range.end ? range : undefined;
 }
 
-/** The extension of a part or object: that of the format, then that of the codec, then `.enc` if it is encrypted. */
+/** Combines the extensions of the format, the codec and encryption (`.enc`). */
 export function partExtension(format: string, { compression, cipher }: Packing): string {
   const records = { raw: "bin", csv: "csv", parquet: "parquet", json_array: "json" }[format] ?? "jsonl";
   return `${records}${compression ? CODEC_SUFFIX[compression] : ""}${cipher ? ".enc" : ""}`;

@@ -3,30 +3,30 @@ import type { CoveredRanges } from "./covered-ranges.ts";
 import type { PartRange } from "./part-name.ts";
 import { positionOf, type SourcePosition } from "./position.ts";
 
-/** One part to write: positions in the batch, ascending by source position. */
+/** One part to write, with batch indices in source order. */
 export interface PlannedPart extends PartRange {
   readonly indices: Uint32Array;
 }
 
 export interface PartPlan {
   readonly parts: readonly PlannedPart[];
-  /** Messages that carry no usable position. */
-  readonly unplaced: readonly number[];
-  /** Messages whose position another message of the batch has already. */
+  /** Messages without a usable position. */
+  readonly withoutPosition: readonly number[];
+  /** Messages that repeat a position within the batch. */
   readonly repeated: readonly number[];
-  /** How many messages stand in parts already. */
+  /** The number of messages that existing parts already contain. */
   readonly covered: number;
 }
 
-/** Cuts a batch into runs of consecutive source positions; what is covered already belongs to none. */
+/** Splits a batch into runs of consecutive source positions, skipping those already written. */
 export function planParts(batch: MessageBatch, covered: CoveredRanges): PartPlan {
-  const unplaced: number[] = [];
+  const withoutPosition: number[] = [];
   const repeated: number[] = [];
   let known = 0;
   const sequences = new Map<string, { readonly index: number; readonly at: SourcePosition }[]>();
   for (let index = 0; index < batch.length; index++) {
     const at = positionOf(batch.metadata(index));
-    if (!at) unplaced.push(index);
+    if (!at) withoutPosition.push(index);
     else if (covered.has(at)) known += 1;
     else {
       const key = `${at.partition}/${at.topic}`;
@@ -53,7 +53,7 @@ export function planParts(batch: MessageBatch, covered: CoveredRanges): PartPlan
     }
     parts.push(partOf(run));
   }
-  return { parts, unplaced, repeated, covered: known };
+  return { parts, withoutPosition, repeated, covered: known };
 }
 
 function partOf(run: readonly { readonly index: number; readonly at: SourcePosition }[]): PlannedPart {

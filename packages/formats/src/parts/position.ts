@@ -1,8 +1,8 @@
 import type { Metadata } from "@mqb/core/plugin";
 
-/** Where a message stood in its source, in the words of part names. */
+/** The source position of a message, as used in part names. */
 export interface SourcePosition {
-  /** Names the sequence that `value` counts in; stands in part names. */
+  /** The name of the sequence that `value` belongs to. */
   readonly topic: string;
   readonly partition: number;
   /** Consecutive messages have consecutive values. */
@@ -12,7 +12,7 @@ export interface SourcePosition {
 const NAME_MAX = 120;
 const FILE_PATH = "mqb.src.file_path";
 
-/** The position that a source stamped on a message; undefined when there is none that could name a part. */
+/** Reads the source position from metadata. Returns undefined if there is none that can name a part. */
 export function positionOf(metadata: Metadata): SourcePosition | undefined {
   const get = (key: string): string | undefined => metadata.get(`mqb.src.${key}`);
   const filePath = metadata.get(FILE_PATH);
@@ -22,12 +22,12 @@ export function positionOf(metadata: Metadata): SourcePosition | undefined {
   if (topic !== undefined) return make(topic, get("kafka_partition"), get("kafka_offset"));
 
   const slot = get("postgres_slot");
-  const lsn = wholeNumber(get("postgres_lsn"));
+  const lsn = parseInteger(get("postgres_lsn"));
   if (slot !== undefined && lsn !== undefined)
     return make(`postgres_cdc-${slot}-${pad(lsn, 20)}`, "0", get("postgres_ordinal"));
 
   const log = get("mysql_source");
-  const place = wholeNumber(get("mysql_position"));
+  const place = parseInteger(get("mysql_position"));
   if (log !== undefined && place !== undefined)
     return make(`mysql_cdc-${log}-${pad(place, 20)}`, "0", get("mysql_ordinal"));
 
@@ -35,7 +35,7 @@ export function positionOf(metadata: Metadata): SourcePosition | undefined {
   if (namespace !== undefined) {
     const snapshot = get("mongodb_snapshot_index");
     if (snapshot !== undefined) return make(`mongodb-${namespace}-0snapshot`, "0", snapshot);
-    const time = wholeNumber(get("mongodb_cluster_time"));
+    const time = parseInteger(get("mongodb_cluster_time"));
     if (time !== undefined) return make(`mongodb-${namespace}-1cdc-${pad(time, 20)}`, "0", get("mongodb_ordinal"));
   }
 
@@ -44,15 +44,15 @@ export function positionOf(metadata: Metadata): SourcePosition | undefined {
   return undefined;
 }
 
-/** The topic part of a file: its name, and the FNV-1a hash of 64 bits of its path as configured. */
+/** The topic for a file: its name and the 64-bit FNV-1a hash of its configured path. */
 export function fileTopic(path: string, epoch: string | undefined): string {
   const name = path.slice(Math.max(path.lastIndexOf("/"), path.lastIndexOf("\\")) + 1);
   const base = `file-${shortened(name)}-${nameHash(path)}`;
-  const run = wholeNumber(epoch);
+  const run = parseInteger(epoch);
   return run === undefined ? base : `${base}-${pad(run, 20)}`;
 }
 
-/** At most what leaves room for the rest of a part's name in 255 bytes; the hash tells names apart. */
+/** Truncates so that the part name fits in 255 bytes. The hash keeps names distinct. */
 function shortened(name: string): string {
   const bytes = Buffer.from(name);
   if (bytes.length <= NAME_MAX) return name;
@@ -62,15 +62,15 @@ function shortened(name: string): string {
 }
 
 function make(topic: string, partition: string | undefined, value: string | undefined): SourcePosition | undefined {
-  const number = wholeNumber(value);
-  const part = wholeNumber(partition);
+  const number = parseInteger(value);
+  const part = parseInteger(partition);
   if (number === undefined || part === undefined) return undefined;
-  // A name must not leave the folder, whatever a foreign system calls its tables; and two topics must not share one.
+  // Prevent path traversal while keeping different topics distinct.
   const safe = topic.replace(/[/\\\0]/g, "_");
   return { topic: safe === topic ? topic : `${safe}-${nameHash(topic)}`, partition: Number(part), value: number };
 }
 
-function wholeNumber(text: string | undefined): bigint | undefined {
+function parseInteger(text: string | undefined): bigint | undefined {
   return text !== undefined && /^\d{1,20}$/.test(text) ? BigInt(text) : undefined;
 }
 

@@ -12,15 +12,15 @@ const SEPARATOR = 2;
 const DELIMITED = 3;
 
 /**
- * CSV records to JSON lines, one pass.
+ * Converts CSV records to JSON lines in one pass.
  *
- * In: bytes [inp, inEnd) begin with a record; the delimiter and an LF are written at inEnd, where 32 more bytes may be
- * read. `CFG`: the dialect, and keys as keyCount x {u32 address, u32 length} of `{"a":"`, `","b":"`, … Output stops
- * before a record would pass outLimit; up to 64 bytes and two fragments may be written behind it.
+ * Input: [inp, inEnd) starts with a record. The delimiter and an LF are written at inEnd, and 32 more bytes may be
+ * read. `CFG` holds the dialect and keyCount x {u32 address, u32 length} of the fragments `{"a":"`, `","b":"`, …
  *
- * Out: record i as `slots[i]` start, `slots[i + STRIDE]` end (both less CFG.outBase) and `slots[i + 2 STRIDE]` the
- * position behind it in the input (less CFG.inBase); each followed by LF. Ragged rows as {index, start, end, fields,
- * lines before it} at CFG.ragged. `RES`: consumed and written bytes, status, counts, LFs consumed, fault position.
+ * Output: record i spans `slots[i]` to `slots[i + STRIDE]`, relative to CFG.outBase, and is followed by LF. `slots[i +
+ * 2 STRIDE]` is its input end, relative to CFG.inBase. Stops before a record would exceed outLimit, but may write 64
+ * bytes and two fragments past it. Ragged rows are listed at CFG.ragged as {index, start, end, fields, preceding
+ * lines}. `RES` holds the bytes consumed and written, status, counts, LFs consumed and error position.
  */
 export function createCsvLoop(memory: Buffer, words: Uint32Array) {
   const classes = new Uint8Array(256);
@@ -220,7 +220,7 @@ export function createCsvLoop(memory: Buffer, words: Uint32Array) {
       fault = fieldStart - inp;
       if (status !== STATUS.inputUsed) break;
       if (open || (p >= inEnd && final === 0)) {
-        // Not whole: wait for more, unless what is there, a part of the delimiter aside, is already too much.
+        // Incomplete: wait for more input, unless the field already exceeds the limit without a partial delimiter.
         if (p - fieldStart > maxField + delimiterLength) status = STATUS.fieldTooLong;
         else if (p - recordStart > maxRecord + delimiterLength) status = STATUS.recordTooLong;
         else if (final !== 0) status = STATUS.unterminatedQuote;

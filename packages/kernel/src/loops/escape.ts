@@ -1,4 +1,4 @@
-/** For each byte below 0x20, and for `"` and `\`: the letter behind the backslash, or 1 for `\u00XX`. Otherwise 0. */
+/** The escape letter for each byte: 1 for `\u00XX`, 0 if the byte needs no escape. */
 export const ESCAPES: Uint8Array = makeEscapes();
 
 function makeEscapes(): Uint8Array {
@@ -19,7 +19,7 @@ function makeEscapes(): Uint8Array {
 
 const HEX = Buffer.from("0123456789abcdef");
 
-/** Writes the JSON escape of `byte` at `o`; returns the position behind it (2 or 6 bytes on). */
+/** Writes the JSON escape of `byte` (2 or 6 bytes) at `o` and returns the end position. */
 export function writeEscape(memory: Uint8Array, o: number, byte: number, letter: number): number {
   memory[o] = 92;
   if (letter !== 1) {

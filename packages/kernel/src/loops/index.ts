@@ -4,7 +4,7 @@ import { createRowsLoop } from "./rows.ts";
 import { createSplitLoop } from "./split.ts";
 import { createTextLoop } from "./text.ts";
 
-/** The loops in JavaScript over one memory: the twins of assembly/. */
+/** Creates the JavaScript implementation of the loops in assembly/. */
 export function createJsLoops(memory: Buffer, words: Uint32Array): Loops {
   return {
     csv: createCsvLoop(memory, words),

@@ -18,7 +18,7 @@ export function skipBlank(bytes: Uint8Array, p: number, end: number): number {
   return p;
 }
 
-/** `p`: first byte inside a string. Position of its closing quote, or -1 when it is not a well-made JSON string. */
+/** Given the first byte inside a string, returns the position of its closing quote, or -1 if it is invalid. */
 export function scanString(bytes: Uint8Array, p: number, end: number): number {
   while (p < end) {
     const c = bytes[p]!;
@@ -41,7 +41,7 @@ function isShortEscape(c: number): boolean {
 /** What `scanValue` returns for a value that nests deeper than MAX_DEPTH. */
 export const TOO_DEEP = -2;
 
-/** `p`: first byte of any JSON value. Position behind it, -1 when it is malformed, or TOO_DEEP. */
+/** Returns the position after the JSON value at `p`, -1 if it is malformed, or TOO_DEEP. */
 export function scanValue(bytes: Uint8Array, p: number, end: number, stack: Uint8Array): number {
   let depth = 0;
   for (;;) {
@@ -61,7 +61,7 @@ export function scanValue(bytes: Uint8Array, p: number, end: number, stack: Uint
       p = c === QUOTE ? scanString(bytes, p + 1, end) + 1 : scanPlain(bytes, p, end);
       if (p <= 0) return -1;
     }
-    // A value ends before p: close what it closes.
+    // A value ends before p. Consume any closing brackets.
     for (;;) {
       if (depth === 0) return p;
       p = skipBlank(bytes, p, end);
@@ -79,7 +79,7 @@ export function scanValue(bytes: Uint8Array, p: number, end: number, stack: Uint
   }
 }
 
-/** `p`: where a key should begin. Position of its value, or -1. */
+/** Skips the key at `p` and returns the position of its value, or -1. */
 function scanKey(bytes: Uint8Array, p: number, end: number): number {
   if (p >= end || bytes[p] !== QUOTE) return -1;
   p = scanString(bytes, p + 1, end);
@@ -89,7 +89,7 @@ function scanKey(bytes: Uint8Array, p: number, end: number): number {
   return skipBlank(bytes, p + 1, end);
 }
 
-/** `p`: first byte of a number, `true`, `false` or `null`. Position behind it, or -1. */
+/** Returns the position after the number, `true`, `false` or `null` at `p`, or -1. */
 function scanPlain(bytes: Uint8Array, p: number, end: number): number {
   const c = p < end ? bytes[p]! : 0;
   if (c === 116) return literal(bytes, p, end, 0x72, 0x75, 0x65);

@@ -3,7 +3,7 @@ import { ESCAPES } from "./escape.ts";
 import { MAX_DEPTH, scanValue, skipBlank, TOO_DEEP } from "./json-walk.ts";
 import { type EscapeCursor, LONE, REFUSED, readEscape, writeUtf8 } from "./text.ts";
 
-/** Why an object did not become a row; stands in its end slot, with REFUSED in its start slot. */
+/** Why an object was rejected. Stored in its end slot, with REFUSED in its start slot. */
 export const REASON = {
   notJson: 1,
   notObject: 2,
@@ -15,11 +15,11 @@ export const REASON = {
   tooDeep: 8,
 } as const;
 
-/** Bytes of scratch per column: where its value starts and ends, how deep it lies, and in which record. */
+/** Scratch bytes per column: the start, end, depth and record number of its value. */
 export const COLUMN_SCRATCH = 16;
 /** Longest dotted path of a key. */
 export const MAX_PATH = 4096;
-/** Behind the columns' scratch: the path, a stack of path lengths, and a stack of open brackets. */
+/** Scratch after that of the columns: the path, a stack of path lengths, and a stack of open brackets. */
 export const WALK_SCRATCH = MAX_PATH + 64 + MAX_DEPTH * 4 + MAX_DEPTH;
 
 const QUOTE = 34;
@@ -32,11 +32,11 @@ const LETTER_N = 110;
 const OPEN = 123;
 const CLOSE = 125;
 const NO_BYTE = 256;
-/** What the parts below return instead of a position. */
+/** Sentinels returned instead of a position. */
 const REFUSE = -1;
 const FULL = -2;
 
-/** FNV-1a of a column name; the table of columns is found by it. */
+/** The FNV-1a hash used for the column table. */
 export function hashName(bytes: Uint8Array, from: number, to: number): number {
   let hash = 0x811c9dc5;
   for (let i = from; i < to; i++) hash = Math.imul(hash ^ bytes[i]!, 0x01000193);
@@ -44,17 +44,20 @@ export function hashName(bytes: Uint8Array, from: number, to: number): number {
 }
 
 /**
- * JSON objects to CSV rows. In: object i from `slots[i]` to `slots[i + STRIDE]`, addresses; 32 more bytes may be read
- * behind each. `CFG`: columns as keyCount x {u32 address, u32 length}, behind them a hash table of u32 column numbers
- * from 1 (its size, a power of two, at CFG.maxField), the dialect, scratch.
+ * Converts JSON objects to CSV rows.
  *
- * Out: row i to `slots[i + 2 STRIDE]` and `slots[i + 3 STRIDE]`, less CFG.outBase, the delimiter behind it; or REFUSED
- * and a REASON. Stops before a row that would pass outLimit, behind which 64 bytes may be written. `RES`: written bytes,
- * status, short and long (rows that lack columns, rows with keys that are no column), fault (the first such row), refused.
+ * Input: object i spans the addresses `slots[i]` to `slots[i + STRIDE]`; 32 more bytes may be read. `CFG` holds the
+ * dialect, the scratch address, and keyCount x {u32 address, u32 length} of the columns, followed by a hash table of
+ * one-based u32 column numbers whose size (a power of two) is in CFG.maxField.
+ *
+ * Output: row i spans `slots[i + 2 STRIDE]` to `slots[i + 3 STRIDE]`, relative to CFG.outBase, and is followed by the
+ * delimiter. A rejected object has REFUSED and a REASON there. Stops before a row would exceed outLimit, but may write
+ * 64 bytes past it. `RES` holds the bytes written, status, short (rows with missing columns), long (rows with extra
+ * keys), fault (the first such row) and refused.
  */
 export function createRowsLoop(memory: Buffer, words: Uint32Array) {
   const cursor: EscapeCursor = { code: 0, p: 0 };
-  // Settings of the present call; kept here so that the parts below share them without an object per record.
+  // Settings of the current call, shared by the helpers below without allocating.
   let columns = 0;
   let columnCount = 0;
   let table = 0;
@@ -77,7 +80,7 @@ export function createRowsLoop(memory: Buffer, words: Uint32Array) {
   let pathLength = 0;
   let reason = 0;
 
-  /** The column whose name lies at `path`, or -1. Keys mostly come in the order of the columns. */
+  /** The column named by `path`, or -1. Keys usually arrive in column order. */
   function columnOf(length: number): number {
     if (expected < columnCount && isColumn(expected, length)) return expected++;
     let at = hashName(memory, path, path + length) & tableMask;
@@ -100,7 +103,7 @@ export function createRowsLoop(memory: Buffer, words: Uint32Array) {
     return true;
   }
 
-  /** Appends the key at `p` (behind its quote) to the path. Position of its closing quote, or REFUSE. */
+  /** Appends the key whose content starts at `p` to the path. Returns the position of its closing quote, or REFUSE. */
   function readKey(p: number, end: number, prefix: number): number {
     let o = path + prefix;
     const full = path + MAX_PATH;
@@ -130,7 +133,7 @@ export function createRowsLoop(memory: Buffer, words: Uint32Array) {
     return REFUSE;
   }
 
-  /** Notes where the value of each column lies. 0, or REFUSE. */
+  /** Records the position of each column's value. Returns 0 or REFUSE. */
   function walk(p: number, end: number): number {
     let depth = 0;
     let prefix = 0;
@@ -187,7 +190,7 @@ export function createRowsLoop(memory: Buffer, words: Uint32Array) {
     return REFUSE;
   }
 
-  /** Of two values for one column the less nested counts, of equals the last. */
+  /** If a column has two values, the less nested one wins, then the later one. */
   function note(column: number, start: number, end: number, depth: number): void {
     const at = (scratch + column * COLUMN_SCRATCH) / 4;
     if (words[at + 3] === stamp) {
@@ -199,7 +202,7 @@ export function createRowsLoop(memory: Buffer, words: Uint32Array) {
     words[at + 3] = stamp;
   }
 
-  /** Writes the row at `o`; position behind it, REFUSE or FULL. */
+  /** Writes the row at `o`. Returns the end position, REFUSE or FULL. */
   function write(o: number): number {
     const rowOut = o;
     for (let column = 0; column < columnCount; column++) {
@@ -229,7 +232,7 @@ export function createRowsLoop(memory: Buffer, words: Uint32Array) {
     return true;
   }
 
-  /** Writes one value, quoted when it has to be; position behind it, REFUSE or FULL. */
+  /** Writes one value, quoted if necessary. Returns the end position, REFUSE or FULL. */
   function writeValue(p: number, end: number, o: number): number {
     if (memory[p] === LETTER_N && nullLength !== NO_MARKER) return writeNull(o);
     const start = o;
@@ -274,7 +277,7 @@ export function createRowsLoop(memory: Buffer, words: Uint32Array) {
     return o > outLimit ? FULL : o;
   }
 
-  /** Puts a quote before what stands from `start` to `o`; position behind it, or REFUSE when there is no quote byte. */
+  /** Inserts a quote before [start, o). Returns the end position, or REFUSE if quoting is disabled. */
   function openQuote(start: number, o: number): number {
     if (quote === NO_BYTE) {
       reason = REASON.unquotable;
@@ -285,7 +288,7 @@ export function createRowsLoop(memory: Buffer, words: Uint32Array) {
     return o + 1;
   }
 
-  /** Whether the delimiter stands in [start, o), or would begin there if it followed at once. */
+  /** Whether the delimiter occurs in [start, o), or overlaps with its end when appended. */
   function meetsDelimiter(start: number, o: number): boolean {
     for (let p = start; p < o; p++) {
       let i = 0;
@@ -295,7 +298,7 @@ export function createRowsLoop(memory: Buffer, words: Uint32Array) {
     return false;
   }
 
-  /** Why the object that was walked last may not become a row, or 0. */
+  /** The reason to reject the last object, or 0. */
   function mismatch(): number {
     if (unknown > 0) return REASON.unknownKey;
     return present < columnCount ? REASON.missingColumn : 0;

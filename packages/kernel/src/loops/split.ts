@@ -4,16 +4,16 @@ const CR = 13;
 /** Below this length a byte loop beats a call of indexOf. */
 const NEAR = 32;
 
-/** Where the records found by `splitBytes` go, and what became of the rest. */
+/** The output of `splitBytes`. */
 export interface SplitResult {
   readonly starts: Uint32Array;
   readonly ends: Uint32Array;
   count: number;
-  /** Position behind the last delimiter that was used. */
+  /** The position after the last consumed delimiter. */
   consumed: number;
-  /** Whether any record lost a CR or was passed over as empty. */
+  /** Whether any CR was dropped or any empty record skipped. */
   uneven: boolean;
-  /** The record at `consumed` is longer than allowed and ends (before its delimiter) here; otherwise -1. */
+  /** The end of the record at `consumed` if it exceeds the limit; otherwise -1. */
   oversize: number;
 }
 
@@ -77,9 +77,9 @@ export function splitBytes(
 }
 
 /**
- * Finds records in bytes [inp, inEnd), which begin with one; 32 more bytes may be read. Out: record i from `slots[i]` to
- * `slots[i + STRIDE]`, less CFG.inBase. `RES`: consumed bytes (behind the last delimiter used), status (maxReached,
- * inputUsed, or recordTooLong with the place of its delimiter as fault), short = 1 when the records are uneven.
+ * Finds the records in [inp, inEnd), which starts with one; 32 more bytes may be read. Record i spans `slots[i]` to
+ * `slots[i + STRIDE]`, relative to CFG.inBase. `RES` holds the bytes consumed, the status (maxReached, inputUsed, or
+ * recordTooLong with the delimiter's position in fault), and short = 1 if the records are uneven.
  */
 export function createSplitLoop(memory: Buffer, words: Uint32Array) {
   return function split(inp: number, inEnd: number, slot: number, max: number): number {

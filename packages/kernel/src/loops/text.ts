@@ -1,7 +1,7 @@
 import { CFG, RES, SLOT_STRIDE, STATUS } from "../layout.ts";
 import { ESCAPES, writeEscape } from "./escape.ts";
 
-/** Slot value of a range that was refused. */
+/** The slot value of a rejected range. */
 export const REFUSED = 0xffff_ffff;
 
 const BACKSLASH = 92;
@@ -18,7 +18,7 @@ function makeValues(): Uint8Array {
   return values;
 }
 
-/** Letter behind a backslash -> byte it stands for; 1 for `u`; 0 for what is no escape. */
+/** Maps an escape letter to its byte: 1 for `u`, 0 for an invalid escape. */
 const UNESCAPES: Uint8Array = makeUnescapes();
 
 function makeUnescapes(): Uint8Array {
@@ -51,14 +51,11 @@ export function hex4(memory: Uint8Array, p: number): number {
   return value;
 }
 
-/** `EscapeCursor.code` of what is no JSON escape, and of half a surrogate pair. */
+/** `EscapeCursor.code` for an invalid escape and for a lone surrogate. */
 export const BROKEN = -1;
 export const LONE = -2;
 
-/**
- * Where `readEscape` has left off: the code point it read, or BROKEN or LONE, and the position behind the escape. One
- * object per loop, so that nothing is allocated.
- */
+/** The result of `readEscape`: the code point, BROKEN or LONE, and the end position. Reused to avoid allocations. */
 export interface EscapeCursor {
   code: number;
   p: number;
@@ -81,7 +78,7 @@ export function readEscape(memory: Uint8Array, p: number, end: number, cursor: E
   }
 }
 
-/** Writes a code point as UTF-8 at `o`; returns the position behind it. */
+/** Writes a code point as UTF-8 at `o` and returns the end position. */
 export function writeUtf8(memory: Uint8Array, o: number, code: number): number {
   if (code < 0x80) {
     memory[o] = code;
@@ -106,18 +103,20 @@ export function writeUtf8(memory: Uint8Array, o: number, code: number): number {
 }
 
 /**
- * JSON string content, without its quotes, from text (mode 0) or to text (mode 1), bytes as they are (mode 2), or
- * their base64 (mode 3), or what it stands for (mode 4). In: range i from `slots[i]` to
- * `slots[i + STRIDE]`, addresses; 32 more bytes may be read behind each. Out: to `slots[i + 2 STRIDE]` and
- * `slots[i + 3 STRIDE]`, less CFG.outBase; both REFUSED for a range that is not the content of a JSON string (an unescaped quote or
- * control byte, a broken escape, half a surrogate pair), or not base64 as it is written here: padded, no other character, no bit left over. The bytes at CFG.before are written before each text and those at
- * CFG.after behind it; where CFG.ids is set, the UUIDs there are written over the bytes before, at CFG.idAt. Stops before a range that would pass outLimit, behind which 32 bytes may be written. `RES`: written
- * bytes, status, ranges refused. Returns the ranges done.
+ * JSON-escapes (mode 0), unescapes (1), copies (2), base64-encodes (3) or base64-decodes (4) ranges, and returns the
+ * number processed.
+ *
+ * Input: range i spans the addresses `slots[i]` to `slots[i + STRIDE]`; 32 more bytes may be read.
+ *
+ * Output: result i spans `slots[i + 2 STRIDE]` to `slots[i + 3 STRIDE]`, relative to CFG.outBase. Both are REFUSED for
+ * invalid JSON string content or non-canonical base64. CFG.before and CFG.after are written around each result; if
+ * CFG.ids is set, each UUID overwrites the prefix at CFG.idAt. Stops before a range would exceed outLimit, but may
+ * write 32 bytes past it. `RES` holds the bytes written, status and number of rejected ranges.
  */
 export function createTextLoop(memory: Buffer, words: Uint32Array) {
   const cursor: EscapeCursor = { code: 0, p: 0 };
 
-  /** Both return the position behind the output, -1 when the range is refused, -2 when it does not fit. */
+  /** Both return the end of the output, -1 for an invalid range, or -2 if it does not fit. */
   function toJson(p: number, end: number, o: number, outLimit: number): number {
     while (p < end) {
       const c = memory[p]!;
@@ -148,7 +147,7 @@ export function createTextLoop(memory: Buffer, words: Uint32Array) {
     return o;
   }
 
-  function asTheyAre(p: number, end: number, o: number, outLimit: number): number {
+  function unchanged(p: number, end: number, o: number, outLimit: number): number {
     if (o + end - p > outLimit) return -2;
     memory.copyWithin(o, p, end);
     return o + end - p;
@@ -199,7 +198,7 @@ export function createTextLoop(memory: Buffer, words: Uint32Array) {
     }
   }
 
-  const convert = [toJson, fromJson, asTheyAre, toBase64, fromBase64] as const;
+  const convert = [toJson, fromJson, unchanged, toBase64, fromBase64] as const;
 
   return function text(mode: number, count: number, slots: number, out: number, outLimit: number): number {
     const outBase = words[CFG.outBase]!;

@@ -1,15 +1,15 @@
 import { fileURLToPath } from "node:url";
 
-/** PEM files of a test authority and of what it has signed. The keys are published: they protect nothing. */
+/** PEM files of a test CA and its certificates. The keys are public; use them only in tests. */
 export interface TestCertificates {
   readonly ca: string;
-  /** Has signed none of the others. */
+  /** An unrelated CA that signed none of the certificates. */
   readonly otherCa: string;
   /** For localhost, 127.0.0.1 and ::1. */
   readonly server: Identity;
   /** For a name that is not localhost. */
   readonly otherName: Identity;
-  /** For localhost, out of its time. */
+  /** An expired certificate for localhost. */
   readonly expired: Identity;
   readonly client: Identity;
   /** The key of `client`, encrypted with `keyPassword`. */
@@ -22,7 +22,7 @@ interface Identity {
   readonly key: string;
 }
 
-/** The files come with this package and are the same for everybody. */
+/** Returns the paths of the certificates bundled with this package. */
 export function testCertificates(): TestCertificates {
   return {
     ca: file("ca.pem"),

@@ -5,7 +5,10 @@ import { fakePlugin } from "../fakes/plugin.ts";
 import { ScriptedConsumer } from "../fakes/scripted-consumer.ts";
 import type { ConnectorSubject, ConnectorUnderTest, SideConfigs } from "./types.ts";
 
-/** What the endpoint declares for these configurations, as a route reads it. Throws when they are refused. */
+/**
+ * The capabilities that the endpoint declares for the configurations.
+ * @throws TypeError if they are invalid.
+ */
 export function declared(tested: ConnectorUnderTest, configs: SideConfigs): ConnectorSubject {
   const definition = tested.plugin.endpoints?.[tested.endpoint];
   if (!definition) throw new TypeError(`${tested.plugin.name} has no endpoint "${tested.endpoint}"`);

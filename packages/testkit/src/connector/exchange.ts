@@ -5,14 +5,14 @@ import type { ConnectorLab } from "./lab.ts";
 export interface Exchange {
   /** One per message sent. */
   readonly outcomes: readonly Outcome[];
-  /** What has arrived, at least as many messages as the sink has taken. */
+  /** The received messages: at least as many as the sink accepted. */
   readonly received: readonly Message[];
 }
 
-/** Sends messages through the sink and receives what it takes. A live source reads while they are sent. */
+/** Sends messages through the sink and receives the accepted ones. An ephemeral source reads concurrently. */
 export async function exchange(lab: ConnectorLab, sent: readonly Message[]): Promise<Exchange> {
   const { ephemeral } = lab.tested.fixture;
-  if (!ephemeral || lab.place.read) {
+  if (!ephemeral || lab.target.read) {
     const outcomes = await sendAndFlush(lab, sent);
     const taken = count(outcomes);
     return { outcomes, received: taken > 0 ? await lab.arrived(taken) : [] };
@@ -28,7 +28,7 @@ export async function exchange(lab: ConnectorLab, sent: readonly Message[]): Pro
     return { outcomes, received };
   } finally {
     stop.abort();
-    await lab.soon(reading, "the end of an aborted receive");
+    await lab.withTimeout(reading, "the end of an aborted receive");
     await reader.close();
   }
 }
@@ -37,7 +37,7 @@ async function sendAndFlush(lab: ConnectorLab, sent: readonly Message[]): Promis
   const publisher = await lab.publisher();
   const outcomes = await lab.send(publisher, sent);
   await publisher.flush?.();
-  await lab.soon(publisher.close(), "closing the sink");
+  await lab.withTimeout(publisher.close(), "closing the sink");
   return outcomes;
 }
 
@@ -54,7 +54,7 @@ export async function receiveDuring(
   let received: Message[] = [];
   const complete = (): boolean => lab.missing(expected, received).length === 0;
   const what = "the intact arrival of every accepted message";
-  if (lab.place.read) {
+  if (lab.target.read) {
     await write();
     const read = async (): Promise<boolean> => {
       received = [...(await lab.arrived(expected.length))];
@@ -77,6 +77,6 @@ export async function receiveDuring(
     return received;
   } finally {
     stop.abort();
-    await lab.soon(reading, "the end of an aborted receive");
+    await lab.withTimeout(reading, "the end of an aborted receive");
   }
 }

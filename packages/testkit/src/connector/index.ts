@@ -12,7 +12,7 @@ import { closing } from "./scenarios/closing.ts";
 import { closingBlocked } from "./scenarios/closing-blocked.ts";
 import { commitOrder } from "./scenarios/commit-order.ts";
 import { crashes } from "./scenarios/crashes.ts";
-import { disturbed } from "./scenarios/disturbed.ts";
+import { networkFailures } from "./scenarios/network-failures.ts";
 import { draining } from "./scenarios/draining.ts";
 import { duplicates } from "./scenarios/duplicates.ts";
 import { earlyCommit } from "./scenarios/early-commit.ts";
@@ -34,7 +34,7 @@ import { probing } from "./scenarios/probes.ts";
 import { publishing } from "./scenarios/publishing.ts";
 import { receiveLimit } from "./scenarios/receive-limit.ts";
 import { reconnecting } from "./scenarios/reconnecting.ts";
-import { refusedAtOnce } from "./scenarios/refused-at-once.ts";
+import { failFast } from "./scenarios/fail-fast.ts";
 import { replies } from "./scenarios/replies.ts";
 import { serverGone } from "./scenarios/server-gone.ts";
 import { sharing } from "./scenarios/sharing.ts";
@@ -75,13 +75,13 @@ export const connectorScenarios: readonly ConnectorScenario[] = [
   ...status,
   ...statusNumbers,
   ...badConfig,
-  refusedAtOnce,
+  failFast,
   ...probing,
   ...handles,
   lostHandles,
   ...backPressure,
   stalledSink,
-  ...disturbed,
+  ...networkFailures,
   silentPeer,
   ...sharing,
   ...serverGone,
@@ -103,10 +103,10 @@ const smokeScenarios: readonly ConnectorScenario[] = [
 /** Prevents a sample configuration that declares too little from disabling scenarios. */
 const sampleConfigMatches: ConnectorScenario = {
   name: "the sample configuration enables every scenario that applies to the fixture's targets",
-  async run({ tested, subject, place }) {
+  async run({ tested, subject, target }) {
     const actual = declared(tested, {
-      ...(subject.input && { input: place.input }),
-      ...(subject.output && { output: place.output }),
+      ...(subject.input && { input: target.input }),
+      ...(subject.output && { output: target.output }),
     });
     const disabled = connectorScenarios.filter((scenario) => applies(scenario, actual) && !applies(scenario, subject));
     deepEqual(

@@ -27,18 +27,18 @@ const SEED_BATCH = 500;
 const FIRST_MARK = 900_000;
 
 export interface OpenOptions {
-  /** Instead of the place's own, e.g. through a proxy. */
+  /** Overrides the target's configuration, for example to use a proxy. */
   readonly config?: unknown;
   readonly draining?: boolean;
-  /** As after a restart of the process: nothing is remembered of earlier openings [false]. */
+  /** Simulates a process restart by using a new session. Default: false. */
   readonly newSession?: boolean;
 }
 
-/** The set-up of one test of a connector: a fresh place in the system; everything opened is closed afterwards. */
+/** The setup of one connector test. Everything opened through it is closed after the test. */
 export class ConnectorLab implements AsyncDisposable {
   readonly tested: ConnectorUnderTest;
   readonly subject: ConnectorSubject;
-  readonly place: TestTarget;
+  readonly target: TestTarget;
   readonly scope: FakeScope = new FakeScope();
   readonly log: RecordingLogger = recordingLogger();
   readonly waitTimeoutMs: number;
@@ -48,21 +48,21 @@ export class ConnectorLab implements AsyncDisposable {
   private readonly left: Map<string, unknown>[] = [];
   private marks = FIRST_MARK;
 
-  private constructor(tested: ConnectorUnderTest, subject: ConnectorSubject, place: TestTarget) {
+  private constructor(tested: ConnectorUnderTest, subject: ConnectorSubject, target: TestTarget) {
     this.tested = tested;
     this.subject = subject;
-    this.place = place;
+    this.target = target;
     this.waitTimeoutMs = tested.fixture.waitTimeoutMs ?? WAIT_TIMEOUT_MS;
-    this.routes = new RouteLab(tested, place, this.scope, this.log, this.sessions);
+    this.routes = new RouteLab(tested, target, this.scope, this.log, this.sessions);
   }
 
   static async open(tested: ConnectorUnderTest, subject: ConnectorSubject): Promise<ConnectorLab> {
     return new ConnectorLab(tested, subject, await tested.fixture.fresh());
   }
 
-  /** The same set-up in another place. */
-  in(place: TestTarget): ConnectorLab {
-    return new ConnectorLab(this.tested, this.subject, place);
+  /** The same setup with another target. */
+  in(target: TestTarget): ConnectorLab {
+    return new ConnectorLab(this.tested, this.subject, target);
   }
 
   message(n: number): Message {
@@ -73,7 +73,7 @@ export class ConnectorLab implements AsyncDisposable {
     return Array.from({ length: count }, (_, i) => this.message(from + i));
   }
 
-  /** The number of a message that `message` has made. */
+  /** The number of a message created by `message`. */
   number(message: Message): number {
     const { identify } = this.tested.fixture;
     return identify ? identify(message) : Number(/^message (\d+)/.exec(message.text())?.[1] ?? Number.NaN);
@@ -87,33 +87,33 @@ export class ConnectorLab implements AsyncDisposable {
 
   async consumer(options: OpenOptions = {}): Promise<Consumer> {
     const { definition } = this.subject;
-    const config = checkConfig(definition.schema, options.config ?? this.place.input, "input");
+    const config = checkConfig(definition.schema, options.config ?? this.target.input, "input");
     const opening = async () => definition.input!.open(config, this.context("input", options));
-    const consumer = await this.soon(opening(), "opening the source");
+    const consumer = await this.withTimeout(opening(), "opening the source");
     this.opened.push(consumer);
     return consumer;
   }
 
   async publisher(options: OpenOptions = {}): Promise<Publisher> {
     const { definition } = this.subject;
-    const config = checkConfig(definition.schema, options.config ?? this.place.output, "output");
+    const config = checkConfig(definition.schema, options.config ?? this.target.output, "output");
     const opening = async () => definition.output!.open(config, this.context("output", options));
-    const publisher = await this.soon(opening(), "opening the sink");
+    const publisher = await this.withTimeout(opening(), "opening the sink");
     this.opened.push(publisher);
     return publisher;
   }
 
-  /** A reader of the source; it opens it when it first reads. */
+  /** Creates a reader that opens the source on first use. */
   reader(options: ReaderOptions = {}): Reader {
     return new Reader(this, options);
   }
 
-  /** Puts messages where the source finds them, and waits until the system has them. */
+  /** Writes messages for the source to read and waits until they are stored. */
   async seed(sent: readonly Message[]): Promise<void> {
-    if (this.place.seed) return this.soon(this.place.seed(sent, this.context("output")), "seeding");
+    if (this.target.seed) return this.withTimeout(this.target.seed(sent, this.context("output")), "seeding");
     if (!this.subject.output) {
       throw new TypeError(
-        `the test of "${this.tested.endpoint}" has no output to send through: give the place a \`seed\``,
+        `the test of "${this.tested.endpoint}" has no output to send through: give the target a \`seed\``,
       );
     }
     const publisher = await this.publisher();
@@ -122,15 +122,17 @@ export class ConnectorLab implements AsyncDisposable {
       const outcomes = await this.send(publisher, part);
       outcomes.forEach((outcome, i) => {
         if (outcome.type === "accepted" || outcome.type === "replied") return;
-        const why = outcome.type === "failed" ? describeError(outcome.error) : "it was taken out";
-        throw new AssertionError({ message: `the sink did not take message ${this.number(part[i]!)}: ${why}` });
+        const why = outcome.type === "failed" ? describeError(outcome.error) : "it was filtered out";
+        throw new AssertionError({ message: `the sink did not accept message ${this.number(part[i]!)}: ${why}` });
       });
     }
     await publisher.flush?.();
-    await this.soon(publisher.close(), "closing the sink");
+    await this.withTimeout(publisher.close(), "closing the sink");
   }
 
-  /** Messages for a reader to find. A live source is opened before they are sent; `sent` then ends with the commits. */
+  /**
+   * Provides messages for a reader. An ephemeral source is opened first, and `sent` then resolves after the commits.
+   */
   async begin(sent: readonly Message[], options: ReaderOptions = {}): Promise<{ reader: Reader; sent: Promise<void> }> {
     const reader = this.reader(options);
     if (!this.tested.fixture.ephemeral) {
@@ -143,15 +145,15 @@ export class ConnectorLab implements AsyncDisposable {
     return { reader, sent: sending };
   }
 
-  /** Sends through a publisher. One outcome per message, `undefined` spelled out. */
+  /** Sends through a publisher and returns one explicit outcome per message. */
   async send(publisher: Publisher, sent: readonly Message[], signal?: AbortSignal): Promise<readonly Outcome[]> {
     const sending = publisher.send(batchOf(sent), signal ?? new AbortController().signal);
-    const outcomes = await this.soon(sending, `sending ${sent.length} messages`);
+    const outcomes = await this.withTimeout(sending, `sending ${sent.length} messages`);
     if (outcomes) equal(outcomes.length, sent.length, "there must be one outcome per message");
     return outcomes ?? sent.map(() => ({ type: "accepted" as const }));
   }
 
-  /** What is left in the source, by number: everything that comes before a message that is put there now. */
+  /** The numbers of the messages left in the source, found by reading up to a new marker message. */
   async rest(options: ReaderOptions = {}): Promise<number[]> {
     const mark = this.marks++;
     await this.seed([this.message(mark)]);
@@ -166,12 +168,12 @@ export class ConnectorLab implements AsyncDisposable {
     return numbers;
   }
 
-  /** The messages that have reached the place through the sink, at least `count` of them. */
+  /** Reads at least `count` of the messages that the sink wrote. */
   async arrived(count: number): Promise<readonly Message[]> {
-    if (this.place.read) return this.soon(this.place.read(this.context("input")), "reading what the sink has written");
+    if (this.target.read) return this.withTimeout(this.target.read(this.context("input")), "reading what the sink has written");
     if (!this.subject.input) {
       throw new TypeError(
-        `the test of "${this.tested.endpoint}" has no input to read through: give the place a \`read\``,
+        `the test of "${this.tested.endpoint}" has no input to read through: give the target a \`read\``,
       );
     }
     const reader = this.reader();
@@ -188,15 +190,15 @@ export class ConnectorLab implements AsyncDisposable {
     return messages;
   }
 
-  /** The numbers of everything that the sink has put into the place, duplicates included, in ascending order. */
+  /** The sorted numbers of all messages that the sink wrote, including duplicates. */
   async stored(atLeast: number): Promise<number[]> {
-    const messages = this.place.read && (await this.arrived(atLeast));
+    const messages = this.target.read && (await this.arrived(atLeast));
     const numbers = messages?.map((message) => this.number(message)) ?? (await this.rest());
     return numbers.sort((a, b) => a - b);
   }
 
-  /** Waits for a promise, as long as the fixture grants. */
-  soon<T>(promise: PromiseLike<T>, what: string): Promise<T> {
+  /** Waits for a promise, up to the fixture's timeout. */
+  withTimeout<T>(promise: PromiseLike<T>, what: string): Promise<T> {
     return within(promise, what, this.waitTimeoutMs);
   }
 
@@ -219,19 +221,19 @@ export class ConnectorLab implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.routes.stop();
-    for (const end of this.opened) await this.soon(end.close(), "closing after the test");
+    for (const end of this.opened) await this.withTimeout(end.close(), "closing after the test");
     for (const session of [...Object.values(this.sessions), ...this.left])
-      await this.soon(disposed(session), "disposing");
-    await this.place.cleanup?.();
+      await this.withTimeout(disposed(session), "disposing");
+    await this.target.cleanup?.();
     const secrets = (["input", "output"] as const).flatMap((side) =>
-      this.place[side] === undefined ? [] : secretsOf(this.subject.definition.schema, this.place[side]),
+      this.target[side] === undefined ? [] : secretsOf(this.subject.definition.schema, this.target[side]),
     );
     const text = this.log.text();
-    for (const secret of secrets) ok(!text.includes(secret), `the log holds a secret: ${secret}`);
+    for (const secret of secrets) ok(!text.includes(secret), `the log contains a secret: ${secret}`);
   }
 }
 
-/** Lets go of what a session holds, also in those of nested endpoints, as a route does at its end. */
+/** Disposes of a session's resources, including those of nested endpoints, as a route does when it ends. */
 async function disposed(session: ReadonlyMap<string, unknown>): Promise<void> {
   for (const value of session.values()) {
     if (value instanceof Map) await disposed(value);

@@ -5,11 +5,11 @@ const SAMPLES_ALIKE = 4;
 const SAMPLE_EVERY_MS = 15;
 const KIBIBYTE = 1024;
 
-/** Payload size of the tests of memory, and how many of them: far more than a source may hold in advance. */
+/** Payload size and count for the memory tests. The total far exceeds what a source may prefetch. */
 export const LARGE_PAYLOAD: number = 64 * KIBIBYTE;
 export const LARGE_COUNT = 256;
 
-/** Bytes held in buffers after garbage collection, once they do not change any more. */
+/** Buffer memory in bytes after garbage collection, once it is stable. */
 export async function settledMemory(): Promise<number> {
   setFlagsFromString("--expose-gc");
   const collect = runInNewContext("gc") as () => void;

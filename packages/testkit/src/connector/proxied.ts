@@ -2,13 +2,13 @@ import { FaultProxy } from "../proxy/fault-proxy.ts";
 import type { ConnectorLab } from "./lab.ts";
 import type { SideConfigs } from "./types.ts";
 
-/** A proxy before the fixture's server. */
+/** Starts a proxy in front of the fixture's server. */
 export function proxyOf(lab: ConnectorLab): Promise<FaultProxy> {
   return FaultProxy.to(lab.tested.fixture.server!);
 }
 
-/** The configurations of the test's place through the proxy. */
+/** The target's configurations, routed through the proxy. */
 export function via(lab: ConnectorLab, proxy: FaultProxy): SideConfigs {
-  if (!lab.place.via) throw new TypeError("a fixture with a `server` gives places with `via`");
-  return lab.place.via(proxy.address);
+  if (!lab.target.via) throw new TypeError("a fixture with a `server` must create targets with `via`");
+  return lab.target.via(proxy.address);
 }

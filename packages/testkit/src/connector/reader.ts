@@ -3,17 +3,17 @@ import { type Consumer, type Delivery, type Disposition, describeError, kindOf, 
 import { within } from "../wait/within.ts";
 import type { ConnectorLab, OpenOptions } from "./lab.ts";
 
-/** Time after an empty batch before a source is asked again, as a route does. */
+/** Delay before the next `receive` after an empty batch, as in a route. */
 const PAUSE_AFTER_EMPTY_MS = 10;
 
 export interface ReaderOptions extends OpenOptions {
-  /** Opens the source again after a connection error, as a route does; without it such an error fails the test. */
+  /** Reopens the source after a connection error, as a route does. Otherwise the error fails the test. */
   readonly reopens?: boolean;
 }
 
-/** What was received and is not settled yet. */
+/** Messages that were received but not yet committed. */
 export interface Taken {
-  /** Empty ones too, since they are committed like any other. */
+  /** Includes empty deliveries, which must be committed too. */
   readonly deliveries: readonly Delivery[];
   readonly messages: readonly Message[];
   readonly numbers: readonly number[];
@@ -44,12 +44,12 @@ export class Reader {
   async close(): Promise<void> {
     const consumer = this.consumer;
     this.consumer = undefined;
-    if (consumer) await this.lab.soon(consumer.close(), "closing the source");
+    if (consumer) await this.lab.withTimeout(consumer.close(), "closing the source");
   }
 
   /**
-   * Receives until `count` different messages have come, at most `max` at a time. Commits nothing. A source gives as many
-   * at once as it likes: these are up to `max - 1` more than `count`, and all of `count` is only what is left.
+   * Receives at least `count` distinct messages in batches of at most `max`, without committing. The result may have up
+   * to `max - 1` extra messages.
    */
   async take(count: number, max = 1024): Promise<Taken> {
     const deliveries: Delivery[] = [];
@@ -72,7 +72,7 @@ export class Reader {
     return { deliveries, messages, numbers };
   }
 
-  /** Receives and acks until a message is the one that is waited for. */
+  /** Receives and acks until `isLast` matches a message. */
   async readUntil(isLast: (message: Message) => boolean): Promise<void> {
     await this.receiving("the last message", async (receive) => {
       for (;;) {
@@ -107,12 +107,12 @@ export class Reader {
   ): Promise<void> {
     for (const delivery of taken.deliveries) {
       const given = decide && Array.from(delivery.batch, (message) => decide(message) ?? ({ type: "ack" } as const));
-      const committing = () => this.lab.soon(delivery.commit(given), "a commit");
+      const committing = () => this.lab.withTimeout(delivery.commit(given), "a commit");
       if (!(await this.settle(committing))) return;
     }
   }
 
-  /** False when the connection is gone and the source is closed for it; it delivers again when it is opened again. */
+  /** Returns false if the connection was lost. The source is then closed and redelivers when it is reopened. */
   private async settle(commit: () => Promise<void>): Promise<boolean> {
     try {
       await commit();
@@ -137,7 +137,7 @@ export class Reader {
         const consumer = await this.open();
         let failure: unknown;
         try {
-          // A source that does not heed the signal must not hang the test.
+          // A source that ignores the signal must not hang the test.
           const delivery = await within(consumer.receive(max, late.signal), "a receive", waitTimeoutMs + 1000);
           if (!late.signal.aborted || delivery.batch.length > 0) {
             for (const message of delivery.batch) seen.push(this.lab.number(message));

@@ -1,8 +1,8 @@
 import { batchOf, type Consumer, type Delivery, type EndpointStatus, endOfInput, type Message } from "@mqb/core/plugin";
 
-/** A source in memory that gives its messages in order until they are acked, also after it was closed and opened again. */
+/** An in-memory source that redelivers unacked messages in order, including after it is reopened. */
 export class ReplayingSource implements Consumer {
-  /** How many messages were acked. */
+  /** The number of acked messages. */
   acked = 0;
   private readonly waiting: Message[];
   private readonly taken = new Set<Message>();
@@ -16,7 +16,7 @@ export class ReplayingSource implements Consumer {
     this.waiting = [...messages];
   }
 
-  /** Gives no more than so many messages in all, until it is called again. What comes back counts once. */
+  /** Limits the total number of distinct messages delivered. */
   allow(count: number): void {
     this.allowed = count;
   }

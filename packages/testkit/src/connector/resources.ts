@@ -3,9 +3,12 @@ import { readdirSync, readlinkSync } from "node:fs";
 import { sep } from "node:path";
 import { eventually } from "../wait/eventually.ts";
 
-/** What was opened while a test ran and keeps the process alive: timers, sockets, servers, workers, child processes. */
+/**
+ * Tracks the handles opened by a test that keep the process alive: timers, sockets, servers, workers and child
+ * processes.
+ */
 export interface NewResources extends Disposable {
-  /** Waits until nothing of it is open any more, and gives what still is when that does not happen. */
+  /** Waits until all are closed. Returns those still open after the timeout. */
   left(withinMs: number): Promise<string[]>;
 }
 
@@ -13,7 +16,7 @@ interface Referenced {
   hasRef(): boolean;
 }
 
-/** Watches what is opened from now on. Of what was open before, nothing is looked at. */
+/** Starts tracking handles. Those already open are ignored. */
 export function newResources(): NewResources {
   const opened = new Map<number, { readonly type: string; readonly resource: Referenced }>();
   let watching = true;
@@ -30,7 +33,7 @@ export function newResources(): NewResources {
   return {
     async left(withinMs) {
       watching = false;
-      // Closing takes a moment, and the runner's own timers come and go.
+      // Poll, because closing is asynchronous and the test runner has its own timers.
       let last: string[] = [];
       await eventually(() => (last = alive()).length === 0, "everything to be closed", withinMs).catch(() => {});
       return last;
@@ -41,7 +44,7 @@ export function newResources(): NewResources {
   };
 }
 
-/** Paths of files in a folder that this process holds open. Knows nothing outside of Linux. */
+/** The files in a directory that this process has open. Always empty on platforms other than Linux. */
 export function openFiles(folder: string): string[] {
   let descriptors: string[];
   try {

@@ -18,9 +18,9 @@ import type { ConnectorUnderTest, TestTarget } from "./types.ts";
 type Options = Omit<RouteConfig, "input" | "output">;
 
 export interface RouteFromInput extends Options {
-  /** Middlewares of the input, as written. */
+  /** The middleware configurations of the input. */
   readonly middlewares?: readonly unknown[];
-  /** Instead of the place's own configuration. */
+  /** Overrides the target's configuration. */
   readonly config?: unknown;
   readonly handler?: Handler;
   readonly limit?: number;
@@ -28,10 +28,10 @@ export interface RouteFromInput extends Options {
 
 /** Runs the tested endpoint in a route whose other end is a fake. */
 export class RouteLab {
-  /** How often the tested endpoint was opened by routes. */
+  /** The number of times routes opened the tested endpoint. */
   openings = 0;
   private readonly tested: ConnectorUnderTest;
-  private readonly place: TestTarget;
+  private readonly target: TestTarget;
   private readonly scope: FakeScope;
   private readonly log: RecordingLogger;
   private readonly sessions: Readonly<Record<Side, Map<string, unknown>>>;
@@ -39,13 +39,13 @@ export class RouteLab {
 
   constructor(
     tested: ConnectorUnderTest,
-    place: TestTarget,
+    target: TestTarget,
     scope: FakeScope,
     log: RecordingLogger,
     sessions: Readonly<Record<Side, Map<string, unknown>>>,
   ) {
     this.tested = tested;
-    this.place = place;
+    this.target = target;
     this.scope = scope;
     this.log = log;
     this.sessions = sessions;
@@ -53,7 +53,7 @@ export class RouteLab {
 
   /** A route from the tested source into a fake sink. */
   from(sink: Publisher, options: RouteFromInput = {}, more: Partial<PluginDefinition> = {}): Route {
-    const { middlewares, config = this.place.input, handler, limit, ...rest } = options;
+    const { middlewares, config = this.target.input, handler, limit, ...rest } = options;
     const route = {
       ...rest,
       input: { [this.tested.endpoint]: config, ...(middlewares && { middlewares }) },
@@ -65,7 +65,7 @@ export class RouteLab {
 
   /** A route from a fake source into the tested sink. */
   into(source: Consumer, options: Options & { readonly config?: unknown } = {}): Route {
-    const { config = this.place.output, ...rest } = options;
+    const { config = this.target.output, ...rest } = options;
     const input = { orderedCommit: true, bounded: true, positions: "transient" } as const;
     return this.bridge(fakePlugin({ testkit_source: { consumer: () => source, input } })).route<unknown>("test", {
       ...rest,
@@ -87,8 +87,8 @@ export class RouteLab {
   }
 
   /**
-   * The plugin with endpoints that see the test's own scope and session, so that what a test has opened directly and
-   * what runs in its routes meet in the same process-wide topics.
+   * Binds the plugin's endpoints to the test's scope and session, so that endpoints opened directly and by routes share
+   * in-process topics.
    */
   private scoped(plugin: Plugin): Plugin {
     const endpoints = Object.entries(plugin.endpoints ?? {}).map(([name, definition]) => {

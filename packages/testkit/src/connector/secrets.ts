@@ -1,8 +1,7 @@
 import { type ConfigSchema, type JsonSchema, jsonSchemaOf } from "@mqb/core/plugin";
 
 /**
- * The secret texts of a configuration: what its schema marks as `secret`, and passwords in URLs. They must not show in
- * any status, error or log.
+ * The values of `secret` fields and URL passwords in a configuration. They must not appear in any status, error or log.
  */
 export function secretsOf(schema: ConfigSchema, config: unknown): string[] {
   const root = jsonSchemaOf(schema) ?? {};

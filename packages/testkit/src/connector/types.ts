@@ -148,7 +148,7 @@ export interface InvalidConfig {
   readonly config: unknown;
 }
 
-/** What is tested and what it declares. */
+/** The endpoint under test and its declared capabilities. */
 export interface ConnectorSubject {
   readonly definition: EndpointDefinition;
   readonly fixture: ConnectorFixture;

@@ -1,11 +1,14 @@
 import type { ConfigSchema, SchemaIssue } from "@mqb/core/plugin";
 import { errors } from "../errors.ts";
 
-/** The checked value of a configuration. Throws a `config` error that lists what the schema finds. */
+/**
+ * Validates a configuration.
+ * @throws A `config` error that lists the schema's issues.
+ */
 export function checkConfig<C>(schema: ConfigSchema<C>, value: unknown, path: string): C {
   const result = schema["~standard"].validate(value);
   if (result instanceof Promise)
-    throw new TypeError(`the schema of ${path} answers with a promise; mqb takes none such`);
+    throw new TypeError(`the schema of ${path} is asynchronous, which mqb does not support`);
   if (!result.issues) return result.value;
   throw errors.INVALID_CONFIG({ path, issues: result.issues.map(describeIssue).join("; ") });
 }

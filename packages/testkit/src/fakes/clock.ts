@@ -11,13 +11,13 @@ const START = Date.UTC(2026, 0, 1);
 const AN_HOUR = 3_600_000;
 const WAIT_TIMEOUT_MS = 5_000;
 
-/** A clock that stands still until a test moves it. `monotonic` starts at 0. */
+/** A clock that advances only when a test tells it to. `monotonic` starts at 0. */
 export class FakeClock implements Clock {
-  /** How many timers were ever armed; to show that none is armed per message. */
+  /** The total number of timers set, for asserting that there is no timer per message. */
   armed = 0;
   private readonly start: number;
   private time: number;
-  /** In the order in which they are due; equal times in the order in which they were armed. */
+  /** Sorted by due time, then by creation. */
   private readonly timers: Timer[] = [];
   private readonly waiters: { readonly count: number; readonly resolve: () => void }[] = [];
 
@@ -47,26 +47,26 @@ export class FakeClock implements Clock {
     };
   }
 
-  /** Timers that are armed now. */
+  /** The number of pending timers. */
   get pending(): number {
     return this.timers.length;
   }
 
-  /** Milliseconds until the next timer is due, or undefined when none is armed. */
+  /** Milliseconds until the next timer is due, or undefined if there is none. */
   get nextIn(): number | undefined {
     const next = this.timers[0];
     return next && next.at - this.time;
   }
 
-  /** Resolves when at least `count` timers are armed: what is tested has begun to wait. */
+  /** Resolves when at least `count` timers are pending. */
   waiting(count = 1): Promise<void> {
     if (this.timers.length >= count) return Promise.resolve();
     return new Promise((resolve) => this.waiters.push({ count, resolve }));
   }
 
   /**
-   * Moves the time on by `ms` and runs the timers that fall due, one after another, each at its own time; what a timer
-   * sets off has run, as far as it needs nothing from outside, before the next one is looked at.
+   * Advances by `ms` and runs the due timers in order. In-process work triggered by a timer completes before the next
+   * timer runs.
    */
   async advance(ms: number): Promise<void> {
     const until = this.time + ms;
@@ -81,9 +81,8 @@ export class FakeClock implements Clock {
   }
 
   /**
-   * Jumps from timer to timer until the promise settles, over at most `limitMs` of this clock's time. For code whose
-   * pauses do not matter to the test. Rejects when the promise is open and no timer within the limit is
-   * left; work outside of the process gets `waitTimeoutMs` of real time.
+   * Advances from timer to timer until the promise settles. Rejects if it is still pending and no timer is due within
+   * `limitMs`. External work gets `waitTimeoutMs` of real time.
    */
   async runUntil<T>(
     promise: PromiseLike<T>,

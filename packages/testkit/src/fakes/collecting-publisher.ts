@@ -9,26 +9,26 @@ import {
   replied,
 } from "@mqb/core/plugin";
 
-/** The error a message fails with, or undefined when it is accepted. */
+/** Returns the error for a message, or undefined to accept it. */
 export type FailureRule = (message: Message, index: number, batch: MessageBatch) => unknown;
 
-/** A sink that keeps what it is sent, and fails, stalls or replies when the test says so. */
+/** A sink that records messages and can be scripted to fail, stall or reply. */
 export class CollectingPublisher implements Publisher {
-  /** Every batch of every `send`, in order of call; also those that failed. */
+  /** The batch of every `send` call, including failed ones. */
   readonly sends: MessageBatch[] = [];
   /** Messages that were accepted, in order of acceptance. */
   readonly messages: Message[] = [];
-  /** Calls of `send` that have not settled, now and at most. */
+  /** The current and peak number of pending `send` calls. */
   inFlight = 0;
   maxInFlight = 0;
   flushes = 0;
-  /** How often `close` was called. */
+  /** The number of `close` calls. */
   closes = 0;
   /** The signal of the last `send`. */
   lastSignal: AbortSignal | undefined;
-  /** Breaches of the contract by whoever uses this publisher: `send` after `close`. */
+  /** Contract violations by the caller, such as `send` after `close`. */
   readonly violations: string[] = [];
-  /** What `status` gives. */
+  /** The value returned by `status`. */
   health: EndpointStatus = { healthy: true, target: "collecting" };
   private failure: FailureRule | undefined;
   private answer: ((message: Message) => Message) | undefined;
@@ -37,27 +37,27 @@ export class CollectingPublisher implements Publisher {
   private openGate: (() => void) | undefined;
   private readonly waiters: { readonly reached: () => boolean; readonly resolve: () => void }[] = [];
 
-  /** From now on messages fail by this rule; `undefined` = none does. */
+  /** Sets the failure rule for later sends; `undefined` clears it. */
   failWhen(rule: FailureRule | undefined): void {
     this.failure = rule;
   }
 
-  /** From now on the messages at these positions of every batch fail with the error. */
+  /** Fails the messages at these indices in every later batch. */
   failAt(positions: readonly number[], error: unknown): void {
     this.failWhen((_, index) => (positions.includes(index) ? error : undefined));
   }
 
-  /** The next `send` rejects with this error, as when it cannot be said which message failed. May be called again. */
+  /** Makes the next `send` reject as a whole. Repeated calls queue further errors. */
   rejectNext(error: unknown): void {
     this.rejections.push(error);
   }
 
-  /** From now on accepted messages are answered; `undefined` = no answers. */
+  /** Replies to accepted messages; `undefined` disables replies. */
   replyWith(answer: ((message: Message) => Message) | undefined): void {
     this.answer = answer;
   }
 
-  /** From now on `send` waits for `release`, or until its signal aborts. */
+  /** Makes `send` wait until `release` is called or its signal aborts. */
   stall(): void {
     this.gate ??= new Promise((resolve) => {
       this.openGate = resolve;

@@ -21,24 +21,24 @@ import { INPUT, OUTPUT } from "./plugin.ts";
 import { FakeScope } from "./scope.ts";
 import { FakeStateStore } from "./state-store.ts";
 
-/** An `OpenContext` with a fake clock and a recording logger, unless the test gives others. */
+/** An `OpenContext` that defaults to a fake clock and a recording logger. */
 export interface FakeContext<C extends Clock = FakeClock, L extends Logger = RecordingLogger>
   extends MiddlewareContext<FakeCapabilities> {
   readonly clock: C;
   readonly log: L;
   readonly scope: FakeScope;
-  /** Aborts `signal`, as the route does when a start is given up. */
+  /** Aborts `signal`, as a route does when it cancels a start. */
   abort(reason?: unknown): void;
 }
 
-/** Of either side, so that one context opens middlewares on both. */
+/** Covers both sides, so that one context can open a middleware on either. */
 export type FakeCapabilities = InputCapabilities & OutputCapabilities;
 
 export interface FakeContextOverrides<C extends Clock, L extends Logger>
   extends Partial<Omit<OpenContext, "clock" | "log">> {
-  /** What is declared by the end that a middleware wraps: what differs from a `fakePlugin`'s. */
+  /** Capabilities of the wrapped endpoint that differ from those of `fakePlugin`. */
   readonly below?: Partial<FakeCapabilities>;
-  /** What is declared by the endpoints that are nested in a middleware's configuration [none]. */
+  /** Capabilities of the endpoints nested in a middleware's configuration. Default: none. */
   readonly children?: FakeContext["children"];
   readonly clock?: C;
   readonly log?: L;
@@ -46,13 +46,13 @@ export interface FakeContextOverrides<C extends Clock, L extends Logger>
   readonly scope?: FakeScope;
   /** Where nested endpoints, stores and the expression compiler are looked up. */
   readonly plugins?: readonly Plugin[];
-  /** What `reference` finds. */
+  /** The values returned by `reference`. */
   readonly references?: Readonly<Record<string, unknown>>;
 }
 
 /**
- * A whole `OpenContext` for opening an endpoint or a middleware without a route. Everything works: `local` and `share`
- * keep what they are given, nested endpoints and stores come from `plugins`, the URL `memory:` is a store of the scope.
+ * Creates a working `OpenContext` for opening an endpoint or middleware without a route. Nested endpoints and stores
+ * come from `plugins`; the store `memory:` is built in and belongs to the scope.
  */
 export function fakeContext<C extends Clock = FakeClock, L extends Logger = RecordingLogger>(
   overrides: FakeContextOverrides<C, L> = {},
@@ -103,7 +103,7 @@ export function fakeContext<C extends Clock = FakeClock, L extends Logger = Reco
   return context;
 }
 
-/** The context of a nested endpoint: its own place in the route, and a session that lasts as long as its owner's. */
+/** The context of a nested endpoint, with its own path and a session tied to its owner's. */
 function nestedContext<C extends OpenContext>(owner: C, side: Side, steps: ChildEndpoint["path"]): C {
   const path = [steps].flat().join(".");
   const key = `nested ${side} ${path}`;

@@ -8,7 +8,7 @@ import {
 } from "@mqb/core/plugin";
 import { ANY_CONFIG } from "./plugin.ts";
 
-/** A middleware of an input that takes messages out, to have batches emptied. */
+/** An input middleware that drops matching messages. */
 export function dropping(drops: (message: Message) => boolean): MiddlewareDefinition {
   return defineMiddleware({
     description: "Drops messages, for tests.",

@@ -8,12 +8,12 @@ export interface LogEntry {
   readonly fields: LogFields;
 }
 
-/** A logger that keeps what it was told. */
+/** A logger that records its entries. */
 export interface RecordingLogger extends Logger {
   readonly entries: readonly LogEntry[];
   /** The messages of one level. */
   at(level: LogLevel): readonly string[];
-  /** Everything that was logged, fields and chains of causes included, as one text; to look for secrets. */
+  /** All entries as one string, including fields and error causes. Use it to search for secrets. */
   text(): string;
   /** The first entry, past or future, whose message matches. */
   logged(level: LogLevel, message: RegExp): Promise<LogEntry>;

@@ -2,16 +2,16 @@ import { batchOf, Message, type MessageBatch, type MessageId } from "@mqb/core/p
 import { type Slab, slabBatch } from "@mqb/core/unstable";
 
 export interface MessagesOptions {
-  /** Number of the first message [0]. */
+  /** The number of the first message. Default: 0. */
   readonly from?: number;
-  /** Length of each payload; the text is followed by dots. */
+  /** Pads each payload with dots to this length. */
   readonly bytes?: number;
-  /** Also a metadata pair `n` with the number [false]. */
+  /** Adds the number as metadata `n`. Default: false. */
   readonly metadata?: boolean;
   readonly id?: (n: number) => MessageId;
 }
 
-/** Messages with the payloads `message 0`, `message 1`, …; the same call gives the same payloads. */
+/** Creates messages with the payloads `message 0`, `message 1`, and so on. */
 export function messages(count: number, options: MessagesOptions = {}): Message[] {
   const { from = 0, bytes = 0, metadata = false, id } = options;
   return Array.from({ length: count }, (_, i) => {
@@ -26,12 +26,12 @@ export function messageBatch(count: number, options?: MessagesOptions): MessageB
   return batchOf(messages(count, options));
 }
 
-/** The same messages in a slab, each payload followed by a newline: what a file gives. */
+/** The same messages as a slab of newline-terminated payloads, as a file source returns them. */
 export function lineBatch(count: number, options?: MessagesOptions): MessageBatch {
   return slabOf(messages(count, options));
 }
 
-/** Messages laid into one slab, with newlines between them; ids and metadata come with them. */
+/** Copies messages into one newline-separated slab, preserving IDs and metadata. */
 export function slabOf(list: readonly Message[]): MessageBatch {
   const terminator = Buffer.from("\n");
   const starts = new Uint32Array(list.length);
@@ -50,7 +50,7 @@ export function slabOf(list: readonly Message[]): MessageBatch {
   return slabBatch(slab, { id: (i) => list[i]!.id, metadata: (i) => list[i]!.metadata });
 }
 
-/** The payloads as texts, to compare batches at a glance. */
+/** The payloads as strings. */
 export function texts(batch: Iterable<Message>): string[] {
   return Array.from(batch, (message) => message.text());
 }

@@ -13,11 +13,11 @@ import type {
 import { errors } from "../errors.ts";
 import { checkConfig } from "./check-config.ts";
 
-/** What an endpoint as written means, among the plugins that a test gives. */
+/** An endpoint configuration resolved against the test's plugins. */
 interface Found {
   readonly definition: EndpointDefinition;
   readonly config: unknown;
-  /** In written order. */
+  /** In configuration order. */
   readonly middlewares: readonly {
     readonly definition: MiddlewareDefinition;
     readonly config: unknown;
@@ -25,13 +25,13 @@ interface Found {
   }[];
 }
 
-/** As `EndpointDefinition.pin`. */
+/** See `EndpointDefinition.pin`. */
 export async function pin(plugins: readonly Plugin[], endpoint: unknown, context: OpenContext): Promise<void> {
   const { definition, config } = find(plugins, endpoint, "input", context.path);
   await definition.pin?.(config, context);
 }
 
-/** Opens an endpoint as written (`{ key: config, middlewares? }`) with its middlewares, the last written innermost. */
+/** Opens `{ key: config, middlewares? }` as a consumer. The last middleware is the innermost. */
 export async function openConsumer(
   plugins: readonly Plugin[],
   endpoint: unknown,
@@ -45,7 +45,7 @@ export async function openConsumer(
   return consumer;
 }
 
-/** Opens an endpoint as written with its middlewares, the last written outermost. */
+/** Opens an endpoint configuration as a publisher. The last middleware is the outermost. */
 export async function openPublisher(
   plugins: readonly Plugin[],
   endpoint: unknown,
@@ -89,7 +89,7 @@ function middleware(
   return { definition, config: checkConfig(definition.schema, raw ?? {}, `${path}.${key}`), path };
 }
 
-/** The definition under a name or alias. */
+/** Finds a definition by name or alias. */
 function named(plugins: readonly Plugin[], table: "endpoints", name: string): EndpointDefinition | undefined;
 function named(plugins: readonly Plugin[], table: "middlewares", name: string): MiddlewareDefinition | undefined;
 function named(

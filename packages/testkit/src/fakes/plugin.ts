@@ -15,13 +15,13 @@ import {
   type Publisher,
 } from "@mqb/core/plugin";
 
-/** One endpoint of a `fakePlugin`. A side that is left out does not exist. */
+/** One endpoint of a `fakePlugin`. An omitted side is unsupported. */
 export interface FakeEndpoint {
   readonly consumer?: Consumer | ((config: unknown, context: OpenContext) => MaybePromise<Consumer>);
   readonly publisher?: Publisher | ((config: unknown, context: OpenContext) => MaybePromise<Publisher>);
-  /** Declared instead of the default: acknowledges, replies and has stable ids, in any order of commits. */
+  /** Overrides the default capabilities: acks, replies, stable IDs and unordered commits. */
   readonly input?: Partial<InputCapabilities>;
-  /** Declared instead of the default: acknowledges and replies. */
+  /** Overrides the default capabilities: acks and replies. */
   readonly output?: Partial<OutputCapabilities>;
   readonly hints?: EndpointHints;
 }
@@ -42,8 +42,8 @@ export const OUTPUT: OutputCapabilities = {
 };
 
 /**
- * A plugin whose endpoints are the test's own consumers and publishers, to put fakes into a route:
- * `fakePlugin({ source: { consumer }, sink: { publisher } })`. Their configuration may be anything.
+ * Creates a plugin that makes a test's consumers and publishers available to a route. They accept any configuration.
+ * @example fakePlugin({ source: { consumer }, sink: { publisher } });
  */
 export function fakePlugin(
   endpoints: Readonly<Record<string, FakeEndpoint>>,
@@ -58,7 +58,7 @@ export function fakePlugin(
   });
 }
 
-/** Takes any configuration as it is. */
+/** A schema that accepts any configuration. */
 export const ANY_CONFIG: ConfigSchema = {
   "~standard": { version: 1, vendor: "mqb-testkit", validate: (value) => ({ value }) },
 };
@@ -66,7 +66,7 @@ export const ANY_CONFIG: ConfigSchema = {
 function definition(fake: FakeEndpoint): EndpointDefinition {
   const { consumer, publisher } = fake;
   return defineEndpoint({
-    description: "A fake of a test.",
+    description: "A fake endpoint for tests.",
     schema: ANY_CONFIG,
     ...(consumer && {
       input: {

@@ -5,7 +5,7 @@ interface Resource {
   readonly value: Promise<unknown>;
 }
 
-/** What the contexts of one bridge have in common: `local` and `share`. Give two contexts one scope and they meet. */
+/** The state behind `local` and `share`, common to all contexts of one bridge. */
 export class FakeScope {
   private readonly locals = new Map<string, unknown>();
   private readonly resources = new Map<string, Resource>();
@@ -41,7 +41,7 @@ export class FakeScope {
     }
   }
 
-  /** Keys of shared resources that somebody still holds; empty after everything is closed, or there is a leak. */
+  /** The keys of shared resources that are still in use. Any key left after closing is a leak. */
   get held(): readonly string[] {
     return [...this.resources.keys()];
   }

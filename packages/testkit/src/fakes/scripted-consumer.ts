@@ -9,10 +9,10 @@ import {
   type MessageBatch,
 } from "@mqb/core/plugin";
 
-/** A batch that a `ScriptedConsumer` has handed out. */
+/** A batch that a `ScriptedConsumer` delivered. */
 export interface ScriptedDelivery {
   readonly batch: MessageBatch;
-  /** What `commit` was called with. Look at `commits` to know whether it was called. */
+  /** The argument of `commit`. Use `commits` to check whether it was called. */
   readonly dispositions: readonly Disposition[] | undefined;
   readonly commits: number;
   /** Resolves with the dispositions, one per message, when `commit` is called. */
@@ -28,24 +28,24 @@ interface Waiting {
 }
 
 /**
- * A source that does what the test says: gives the batches that are pushed, in order and cut to what `receive` asks
- * for, and keeps what becomes of them. Calls that break the contract go to `violations`.
+ * A source that delivers the pushed batches in order, split to the requested size, and records their commits. Contract
+ * violations are recorded in `violations`.
  */
 export class ScriptedConsumer implements Consumer {
   readonly deliveries: readonly ScriptedDelivery[];
-  /** Gives deliveries that are of a class, as many sources do: one that is copied has no `commit` [false]. */
+  /** Returns deliveries as class instances, which lose `commit` when they are spread. Default: false. */
   ofClass = false;
   /** Deliveries in the order in which they were committed. */
   readonly commits: readonly ScriptedDelivery[];
-  /** Breaches of the contract by whoever uses this consumer: overlapping `receive`, a second `commit`, … */
+  /** Contract violations by the caller, such as overlapping `receive` calls or a second `commit`. */
   readonly violations: string[] = [];
-  /** What the `receive` calls asked for. */
+  /** The `max` argument of each `receive` call. */
   readonly asked: number[] = [];
-  /** How often `close` was called. */
+  /** The number of `close` calls. */
   closes = 0;
   /** The signal of the last `receive`. */
   lastSignal: AbortSignal | undefined;
-  /** What `status` gives. */
+  /** The value returned by `status`. */
   health: EndpointStatus = { healthy: true, target: "scripted" };
   private readonly given: Given[] = [];
   private readonly settled: Given[] = [];
@@ -62,7 +62,7 @@ export class ScriptedConsumer implements Consumer {
     this.commits = this.settled;
   }
 
-  /** Gives these messages (or this batch) at the next `receive`. */
+  /** Queues messages or a batch for `receive`. */
   push(batch: MessageBatch | Parameters<typeof batchOf>[0]): this {
     return this.add({ batch: isBatch(batch) ? batch : batchOf(batch) });
   }
@@ -77,7 +77,7 @@ export class ScriptedConsumer implements Consumer {
     return this.add({ batch: batchOf([]) });
   }
 
-  /** A `receive` rejects with this error, after what was pushed before. */
+  /** Queues an error for `receive` to reject with. */
   pushError(error: unknown): this {
     return this.add({ error });
   }
@@ -199,7 +199,7 @@ export class ScriptedConsumer implements Consumer {
   }
 }
 
-/** As many sources have it: of a class, so that whoever copies it or takes its method off it is found out. */
+/** A class instance, as in many real sources. Detects callers that spread it or detach its method. */
 class Handle implements Delivery {
   readonly batch: MessageBatch;
   readonly #commit: Delivery["commit"];
@@ -228,7 +228,7 @@ class Given implements ScriptedDelivery {
     });
   }
 
-  /** Returns what is wrong with the call. */
+  /** Returns the contract violation, if any. */
   settle(dispositions: readonly Disposition[] | undefined): string | undefined {
     if (++this.commits > 1) return "a delivery was committed twice";
     this.dispositions = dispositions;

@@ -1,9 +1,9 @@
 import type { Clock, StateEntry, StateStore, StateWrite, WriteResult } from "@mqb/core/plugin";
 import { errors } from "../errors.ts";
 
-/** A state store in memory, for tests of what uses one. `view` opens it again: closing a view keeps the entries. */
+/** An in-memory state store. `view` opens another handle; closing it keeps the entries. */
 export class FakeStateStore implements StateStore {
-  /** How many calls were made, by method: to show that a batch costs one call. */
+  /** Call counts per method, for asserting that a batch costs one call. */
   readonly calls: { getMany: number; putMany: number; deleteMany: number } = { getMany: 0, putMany: 0, deleteMany: 0 };
   private readonly entries = new Map<string, StateEntry>();
   private readonly clock: Clock;
@@ -14,7 +14,7 @@ export class FakeStateStore implements StateStore {
     this.clock = clock;
   }
 
-  /** From now on every call rejects with `error`; `undefined` = it works again. */
+  /** Makes every later call reject with `error`; `undefined` restores the store. */
   fail(error: unknown): void {
     this.failure = error;
   }
@@ -39,7 +39,7 @@ export class FakeStateStore implements StateStore {
 
   async close(): Promise<void> {}
 
-  /** The same entries through a handle of its own, which refuses calls after its `close`. */
+  /** A separate handle to the same entries, which rejects calls after its `close`. */
   view(): StateStore {
     let closed = false;
     const open =

@@ -1,7 +1,7 @@
 import { deepEqual, ok } from "node:assert/strict";
 import type { Message } from "@mqb/core/plugin";
 
-/** Fails unless both hold the same messages: payload bytes, id and metadata. */
+/** Asserts that the messages have equal payloads, IDs and metadata. */
 export function sameMessages(actual: readonly Message[], expected: readonly Message[]): void {
   deepEqual(
     actual.map((message) => message.text()),

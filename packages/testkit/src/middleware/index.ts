@@ -42,10 +42,7 @@ export const outputScenarios: readonly OutputScenario[] = [
 
 export const routeScenarios: readonly RouteScenario[] = inRoute;
 
-/**
- * Registers the conformance suite of middlewares, for each side that the middleware offers. A side that it does not
- * offer must be refused by a route.
- */
+/** Registers the middleware conformance suite for each supported side, and checks that routes reject the other side. */
 export function testMiddleware(runner: Runner, tested: MiddlewareUnderTest): void {
   const definition = tested.plugin.middlewares?.[tested.middleware];
   if (!definition) throw new TypeError(`${tested.plugin.name} has no middleware "${tested.middleware}"`);

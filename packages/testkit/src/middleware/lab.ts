@@ -31,7 +31,7 @@ export async function outputLab(subject: MiddlewareSubject): Promise<OutputLab> 
   return { ...lab, sink, publisher, [Symbol.asyncDispose]: dispose };
 }
 
-/** The checked configuration that the suite is run with. */
+/** The validated configuration for one side. */
 export function configFor(definition: MiddlewareDefinition, tested: MiddlewareUnderTest, side: Side): unknown {
   const raw = typeof tested.config === "function" ? (tested.config as (side: Side) => unknown)(side) : tested.config;
   return checkConfig(definition.schema, raw ?? {}, `middlewares[0].${tested.middleware}`);
@@ -53,7 +53,7 @@ function labFor(subject: MiddlewareSubject, side: Side): Omit<MiddlewareLab, typ
   };
 }
 
-/** Counts what the source gives, as the route does directly over the transport. */
+/** Counts received messages, as a route does directly above the transport. */
 function counting(source: ScriptedConsumer, context: OpenContext): Consumer {
   return {
     async receive(max, signal) {

@@ -9,7 +9,7 @@ export function receive(lab: InputLab, max = 1024): Promise<Delivery> {
   return lab.settled(lab.consumer.receive(max, NEVER));
 }
 
-/** Receives until `count` messages have come. A middleware that rebatches may give them in other batches. */
+/** Receives until `count` messages have arrived, in any number of batches. */
 export async function receiveAll(
   lab: InputLab,
   count: number,

@@ -1,11 +1,11 @@
 import { batchOf, type Consumer, type Delivery, type EndpointStatus, endOfInput, type Message } from "@mqb/core/plugin";
 
-/** A source of given messages that takes back what is nacked, and ends when nothing is left for now. */
+/** A source that requeues nacked messages and ends when its queue is empty. */
 export class ReturningSource implements Consumer {
-  /** Messages that were acked or answered. */
+  /** The number of messages that were acked or replied to. */
   acked = 0;
   nacked = 0;
-  /** Breaches of the contract by whoever uses it. */
+  /** Contract violations by the caller. */
   readonly violations: string[] = [];
   private readonly queue: Message[];
   private closed = false;

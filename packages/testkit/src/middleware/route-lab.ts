@@ -9,7 +9,7 @@ import type { MiddlewareSubject } from "./types.ts";
 
 const BATCH = 5;
 
-/** A route with the middleware on one side, between a source that takes back and a collecting sink, in fake time. */
+/** A route on a fake clock, with the middleware between a requeuing source and a collecting sink. */
 export class RouteLab {
   readonly subject: MiddlewareSubject;
   readonly concurrency: number;
@@ -43,13 +43,13 @@ export class RouteLab {
       concurrency,
       batch_size: BATCH,
       exit_on_empty: true,
-      // Beyond what the fake time jumps over: what is read from the disk at the start takes real time.
+      // Fake time must not expire this timeout while startup performs real I/O.
       startup_timeout_ms: 24 * 60 * 60 * 1000,
       allow_fault_injection: allowFaultInjection,
     });
   }
 
-  /** In real time: what is opened may be outside of the process, and the start has a time limit. */
+  /** Starts in real time, because opening may need I/O and is subject to a timeout. */
   start(): Promise<unknown> {
     return this.route.start();
   }
@@ -60,13 +60,13 @@ export class RouteLab {
     return this.settled(this.route.done);
   }
 
-  /** Stops the route, which does not wait long for what is in flight. */
+  /** Stops the route with a short grace period. */
   async stopped(): Promise<RouteResult> {
     void this.route.stop({ graceMs: 1_000 });
     return this.settled(this.route.done);
   }
 
-  /** Ends the route, whatever state a failed scenario has left it in: one that goes on would slow down all that follow. */
+  /** Ends the route in any state, so that a failed scenario does not slow down later ones. */
   async ended(): Promise<void> {
     void this.route.stop({ graceMs: 0 });
     await this.settled(this.route.done);

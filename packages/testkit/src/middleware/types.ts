@@ -36,24 +36,24 @@ export interface MiddlewareSubject {
   readonly tested: MiddlewareUnderTest;
 }
 
-/** The set-up of one test of one side. Everything that is opened is closed after the test. */
+/** The setup of one test. Everything it opens is closed afterwards. */
 export interface MiddlewareLab extends AsyncDisposable {
   readonly subject: MiddlewareSubject;
   readonly context: FakeContext;
   message(n: number): Message;
   messages(count: number, from?: number): Message[];
-  /** Waits for what the middleware does, letting its fake time run. */
+  /** Waits for a promise while advancing the fake clock. */
   settled<T>(promise: PromiseLike<T>): Promise<T>;
 }
 
 export interface InputLab extends MiddlewareLab {
-  /** The source under the middleware; what it gives is counted as received. */
+  /** The wrapped source. Its messages are counted as received. */
   readonly source: ScriptedConsumer;
   readonly consumer: Consumer;
 }
 
 export interface OutputLab extends MiddlewareLab {
-  /** The sink under the middleware. */
+  /** The wrapped sink. */
   readonly sink: CollectingPublisher;
   readonly publisher: Publisher;
 }

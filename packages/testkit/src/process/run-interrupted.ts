@@ -3,23 +3,23 @@ import { integer, type Random } from "../random.ts";
 import { type ProcessOptions, runProcess } from "./run-process.ts";
 
 export interface InterruptOptions extends ProcessOptions {
-  /** How often it is broken off; then it may end. */
+  /** The number of interruptions before the final run. */
   readonly times: number;
-  /** Chooses the moments, and between SIGKILL and SIGTERM. */
+  /** Chooses the timing and the signal (SIGKILL or SIGTERM). */
   readonly random: Random;
-  /** A number that changes with what has arrived. Asked for again and again. */
+  /** Polled for a number that changes when the program makes progress. */
   progress(): Promise<number>;
-  /** Called before each run, with its number [nothing]. */
+  /** Called before each run with its number. */
   before?(run: number): Promise<void>;
 }
 
-const LOOK_MS = 5;
-/** After something has arrived. */
+const POLL_MS = 5;
+/** Maximum delay between progress and the interruption. */
 const WITHIN_MS = 60;
 
 /**
- * Runs a program again and again, and breaks it off each time a moment after it has brought something more; the last run
- * ends by itself, with 0. Gives the number of runs that were broken off: one that was quicker had ended before.
+ * Runs a program repeatedly and interrupts it shortly after it makes progress. The last run must exit with 0. Returns
+ * the number of runs that were actually interrupted.
  */
 export async function runInterrupted(options: InterruptOptions): Promise<number> {
   const { times, random, progress, before, ...process } = options;
@@ -34,12 +34,12 @@ export async function runInterrupted(options: InterruptOptions): Promise<number>
     };
     running.ended.then(over, over);
     if (run < times) {
-      // With a pause each time: who only waits for a client lets nothing else happen, also not the end of the program.
-      do await pause(LOOK_MS);
+      // Always yield to the event loop, or a synchronous `progress` would starve the exit event.
+      do await pause(POLL_MS);
       while (!isOver && (await progress()) === start);
       await pause(integer(random, 0, WITHIN_MS));
       if (isOver) continue;
-      // What is asked to end, and not killed, may end with 0.
+      // After SIGTERM the program may exit with 0.
       await running.kill(random() < 0.5 ? "SIGKILL" : "SIGTERM");
       broken++;
       continue;

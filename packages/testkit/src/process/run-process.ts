@@ -1,7 +1,7 @@
 import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 
 export interface ProcessOptions {
-  /** The program [this Node]. */
+  /** The executable. Default: the current Node.js binary. */
   readonly command?: string;
   readonly args: readonly string[];
   readonly cwd?: string;
@@ -20,7 +20,7 @@ interface LineWaiter {
   readonly reject: (error: Error) => void;
 }
 
-/** Starts a program for a test. It is killed when the test ends: `await using mqb = runProcess({ args })`. */
+/** Starts a process that is killed on disposal: `await using mqb = runProcess({ args })`. */
 export function runProcess(options: ProcessOptions): RunningProcess {
   const env = { ...process.env, ...options.env };
   const child = spawn(options.command ?? process.execPath, options.args, {
@@ -32,10 +32,10 @@ export function runProcess(options: ProcessOptions): RunningProcess {
 
 export class RunningProcess implements AsyncDisposable {
   readonly pid: number | undefined;
-  /** What it wrote so far. */
+  /** The output so far. */
   stdout = "";
   stderr = "";
-  /** Resolves when it has ended and all its output is read. Rejects when it could not be started. */
+  /** Resolves when the process has exited and its output is read. Rejects if it cannot be started. */
   readonly ended: Promise<ProcessEnd>;
   private readonly child: ChildProcessWithoutNullStreams;
   private readonly waiters = new Set<LineWaiter>();
@@ -46,7 +46,7 @@ export class RunningProcess implements AsyncDisposable {
     this.pid = child.pid;
     this.listen("stdout");
     this.listen("stderr");
-    // A program that has ended already does not read what is written to it.
+    // Ignore EPIPE from a process that has already exited.
     child.stdin.on("error", () => {});
     this.ended = new Promise((resolve, reject) => {
       child.once("error", reject);
@@ -60,7 +60,9 @@ export class RunningProcess implements AsyncDisposable {
     this.ended.then(done, done);
   }
 
-  /** The first whole line, written already or yet to come, that matches. Rejects with all output when it ends without. */
+  /**
+   * Resolves with the first complete matching line, past or future. Rejects with all output if the process exits first.
+   */
   line(pattern: RegExp): Promise<string> {
     const past = `${this.stdout}\n${this.stderr}`.split("\n").find((line) => pattern.test(line));
     if (past !== undefined) return Promise.resolve(past);
@@ -77,16 +79,13 @@ export class RunningProcess implements AsyncDisposable {
     this.child.stdin.end();
   }
 
-  /** Sends the signal and waits for the end. */
+  /** Sends the signal and waits for the process to exit. */
   async kill(signal: NodeJS.Signals = "SIGKILL"): Promise<ProcessEnd> {
     this.child.kill(signal);
     return this.ended;
   }
 
-  /**
-   * Kills it at a moment between now and `withinMs` that `random` (0 to 1) chooses, unless it has ended before. To show
-   * that a crash at any time loses nothing, run it often.
-   */
+  /** Kills the process at a random time within `withinMs`, unless it exits first. */
   async killSomewhere(
     withinMs: number,
     signal: NodeJS.Signals = "SIGKILL",

@@ -2,7 +2,7 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-/** A folder of its own for one test; gone after it: `await using dir = await TempDir.make()`. */
+/** A temporary directory that is removed on disposal: `await using dir = await TempDir.make()`. */
 export class TempDir implements AsyncDisposable {
   readonly path: string;
 
@@ -14,18 +14,18 @@ export class TempDir implements AsyncDisposable {
     return new TempDir(await mkdtemp(join(tmpdir(), "mqb-test-")));
   }
 
-  /** The path of a name in the folder. */
+  /** Resolves a path in the directory. */
   file(...names: readonly string[]): string {
     return join(this.path, ...names);
   }
 
-  /** Writes a file and gives its path. */
+  /** Writes a file and returns its path. */
   async write(name: string, content: string | Uint8Array): Promise<string> {
     await writeFile(this.file(name), content);
     return this.file(name);
   }
 
-  /** The text of a file. */
+  /** Reads a file as UTF-8. */
   read(name: string): Promise<string> {
     return readFile(this.file(name), "utf8");
   }

@@ -9,26 +9,23 @@ export interface Address {
 interface Link {
   readonly client: Socket;
   readonly server: Socket;
-  /** Nothing of it is forwarded any more, as if one end had lost its power. */
+  /** Nothing is forwarded, as if one peer had lost power. */
   abandoned: boolean;
 }
 
 export interface FaultProxyOptions {
   /**
-   * What the client gets instead of these bytes of the server; as many. For protocols whose servers tell their own
-   * address, which a client would go to behind the proxy's back. Called with what comes at a time, which may be any part.
+   * Rewrites server bytes without changing their length, for protocols in which a server advertises its own address.
+   * Called with arbitrary chunks.
    */
   readonly rewrite?: (bytes: Buffer, proxy: Address) => Buffer;
 }
 
 const SLICES_PER_SECOND = 20;
 
-/**
- * A TCP proxy on the loopback interface that forwards to a server until a test makes it misbehave. Give its `address`
- * to the client instead of the server's.
- */
+/** A loopback TCP proxy that injects network faults. Point the client at its `address` instead of the server's. */
 export class FaultProxy implements AsyncDisposable {
-  /** How many connections were accepted ever. */
+  /** The total number of accepted connections. */
   accepted = 0;
   /** Bytes forwarded so far. */
   bytesToClient = 0;
@@ -40,7 +37,7 @@ export class FaultProxy implements AsyncDisposable {
   private resetNew = false;
   private rate: number | undefined;
   private stalled: Promise<void> | undefined;
-  private goOn: (() => void) | undefined;
+  private resume: (() => void) | undefined;
   private readonly closing = new AbortController();
 
   private readonly options: FaultProxyOptions;
@@ -66,7 +63,7 @@ export class FaultProxy implements AsyncDisposable {
     return this.links.size;
   }
 
-  /** Ends every open connection with a reset, as a crash or a firewall does. New ones are accepted. */
+  /** Resets all open connections. New ones are still accepted. */
   cut(): void {
     for (const { client, server } of this.links) {
       client.resetAndDestroy();
@@ -74,27 +71,24 @@ export class FaultProxy implements AsyncDisposable {
     }
   }
 
-  /** From now on nothing is read or forwarded, in either direction; connections stay open. */
+  /** Stops reading and forwarding in both directions. Connections stay open. */
   stall(): void {
     this.stalled ??= new Promise((resolve) => {
-      this.goOn = resolve;
+      this.resume = resolve;
     });
   }
 
   resume(): void {
-    this.goOn?.();
+    this.resume?.();
     this.stalled = undefined;
   }
 
-  /**
-   * From now on nothing is forwarded on the connections that are open, and neither end is told, until one of them gives
-   * up: half-open connections, as a machine leaves behind that loses its power. New connections work.
-   */
+  /** Makes all open connections half-open: data is discarded and neither peer is notified. New connections work. */
   abandon(): void {
     for (const link of this.links) link.abandoned = true;
   }
 
-  /** From now on new connections are `refused` (nobody listens) or `reset` as soon as they are made. */
+  /** Refuses new connections, or resets them immediately after accepting them. */
   async refuse(how: "refused" | "reset" = "refused"): Promise<void> {
     this.resetNew = how === "reset";
     if (how === "reset") return;
@@ -108,17 +102,17 @@ export class FaultProxy implements AsyncDisposable {
     if (!this.listener) await this.listen();
   }
 
-  /** Tells every client that the server sends nothing more; what the clients send is still forwarded. */
+  /** Sends FIN to every client. Data from the clients is still forwarded. */
   halfClose(): void {
     for (const { client } of this.links) client.end();
   }
 
-  /** From now on each connection forwards at most this many bytes a second in each direction; `undefined` = all. */
+  /** Limits each connection to this rate per direction; `undefined` removes the limit. */
   slow(bytesPerSecond: number | undefined): void {
     this.rate = bytesPerSecond;
   }
 
-  /** Stops listening and resets what is open. */
+  /** Stops listening and resets open connections. */
   async close(): Promise<void> {
     this.closing.abort();
     await this.refuse();
@@ -152,7 +146,7 @@ export class FaultProxy implements AsyncDisposable {
       client.destroy();
       server.destroy();
     };
-    // What goes wrong on one side, the other side sees as a reset.
+    // An error on one side resets the other.
     client.on("error", drop);
     server.on("error", () => client.resetAndDestroy());
     client.on("close", drop);
@@ -172,7 +166,7 @@ export class FaultProxy implements AsyncDisposable {
         const chunk = rewrite && from === link.server ? rewrite(received, this.address) : received;
         for (let at = 0; at < chunk.length; ) {
           await this.stalled;
-          // Read and thrown away: whoever writes must not be told by a full buffer either.
+          // Discard the data so that the writer does not notice through a full buffer.
           if (link.abandoned) break;
           const rate = this.rate;
           const slice = chunk.subarray(at, rate ? at + Math.max(1, Math.floor(rate / SLICES_PER_SECOND)) : undefined);
@@ -183,7 +177,7 @@ export class FaultProxy implements AsyncDisposable {
         }
       }
       await this.stalled;
-      // An end of an abandoned connection that has given up takes it with it.
+      // Close only the peer that ended an abandoned connection.
       if (link.abandoned) from.destroy();
       else to.end();
     } catch {

@@ -36,7 +36,7 @@ export const storeScenarios: readonly StoreScenario[] = [
   ...closing,
 ];
 
-/** Registers the conformance suite of state stores. What is asked for follows from the store's own definition. */
+/** Registers the state store conformance suite. The store's definition determines which scenarios apply. */
 export function testStateStore(runner: Runner, store: StateStoreUnderTest): void {
   const definition = store.plugin.stores?.[store.scheme];
   if (!definition) throw new TypeError(`${store.plugin.name} has no state store for "${store.scheme}:"`);
@@ -52,7 +52,7 @@ export function testStateStore(runner: Runner, store: StateStoreUnderTest): void
 
 async function openLab(definition: StoreDefinition, store: StateStoreUnderTest): Promise<StoreLab> {
   const place: StoreTarget = await store.fresh();
-  // Starts at the real time: a server that expires by its own clock must not take every entry for an old one.
+  // Start at the real time, because a server may expire entries by its own clock.
   const clock = new FakeClock(Date.now());
   const opened: { close(): Promise<void> }[] = [];
   const scope = new FakeScope();

@@ -29,11 +29,11 @@ export interface StoreSubject {
   readonly exclusive: boolean;
 }
 
-/** The set-up of one test: a fresh place, and handles that are closed after it. */
+/** The setup of one test: an empty store whose handles are closed afterwards. */
 export interface StoreLab extends AsyncDisposable {
   readonly clock: FakeClock;
   readonly manyKeys: number;
-  /** Opens the place; every call gives a handle of its own. */
+  /** Opens a new handle to the store. */
   open(): Promise<StateStore>;
 }
 

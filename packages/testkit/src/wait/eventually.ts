@@ -5,9 +5,8 @@ const EAGER_TURNS = 64;
 const LONGEST_PAUSE_MS = 20;
 
 /**
- * Waits until `check` gives something other than `undefined`, `null` or `false`, and returns it. For state that no
- * event announces; where there is an event or a promise, wait for that with `within`. Looks again at every turn of the
- * event loop, and only when nothing has come for a while at short pauses. What `check` throws ends the wait.
+ * Polls until `check` returns something other than `undefined`, `null` or `false`, and returns that value. Rejects if
+ * `check` throws. Prefer `within` if there is a promise to wait for.
  */
 export async function eventually<T>(
   check: () => T | Promise<T>,
@@ -27,15 +26,12 @@ export async function eventually<T>(
   }
 }
 
-/** Lets the event loop turn, so that everything that waits for nothing outside of the process has run. */
+/** Yields to the event loop so that pending in-process work can run. */
 export async function turns(count = 1): Promise<void> {
   for (let i = 0; i < count; i++) await nextTurn();
 }
 
-/**
- * Whether a promise is still open after the event loop has turned `count` times. Certain for what runs in the process;
- * for what waits on a network or a disk it can only be a sign.
- */
+/** Whether a promise is still pending after `count` event loop iterations. Conclusive only for in-process work. */
 export async function isPending(promise: PromiseLike<unknown>, count = 32): Promise<boolean> {
   let settled = false;
   const mark = (): void => {

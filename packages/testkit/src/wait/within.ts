@@ -1,11 +1,11 @@
 import { AssertionError } from "node:assert";
 
-/** How long a test waits for something that should happen at once. Long, since a loaded machine is no failure. */
+/** The default timeout. It is generous so that a loaded machine does not fail tests. */
 export const DEFAULT_DEADLINE_MS = 10_000;
 
 /**
- * Waits for a promise, at most `ms` milliseconds of real time. Rejects with an AssertionError that says `what` did not
- * happen. Leaves no timer behind.
+ * Waits for a promise for at most `ms` of real time.
+ * @throws AssertionError that names `what` on timeout.
  */
 export function within<T>(promise: PromiseLike<T>, what: string, ms: number = DEFAULT_DEADLINE_MS): Promise<T> {
   return new Promise((resolve, reject) => {

@@ -3,15 +3,15 @@ import { committing, type Faults, source } from "./broken.ts";
 
 export const ackFaults: Faults = {
   "does not ack": {
-    scenario: "not delivered again after the source is opened anew",
+    scenario: "acked messages are not redelivered after the source is reopened",
     fault: { consumer: committing(async () => {}) },
   },
   "acks only without dispositions": {
-    scenario: "an ack for each message is the same",
+    scenario: "acking each message is equivalent to a commit without dispositions",
     fault: { consumer: committing(async (commit, dispositions) => (dispositions ? undefined : commit())) },
   },
   "commits everything that it has handed out": {
-    scenario: "of a source that is read on, only what is not acked",
+    scenario: "only unacked messages are redelivered after several receives",
     fault: {
       consumer(inner) {
         const open: Delivery["commit"][] = [];
@@ -36,11 +36,11 @@ export const ackFaults: Faults = {
     fault: { consumer: committing((commit) => commit()) },
   },
   "takes the nack of a failed handler for an ack": {
-    scenario: "a message whose handler throws",
+    scenario: "a message is redelivered if its handler throws any value",
     fault: { consumer: committing((commit) => commit()) },
   },
   "nacks a whole batch for one message": {
-    scenario: "a nack does not bring back what was acked before it",
+    scenario: "a nack does not redeliver earlier acked messages",
     fault: {
       consumer(inner) {
         const acked: Message[] = [];
@@ -64,7 +64,7 @@ export const ackFaults: Faults = {
     },
   },
   "gives the first of a nacked batch back": {
-    scenario: "nacked as a whole is delivered again as a whole",
+    scenario: "a fully nacked batch is fully redelivered",
     fault: {
       consumer: committing((commit, dispositions) =>
         commit(dispositions?.map((one, i) => (i === 0 ? one : { type: "ack" as const }))),
@@ -72,7 +72,7 @@ export const ackFaults: Faults = {
     },
   },
   "turns the order of nacked messages around": {
-    scenario: "come back in that order",
+    scenario: "an ordered source redelivers nacked messages in order",
     fault: {
       input: { orderedCommit: true },
       consumer(inner) {
@@ -102,7 +102,7 @@ export const ackFaults: Faults = {
     },
   },
   "acks on receipt": {
-    scenario: "comes back after a reconnect",
+    scenario: "uncommitted messages are redelivered after a reconnect",
     fault: {
       consumer: (inner) => ({
         ...source(inner),
@@ -115,7 +115,7 @@ export const ackFaults: Faults = {
     },
   },
   "remembers in the session what it should remember at the source": {
-    scenario: "comes back in a new process",
+    scenario: "uncommitted messages are redelivered to a new process",
     fault: {
       consumer: (inner, { session }) => ({
         ...source(inner),
@@ -131,7 +131,7 @@ export const ackFaults: Faults = {
     },
   },
   "gives the same messages until they are committed": {
-    scenario: "not given to a second receive",
+    scenario: "an uncommitted message is not delivered twice to the same consumer",
     fault: {
       consumer(inner) {
         let open: Delivery | undefined;

@@ -5,15 +5,15 @@ const patient = new Listening(true);
 
 export const closeFaults: Faults = {
   "cannot close its source twice": {
-    scenario: "close of a source may be called again",
+    scenario: "a source can be closed repeatedly and concurrently",
     fault: { consumer: (inner) => ({ ...source(inner), close: onlyOnce(() => inner.close()) }) },
   },
   "cannot close its sink twice": {
-    scenario: "close of a sink may be called again",
+    scenario: "a sink can be closed repeatedly and concurrently",
     fault: { publisher: (inner) => ({ ...sink(inner), close: onlyOnce(() => inner.close()) }) },
   },
   "does not wake a receive at close": {
-    scenario: "close wakes a receive",
+    scenario: "close ends a pending receive",
     fault: {
       consumer: (inner) => ({
         ...source(inner),
@@ -22,12 +22,12 @@ export const closeFaults: Faults = {
     },
   },
   "waits for its clients at close": {
-    scenario: "clients that are connected and say nothing",
+    scenario: "idle clients and partial requests do not delay closing a listening source",
     fault: patient.fault,
     fixture: { listenAddress: patient.address },
   },
   "waits for commits at close": {
-    scenario: "close does not wait for deliveries",
+    scenario: "close requeues uncommitted deliveries without waiting for them",
     fault: {
       consumer(inner) {
         let open = 0;
@@ -50,13 +50,13 @@ export const closeFaults: Faults = {
     },
   },
   "does not heed the signal of a receive": {
-    scenario: "an abort ends a receive",
+    scenario: "an abort ends a pending receive without losing later messages",
     fault: {
       consumer: (inner) => ({ ...source(inner), receive: (max) => inner.receive(max, new AbortController().signal) }),
     },
   },
   "loses what comes after an abort": {
-    scenario: "an abort ends a receive",
+    scenario: "an abort ends a pending receive without losing later messages",
     fault: {
       consumer(inner) {
         let lost: Promise<unknown> | undefined;
@@ -77,7 +77,7 @@ export const closeFaults: Faults = {
     },
   },
   "takes messages away with an aborted signal": {
-    scenario: "with an aborted signal takes no message away",
+    scenario: "a receive with an aborted signal consumes no message",
     fault: {
       consumer: (inner) => ({
         ...source(inner),

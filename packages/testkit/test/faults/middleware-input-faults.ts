@@ -26,7 +26,7 @@ export const inputFaults: MiddlewareFaults = {
     }),
   },
   "asks the source for more than it may give": {
-    scenario: "gives at most as many messages",
+    scenario: "returns and requests at most",
     input: (inner) => ({ ...passConsumer(inner, none), receive: (max, signal) => inner.receive(max * 2, signal) }),
   },
   "reads over an empty batch": {
@@ -57,7 +57,7 @@ export const inputFaults: MiddlewareFaults = {
     }),
   },
   "copies payloads on an input": {
-    scenario: "on an input > bytes in a slab stay where they are",
+    scenario: "on an input > does not copy the bytes of a slab",
     input: (inner) => ({
       ...passConsumer(inner, none),
       async receive(max, signal) {
@@ -96,7 +96,7 @@ export const inputFaults: MiddlewareFaults = {
     }),
   },
   "commits what was received last, whatever is committed": {
-    scenario: "in another order",
+    scenario: "deliveries may be committed out of order",
     input(inner) {
       const open: Delivery[] = [];
       return {
@@ -110,7 +110,7 @@ export const inputFaults: MiddlewareFaults = {
     },
   },
   "calls a batch that it empties the end": {
-    scenario: "a batch that it empties is committed in its turn and is not the end",
+    scenario: "an emptied batch is committed in order and does not end the input",
     removes: true,
     input: (inner, context) => {
       const filter = filterConsumer(inner, context);
@@ -125,7 +125,7 @@ export const inputFaults: MiddlewareFaults = {
     },
   },
   "shifts dispositions when it takes messages out": {
-    scenario: "the rest keeps its positions",
+    scenario: "filtered messages are acked and the others keep their dispositions",
     removes: true,
     input: (inner, { accounting }) => ({
       ...passConsumer(inner, none),
@@ -149,7 +149,7 @@ export const inputFaults: MiddlewareFaults = {
     (["connection", "permanent", "config", "end"] as const).map((kind) => [
       `wraps ${kind} errors so that the kind is lost`,
       {
-        scenario: `error of kind ${kind} of the source`,
+        scenario: `${kind} error from the source`,
         input: (inner: Consumer) => ({
           ...passConsumer(inner, none),
           receive: (max: number, signal: AbortSignal) =>
@@ -161,7 +161,7 @@ export const inputFaults: MiddlewareFaults = {
     ]),
   ),
   "swallows errors of commit": {
-    scenario: "an error of the source's commit",
+    scenario: "propagates an error from the source's commit",
     input: (inner) => ({
       ...passConsumer(inner, none),
       async receive(max, signal) {
@@ -198,7 +198,7 @@ export const inputFaults: MiddlewareFaults = {
     }),
   },
   "loses what comes after an abort": {
-    scenario: "receives again after an aborted receive",
+    scenario: "loses nothing after an aborted receive",
     input: (inner) => ({
       ...passConsumer(inner, none),
       async receive(max, signal) {
@@ -208,7 +208,7 @@ export const inputFaults: MiddlewareFaults = {
     }),
   },
   "hides the state of the source": {
-    scenario: "passes the state of the source on",
+    scenario: "forwards the status of the source",
     input: (inner) => ({ ...passConsumer(inner, none), status: () => ({ healthy: true, target: "queue-7" }) }),
   },
   "does not close the source": {
@@ -252,7 +252,7 @@ export const inputFaults: MiddlewareFaults = {
     }),
   },
   "makes message objects on an input": {
-    scenario: "on an input > makes no message objects",
+    scenario: "on an input > does not materialize messages that it need not inspect",
     input: (inner) => ({
       ...passConsumer(inner, none),
       async receive(max, signal) {

@@ -17,21 +17,21 @@ export const outputFaults: MiddlewareFaults = {
     }),
   },
   "says nothing to an empty batch": {
-    scenario: "an empty batch is answered at once",
+    scenario: "an empty batch resolves immediately without outcomes",
     output: (inner) => ({
       ...passPublisher(inner, none),
       send: (batch, signal) => (batch.length > 0 ? inner.send(batch, signal) : Promise.reject(new Error("empty"))),
     }),
   },
   "copies payloads on an output": {
-    scenario: "on an output > bytes in a slab stay where they are",
+    scenario: "on an output > does not copy the bytes of a slab",
     output: (inner) => ({
       ...passPublisher(inner, none),
       send: (batch, signal) => inner.send(batchOf(Array.from(batch, (message) => message.detach())), signal),
     }),
   },
   "fails a whole batch for one message": {
-    scenario: "the only one that is not accepted",
+    scenario: "only the message that the sink rejects fails, at its own index",
     output: (inner) => ({
       ...passPublisher(inner, none),
       async send(batch, signal) {
@@ -42,7 +42,7 @@ export const outputFaults: MiddlewareFaults = {
     }),
   },
   "swallows failures of messages": {
-    scenario: "the only one that is not accepted",
+    scenario: "only the message that the sink rejects fails, at its own index",
     output: (inner) => ({
       ...passPublisher(inner, none),
       async send(batch, signal) {
@@ -52,7 +52,7 @@ export const outputFaults: MiddlewareFaults = {
     }),
   },
   "loses replies": {
-    scenario: "replies of the sink come back",
+    scenario: "replies are returned at the indices of their messages",
     output: (inner) => ({
       ...passPublisher(inner, none),
       async send(batch, signal) {
@@ -62,7 +62,7 @@ export const outputFaults: MiddlewareFaults = {
     }),
   },
   "shifts outcomes when it takes messages out": {
-    scenario: "keeps its position among the outcomes",
+    scenario: "filtered messages keep their indices among the outcomes",
     removes: true,
     output: (inner) => ({
       ...passPublisher(inner, none),
@@ -73,7 +73,7 @@ export const outputFaults: MiddlewareFaults = {
     }),
   },
   "sends an emptied batch on as if nothing were": {
-    scenario: "a batch that it empties is a success",
+    scenario: "an emptied batch succeeds without reaching the sink",
     removes: true,
     output: (inner, context) => {
       const filter = filterPublisher(inner, context);
@@ -87,7 +87,7 @@ export const outputFaults: MiddlewareFaults = {
     (["connection", "config"] as const).map((kind) => [
       `makes ${kind} errors permanent`,
       {
-        scenario: `error of kind ${kind} of the sink`,
+        scenario: `${kind} error from the sink`,
         output: (inner: Publisher) => ({
           ...passPublisher(inner, none),
           send: (batch: MessageBatch, signal: AbortSignal) =>
@@ -106,7 +106,7 @@ export const outputFaults: MiddlewareFaults = {
     }),
   },
   "calls an error that stays a success": {
-    scenario: "is never called a success",
+    scenario: "a persistent retryable error is never reported as success",
     output: (inner) => ({
       ...passPublisher(inner, none),
       async send(batch, signal) {
@@ -134,7 +134,7 @@ export const outputFaults: MiddlewareFaults = {
     },
   },
   "keeps the signal of a send to itself": {
-    scenario: "ends a send that waits for the sink",
+    scenario: "an abort ends a pending send and nothing counts as accepted",
     output: (inner) => ({
       ...passPublisher(inner, none),
       send: (batch, signal) =>
@@ -145,21 +145,21 @@ export const outputFaults: MiddlewareFaults = {
     }),
   },
   "hides the state of the sink": {
-    scenario: "passes the state of the sink on",
+    scenario: "forwards the status of the sink",
     output: (inner) => {
       const { status: _, ...rest } = passPublisher(inner, none);
       return rest;
     },
   },
   "does not flush": {
-    scenario: "passes flush on",
+    scenario: "forwards flush",
     output: (inner) => {
       const { flush: _, ...rest } = passPublisher(inner, none);
       return rest;
     },
   },
   "mixes up batches of the same time": {
-    scenario: "keep their outcomes apart",
+    scenario: "concurrent batches get their own outcomes",
     output(inner) {
       let last: readonly Outcome[] | undefined;
       return {
@@ -199,7 +199,7 @@ export const outputFaults: MiddlewareFaults = {
     }),
   },
   "makes message objects on an output": {
-    scenario: "on an output > makes no message objects",
+    scenario: "on an output > does not materialize messages that it need not inspect",
     output: (inner) => ({
       ...passPublisher(inner, none),
       async send(batch, signal) {

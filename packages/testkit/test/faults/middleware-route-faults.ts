@@ -52,19 +52,19 @@ const FAULTS: readonly [name: string, scenario: string, input: InputWrap, output
   ],
   [
     "hides what the sink refuses, or never acks",
-    "what is refused permanently is lost alone, and counted",
+    "a permanently rejected message is dropped alone and counted",
     committing((_, length) => new Array<Disposition>(length).fill(NACK)),
     swallows,
   ],
   [
     "takes a failure for a success",
-    "what fails for a time comes again until it arrives",
+    "temporarily failing messages are redelivered until they arrive",
     committing((_, length) => new Array<Disposition>(length).fill(ACK)),
     swallows,
   ],
   [
     "says too early that it is done",
-    "a stop in the middle acks nothing that has not arrived",
+    "stopping mid-stream acks only delivered messages",
     receiving(async (delivery) => {
       await delivery.commit();
       return { ...delivery, commit: async () => {} };

@@ -45,15 +45,15 @@ export const networkFaults: Readonly<Record<string, WireBroken>> = {
     },
   },
   "acks what it has read ahead of a refused connection": {
-    scenario: "a route whose source's connection is cut, and refused",
+    scenario: "a route whose source's connection is dropped and temporarily refused",
     fault: acksWhatItReadAhead,
   },
   "acks what it has read ahead of a reset connection": {
-    scenario: "a route whose source's connection is cut, and reset",
+    scenario: "a route whose source's connection is dropped and temporarily reset",
     fault: acksWhatItReadAhead,
   },
   "throws away what comes late": {
-    scenario: "a route whose source's connection stands still for a while",
+    scenario: "a route whose source's connection stalls temporarily",
     fault: {
       consumer: (inner) => ({
         ...plain(inner),
@@ -68,7 +68,7 @@ export const networkFaults: Readonly<Record<string, WireBroken>> = {
     },
   },
   "acks what it has read ahead of a slow connection": {
-    scenario: "a route whose source's connection stands still and is then cut",
+    scenario: "a route whose source's connection stalls and is then dropped",
     fault: acksWhatItReadAhead,
   },
   "waits for ever for an answer over an ended connection": {
@@ -78,15 +78,15 @@ export const networkFaults: Readonly<Record<string, WireBroken>> = {
     },
   },
   "accepts what it has written to a refused connection": {
-    scenario: "a route whose sink's connection is cut, and refused",
+    scenario: "a route whose sink's connection is dropped and temporarily refused",
     fault: acceptsWhatItHasWritten,
   },
   "accepts what it has written to a reset connection": {
-    scenario: "a route whose sink's connection is cut, and reset",
+    scenario: "a route whose sink's connection is dropped and temporarily reset",
     fault: acceptsWhatItHasWritten,
   },
   "throws away what a slow connection does not take": {
-    scenario: "a route whose sink's connection stands still for a while",
+    scenario: "a route whose sink's connection stalls temporarily",
     fault: {
       publisher(inner) {
         let busy = false;
@@ -104,7 +104,7 @@ export const networkFaults: Readonly<Record<string, WireBroken>> = {
     },
   },
   "accepts what it has written to a slow connection": {
-    scenario: "a route whose sink's connection stands still and is then cut",
+    scenario: "a route whose sink's connection stalls and is then dropped",
     fault: acceptsWhatItHasWritten,
   },
   "acks what it has read ahead of a server that restarts": {
@@ -124,12 +124,12 @@ export const networkFaults: Readonly<Record<string, WireBroken>> = {
     fault: acceptsWhatItHasWritten,
   },
   "never looks after its peer": {
-    scenario: "a source whose peer is gone without a word",
+    scenario: "a source detects a dead peer and resumes after it is reopened",
     fault: {},
     fixture: { detectsDeadPeer: true },
   },
   "waits for its receive when it closes": {
-    scenario: "close of a source wakes its receive although",
+    scenario: "closing a source ends a pending receive on a stalled connection",
     fault: {
       consumer(inner) {
         let receiving: Promise<unknown> = Promise.resolve();
@@ -149,7 +149,7 @@ export const networkFaults: Readonly<Record<string, WireBroken>> = {
     },
   },
   "waits for its send when it closes": {
-    scenario: "close of a sink does not wait for its send",
+    scenario: "closing a sink does not wait for a send on a stalled connection",
     fault: {
       publisher(inner) {
         let sending: Promise<unknown> = Promise.resolve();
@@ -169,7 +169,7 @@ export const networkFaults: Readonly<Record<string, WireBroken>> = {
     },
   },
   "goes on trying by itself after it is closed": {
-    scenario: "closed after its connection was cut and refused",
+    scenario: "leaks no socket, timer or shared client after its connection was dropped and refused",
     fault: {
       consumer: (inner) => ({
         ...plain(inner),
@@ -190,7 +190,7 @@ export const networkFaults: Readonly<Record<string, WireBroken>> = {
     fixture: { sharesConnection: ["input"] },
   },
   "is healthy whatever happens": {
-    scenario: "the status of a sink says when its connection is gone",
+    scenario: "the status of a sink reports a lost connection",
     fault: { publisher: (inner) => ({ ...plain(inner), status: () => ({ healthy: true, target: "t" }) }) },
   },
 };

@@ -3,7 +3,7 @@ import { committing, type Faults, later, source } from "./broken.ts";
 
 export const orderFaults: Faults = {
   "hands out in no order": {
-    scenario: "in the order in which they were sent",
+    scenario: "a source with ordered commits delivers messages in send order",
     in: "log",
     fault: {
       consumer: (inner) => ({
@@ -16,7 +16,7 @@ export const orderFaults: Faults = {
     },
   },
   "commits up to where it has read": {
-    scenario: "a commit in order covers what it names and nothing after it",
+    scenario: "an ordered commit does not cover later deliveries",
     in: "log",
     fault: {
       consumer(inner) {
@@ -33,12 +33,12 @@ export const orderFaults: Faults = {
     },
   },
   "commits a position although it claims any order": {
-    scenario: "committed in any order, each for itself",
+    scenario: "deliveries can be committed independently in any order",
     in: "log",
     fault: { input: { orderedCommit: false } },
   },
   "mixes commits of the same time up": {
-    scenario: "deliveries are committed at the same time",
+    scenario: "deliveries can be committed concurrently",
     fault: {
       consumer(inner) {
         let busy = false;
@@ -53,7 +53,7 @@ export const orderFaults: Faults = {
     },
   },
   "commits early": {
-    scenario: "a message that the sink has not accepted is not committed",
+    scenario: "a concurrent route does not commit an unaccepted message along with later ones",
     fault: {
       consumer(inner) {
         const open: Delivery["commit"][] = [];
@@ -94,7 +94,7 @@ export const drainFaults: Faults = {
     },
   },
   "forgets the last commit of a drain": {
-    scenario: "a drain commits everything",
+    scenario: "a drain commits every delivered message",
     fault: {
       consumer(inner, { draining }) {
         let commits = 0;
@@ -105,7 +105,7 @@ export const drainFaults: Faults = {
     },
   },
   "does not know its end": {
-    scenario: "a drain of a source with nothing left ends",
+    scenario: "a drain of an empty source ends",
     fault: {
       consumer: (inner) => ({
         ...source(inner),
@@ -127,7 +127,7 @@ export const drainFaults: Faults = {
     },
   },
   "commits what it has only read ahead": {
-    scenario: "a route with a limit takes so many",
+    scenario: "a route with a limit delivers that many messages and leaves the rest in the source",
     fault: {
       consumer: (inner) => ({
         ...source(inner),

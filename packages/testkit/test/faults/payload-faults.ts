@@ -31,7 +31,7 @@ export const payloadFaults: Faults = {
     fault: { consumer: changing((message) => message.with({ payload: Buffer.from(message.text().split("\0")[0]!) })) },
   },
   "removes a byte order mark": {
-    scenario: "text beyond ASCII",
+    scenario: "non-ASCII text",
     fault: {
       consumer: changing((message) =>
         message.with({ payload: Buffer.from(new TextDecoder().decode(message.payload)) }),
@@ -43,11 +43,11 @@ export const payloadFaults: Faults = {
     fault: { consumer: changing((message) => message.with({ payload: Buffer.from(message.text().trim()) })) },
   },
   "cuts large payloads off": {
-    scenario: "a mebibyte",
+    scenario: "preserves empty, binary and 1 MiB values",
     fault: { consumer: changing((message) => message.with({ payload: message.payload.subarray(0, 65536) })) },
   },
   "calls a payload that it cannot hold a passing fault": {
-    scenario: "a mebibyte",
+    scenario: "preserves empty, binary and 1 MiB values",
     fault: refusing("retryable", (message) => message.payload.length > 65536),
   },
   "loses one of ten thousand": {
@@ -80,7 +80,7 @@ export const payloadFaults: Faults = {
     fault: { consumer: changing((message) => message.with({ metadata: [["region", "north"]] })) },
   },
   "cannot encode metadata": {
-    scenario: "a value beyond ASCII",
+    scenario: "a non-ASCII value",
     fault: {
       consumer: changing((message) =>
         message.with({
@@ -106,7 +106,7 @@ export const payloadFaults: Faults = {
     },
   },
   "drops metadata whose key it cannot write": {
-    scenario: "a key beyond ASCII",
+    scenario: "a non-ASCII key",
     fault: {
       consumer: changing((message) => {
         const pairs = [...message.metadata].filter(([key]) => /^[ -~]*$/.test(key));
@@ -123,7 +123,7 @@ export const payloadFaults: Faults = {
     },
   },
   "keeps metadata in a plain object": {
-    scenario: "a key like a property of objects",
+    scenario: "the key __proto__",
     fault: {
       consumer: changing((message) => {
         const pairs: Record<string, string> = {};
@@ -144,7 +144,7 @@ export const payloadFaults: Faults = {
 
 export const batchFaults: Faults = {
   "reuses its buffer": {
-    scenario: "stay what they are while later batches",
+    scenario: "payloads remain intact while later batches are received",
     fault: {
       consumer(inner) {
         const buffer = Buffer.alloc(65536);
@@ -164,7 +164,7 @@ export const batchFaults: Faults = {
     },
   },
   "makes messages anew at every look": {
-    scenario: "can be read again and again",
+    scenario: "a delivery can be read repeatedly with the same result",
     fault: {
       consumer: (inner) => ({
         ...source(inner),
@@ -183,11 +183,11 @@ export const batchFaults: Faults = {
     },
   },
   "gives more than it is asked for": {
-    scenario: "receive gives at most as many messages",
+    scenario: "receive returns at most the requested number of messages and keeps the rest",
     fault: { consumer: (inner) => ({ ...source(inner), receive: (_, signal) => inner.receive(10, signal) }) },
   },
   "loses what it was not asked for": {
-    scenario: "receive gives at most as many messages",
+    scenario: "receive returns at most the requested number of messages and keeps the rest",
     fault: {
       consumer: (inner) => ({
         ...source(inner),
@@ -200,7 +200,7 @@ export const batchFaults: Faults = {
     },
   },
   "fails at the commit of an empty batch": {
-    scenario: "an abort ends a receive that waits",
+    scenario: "an abort ends a pending receive without losing later messages",
     fault: {
       consumer: committing((commit, dispositions, length) =>
         length === 0 ? Promise.reject(new Error("nothing to commit")) : commit(dispositions),
@@ -208,7 +208,7 @@ export const batchFaults: Faults = {
     },
   },
   "fails for an empty batch": {
-    scenario: "takes an empty batch for nothing",
+    scenario: "a sink accepts an empty batch and writes nothing",
     fault: {
       publisher: (inner) => ({
         ...sink(inner),

@@ -3,7 +3,7 @@ import { committing, type Faults, later, sink } from "./broken.ts";
 
 export const publishFaults: Faults = {
   "stores in no order": {
-    scenario: "sent one after another are stored in that order",
+    scenario: "sequential batches are stored in order",
     in: "log",
     fault: {
       publisher: (inner) => ({
@@ -13,7 +13,7 @@ export const publishFaults: Faults = {
     },
   },
   "claims to take sends at the same time": {
-    scenario: "sent at the same time arrive whole",
+    scenario: "concurrent batches arrive complete and without duplicates",
     in: "log",
     fault: { output: { ordered: false } },
   },
@@ -22,7 +22,7 @@ export const publishFaults: Faults = {
     fault: { output: { idempotent: true } },
   },
   "accepts before it has stored": {
-    scenario: "there when send resolves",
+    scenario: "accepted messages are stored once send resolves and the sink is closed",
     fault: {
       publisher(inner) {
         let closed = false;
@@ -40,7 +40,7 @@ export const publishFaults: Faults = {
     },
   },
   "fails a whole batch for one message": {
-    scenario: "of a batch with one message that the sink refuses",
+    scenario: "a rejected message is reported in the outcomes and the rest of its batch arrives",
     fault: {
       publisher: (inner) => ({
         ...sink(inner),
@@ -53,7 +53,7 @@ export const publishFaults: Faults = {
     },
   },
   "says of the wrong message that it failed": {
-    scenario: "of a batch with one message that the sink refuses",
+    scenario: "a rejected message is reported in the outcomes and the rest of its batch arrives",
     fault: {
       publisher: (inner) => ({
         ...sink(inner),
@@ -65,7 +65,7 @@ export const publishFaults: Faults = {
     },
   },
   "swallows a refused message": {
-    scenario: "of a batch with one message that the sink refuses",
+    scenario: "a rejected message is reported in the outcomes and the rest of its batch arrives",
     fault: {
       publisher: (inner) => ({
         ...sink(inner),
@@ -77,7 +77,7 @@ export const publishFaults: Faults = {
     },
   },
   "gives replies that it does not declare": {
-    scenario: "never gives a reply",
+    scenario: "a sink without reply support never returns a reply",
     fault: {
       publisher: (inner) => ({
         ...sink(inner),
@@ -89,7 +89,7 @@ export const publishFaults: Faults = {
     },
   },
   "loses a batch of a route": {
-    scenario: "a route brings everything",
+    scenario: "a route writes every message from its source to the sink",
     fault: {
       publisher(inner) {
         let sends = 0;
@@ -104,12 +104,12 @@ export const publishFaults: Faults = {
 
 export const replyFaults: Faults = {
   "loses replies": {
-    scenario: "a reply reaches the one who sent",
+    scenario: "a reply reaches the requester",
     config: { replies: true },
     fault: { consumer: committing((commit) => commit()) },
   },
   "mixes replies up": {
-    scenario: "a reply reaches the one who sent",
+    scenario: "a reply reaches the requester",
     config: { replies: true },
     fault: { consumer: committing((commit, dispositions) => commit(dispositions?.toReversed())) },
   },

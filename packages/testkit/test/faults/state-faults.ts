@@ -6,15 +6,15 @@ import { type Faults, sink, source } from "./broken.ts";
 /** `leaks` gets the timers that faults leave running. */
 export const stateFaults = (leaks: NodeJS.Timeout[]): Faults => ({
   "reports an empty target for its source": {
-    scenario: "an open source says",
+    scenario: "the status of an open source is healthy, names its target and contains no secret",
     fault: { consumer: (inner) => ({ ...source(inner), status: () => ({ healthy: true, target: "" }) }) },
   },
   "says for ever that it is not healthy": {
-    scenario: "an open sink says",
+    scenario: "the status of an open sink is healthy, names its target and contains no secret",
     fault: { publisher: (inner) => ({ ...sink(inner), status: () => ({ healthy: false, target: "t" }) }) },
   },
   "shows a password in its status": {
-    scenario: "an open source says",
+    scenario: "the status of an open source is healthy, names its target and contains no secret",
     fault: {
       consumer: (inner, _, { password }) => ({
         ...source(inner),
@@ -23,7 +23,7 @@ export const stateFaults = (leaks: NodeJS.Timeout[]): Faults => ({
     },
   },
   "logs a password": {
-    scenario: "close of a source may be called again",
+    scenario: "a source can be closed repeatedly and concurrently",
     fault: {
       consumer(inner, { log }, config) {
         log.info("connecting", { config });
@@ -32,7 +32,7 @@ export const stateFaults = (leaks: NodeJS.Timeout[]): Faults => ({
     },
   },
   "takes a message to probe its source": {
-    scenario: "a probe of a source finds nothing wrong",
+    scenario: "probing a healthy source reports no problem and consumes nothing",
     fault: {
       probe(topic) {
         topic.take(1);
@@ -41,13 +41,13 @@ export const stateFaults = (leaks: NodeJS.Timeout[]): Faults => ({
     },
   },
   "shows a password in what its probe finds": {
-    scenario: "a probe of a source finds nothing wrong",
+    scenario: "probing a healthy source reports no problem and consumes nothing",
     fault: {
       probe: (_, { password }) => [{ check: "credentials", ok: true, detail: `${password} is right` }],
     },
   },
   "leaves a timer open after a probe": {
-    scenario: "a probe of a source finds nothing wrong",
+    scenario: "probing a healthy source reports no problem and consumes nothing",
     fault: {
       probe() {
         leaks.push(setInterval(() => {}, 60_000));
@@ -56,7 +56,7 @@ export const stateFaults = (leaks: NodeJS.Timeout[]): Faults => ({
     },
   },
   "writes to probe its sink": {
-    scenario: "a probe of a sink finds nothing wrong",
+    scenario: "probing a healthy sink reports no problem and writes nothing",
     fault: {
       probe(topic) {
         topic.put({ message: messages(1, { from: 7 })[0]! });
@@ -65,24 +65,24 @@ export const stateFaults = (leaks: NodeJS.Timeout[]): Faults => ({
     },
   },
   "probes nothing of its sink": {
-    scenario: "a probe of a sink finds nothing wrong",
+    scenario: "probing a healthy sink reports no problem and writes nothing",
     fault: { probe: () => [] },
   },
   "takes unknown keys of a source": {
-    scenario: "a source with an unknown key",
+    scenario: "a source rejects an unknown key and names it",
     fault: { schema: ANY_CONFIG as never },
   },
   "takes unknown keys of a sink": {
-    scenario: "a sink with an unknown key",
+    scenario: "a sink rejects an unknown key and names it",
     fault: { schema: ANY_CONFIG as never },
   },
   "opens with a bad configuration": {
-    scenario: "a bad configuration is refused",
+    scenario: "an invalid configuration fails with a coded config error and leaks nothing",
     fault: {},
     fixture: { invalidConfigs: [{ name: "fine in truth", side: "input", config: { topic: "a" } }] },
   },
   "leaves a timer behind when it refuses": {
-    scenario: "a bad configuration is refused",
+    scenario: "an invalid configuration fails with a coded config error and leaks nothing",
     fault: {
       consumer() {
         leaks.push(setInterval(() => {}, 60_000));
@@ -92,7 +92,7 @@ export const stateFaults = (leaks: NodeJS.Timeout[]): Faults => ({
     fixture: { invalidConfigs: [{ name: "refused late", side: "input", config: { topic: "a" } }] },
   },
   "refuses a bad configuration as if the connection were bad": {
-    scenario: "a bad configuration is refused",
+    scenario: "an invalid configuration fails with a coded config error and leaks nothing",
     fault: {
       consumer() {
         throw new MqbError("MQB_TEST", "connection", "no such topic");
@@ -101,7 +101,7 @@ export const stateFaults = (leaks: NodeJS.Timeout[]): Faults => ({
     fixture: { invalidConfigs: [{ name: "refused late", side: "input", config: { topic: "a" } }] },
   },
   "tells a password when it refuses": {
-    scenario: "a bad configuration is refused",
+    scenario: "an invalid configuration fails with a coded config error and leaks nothing",
     fault: {
       consumer(_, __, config) {
         throw new MqbError("MQB_TEST", "config", `cannot use ${JSON.stringify(config)}`);
@@ -134,7 +134,7 @@ export const stateFaults = (leaks: NodeJS.Timeout[]): Faults => ({
     },
   },
   "leaves a timer open when a receive waits": {
-    scenario: "leaves nothing open after a close with messages in hand",
+    scenario: "leaves nothing open after a close with uncommitted messages and a pending receive",
     fault: {
       consumer: (inner) => ({
         ...source(inner),
@@ -152,7 +152,7 @@ export const stateFaults = (leaks: NodeJS.Timeout[]): Faults => ({
 
 export const pressureFaults: Faults = {
   "reads everything ahead": {
-    scenario: "a source that nobody reads from on holds back",
+    scenario: "an idle source applies backpressure: memory does not grow with the backlog",
     fault: {
       consumer(inner, context, config) {
         const ahead = topicOf(config, context).waiting.map(({ message }) => Buffer.from(message.payload));

@@ -14,11 +14,11 @@ export const storeFaults: Readonly<Record<string, StoreFault>> = {
     fault: (store) => ({ ...store, getMany: async (keys) => (await store.getMany(keys)).filter((entry) => entry) }),
   },
   "answers in the order of the keys' names": {
-    scenario: "what is put is read by position",
+    scenario: "entries can be written, read and deleted, and every write changes the version",
     fault: (store) => ({ ...store, getMany: (keys) => store.getMany([...keys].sort()) }),
   },
   "refuses empty lists": {
-    scenario: "empty lists",
+    scenario: "empty requests return empty results",
     fault: (store) => ({
       ...store,
       getMany: (keys) => (keys.length === 0 ? Promise.reject(new Error("no keys")) : store.getMany(keys)),
@@ -32,7 +32,7 @@ export const storeFaults: Readonly<Record<string, StoreFault>> = {
     }),
   },
   "gives the version by value": {
-    scenario: "a version that changes at every write",
+    scenario: "entries can be written, read and deleted, and every write changes the version",
     fault: (store) => ({
       ...store,
       putMany: async (writes) => {
@@ -63,7 +63,7 @@ export const storeFaults: Readonly<Record<string, StoreFault>> = {
     }),
   },
   "writes over a version of an absent key": {
-    scenario: "expectedVersion of a key that is gone",
+    scenario: "expectedVersion on a deleted key is a conflict without an entry",
     fault: (store) => ({
       ...store,
       async putMany(writes) {
@@ -85,7 +85,7 @@ export const storeFaults: Readonly<Record<string, StoreFault>> = {
     }),
   },
   "fails the whole call for one conflict": {
-    scenario: "a conflict stops no other write",
+    scenario: "a conflict does not prevent other writes in the same call",
     fault: (store) => ({
       ...store,
       putMany: async (writes) => {
@@ -128,7 +128,7 @@ export const storeFaults: Readonly<Record<string, StoreFault>> = {
     },
   },
   "takes values for text": {
-    scenario: "any bytes come back",
+    scenario: "preserves empty, binary and 1 MiB values",
     fault: (store) => ({
       ...store,
       putMany: (writes) =>
@@ -136,7 +136,7 @@ export const storeFaults: Readonly<Record<string, StoreFault>> = {
     }),
   },
   "takes an empty value for an absent one": {
-    scenario: "any bytes come back",
+    scenario: "preserves empty, binary and 1 MiB values",
     fault: (store) => ({
       ...store,
       getMany: async (keys) => (await store.getMany(keys)).map((entry) => (entry?.value.length ? entry : undefined)),
@@ -185,7 +185,7 @@ export const storeFaults: Readonly<Record<string, StoreFault>> = {
     }),
   },
   "looks at versions in its own memory only": {
-    scenario: "writers with handles of their own",
+    scenario: "writers with separate handles lose no update",
     fault(store) {
       const seen = new Map<string, string>();
       return {
@@ -223,12 +223,12 @@ export const storeFaults: Readonly<Record<string, StoreFault>> = {
     },
   },
   "claims to be exclusive and is not": {
-    scenario: "a second handle is refused",
+    scenario: "a second handle is rejected with a coded error while the first is open",
     exclusive: true,
     fault: (store) => store,
   },
   "forgets at close": {
-    scenario: "opened again holds its entries",
+    scenario: "a reopened store retains its entries, versions and expiries",
     fault: (store) => ({
       ...store,
       async close() {
@@ -238,14 +238,14 @@ export const storeFaults: Readonly<Record<string, StoreFault>> = {
     }),
   },
   "resolves a write before it is there": {
-    scenario: "under way at close",
+    scenario: "a write in flight during close is complete or absent",
     fault: (store) => ({
       ...store,
       putMany: async (writes) => writes.map((_, n) => ({ type: "written", version: String(n) })),
     }),
   },
   "cannot be closed twice": {
-    scenario: "close may be called again",
+    scenario: "can be closed repeatedly and concurrently",
     fault(store) {
       let closes = 0;
       return {
@@ -255,7 +255,7 @@ export const storeFaults: Readonly<Record<string, StoreFault>> = {
     },
   },
   "swallows what comes after close": {
-    scenario: "a call after close is refused",
+    scenario: "rejects calls after close",
     fault: (store) => ({ ...store, putMany: (writes) => store.putMany(writes).catch(() => []) }),
   },
 };

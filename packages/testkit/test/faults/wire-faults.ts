@@ -11,19 +11,19 @@ export interface WireBroken {
 
 export const wireFaults: Readonly<Record<string, WireBroken>> = {
   "takes an unreachable source for a bad message": {
-    scenario: "a source that cannot be reached",
+    scenario: "an unreachable source fails with a coded connection error",
     fault: { broken: (reason) => new MqbError("MQB_WIRE", "permanent", reason) },
   },
   "reports an unreachable sink without a code": {
-    scenario: "a sink that cannot be reached",
+    scenario: "an unreachable sink fails with a coded connection error",
     fault: { broken: (reason) => new Error(reason) },
   },
   "finds a source well that refuses its probe": {
-    scenario: "a probe of a source says that nobody",
+    scenario: "probing an unreachable source reports the problem without throwing",
     fault: { probe: async () => [{ check: "reachable", ok: true, detail: "surely" }] },
   },
   "fails when its sink refuses the probe": {
-    scenario: "a probe of a sink says that nobody",
+    scenario: "probing an unreachable sink reports the problem without throwing",
     fault: {
       probe: async () => {
         throw new MqbError("MQB_WIRE", "connection", "gone");
@@ -31,7 +31,7 @@ export const wireFaults: Readonly<Record<string, WireBroken>> = {
     },
   },
   "does not notice that its connection is gone": {
-    scenario: "a waiting source notices",
+    scenario: "a waiting source detects a dropped connection and resumes after it is reopened",
     fault: {
       consumer: (inner) => ({
         ...plain(inner),
@@ -40,7 +40,7 @@ export const wireFaults: Readonly<Record<string, WireBroken>> = {
     },
   },
   "acks what it has read ahead": {
-    scenario: "a route whose source is cut off",
+    scenario: "a route delivers every message when its source is disconnected repeatedly",
     fault: {
       consumer(inner) {
         const ahead: Message[] = [];
@@ -60,7 +60,7 @@ export const wireFaults: Readonly<Record<string, WireBroken>> = {
     },
   },
   "takes what was written into a socket for accepted": {
-    scenario: "a route whose sink is cut off",
+    scenario: "a route delivers every message when its sink is disconnected repeatedly",
     fault: {
       publisher: (inner) => ({
         ...plain(inner),
@@ -72,7 +72,7 @@ export const wireFaults: Readonly<Record<string, WireBroken>> = {
     },
   },
   "accepts what nobody has answered for": {
-    scenario: "a send over a connection that stands still",
+    scenario: "a send on a stalled connection is not accepted and ends when its signal aborts",
     fault: {
       publisher: (inner) => ({
         ...plain(inner),
@@ -84,13 +84,13 @@ export const wireFaults: Readonly<Record<string, WireBroken>> = {
     },
   },
   "waits for the server at an abort": {
-    scenario: "a source over a connection that stands still",
+    scenario: "a source on a stalled connection can be aborted and closed",
     fault: {
       consumer: (inner) => ({ ...plain(inner), receive: (max) => inner.receive(max, new AbortController().signal) }),
     },
   },
   "forgets what was open when the server restarts": {
-    scenario: "survives a restart",
+    scenario: "uncommitted messages survive a server restart",
     fault: {
       consumer: (inner) => ({
         ...plain(inner),

@@ -92,7 +92,7 @@ class PartPublisher implements Publisher {
     if (!this.listed) await this.list();
     const plan = planParts(batch, this.covered);
     const outcomes = new Array<Outcome>(batch.length).fill(ACCEPTED);
-    for (const index of plan.unplaced) outcomes[index] = failed(formatErrors.POSITION_MISSING({}));
+    for (const index of plan.withoutPosition) outcomes[index] = failed(formatErrors.POSITION_MISSING({}));
     if (plan.repeated.length > 0)
       this.context.log.warn(
         `${this.target}: ${plan.repeated.length} messages repeat a source position and are dropped`,

@@ -6,7 +6,7 @@
   error: ["dlq.endpoint", "sequence"]
 - what: "retry field of the wrong type"
   yaml: "{output: {memory: {topic: b}, middlewares: [{retry: {max_attempts: many}}]}}"
-  error: ["retry.max_attempts", "whole number"]
+  error: ["retry.max_attempts", "integer"]
 - what: "buffer without max_messages"
   yaml: "{output: {memory: {topic: b}, middlewares: [{buffer: {max_delay_ms: 5}}]}}"
   error: ["buffer.max_messages"]

@@ -1,12 +1,12 @@
 import { deepEqual } from "node:assert/strict";
 import { ACK } from "@mqb/core/plugin";
-import { acknowledges, stored, unless } from "../left-out.ts";
+import { acknowledges, stored, unless } from "../skip-reasons.ts";
 import type { ConnectorScenario } from "../types.ts";
 
 export const acks: readonly ConnectorScenario[] = [
   {
-    name: "acked messages are not delivered again after the source is opened anew",
-    leftOut: unless(acknowledges, stored),
+    name: "acked messages are not redelivered after the source is reopened",
+    skipReason: unless(acknowledges, stored),
     async run(lab) {
       await lab.seed(lab.messages(5));
       const reader = lab.reader();
@@ -16,8 +16,8 @@ export const acks: readonly ConnectorScenario[] = [
     },
   },
   {
-    name: "an ack for each message is the same as a commit without dispositions",
-    leftOut: unless(acknowledges, stored),
+    name: "acking each message is equivalent to a commit without dispositions",
+    skipReason: unless(acknowledges, stored),
     async run(lab) {
       await lab.seed(lab.messages(5));
       const reader = lab.reader();
@@ -27,14 +27,14 @@ export const acks: readonly ConnectorScenario[] = [
     },
   },
   {
-    name: "of a source that is read on, only what is not acked comes back",
-    leftOut: unless(acknowledges, stored),
+    name: "only unacked messages are redelivered after several receives",
+    skipReason: unless(acknowledges, stored),
     async run(lab) {
       await lab.seed(lab.messages(6));
       const reader = lab.reader();
       const first = await reader.take(1, 1);
       await reader.commit(first);
-      // A source gives what is there: one message, and then two more than were waited for.
+      // A source may return more messages than the test waited for.
       const second = await reader.take(2, 2);
       await reader.commit(second);
       const { numbers } = await reader.take(6 - first.numbers.length - second.numbers.length);

@@ -1,7 +1,7 @@
 import { ok } from "node:assert/strict";
 import { isPending } from "../../wait/eventually.ts";
 import type { ConnectorLab } from "../lab.ts";
-import { holds, input, narrow, ownPayloads, stored, unless } from "../left-out.ts";
+import { holds, input, narrow, ownPayloads, stored, unless } from "../skip-reasons.ts";
 import { kibibytes, LARGE_COUNT, LARGE_PAYLOAD, settledMemory } from "../memory.ts";
 import type { ConnectorScenario } from "../types.ts";
 
@@ -9,23 +9,23 @@ const BOUND = (LARGE_COUNT * LARGE_PAYLOAD) / 2;
 
 export const backPressure: readonly ConnectorScenario[] = [
   {
-    name: "a source that nobody reads from on holds back: memory does not grow with what is waiting",
-    leftOut: unless(input, stored, holds("large"), ownPayloads),
+    name: "an idle source applies backpressure: memory does not grow with the backlog",
+    skipReason: unless(input, stored, holds("large"), ownPayloads),
     async run(lab) {
       await seedLarge(lab);
       const before = await settledMemory();
-      const { batch } = await lab.soon(
+      const { batch } = await lab.withTimeout(
         (await lab.consumer()).receive(1, new AbortController().signal),
         "the first message",
       );
       ok(batch.length <= 1);
       const grown = (await settledMemory()) - before;
-      ok(grown < BOUND, `one message was asked for, and memory has grown by ${kibibytes(grown)}`);
+      ok(grown < BOUND, `after receiving one message, memory has grown by ${kibibytes(grown)}`);
     },
   },
   {
-    name: "a send into a full sink waits until somebody reads",
-    leftOut: unless(narrow),
+    name: "a send into a full sink waits for a consumer",
+    skipReason: unless(narrow),
     async run(lab) {
       const { capacity, fresh } = lab.tested.fixture.limitedCapacity!;
       await using inside = lab.in(await fresh());
@@ -36,13 +36,13 @@ export const backPressure: readonly ConnectorScenario[] = [
       ok(await isPending(waiting, 200), `${capacity} messages are there already, and another one was accepted`);
       const reader = inside.reader();
       await reader.commit(await reader.take(1));
-      await inside.soon(waiting, "the send, now that there is room");
+      await inside.withTimeout(waiting, "the send, now that there is capacity");
       await reader.commit(await reader.take(1));
     },
   },
 ];
 
-/** Puts more payload into the place than a source may hold in advance. */
+/** Seeds more data than a source may prefetch. */
 export async function seedLarge(lab: ConnectorLab): Promise<void> {
   const filler = ".".repeat(LARGE_PAYLOAD);
   for (let from = 0; from < LARGE_COUNT; from += 64) {

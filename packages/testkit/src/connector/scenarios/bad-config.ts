@@ -3,25 +3,25 @@ import { describeError, isMqbError, kindOf, type Side } from "@mqb/core/plugin";
 import { CollectingPublisher } from "../../fakes/collecting-publisher.ts";
 import { ScriptedConsumer } from "../../fakes/scripted-consumer.ts";
 import type { ConnectorLab } from "../lab.ts";
-import { badConfigs, input, output, unless } from "../left-out.ts";
+import { badConfigs, input, output, unless } from "../skip-reasons.ts";
 import { newResources } from "../resources.ts";
 import { secretsOf } from "../secrets.ts";
 import type { ConnectorScenario } from "../types.ts";
 
 export const badConfig: readonly ConnectorScenario[] = [
   {
-    name: "a source with an unknown key is refused, and the key is named",
-    leftOut: unless(input),
+    name: "a source rejects an unknown key and names it",
+    skipReason: unless(input),
     run: (lab) => namesUnknownKey(lab, "input"),
   },
   {
-    name: "a sink with an unknown key is refused, and the key is named",
-    leftOut: unless(output),
+    name: "a sink rejects an unknown key and names it",
+    skipReason: unless(output),
     run: (lab) => namesUnknownKey(lab, "output"),
   },
   {
-    name: "a bad configuration is refused with a coded error of kind config, without a trace",
-    leftOut: unless(badConfigs),
+    name: "an invalid configuration fails with a coded config error and leaks nothing",
+    skipReason: unless(badConfigs),
     async run(lab) {
       for (const { name, side, config } of lab.tested.fixture.invalidConfigs!) {
         using opened = newResources();
@@ -31,7 +31,7 @@ export const badConfig: readonly ConnectorScenario[] = [
         ok(isMqbError(error) && error.code, `${name}: ${describeError(error)} has no code`);
         const text = `${describeError(error)} ${error.hint ?? ""}`;
         for (const secret of secretsOf(lab.subject.definition.schema, config)) {
-          ok(!text.includes(secret), `${name}: the error holds a secret`);
+          ok(!text.includes(secret), `${name}: the error contains a secret`);
         }
         deepEqual(await opened.left(lab.waitTimeoutMs), [], `${name}: something is left open`);
       }
@@ -40,18 +40,18 @@ export const badConfig: readonly ConnectorScenario[] = [
 ];
 
 async function namesUnknownKey(lab: ConnectorLab, side: Side): Promise<void> {
-  const config = lab.place[side];
-  // A text or a list has no keys.
+  const config = lab.target[side];
+  // Strings and lists have no keys.
   if (typeof config !== "object" || config === null || Array.isArray(config)) return;
   const error = await refusal(lab, side, { ...config, no_such_option: 1 });
   ok(error !== undefined, "it was opened");
   ok(describeError(error).includes("no_such_option"), `the key is not named: ${describeError(error)}`);
 }
 
-/** What the configuration is refused with, by its schema, its check or when it is opened. */
+/** The error that rejects the configuration, from the schema, `check` or `open`. */
 async function refusal(lab: ConnectorLab, side: Side, config: unknown): Promise<unknown> {
   try {
-    // A route refuses what the schema and the check find; the rest shows when it is opened.
+    // Creating the route runs the schema and `check`. Other errors appear on `open`.
     if (side === "input") lab.routes.from(new CollectingPublisher(), { config });
     else lab.routes.into(new ScriptedConsumer(), { config });
     const end = side === "input" ? await lab.consumer({ config }) : await lab.publisher({ config });

@@ -1,12 +1,12 @@
 import { deepEqual, equal, ok, rejects } from "node:assert/strict";
 import { isEndOfInput } from "@mqb/core/plugin";
-import { bounded, input, output, stored, unless } from "../left-out.ts";
+import { bounded, input, output, stored, unless } from "../skip-reasons.ts";
 import type { ConnectorScenario } from "../types.ts";
 
 export const batches: readonly ConnectorScenario[] = [
   {
-    name: "a delivery can be read again and again with the same result",
-    leftOut: unless(input),
+    name: "a delivery can be read repeatedly with the same result",
+    skipReason: unless(input),
     async run(lab) {
       const { reader, sent } = await lab.begin(lab.messages(3));
       const taken = await reader.take(3);
@@ -27,8 +27,8 @@ export const batches: readonly ConnectorScenario[] = [
     },
   },
   {
-    name: "payloads stay what they are while later batches are received",
-    leftOut: unless(input, stored),
+    name: "payloads remain intact while later batches are received",
+    skipReason: unless(input, stored),
     async run(lab) {
       await lab.seed(lab.messages(40));
       const reader = lab.reader();
@@ -42,25 +42,25 @@ export const batches: readonly ConnectorScenario[] = [
   },
   {
     name: "a drained source reports the end of input, repeatedly",
-    leftOut: unless(input, bounded, stored),
+    skipReason: unless(input, bounded, stored),
     async run(lab) {
       await lab.seed(lab.messages(2));
       const reader = lab.reader({ draining: true });
       await reader.commit(await reader.take(2));
       const consumer = await reader.open();
       for (let i = 0; i < 2; i++) {
-        const end = lab.soon(consumer.receive(10, new AbortController().signal), "the end of input");
+        const end = lab.withTimeout(consumer.receive(10, new AbortController().signal), "the end of input");
         await rejects(end, isEndOfInput, "a bounded source must throw endOfInput() at the end of a drain");
       }
     },
   },
   {
-    name: "a sink takes an empty batch for nothing",
-    leftOut: unless(output),
+    name: "a sink accepts an empty batch and writes nothing",
+    skipReason: unless(output),
     async run(lab) {
       const publisher = await lab.publisher();
       deepEqual(await lab.send(publisher, []), []);
-      await lab.soon(Promise.resolve(publisher.flush?.()), "a flush of nothing");
+      await lab.withTimeout(Promise.resolve(publisher.flush?.()), "an empty flush");
     },
   },
 ];

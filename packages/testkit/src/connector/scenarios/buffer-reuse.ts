@@ -10,7 +10,7 @@ const POISON = "#";
 /** A sink that waits for a server's confirmation has no reason to read the batch later, so it is checked as well. */
 export const bufferReuse: ConnectorScenario = {
   name: "buffer reuse: messages arrive intact when the batch is overwritten as soon as send settles",
-  leftOut: ({ output, fixture }) =>
+  skipReason: ({ output, fixture }) =>
     output?.unsafeBufferReuse || (output?.confirms && fixture.server) ? undefined : "the sink may retain batches",
   async run(lab) {
     const sent = lab.messages(3 * BATCH_SIZE);
@@ -22,11 +22,11 @@ export const bufferReuse: ConnectorScenario = {
         const sending = publisher.send(batch, new AbortController().signal).finally(() => {
           for (const { payload } of batch) payload.fill(POISON.charCodeAt(0));
         });
-        const outcomes = await lab.soon(sending, "a send");
+        const outcomes = await lab.withTimeout(sending, "a send");
         ok(!outcomes?.some((outcome) => outcome.type === "failed"), "the sink rejected a valid message");
       }
       await publisher.flush?.();
-      await lab.soon(publisher.close(), "closing the sink");
+      await lab.withTimeout(publisher.close(), "closing the sink");
     });
     const corrupt = received.map((message) => message.text()).filter((text) => text.includes(POISON.repeat(3)));
     deepEqual(corrupt, [], "the sink read the batch after send had settled");

@@ -1,15 +1,15 @@
 import { equal } from "node:assert/strict";
 import { batchOf } from "@mqb/core/plugin";
 import { isPending } from "../../wait/eventually.ts";
-import { input, output, server, stored, unless } from "../left-out.ts";
+import { input, output, server, stored, unless } from "../skip-reasons.ts";
 import { proxyOf, via } from "../proxied.ts";
 import type { ConnectorScenario } from "../types.ts";
 
-/** Close does not wait for a server that says nothing. */
+/** Closing must not wait for an unresponsive server. */
 export const closingBlocked: readonly ConnectorScenario[] = [
   {
-    name: "close of a source wakes its receive although the connection stands still",
-    leftOut: unless(input, server, stored),
+    name: "closing a source ends a pending receive on a stalled connection",
+    skipReason: unless(input, server, stored),
     async run(lab) {
       await using proxy = await proxyOf(lab);
       await lab.seed(lab.messages(1));
@@ -19,14 +19,14 @@ export const closingBlocked: readonly ConnectorScenario[] = [
       const receiving = Promise.allSettled([consumer.receive(10, new AbortController().signal)]);
       await isPending(receiving, 50);
       proxy.stall();
-      await lab.soon(Promise.all([consumer.close(), consumer.close()]), "closing twice");
-      const [result] = await lab.soon(receiving, "the end of the waiting receive");
+      await lab.withTimeout(Promise.all([consumer.close(), consumer.close()]), "closing twice");
+      const [result] = await lab.withTimeout(receiving, "the end of the waiting receive");
       if (result.status === "fulfilled") equal(result.value.batch.length, 0);
     },
   },
   {
-    name: "close of a sink does not wait for its send when the connection stands still",
-    leftOut: unless(output, server),
+    name: "closing a sink does not wait for a send on a stalled connection",
+    skipReason: unless(output, server),
     async run(lab) {
       await using proxy = await proxyOf(lab);
       const publisher = await lab.publisher({ config: via(lab, proxy).output });
@@ -34,9 +34,9 @@ export const closingBlocked: readonly ConnectorScenario[] = [
       const stop = new AbortController();
       const sending = Promise.allSettled([publisher.send(batchOf(lab.messages(1)), stop.signal)]);
       await isPending(sending, 50);
-      await lab.soon(Promise.all([publisher.close(), publisher.close()]), "closing twice");
+      await lab.withTimeout(Promise.all([publisher.close(), publisher.close()]), "closing twice");
       stop.abort(new Error("the grace period is over"));
-      await lab.soon(sending, "the end of the send");
+      await lab.withTimeout(sending, "the end of the send");
     },
   },
 ];

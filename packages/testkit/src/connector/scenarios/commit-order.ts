@@ -1,13 +1,13 @@
 import { deepEqual, ok } from "node:assert/strict";
 import type { ConnectorLab } from "../lab.ts";
-import { acknowledges, anyCommitOrder, commitsInOrder, stored, unless } from "../left-out.ts";
+import { acknowledges, anyCommitOrder, commitsInOrder, stored, unless } from "../skip-reasons.ts";
 import type { Reader, Taken } from "../reader.ts";
 import type { ConnectorScenario } from "../types.ts";
 
 export const commitOrder: readonly ConnectorScenario[] = [
   {
-    name: "a source that commits in order gives messages in the order in which they were sent",
-    leftOut: unless(commitsInOrder, stored),
+    name: "a source with ordered commits delivers messages in send order",
+    skipReason: unless(commitsInOrder, stored),
     async run(lab) {
       await lab.seed(lab.messages(100));
       const { numbers } = await lab.reader().take(100, 33);
@@ -18,8 +18,8 @@ export const commitOrder: readonly ConnectorScenario[] = [
     },
   },
   {
-    name: "a commit in order covers what it names and nothing after it",
-    leftOut: unless(acknowledges, commitsInOrder, stored),
+    name: "an ordered commit does not cover later deliveries",
+    skipReason: unless(acknowledges, commitsInOrder, stored),
     async run(lab) {
       const { reader, parts } = await inThreeParts(lab);
       await reader.commit(parts[0]);
@@ -29,8 +29,8 @@ export const commitOrder: readonly ConnectorScenario[] = [
     },
   },
   {
-    name: "deliveries are committed in any order, each for itself",
-    leftOut: unless(acknowledges, anyCommitOrder, stored),
+    name: "deliveries can be committed independently in any order",
+    skipReason: unless(acknowledges, anyCommitOrder, stored),
     async run(lab) {
       const { reader, parts } = await inThreeParts(lab);
       const [first, second, third] = parts;
@@ -43,8 +43,8 @@ export const commitOrder: readonly ConnectorScenario[] = [
     },
   },
   {
-    name: "deliveries are committed at the same time",
-    leftOut: unless(acknowledges, anyCommitOrder, stored),
+    name: "deliveries can be committed concurrently",
+    skipReason: unless(acknowledges, anyCommitOrder, stored),
     async run(lab) {
       const { reader, parts } = await inThreeParts(lab);
       await Promise.all(parts.map((part) => reader.commit(part)));
@@ -54,7 +54,7 @@ export const commitOrder: readonly ConnectorScenario[] = [
   },
 ];
 
-/** A source gives as many at once as it likes, up to what it is asked for: the parts need not be equal. */
+/** The parts may differ in size, because a source may return fewer messages than requested. */
 async function inThreeParts(lab: ConnectorLab): Promise<{ reader: Reader; parts: [Taken, Taken, Taken] }> {
   const count = 9;
   await lab.seed(lab.messages(count));

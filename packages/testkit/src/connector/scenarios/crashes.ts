@@ -1,22 +1,22 @@
 import { deepEqual, ok } from "node:assert/strict";
 import type { ConnectorLab } from "../lab.ts";
-import { acknowledges, stored, unless } from "../left-out.ts";
+import { acknowledges, stored, unless } from "../skip-reasons.ts";
 import type { ConnectorScenario } from "../types.ts";
 
 export const crashes: readonly ConnectorScenario[] = [
   {
-    name: "what was received and not committed comes back after a reconnect",
-    leftOut: unless(acknowledges, stored),
-    run: (lab) => comesBack(lab, false),
+    name: "uncommitted messages are redelivered after a reconnect",
+    skipReason: unless(acknowledges, stored),
+    run: (lab) => expectRedelivery(lab, false),
   },
   {
-    name: "what was received and not committed comes back in a new process",
-    leftOut: unless(acknowledges, stored),
-    run: (lab) => comesBack(lab, true),
+    name: "uncommitted messages are redelivered to a new process",
+    skipReason: unless(acknowledges, stored),
+    run: (lab) => expectRedelivery(lab, true),
   },
   {
-    name: "a message that was received and not committed is not given to a second receive of the same consumer",
-    leftOut: unless(acknowledges, stored),
+    name: "an uncommitted message is not delivered twice to the same consumer",
+    skipReason: unless(acknowledges, stored),
     async run(lab) {
       await lab.seed(lab.messages(4));
       const reader = lab.reader();
@@ -30,8 +30,8 @@ export const crashes: readonly ConnectorScenario[] = [
   },
 ];
 
-/** The crash falls between the send and the commit: everything was received, nothing settled. */
-async function comesBack(lab: ConnectorLab, newSession: boolean): Promise<void> {
+/** Simulates a crash between send and commit. */
+async function expectRedelivery(lab: ConnectorLab, newSession: boolean): Promise<void> {
   await lab.seed(lab.messages(10));
   const reader = lab.reader();
   const taken = await reader.take(10, 4);

@@ -4,7 +4,7 @@ import { describeError } from "@mqb/core/plugin";
 import { CollectingPublisher } from "../../fakes/collecting-publisher.ts";
 import { dropping } from "../../fakes/dropping.ts";
 import type { ConnectorLab } from "../lab.ts";
-import { acknowledges, input, stored, unless } from "../left-out.ts";
+import { acknowledges, input, stored, unless } from "../skip-reasons.ts";
 import type { ConnectorScenario } from "../types.ts";
 
 const DRAIN = { exit_on_empty: true, concurrency: 4, batch_size: 64 };
@@ -12,7 +12,7 @@ const DRAIN = { exit_on_empty: true, concurrency: 4, batch_size: 64 };
 export const draining: readonly ConnectorScenario[] = [
   {
     name: "a route drains the source to the last message",
-    leftOut: unless(input, stored),
+    skipReason: unless(input, stored),
     async run(lab) {
       await lab.seed(lab.messages(1000));
       const sink = new CollectingPublisher();
@@ -25,8 +25,8 @@ export const draining: readonly ConnectorScenario[] = [
     },
   },
   {
-    name: "a drain commits everything that it has delivered",
-    leftOut: unless(acknowledges, stored),
+    name: "a drain commits every delivered message",
+    skipReason: unless(acknowledges, stored),
     async run(lab) {
       await lab.seed(lab.messages(300));
       await drain(lab, new CollectingPublisher());
@@ -34,8 +34,8 @@ export const draining: readonly ConnectorScenario[] = [
     },
   },
   {
-    name: "a drain of a source with nothing left ends",
-    leftOut: unless(acknowledges, stored),
+    name: "a drain of an empty source ends",
+    skipReason: unless(acknowledges, stored),
     async run(lab) {
       await lab.seed(lab.messages(3));
       await drain(lab, new CollectingPublisher());
@@ -46,31 +46,31 @@ export const draining: readonly ConnectorScenario[] = [
   },
   {
     name: "batches that a middleware empties are committed and do not end a drain",
-    leftOut: unless(acknowledges, stored),
+    skipReason: unless(acknowledges, stored),
     async run(lab) {
       await lab.seed(lab.messages(100));
       const sink = new CollectingPublisher();
       const kept = new Set([50, 99]);
-      const result = await lab.soon(
+      const result = await lab.withTimeout(
         runDropping(lab, sink, (n) => !kept.has(n)),
         "the drain",
       );
       equal(result.outcome, "completed", describeError(result.error));
       deepEqual([...new Set(sink.messages.map((message) => lab.number(message)))].sort(), [50, 99]);
-      deepEqual(await lab.rest(), [], "what was dropped is acked");
+      deepEqual(await lab.rest(), [], "dropped messages must be acked");
     },
   },
 ];
 
 async function drain(lab: ConnectorLab, sink: CollectingPublisher): Promise<RouteResult> {
   const route = lab.routes.from(sink, DRAIN);
-  await lab.soon(route.start(), "the start of the route");
-  const result = await lab.soon(route.done, "the end of the drain");
+  await lab.withTimeout(route.start(), "the start of the route");
+  const result = await lab.withTimeout(route.done, "the end of the drain");
   equal(result.outcome, "completed", describeError(result.error));
   return result;
 }
 
-/** Drains with a middleware on the input that drops messages by their number. */
+/** Drains through an input middleware that drops messages by number. */
 async function runDropping(
   lab: ConnectorLab,
   sink: CollectingPublisher,

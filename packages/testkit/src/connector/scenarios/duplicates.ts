@@ -1,14 +1,14 @@
 import { deepEqual } from "node:assert/strict";
 import type { ConnectorLab } from "../lab.ts";
-import { idempotent, stored, unless } from "../left-out.ts";
+import { idempotent, stored, unless } from "../skip-reasons.ts";
 import type { ConnectorScenario } from "../types.ts";
 
 const COUNT = 10;
 
-/** What a route sends again after a reconnect comes through another opening of the sink. */
+/** After a reconnect, a route resends through a new publisher. */
 export const duplicates: ConnectorScenario = {
-  name: "a message that is sent again after the sink is opened anew is stored once",
-  leftOut: unless(idempotent, stored),
+  name: "a message that is resent after the sink is reopened is stored once",
+  skipReason: unless(idempotent, stored),
   async run(lab) {
     const sent = lab.messages(COUNT);
     await sendOnce(lab, sent);
@@ -23,6 +23,6 @@ export const duplicates: ConnectorScenario = {
 async function sendOnce(lab: ConnectorLab, sent: ReturnType<ConnectorLab["messages"]>): Promise<void> {
   const publisher = await lab.publisher();
   await lab.send(publisher, sent);
-  await lab.soon(Promise.resolve(publisher.flush?.()), "a flush");
-  await lab.soon(publisher.close(), "closing the sink");
+  await lab.withTimeout(Promise.resolve(publisher.flush?.()), "a flush");
+  await lab.withTimeout(publisher.close(), "closing the sink");
 }

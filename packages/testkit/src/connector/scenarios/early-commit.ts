@@ -1,6 +1,6 @@
 import { ok } from "node:assert/strict";
 import type { Message, MessageBatch, Publisher } from "@mqb/core/plugin";
-import { acknowledges, stored, unless } from "../left-out.ts";
+import { acknowledges, stored, unless } from "../skip-reasons.ts";
 import type { ConnectorScenario } from "../types.ts";
 
 const COUNT = 64;
@@ -8,14 +8,14 @@ const STUCK = 5;
 const OTHERS = 3;
 
 export const earlyCommit: ConnectorScenario = {
-  name: "a message that the sink has not accepted is not committed with later ones of a concurrent route",
-  leftOut: unless(acknowledges, stored),
+  name: "a concurrent route does not commit an unaccepted message along with later ones",
+  skipReason: unless(acknowledges, stored),
   async run(lab) {
     await lab.seed(lab.messages(COUNT));
     const sink = new StuckSink((message) => lab.number(message) === STUCK);
     const route = lab.routes.from(sink, { concurrency: 8, batch_size: 4 });
-    await lab.soon(route.start(), "the start of the route");
-    await lab.soon(sink.reached, "the stuck batch and others beside it");
+    await lab.withTimeout(route.start(), "the start of the route");
+    await lab.withTimeout(sink.reached, "the stuck batch and concurrent batches");
     await route.stop({ graceMs: 0 });
 
     const rest = await lab.rest();
@@ -26,7 +26,7 @@ export const earlyCommit: ConnectorScenario = {
   },
 };
 
-/** Never accepts the batch that holds a certain message, and accepts the others. */
+/** Accepts every batch except the one that contains a given message. */
 class StuckSink implements Publisher {
   readonly held: Message[] = [];
   /** Resolves when the batch is stuck and some others were accepted. */

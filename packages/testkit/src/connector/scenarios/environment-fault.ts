@@ -40,9 +40,9 @@ async function atOutput(lab: ConnectorLab, fault: EnvironmentFault): Promise<voi
     const source = new ReplayingSource(lab.messages(TOTAL));
     source.allow(BEFORE);
     const route = lab.routes.into(source, ROUTE_OPTIONS);
-    await lab.soon(route.start(), "the start of the route");
+    await lab.withTimeout(route.start(), "the start of the route");
     await until(lab, route, () => source.acked === BEFORE, "delivery before the fault");
-    const repair = await fault.inject(lab.place);
+    const repair = await fault.inject(lab.target);
     try {
       source.allow(TOTAL);
       await expectOutage(lab, route, () => equal(source.acked, BEFORE, "messages were acknowledged during the fault"));
@@ -62,10 +62,10 @@ async function atInput(lab: ConnectorLab, fault: EnvironmentFault): Promise<void
   const after = lab.messages(TOTAL - BEFORE, BEFORE);
   const route = lab.routes.from(sink, ROUTE_OPTIONS);
   if (!ephemeral) await lab.seed(before);
-  await lab.soon(route.start(), "the start of the route");
+  await lab.withTimeout(route.start(), "the start of the route");
   if (ephemeral) await lab.seed(before);
   await until(lab, route, () => delivered(before), "delivery before the fault");
-  const repair = await fault.inject(lab.place);
+  const repair = await fault.inject(lab.target);
   try {
     await expectOutage(lab, route);
   } finally {

@@ -2,15 +2,15 @@ import { deepEqual } from "node:assert/strict";
 import type { Message } from "@mqb/core/plugin";
 import { CollectingPublisher } from "../../fakes/collecting-publisher.ts";
 import { eventually } from "../../wait/eventually.ts";
-import { stored, takesBack, unless } from "../left-out.ts";
+import { stored, redelivers, unless } from "../skip-reasons.ts";
 import type { ConnectorScenario } from "../types.ts";
 
 const COUNT = 20;
 
 export const handlers: readonly ConnectorScenario[] = [
   {
-    name: "a message whose handler throws is delivered again, whatever it throws",
-    leftOut: unless(takesBack, stored),
+    name: "a message is redelivered if its handler throws any value",
+    skipReason: unless(redelivers, stored),
     async run(lab) {
       await lab.seed(lab.messages(COUNT));
       const failing = new Map<number, () => Message | Promise<Message>>([
@@ -28,10 +28,10 @@ export const handlers: readonly ConnectorScenario[] = [
       };
       const sink = new CollectingPublisher();
       const route = lab.routes.from(sink, { reconnect_interval_ms: 20, batch_size: 5, handler });
-      await lab.soon(route.start(), "the start of the route");
+      await lab.withTimeout(route.start(), "the start of the route");
       const arrived = () => new Set(sink.messages.map((message) => lab.number(message)));
       await eventually(() => arrived().size === COUNT, "every message at the sink", lab.waitTimeoutMs);
-      await lab.soon(route.stop(), "the stop of the route");
+      await lab.withTimeout(route.stop(), "the stop of the route");
       deepEqual([...failing.keys()], []);
     },
   },

@@ -1,26 +1,26 @@
 import { deepEqual, equal } from "node:assert/strict";
 import { exchange } from "../exchange.ts";
 import type { ConnectorLab } from "../lab.ts";
-import { input, unless } from "../left-out.ts";
+import { input, unless } from "../skip-reasons.ts";
 import { type NewResources, newResources, openFiles } from "../resources.ts";
 import type { ConnectorScenario } from "../types.ts";
 
 export const handles: readonly ConnectorScenario[] = [
   {
     name: "leaves no socket, file, timer or shared client open after close",
-    leftOut: unless(),
+    skipReason: unless(),
     async run(lab) {
-      // What a client library opens once and for ever is not this connector's leak.
+      // Warm up: handles that a client library opens once per process are not leaks.
       await useOnce(lab, 0);
       using opened = newResources();
       await useOnce(lab, 10);
       await nothingLeft(lab, opened);
-      deepEqual(lab.scope.held, [], "shared resources that nobody has released");
+      deepEqual(lab.scope.held, [], "shared resources that were not released");
     },
   },
   {
-    name: "leaves nothing open after a close with messages in hand and a receive that waits",
-    leftOut: unless(input, (s) => (s.fixture.ephemeral ? "the system keeps nothing while nobody reads" : undefined)),
+    name: "leaves nothing open after a close with uncommitted messages and a pending receive",
+    skipReason: unless(input, (s) => (s.fixture.ephemeral ? "the system stores nothing without a consumer" : undefined)),
     async run(lab) {
       await useOnce(lab, 0);
       await lab.seed(lab.messages(5, 10));
@@ -30,7 +30,7 @@ export const handles: readonly ConnectorScenario[] = [
       const consumer = await reader.open();
       const waiting = Promise.allSettled([consumer.receive(10, new AbortController().signal)]);
       await reader.close();
-      await lab.soon(waiting, "the end of the waiting receive");
+      await lab.withTimeout(waiting, "the end of the waiting receive");
       await nothingLeft(lab, opened);
     },
   },
@@ -50,6 +50,6 @@ async function useOnce(lab: ConnectorLab, from: number): Promise<void> {
 
 async function nothingLeft(lab: ConnectorLab, opened: NewResources): Promise<void> {
   deepEqual(await opened.left(lab.waitTimeoutMs), []);
-  const { folder } = lab.place;
+  const { folder } = lab.target;
   if (folder !== undefined) deepEqual(openFiles(folder), [], "files that are still open");
 }

@@ -2,7 +2,7 @@ import { deepEqual, equal, ok } from "node:assert/strict";
 import { codeOf, describeError, kindOf, type Message } from "@mqb/core/plugin";
 import { exchange } from "../exchange.ts";
 import type { ConnectorLab } from "../lab.ts";
-import { holds, output, unless } from "../left-out.ts";
+import { holds, output, unless } from "../skip-reasons.ts";
 import type { ConnectorScenario } from "../types.ts";
 
 type Pair = readonly [key: string, value: string];
@@ -42,13 +42,13 @@ const VALUES: readonly string[] = [
 ];
 
 /**
- * Headers that a protocol can carry and such as it cannot: each arrives unchanged, is left out, or its message is
- * refused. None becomes another header, and none harms its neighbours.
+ * Each unusual header must arrive unchanged, be omitted, or cause its message to be rejected. It must not turn into or
+ * corrupt another header.
  */
 export const headerKinds: readonly ConnectorScenario[] = [
   {
-    name: "metadata names of every kind arrive unchanged, are left out or are refused, and never become others",
-    leftOut: unless(output, holds("metadata")),
+    name: "unusual metadata names are preserved, omitted or rejected, but never altered",
+    skipReason: unless(output, holds("metadata")),
     run: (lab) =>
       carries(
         lab,
@@ -56,8 +56,8 @@ export const headerKinds: readonly ConnectorScenario[] = [
       ),
   },
   {
-    name: "metadata values of every kind arrive unchanged, are left out or are refused, and never become others",
-    leftOut: unless(output, holds("metadata")),
+    name: "unusual metadata values are preserved, omitted or rejected, but never altered",
+    skipReason: unless(output, holds("metadata")),
     run: (lab) =>
       carries(
         lab,
@@ -74,12 +74,12 @@ async function carries(lab: ConnectorLab, pairs: readonly Pair[]): Promise<void>
     const what = `the metadata ${JSON.stringify(pair).slice(0, 60)}`;
     const outcome = outcomes[n]!;
     if (outcome.type === "failed") {
-      equal(kindOf(outcome.error, "retryable"), "permanent", `${what} is refused with ${describeError(outcome.error)}`);
-      ok(codeOf(outcome.error), `${what} is refused without a code`);
+      equal(kindOf(outcome.error, "retryable"), "permanent", `${what} is rejected with ${describeError(outcome.error)}`);
+      ok(codeOf(outcome.error), `${what} is rejected without a code`);
       continue;
     }
     const message = arrived.get(n);
-    ok(message, `the message with ${what} was taken and did not arrive`);
+    ok(message, `the message with ${what} was accepted and did not arrive`);
     unharmed(lab, message, n, pair, what);
   }
 }
@@ -87,13 +87,13 @@ async function carries(lab: ConnectorLab, pairs: readonly Pair[]): Promise<void>
 function unharmed(lab: ConnectorLab, message: Message, n: number, [key, value]: Pair, what: string): void {
   const { metadataCase, metadataSpaces } = lab.tested.fixture.preserves ?? {};
   const name = metadataCase === false ? key.toLowerCase() : key;
-  // Half of a surrogate pair is no text: encoders write U+FFFD for it, and no other program can have meant it.
+  // Encoders replace a lone surrogate with U+FFFD, which is acceptable.
   const text = Buffer.from(value).toString();
   const expected = metadataSpaces === false ? text.trim() : text;
   const found = message.metadata.get(name);
   equal(message.metadata.get("neighbour"), `of ${n}`, `${what} has harmed its neighbour`);
-  // A protocol has headers of its own that may bear the same name; they do not bear the value.
-  if (found !== undefined && !OF_PROTOCOLS.has(key))
+  // The protocol may set its own header of the same name.
+  if (found !== undefined && !PROTOCOL_HEADERS.has(key))
     equal(found === value ? text : found, expected, `${what} was changed`);
   const others = [...message.metadata].filter(
     ([one, text]) => one !== name && (one === "x-injected" || text === value),
@@ -101,4 +101,4 @@ function unharmed(lab: ConnectorLab, message: Message, n: number, [key, value]: 
   if (value.length > 0) deepEqual(others, [], `${what} became something else`);
 }
 
-const OF_PROTOCOLS: ReadonlySet<string> = new Set(["content-length", "transfer-encoding", "host"]);
+const PROTOCOL_HEADERS: ReadonlySet<string> = new Set(["content-length", "transfer-encoding", "host"]);

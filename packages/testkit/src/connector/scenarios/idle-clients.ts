@@ -1,21 +1,21 @@
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import type { ConnectorLab } from "../lab.ts";
-import { input, listens, unless } from "../left-out.ts";
+import { input, listens, unless } from "../skip-reasons.ts";
 import type { ConnectorScenario } from "../types.ts";
 
 export const idleClients: readonly ConnectorScenario[] = [
   {
-    name: "clients that are connected and say nothing, or only half, do not hold the close of a listening source up",
-    leftOut: unless(input, listens),
+    name: "idle clients and partial requests do not delay closing a listening source",
+    skipReason: unless(input, listens),
     async run(lab) {
       const consumer = await lab.consumer();
       const clients = [await client(lab), await client(lab)];
       try {
         clients[1]!.write("GET / HTT");
-        await lab.soon(consumer.close(), "closing with open connections");
+        await lab.withTimeout(consumer.close(), "closing with open connections");
         for (const one of clients) {
-          if (!one.closed) await lab.soon(once(one, "close"), "the end of the clients' connections");
+          if (!one.closed) await lab.withTimeout(once(one, "close"), "the end of the clients' connections");
         }
       } finally {
         for (const one of clients) one.destroy();
@@ -25,9 +25,9 @@ export const idleClients: readonly ConnectorScenario[] = [
 ];
 
 async function client(lab: ConnectorLab): Promise<Socket> {
-  const socket = connect(await lab.tested.fixture.listenAddress!(lab.place));
+  const socket = connect(await lab.tested.fixture.listenAddress!(lab.target));
   socket.on("error", () => {});
   socket.resume();
-  await lab.soon(once(socket, "connect"), "connecting to the source");
+  await lab.withTimeout(once(socket, "connect"), "connecting to the source");
   return socket;
 }

@@ -1,11 +1,11 @@
 import { deepEqual, equal } from "node:assert/strict";
-import { acknowledges, holds, output, stableIds, stored, unless } from "../left-out.ts";
+import { acknowledges, holds, output, stableIds, stored, unless } from "../skip-reasons.ts";
 import type { ConnectorScenario } from "../types.ts";
 
 export const ids: readonly ConnectorScenario[] = [
   {
     name: "a message keeps the id that it was sent with",
-    leftOut: unless(stableIds, output, holds("ids")),
+    skipReason: unless(stableIds, output, holds("ids")),
     async run(lab) {
       const sent = lab.messages(5);
       const { reader, sent: sending } = await lab.begin(sent);
@@ -17,7 +17,7 @@ export const ids: readonly ConnectorScenario[] = [
   },
   {
     name: "a message has the same id when it is delivered again",
-    leftOut: unless(stableIds, acknowledges, stored),
+    skipReason: unless(stableIds, acknowledges, stored),
     async run(lab) {
       await lab.seed(lab.messages(5));
       const reader = lab.reader();

@@ -1,29 +1,29 @@
 import { deepEqual } from "node:assert/strict";
 import type { Message } from "@mqb/core/plugin";
 import type { ConnectorLab } from "../lab.ts";
-import { acknowledges, input, keyed, output, stored, unless } from "../left-out.ts";
+import { acknowledges, input, keyed, output, stored, unless } from "../skip-reasons.ts";
 import type { ConnectorScenario } from "../types.ts";
 
 const KEYS = 7;
 const COUNT = 280;
 
-/** Order where there is one per key only: in the partitions of a log, in the groups of a queue. */
+/** For systems that order messages per key, such as partitioned logs and message groups. */
 export const keyOrder: readonly ConnectorScenario[] = [
   {
-    name: "messages of one key arrive in their order",
-    leftOut: unless(output, input, keyed, stored),
+    name: "messages with the same key arrive in order",
+    skipReason: unless(output, input, keyed, stored),
     async run(lab) {
       const publisher = await lab.publisher();
       for (let from = 0; from < COUNT; from += 20) await lab.send(publisher, keyedMessages(lab, 20, from));
-      await lab.soon(Promise.resolve(publisher.flush?.()), "a flush");
-      await lab.soon(publisher.close(), "closing the sink");
+      await lab.withTimeout(Promise.resolve(publisher.flush?.()), "a flush");
+      await lab.withTimeout(publisher.close(), "closing the sink");
       const { numbers } = await lab.reader().take(COUNT, 33);
       inOrder(numbers);
     },
   },
   {
-    name: "messages of one key come again in their order after a reconnect",
-    leftOut: unless(input, keyed, acknowledges, stored),
+    name: "messages with the same key are redelivered in order after a reconnect",
+    skipReason: unless(input, keyed, acknowledges, stored),
     async run(lab) {
       await lab.seed(keyedMessages(lab, COUNT, 0));
       const reader = lab.reader({ reopens: true });
@@ -40,7 +40,7 @@ function keyedMessages(lab: ConnectorLab, count: number, from: number): Message[
   return lab.messages(count, from).map((message, i) => withKey!(message, `key-${(from + i) % KEYS}`));
 }
 
-/** The first arrivals of each key; a message that comes a second time is older than what has come since. */
+/** Checks the order of first arrivals per key. Duplicates are ignored. */
 function inOrder(numbers: readonly number[]): void {
   const first = [...new Set(numbers)];
   for (let key = 0; key < KEYS; key++) {

@@ -4,7 +4,7 @@ import type { Message } from "@mqb/core/plugin";
 import { CollectingPublisher } from "../../fakes/collecting-publisher.ts";
 import { eventually } from "../../wait/eventually.ts";
 import type { ConnectorLab } from "../lab.ts";
-import { input } from "../left-out.ts";
+import { input } from "../skip-reasons.ts";
 import type { ConnectorScenario } from "../types.ts";
 
 const BATCHES = 24;
@@ -18,7 +18,7 @@ const KEYS = 7;
  */
 export const liveTraffic: ConnectorScenario = {
   name: "live traffic into a slow sink: batches fill from the backlog and no partition starves",
-  leftOut: input,
+  skipReason: input,
   async run(lab) {
     const { withKey, ephemeral } = lab.tested.fixture;
     const sent: Message[] = [];
@@ -39,10 +39,10 @@ export const liveTraffic: ConnectorScenario = {
     sink.stall();
     const route = lab.routes.from(sink, { concurrency: 1, batch_size: 100 });
     if (!ephemeral) await produce();
-    await lab.soon(route.start(), "the start of the route");
+    await lab.withTimeout(route.start(), "the start of the route");
     if (ephemeral) await produce();
     for (let batch = 1; batch <= BATCHES; batch++) {
-      await lab.soon(sink.sent(batch), `batch ${batch}`);
+      await lab.withTimeout(sink.sent(batch), `batch ${batch}`);
       for (let i = 0; i < MESSAGES_PER_BATCH; i++) await produce();
       sink.release();
       sink.stall();
@@ -60,7 +60,7 @@ export const liveTraffic: ConnectorScenario = {
 };
 
 async function openProducer(lab: ConnectorLab): Promise<(message: Message) => Promise<void>> {
-  if (lab.place.seed || lab.tested.fixture.ephemeral) return (message) => lab.seed([message]);
+  if (lab.target.seed || lab.tested.fixture.ephemeral) return (message) => lab.seed([message]);
   const publisher = await lab.publisher();
   return async (message) => {
     const [outcome] = await lab.send(publisher, [message]);

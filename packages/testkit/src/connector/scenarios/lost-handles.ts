@@ -1,21 +1,21 @@
 import { deepEqual } from "node:assert/strict";
 import { batchOf, type Consumer, type Publisher } from "@mqb/core/plugin";
 import type { ConnectorLab } from "../lab.ts";
-import { server, stored, unless } from "../left-out.ts";
+import { server, stored, unless } from "../skip-reasons.ts";
 import { proxyOf, via } from "../proxied.ts";
 import { newResources } from "../resources.ts";
 import type { ConnectorScenario, SideConfigs } from "../types.ts";
 
 export const lostHandles: ConnectorScenario = {
-  name: "leaves no socket, timer or shared client open when it is closed after its connection was cut and refused",
-  leftOut: unless(server, stored),
+  name: "leaks no socket, timer or shared client after its connection was dropped and refused",
+  skipReason: unless(server, stored),
   async run(lab) {
-    // What a client library opens once and for ever is not this connector's leak.
+    // Warm up: handles that a client library opens once per process are not leaks.
     await loseOnce(lab, 0);
     using opened = newResources();
     await loseOnce(lab, 10);
     deepEqual(await opened.left(lab.waitTimeoutMs), []);
-    deepEqual(lab.scope.held, [], "shared resources that nobody has released");
+    deepEqual(lab.scope.held, [], "shared resources that were not released");
   },
 };
 
@@ -31,8 +31,8 @@ async function loseOnce(lab: ConnectorLab, from: number): Promise<void> {
   await proxy.refuse();
   proxy.cut();
   stop.abort(new Error("stop"));
-  await lab.soon(waiting, "the end of what has waited");
-  await lab.soon(Promise.all([consumer?.close(), publisher?.close()]), "closing after the connection is gone");
+  await lab.withTimeout(waiting, "the end of the pending calls");
+  await lab.withTimeout(Promise.all([consumer?.close(), publisher?.close()]), "closing after the connection is gone");
 }
 
 async function openBoth(

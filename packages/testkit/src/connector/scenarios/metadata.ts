@@ -2,7 +2,7 @@ import { deepEqual, equal, ok } from "node:assert/strict";
 import { describeError, kindOf } from "@mqb/core/plugin";
 import { exchange } from "../exchange.ts";
 import type { ConnectorLab } from "../lab.ts";
-import { holds, output, unless } from "../left-out.ts";
+import { holds, output, unless } from "../skip-reasons.ts";
 import type { ConnectorScenario } from "../types.ts";
 
 const PLAIN: readonly (readonly [string, string])[] = [
@@ -14,17 +14,17 @@ const PLAIN: readonly (readonly [string, string])[] = [
 
 const ODD: readonly { readonly name: string; readonly pair: readonly [string, string] }[] = [
   { name: "an empty value", pair: ["empty", ""] },
-  { name: "a value beyond ASCII", pair: ["city", "Zürich 東京 🚀"] },
+  { name: "a non-ASCII value", pair: ["city", "Zürich 東京 🚀"] },
   { name: "a value with line breaks", pair: ["lines", "a\r\nset-cookie: b\nc"] },
   { name: "a value of 2000 characters", pair: ["long", "v".repeat(2000)] },
-  { name: "a key like a property of objects", pair: ["__proto__", "polluted"] },
-  { name: "a key beyond ASCII", pair: ["größe", "7"] },
+  { name: "the key __proto__", pair: ["__proto__", "polluted"] },
+  { name: "a non-ASCII key", pair: ["größe", "7"] },
 ];
 
 export const metadata: readonly ConnectorScenario[] = [
   {
     name: "metadata arrives with its message",
-    leftOut: unless(output, holds("metadata")),
+    skipReason: unless(output, holds("metadata")),
     async run(lab) {
       const sent = [lab.message(0), lab.message(1).with({ metadata: PLAIN }), lab.message(2)];
       const { received } = await exchange(lab, sent);
@@ -37,8 +37,8 @@ export const metadata: readonly ConnectorScenario[] = [
   },
   ...ODD.map(
     ({ name, pair }): ConnectorScenario => ({
-      name: `metadata with ${name} arrives unchanged or is refused`,
-      leftOut: unless(output, holds("metadata"), holds("nonAsciiMetadata")),
+      name: `metadata with ${name} arrives unchanged or is rejected`,
+      skipReason: unless(output, holds("metadata"), holds("nonAsciiMetadata")),
       run: (lab) => unchangedOrRefused(lab, pair),
     }),
   ),

@@ -1,6 +1,6 @@
 import { deepEqual, ok } from "node:assert/strict";
 import { NACK, nack } from "@mqb/core/plugin";
-import { acknowledges, commitsInOrder, stored, takesBack, unless } from "../left-out.ts";
+import { acknowledges, commitsInOrder, stored, redelivers, unless } from "../skip-reasons.ts";
 import type { ConnectorScenario } from "../types.ts";
 
 const again = nack(new Error("not now"));
@@ -8,7 +8,7 @@ const again = nack(new Error("not now"));
 export const nacks: readonly ConnectorScenario[] = [
   {
     name: "a nacked message is delivered again",
-    leftOut: unless(takesBack, stored),
+    skipReason: unless(redelivers, stored),
     async run(lab) {
       await lab.seed(lab.messages(3));
       const reader = lab.reader({ reopens: true });
@@ -19,8 +19,8 @@ export const nacks: readonly ConnectorScenario[] = [
     },
   },
   {
-    name: "a nack does not bring back what was acked before it",
-    leftOut: unless(takesBack, stored),
+    name: "a nack does not redeliver earlier acked messages",
+    skipReason: unless(redelivers, stored),
     async run(lab) {
       await lab.seed(lab.messages(4));
       const reader = lab.reader({ reopens: true });
@@ -40,8 +40,8 @@ export const nacks: readonly ConnectorScenario[] = [
     },
   },
   {
-    name: "a batch that is nacked as a whole is delivered again as a whole",
-    leftOut: unless(takesBack, stored),
+    name: "a fully nacked batch is fully redelivered",
+    skipReason: unless(redelivers, stored),
     async run(lab) {
       await lab.seed(lab.messages(20));
       const reader = lab.reader({ reopens: true });
@@ -54,8 +54,8 @@ export const nacks: readonly ConnectorScenario[] = [
     },
   },
   {
-    name: "nacked messages of a source with an order come back in that order",
-    leftOut: unless(takesBack, stored, commitsInOrder),
+    name: "an ordered source redelivers nacked messages in order",
+    skipReason: unless(redelivers, stored, commitsInOrder),
     async run(lab) {
       await lab.seed(lab.messages(10));
       const reader = lab.reader({ reopens: true });
@@ -72,7 +72,7 @@ export const nacks: readonly ConnectorScenario[] = [
   },
   {
     name: "an ack of later messages does not skip a nacked one",
-    leftOut: unless(acknowledges, stored),
+    skipReason: unless(acknowledges, stored),
     async run(lab) {
       await lab.seed(lab.messages(4));
       const reader = lab.reader({ reopens: true });

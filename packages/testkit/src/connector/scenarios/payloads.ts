@@ -2,7 +2,7 @@ import { equal, ok } from "node:assert/strict";
 import { codeOf, describeError, kindOf, type Message } from "@mqb/core/plugin";
 import { exchange } from "../exchange.ts";
 import type { ConnectorLab } from "../lab.ts";
-import { holds, input, output, ownPayloads, unless } from "../left-out.ts";
+import { holds, input, output, ownPayloads, unless } from "../skip-reasons.ts";
 import type { ConnectorScenario, Preserves } from "../types.ts";
 
 const MEBIBYTE = 1024 * 1024;
@@ -21,21 +21,21 @@ const CASES: readonly { readonly name: string; readonly needs?: keyof Preserves;
     needs: "specialCharacters",
     payload: Buffer.from("\u0000a\u0001\u001b[0m\u007f\u0000"),
   },
-  { name: "text beyond ASCII", payload: Buffer.from("\ufeffgrüße, 日本語, 🚀, e\u0301") },
+  { name: "non-ASCII text", payload: Buffer.from("\ufeffgrüße, 日本語, 🚀, e\u0301") },
   { name: "spaces at both ends", payload: Buffer.from("  text  ") },
   { name: "a mebibyte", needs: "large", payload: Buffer.alloc(MEBIBYTE, "0123456789abcdef") },
 ];
 
-/** Payloads are compared byte for byte. What a sink cannot hold it must refuse; it must not change it. */
+/** A sink must preserve each payload byte for byte or reject it. */
 export const payloads: readonly ConnectorScenario[] = CASES.map(({ name, needs, payload }) => ({
-  name: `${name} arrives unchanged or is refused`,
-  leftOut: unless(output, ownPayloads, ...(needs ? [holds(needs)] : [])),
+  name: `${name} arrives unchanged or is rejected`,
+  skipReason: unless(output, ownPayloads, ...(needs ? [holds(needs)] : [])),
   run: (lab) => arrivesOrIsRefused(lab, payload),
 }));
 
 export const manyMessages: ConnectorScenario = {
   name: "ten thousand small messages arrive, each at least once and unchanged",
-  leftOut: unless(input),
+  skipReason: unless(input),
   async run(lab) {
     const count = 10_000;
     const sent = lab.messages(count);
@@ -60,11 +60,11 @@ async function arrivesOrIsRefused(lab: ConnectorLab, payload: Uint8Array): Promi
     lab.message(1).with({ payload }),
     lab.message(2),
   ]);
-  equal(outcomes[0]!.type !== "failed" && outcomes[2]!.type !== "failed", true, "the other messages are taken");
+  equal(outcomes[0]!.type !== "failed" && outcomes[2]!.type !== "failed", true, "the other messages are accepted");
   const [, outcome] = outcomes;
   if (outcome!.type === "failed") {
     equal(kindOf(outcome!.error, "retryable"), "permanent", `refused with ${describeError(outcome!.error)}`);
-    ok(codeOf(outcome!.error), "a refusal has a code");
+    ok(codeOf(outcome!.error), "a rejection has a code");
     return;
   }
   const expected = Buffer.from(payload);

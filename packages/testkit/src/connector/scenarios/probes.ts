@@ -3,16 +3,16 @@ import type { ProbeResult, Side } from "@mqb/core/plugin";
 import { checkConfig } from "../../fakes/check-config.ts";
 import { FaultProxy } from "../../proxy/fault-proxy.ts";
 import type { ConnectorLab } from "../lab.ts";
-import { input, output, probes, server, stored, unless } from "../left-out.ts";
+import { input, output, probes, server, stored, unless } from "../skip-reasons.ts";
 import { newResources } from "../resources.ts";
 import { secretsOf } from "../secrets.ts";
 import type { ConnectorScenario } from "../types.ts";
 
-/** What `mqb doctor` asks of an endpoint that declares a `probe`. */
+/** The requirements of `mqb doctor` for an endpoint's `probe`. */
 export const probing: readonly ConnectorScenario[] = [
   {
-    name: "a probe of a source finds nothing wrong where messages wait, and takes none of them",
-    leftOut: unless(probes, input, stored),
+    name: "probing a healthy source reports no problem and consumes nothing",
+    skipReason: unless(probes, input, stored),
     async run(lab) {
       await lab.seed(lab.messages(3));
       await findsNothingWrong(lab, "input");
@@ -20,8 +20,8 @@ export const probing: readonly ConnectorScenario[] = [
     },
   },
   {
-    name: "a probe of a sink finds nothing wrong, and writes nothing",
-    leftOut: unless(probes, output, stored),
+    name: "probing a healthy sink reports no problem and writes nothing",
+    skipReason: unless(probes, output, stored),
     async run(lab) {
       await lab.seed(lab.messages(1));
       await findsNothingWrong(lab, "output");
@@ -29,32 +29,32 @@ export const probing: readonly ConnectorScenario[] = [
     },
   },
   {
-    name: "a probe of a source says that nobody answers, and does not fail",
-    leftOut: unless(probes, input, server),
+    name: "probing an unreachable source reports the problem without throwing",
+    skipReason: unless(probes, input, server),
     run: (lab) => saysUnreachable(lab, "input"),
   },
   {
-    name: "a probe of a sink says that nobody answers, and does not fail",
-    leftOut: unless(probes, output, server),
+    name: "probing an unreachable sink reports the problem without throwing",
+    skipReason: unless(probes, output, server),
     run: (lab) => saysUnreachable(lab, "output"),
   },
 ];
 
 async function findsNothingWrong(lab: ConnectorLab, side: Side): Promise<void> {
-  const findings = await probe(lab, side, lab.place[side]);
-  ok(findings.length > 0, "it has found nothing, neither good nor bad");
+  const findings = await probe(lab, side, lab.target[side]);
+  ok(findings.length > 0, "the probe returned no results");
   for (const { check, ok: fine, detail } of findings) ok(fine, `${check}: ${detail}`);
 }
 
 async function saysUnreachable(lab: ConnectorLab, side: Side): Promise<void> {
-  if (!lab.place.via) throw new TypeError("a fixture with a server gives places with `via`");
+  if (!lab.target.via) throw new TypeError("a fixture with a server must create targets with `via`");
   await using proxy = await FaultProxy.to(lab.tested.fixture.server!);
-  const config = lab.place.via(proxy.address)[side];
+  const config = lab.target.via(proxy.address)[side];
   await proxy.refuse();
   const findings = await probe(lab, side, config);
   ok(
     findings.some((finding) => !finding.ok),
-    "it has found nothing wrong with a server that refuses",
+    "the probe reported no problem for an unreachable server",
   );
 }
 
@@ -62,9 +62,9 @@ async function probe(lab: ConnectorLab, side: Side, written: unknown): Promise<r
   const { definition } = lab.subject;
   using opened = newResources();
   const config = checkConfig(definition.schema, written, side);
-  const findings = await lab.soon(definition.probe!(config, lab.context(side)), "the probe");
+  const findings = await lab.withTimeout(definition.probe!(config, lab.context(side)), "the probe");
   deepEqual(await opened.left(lab.waitTimeoutMs), [], "something is left open");
   const text = JSON.stringify(findings);
-  for (const secret of secretsOf(definition.schema, written)) ok(!text.includes(secret), "a finding holds a secret");
+  for (const secret of secretsOf(definition.schema, written)) ok(!text.includes(secret), "a probe result contains a secret");
   return findings;
 }

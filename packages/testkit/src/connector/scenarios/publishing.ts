@@ -8,17 +8,17 @@ import {
   output,
   refusal,
   sinkAcknowledges,
-  sinkTakesNoReplies,
+  sinkWithoutReplies,
   stored,
   unless,
   unordered,
-} from "../left-out.ts";
+} from "../skip-reasons.ts";
 import type { ConnectorScenario } from "../types.ts";
 
 export const publishing: readonly ConnectorScenario[] = [
   {
-    name: "batches that are sent one after another are stored in that order",
-    leftOut: unless(output, stored, (s) => (s.input ? commitsInOrder(s) : undefined)),
+    name: "sequential batches are stored in order",
+    skipReason: unless(output, stored, (s) => (s.input ? commitsInOrder(s) : undefined)),
     async run(lab) {
       const publisher = await lab.publisher();
       for (let from = 0; from < 100; from += 5) await lab.send(publisher, lab.messages(5, from));
@@ -27,8 +27,8 @@ export const publishing: readonly ConnectorScenario[] = [
     },
   },
   {
-    name: "batches that are sent at the same time arrive whole, each once",
-    leftOut: unless(output, stored, unordered),
+    name: "concurrent batches arrive complete and without duplicates",
+    skipReason: unless(output, stored, unordered),
     async run(lab) {
       const publisher = await lab.publisher();
       const sending = Array.from({ length: 8 }, (_, n) => lab.send(publisher, lab.messages(25, n * 25)));
@@ -43,7 +43,7 @@ export const publishing: readonly ConnectorScenario[] = [
   },
   {
     name: "a message that is sent twice is stored once",
-    leftOut: unless(idempotent, stored),
+    skipReason: unless(idempotent, stored),
     async run(lab) {
       const sent = lab.messages(10);
       const publisher = await lab.publisher();
@@ -55,19 +55,19 @@ export const publishing: readonly ConnectorScenario[] = [
     },
   },
   {
-    name: "what is accepted is there when send resolves and the sink is closed",
-    leftOut: unless(sinkAcknowledges, stored),
+    name: "accepted messages are stored once send resolves and the sink is closed",
+    skipReason: unless(sinkAcknowledges, stored),
     async run(lab) {
       const publisher = await lab.publisher();
       await lab.send(publisher, lab.messages(7));
-      await lab.soon(publisher.close(), "closing the sink");
+      await lab.withTimeout(publisher.close(), "closing the sink");
       const arrived = new Set(numbers(lab, await lab.arrived(7)));
       equal(arrived.size, 7);
     },
   },
   {
-    name: "of a batch with one message that the sink refuses, the others arrive and the outcomes say which it was",
-    leftOut: unless(output, stored, refusal),
+    name: "a rejected message is reported in the outcomes and the rest of its batch arrives",
+    skipReason: unless(output, stored, refusal),
     async run(lab) {
       const publisher = await lab.publisher();
       const refused = lab.tested.fixture.rejectedMessage!();
@@ -83,31 +83,31 @@ export const publishing: readonly ConnectorScenario[] = [
     },
   },
   {
-    name: "a sink that does not reply never gives a reply",
-    leftOut: unless(sinkTakesNoReplies, stored),
+    name: "a sink without reply support never returns a reply",
+    skipReason: unless(sinkWithoutReplies, stored),
     async run(lab) {
       const publisher = await lab.publisher();
       for (const outcome of await lab.send(publisher, lab.messages(3))) ok(outcome.type !== "replied");
     },
   },
   {
-    name: "a route brings everything from its source into the sink",
-    leftOut: unless(output, stored),
+    name: "a route writes every message from its source to the sink",
+    skipReason: unless(output, stored),
     async run(lab) {
       const source = new ScriptedConsumer();
       for (let from = 0; from < 100; from += 10) source.push(lab.messages(10, from));
       source.pushEnd();
       const route = lab.routes.into(source, { exit_on_empty: true, concurrency: 4, batch_size: 7 });
-      await lab.soon(route.start(), "the start of the route");
-      equal((await lab.soon(route.done, "the end of the route")).outcome, "completed");
+      await lab.withTimeout(route.start(), "the start of the route");
+      equal((await lab.withTimeout(route.done, "the end of the route")).outcome, "completed");
       deepEqual(await lab.stored(100), range(100));
     },
   },
 ];
 
 async function finish(lab: ConnectorLab, publisher: Publisher): Promise<void> {
-  await lab.soon(Promise.resolve(publisher.flush?.()), "a flush");
-  await lab.soon(publisher.close(), "closing the sink");
+  await lab.withTimeout(Promise.resolve(publisher.flush?.()), "a flush");
+  await lab.withTimeout(publisher.close(), "closing the sink");
 }
 
 function numbers(lab: ConnectorLab, messages: readonly Message[]): number[] {

@@ -4,88 +4,88 @@ import { CollectingPublisher } from "../../fakes/collecting-publisher.ts";
 import type { FaultProxy } from "../../proxy/fault-proxy.ts";
 import { eventually, turns } from "../../wait/eventually.ts";
 import type { ConnectorLab } from "../lab.ts";
-import { acknowledges, server, sinkAcknowledges, stored, unless } from "../left-out.ts";
+import { acknowledges, server, sinkAcknowledges, stored, unless } from "../skip-reasons.ts";
 import { proxyOf, via } from "../proxied.ts";
 import { ReplayingSource } from "../replaying-source.ts";
 import type { ConnectorScenario } from "../types.ts";
 
 const COUNT = 300;
 const BEFORE = 100;
-const STANDSTILL_MS = 250;
+const STALL_MS = 250;
 const TURNS_TO_NOTICE = 50;
 const SOON = { reconnect_interval_ms: 20 };
 
-/** The route under a disturbance. */
+/** Controls the route during a network fault. */
 interface Disturbed {
-  /** Lets it go on, so that it needs its connection. */
-  readonly goOn: () => Promise<unknown>;
-  /** The same, and resolves when it tries again. */
-  readonly felt: () => Promise<unknown>;
+  /** Resumes the route so that it uses its connection. */
+  readonly resume: () => Promise<unknown>;
+  /** Resumes the route and resolves when it starts to reconnect. */
+  readonly resumeUntilReconnect: () => Promise<unknown>;
 }
 
 interface Disturbance {
-  /** After "whose connection". */
+  /** Completes the phrase "whose connection ...". */
   readonly name: string;
-  /** Disturbs, and sets things right again. */
+  /** Injects the fault and then repairs it. */
   readonly disturb: (proxy: FaultProxy, route: Disturbed) => Promise<void>;
 }
 
 const DISTURBANCES: readonly Disturbance[] = [
   {
-    name: "is ended by the server's side",
+    name: "is closed by the server",
     disturb: async (proxy) => proxy.halfClose(),
   },
   {
-    name: "is cut, and refused for a while,",
-    async disturb(proxy, { felt }) {
+    name: "is dropped and temporarily refused",
+    async disturb(proxy, { resumeUntilReconnect }) {
       await proxy.refuse();
       proxy.cut();
-      await felt();
+      await resumeUntilReconnect();
       await proxy.accept();
     },
   },
   {
-    name: "is cut, and reset whenever it is made again for a while,",
-    async disturb(proxy, { felt }) {
+    name: "is dropped and temporarily reset on reconnect",
+    async disturb(proxy, { resumeUntilReconnect }) {
       await proxy.refuse("reset");
       proxy.cut();
-      await felt();
+      await resumeUntilReconnect();
       await proxy.accept();
     },
   },
   {
-    name: "stands still for a while",
-    async disturb(proxy, { goOn }) {
+    name: "stalls temporarily",
+    async disturb(proxy, { resume }) {
       proxy.stall();
-      await goOn();
-      await new Promise((resolve) => setTimeout(resolve, STANDSTILL_MS));
+      await resume();
+      await new Promise((resolve) => setTimeout(resolve, STALL_MS));
       proxy.resume();
     },
   },
   {
-    name: "stands still and is then cut",
+    name: "stalls and is then dropped",
     async disturb(proxy) {
       proxy.stall();
-      await new Promise((resolve) => setTimeout(resolve, STANDSTILL_MS));
+      await new Promise((resolve) => setTimeout(resolve, STALL_MS));
       proxy.cut();
       proxy.resume();
     },
   },
 ];
 
-/** A route gets over what a network does to its connection, with nothing lost. */
+/** A route must recover from network faults without losing messages. */
 export const reconnecting: readonly ConnectorScenario[] = [
   ...DISTURBANCES.map(
     ({ name, disturb }): ConnectorScenario => ({
       name: `a route whose source's connection ${name} delivers every message`,
-      leftOut: unless(acknowledges, server, stored),
+      skipReason: unless(acknowledges, server, stored),
       run: (lab) => sourceGetsOver(lab, disturb),
     }),
   ),
   ...DISTURBANCES.map(
     ({ name, disturb }): ConnectorScenario => ({
-      name: `a route whose sink's connection ${name} brings every message in`,
-      leftOut: unless(sinkAcknowledges, server, stored),
+      name: `a route whose sink's connection ${name} delivers every message`,
+      skipReason: unless(sinkAcknowledges, server, stored),
       run: (lab) => sinkGetsOver(lab, disturb),
     }),
   ),
@@ -97,21 +97,21 @@ async function sourceGetsOver(lab: ConnectorLab, disturb: Disturbance["disturb"]
   const sink = new CollectingPublisher();
   const options = { ...SOON, config: via(lab, proxy).input, concurrency: 4, batch_size: 10 };
   const route = lab.routes.from(sink, options);
-  await lab.soon(route.start(), "the start of the route");
-  await lab.soon(sink.collected(BEFORE), `${BEFORE} messages`);
-  // The sink holds on, so that there are messages on their way when it happens.
+  await lab.withTimeout(route.start(), "the start of the route");
+  await lab.withTimeout(sink.collected(BEFORE), `${BEFORE} messages`);
+  // Stall the sink so that messages are in flight during the fault.
   sink.stall();
   await eventually(() => sink.inFlight > 0, "a batch at the sink", lab.waitTimeoutMs);
-  const goOn = async (): Promise<void> => {
+  const resume = async (): Promise<void> => {
     await turns(TURNS_TO_NOTICE);
     sink.release();
     await turns(TURNS_TO_NOTICE);
   };
-  await disturb(proxy, { goOn, felt: () => goOn().then(() => triesAgain(route, lab)) });
-  await goOn();
+  await disturb(proxy, { resume, resumeUntilReconnect: () => resume().then(() => triesAgain(route, lab)) });
+  await resume();
   const seen = () => new Set(sink.messages.map((message) => lab.number(message)));
   await eventually(() => seen().size === COUNT, "every message at the sink", lab.waitTimeoutMs);
-  await lab.soon(route.stop(), "the stop of the route");
+  await lab.withTimeout(route.stop(), "the stop of the route");
 }
 
 async function sinkGetsOver(lab: ConnectorLab, disturb: Disturbance["disturb"]): Promise<void> {
@@ -119,13 +119,13 @@ async function sinkGetsOver(lab: ConnectorLab, disturb: Disturbance["disturb"]):
   const source = new ReplayingSource(lab.messages(COUNT));
   source.allow(BEFORE);
   const route = lab.routes.into(source, { ...SOON, config: via(lab, proxy).output, batch_size: 10 });
-  await lab.soon(route.start(), "the start of the route");
+  await lab.withTimeout(route.start(), "the start of the route");
   await eventually(() => source.acked >= BEFORE, `${BEFORE} acked messages`, lab.waitTimeoutMs);
-  const disturbed = disturb(proxy, { goOn: () => turns(TURNS_TO_NOTICE), felt: () => triesAgain(route, lab) });
+  const disturbed = disturb(proxy, { resume: () => turns(TURNS_TO_NOTICE), resumeUntilReconnect: () => triesAgain(route, lab) });
   source.allow(COUNT);
   await disturbed;
   await eventually(() => source.acked >= COUNT, "every message to be acked", lab.waitTimeoutMs);
-  await lab.soon(route.stop(), "the stop of the route");
+  await lab.withTimeout(route.stop(), "the stop of the route");
   deepEqual(
     [...new Set(await lab.stored(COUNT))],
     Array.from({ length: COUNT }, (_, n) => n),

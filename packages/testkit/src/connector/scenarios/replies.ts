@@ -1,13 +1,13 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { type Disposition, Message, type Outcome, reply } from "@mqb/core/plugin";
 import type { ConnectorLab } from "../lab.ts";
-import { acknowledges, sourceReplies, sourceTakesNoReplies, stored, unless } from "../left-out.ts";
+import { acknowledges, sourceReplies, sourceWithoutReplies, stored, unless } from "../skip-reasons.ts";
 import type { ConnectorScenario } from "../types.ts";
 
 export const replies: readonly ConnectorScenario[] = [
   {
-    name: "a reply reaches the one who sent the message",
-    leftOut: unless(sourceReplies),
+    name: "a reply reaches the requester",
+    skipReason: unless(sourceReplies),
     async run(lab) {
       const reader = lab.reader();
       await reader.open();
@@ -15,7 +15,7 @@ export const replies: readonly ConnectorScenario[] = [
       asking.catch(() => {});
       const taken = await reader.take(3);
       await reader.commit(taken, answer(lab));
-      const answers = await lab.soon(asking, "the replies");
+      const answers = await lab.withTimeout(asking, "the replies");
       deepEqual(
         answers.map((message) => message.text()),
         ["answer 0", "answer 1", "answer 2"],
@@ -23,8 +23,8 @@ export const replies: readonly ConnectorScenario[] = [
     },
   },
   {
-    name: "a reply counts as an ack where the source takes none",
-    leftOut: unless(acknowledges, sourceTakesNoReplies, stored),
+    name: "a reply counts as an ack if the source does not support replies",
+    skipReason: unless(acknowledges, sourceWithoutReplies, stored),
     async run(lab) {
       await lab.seed(lab.messages(3));
       const reader = lab.reader();
@@ -40,11 +40,11 @@ function answer(lab: ConnectorLab): (message: Message) => Disposition {
 }
 
 async function ask(lab: ConnectorLab, questions: readonly Message[]): Promise<readonly Message[]> {
-  const { request } = lab.place;
+  const { request } = lab.target;
   if (request)
-    return Promise.all(questions.map((question) => request.call(lab.place, question, lab.context("output"))));
+    return Promise.all(questions.map((question) => request.call(lab.target, question, lab.context("output"))));
   if (!lab.subject.output?.replies) {
-    throw new TypeError(`the sink of "${lab.tested.endpoint}" cannot ask: give the place a \`request\``);
+    throw new TypeError(`the sink of "${lab.tested.endpoint}" cannot send requests: give the target a \`request\``);
   }
   const outcomes = await lab.send(await lab.publisher(), questions);
   return outcomes.map((outcome: Outcome) => {

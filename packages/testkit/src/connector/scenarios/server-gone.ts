@@ -2,7 +2,7 @@ import { deepEqual } from "node:assert/strict";
 import { CollectingPublisher } from "../../fakes/collecting-publisher.ts";
 import { eventually, turns } from "../../wait/eventually.ts";
 import type { ConnectorLab } from "../lab.ts";
-import { acknowledges, kill, restart, sinkAcknowledges, stored, unless } from "../left-out.ts";
+import { acknowledges, kill, restart, sinkAcknowledges, stored, unless } from "../skip-reasons.ts";
 import { ReplayingSource } from "../replaying-source.ts";
 import type { ConnectorFixture, ConnectorScenario } from "../types.ts";
 
@@ -16,16 +16,16 @@ const WAYS = [
   { name: "killed and started again", member: "kill", needs: kill },
 ] as const satisfies readonly { member: keyof ConnectorFixture; name: string; needs: unknown }[];
 
-/** The server goes away under a route and comes back. */
+/** The server restarts while a route is running. */
 export const serverGone: readonly ConnectorScenario[] = WAYS.flatMap(({ name, member, needs }): ConnectorScenario[] => [
   {
     name: `a route from a server that is ${name} delivers every message`,
-    leftOut: unless(acknowledges, needs, stored),
+    skipReason: unless(acknowledges, needs, stored),
     run: (lab) => fromServer(lab, lab.tested.fixture[member]!),
   },
   {
-    name: `a route into a server that is ${name} brings every message in, and what was accepted is kept`,
-    leftOut: unless(sinkAcknowledges, needs, stored),
+    name: `a route into a server that is ${name} delivers every message and loses no accepted one`,
+    skipReason: unless(sinkAcknowledges, needs, stored),
     run: (lab) => intoServer(lab, lab.tested.fixture[member]!),
   },
 ]);
@@ -34,30 +34,30 @@ async function fromServer(lab: ConnectorLab, disturb: () => Promise<void>): Prom
   await lab.seed(lab.messages(COUNT));
   const sink = new CollectingPublisher();
   const route = lab.routes.from(sink, { ...SOON, concurrency: 4, batch_size: 10 });
-  await lab.soon(route.start(), "the start of the route");
-  await lab.soon(sink.collected(BEFORE), `${BEFORE} messages`);
+  await lab.withTimeout(route.start(), "the start of the route");
+  await lab.withTimeout(sink.collected(BEFORE), `${BEFORE} messages`);
   sink.stall();
   await eventually(() => sink.inFlight > 0, "a batch at the sink", lab.waitTimeoutMs);
   const back = disturb();
   await turns(TURNS_TO_NOTICE);
   sink.release();
-  await lab.soon(back, "the server to be back");
+  await lab.withTimeout(back, "the server to be back");
   const seen = () => new Set(sink.messages.map((message) => lab.number(message)));
   await eventually(() => seen().size === COUNT, "every message at the sink", lab.waitTimeoutMs);
-  await lab.soon(route.stop(), "the stop of the route");
+  await lab.withTimeout(route.stop(), "the stop of the route");
 }
 
 async function intoServer(lab: ConnectorLab, disturb: () => Promise<void>): Promise<void> {
   const source = new ReplayingSource(lab.messages(COUNT));
   source.allow(BEFORE);
   const route = lab.routes.into(source, { ...SOON, batch_size: 10 });
-  await lab.soon(route.start(), "the start of the route");
+  await lab.withTimeout(route.start(), "the start of the route");
   await eventually(() => source.acked >= BEFORE, `${BEFORE} acked messages`, lab.waitTimeoutMs);
   const back = disturb();
   source.allow(COUNT);
-  await lab.soon(back, "the server to be back");
+  await lab.withTimeout(back, "the server to be back");
   await eventually(() => source.acked >= COUNT, "every message to be acked", lab.waitTimeoutMs);
-  await lab.soon(route.stop(), "the stop of the route");
+  await lab.withTimeout(route.stop(), "the stop of the route");
   deepEqual(
     [...new Set(await lab.stored(COUNT))],
     Array.from({ length: COUNT }, (_, n) => n),

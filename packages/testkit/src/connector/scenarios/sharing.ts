@@ -1,14 +1,14 @@
 import { deepEqual, equal } from "node:assert/strict";
 import { eventually } from "../../wait/eventually.ts";
-import { input, output, server, shares, stored, unless } from "../left-out.ts";
+import { input, output, server, shares, stored, unless } from "../skip-reasons.ts";
 import { proxyOf, via } from "../proxied.ts";
 import type { ConnectorScenario } from "../types.ts";
 
-/** Two routes with the same connection settings have one client, which lasts as long as one of them needs it. */
+/** Routes with the same connection settings share one client until the last of them closes. */
 export const sharing: readonly ConnectorScenario[] = [
   {
     name: "two sinks with the same settings share one connection, which lasts until both are closed",
-    leftOut: unless(output, server, shares("output"), stored),
+    skipReason: unless(output, server, shares("output"), stored),
     async run(lab) {
       await using proxy = await proxyOf(lab);
       const { output: config } = via(lab, proxy);
@@ -18,17 +18,17 @@ export const sharing: readonly ConnectorScenario[] = [
       const second = await lab.publisher({ config });
       await lab.send(second, lab.messages(1, 1));
       equal(proxy.accepted, accepted, "connections that were opened");
-      await lab.soon(first.close(), "closing the first sink");
+      await lab.withTimeout(first.close(), "closing the first sink");
       await lab.send(second, lab.messages(1, 2));
-      await lab.soon(second.close(), "closing the second sink");
+      await lab.withTimeout(second.close(), "closing the second sink");
       await eventually(() => proxy.connections === 0, "the connection to end", lab.waitTimeoutMs);
-      deepEqual(lab.scope.held, [], "shared resources that nobody has released");
+      deepEqual(lab.scope.held, [], "shared resources that were not released");
       deepEqual(await lab.stored(3), [0, 1, 2]);
     },
   },
   {
     name: "two sources with the same settings share one connection, which lasts until both are closed",
-    leftOut: unless(input, server, shares("input"), stored),
+    skipReason: unless(input, server, shares("input"), stored),
     async run(lab) {
       await using proxy = await proxyOf(lab);
       const { input: config } = via(lab, proxy);
@@ -44,7 +44,7 @@ export const sharing: readonly ConnectorScenario[] = [
       equal(proxy.accepted, accepted, "connections that were opened");
       await second.close();
       await eventually(() => proxy.connections === 0, "the connection to end", lab.waitTimeoutMs);
-      deepEqual(lab.scope.held, [], "shared resources that nobody has released");
+      deepEqual(lab.scope.held, [], "shared resources that were not released");
     },
   },
 ];

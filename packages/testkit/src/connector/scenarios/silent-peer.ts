@@ -1,12 +1,12 @@
 import { deepEqual } from "node:assert/strict";
 import { isPending } from "../../wait/eventually.ts";
-import { input, noticesSilence, server, stored, unless } from "../left-out.ts";
+import { input, detectsDeadPeer, server, stored, unless } from "../skip-reasons.ts";
 import { proxyOf, via } from "../proxied.ts";
 import type { ConnectorScenario } from "../types.ts";
 
 export const silentPeer: ConnectorScenario = {
-  name: "a source whose peer is gone without a word notices it by itself, and reads on after it is opened again",
-  leftOut: unless(input, server, stored, noticesSilence),
+  name: "a source detects a dead peer and resumes after it is reopened",
+  skipReason: unless(input, server, stored, detectsDeadPeer),
   async run(lab) {
     await using proxy = await proxyOf(lab);
     await lab.seed(lab.messages(1));

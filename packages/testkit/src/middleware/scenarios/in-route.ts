@@ -9,7 +9,7 @@ import type { MiddlewareSubject } from "../types.ts";
 
 export type RouteScenario = Scenario<MiddlewareSubject, AsyncDisposable & { readonly subject: MiddlewareSubject }>;
 
-const REFUSED = new MqbError("MQB_TEST_REFUSED", "permanent", "the sink refuses this message");
+const REFUSED = new MqbError("MQB_TEST_REFUSED", "permanent", "the sink rejects this message");
 const BUSY = new MqbError("MQB_TEST_BUSY", "retryable", "the sink is busy");
 
 export const inRoute: readonly RouteScenario[] = [
@@ -21,7 +21,7 @@ export const inRoute: readonly RouteScenario[] = [
     if (!transforms && lab.concurrency === 1) sameMessages(lab.sink.messages, lab.sent);
     else if (!transforms) deepEqual(sortedTexts(lab.sink.messages), sortedTexts(lab.sent));
   }),
-  ...on("what is refused permanently is lost alone, and counted", async (lab) => {
+  ...on("a permanently rejected message is dropped alone and counted", async (lab) => {
     let asked = 0;
     let refused = 0;
     lab.sink.failWhen(() => {
@@ -35,9 +35,9 @@ export const inRoute: readonly RouteScenario[] = [
     equal(accounting.delivered + lost, lab.sent.length);
     ok(refused > 0 && lost >= refused, `${lost} messages are counted as lost, the sink refused ${refused}`);
     if (isOneToOne(lab)) equal(lost, refused);
-    equal(lab.source.acked, lab.sent.length, "what is lost permanently is acked too");
+    equal(lab.source.acked, lab.sent.length, "dropped messages must be acked too");
   }),
-  ...on("what fails for a time comes again until it arrives", async (lab) => {
+  ...on("temporarily failing messages are redelivered until they arrive", async (lab) => {
     let asked = 0;
     let failures = 0;
     lab.sink.failWhen(() => (++asked % 3 === 0 && ++failures <= 10 ? BUSY : undefined));
@@ -47,7 +47,7 @@ export const inRoute: readonly RouteScenario[] = [
     deepEqual([accounting.delivered, lab.source.acked], [lab.sent.length, lab.sent.length]);
     if (isOneToOne(lab)) equal(lab.sink.messages.length, lab.sent.length);
   }),
-  ...on("a stop in the middle acks nothing that has not arrived", async (lab) => {
+  ...on("stopping mid-stream acks only delivered messages", async (lab) => {
     lab.sink.failWhen(() => {
       if (lab.sink.messages.length >= 3) lab.sink.stall();
       return undefined;
@@ -67,13 +67,13 @@ export const inRoute: readonly RouteScenario[] = [
   }),
 ];
 
-/** On each side, and with one worker as well as with many. */
+/** Creates the scenario for each side, with and without concurrency. */
 function on(name: string, run: (lab: RouteLab) => Promise<void>): RouteScenario[] {
   const sides: readonly Side[] = ["input", "output"];
   return sides.flatMap((side) =>
     [1, 8].map((concurrency) => ({
       name: `on an ${side} with concurrency ${concurrency}: ${name}`,
-      leftOut: ({ definition }) => (definition[side] ? undefined : `it does not work on an ${side}`),
+      skipReason: ({ definition }) => (definition[side] ? undefined : `it does not work on an ${side}`),
       run: async ({ subject }) => {
         const lab = new RouteLab(subject, side, concurrency);
         try {
@@ -86,7 +86,7 @@ function on(name: string, run: (lab: RouteLab) => Promise<void>): RouteScenario[
   );
 }
 
-/** Each message that goes in comes out as one. */
+/** Whether the middleware maps each message to exactly one message. */
 function isOneToOne({ subject: { tested } }: RouteLab): boolean {
   return !(tested.transforms && tested.rebatches);
 }
@@ -94,7 +94,7 @@ function isOneToOne({ subject: { tested } }: RouteLab): boolean {
 function balances(accounting: RouteResult["accounting"], { source, sink }: RouteLab): void {
   const { received, inFlight, ...endings } = accounting;
   const ended = Object.values(endings).reduce((sum, count) => sum + count, 0);
-  deepEqual({ inFlight, ended }, { inFlight: 0, ended: received }, "every message has one end");
+  deepEqual({ inFlight, ended }, { inFlight: 0, ended: received }, "every message must be settled once");
   deepEqual([source.violations, sink.violations], [[], []]);
 }
 

@@ -3,7 +3,7 @@ import { receiveAll } from "../receive.ts";
 import type { InputScenario } from "../types.ts";
 
 export const accountingBalances: InputScenario = {
-  name: "every message that the source gave is accounted for",
+  name: "every message from the source is accounted for",
   async run(lab) {
     const { accounting } = lab.context;
     const make = lab.subject.tested.filteredMessage;
@@ -11,7 +11,7 @@ export const accountingBalances: InputScenario = {
     lab.source.push([...lab.messages(5), ...out]).push(lab.messages(2, 5));
     const { deliveries, messages } = await receiveAll(lab, 7);
     for (const delivery of deliveries) {
-      // As the route does: what has arrived at its end was delivered.
+      // Count received messages as delivered, as a route would.
       accounting.settle("delivered", delivery.batch.length);
       await lab.settled(delivery.commit());
     }

@@ -22,7 +22,7 @@ export const inputBatches: readonly InputScenario[] = [
     }),
   ),
   {
-    name: "gives at most as many messages as it is asked for, and asks the source for no more",
+    name: "returns and requests at most the given number of messages",
     async run(lab) {
       lab.source.push(lab.messages(20));
       for (let left = 20; left > 0; ) {
@@ -55,8 +55,8 @@ export const inputBatches: readonly InputScenario[] = [
     },
   },
   {
-    name: "bytes in a slab stay where they are",
-    leftOut: ({ tested }) => (tested.transforms ? "it changes payloads" : undefined),
+    name: "does not copy the bytes of a slab",
+    skipReason: ({ tested }) => (tested.transforms ? "it changes payloads" : undefined),
     async run(lab) {
       const lines = slabOf(lab.messages(16));
       lab.source.push(lines);

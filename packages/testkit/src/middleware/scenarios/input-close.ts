@@ -3,7 +3,7 @@ import type { InputScenario } from "../types.ts";
 
 export const inputClose: readonly InputScenario[] = [
   {
-    name: "close reaches the source, and may be called again",
+    name: "close reaches the source and is idempotent",
     async run(lab) {
       await lab.settled(lab.consumer.close());
       ok(lab.source.closed, "the source is still open");

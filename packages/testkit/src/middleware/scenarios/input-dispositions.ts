@@ -34,7 +34,7 @@ export const inputDispositions: readonly InputScenario[] = [
     },
   },
   {
-    name: "deliveries may be committed in another order than they came in",
+    name: "deliveries may be committed out of order",
     async run(lab) {
       lab.source.push(lab.messages(2)).push(lab.messages(2, 2));
       const { deliveries } = await receiveAll(lab, 4);
@@ -48,7 +48,7 @@ export const inputDispositions: readonly InputScenario[] = [
   },
 ];
 
-/** What the source was told of its messages, in the order of their receipt. */
+/** The dispositions that reached the source, in order of receipt. */
 async function atSource(lab: InputLab): Promise<string[]> {
   return (await committed(lab)).flat().map((disposition) => disposition.type);
 }

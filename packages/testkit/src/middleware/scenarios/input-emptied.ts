@@ -8,8 +8,8 @@ const removesNothing = ({ tested }: MiddlewareSubject): string | undefined =>
 
 export const inputEmptied: readonly InputScenario[] = [
   {
-    name: "a batch that it empties is committed in its turn and is not the end of the source",
-    leftOut: removesNothing,
+    name: "an emptied batch is committed in order and does not end the input",
+    skipReason: removesNothing,
     async run(lab) {
       lab.source.push(removed(lab, 3)).push(lab.messages(1, 100));
       const { deliveries, messages } = await receiveAll(lab, 1);
@@ -21,12 +21,12 @@ export const inputEmptied: readonly InputScenario[] = [
         lab.source.deliveries.map((given) => given.commits),
         [1, 1],
       );
-      equal(lab.context.accounting.get("inFlight"), 1, "what was taken out is settled, the rest is the route's");
+      equal(lab.context.accounting.get("inFlight"), 1, "filtered messages are settled and the rest are in flight");
     },
   },
   {
-    name: "the source acks what was taken out; the rest keeps its positions",
-    leftOut: removesNothing,
+    name: "filtered messages are acked and the others keep their dispositions",
+    skipReason: removesNothing,
     async run(lab) {
       const [first, second] = removed(lab, 2);
       lab.source.push([lab.message(0), first!, lab.message(1), second!, lab.message(2)]);

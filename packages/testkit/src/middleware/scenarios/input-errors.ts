@@ -8,7 +8,7 @@ const KINDS: readonly ErrorKind[] = ["connection", "permanent", "config", "end"]
 export const inputErrors: readonly InputScenario[] = [
   ...KINDS.map(
     (kind): InputScenario => ({
-      name: `an error of kind ${kind} of the source keeps its kind`,
+      name: `a ${kind} error from the source keeps its kind`,
       async run(lab) {
         lab.source.pushError(new MqbError("MQB_TEST_SOURCE", kind, "the source failed"));
         equal(kindOf(await failure(receive(lab)), "retryable"), kind);
@@ -16,7 +16,7 @@ export const inputErrors: readonly InputScenario[] = [
     }),
   ),
   {
-    name: "an error of the source's commit comes through",
+    name: "propagates an error from the source's commit",
     async run(lab) {
       lab.source.push(lab.messages(1));
       const { deliveries } = await receiveAll(lab, 1);

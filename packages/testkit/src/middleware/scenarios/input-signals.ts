@@ -11,11 +11,11 @@ export const inputSignals: readonly InputScenario[] = [
       stop.abort(new Error("stop"));
       const [result] = await lab.settled(Promise.allSettled([receiving]));
       if (result.status === "fulfilled") equal(result.value.batch.length, 0);
-      ok(lab.source.lastSignal?.aborted, "the source does not know");
+      ok(lab.source.lastSignal?.aborted, "the abort did not reach the source");
     },
   },
   {
-    name: "receives again after an aborted receive, and has lost nothing",
+    name: "loses nothing after an aborted receive",
     async run(lab) {
       const stop = new AbortController();
       const receiving = lab.consumer.receive(10, stop.signal);
@@ -28,7 +28,7 @@ export const inputSignals: readonly InputScenario[] = [
     },
   },
   {
-    name: "passes the state of the source on",
+    name: "forwards the status of the source",
     async run(lab) {
       lab.source.health = { healthy: false, target: "queue-7", pending: 12, error: "unreachable" };
       const status = lab.consumer.status?.();

@@ -16,20 +16,20 @@ export const outputBatches: readonly OutputScenario[] = [
         ok(outcomes.every((outcome) => outcome.type === "accepted"));
         if (lab.subject.tested.transforms) return;
         sameMessages(lab.sink.messages, sent);
-        if (!lab.subject.tested.rebatches) equal(lab.sink.sends.length, 1, "the batch was cut up");
+        if (!lab.subject.tested.rebatches) equal(lab.sink.sends.length, 1, "the batch was split");
       },
     }),
   ),
   {
-    name: "an empty batch is answered at once, with no outcome",
+    name: "an empty batch resolves immediately without outcomes",
     async run(lab) {
       const outcomes = await lab.settled(lab.publisher.send(batchOf([]), new AbortController().signal));
       equal(outcomes?.length ?? 0, 0);
     },
   },
   {
-    name: "bytes in a slab stay where they are",
-    leftOut: ({ tested }) => (tested.transforms ? "it changes payloads" : undefined),
+    name: "does not copy the bytes of a slab",
+    skipReason: ({ tested }) => (tested.transforms ? "it changes payloads" : undefined),
     async run(lab) {
       const lines = slabOf(lab.messages(16));
       await send(lab, lines);

@@ -5,7 +5,7 @@ import type { OutputScenario } from "../types.ts";
 
 export const outputClose: readonly OutputScenario[] = [
   {
-    name: "close reaches the sink, and may be called again",
+    name: "close reaches the sink and is idempotent",
     async run(lab) {
       await lab.settled(lab.publisher.close());
       ok(lab.sink.closed, "the sink is still open");

@@ -3,13 +3,13 @@ import { batchOf, MqbError } from "@mqb/core/plugin";
 import { outcomesOf } from "../send.ts";
 import type { OutputScenario } from "../types.ts";
 
-const REFUSED = new MqbError("MQB_TEST_REFUSED", "permanent", "the sink refuses this message");
+const REFUSED = new MqbError("MQB_TEST_REFUSED", "permanent", "the sink rejects this message");
 
 export const outputConcurrency: readonly OutputScenario[] = [
   {
-    name: "batches that are sent at the same time keep their outcomes apart",
-    leftOut: ({ tested }) =>
-      tested.transforms && tested.rebatches ? "what arrives at the sink cannot be told apart" : undefined,
+    name: "concurrent batches get their own outcomes",
+    skipReason: ({ tested }) =>
+      tested.transforms && tested.rebatches ? "messages cannot be identified at the sink" : undefined,
     async run(lab) {
       const batches = Array.from({ length: 4 }, (_, n) => batchOf(lab.messages(3, n * 3)));
       const bad = new Set(batches.map((batch, n) => batch.at(n % 3)).map((message) => message.text()));

@@ -6,7 +6,7 @@ import type { OutputLab, OutputScenario } from "../types.ts";
 export const outputErrors: readonly OutputScenario[] = [
   ...(["connection", "config"] as const).map(
     (kind): OutputScenario => ({
-      name: `an error of kind ${kind} of the sink keeps its kind`,
+      name: `a ${kind} error from the sink keeps its kind`,
       async run(lab) {
         const error = new MqbError("MQB_TEST_SINK", kind, "the sink failed");
         lab.sink.failWhen(() => error);
@@ -16,7 +16,7 @@ export const outputErrors: readonly OutputScenario[] = [
     }),
   ),
   {
-    name: "a retryable error that stays is never called a success",
+    name: "a persistent retryable error is never reported as success",
     async run(lab) {
       const error = new MqbError("MQB_TEST_BUSY", "retryable", "the sink is busy");
       lab.sink.failWhen(() => error);

@@ -3,18 +3,18 @@ import { batchOf, kindOf, Message, MqbError } from "@mqb/core/plugin";
 import { send } from "../send.ts";
 import type { OutputScenario } from "../types.ts";
 
-const REFUSED = new MqbError("MQB_TEST_REFUSED", "permanent", "the sink refuses this message");
+const REFUSED = new MqbError("MQB_TEST_REFUSED", "permanent", "the sink rejects this message");
 
 export const outputOutcomes: readonly OutputScenario[] = [
   {
-    name: "a message that the sink refuses is the only one that is not accepted, at its position",
+    name: "only the message that the sink rejects fails, at its own index",
     async run(lab) {
       lab.sink.failAt([1, 3], REFUSED);
       const outcomes = await send(lab, batchOf(lab.messages(5)));
       deepEqual(
         outcomes.map((outcome) => outcome.type === "accepted"),
         [true, false, true, false, true],
-        "good messages are accepted, bad ones are not called so",
+        "only valid messages may be reported as accepted",
       );
       for (const outcome of outcomes) {
         if (outcome.type === "failed") equal(kindOf(outcome.error, "retryable"), "permanent");
@@ -22,7 +22,7 @@ export const outputOutcomes: readonly OutputScenario[] = [
     },
   },
   {
-    name: "replies of the sink come back at the positions of their messages",
+    name: "replies are returned at the indices of their messages",
     async run(lab) {
       const answers = new Map<Message, Message>();
       lab.sink.replyWith((message) => {
@@ -40,8 +40,8 @@ export const outputOutcomes: readonly OutputScenario[] = [
     },
   },
   {
-    name: "what it takes out keeps its position among the outcomes of the rest",
-    leftOut: ({ tested }) => (tested.filteredMessage ? undefined : "the test gives no message that it removes"),
+    name: "filtered messages keep their indices among the outcomes",
+    skipReason: ({ tested }) => (tested.filteredMessage ? undefined : "the test gives no message that it removes"),
     async run(lab) {
       const removed = (n: number) => lab.subject.tested.filteredMessage!(n, "output");
       const [a, b, c] = lab.messages(3) as [Message, Message, Message];
@@ -60,8 +60,8 @@ export const outputOutcomes: readonly OutputScenario[] = [
     },
   },
   {
-    name: "a batch that it empties is a success for every message and does not reach the sink",
-    leftOut: ({ tested }) => (tested.filteredMessage ? undefined : "the test gives no message that it removes"),
+    name: "an emptied batch succeeds without reaching the sink",
+    skipReason: ({ tested }) => (tested.filteredMessage ? undefined : "the test gives no message that it removes"),
     async run(lab) {
       const batch = batchOf([0, 1, 2].map((n) => lab.subject.tested.filteredMessage!(n, "output")));
       const outcomes = await send(lab, batch);

@@ -4,7 +4,7 @@ import type { OutputScenario } from "../types.ts";
 
 export const outputSignals: readonly OutputScenario[] = [
   {
-    name: "an abort of the signal ends a send that waits for the sink, and nothing counts as accepted",
+    name: "an abort ends a pending send and nothing counts as accepted",
     async run(lab) {
       lab.sink.stall();
       const stop = new AbortController();
@@ -12,12 +12,12 @@ export const outputSignals: readonly OutputScenario[] = [
       await lab.settled(lab.sink.sent(1));
       stop.abort(new Error("the grace period is over"));
       const [result] = await lab.settled(Promise.allSettled([sending]));
-      ok(lab.sink.lastSignal?.aborted, "the sink does not know");
+      ok(lab.sink.lastSignal?.aborted, "the abort did not reach the sink");
       if (result.status === "fulfilled") ok(result.value?.every((outcome) => outcome.type === "failed"));
     },
   },
   {
-    name: "passes the state of the sink on",
+    name: "forwards the status of the sink",
     async run(lab) {
       lab.sink.health = { healthy: false, target: "table-7", error: "unreachable" };
       const status = lab.publisher.status?.();
@@ -27,7 +27,7 @@ export const outputSignals: readonly OutputScenario[] = [
     },
   },
   {
-    name: "passes flush on",
+    name: "forwards flush",
     async run(lab) {
       await lab.settled(Promise.resolve(lab.publisher.flush?.()));
       equal(lab.sink.flushes, 1);

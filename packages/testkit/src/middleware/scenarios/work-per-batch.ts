@@ -7,10 +7,10 @@ import type { InputScenario, MiddlewareSubject, OutputScenario } from "../types.
 
 const LARGE = 1024;
 const timers = "arms no timer per message";
-const objects = "makes no message objects of bytes that nobody asks it to look into";
+const objects = "does not materialize messages that it need not inspect";
 
 const inspectsMessages = ({ tested }: MiddlewareSubject): string | undefined =>
-  tested.inspectsMessages ? "its configuration asks for it" : undefined;
+  tested.inspectsMessages ? "it inspects messages" : undefined;
 
 export const inputWork: readonly InputScenario[] = [
   {
@@ -24,7 +24,7 @@ export const inputWork: readonly InputScenario[] = [
   },
   {
     name: objects,
-    leftOut: inspectsMessages,
+    skipReason: inspectsMessages,
     async run(lab) {
       const watched = watch(slabOf(lab.messages(LARGE)));
       lab.source.push(watched.batch);
@@ -45,10 +45,10 @@ export const outputWork: readonly OutputScenario[] = [
   },
   {
     name: objects,
-    leftOut: inspectsMessages,
+    skipReason: inspectsMessages,
     async run(lab) {
       const watched = watch(slabOf(lab.messages(LARGE)));
-      // The sink fails without a look at the messages, so only the middleware could have made them.
+      // The sink does not read the messages, so only the middleware can have materialized them.
       lab.sink.send = async () => undefined;
       await send(lab, watched.batch);
       equal(watched.made(), 0);
@@ -60,7 +60,7 @@ function fewTimers(armed: number): void {
   ok(armed < LARGE / 8, `${armed} timers for ${LARGE} messages`);
 }
 
-/** The same batch, counting who takes messages out of it. */
+/** Wraps a batch to count accesses to its messages. */
 function watch(batch: MessageBatch): { readonly batch: MessageBatch; readonly made: () => number } {
   let made = 0;
   const watching = (whole: MessageBatch): MessageBatch =>

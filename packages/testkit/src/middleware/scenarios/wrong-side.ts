@@ -11,8 +11,8 @@ export const wrongSide: readonly RouteScenario[] = [refused("input"), refused("o
 
 function refused(side: Side): RouteScenario {
   return {
-    name: `is refused as a middleware of an ${side}, before anything is opened`,
-    leftOut: ({ definition }) => (definition[side] ? `it works on an ${side}` : undefined),
+    name: `is rejected on an ${side} before anything is opened`,
+    skipReason: ({ definition }) => (definition[side] ? `it works on an ${side}` : undefined),
     async run({ subject }) {
       const other = side === "input" ? "output" : "input";
       const problems = check(subject, side, raw(subject, other));
@@ -26,13 +26,13 @@ function refused(side: Side): RouteScenario {
 
 function unknownKey(): RouteScenario {
   return {
-    name: "an unknown key in its configuration is refused",
+    name: "an unknown key in its configuration is rejected",
     async run({ subject }) {
       for (const side of ["input", "output"] as const) {
         if (!subject.definition[side]) continue;
         const config = raw(subject, side);
         const good = check(subject, side, config).filter((problem) => problem.level === "error");
-        ok(good.length === 0, `the suite's own configuration is refused: ${JSON.stringify(good)}`);
+        ok(good.length === 0, `the suite's own configuration is invalid: ${JSON.stringify(good)}`);
         if (typeof config !== "object" || config === null || Array.isArray(config)) continue;
         const problems = check(subject, side, { ...config, no_such_option: 1 });
         ok(

@@ -3,7 +3,7 @@ import type { StoreScenario } from "../types.ts";
 
 export const closing: readonly StoreScenario[] = [
   {
-    name: "close may be called again, also at the same time",
+    name: "can be closed repeatedly and concurrently",
     async run(lab) {
       const store = await lab.open();
       await Promise.all([store.close(), store.close()]);
@@ -11,7 +11,7 @@ export const closing: readonly StoreScenario[] = [
     },
   },
   {
-    name: "a call after close is refused, not swallowed",
+    name: "rejects calls after close",
     async run(lab) {
       const store = await lab.open();
       await store.close();

@@ -15,8 +15,8 @@ export const concurrentWriters: readonly StoreScenario[] = [
     },
   },
   {
-    name: "writers with handles of their own lose no update",
-    leftOut: ({ durable, exclusive }) =>
+    name: "writers with separate handles lose no update",
+    skipReason: ({ durable, exclusive }) =>
       exclusive
         ? "one handle at a time"
         : durable
@@ -47,7 +47,7 @@ export const concurrentWriters: readonly StoreScenario[] = [
   },
 ];
 
-/** Adds 1 to the same key, again and again, each time over the version that it has read. */
+/** Increments a key repeatedly with compare-and-set. */
 async function count(store: StateStore): Promise<void> {
   for (let added = 0; added < ADDITIONS; ) {
     const [entry] = await store.getMany(["counter"]);

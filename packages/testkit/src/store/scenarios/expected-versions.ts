@@ -10,7 +10,7 @@ export const expectedVersions: readonly StoreScenario[] = [
       equal((await put(store, "a", "1", null)).type, "written");
       const refused = await put(store, "a", "2", null);
       ok(refused.type === "conflict");
-      equal(text(refused.current?.value), "1", "the conflict shows what is there");
+      equal(text(refused.current?.value), "1", "the conflict returns the current entry");
       equal(await value(store, "a"), "1");
 
       await store.deleteMany(["a"]);
@@ -34,7 +34,7 @@ export const expectedVersions: readonly StoreScenario[] = [
     },
   },
   {
-    name: "expectedVersion of a key that is gone is a conflict without an entry",
+    name: "expectedVersion on a deleted key is a conflict without an entry",
     async run(lab) {
       const store = await lab.open();
       const first = await put(store, "a", "1");
@@ -47,11 +47,11 @@ export const expectedVersions: readonly StoreScenario[] = [
 
       equal((await put(store, "a", "3", null)).type, "written");
       const stale = await put(store, "a", "4", first.version);
-      equal(stale.type, "conflict", "a version of before the deletion does not come back");
+      equal(stale.type, "conflict", "versions must not be reused after a deletion");
     },
   },
   {
-    name: "a conflict stops no other write of its call",
+    name: "a conflict does not prevent other writes in the same call",
     async run(lab) {
       const store = await lab.open();
       await put(store, "b", "old");

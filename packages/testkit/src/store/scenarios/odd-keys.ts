@@ -23,7 +23,7 @@ const KEYS = [
 ];
 
 export const oddKeys: StoreScenario = {
-  name: "keys of up to 255 characters are kept apart, whatever they hold",
+  name: "arbitrary keys of up to 255 characters remain distinct",
   async run(lab) {
     const store = await lab.open();
     await store.putMany(KEYS.map((key, n) => ({ key, value: Buffer.from(String(n)) })));

@@ -4,8 +4,8 @@ import type { StoreScenario } from "../types.ts";
 
 export const oneAtATime: readonly StoreScenario[] = [
   {
-    name: "a second handle is refused with a coded error while the first is open",
-    leftOut: ({ exclusive }) => (exclusive ? undefined : "several handles may be open"),
+    name: "a second handle is rejected with a coded error while the first is open",
+    skipReason: ({ exclusive }) => (exclusive ? undefined : "several handles may be open"),
     async run(lab) {
       const first = await lab.open();
       await rejects(lab.open(), (error) => {

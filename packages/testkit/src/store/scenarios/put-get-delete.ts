@@ -3,7 +3,7 @@ import type { WriteResult } from "@mqb/core/plugin";
 import type { StoreScenario } from "../types.ts";
 
 export const putGetDelete: StoreScenario = {
-  name: "what is put is read by position, with a version that changes at every write, until it is deleted",
+  name: "entries can be written, read and deleted, and every write changes the version",
   async run(lab) {
     const store = await lab.open();
     const first = await store.putMany([

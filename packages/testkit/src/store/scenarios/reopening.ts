@@ -6,8 +6,8 @@ const notDurable = ({ durable }: StoreSubject): string | undefined =>
 
 export const reopening: readonly StoreScenario[] = [
   {
-    name: "a store that is opened again holds its entries, versions and expiries",
-    leftOut: notDurable,
+    name: "a reopened store retains its entries, versions and expiries",
+    skipReason: notDurable,
     async run(lab) {
       const store = await lab.open();
       const expiresAt = lab.clock.now() + 60_000;
@@ -31,8 +31,8 @@ export const reopening: readonly StoreScenario[] = [
     },
   },
   {
-    name: "a write that was under way at close is whole or absent",
-    leftOut: notDurable,
+    name: "a write in flight during close is complete or absent",
+    skipReason: notDurable,
     async run(lab) {
       const store = await lab.open();
       const keys = Array.from({ length: 100 }, (_, n) => `key ${n}`);

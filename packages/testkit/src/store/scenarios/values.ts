@@ -3,7 +3,7 @@ import type { StoreScenario } from "../types.ts";
 
 export const values: readonly StoreScenario[] = [
   {
-    name: "any bytes come back as they were: none, all 256, a mebibyte",
+    name: "preserves empty, binary and 1 MiB values",
     async run(lab) {
       const store = await lab.open();
       const all = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte));

@@ -3,14 +3,14 @@ import type { Route } from "@mqb/core";
 import { describeError, isMqbError, kindOf } from "@mqb/core/plugin";
 import { CollectingPublisher } from "../../fakes/collecting-publisher.ts";
 import type { ConnectorLab } from "../lab.ts";
-import { badConfigs, unless } from "../left-out.ts";
+import { badConfigs, unless } from "../skip-reasons.ts";
 import { ReplayingSource } from "../replaying-source.ts";
 import type { ConnectorScenario, InvalidConfig } from "../types.ts";
 
-/** Wrong credentials, a wrong topic or a wrong TLS name are not mended by trying again. */
-export const refusedAtOnce: ConnectorScenario = {
-  name: "a route with a bad configuration fails at once with a coded error, and does not try again",
-  leftOut: unless(badConfigs),
+/** Retrying cannot fix wrong credentials, topics or TLS names. */
+export const failFast: ConnectorScenario = {
+  name: "a route with an invalid configuration fails immediately with a coded error and does not retry",
+  skipReason: unless(badConfigs),
   async run(lab) {
     for (const bad of lab.tested.fixture.invalidConfigs!) {
       const opened = lab.routes.openings;
@@ -32,12 +32,12 @@ async function refusal(lab: ConnectorLab, bad: InvalidConfig): Promise<unknown> 
     return error;
   }
   try {
-    await lab.soon(route.start(), `${bad.name}: the end of the start`);
+    await lab.withTimeout(route.start(), `${bad.name}: the end of the start`);
     return undefined;
   } catch (error) {
     return error;
   } finally {
-    await lab.soon(route.stop({ graceMs: 0 }), "the stop of the route");
+    await lab.withTimeout(route.stop({ graceMs: 0 }), "the stop of the route");
   }
 }
 

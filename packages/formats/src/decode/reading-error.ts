@@ -1,7 +1,7 @@
 import { isRecordFault } from "@mqb/kernel";
 import { formatErrors } from "../errors.ts";
 
-/** The coded error of a fault that a reader has met, which says all that the fault does; other errors as they are. */
+/** Converts a kernel `RecordFault` to a coded error. Other errors are returned unchanged. */
 export function readingError(error: unknown, source: string): unknown {
   if (!isRecordFault(error)) return error;
   const { offset, line, limit = 0, quoted } = error;

@@ -3,13 +3,13 @@ import { topicOf } from "../support/queue-connector.ts";
 import { changing, type Faults, sink, source } from "./broken.ts";
 
 /** Faults that show when a source and a sink work together, in routes or one after the other. */
-export const wholeFaults: Faults = {
+export const systemFaults: Faults = {
   "writes metadata names in lower case": {
-    scenario: "metadata names of every kind",
+    scenario: "unusual metadata names are preserved, omitted or rejected, but never altered",
     fault: { consumer: changing(mapMetadata((name, value) => [name.toLowerCase(), value])) },
   },
   "lets a line break in a metadata name begin another one": {
-    scenario: "metadata names of every kind",
+    scenario: "unusual metadata names are preserved, omitted or rejected, but never altered",
     fault: {
       consumer: changing((message) => {
         const split = [...message.metadata].flatMap(([name, value]) =>
@@ -20,7 +20,7 @@ export const wholeFaults: Faults = {
     },
   },
   "drops the metadata of a message for one that it cannot hold": {
-    scenario: "metadata names of every kind",
+    scenario: "unusual metadata names are preserved, omitted or rejected, but never altered",
     fault: {
       consumer: changing((message) =>
         message.metadata.has("") ? new Message(message.payload, new Map(), message.id) : message,
@@ -28,11 +28,11 @@ export const wholeFaults: Faults = {
     },
   },
   "trims metadata values": {
-    scenario: "metadata values of every kind",
+    scenario: "unusual metadata values are preserved, omitted or rejected, but never altered",
     fault: { consumer: changing(mapMetadata((name, value) => [name, value.trim()])) },
   },
   "does not keep what it has sent apart when it is opened anew": {
-    scenario: "sent again after the sink is opened anew",
+    scenario: "a message that is resent after the sink is reopened is stored once",
     in: "log",
     fault: {
       publisher(inner, context, { topic }) {
@@ -42,15 +42,15 @@ export const wholeFaults: Faults = {
     },
   },
   "mixes the messages of a key up": {
-    scenario: "messages of one key arrive in their order",
+    scenario: "messages with the same key arrive in order",
     fault: { consumer: reversing() },
   },
   "mixes the messages of a key up after a reconnect": {
-    scenario: "messages of one key come again",
+    scenario: "messages with the same key are redelivered in order after a reconnect",
     fault: { consumer: reversing() },
   },
   "loses what comes while it drains": {
-    scenario: "a drain beside a producer",
+    scenario: "a drain with a concurrent producer delivers the initial backlog and loses no new message",
     fault: {
       consumer(inner, context, { topic }) {
         const drain = context.local(`drain ${topic}`, () => ({ runs: false }));
@@ -73,7 +73,7 @@ export const wholeFaults: Faults = {
     },
   },
   "tries a bad configuration again and again": {
-    scenario: "a route with a bad configuration fails at once",
+    scenario: "a route with an invalid configuration fails immediately with a coded error and does not retry",
     fault: {
       consumer() {
         throw new MqbError("MQB_TEST", "connection", "wrong password");
@@ -82,7 +82,7 @@ export const wholeFaults: Faults = {
     fixture: { invalidConfigs: [{ name: "refused as if unreachable", side: "input", config: { topic: "a" } }] },
   },
   "reads everything into memory while the sink stands still": {
-    scenario: "a route whose sink stands still",
+    scenario: "a stalled sink applies backpressure to the source, and every message arrives when it resumes",
     fault: {
       consumer(inner, context, config) {
         const ahead = topicOf(config, context).waiting.map(({ message }) => Buffer.from(message.payload));
@@ -91,7 +91,7 @@ export const wholeFaults: Faults = {
     },
   },
   "counts once what waits": {
-    scenario: "the status of a source counts what waits",
+    scenario: "the status of a source reports the backlog, and zero after the last commit",
     fault: {
       consumer(inner, context, config) {
         const pending = topicOf(config, context).waiting.length;

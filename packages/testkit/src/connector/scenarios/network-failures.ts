@@ -2,7 +2,7 @@ import { deepEqual, equal, ok } from "node:assert/strict";
 import { batchOf, codeOf, describeError, kindOf } from "@mqb/core/plugin";
 import { CollectingPublisher } from "../../fakes/collecting-publisher.ts";
 import { eventually, isPending, turns } from "../../wait/eventually.ts";
-import { acknowledges, input, output, restart, server, sinkAcknowledges, stored, unless } from "../left-out.ts";
+import { acknowledges, input, output, restart, server, sinkAcknowledges, stored, unless } from "../skip-reasons.ts";
 import { proxyOf, via } from "../proxied.ts";
 import { ReplayingSource } from "../replaying-source.ts";
 import type { ConnectorScenario } from "../types.ts";
@@ -10,25 +10,25 @@ import type { ConnectorScenario } from "../types.ts";
 const TURNS_TO_NOTICE = 50;
 const SOON = { reconnect_interval_ms: 20 };
 
-/** What happens when the connection or the server goes away. */
-export const disturbed: readonly ConnectorScenario[] = [
+/** Scenarios for lost connections and unavailable servers. */
+export const networkFailures: readonly ConnectorScenario[] = [
   {
-    name: "a source that cannot be reached is a coded error of kind connection",
-    leftOut: unless(input, server),
+    name: "an unreachable source fails with a coded connection error",
+    skipReason: unless(input, server),
     async run(lab) {
       await using proxy = await proxyOf(lab);
       const { input: config } = via(lab, proxy);
       await proxy.refuse();
       const error = await rejection(async () => {
         const consumer = await lab.consumer({ config });
-        await lab.soon(consumer.receive(1, new AbortController().signal), "a receive");
+        await lab.withTimeout(consumer.receive(1, new AbortController().signal), "a receive");
       });
       unreachable(error);
     },
   },
   {
-    name: "a sink that cannot be reached is a coded error of kind connection",
-    leftOut: unless(output, server),
+    name: "an unreachable sink fails with a coded connection error",
+    skipReason: unless(output, server),
     async run(lab) {
       await using proxy = await proxyOf(lab);
       const { output: config } = via(lab, proxy);
@@ -42,8 +42,8 @@ export const disturbed: readonly ConnectorScenario[] = [
     },
   },
   {
-    name: "a waiting source notices that its connection is cut, and reads on after it is opened again",
-    leftOut: unless(input, server, stored),
+    name: "a waiting source detects a dropped connection and resumes after it is reopened",
+    skipReason: unless(input, server, stored),
     async run(lab) {
       await using proxy = await proxyOf(lab);
       await lab.seed(lab.messages(1));
@@ -60,18 +60,18 @@ export const disturbed: readonly ConnectorScenario[] = [
     },
   },
   {
-    name: "a route whose source is cut off again and again delivers every message",
-    leftOut: unless(acknowledges, server, stored),
+    name: "a route delivers every message when its source is disconnected repeatedly",
+    skipReason: unless(acknowledges, server, stored),
     async run(lab) {
       await using proxy = await proxyOf(lab);
       await lab.seed(lab.messages(300));
       const sink = new CollectingPublisher();
       const options = { ...SOON, config: via(lab, proxy).input, concurrency: 4, batch_size: 10 };
       const route = lab.routes.from(sink, options);
-      await lab.soon(route.start(), "the start of the route");
+      await lab.withTimeout(route.start(), "the start of the route");
       for (const count of [20, 100, 200]) {
-        await lab.soon(sink.collected(count), `${count} messages`);
-        // The sink holds on, so that there are messages on their way when the connection goes.
+        await lab.withTimeout(sink.collected(count), `${count} messages`);
+        // Stall the sink so that messages are in flight when the connection drops.
         sink.stall();
         await eventually(() => sink.inFlight > 0, "a batch at the sink", lab.waitTimeoutMs);
         proxy.cut();
@@ -84,19 +84,19 @@ export const disturbed: readonly ConnectorScenario[] = [
     },
   },
   {
-    name: "a route whose sink is cut off again and again brings every message into it",
-    leftOut: unless(sinkAcknowledges, server, stored),
+    name: "a route delivers every message when its sink is disconnected repeatedly",
+    skipReason: unless(sinkAcknowledges, server, stored),
     async run(lab) {
       await using proxy = await proxyOf(lab);
       const source = new ReplayingSource(lab.messages(300), { draining: true });
       const options = { ...SOON, config: via(lab, proxy).output, batch_size: 10, exit_on_empty: true };
       const route = lab.routes.into(source, options);
-      await lab.soon(route.start(), "the start of the route");
+      await lab.withTimeout(route.start(), "the start of the route");
       for (const count of [20, 100, 200]) {
         await eventually(() => source.acked >= count, `${count} acked messages`, lab.waitTimeoutMs);
         proxy.cut();
       }
-      const result = await lab.soon(route.done, "the end of the route");
+      const result = await lab.withTimeout(route.done, "the end of the route");
       equal(result.outcome, "completed", describeError(result.error));
       deepEqual(
         [...new Set(await lab.stored(300))],
@@ -105,8 +105,8 @@ export const disturbed: readonly ConnectorScenario[] = [
     },
   },
   {
-    name: "a send over a connection that stands still is not accepted, and ends with its signal",
-    leftOut: unless(sinkAcknowledges, server),
+    name: "a send on a stalled connection is not accepted and ends when its signal aborts",
+    skipReason: unless(sinkAcknowledges, server),
     async run(lab) {
       await using proxy = await proxyOf(lab);
       const publisher = await lab.publisher({ config: via(lab, proxy).output });
@@ -114,16 +114,16 @@ export const disturbed: readonly ConnectorScenario[] = [
       const stop = new AbortController();
       const sending = publisher.send(batchOf(lab.messages(1)), stop.signal);
       const ended = Promise.allSettled([sending]);
-      ok(await isPending(ended, 200), "it was accepted by nobody");
+      ok(await isPending(ended, 200), "the send settled without a response from the server");
       stop.abort(new Error("the grace period is over"));
-      const [result] = await lab.soon(ended, "the end of the send");
+      const [result] = await lab.withTimeout(ended, "the end of the send");
       if (result.status === "fulfilled") ok(result.value?.every((outcome) => outcome.type === "failed"));
-      await lab.soon(publisher.close(), "closing over a connection that stands still");
+      await lab.withTimeout(publisher.close(), "closing over a stalled connection");
     },
   },
   {
-    name: "a source over a connection that stands still can be aborted and closed",
-    leftOut: unless(input, server, stored),
+    name: "a source on a stalled connection can be aborted and closed",
+    skipReason: unless(input, server, stored),
     async run(lab) {
       await using proxy = await proxyOf(lab);
       await lab.seed(lab.messages(1));
@@ -134,22 +134,22 @@ export const disturbed: readonly ConnectorScenario[] = [
       const receiving = Promise.allSettled([consumer.receive(10, stop.signal)]);
       await isPending(receiving, 50);
       stop.abort(new Error("stop"));
-      await lab.soon(receiving, "the end of an aborted receive");
+      await lab.withTimeout(receiving, "the end of an aborted receive");
       await reader.close();
     },
   },
   {
-    name: "what was received and not committed survives a restart of the server",
-    leftOut: unless(acknowledges, restart, stored),
+    name: "uncommitted messages survive a server restart",
+    skipReason: unless(acknowledges, restart, stored),
     async run(lab) {
       await lab.seed(lab.messages(10));
       const reader = lab.reader({ reopens: true });
       const first = await reader.take(5, 5);
       const opened = await reader.open();
-      await lab.soon(lab.tested.fixture.restart!(), "the restart of the server");
+      await lab.withTimeout(lab.tested.fixture.restart!(), "the restart of the server");
       const seen = new Set<number>();
       const missing = async (): Promise<number> => {
-        // A source that need not be opened again, as one with leases, holds on to what it has given.
+        // A source that need not reconnect, such as one with leases, still holds its deliveries.
         const held = (await reader.open()) === opened ? first.numbers : [];
         return 10 - new Set([...seen, ...held]).size;
       };
