@@ -1,6 +1,6 @@
 import { type ConfigSchema, definePlugin, type Plugin } from "@mqb/core/plugin";
 
-/** The plugin with JSON Schemas that are made once: in tests that read thousands of URIs they would take most of the time. */
+/** Caches a plugin's JSON Schemas, which would otherwise dominate tests that parse thousands of URIs. */
 export function withCachedSchemas(plugin: Plugin): Plugin {
   const cached = <D extends { readonly schema: ConfigSchema }>(definitions: Readonly<Record<string, D>> = {}) =>
     Object.fromEntries(

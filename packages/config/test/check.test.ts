@@ -14,7 +14,7 @@ function check(text: string) {
   return { ...checked, lines: checked.problems.map((problem) => renderProblem(problem)) };
 }
 
-describe("the check of a configuration", () => {
+describe("checkConfiguration", () => {
   it("reports every problem of every route, in document order, with file, line and column", () => {
     const { lines, routes } = check(`
 routes:
@@ -46,20 +46,20 @@ routes:
     ]);
   });
 
-  it("reports the misspelt option of a bare route", () => {
+  it("reports the misspelled option of a bare route", () => {
     expect(check("input: {file: {path: a}}\nbatch_sise: 1").lines).toEqual([
       expect.stringMatching(/^c\.yml:2:1 batch_sise: .*did you mean "batch_size"/),
     ]);
   });
 
-  it("leaves routes out that are not enabled", () => {
+  it("skips disabled routes", () => {
     expect(check("a: {enabled: false, input: {nosuch: {}}}\nb: {input: {file: {path: p}}}")).toMatchObject({
       lines: [],
       routes: [{ name: "b" }],
     });
   });
 
-  it("fills in the host's defaults where the route writes nothing", () => {
+  it("applies the host's defaults to omitted options", () => {
     expect(
       check("a: {input: {file: {path: p}}, concurrency: null, batch_size: 7}").routes[0]!.plan!.options,
     ).toMatchObject({ concurrency: 4, batchSize: 7 });
@@ -69,13 +69,13 @@ routes:
     });
   });
 
-  it("prefers the batch size that the sink asks for over the host's", () => {
+  it("prefers the sink's default batch size over the host's", () => {
     const text = "a: {input: {file: {path: p}}, output: {db: {url: u}}}";
     expect(check(text).routes[0]!.plan!.options.batchSize).toBe(50_000);
     expect(check(`${text}\n`.replace("}}}", "}}, batch_size: 3}")).routes[0]!.plan!.options.batchSize).toBe(3);
   });
 
-  it("tells what is not installed, which concerns one route, from faults of the document", () => {
+  it("distinguishes missing plugins, which affect one route, from document errors", () => {
     const { problems, lines } = check(
       "a: {input: {kafka: {topic: t}}}\nb: {input: {fille: {path: p}}}\nc: {input: {file: {}}}",
     );
@@ -124,7 +124,7 @@ describe("the names in routes", () => {
     },
   );
 
-  it("hold no expression where none is written", () => {
+  it("include expressions only if one is used", () => {
     expect(namesInRoutes([{ input: { file: { path: "a" } } }]).expressions).toBe(false);
   });
 });

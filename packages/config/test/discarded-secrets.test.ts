@@ -16,7 +16,7 @@ function shown(text: string, format: "yaml" | "json" = "yaml", environment: Reco
 const route = (encryption: string): string =>
   `r:\n  input: { file: { path: in.txt, encryption: ${encryption} } }\n  output: { file: { path: o } }\n`;
 
-describe("a secret that is written and is no part of what the text means", () => {
+describe("a secret in a discarded value", () => {
   it.each([
     ["the second of two keys", route("{ key: A, key: MARKER }")],
     [
@@ -37,14 +37,14 @@ describe("a secret that is written and is no part of what the text means", () =>
     expect(shown(text)).not.toContain("MARKER");
   });
 
-  it("is not shown of JSON either", () => {
+  it("is not shown for JSON either", () => {
     expect(
       shown('{"r": {"input": {"file": {"path": "i", "encryption": {"key": "A", "key": "MARKER"}}}}}', "json"),
     ).not.toContain("MARKER");
   });
 });
 
-describe("a text where a map with secrets belongs", () => {
+describe("a string in place of a map with secrets", () => {
   it.each([["MARKER"], ['"${K}"'], ['\'{"key":"MARKER"\'']])("is not quoted: %s", (written) => {
     const text = shown(route(written), "yaml", { K: "MARKER" });
     expect(text).not.toContain("MARKER");

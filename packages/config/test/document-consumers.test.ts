@@ -13,7 +13,7 @@ const PUBLISHERS = `publishers:
 `;
 
 describe("a consumer", () => {
-  it("is a route to nowhere with mode none, or without an output", () => {
+  it("discards messages with mode none or without an output", () => {
     expect(
       routes(
         "consumers:\n  - {name: a, endpoint: {file: {path: p}}, output: {mode: none}}\n  - {id: b, endpoint: {file: {path: p}}}",
@@ -38,7 +38,7 @@ describe("a consumer", () => {
     ]);
   });
 
-  it("is a route that answers, with a text of its own or with the message", () => {
+  it("replies with a static payload or with the message", () => {
     const text = `consumers:
   - {name: a, endpoint: {file: {path: p}}, output: {mode: response, response: {payload: ok, headers: {x: y}}}}
   - {name: b, endpoint: {file: {path: p}}, response: {payload: old}}
@@ -51,13 +51,13 @@ describe("a consumer", () => {
     ]);
   });
 
-  it("takes the options of a route, and may be switched off", () => {
+  it("accepts route options and can be disabled", () => {
     expect(
       routes("consumers:\n  - {name: a, enabled: false, endpoint: {file: {path: p}}, batch_size: 3, comment: c}"),
     ).toEqual([{ name: "a", enabled: false, config: { input: { file: { path: "p" } }, output: null, batch_size: 3 } }]);
   });
 
-  it("has its faults where they are written", () => {
+  it("reports errors at their source location", () => {
     const text = `${PUBLISHERS.replace("path: out", "pth: out")}consumers:
   - name: a
     endpoint: {file: {path: p, formt: raw}}
@@ -89,7 +89,7 @@ describe("a consumer", () => {
     ["{name: a, endpoint: {file: {path: p}}, output: sink}", /"output" of a consumer is a map with "mode"/],
     ["{name: a}", /the consumer "a" needs the field "endpoint"/],
     ["7", /a consumer is a map with "endpoint"/],
-  ])("%s is refused", (consumer, message) => {
+  ])("%s is rejected", (consumer, message) => {
     expect(checkText(`${PUBLISHERS}consumers: [${consumer}]`).lines.join("\n")).toMatch(message);
   });
 
@@ -102,7 +102,7 @@ describe("a consumer", () => {
 });
 
 describe("publishers", () => {
-  it("may be a map of endpoints, and two of one name are refused", () => {
+  it("may be a map of endpoints, and two of one name are rejected", () => {
     const text = "publishers: {sink: {file: {path: $P}}, b: {endpoint: {db: {url: u}}}}";
     const { checked } = checkText(text, { P: "07" });
     expect(checked.endpoints).toEqual({ sink: { file: { path: "07" } }, b: { db: { url: "u" } } });
@@ -111,7 +111,7 @@ describe("publishers", () => {
     );
   });
 
-  it("are there for what refers to an endpoint by its name", () => {
+  it("can be referenced by name", () => {
     const ref = definePlugin({
       name: "ref",
       apiVersion: 1,
@@ -137,8 +137,8 @@ describe("publishers", () => {
   });
 });
 
-describe("what belongs to other hosts", () => {
-  it("is accepted, with a note on what has no effect", () => {
+describe("settings of other hosts", () => {
+  it("are accepted with a note if they have no effect", () => {
     const text = `history: {a: []}
 default_tab: consumers
 extract_secrets: true
@@ -155,7 +155,7 @@ consumers: [{name: a, endpoint: {file: {path: p}}, message_capture: {enabled: tr
     ]);
   });
 
-  it("an encrypted configuration is refused with what to do", () => {
+  it("an encrypted configuration is rejected with a hint", () => {
     const text =
       "config_security: {mode: durable}\nencrypted_config: {v: 1, alg: AES-256-GCM, kid: k, nonce: n, ciphertext: c}";
     expect(checkText(text).lines).toContain(

@@ -6,14 +6,14 @@ const lines = (text: string) => load(text).problems.map((problem) => renderProbl
 
 const ROUTE = "a:\n  input: {static: x}\n";
 
-describe("a configuration that was copied from somewhere", () => {
-  it("is refused when a second document follows, which would be left out", () => {
+describe("a pasted configuration", () => {
+  it("is rejected if it contains a second YAML document", () => {
     expect(lines(`${ROUTE}---\nb:\n  input: {static: y}\n`)).toEqual([
       expect.stringMatching(/^c\.yml:3:\d: a second YAML document starts here/),
     ]);
   });
 
-  it("may begin with the mark of a document", () => {
+  it("may start with a document marker", () => {
     expect(load(`---\n${ROUTE}`)).toMatchObject({ routes: [{ name: "a" }], problems: [] });
   });
 
@@ -23,11 +23,11 @@ describe("a configuration that was copied from somewhere", () => {
     expect(routes).toMatchObject([{ name: "a", config: { input: { static: "x" } } }]);
   });
 
-  it("is refused with the place of a tab", () => {
+  it("is rejected with the location of a tab", () => {
     expect(lines("a:\n\tinput: {static: x}\n")).toEqual([expect.stringMatching(/^c\.yml:2:1: not YAML: Tabs/)]);
   });
 
-  it("may keep what its anchors name under keys that begin with x-", () => {
+  it("may define anchors under x- keys", () => {
     const { routes, problems } = load(`x-retry: &retry {max_attempts: 5}\n${ROUTE}  output:\n    r: {<<: *retry}\n`);
     expect(problems).toEqual([]);
     expect(routes).toMatchObject([{ name: "a", config: { output: { r: { max_attempts: 5 } } } }]);

@@ -12,13 +12,13 @@ const TEXT = `routes:
 const input = (environment: Record<string, string>, text = TEXT) => checkText(text, environment).file;
 
 describe("a variable MQB__A__B__C", () => {
-  it("sets a value, written or not, whatever the case of its name", () => {
+  it("sets a new or existing value, ignoring case", () => {
     expect(input({ MQB__ROUTES__ORDERS__INPUT__FILE__PATH: "other" })).toEqual({ path: "other", batch: 1 });
     expect(input({ mqb__routes__Orders__input__file__batch: "7" })).toEqual({ path: "in", batch: 7 });
     expect(input({ MQB__ROUTES__ORDERS__INPUT__FILE__FORMAT: "raw" })).toMatchObject({ format: "raw" });
   });
 
-  it("begins with the route, too, as that of the library does", () => {
+  it("may start with the route name, as in mq-bridge", () => {
     expect(input({ MQB__ORDERS__INPUT__FILE__PATH: "other" })).toMatchObject({ path: "other" });
     expect(input({ MQB__ORDERS__INPUT__FILE__PATH: "b" }, "orders: {input: {file: {path: a}}}")).toEqual({ path: "b" });
     const bare = "input: {file: {path: a}}";
@@ -27,13 +27,13 @@ describe("a variable MQB__A__B__C", () => {
     expect(checkText(bare, { MQB__BATCH_SIZE: "3" }).checked.routes[0]!.config).toMatchObject({ batch_size: 3 });
   });
 
-  it("has the type of its field: a text stays as it is", () => {
+  it("gets the type of its field", () => {
     expect(input({ MQB__ORDERS__INPUT__FILE__PATH: "012" })).toMatchObject({ path: "012" });
     expect(input({ MQB__ORDERS__INPUT__FILE__DELETE: "true" })).toMatchObject({ delete: true });
     expect(input({ MQB__ORDERS__INPUT__FILE__CSV: '{"separator": ";"}' })).toMatchObject({ csv: { separator: ";" } });
   });
 
-  it("reaches entries of lists by number, and makes a list", () => {
+  it("addresses list entries by index and creates lists", () => {
     const { checked } = checkText(TEXT, {
       MQB__ORDERS__OUTPUT__MIDDLEWARES__1__RETRY__MAX_ATTEMPTS: "5",
       MQB__ORDERS__OUTPUT__MIDDLEWARES__2__RETRY__MAX_ATTEMPTS: "6",
@@ -59,7 +59,7 @@ describe("a variable MQB__A__B__C", () => {
     expect(checked.routes[1]!.config).toMatchObject({ input: { file: { path: "b" } } });
   });
 
-  it("is refused when two names fit, and says which", () => {
+  it("is rejected if it matches two keys", () => {
     const text = "routes:\n  a-b: {input: {file: {path: p}}}\n  a_b: {input: {file: {path: p}}}";
     const { checked, lines } = checkText(text, { MQB__ROUTES__A_B__INPUT__FILE__PATH: "b" });
     expect(lines).toEqual([
@@ -69,7 +69,7 @@ describe("a variable MQB__A__B__C", () => {
     expect(checkText(text, { MQB__ROUTES__a_b__INPUT__FILE__PATH: "b" }).lines).toEqual([]);
   });
 
-  it("is a warning with the nearest name when it sets nothing that is known", () => {
+  it("warns with a suggestion if it matches nothing", () => {
     const { checked, lines } = checkText(TEXT, {
       MQB__LOG_LEVLE: "debug",
       MQB__ROUTES__ORDRES__INPUT__FILE__PATH: "x",
@@ -83,19 +83,19 @@ describe("a variable MQB__A__B__C", () => {
     expect(checked.problems.map((problem) => problem.level)).toEqual(["warning", "warning", "warning"]);
   });
 
-  it("is not warned of when the document refers to it", () => {
+  it("causes no warning if the document references it", () => {
     const text = "r: {input: {file: {path: '${MQB__OTHER__R__PATH}'}}}";
     const { file, lines } = checkText(text, { MQB__OTHER__R__PATH: "p" });
     expect([file, lines]).toEqual([{ path: "p" }, []]);
   });
 
-  it("with a field that is not there is a fault that names the variable", () => {
+  it("is named in the error for an unknown field", () => {
     expect(checkText(TEXT, { MQB__ORDERS__INPUT__FILE__PTH: "x" }).lines).toEqual([
       'MQB__ORDERS__INPUT__FILE__PTH routes.orders.input.file.pth: "file" has no field "pth"; did you mean "path"?',
     ]);
   });
 
-  it("makes a whole route, without a file", () => {
+  it("can define a whole route without a file", () => {
     const { file, lines } = checkText("", {
       MQB__ROUTES__NEW__INPUT__FILE__PATH: "a",
       MQB__ROUTES__NEW__OUTPUT__FILE__PATH: "b",
@@ -103,7 +103,7 @@ describe("a variable MQB__A__B__C", () => {
     expect([file, lines]).toEqual([{ path: "a" }, []]);
   });
 
-  it("sets what the application takes, and is where the value comes from", () => {
+  it("sets application settings and is reported as their origin", () => {
     const { configuration } = checkText("log_level: info", { MQB__LOG_LEVEL: "debug", MQB__PLUGINS__0: "./p.js" });
     expect(configuration.settings).toMatchObject({ logLevel: "debug", plugins: ["./p.js"] });
     expect(originOf(configuration, ["log_level"])).toBe("MQB__LOG_LEVEL");

@@ -26,7 +26,7 @@ describe("the text of a configuration", () => {
     expect(load("# nothing yet\n")).toMatchObject({ routes: [], problems: [] });
   });
 
-  it("refuses a key written twice, by name and place", () => {
+  it("rejects a duplicate key with its name and location", () => {
     expect(lines(load("r: {input: {null: {}}}\nr: {input: {null: {}}}"))).toEqual([
       'c.yml:2:1 r: the route "r" is written twice, first on line 1; rename one of them',
     ]);
@@ -35,14 +35,14 @@ describe("the text of a configuration", () => {
     ]);
   });
 
-  it("lists every line that is no YAML, once", () => {
+  it("reports each invalid line once", () => {
     const found = lines(load("a: [1\nb: }\nc: 1"));
     expect(found.length).toBeGreaterThan(0);
     expect(new Set(found.map((line) => line.split(":")[1])).size).toBe(found.length);
     expect(found[0]).toMatch(/^c\.yml:2:\d+: not YAML: /);
   });
 
-  it("takes JSON strictly", () => {
+  it("parses JSON strictly", () => {
     expect(lines(load('{"log_level": "info",}', { json: true }))[0]).toMatch(/^c\.json:1:\d+: not JSON: /);
     expect(lines(load("# c\n{}", { json: true }))[0]).toMatch(/not JSON/);
     expect(load('{"log_level": "debug"}', { json: true })).toMatchObject({
@@ -56,18 +56,18 @@ describe("the text of a configuration", () => {
     '{"password": hunter2}',
     '{"password": "hunter2" "x"}',
     '{"a": nul, "password": "hunter2"}',
-  ])("quotes nothing of %s, which is no JSON: it may be a secret", (text) => {
+  ])("does not quote invalid JSON, which may be a secret: %s", (text) => {
     const [line] = lines(load(text, { json: true }));
     expect(line).toMatch(/^c\.json:1:\d+: not (JSON|YAML): /);
     expect(line).not.toMatch(/hunt/);
   });
 
-  it("merges with << and lets written members win", () => {
+  it("merges with << and prefers explicit members", () => {
     const text = "x: &base {path: a, format: raw}\nr:\n  input:\n    file: {<<: *base, path: b}\n";
     expect(input(text)).toEqual({ file: { path: "b", format: "raw" } });
   });
 
-  it("stops aliases that stand inside themselves or multiply", () => {
+  it("rejects circular and exponential aliases", () => {
     expect(lines(load("a: &a [*a]"))[0]).toMatch(/^c\.yml:1:8 a\[0\]: an alias refers to its own ancestor/);
     const levels = Array.from({ length: 9 }, (_, i) => `l${i + 1}: &l${i + 1} [${Array(10).fill(`*l${i}`).join(",")}]`);
     const bomb = ["l0: &l0 [x]", ...levels].join("\n");
@@ -79,7 +79,7 @@ describe("the text of a configuration", () => {
     ]);
   });
 
-  it("takes the key null in every spelling", () => {
+  it("accepts every spelling of the key null", () => {
     expect(load("r: {input: {static: x}, output: {null: {}}}").routes[0]!.config).toMatchObject({
       output: { null: {} },
     });
@@ -88,7 +88,7 @@ describe("the text of a configuration", () => {
     });
   });
 
-  it("refuses the key __proto__", () => {
+  it("rejects the key __proto__", () => {
     expect(lines(load('r: {input: {"__proto__": {polluted: true}}}'))).toEqual([
       expect.stringMatching(/a key cannot be called __proto__/),
     ]);
@@ -107,11 +107,11 @@ describe("variables in a configuration", () => {
     ]);
   });
 
-  it("take a default when absent or empty", () => {
+  it("use the default if unset or empty", () => {
     expect(input(route('"${A:-x}${B:-y}${C:-}"'), { B: "" })).toEqual({ file: { path: "xy" } });
   });
 
-  it("do not matter in comments", () => {
+  it("are ignored in comments", () => {
     expect(lines(load(`# \${NOT_SET} {\n${route("a")}# \${NOT_SET:-}`))).toEqual([]);
   });
 
@@ -128,7 +128,7 @@ describe("variables in a configuration", () => {
     });
   });
 
-  it("may stand without quotes inside { }, though that is no YAML; for env_vars, quotes are needed there", () => {
+  it("may be unquoted inside { }, except for env_vars", () => {
     const text = 'env_vars: {B: b}\nr:\n  input: {file: {path: ${A:-in}, copy: "${B}", n: ${N}}}\n';
     const configuration = load(text, { environment: { N: "5" } });
     expect(configuration.routes[0]!.config).toEqual({ input: { file: { path: "in", copy: "b", n: "5" } } });
@@ -138,7 +138,7 @@ describe("variables in a configuration", () => {
     ]);
   });
 
-  it("are put into keys too", () => {
+  it("are substituted in keys", () => {
     expect(load("routes:\n  ${NAME:-a}-b: {input: {x: {}}}", {}).routes.map((one) => one.name)).toEqual(["a-b"]);
   });
 });

@@ -7,7 +7,7 @@ function load(...texts: string[]) {
   return { ...configuration, lines: configuration.problems.map((problem) => renderProblem(problem)) };
 }
 
-describe("the three spellings of routes", () => {
+describe("the three ways to define routes", () => {
   it("under routes", () => {
     expect(load("routes:\n  a: {input: {x: {}}, batch_size: 5}\n  b: {input: {y: {}}}").routes).toEqual([
       { name: "a", path: ["routes", "a"], enabled: true, config: { input: { x: {} }, batch_size: 5 } },
@@ -15,7 +15,7 @@ describe("the three spellings of routes", () => {
     ]);
   });
 
-  it("as maps at the top level, beside routes", () => {
+  it("as top-level maps next to routes", () => {
     const { routes, lines } = load("log_level: debug\nmine: {input: {x: {}}}\nroutes: {a: {input: {x: {}}}}");
     expect(routes.map((route) => [route.name, route.path])).toEqual([
       ["a", ["routes", "a"]],
@@ -24,24 +24,24 @@ describe("the three spellings of routes", () => {
     expect(lines).toEqual([]);
   });
 
-  it("as one bare route, to which every key belongs that is no setting", () => {
+  it("as one top-level route that gets all non-setting keys", () => {
     const { routes, settings, lines } = load("logger: json\ninput: {x: {}}\nconcurency: 4");
     expect(routes).toEqual([{ name: "route", path: [], enabled: true, config: { input: { x: {} }, concurency: 4 } }]);
     expect(settings.logger).toBe("json");
     expect(lines).toEqual([]);
   });
 
-  it("take a route without an input for a route, so that its fault is reported", () => {
+  it("treat a route without an input as a route and report the error", () => {
     expect(load("r: {output: {x: {}}}").routes).toHaveLength(1);
   });
 
-  it("refuse one name for two routes", () => {
+  it("reject one name for two routes", () => {
     expect(load("routes: {a: {input: {x: {}}}}\na: {input: {x: {}}}").lines).toEqual([
       'c0:2:1 a: there are two routes called "a", the first at routes.a; rename one of them',
     ]);
   });
 
-  it("take `enabled` off the route", () => {
+  it("remove `enabled` from the route", () => {
     expect(load("a: {input: {x: {}}, enabled: false}").routes).toEqual([
       { name: "a", path: ["a"], enabled: false, config: { input: { x: {} } } },
     ]);
@@ -50,7 +50,7 @@ describe("the three spellings of routes", () => {
     ]);
   });
 
-  it("unwrap an exported document, and refuse `config` beside other keys", () => {
+  it("unwrap an exported document, and reject `config` next to other keys", () => {
     expect(load("config:\n  routes: {a: {input: {x: {}}}}").routes[0]).toMatchObject({
       name: "a",
       path: ["config", "routes", "a"],
@@ -79,7 +79,7 @@ describe("the other keys of the top level", () => {
     });
   });
 
-  it("warn when nobody knows them, with the nearest name", () => {
+  it("cause a warning with a suggestion if unknown", () => {
     const { lines, problems } = load("rotues: {}\na: {input: {x: {}}}");
     expect(lines).toEqual([
       'c0:1:1 rotues: unknown top-level key "rotues": it is neither a setting nor a route; did you mean "routes"?',
@@ -96,7 +96,7 @@ describe("the other keys of the top level", () => {
     "route: {a: {input: {x: {}}}}\nb: {input: {x: {}}}",
     "routes: {b: {input: {x: {}}}}\nconsumres: [{endpoint: {x: {}}}]",
     "config: {rotues: {}}",
-  ])("are refused when they are a slip that leaves routes out: %s", (text) => {
+  ])("are rejected if a typo hides routes: %s", (text) => {
     const { problems } = load(text);
     expect(problems).toEqual([expect.objectContaining({ level: "error", code: "MQB_CONFIG_UNKNOWN_KEY" })]);
     expect(problems[0]!.hint).toMatch(/^did you mean "(?:routes|consumers|input)"\?$/);
@@ -106,7 +106,7 @@ describe("the other keys of the top level", () => {
     "routs: {a: {b: 1}}\na: {input: {x: {}}}",
     "things: {a: {input: {x: {}}}}\na: {input: {x: {}}}",
     "x-rotues: {a: {input: {x: {}}}}",
-  ])("are not refused when they may be something else: %s", (text) => {
+  ])("are not rejected when they may be something else: %s", (text) => {
     expect(load(text).problems.filter((problem) => problem.level === "error")).toEqual([]);
   });
 
@@ -120,13 +120,13 @@ describe("the other keys of the top level", () => {
     ["metrics_addr: nowhere", 'metrics_addr: "metrics_addr" takes host:port, not "nowhere"; e.g. 127.0.0.1:9090'],
     ["metrics_addr: 127.0.0.1:99999", 'not "127.0.0.1:99999"'],
     ["config: {metrics_addr: ':x'}", 'config.metrics_addr: "metrics_addr" takes host:port, not ":x"'],
-  ])("are refused when they cannot be used: %s", (text, line) => {
+  ])("are rejected when they cannot be used: %s", (text, line) => {
     const { lines, problems } = load(text);
     expect(lines).toEqual([expect.stringContaining(line)]);
     expect(problems[0]!.level).toBe("error");
   });
 
-  it.each(["trace", "info,mq_bridge=trace", "Warn", "kafka=off"])("take every level that a run takes: %s", (level) => {
+  it.each(["trace", "info,mq_bridge=trace", "Warn", "kafka=off"])("accept every log level: %s", (level) => {
     expect(load(`log_level: ${level}\nmetrics_addr: ":9090"`).lines).toEqual([]);
   });
 
@@ -140,12 +140,12 @@ describe("the other keys of the top level", () => {
     ["logger: xml", 'c0:1:1 logger: "logger" is plain or json, not "xml"'],
     ["log_level: 3", 'c0:1:1 log_level: "log_level" takes a string; put it in quotes'],
     ["- a", "c0:1:1: a configuration must be a map, for example with `routes:`"],
-  ])("refuse %s", (text, line) => {
+  ])("reject %s", (text, line) => {
     expect(load(text).lines).toEqual([line]);
   });
 });
 
-describe("laying texts over each other", () => {
+describe("merging sources", () => {
   it("merges maps, replaces the rest and remembers where each value was written", () => {
     const { routes, lines } = load(
       "routes:\n  a:\n    input: {x: {path: p, list: [1, 2]}}\n    enabled: 5",
@@ -158,7 +158,7 @@ describe("laying texts over each other", () => {
     ]);
   });
 
-  it("leaves an empty text out", () => {
+  it("skips an empty source", () => {
     expect(load("a: {input: {x: {}}}", "# nothing\n").routes).toHaveLength(1);
   });
 });

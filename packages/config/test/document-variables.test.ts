@@ -4,7 +4,7 @@ import { checkText } from "./support-load.ts";
 const route = (fields: string): string =>
   `r:\n  input:\n    file:\n      path: p\n${fields.replace(/^/gm, "      ")}\n`;
 
-describe("what a variable holds is of the type of its field", () => {
+describe("substituted values get the type of their field", () => {
   it.each(["012345", "yes#1", "1e3", "null", "~", "true", "0x1F", " # x", "a: b", "- a", "*x", "{}"])(
     "a text field keeps %j, with quotes and without",
     (value) => {
@@ -16,24 +16,24 @@ describe("what a variable holds is of the type of its field", () => {
     },
   );
 
-  it("a number field gets a number, a flag gets true or false, also from quotes, as JSON needs them", () => {
+  it("numbers and booleans are coerced, even in quotes", () => {
     const { file, lines } = checkText(route('batch: ${N}\nratio: "${R}"\ndelete: ${D:-True}'), { N: "7", R: "0.5" });
     expect(lines).toEqual([]);
     expect(file).toMatchObject({ batch: 7, ratio: 0.5, delete: true });
   });
 
-  it("a field of texts and others takes the text where it is one of its own", () => {
+  it("a union field keeps a string that is one of its choices", () => {
     expect(checkText(route("source: $S"), { S: "auto" }).file).toMatchObject({ source: "auto" });
     expect(checkText(route("source: $S"), { S: "true" }).file).toMatchObject({ source: true });
   });
 
-  it("a field that takes anything goes by YAML, or stays a text in quotes", () => {
+  it("an untyped field follows YAML rules", () => {
     expect(checkText(route("anything: [$A, '$A', x$A, $B, $C]"), { A: "7", B: "true", C: "~" }).file).toMatchObject({
       anything: [7, "7", "x7", true, null],
     });
   });
 
-  it("options of a route are numbers and flags", () => {
+  it("route options are numbers and booleans", () => {
     const { checked, lines } = checkText("r: {input: {file: {path: p}}, batch_size: $N, exit_on_empty: $E}", {
       N: "9",
       E: "true",
@@ -60,7 +60,7 @@ describe("what a variable holds is of the type of its field", () => {
     });
   });
 
-  it("an empty one without quotes counts as not written", () => {
+  it("an unquoted empty variable counts as omitted", () => {
     const { file, lines } = checkText(route("batch: ${E:-}\nformat: $F"), { E: "", F: "" });
     expect(lines).toEqual([]);
     expect(file).toEqual({ path: "p" });
@@ -69,7 +69,7 @@ describe("what a variable holds is of the type of its field", () => {
     ]);
   });
 
-  it("a value that does not fit is named with its variable, and a secret is not shown", () => {
+  it("an invalid value is reported with its variable, and a secret is masked", () => {
     expect(checkText(route("batch: $N"), { N: "many" }).lines).toEqual([
       'c.yml:5:14 r.input.file.batch: "batch" of "file" takes an integer, not "many" (from N)',
     ]);

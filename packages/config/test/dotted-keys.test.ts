@@ -6,7 +6,7 @@ import { DEFAULTS } from "./support-load.ts";
 
 const KEYS = ["order.new", "a[0]", "x.y[1].z", "[0]", ".", "a..b", "order", "1", "é ü"];
 
-/** A switch with one case, whose lines stand below the key. */
+/** A switch with one case under the given key. */
 const withCase = (key: string, below: string): string =>
   `r:\n  input: {static: x}\n  output:\n    switch:\n      metadata_key: kind\n      cases:\n        order: null\n        ${JSON.stringify(key)}:\n          ${below}\n`;
 
@@ -26,13 +26,13 @@ describe.each(KEYS.filter((key) => key !== "order"))("below the case %j", (key) 
     ],
     ["a fault further inside", `switch: {metadata_key: k, cases: {"b.c": {file: {path: a, pth: b}}}}`, "pth"],
     ["a lint", "file: {path: a.gz}", "path"],
-  ])("%s is told where it stands", (_, below, word) => {
+  ])("%s is reported at its location", (_, below, word) => {
     const lines = linesOf(withCase(key, below));
     expect(lines[0]).toContain(` ${place(below, word)}`);
   });
 });
 
-it("a secret below a key with a dot is taken out of what is written down", async () => {
+it("a secret under a dotted key is removed from the saved configuration", async () => {
   const registry = await workspaceRegistry();
   const text = withCase("order.new", "mqtt: {url: 'mqtt://h', topic: t, username: u, password: hunter22}");
   const configuration = loadConfiguration([{ name: "c", text, format: "yaml" }], {});

@@ -2,11 +2,11 @@ import type { JsonSchema } from "@mqb/core/plugin";
 import { TextDocument } from "vscode-languageserver-textdocument";
 import * as languageServer from "yaml-language-server";
 
-/** What an editor says about a configuration, by the YAML language server that editors use. */
+/** Queries the YAML language server about a configuration. */
 export interface Editor {
-  /** With the line that each stands in, from 1. */
+  /** Diagnostics with one-based line numbers. */
   faults(text: string): Promise<{ readonly line: number; readonly message: string }[]>;
-  /** The words offered at the end of a line. */
+  /** The completions at the end of a line. */
   completions(text: string, line: number): Promise<string[]>;
   hover(text: string, line: number, column: number): Promise<string>;
 }

@@ -48,11 +48,11 @@ it.each([
   ["9007199254740991", 9007199254740991],
   ["1.5", 1.5],
   ["1e300", 1e300],
-])("a whole number keeps its digits where anything may stand: %s", (written, value) => {
+])("an integer keeps all digits in an untyped field: %s", (written, value) => {
   expect(constantOf(check(withDefault(written)))).toEqual(value);
 });
 
-it("it does so in JSON, from a variable, from an overriding variable and in a URI", () => {
+it("digits are preserved in JSON, variables, overrides and URIs", () => {
   const json = JSON.stringify({
     r: { input: { static: "x", middlewares: [{ transform: { mapping: { id: { path: "$.id", default: 0 } } } }] } },
   });
@@ -66,7 +66,7 @@ it("it does so in JSON, from a variable, from an overriding variable and in a UR
   });
 });
 
-it("what is shown of it and what is made of it has the digits", () => {
+it("digits are preserved in displayed and derived values", () => {
   const { configuration, checked } = check(withDefault(LONG));
   const shown = listValues(configuration, checked).find(
     ({ path }) => path.at(-1) === "default" && path.includes("id"),
@@ -89,11 +89,11 @@ it.each([
   [`r: {input: {file: {path: ${LONG}}}}`, `"path" of "file" takes a string, not ${LONG}; write "${LONG}"`],
   [`r: {input: {file: {path: p, delete: ${LONG}}}}`, `takes true or false, not ${LONG}`],
   [`r: {input: {file: {path: p, max_message_bytes: "$N"}}}`, `not ${LONG} (from N)`],
-])("a field that cannot hold it names it: %s", (text, words) => {
+])("a value out of range is quoted exactly: %s", (text, words) => {
   expect(check(text, { N: LONG }).lines).toEqual([expect.stringContaining(words)]);
 });
 
-it("a number of a million digits is shortened, and takes no time", () => {
+it("a number with a million digits is truncated", () => {
   const [line] = check(`r: {input: {file: {path: p, max_message_bytes: ${"9".repeat(500_000)}}}}`).lines;
   expect(line).toMatch(/not 9{60}…$/);
 });

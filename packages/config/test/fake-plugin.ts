@@ -4,7 +4,7 @@ import * as z from "zod";
 import { packageFor } from "../src/index.ts";
 import { INPUT, OUTPUT, structural } from "./fake-structural.ts";
 
-/** Endpoints of every shape that the configuration has to deal with; none can be opened. */
+/** Endpoints with every kind of configuration. None can be opened. */
 export const fakePlugin = definePlugin({
   name: "fake",
   apiVersion: 1,

@@ -49,7 +49,7 @@ const switching = z.strictObject({
 });
 type Switching = z.output<typeof switching>;
 
-/** Endpoints that are made of others, with the URI forms that such endpoints have. */
+/** Composite endpoints and their URI forms. */
 export const structural = definePlugin({
   name: "structural",
   apiVersion: 1,
@@ -158,7 +158,7 @@ function switchUri(config: unknown): EndpointUri {
   return { scheme: "switch", body: "", params };
 }
 
-/** An endpoint that has no URI form stands here as it is; no parameter can say it. */
+/** An endpoint without a URI form cannot be expressed as a parameter. */
 function asText(endpoint: unknown): string {
   return typeof endpoint === "string" ? endpoint : "";
 }

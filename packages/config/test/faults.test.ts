@@ -6,7 +6,7 @@ import { checkText, DEFAULTS } from "./support-load.ts";
 const field = (text: string): string[] =>
   checkText(`r: {input: {file: {path: p, ${text}}}}`).lines.map((line) => line.replace(/^\S+ \S+: /, ""));
 
-describe("a value that does not fit", () => {
+describe("an invalid value", () => {
   it.each([
     ["path: 7", '"path" of "file" takes a string, not the number 7; write "7"'],
     ["path: true", '"path" of "file" takes a string, not true; write "true"'],
@@ -23,7 +23,7 @@ describe("a value that does not fit", () => {
     ["csv: raw", '"csv" of "file" takes a map, not "raw"'],
     ["columns: a", '"columns" of "file" takes a list, not "a"; write it as a list: [ … ]'],
     ["csv: {separator: 1}", '"csv.separator" of "file" takes a string, not the number 1; write "1"'],
-  ])("%s: says what was written and what is taken", (text, message) => {
+  ])("%s: reports the actual and expected value", (text, message) => {
     const lines = text.startsWith("path") ? checkText(`r: {input: {file: {${text}}}}`).lines : field(text);
     expect(lines.map((line) => line.replace(/^\S+ \S+: /, ""))).toEqual([message]);
   });
@@ -36,7 +36,7 @@ describe("a value that does not fit", () => {
 });
 
 describe("a framed problem", () => {
-  it("shows the line with a caret under what is meant, and no value that nobody knows", () => {
+  it("shows the line with a caret and masks unknown values", () => {
     const { framed } = checkText("r:\n  input:\n    file: {path: in, pth: hunter22, format: xml}\n");
     expect(framed).toBe(
       [
@@ -50,7 +50,7 @@ describe("a framed problem", () => {
     );
   });
 
-  it("shows of a text that is no YAML only keys and signs", () => {
+  it("shows only keys and punctuation of invalid YAML", () => {
     const { framed } = checkText('r:\n  input: {file: {path: ${A}.jsonl, password: "hunter22"}}\n');
     expect(framed).toContain('    2 |   input: {…: {…: ${…}…, …: "…"}}');
     expect(framed).not.toContain("hunter22");
@@ -67,15 +67,15 @@ describe("a framed problem", () => {
     expect(tabbed[2]).toMatch(/\| {3}\t +\^\^\^$/);
   });
 
-  it("is coloured when asked to be", () => {
+  it("is colored on request", () => {
     const { checked } = checkText("r: {input: {file: {}}}");
     expect(renderProblem(checked.problems[0]!, { color: true })).toContain("\x1b[31m");
     expect(renderProblem(checked.problems[0]!)).not.toContain("\x1b");
   });
 });
 
-describe("all faults", () => {
-  it("of all sources are reported at once, in the order of sources and of each text", () => {
+describe("problems", () => {
+  it("of all sources are reported together, in source and document order", () => {
     const environment = { MQB__B__INPUT__FILE__FORMAT: "xml" };
     const configuration = loadConfiguration(
       [
@@ -101,7 +101,7 @@ describe("all faults", () => {
     );
   });
 
-  it("of a value without a text name the source alone", () => {
+  it("in an object source have no line number", () => {
     const value = { routes: { r: { input: { file: { pth: "p" } } } } };
     const configuration = loadConfiguration([{ name: "mqb.config.ts", value }], {});
     const { problems } = checkConfiguration(configuration, fakeRegistry(), DEFAULTS);
@@ -110,7 +110,7 @@ describe("all faults", () => {
     ]);
   });
 
-  it("of a value that holds itself are one", () => {
+  it("in a circular object are reported once", () => {
     const value: Record<string, unknown> = {};
     value["r"] = value;
     expect(loadConfiguration([{ name: "m.ts", value }], {}).problems).toMatchObject([{ code: "MQB_CONFIG_TOO_MUCH" }]);
@@ -127,7 +127,7 @@ b:
 c: {input: {nosuch: {}}}
 `;
 
-  it("is one problem with the command of the host and every place that needs it", () => {
+  it("is one problem with the install command and all locations", () => {
     const configuration = loadConfiguration([{ name: "c.yml", text, format: "yaml" }], {});
     const { problems, routes } = checkConfiguration(configuration, fakeRegistry(), DEFAULTS, {
       install: (name) => `pnpm add ${name}`,

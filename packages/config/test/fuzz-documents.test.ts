@@ -3,7 +3,7 @@ import { documentsOf, readExamples } from "./examples/example.ts";
 import { fuzzDocuments } from "./fuzz/run.ts";
 import { workspaceRegistry } from "./workspace.ts";
 
-it("no mutated document crashes, shows a stack, changes a prototype or loses its place", async () => {
+it("no mutated document crashes, leaks a stack trace, pollutes a prototype or loses its location", async () => {
   const registry = await workspaceRegistry();
   const documents = readExamples().flatMap(documentsOf);
   const { failures, refused, count } = fuzzDocuments({
@@ -13,7 +13,7 @@ it("no mutated document crashes, shows a stack, changes a prototype or loses its
     seed: 20_000,
   });
   expect(failures).toEqual([]);
-  // Mutations that leave everything valid, or nothing, would show nothing.
+  // The mutations must produce both valid and invalid input.
   expect(refused).toBeGreaterThan(count / 5);
   expect(refused).toBeLessThan(count);
 });

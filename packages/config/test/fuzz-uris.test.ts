@@ -14,7 +14,7 @@ it.each([
   const registry = createRegistry(plugins.map(withCachedSchemas));
   const { failures, refused } = fuzzUris({ registry, count: 600, seed: 40_000 });
   expect(failures).toEqual([]);
-  // Mutations that leave everything valid, or nothing, would show nothing.
+  // The mutations must produce both valid and invalid input.
   expect(refused).toBeGreaterThan(150);
   expect(refused).toBeLessThan(600);
 });

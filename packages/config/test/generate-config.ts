@@ -38,7 +38,7 @@ const TEXTS = [
   "//",
 ] as const;
 
-/** Endpoints as a configuration may write them, made from nothing but the schemas of the registry. */
+/** Generates endpoint configurations from the registry's schemas. */
 export class ConfigGenerator {
   private readonly registry: Registry;
   private readonly random: Random;
@@ -62,7 +62,7 @@ export class ConfigGenerator {
     return { [type]: config, ...(middlewares.length > 0 ? { middlewares } : {}) };
   }
 
-  /** Rules between fields are no part of a JSON Schema: tries until they hold. */
+  /** JSON Schema cannot express cross-field rules, so retry until they hold. */
   private valid(schema: ConfigSchema, side: Side, depth: number): unknown {
     const root = jsonSchemaOf(schema)!;
     for (;;) {

@@ -1,12 +1,12 @@
 const LENGTH = 10_000;
 const TIMES = 20;
-/** Twenty times the text takes twenty times as long, and more on a busy machine. Squared it would be four hundred. */
+/** The allowed slowdown for 20 times the input. Linear time gives about 20, quadratic time 400. */
 export const MOST = 120;
 
-/** Other tests run in other threads of the process, whose time counts: the least of several runs is the least disturbed one. */
+/** CPU time includes other test threads, so the fastest of several runs is used. */
 const RUNS = 6;
 
-/** Of the processor, so that whoever else is busy does not count. */
+/** CPU time, which excludes other processes. */
 function milliseconds(work: () => unknown): number {
   const before = process.cpuUsage();
   work();
@@ -14,16 +14,16 @@ function milliseconds(work: () => unknown): number {
   return Math.max(1, (user + system) / 1000);
 }
 
-/** How many times as long the work takes for twenty times the text. Once that is below `MOST` no better run is waited for. */
+/** The slowdown for 20 times the input. Stops measuring once it is below `MOST`. */
 export function growth(work: (text: string) => unknown, unit: string, tail: string): number {
   const long = (length: number) => `${unit.repeat(Math.ceil(length / unit.length))}${tail}`;
   const once = () => milliseconds(() => work(long(TIMES * LENGTH)));
-  // First, so that the short text meets compiled code.
+  // Run the long input first to warm up the JIT compiler.
   let least = once();
   const short = Math.min(...Array.from({ length: RUNS }, () => milliseconds(() => work(long(LENGTH)))));
   for (let run = 1; run < RUNS && least / short >= MOST; run++) least = Math.min(least, once());
   return least / short;
 }
 
-/** For a test that measures on a machine that does other things. */
+/** For timing tests on a busy machine. */
 export const PATIENCE_MS = 180_000;

@@ -6,7 +6,7 @@ function load(text: string, format: "yaml" | "json" = "yaml") {
   return problems;
 }
 
-describe("a document that is an attack or an accident", () => {
+describe("a pathological document", () => {
   const levels = (count: number, width: number): string =>
     [
       "l0: &l0 [x]",
@@ -37,13 +37,13 @@ describe("a document that is an attack or an accident", () => {
     ["a merge of what is no map", "a: {<<: [1, 2]}"],
     ["an anchor that is not there", "r: {input: *nosuch}"],
     ["an anchor that comes later", "r: {input: *later}\nx: &later {}"],
-  ])("%s is refused soon", (_, text) => {
+  ])("%s is rejected quickly", (_, text) => {
     const problems = load(text);
     expect(problems.some((problem) => problem.level === "error")).toBe(true);
     expect(problems.length).toBeLessThanOrEqual(50);
   });
 
-  it("a map of twenty thousand keys is read soon, and its duplicates are found", () => {
+  it("a map with 20,000 keys is parsed quickly and its duplicates are found", () => {
     const keys = Array.from({ length: 20_000 }, (_, i) => `k${i}: v`);
     const problems = load([...keys, "k7: v"].join("\n"));
     expect(problems.filter((problem) => problem.level === "error")).toMatchObject([
@@ -51,7 +51,7 @@ describe("a document that is an attack or an accident", () => {
     ]);
   });
 
-  it("ten thousand aliases of one small anchor are read soon", () => {
+  it("10,000 aliases of a small anchor are parsed quickly", () => {
     expect(load(`x-a: &a 1\nx-b: [${Array(10_000).fill("*a").join(",")}]`)).toEqual([]);
   });
 

@@ -5,16 +5,16 @@ import { walkRoute } from "../src/fields/walk.ts";
 import { loadConfiguration } from "../src/index.ts";
 import { passwordsIn } from "../src/redact/uri.ts";
 
-/** A configuration with a secret in every place that may hold one. */
+/** A configuration with a secret in every field that can contain one. */
 export interface Marked {
   readonly routes: Readonly<Record<string, unknown>>;
-  /** How many secrets were put into it. */
+  /** The number of inserted secrets. */
   readonly count: number;
 }
 
 /**
- * Puts a secret into every field of the routes that is one by its schema or its name, and into the password of every URL or, of some, into a token in its place.
- * `secret` makes the text for each, by its number; `inUrl` says that it becomes a part of a URL.
+ * Inserts a secret into every secret field and into the user info of every URL. `secret` creates the value from its
+ * number; `inUrl` is true for URLs.
  */
 export function withSecrets(
   text: string,
@@ -37,7 +37,7 @@ export function withSecrets(
   return { routes: Object.fromEntries(marked), count };
 }
 
-/** A URL with a user and a password, or with a token alone where that is none. */
+/** Adds a user and password to a URL, or a bare token for schemes that use one. */
 function withPassword(value: string, number: number, password: () => string): string | undefined {
   const url = /^([a-z][a-z0-9+.-]*:\/\/)(?:[^@/]*@)?([^/].*)$/i.exec(value);
   if (!url) return undefined;

@@ -14,7 +14,7 @@ import { DEFAULTS } from "./support-load.ts";
 
 const MARKER = "Mark3rOfASecret";
 
-/** Everything that this package gives a host to print, without and with the host's redactor. */
+/** All output of this package for a configuration, with and without the host's redactor. */
 function printed(
   sources: readonly SourceText[],
   registry: Awaited<ReturnType<typeof workspaceRegistry>>,
@@ -30,7 +30,7 @@ function printed(
 }
 
 describe("a secret of a configuration", () => {
-  it("is in nothing that is printed about any of the examples, whole or broken", async () => {
+  it("appears in no output for any valid or broken example", async () => {
     const registry = await workspaceRegistry();
     let secrets = 0;
     let turn = 0;
@@ -40,7 +40,7 @@ describe("a secret of a configuration", () => {
       secrets += count;
       const broken = [
         text,
-        // Every field misspelt, a field too many, types that do not fit, and what is no JSON.
+        // Misspelled fields, extra fields, wrong types and invalid JSON.
         text.replace(/"(\w+)": /g, '"$1x": '),
         text.replace(/"(password|token|key|secret_key|url)": /g, '"$1_": '),
         text.replace(/"(\w*Mark3r\w*)"/g, '["$1"]'),
@@ -57,7 +57,7 @@ describe("a secret of a configuration", () => {
           expect(lines.filter((line) => line.includes(MARKER))).toEqual([]);
         }
     }
-    // The examples hold secrets, or this would show nothing.
+    // Guard against a vacuous test.
     expect(secrets).toBeGreaterThan(30);
   });
 
@@ -86,11 +86,11 @@ describe("a secret of a configuration", () => {
     `config_security: {mode: ${MARKER}}\nencrypted_config: {ciphertext: ${MARKER}}`,
     `env_vars: {API_TOKEN: ${MARKER}}\nr: {input: {file: {pth: $API_TOKEN, sealing: {key: $API_TOKEN}}}}`,
     `publishers: [{name: a, headers: [{key: authorization, value: ${MARKER}}], endpoint: {db: {}}}]`,
-  ])("is in nothing that is printed about %s", async (text) => {
+  ])("appears in no output for %s", async (text) => {
     const registry = await workspaceRegistry();
     const environment = { DB_PASSWORD: MARKER, MQB__ROUTES__R__INPUT__FILE__BATCH_PASSWORD: MARKER };
     const sources = [{ name: "c", text, format: "yaml" as const }];
-    // What is a secret only because a person calls it one is for the redactor, which has learnt the configuration.
+    // Secrets that no schema marks are masked only by the redactor.
     const configuration = loadConfiguration(sources, environment);
     const redactor = createRedactor();
     redactor.learn(configuration.document);

@@ -24,7 +24,7 @@ describe("a URI is read in time proportional to its length", () => {
         try {
           parseUri(start + text, "input", { A: "" });
         } catch {
-          // What it says about it is not asked here.
+          // Only the time matters here.
         }
       };
       expect(growth(read("http://"), unit, tail)).toBeLessThan(MOST);

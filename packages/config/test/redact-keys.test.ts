@@ -18,7 +18,7 @@ function look(text: string) {
 
 const output = (endpoint: string) => `routes: {r: {input: {memory: {topic: a}}, output: ${endpoint}}}`;
 
-describe("a key that came from a variable is shown as it was written", () => {
+describe("a substituted key is shown as its variable reference", () => {
   it.each([
     ["a field that nobody knows", output('{file: {path: out, "${KEY}": 5}}'), "routes.r.output.file.${KEY}"],
     ["an endpoint that nobody knows", output('{"${KEY}": {path: out}}'), "routes.r.output.${KEY}"],
@@ -34,7 +34,7 @@ describe("a key that came from a variable is shown as it was written", () => {
     const { said, paths, values } = look(text);
     const written = text.includes(", correcthorse:");
     if (path !== undefined) expect(paths).toContain(path);
-    // One that also stands there in letters is no secret.
+    // A key that also appears literally is not secret.
     if (!written) expect(`${said}\n${values.join("\n")}`).not.toContain("correcthorse");
     expect(said).not.toBe("");
   });
@@ -45,7 +45,7 @@ describe("a key that came from a variable is shown as it was written", () => {
   });
 });
 
-it("a route and an endpoint are called by their names, whatever those came from", () => {
+it("route and endpoint names are shown even if they come from variables", () => {
   const { values, paths } = look('routes: {"${ROUTE}": {input: {"${EP}": {pth: a}}}}');
   expect(paths).toContain("routes.orders.input.file.pth");
   expect(values).toContain("routes.orders.input.file.delete: false");

@@ -23,7 +23,7 @@ describe("a secret that is written as a number", () => {
     });
   });
 
-  it("is hidden in a value that is the first thing to be written", () => {
+  it("is masked in the first value that is redacted", () => {
     const redactor = createRedactor();
     redactor.learn({ token: 87654321 });
     expect(redactor.json([87654321])).toEqual(["***"]);
@@ -35,13 +35,13 @@ describe("a secret that is written as a number", () => {
     expect(redactor.text("918273 645546 192837")).toBe("*** *** ***");
   });
 
-  it("is hidden in a value when it was told as a text", () => {
+  it("is masked if it was registered as a string", () => {
     const redactor = createRedactor();
     redactor.add("12345678");
     expect(redactor.json({ n: 12345678, other: 123456789 })).toEqual({ n: "***", other: 123456789 });
   });
 
-  it("stays when it is too short, as a text does", () => {
+  it("is not masked if it is too short", () => {
     const redactor = createRedactor();
     redactor.learn({ password: 123 });
     expect([redactor.text("123 rows"), redactor.json({ rows: 123 })]).toEqual(["123 rows", { rows: 123 }]);

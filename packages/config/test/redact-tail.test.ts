@@ -23,12 +23,12 @@ it.each([
   ['x={"a":{"api_key":"s3 cr3t"},"b":"}"}', 'x={"a":{"api_key":"***"},"b":"}"}'],
   ['x={"api_key":"s3\\"cr3t"}', 'x={"api_key":"***"}'],
   ['x={\n  "api_key": "s3 cr3t"\n}', 'x={"api_key":"***"}'],
-])("a secret in a literal is hidden, and nothing behind it: %s", (literal, shown) => {
+])("masks a secret in a literal but not the text after it: %s", (literal, shown) => {
   expect(redactUri(`read mqtt://h/t?${literal}${TAIL}`)).toBe(`read mqtt://h/t?${shown}${TAIL}`);
   expect(redactUri(`read "mqtt://h/t?${literal}"${TAIL}`)).toBe(`read "mqtt://h/t?${shown}"${TAIL}`);
 });
 
-it.each([1, 2, 3])("so it is where the text was quoted %i times", (times) => {
+it.each([1, 2, 3])("does so in text that was quoted %i times", (times) => {
   let line = JSON.stringify({ uri: 'mqtt://h/t?tls={"cert_password":"pw \\"pw\\" \\\\"}' });
   for (let time = 1; time < times; time++) line = JSON.stringify({ line, tail: "kept" });
   const shown = redactUri(`${line} and "this" too`);
@@ -38,7 +38,7 @@ it.each([1, 2, 3])("so it is where the text was quoted %i times", (times) => {
   if (times > 1) expect(shown).toContain("kept");
 });
 
-it("a literal that is broken off hides what could belong to it, and no more lines of other things", () => {
+it("a truncated literal is masked without affecting unrelated lines", () => {
   expect(redactUri('x mqtt://h?tls={"cert_password":"pw pw')).toBe("x mqtt://h?tls=***");
   expect(redactUri('x mqtt://h?tls={"cert_password": 12 34, "b"\nnext line: "here"')).toBe(
     'x mqtt://h?tls=***\nnext line: "here"',
@@ -60,7 +60,7 @@ it("an encryption key ends where the URI does", () => {
   );
 });
 
-it("a log line keeps its end behind a parameter", () => {
+it("a log line keeps the text after a parameter", () => {
   const redactor = createRedactor();
   redactor.add("hunter22");
   expect(redactor.text('cannot read http://h/?columns=["hunter22"]: "no such table"')).toBe(

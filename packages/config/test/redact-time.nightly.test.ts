@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { createRedactor, redactUri } from "../src/index.ts";
 import { growth, MOST, PATIENCE_MS } from "./growth.ts";
 
-describe("hiding secrets takes time in proportion to the text", () => {
+describe("redaction takes linear time", () => {
   it.each([
     ["one word", "a", ""],
     ["one word before a URL", "a", "://u:pw12@h"],
@@ -39,7 +39,7 @@ describe("hiding secrets takes time in proportion to the text", () => {
       expect(growth(redactor.text, `a://h:1/${unit}`, tail)).toBeLessThan(MOST);
       const learn = (text: string): void => {
         redactor.learn({ text });
-        // That is when it is looked at.
+        // Secrets are collected lazily, here.
         redactor.text("");
       };
       expect(growth(learn, unit, tail)).toBeLessThan(MOST);
@@ -48,7 +48,7 @@ describe("hiding secrets takes time in proportion to the text", () => {
   );
 });
 
-it("finds secrets behind a URL without any in the same word", () => {
+it("finds secrets after a URL without credentials in the same word", () => {
   expect(redactUri("http://h/a,nats://u:pw12@h")).toBe("http://h/a,nats://u:***@h");
   expect(redactUri("http://h/a?next=https://u:pw12@h")).toBe("http://h/a?next=https://u:***@h");
 });

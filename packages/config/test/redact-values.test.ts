@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { createRedactor } from "../src/index.ts";
 
-it("hides secrets text by text, so that one text swallows nothing of the next", () => {
+it("redacts each string separately", () => {
   const redactor = createRedactor();
   for (const secret of ["true", 'pw"d\\x']) redactor.add(secret);
   const value = { "a?q={x}": "see http://h/?q={x} end", n: 1796, ok: true, list: ['is pw"d\\x!', null], pw_true: "x" };
@@ -14,7 +14,7 @@ it("hides secrets text by text, so that one text swallows nothing of the next", 
   });
 });
 
-it("keeps members apart whose names are hidden", () => {
+it("keeps masked keys distinct", () => {
   const redactor = createRedactor();
   redactor.add("first");
   redactor.add("second");

@@ -21,7 +21,7 @@ const inTwoModes = `routes:
   feed: {input: {memory: {topic: "\${PASSWORD}", subscribe_mode: true}}}
 `;
 
-describe("a message about what came from a variable shows the variable", () => {
+describe("a message shows the variable instead of its value", () => {
   it.each([
     ["a transport of memory", route(`{memory: {url: "http://host/\${PASSWORD}"}}`), "http://"],
     ["a filter that tests nothing", filtered("x = ${PASSWORD}"), '"x = ${PASSWORD}"'],
@@ -36,7 +36,7 @@ describe("a message about what came from a variable shows the variable", () => {
     expect(lines).not.toMatch(/correcthorse|batterystaple/);
   });
 
-  it("a default that stands in for it", () => {
+  it("a default value", () => {
     const lines = linesOf(route("{memory: {topic: in}}", '{ref: "${UNSET:-correcthorse}"}'), {});
     expect(lines).toContain('"${UNSET:-…}"');
     expect(lines).not.toContain('"correcthorse"');
@@ -50,7 +50,7 @@ describe("a message about what came from a variable shows the variable", () => {
     expect(lines).not.toContain("correcthorse");
   });
 
-  it("leaves words of mqb and names of the document as they are", () => {
+  it("keeps built-in words and names from the document", () => {
     const lines = linesOf(route("{file: {path: $FILE, fsync: batch}}", "{ref: $ROUTE}"), {
       FILE: "file",
       ROUTE: "orders",

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { createRedactor, redactUri, secretsOfPlan } from "../src/index.ts";
 import { fakeRegistry } from "./fake-plugin.ts";
 
-describe("what is hidden in a URI", () => {
+describe("redactUri", () => {
   it.each([
     ["postgres://u:secret99@h:5432/db?table=t", "postgres://u:***@h:5432/db?table=t"],
     ["mongodb://u:p%40ss%2Fw@h1,h2/db", "mongodb://u:***@h1,h2/db"],
@@ -50,13 +50,13 @@ describe("what is hidden in a URI", () => {
     "postgres://user@h/db",
     "http://h/path/a@b",
     "file:a b@c.jsonl?format=raw",
-  ])("and what is not: %s", (uri) => {
+  ])("leaves unchanged: %s", (uri) => {
     expect(redactUri(uri)).toBe(uri);
   });
 });
 
 describe("a redactor", () => {
-  it("hides the secrets that it was told, however they are spelled, the longest first", () => {
+  it("masks registered secrets in every encoding, longest first", () => {
     const redactor = createRedactor();
     redactor.add("abcd");
     redactor.add("abcdXYZW");
@@ -74,7 +74,7 @@ describe("a redactor", () => {
     expect(redactor.text("hunter22 s3cr3t headervalue key-12345 bob orders")).toBe("*** *** *** *** bob orders");
   });
 
-  it("asks for secrets that were promised only when there is a text", () => {
+  it("evaluates lazy secrets only when it redacts", () => {
     const redactor = createRedactor();
     let asked = 0;
     redactor.addLater(() => {
@@ -85,7 +85,7 @@ describe("a redactor", () => {
     expect([redactor.text("a hunter22"), redactor.text("b hunter22"), asked]).toEqual(["a ***", "b ***", 1]);
   });
 
-  it("hides short passwords where they stand in a URL that was taken apart", () => {
+  it("masks short passwords inside a URL", () => {
     const redactor = createRedactor();
     redactor.learn("https://u:PW@h/conf.yml");
     expect(redactor.text("PWD /a/https:/u:PW@h/conf.yml")).toBe("PWD /a/https:/u***h/conf.yml");
@@ -99,7 +99,7 @@ describe("a redactor", () => {
 });
 
 describe("the secrets of a checked route", () => {
-  it("are what its schemas mark, at any depth, in nested endpoints too", () => {
+  it("are the values that schemas mark, including in nested endpoints", () => {
     const sealed = (key: string) => ({ file: { path: "p", sealing: { key, keys: { old: `${key}-old` }, name: "n" } } });
     const config = {
       input: sealed("one"),

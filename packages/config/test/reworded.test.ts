@@ -30,7 +30,7 @@ describe("a number with a unit", () => {
     expect(unitHint(text, field)).toBe(hint);
   });
 
-  it("is told for options of the route, too", () => {
+  it("gets a hint for route options too", () => {
     expect(linesOf(route("startup_timeout_ms: 5s"))).toEqual([
       expect.stringMatching(/not "5s"; "startup_timeout_ms" is in milliseconds: write 5000$/),
     ]);
@@ -41,20 +41,20 @@ describe("a quote that is not closed", () => {
   it.each([
     ['a: "x"\nb: {c: "in.jsonl}\nd: 1\n', "c:2:8", '"'],
     ["a: 'x'\nb: 'in.jsonl\n", "c:2:4", "'"],
-  ])("is told where it opens: %j", (text, place, quote) => {
+  ])("is reported where it opens: %j", (text, place, quote) => {
     expect(linesOf(text)).toEqual([
       `${place}: not YAML: the quote ${quote} that opens here is never closed; add the closing ${quote}`,
     ]);
   });
 
-  it("is told in JSON, and behind a variable", () => {
+  it("is reported in JSON and after a variable", () => {
     expect(linesOf('{"a": "x}', "json")).toEqual([expect.stringMatching(/^c:1:7: not JSON: the quote "/)]);
     expect(linesOf('a: {b: ${B:-c}, d: "x}')).toEqual([expect.stringMatching(/^c:1:20: not YAML: the quote "/)]);
   });
 });
 
-describe("a reference to a publisher that is not there", () => {
-  it("gets the near name, or those that there are and the way to add one", () => {
+describe("a reference to an undefined publisher", () => {
+  it("suggests a similar name, or lists the publishers and how to add one", () => {
     const publishers = "publishers: {archive: {memory: {topic: a}}}\n";
     expect(linesOf(route("output: {ref: archiv}", publishers))).toEqual([
       expect.stringMatching(/ r\.output\.ref: there is no publisher "archiv"; did you mean "archive"\?$/),
@@ -71,12 +71,12 @@ describe("required_delivery", () => {
     ["exactly_once", 'not "exactly_once"; did you mean "effectively_once"?'],
     ["at_least_onc", 'not "at_least_onc"; did you mean "at_least_once"?'],
     ["always", 'not "always"'],
-  ])("says what is meant by %s", (value, words) => {
+  ])("suggests the value for %s", (value, words) => {
     const [line] = linesOf(route(`required_delivery: ${value}`));
     expect(line!.endsWith(words)).toBe(true);
   });
 
-  it("names the setting that would give it only where there is one", () => {
+  it("names the required setting only if there is one", () => {
     expect(linesOf(route("required_delivery: at_least_once"))).toEqual([
       expect.stringMatching(/; set enable_nack: true on the input, or remove required_delivery$/),
     ]);
@@ -87,8 +87,8 @@ describe("required_delivery", () => {
   });
 });
 
-describe("a name that nobody knows", () => {
-  it("is near to one that is not installed, too, or gets no list of all", async () => {
+describe("an unknown name", () => {
+  it("is matched against plugins that are not installed too", async () => {
     const without = await workspaceRegistry(["@mqb/zeromq"]);
     const text = "r: {input: {zermq: {}}, output: {nosuchthing: {}}}";
     const loaded = loadConfiguration([{ name: "c", text, format: "yaml" }], {});
@@ -100,13 +100,13 @@ describe("a name that nobody knows", () => {
   });
 });
 
-it("two endpoints of an output may be the legs of a fanout", () => {
+it("two endpoints in an output suggest fanout", () => {
   expect(linesOf(route("output: {memory: {topic: a}, file: {path: b}}"))).toEqual([
     expect.stringMatching(/; keep one, or write a route for each, or list both under fanout$/),
   ]);
 });
 
-it("a required field that is missing beside an unrelated unknown one is told", () => {
+it("a missing required field is reported next to an unrelated unknown one", () => {
   expect(linesOf(route("output: {file: {zzzzzz: 1}}"))).toEqual([
     expect.stringMatching(/needs the field "path"$/),
     expect.stringMatching(/has no field "zzzzzz"/),

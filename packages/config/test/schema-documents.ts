@@ -1,4 +1,4 @@
-/** Configurations without a fault, in every spelling that an editor has to understand. */
+/** Valid configurations in every form that an editor must understand. */
 export const VALID: Readonly<Record<string, string>> = {
   "nothing at all": "",
   "comments only": "# later\n",
@@ -172,8 +172,8 @@ publishers:
 };
 
 /**
- * Configurations with one fault, the line it stands in (from 1) and a word of what an editor has to say. The key `null`
- * is quoted where a fault has to be found: the language server does not look into a map with a bare one.
+ * Configurations with one error, its one-based line and the expected diagnostic. The key `null` is quoted, because the
+ * language server skips maps with an unquoted one.
  */
 export const FAULTY: readonly (readonly [what: string, text: string, line: number, message: RegExp])[] = [
   ["an unknown field", "routes:\n  r:\n    input:\n      file:\n        pth: a\n        path: b\n", 5, /pth/],

@@ -9,7 +9,7 @@ import { FAULTY, VALID } from "./schema-documents.ts";
 const editor = openEditor(configurationSchema(createRegistry([standard, file])));
 
 describe("an editor with the schema", () => {
-  it.each(Object.keys(VALID))("finds no fault in %s", async (name) => {
+  it.each(Object.keys(VALID))("finds no error in %s", async (name) => {
     expect(await editor.faults(VALID[name]!)).toEqual([]);
   });
 
@@ -18,7 +18,7 @@ describe("an editor with the schema", () => {
     expect(faults).toContainEqual({ line, message: expect.stringMatching(message) });
   });
 
-  it("completes what may stand there", async () => {
+  it("offers completions", async () => {
     expect(await editor.completions("routes:\n  r:\n    input:\n      ", 4)).toEqual(
       expect.arrayContaining(["custom", "file", "memory", "middlewares", "ref", "static"]),
     );

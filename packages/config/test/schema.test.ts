@@ -16,7 +16,7 @@ function eachNode(node: unknown, visit: (node: JsonSchema) => void): void {
 }
 
 describe("the JSON Schema of a configuration", () => {
-  it("points to nothing that is not there", () => {
+  it("has no dangling references", () => {
     const missing: string[] = [];
     eachNode(schema, ({ $ref: reference }) => {
       if (typeof reference !== "string") return;
@@ -34,7 +34,7 @@ describe("the JSON Schema of a configuration", () => {
     expect(Object.keys(definitions["route"]!.properties!).sort()).toEqual([...ROUTE_FIELDS, "enabled"].sort());
   });
 
-  it("carries descriptions, defaults, examples, what is deprecated and what mqb adds", () => {
+  it("includes descriptions, defaults, examples, deprecations and mqb annotations", () => {
     const properties = definitions["endpoint.file"]!.properties!;
     expect(properties["path"]).toMatchObject({ description: expect.any(String), examples: ["/data/orders.jsonl"] });
     expect(properties["name_by"]).toMatchObject({ default: "auto" });
@@ -43,7 +43,7 @@ describe("the JSON Schema of a configuration", () => {
     expect(JSON.stringify(properties["encryption"])).toContain('"x-mqb-secret":true');
   });
 
-  it("refuses what is unknown in every object that it describes", () => {
+  it("rejects unknown properties in every object", () => {
     const open: JsonSchema[] = [];
     eachNode(definitions, (node) => {
       const members = Object.keys(node.properties ?? {}).length;
@@ -52,11 +52,11 @@ describe("the JSON Schema of a configuration", () => {
     expect(open).toEqual([]);
   });
 
-  it("comes back to the endpoints where one is nested", () => {
+  it("refers to the endpoint schemas for nested endpoints", () => {
     expect(definitions["middleware.dlq"]!.properties!["endpoint"]).toMatchObject({ $ref: "#/$defs/outputEndpoint" });
   });
 
-  it("keeps the sides apart of what holds an endpoint of its own side", () => {
+  it("has one schema per side if a nested endpoint depends on the side", () => {
     const both = definePlugin({
       name: "both",
       apiVersion: 1,

@@ -17,7 +17,7 @@ function show(texts: readonly string[], environment: Record<string, string> = {}
 }
 
 describe("the values of a configuration", () => {
-  it("come with where each was written, the one that counts", () => {
+  it("are listed with the origin of the effective value", () => {
     const { at } = show(
       [
         "routes:\n  r:\n    input: {file: {path: $IN, batch: 1}}\n    output: {file: {path: out}}\n    batch_size: 3",
@@ -33,7 +33,7 @@ describe("the values of a configuration", () => {
     expect(at("log_level")).toMatchObject({ value: "info", origin: "default" });
   });
 
-  it("are shown also of a route that is wrong or switched off, and of consumers and publishers", () => {
+  it("include invalid and disabled routes, consumers and publishers", () => {
     const { at } = show([
       `routes: {r: {input: {nosuch: {a: [1, {}]}}}, off: {enabled: false, input: {file: {path: p}}}}
 consumers: [{name: c, endpoint: {file: {path: q}}}]
@@ -46,7 +46,7 @@ publishers: [{name: p, endpoint: {db: {url: "db://u:pw12@h"}}}]`,
     expect(at("publishers.0.endpoint.db.url")!.value).toBe("db://u:***@h");
   });
 
-  it("never hold a secret", () => {
+  it("never contain a secret", () => {
     const { at } = show(
       [
         `env_vars: {K: hunter22, TOPIC: t}
@@ -69,7 +69,7 @@ routes:
     expect(at("routes.r.output.custom.config.key")!.value).toBe("***");
   });
 
-  it("are not shown of a field that its endpoint does not know", () => {
+  it("are masked for unknown fields", () => {
     const { at } = show([
       "r: {input: {file: {path: orders, paht: orders, n: {m: [hunter22]}}}, output: {file: {path: orders}}}",
     ]);
@@ -78,7 +78,7 @@ routes:
     expect(at("r.output.file.path")!.value).toBe("orders");
   });
 
-  it("are shown of a route that is called like a secret", () => {
+  it("are shown for a route with a secret-like name", () => {
     const { at } = show([
       "routes: {tokens: {input: {file: {path: p, pasword: hunter22}}}}\nkey: {input: {file: {path: q}}}",
     ]);
@@ -87,7 +87,7 @@ routes:
     expect(at("key.input.file.path")!.value).toBe("q");
   });
 
-  it("have an origin each, default for what is not written", () => {
+  it("each have an origin, which is default if omitted", () => {
     const { configuration } = show(["a: {input: {file: {path: p}}}"]);
     expect(originOf(configuration, ["a", "input", "file", "path"])).toBe("c.yml:1:26");
     expect(originOf(configuration, ["a", "input", "file", "format"])).toBe("default");

@@ -29,7 +29,7 @@ routes:
 `;
 
 describe("the command for a configuration", () => {
-  it("holds all of it but the secrets, which are named", () => {
+  it("contains everything except secrets, which become variables", () => {
     const { configuration, checked } = load(SECRETS, { OLD: "0ld-key" });
     const { command, requiredEnv } = toCommand(configuration, checked, { OLD: "0ld-key" });
     expect(written(command)).toMatchObject({
@@ -65,7 +65,7 @@ describe("the command for a configuration", () => {
     expect(again.checked.routes.map((route) => route.config)).toEqual(checked.routes.map((route) => route.config));
   });
 
-  it("keeps a value from being looked at again that came from a variable", () => {
+  it("does not substitute a variable's value twice", () => {
     const environment = { NAME: "$HOME", HOME: "/root" };
     const { configuration, checked } = load("routes: { r: { input: { file: { path: '${NAME}' } } } }", environment);
     const { command, requiredEnv } = toCommand(configuration, checked, environment);
@@ -93,7 +93,7 @@ const FIELD: Readonly<Record<string, string>> = {
   "0ld-key": "KEYS_OLD",
 };
 
-describe("the copy for a configuration", () => {
+describe("the copy command for a configuration", () => {
   const copy = (text: string) => toCopyCommand(load(text).checked, registry, {});
 
   it("has the route's URIs and flags", () => {
@@ -120,7 +120,7 @@ describe("the copy for a configuration", () => {
     });
   });
 
-  it("has a variable for a token that stands in a URL without a user", () => {
+  it("has a variable for a bare token in a URL", () => {
     const { command } = copy('r: { input: { db: { url: "https://t0ken@h/d" } } }') as { command: string };
     expect(command).toContain("https://${MQB_SECRET_R_INPUT_DB_URL_PASSWORD}@h/d");
   });
@@ -129,12 +129,12 @@ describe("the copy for a configuration", () => {
     ["r: { input: { file: { path: a } } }\ns: { input: { file: { path: a } } }", /2 routes/],
     ["r: { input: { file: { path: a } }, startup_timeout_ms: 1 }", /"startup_timeout_ms"/],
     ["r: { input: { file: { path: a } }, required_delivery: at_least_once }", /"required_delivery"/],
-  ])("is refused with the reason: %s", (text, reason) => {
+  ])("is rejected with the reason: %s", (text, reason) => {
     expect(copy(text)).toEqual({ refused: expect.stringMatching(reason) });
   });
 });
 
-describe("a word for the shell", () => {
+describe("shell quoting", () => {
   it.each([
     ["file:a.jsonl", "file:a.jsonl"],
     ["a b", "'a b'"],
@@ -146,7 +146,7 @@ describe("a word for the shell", () => {
   });
 });
 
-describe("the command holds no secret of", () => {
+describe("the command contains no secret from", () => {
   it.each([
     ["a route that is not enabled", "r: { enabled: false, output: { file: { path: o, sealing: { key: MARK } } } }"],
     ["a publisher", "publishers: { p: { file: { path: o, sealing: { key: MARK } } } }"],

@@ -38,8 +38,8 @@ function problems(config: unknown): string[] {
     );
 }
 
-describe("a value that fits none of several forms", () => {
-  it("is told what is wrong with the form of its type, at its place", () => {
+describe("a value that matches no union member", () => {
+  it("gets the error of the member with its type", () => {
     expect(problems({ target: "middle" })).toEqual([
       'target: "target" of "union" is a string that does not fit: Invalid option: expected one of "first"|"last"',
     ]);
@@ -53,13 +53,13 @@ describe("a value that fits none of several forms", () => {
     ]);
   });
 
-  it("is told the forms when it has the type of none", () => {
+  it("gets a list of types if none matches", () => {
     expect(problems({ target: true })).toEqual([
       'target: "target" of "union" is a boolean that does not fit: none of its forms: Invalid option: expected one of "first"|"last"; Invalid input: expected number, received boolean; Invalid input: expected object, received boolean; Invalid input: expected array, received boolean',
     ]);
   });
 
-  it("is told about the form that its discriminator picks", () => {
+  it("gets the error of the member that its discriminator selects", () => {
     expect(problems({ auth: { type: "basic", usr: "a" } })).toEqual([
       'auth.user: "union" needs the field "auth.user"',
       'auth.usr: "union" has no field "auth.usr" (did you mean "user"?)',
@@ -69,20 +69,20 @@ describe("a value that fits none of several forms", () => {
     ]);
   });
 
-  it("is told which discriminators there are", () => {
+  it("gets a list of discriminators", () => {
     expect(problems({ auth: { type: "tokn" } })).toEqual([
       "auth.type: \"auth.type\" of \"union\" is a string that does not fit: Invalid discriminator value. Expected 'basic' | 'token'",
     ]);
     expect(problems({ auth: {} })).toEqual(['auth.type: "union" needs the field "auth.type"']);
   });
 
-  it("is told why each form is refused when it could be any", () => {
+  it("gets the error of each member if several could match", () => {
     expect(problems({ plain: { hst: "a" } })).toEqual([
       'plain: "plain" of "union" is a map that does not fit: none of its forms: "url" Invalid input: expected string, received undefined, Unrecognized key: "hst"; "host" Invalid input: expected string, received undefined, Unrecognized key: "hst"',
     ]);
   });
 
-  it("is told so through forms inside forms", () => {
+  it("gets the same errors in nested unions", () => {
     expect(problems({ nested: { at: "x" } })).toEqual([
       'nested.at: "nested.at" of "union" is a string that does not fit: Invalid input: expected number, received string',
     ]);

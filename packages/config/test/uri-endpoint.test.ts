@@ -33,16 +33,16 @@ describe("parameters become fields by the type in the schema", () => {
     expect(output(`file:x?${query}`)).toEqual({ file: { path: "x", ...fields } });
   });
 
-  it("keeps a number as text where the field takes texts", () => {
+  it("keeps a number as a string in a string field", () => {
     expect(output("db://h?table=2024")).toEqual({ db: { url: "db://h", table: "2024" } });
   });
 
-  it.each(["batch=ten", "delete=yes", "ratio="])("passes on %s for the check to refuse", (query) => {
+  it.each(["batch=ten", "delete=yes", "ratio="])("passes on %s for the check to reject", (query) => {
     const [name, value] = query.split("=");
     expect(output(`file:x?${query}`)).toEqual({ file: { path: "x", [name!]: value } });
   });
 
-  it("refuses a text that is none of the choices, with the nearest and all of them", () => {
+  it("rejects an invalid choice with a suggestion and a list", () => {
     expect(failure(() => output("file:x?format=cvs"))).toMatchObject({
       code: "MQB_CONFIG_URI_CHOICE",
       message: 'the query param "format" of "file" cannot be "cvs"',
@@ -50,7 +50,7 @@ describe("parameters become fields by the type in the schema", () => {
     });
   });
 
-  it("refuses a text where only a JSON literal fits, with an example of both spellings", () => {
+  it("rejects a string where JSON is required, with examples", () => {
     expect(failure(() => output("file:x?csv=tab"))).toMatchObject({
       code: "MQB_CONFIG_URI_JSON",
       message: expect.stringContaining("JSON literal"),
@@ -64,11 +64,11 @@ describe("parameters become fields by the type in the schema", () => {
     expect(output("file:x?columns=a")).toMatchObject({ file: { columns: ["a"] } });
   });
 
-  it("refuses a parameter given twice", () => {
+  it("rejects a parameter given twice", () => {
     expect(failure(() => output("file:x?format=raw&format=csv")).code).toBe("MQB_CONFIG_URI_REPEATED");
   });
 
-  it("refuses an unknown parameter, with the known ones and the nearest", () => {
+  it("rejects an unknown parameter, with the known ones and the nearest", () => {
     const error = failure(() => output("file:x?formt=raw"));
     expect(error).toMatchObject({
       code: "MQB_CONFIG_URI_PARAM",
@@ -88,13 +88,13 @@ describe("a member of an object field", () => {
     expect(output(`file:x?${query}`)).toEqual({ file: { path: "x", ...fields } });
   });
 
-  it("is refused when it is unknown, with those that there are", () => {
+  it("is rejected if unknown, with a list of members", () => {
     const error = failure(() => output("file:x?csv.seperator=;"));
     expect(error).toMatchObject({ code: "MQB_CONFIG_URI_PARAM", hint: expect.stringContaining('"csv.separator"?') });
     expect(failure(() => output("file:x?path.x=1")).code).toBe("MQB_CONFIG_URI_PARAM");
   });
 
-  it("is refused when it is given twice", () => {
+  it("is rejected when it is given twice", () => {
     const twice = [
       "csv.separator=;&csv.separator=,",
       'csv={"separator":";"}&csv.separator=,',
@@ -131,11 +131,11 @@ describe("an endpoint whose URL carries driver options", () => {
     expect(input('db://h/d?tls={"required":true}')).toEqual({ db: { url: "db://h/d", tls: { required: true } } });
   });
 
-  it("still refuses a slip in the name of a field", () => {
+  it("still rejects a typo in a field name", () => {
     expect(failure(() => input("db://h/d?tabel=t")).hint).toMatch(/did you mean "table"/);
   });
 
-  it("takes url= verbatim, and then has no place for driver options", () => {
+  it("uses url= verbatim and then rejects driver options", () => {
     expect(input("db://h/d?url=db%3A%2F%2Fx%2Fy%3Fz%3D1&table=t")).toEqual({ db: { url: "db://x/y?z=1", table: "t" } });
     expect(failure(() => input("db://h/d?url=db%3A%2F%2Fx&sslmode=require")).code).toBe("MQB_CONFIG_URI_PARAM");
   });
@@ -150,7 +150,7 @@ describe("schemes", () => {
     });
   });
 
-  it("list what is known for one that nobody knows", () => {
+  it("list the known schemes for an unknown one", () => {
     const error = failure(() => input("flie://x"));
     expect(error.message).toBe('unknown scheme "flie:"');
     expect(error.hint).toBe(
@@ -158,11 +158,11 @@ describe("schemes", () => {
     );
   });
 
-  it("name the package of a near one that is not installed", () => {
+  it("name the package of a similar scheme that is not installed", () => {
     expect(failure(() => input("kafak://x")).hint).toMatch(/^did you mean "kafka:"\? \(install @mqb\/kafka\) known/);
   });
 
-  it("do not ask to install what is installed already", () => {
+  it("do not suggest installing an installed package", () => {
     const standard = definePlugin({ name: "@mqb/standard", apiVersion: 1 });
     const installed = createRegistry([standard], { packageFor });
     expect(failure(() => endpointFromUri("response:", "output", installed))).toMatchObject({
@@ -178,14 +178,14 @@ describe("schemes", () => {
 });
 
 describe("middlewares of a URI", () => {
-  it("take fields, in written order", () => {
+  it("accept fields and keep their order", () => {
     expect(output("null:|retry?max_attempts=5|dlq?endpoint=file:d.jsonl")).toEqual({
       null: {},
       middlewares: [{ retry: { max_attempts: 5 } }, { dlq: { endpoint: { file: { path: "d.jsonl" } } } }],
     });
   });
 
-  it("take the whole query where they take a text", () => {
+  it("receive the whole query if they accept a string", () => {
     expect(input("file:a|filter?amount > 1 and b=='c'")).toEqual({
       file: { path: "a" },
       middlewares: [{ filter: "amount > 1 and b=='c'" }],
@@ -196,7 +196,7 @@ describe("middlewares of a URI", () => {
     expect(failure(() => input("file:a|filter")).code).toBe("MQB_CONFIG_URI_MIDDLEWARE_VALUE");
   });
 
-  it("are refused when unknown, with the nearest or the package", () => {
+  it("are rejected when unknown, with the nearest or the package", () => {
     expect(failure(() => output("null:|retrry"))).toMatchObject({
       code: "MQB_CONFIG_URI_MIDDLEWARE",
       hint: 'did you mean "retry"?',
@@ -217,12 +217,12 @@ describe("nested URIs", () => {
     });
   });
 
-  it("are refused before anything is opened", () => {
+  it("are rejected before anything is opened", () => {
     expect(failure(() => output("legs:?to=nosuch://x")).message).toBe('unknown scheme "nosuch:"');
     expect(failure(() => output("null:|dlq?endpoint=kafka://h/t")).hint).toBe("install @mqb/kafka");
   });
 
-  it("do not have variables put in twice", () => {
+  it("are not substituted twice", () => {
     expect(endpointFromUri("legs:?to=file:%24{X}", "output", registry, { X: "wrong" })).toEqual({
       legs: [{ file: { path: "${X}" } }],
     });

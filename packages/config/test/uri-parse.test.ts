@@ -3,7 +3,7 @@ import { parseUri } from "../src/index.ts";
 
 const parse = (uri: string, environment: Record<string, string> = {}) => parseUri(uri, "input", environment);
 
-describe("taking a URI apart", () => {
+describe("parseUri", () => {
   it.each(["orders.csv", "./orders", "data/orders", "../a.b?format=csv", "/tmp/x?format=csv|retry"])(
     "takes %s, a path without a scheme, for a file",
     (path) => {
@@ -32,7 +32,7 @@ describe("taking a URI apart", () => {
     });
   });
 
-  it("keeps middlewares in written order and takes - for _", () => {
+  it("keeps the order of middlewares and treats - as _", () => {
     const { middlewares } = parse("file:a|weak-join?x=1|metrics|filter?amount > 1 and b=='c'");
     expect(middlewares).toEqual([
       { name: "weak_join", query: "x=1", params: [["x", "1"]] },
@@ -62,11 +62,11 @@ describe("taking a URI apart", () => {
     ["orders?format=raw", /"orders\?format=raw" is not an endpoint URI.*no scheme/],
     ["file:a|", /not followed by a middleware/],
     ["file:a||retry", /not followed by a middleware/],
-  ])("refuses %j", (uri, message) => {
+  ])("rejects %j", (uri, message) => {
     expect(() => parse(uri)).toThrow(message);
   });
 
-  it("takes a drive letter for a forgotten scheme", () => {
+  it("treats a drive letter as a missing scheme", () => {
     expect(() => parse("C:\\data\\a.jsonl")).toThrow(
       expect.objectContaining({ hint: "for a file write file:///C:/data/a.jsonl" }),
     );
@@ -74,7 +74,7 @@ describe("taking a URI apart", () => {
 });
 
 describe("variables in a URI", () => {
-  it("are put in before the URI is taken apart", () => {
+  it("are substituted before parsing", () => {
     expect(parse("${A}?x=$B&y=${C:-d}", { A: "file:p|retry", B: "1" })).toMatchObject({ scheme: "file", body: "p" });
     expect(parse("file:$B?y=${C:-d}&z=${B:-q}", { B: "1" })).toMatchObject({
       body: "1",

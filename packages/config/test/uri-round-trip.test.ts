@@ -17,7 +17,7 @@ const registries: Record<string, Registry> = {
   fakes: createRegistry([fakePlugin, structural].map(withCachedSchemas)),
 };
 
-/** What is tried, and what comes of it. */
+/** The generated configurations and their results. */
 function roundTrips(registry: Registry, count: number) {
   const random = randomFrom(SEED);
   const generator = new ConfigGenerator(registry, random);
@@ -37,10 +37,10 @@ describe.each(Object.keys(registries))("a configuration of the %s", (name) => {
   const registry = registries[name]!;
   const tried = roundTrips(registry, 1500);
 
-  it("comes back the same from its URI", () => {
+  it("round-trips through its URI", () => {
     for (const { side, endpoint, uri } of tried) {
       if (uri === undefined) continue;
-      // Variables are put in: nothing in the URI may be taken for one.
+      // Substitution is enabled, so nothing in the URI may look like a variable.
       const back = endpointFromUri(uri, side, registry, { HOME: "wrong", x: "wrong" });
       expect(canonicalEndpoint(back, side, registry), uri).toEqual(canonicalEndpoint(endpoint, side, registry));
     }

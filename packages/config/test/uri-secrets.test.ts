@@ -22,7 +22,7 @@ const registries = [
   createRegistry([standard, file].map(withCachedSchemas), { packageFor }),
 ];
 
-/** A password with every character that means something in a URI, before, inside and behind the marker. */
+/** Passwords with every URI delimiter before, inside and after the marker. */
 const PASSWORDS = [
   "",
   "@",
@@ -42,10 +42,10 @@ const PASSWORDS = [
   ",",
 ].flatMap((odd) => [`${odd}${MARKER}`, `${MARKER}${odd}`, `ab${odd}${MARKER}${odd}cd`]);
 
-/** URIs of every scheme that mqb knows, and of some that it does not, with the secret in every place. */
+/** URIs of known and unknown schemes, with the secret in every position. */
 const SCHEMES = [...knownNames("scheme"), "db", "legs", "nosuch"];
 const URIS = SCHEMES.flatMap((scheme, index) => [
-  // Each scheme gets some of the passwords, all of them together every one.
+  // Each scheme gets a subset of the passwords; together they cover all.
   ...PASSWORDS.filter((_, at) => scheme === "db" || at % 23 === index % 23).map(
     (password) => `${scheme}://user:${password}@host:1234/name`,
   ),
@@ -79,7 +79,7 @@ URIS.push(
 );
 const ENVIRONMENT = { SECRET_URL: `nosuch://u:p|${MARKER}&x@h/y` };
 
-/** Everything that the reading of a URI can say. */
+/** All messages that parsing a URI can produce. */
 function said(uri: string, sides: readonly Side[] = ["input", "output"]): string[] {
   const texts: string[] = [];
   const listen = (run: () => unknown): void => {
@@ -105,8 +105,8 @@ function said(uri: string, sides: readonly Side[] = ["input", "output"]): string
   return texts;
 }
 
-describe("what is said about a URI", () => {
-  it("never holds a secret of it, wherever that stands and whatever is wrong", () => {
+describe("messages about a URI", () => {
+  it("never contain one of its secrets", () => {
     const leaks: string[] = [];
     let count = 0;
     for (const [index, uri] of URIS.entries()) {
@@ -116,11 +116,11 @@ describe("what is said about a URI", () => {
       }
     }
     expect(leaks).toEqual([]);
-    // With nothing said there would be nothing to see.
+    // Guard against a vacuous test.
     expect(count).toBeGreaterThan(URIS.length * 3);
   });
 
-  it("still names what is no secret", () => {
+  it("still quote the parts that are not secret", () => {
     const message = (uri: string): string => said(uri).join("\n");
     expect(message("amqp://u:secret@h/v|fliter?mail=='a@b'")).toContain('"amqp:"');
     expect(message("db://host:5432/d|fliter?mail=='a@b'")).toContain('unknown middleware "fliter"');

@@ -5,7 +5,7 @@ import { fakeRegistry } from "./fake-plugin.ts";
 const registry = fakeRegistry();
 const output = (uri: string) => endpointFromUri(uri, "output", registry);
 
-describe("URIs of endpoints that are made of others", () => {
+describe("URIs of composite endpoints", () => {
   it("repeat a parameter for a list, in its order", () => {
     expect(output("fanout:?to=file:a&to=null:&to=file:b%3Fformat=raw%7Cretry")).toEqual({
       fanout: [
@@ -16,7 +16,7 @@ describe("URIs of endpoints that are made of others", () => {
     });
   });
 
-  it("read the URIs inside of what a scheme has made", () => {
+  it("resolve nested URIs in the result of a scheme", () => {
     expect(output("fanout:?to=null:&mirror=fanout:?to=file:b")).toEqual({
       fanout: [{ null: {} }, { request: { to: { fanout: [{ file: { path: "b" } }] }, forward_to: null } }],
     });
@@ -59,7 +59,7 @@ describe("URIs of endpoints that are made of others", () => {
     });
   });
 
-  it("are refused at any depth before anything is opened", () => {
+  it("are rejected at any depth before anything is opened", () => {
     expect(() => output("fanout:?to=null:&to=switch:?default=nosuch:")).toThrow(/unknown scheme "nosuch:"/);
     expect(() => output(`${"fanout:?to=".repeat(100)}null:`)).toThrow(
       expect.objectContaining({ code: "MQB_CONFIG_URI_DEPTH" }),
@@ -67,18 +67,18 @@ describe("URIs of endpoints that are made of others", () => {
   });
 });
 
-describe("what a URI names", () => {
+describe("namesInUri", () => {
   const names = (uri: string) => namesInUri(parseUri(uri, "output"), "output");
 
   it.each([
     "postgres-cdc://h/db?checkpoint_store=positions",
     "memory:x|aggregate?store=positions",
     "sequence:?b.checkpoint_store=positions",
-  ])("is the scheme of files where the place of a state store is one word: %s", (uri) => {
+  ])("includes the file scheme for a state store path: %s", (uri) => {
     expect([...names(uri).stores]).toContain("file");
   });
 
-  it("is everything inside it too: nested URIs, paths, literals", () => {
+  it("includes nested URIs, paths and literals", () => {
     const found = names('fanout:?to=kafka:x%7Cretry&to=a.jsonl&mirror={"mqtt":{"middlewares":[{"dlq":{"nats":{}}}]}}');
     expect([...found.schemes]).toEqual(expect.arrayContaining(["fanout", "kafka", "file"]));
     expect([...found.endpoints]).toEqual(expect.arrayContaining(["mqtt", "nats"]));

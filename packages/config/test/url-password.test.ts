@@ -13,8 +13,8 @@ const message = (uri: string): string => {
   }
 };
 
-describe("a password with characters that end it in a URL", () => {
-  it.each([RAW, "a/b", "a?b", "a#b", "a/b?c=d&e", "p@ss/w?rd#1"])("is refused in a configuration: %s", (password) => {
+describe("a URL password with unencoded delimiters", () => {
+  it.each([RAW, "a/b", "a?b", "a#b", "a/b?c=d&e", "p@ss/w?rd#1"])("is rejected in a configuration: %s", (password) => {
     const url = JSON.stringify(`amqp://svc:${password}@localhost/%2Fteam`);
     const lines = routeLines(`input: {memory: {topic: a}}, output: {my_broker: {url: ${url}}}`);
     expect(lines).toContainEqual(
@@ -25,7 +25,7 @@ describe("a password with characters that end it in a URL", () => {
     expect(lines.join()).not.toContain(password);
   });
 
-  it.each([RAW, "a/b", "a?b", "a#b"])("is refused in a URI: %s", (password) => {
+  it.each([RAW, "a/b", "a?b", "a#b"])("is rejected in a URI: %s", (password) => {
     const text = message(`amqp://svc:${password}@localhost/x`);
     expect(text).toMatch(/^MQB_CONFIG_URI_PASSWORD the password in "amqp:\/\/svc:\*\*\*@localhost\/x".*percent-encode/);
     expect(text).not.toContain(password);
@@ -41,13 +41,13 @@ describe("a password with characters that end it in a URL", () => {
     "tcp://*:5555?x=@y",
     "http://host/a:b@c",
     "postgres://u:${PW}@h/db?x=a@b",
-  ])("is none in %s", (url) => {
+  ])("is not reported in %s", (url) => {
     expect(message(url.replace("${PW}", "x"))).toBe("accepted");
     const lines = routeLines(`input: {memory: {topic: a}}, output: {http: {url: ${JSON.stringify(url)}}}`);
     expect(lines.join()).not.toContain("URL_PASSWORD");
   });
 
-  it("is seen in what a variable gives, which nobody has encoded", () => {
+  it("is detected in the value of a variable", () => {
     const lines = routeLines('input: {memory: {topic: a}}, output: {my_broker: {url: "amqp://u:${PW}@h"}}', {
       PW: "a/b",
     });

@@ -5,7 +5,7 @@ import { written } from "./support.ts";
 
 const RECORDS = ['{"id":1,"a":"x"}', '{"id":2,"b":"y"}', '{"id":3,"a":"z","b":"w"}'];
 
-/** The file that batches of one size make, what was told of, and which records were refused. */
+/** The file, loss reports and rejected records for one batch size. */
 function write(size: number, onMismatch: "warn" | "fail") {
   let told = 0;
   const encoder = new CsvEncoder({
@@ -27,11 +27,11 @@ function write(size: number, onMismatch: "warn" | "fail") {
 }
 
 describe.each([1, 2, 100])("CSV of records with other fields, in batches of %i", (size) => {
-  it("is the same file as in any other, and says that something did not fit", () => {
+  it("produces the same file and reports the mismatch", () => {
     expect(write(size, "warn")).toEqual({ text: "id,a\n1,x\n2,\n3,z\n", refused: [], told: 2 });
   });
 
-  it("has the same records refused when that is asked for", () => {
+  it("rejects the same records with on_mismatch: fail", () => {
     expect(write(size, "fail")).toEqual({ text: "id,a\n1,x\n", refused: [1, 2], told: 0 });
   });
 });

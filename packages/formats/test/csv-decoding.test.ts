@@ -25,7 +25,7 @@ describe("CSV rows", () => {
     expect(csv("a,b\n x , y\n")).toEqual(['{"a":" x ","b":" y"}']);
   });
 
-  it("take columns that are called like properties of objects as ordinary ones", () => {
+  it("treat column names such as __proto__ as ordinary", () => {
     expect(csv("id,__proto__,__proto__,constructor,toString\n1,a,b,c,d\n")).toEqual([
       '{"id":"1","__proto__":"a","__proto___2":"b","constructor":"c","toString":"d"}',
     ]);
@@ -37,7 +37,7 @@ describe("CSV rows", () => {
     expect(csv("id,,\n1,a,b\n")).toEqual(['{"id":"1","":"a","_2":"b"}']);
   });
 
-  it("take a backslash as escape when that is set", () => {
+  it("support a backslash escape", () => {
     expect(csv('a\n"he said \\"hi\\""\n', { csv: { escape: "\\" } })).toEqual(['{"a":"he said \\"hi\\""}']);
   });
 
@@ -48,30 +48,30 @@ describe("CSV rows", () => {
     expect(told).toEqual(["short", "long"]);
   });
 
-  it("with too many fields end the stream when that is asked for, after the rows before", () => {
+  it("with too many fields fail after the preceding rows with on_ragged: fail", () => {
     const reader = decoder({ format: "csv", csv: { on_ragged: "fail" } });
     reader.feed(Buffer.from("a,b\n1,2\n3,4\n5,6,7\n8,9\n"));
     expect(reader.take(10)!.batch.length).toBe(2);
     expect(() => reader.take(10)).toThrow("in.dat, byte 12 (line 4): the row has 3 fields, the header 2");
   });
 
-  it("ending in an open quote end the stream with the place of the quote", () => {
+  it("with an unclosed quote fail with its location", () => {
     expect(() => csv('a,b\n1,2\n"open,x\n')).toThrow("in.dat, byte 8 (line 3): a quoted field begins here");
   });
 
-  it("with a field beyond the limit end the stream with the line, without reading on", () => {
+  it("with an oversize field fail with the line number", () => {
     const reader = decoder({ format: "csv", csv: { max_field_bytes: 100 } });
     reader.feed(Buffer.from(`a,b\n1,2\n"never closed,${"x".repeat(200)}`));
     expect(reader.take(10)!.batch.length).toBe(1);
     expect(() => reader.take(10)).toThrow(/line 3\): the quoted field that opens here is longer than 100 bytes/);
   });
 
-  it("in UTF-16 are refused", () => {
+  it("in UTF-16 are rejected", () => {
     const utf16 = Buffer.concat([Buffer.from([0xff, 0xfe]), Buffer.from("a\tb\n", "utf16le")]);
     expect(() => decodeAll(utf16, { format: "csv" })).toThrow(expect.objectContaining({ code: "MQB_FORMATS_UTF16" }));
   });
 
-  it("are taken up behind the header with what the header said", () => {
+  it("can be resumed after the header", () => {
     const input = "id;name\n1;a\n2;b\n";
     const settings = csvSettings({ separator: "auto" });
     const header = readStreamHeader(settings, Buffer.from("\n"), Buffer.from(input.slice(0, 12)), false)!;
@@ -79,7 +79,7 @@ describe("CSV rows", () => {
     expect(csv(input.slice(12), { csv: { separator: "auto" }, header, offset: 12 })).toEqual(['{"id":"2","name":"b"}']);
   });
 
-  it("lie behind each other as a sink of lines writes them", () => {
+  it("are stored contiguously as JSON lines", () => {
     const [decoded] = decodeAll("a\n1\n2\n", { format: "csv" });
     const { bytes, starts, ends, terminator } = decoded!.batch.unsafeSlab!;
     expect(bytes.subarray(starts[0], ends[1]! + terminator!.length).toString()).toBe('{"a":"1"}\n{"a":"2"}\n');

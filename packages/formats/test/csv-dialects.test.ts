@@ -16,7 +16,7 @@ describe("the csv block", () => {
     expect(csvSettings({ separator }).separator).toBe(byte);
   });
 
-  it("has the usual dialect as default, also where null is written", () => {
+  it("defaults to the standard dialect, also for null", () => {
     const usual = { separator: 44, quote: 34, escape: undefined, header: true, columns: [] };
     expect(csvSettings(undefined)).toMatchObject(usual);
     expect(csvSettings({ separator: null, quote: null, header: null, columns: null })).toMatchObject(usual);
@@ -36,7 +36,7 @@ describe("the csv block", () => {
     ["on_ragged: fail on a sink", { on_ragged: "fail" }, "output", "on_ragged", "sources only"],
     ["an escape on a sink", { escape: "\\" }, "output", "escape", "sources only"],
     ["separator: auto on a sink", { separator: "auto" }, "output", "separator", "sources only"],
-  ])("refuses %s", (_, csv, side, field, text) => {
+  ])("rejects %s", (_, csv, side, field, text) => {
     const [finding, ...others] = checkCsv(csv, undefined, side);
     expect(others).toEqual([]);
     expect(finding).toMatchObject({ level: "error", path: ["csv", field] });
@@ -48,7 +48,7 @@ describe("the csv block", () => {
     [{ on_mismatch: "warn" }, "input", "on_mismatch"],
     [{ on_ragged: "warn" }, "output", "on_ragged"],
     [{ max_field_bytes: 5 }, "output", "max_field_bytes"],
-  ])("says that %j has no effect on an %s", (csv, side, field) => {
+  ])("reports that %j has no effect on an %s", (csv, side, field) => {
     expect(checkCsv(csv, undefined, side)).toEqual([
       expect.objectContaining({ level: "warning", path: ["csv", field], message: expect.stringContaining(field) }),
     ]);
@@ -59,7 +59,7 @@ describe("the csv block", () => {
     [";", { separator: ";" }, "csv.separator"],
     ["'", { quote: "'" }, "csv.quote"],
     ["0x2c", {}, "csv.separator"],
-  ])("refuses the delimiter %j beside %j", (delimiter, csv, field) => {
+  ])("rejects the delimiter %j with %j", (delimiter, csv, field) => {
     expect(checkCsv(csv, delimiter, "input")).toEqual([
       expect.objectContaining({ path: ["delimiter"], message: expect.stringContaining(field) }),
     ]);

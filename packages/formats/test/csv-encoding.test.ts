@@ -24,7 +24,7 @@ function encode(objects: readonly unknown[], csv: CsvConfig = {}, target: CsvTar
 }
 
 describe("CSV rows", () => {
-  it("stand below a header of the first record's keys, in its order", () => {
+  it("follow a header with the first record's keys in order", () => {
     expect(
       encode([
         { z: 1, a: "x" },
@@ -42,7 +42,7 @@ describe("CSV rows", () => {
     ["a header with another separator", [{ id: 1, name: "x" }], {}, ["id;name"]],
     ["columns as configured", [{ x: 1 }], { columns: ["a", "b"] }, ["a", "b"]],
     ["no quote", [{ x: "", y: { z: 1 } }], { quote: "none" }, ["a"]],
-  ])("never drop everything that a record holds: %s", (_, objects, options, columns) => {
+  ])("never drop all data of a record: %s", (_, objects, options, columns) => {
     const csv: CsvConfig = { ...options, on_mismatch: "warn" };
     const target = { columns, empty: false };
     expect(encode(objects, csv, target)).toMatchObject({ text: "", refused: [[0, "MQB_FORMATS_CSV_NO_COLUMN"]] });
@@ -60,7 +60,7 @@ describe("CSV rows", () => {
     }
   });
 
-  it("say what is too deep, or too long, for a column", () => {
+  it("report keys that are too deep or too long", () => {
     expect(
       encode(
         [`{"a":${'{"b":'.repeat(3000)}1${"}".repeat(3000)}}`, { ["k".repeat(5000)]: 1 }],
@@ -96,7 +96,7 @@ describe("CSV rows", () => {
     ]);
   });
 
-  it("of records with other keys are refused when that is asked for", () => {
+  it("of records with other keys are rejected with on_mismatch: fail", () => {
     expect(
       encode([{ a: 1, b: 2 }, { a: 3 }, { b: 4, a: 5, c: 6 }, { b: 7, a: 8 }], { on_mismatch: "fail" }),
     ).toMatchObject({
@@ -108,7 +108,7 @@ describe("CSV rows", () => {
     });
   });
 
-  it("with configured columns drop further keys on purpose, and refuse only missing ones", () => {
+  it("with configured columns drop further keys on purpose, and reject only missing ones", () => {
     const csv: CsvConfig = { columns: ["c", "a"], on_mismatch: "fail" };
     expect(encode([{ a: 1, b: 2, c: 3 }, { a: 4 }, "no", { c: 5, a: 6 }], csv)).toMatchObject({
       text: "c,a\n3,1\n5,6\n",
@@ -122,7 +122,7 @@ describe("CSV rows", () => {
     expect(told).toEqual([]);
   });
 
-  it("call what is no JSON object just that, whether it is JSON or not", () => {
+  it("report non-objects alike, whether or not they are JSON", () => {
     const encoder = new CsvEncoder({ csv: csvSettings({}), delimiter: LF });
     const payloads = ["nojson", "[1]", "1", '"text"'].map((text) => new Message(text));
     const { refused } = encoder.encode(batchOf(payloads), { columns: ["a"], empty: false });
@@ -131,7 +131,7 @@ describe("CSV rows", () => {
     );
   });
 
-  it("refuse what is no object with a field, alone", () => {
+  it("reject only the payloads that are not non-empty objects", () => {
     expect(encode(["not json", "[1]", {}, { a: 1 }, Buffer.from([0x22, 0xff]).toString("latin1")])).toMatchObject({
       text: "a\n1\n",
       refused: [0, 1, 2, 4].map((index) => [index, "MQB_FORMATS_CSV_NOT_OBJECT"]),
@@ -142,12 +142,12 @@ describe("CSV rows", () => {
     expect(encode(["x", "y"])).toMatchObject({ text: "", columns: undefined });
   });
 
-  it("refuse a value or a key with half a surrogate pair", () => {
+  it("reject a value or a key with a lone surrogate", () => {
     expect(encode(['{"a":"\\ud800"}', '{"a":"b"}']).refused).toEqual([[0, "MQB_FORMATS_LONE_SURROGATE"]]);
     expect(encode(['{"\\ud800":1}']).refused).toEqual([[0, "MQB_FORMATS_LONE_SURROGATE"]]);
   });
 
-  it("refuse what would need a quote when there is none", () => {
+  it("reject values that need quotes if quoting is disabled", () => {
     expect(encode([{ a: "x,y" }, { a: "z" }], { quote: "none" })).toMatchObject({
       text: "a\nz\n",
       refused: [[0, "MQB_FORMATS_CSV_NEEDS_QUOTE"]],
@@ -155,7 +155,7 @@ describe("CSV rows", () => {
     expect(encode([{ "a,b": 1 }], { quote: "none" }).refused).toEqual([[0, "MQB_FORMATS_CSV_NEEDS_QUOTE"]]);
   });
 
-  it("take foreign keys as ordinary columns", () => {
+  it("treat unusual keys as ordinary columns", () => {
     expect(encode(['{"__proto__":{"polluted":1},"constructor":2}']).text).toBe("__proto__.polluted,constructor\n1,2\n");
     expect(({} as Record<string, unknown>)["polluted"]).toBeUndefined();
   });

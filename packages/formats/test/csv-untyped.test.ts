@@ -22,7 +22,7 @@ describe("column names", () => {
     expect(read("id, id,id \n1,2,3\n")).toEqual(['{"id":"1"," id":"2","id ":"3"}']);
   });
 
-  it("that mean something in JavaScript go there and back, and change no object", () => {
+  it("that are special in JavaScript round-trip without prototype pollution", () => {
     const text = "id,__proto__,constructor,a.__proto__.polluted,toString\n1,2,3,4,5\n";
     const [record] = read(text);
     expect(write(record!)).toBe(text);

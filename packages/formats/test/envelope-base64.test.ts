@@ -4,7 +4,7 @@ import { decodeAll } from "./support.ts";
 const ID = "00000000-0000-4000-8000-000000000001";
 const every = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte));
 const line = (value: string, rest = "") => `{"message_id":"${ID}","payload_base64":${value}${rest}}\n`;
-/** Not recognised by its first bytes, and so parsed. */
+/** A non-canonical form, which takes the slow path. */
 const parsed = (value: string, rest = "") => ` ${line(value, rest)}`;
 
 function read(text: string) {
@@ -42,18 +42,18 @@ const VALUES = {
   null: "null",
 };
 
-describe("payloads in base64, in our own spelling", () => {
-  it.each(Object.entries(VALUES))("mean what they mean in any other: %s", (_, value) => {
+describe("base64 payloads in canonical envelopes", () => {
+  it.each(Object.entries(VALUES))("decode as in non-canonical ones: %s", (_, value) => {
     for (const rest of ["", ',"metadata":{"k":"v"}']) {
       const [expected] = read(parsed(value, rest));
       const [got] = read(line(value, rest));
-      // A record that is none is the payload as a whole, with the blank before it.
+      // An invalid envelope becomes the payload, including the leading space.
       const blank = expected!.id === "fresh" ? "20" : "";
       expect({ ...got, payload: blank + got!.payload }).toEqual(expected);
     }
   });
 
-  it("stand beside texts and other records, each at its place", () => {
+  it("keep their position among other records", () => {
     const records = [
       line('"/wA="'),
       `{"message_id":"${ID}","payload":"text"}\n`,

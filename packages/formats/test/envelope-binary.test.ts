@@ -15,7 +15,7 @@ describe.each(["normal", "json", "text"] as const)("bytes in envelopes of %s", (
     return Buffer.from(decoded!.batch.payload(0));
   };
 
-  it.each(Object.entries(BINARY))("come back as they were: %s", (_, bytes) => {
+  it.each(Object.entries(BINARY))("round-trip: %s", (_, bytes) => {
     expect(roundTrip(bytes).equals(bytes)).toBe(true);
   });
 
@@ -38,7 +38,7 @@ function slabOf(messages: readonly Message[]): MessageBatch {
   return slabBatch({ bytes, starts, ends }, { id: (i) => messages[i]!.id, metadata: (i) => messages[i]!.metadata });
 }
 
-describe("a batch of which no payload is text", () => {
+describe("a batch of binary payloads", () => {
   const lines = (batch: MessageBatch): string[] =>
     Buffer.concat(createEncoder("normal", LF).encode(batch).chunks).toString().trimEnd().split("\n");
   const payloads = Array.from({ length: 80 }, (_, length) => Buffer.from([0x28, 0xb5, ...every.subarray(0, length)]));
@@ -47,7 +47,7 @@ describe("a batch of which no payload is text", () => {
   it.each([
     ["messages", batchOf],
     ["a slab", slabOf],
-  ])("is written as each would be beside a text: %s", (_, make) => {
+  ])("is encoded as in a mixed batch: %s", (_, make) => {
     const messages = payloads.map(
       (payload, n) => new Message(payload, n % 3 === 0 ? undefined : new Map([["n", `ä${n}`]])),
     );
@@ -55,14 +55,14 @@ describe("a batch of which no payload is text", () => {
     expect(lines(make(messages))).toEqual(beside.slice(0, -1));
   });
 
-  it("has ids that come as bytes", () => {
+  it("supports binary IDs", () => {
     const batch = slabOf(payloads.map((payload) => new Message(payload)));
     const fresh = slabBatch(batch.unsafeSlab!);
     const ids = lines(fresh).map((line) => (JSON.parse(line) as { message_id: string }).message_id);
     expect(ids).toEqual(payloads.map((_, n) => fresh.id(n)));
   });
 
-  it("says which message has metadata that cannot be written", () => {
+  it("reports the message with invalid metadata", () => {
     const broken = new Message(Buffer.of(0xff), new Map([["k", "\ud800"]]));
     const { refused, chunks } = createEncoder("normal", LF).encode(batchOf([new Message(Buffer.of(0xfe)), broken]));
     expect(refused.map(({ index }) => index)).toEqual([1]);

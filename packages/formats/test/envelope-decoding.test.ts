@@ -14,8 +14,8 @@ function one(line: string, options: Options = {}) {
   };
 }
 
-describe("envelopes in our own spelling", () => {
-  it("give back id, payload and metadata", () => {
+describe("canonical envelopes", () => {
+  it("yield the ID, payload and metadata", () => {
     const line = `{"message_id":"${ID}","payload":"{\\"n\\":1}\\u0007\\n","metadata":{"kind":"order","b":"x y"}}`;
     expect(one(line)).toEqual({ id: ID, payload: '{"n":1}\u0007\n', metadata: { kind: "order", b: "x y" } });
   });
@@ -24,7 +24,7 @@ describe("envelopes in our own spelling", () => {
     expect(one(`{"message_id":"${ID}","payload":""}`)).toEqual({ id: ID, payload: "", metadata: {} });
   });
 
-  it("share the metadata that neighbours have in common", () => {
+  it("share equal metadata between adjacent records", () => {
     const line = (n: number) => `{"message_id":"${ID}","payload":"${n}","metadata":{"k":"v"}}\n`;
     const batches = decodeAll(line(1) + line(2), { format: "normal" });
     expect(Object.fromEntries(batches[0]!.batch.shared!)).toEqual({ k: "v" });
@@ -49,13 +49,13 @@ describe("envelopes in our own spelling", () => {
     expect(one(line, { format: "json" }).payload).toBe('{"a": 1.0, "b":12345678901234567890}');
   });
 
-  it("lose source positions of somebody else", () => {
+  it("drop source positions", () => {
     const line = `{"message_id":"${ID}","payload":"x","metadata":{"mqb.src.file_path":"y","k":"v"}}`;
     expect(one(line).metadata).toEqual({ k: "v" });
   });
 });
 
-describe("envelopes in another spelling", () => {
+describe("non-canonical envelopes", () => {
   it("may have spaces, further members and another order", () => {
     const line = `  {"metadata": {"k": "v"}, "extra": [1], "payload" : "x" , "message_id" : "${ID}"} `;
     expect(one(line)).toEqual({ id: ID, payload: "x", metadata: { k: "v" } });
@@ -93,7 +93,7 @@ describe("envelopes in another spelling", () => {
   });
 });
 
-describe("records that are no envelope", () => {
+describe("records that are not envelopes", () => {
   it.each([
     ["not json at all", "not_json"],
     ['{"a":1', "not_json"],
@@ -119,7 +119,7 @@ describe("records that are no envelope", () => {
     expect(told).toEqual([kind]);
   });
 
-  it("are told of once per kind, and stand among the others in their place", () => {
+  it("are reported once per kind and keep their position", () => {
     const told: [string, number][] = [];
     const good = `{"message_id":"${ID}","payload":"good"}`;
     const batches = decodeAll(
@@ -138,7 +138,7 @@ describe("records that are no envelope", () => {
     ]);
   });
 
-  it("that are ill-formed UTF-8 keep their bytes", () => {
+  it("that are invalid UTF-8 keep their bytes", () => {
     const [decoded] = decodeAll(Buffer.from([0x22, 0xff, 0x22, 10]), { format: "json" });
     expect([...decoded!.batch.payload(0)]).toEqual([0x22, 0xff, 0x22]);
   });

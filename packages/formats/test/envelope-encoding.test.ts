@@ -15,7 +15,7 @@ function line(format: "normal" | "json" | "text", one: Message, delimiter: Uint8
 }
 
 describe("envelopes", () => {
-  it("of `normal` leave empty metadata out, those of `json` and `text` do not", () => {
+  it("omit empty metadata in `normal` but not in `json` and `text`", () => {
     expect(line("normal", message("x"))).toBe(`{"message_id":"${ID}","payload":"x"}\n`);
     expect(line("text", message("x"))).toBe(`{"message_id":"${ID}","payload":"x","metadata":{}}\n`);
     expect(line("json", message("1"))).toBe(`{"message_id":"${ID}","payload":1,"metadata":{}}\n`);
@@ -27,7 +27,7 @@ describe("envelopes", () => {
     );
   });
 
-  it("write what is not UTF-8 in base64, in `text` and `json` as an array with the mark", () => {
+  it("write invalid UTF-8 as base64, or as a marked array in `text` and `json`", () => {
     const binary = Buffer.from([0, 255]);
     expect(line("normal", message(binary, { k: "v" }))).toBe(
       `{"message_id":"${ID}","payload_base64":"AP8=","metadata":{"k":"v"}}\n`,
@@ -49,12 +49,12 @@ describe("envelopes", () => {
     expect(line("json", message(""))).toContain('"payload":[],');
   });
 
-  it("leave source positions out", () => {
+  it("omit source positions", () => {
     expect(line("normal", message("x", { "mqb.src.file_path": "y", k: "v" }))).toContain('"metadata":{"k":"v"}');
     expect(line("normal", message("x", { "mqb.src.file_path": "y" }))).not.toContain("metadata");
   });
 
-  it("refuse only the message whose metadata has no UTF-8 form", () => {
+  it("reject only the message whose metadata has no UTF-8 form", () => {
     const { chunks, refused } = createEncoder("normal", LF).encode(
       batchOf([message("a"), message("b", { k: "\ud800" }), message("c")]),
     );
@@ -62,12 +62,12 @@ describe("envelopes", () => {
     expect(Buffer.concat(chunks).toString().split("\n")).toHaveLength(3);
   });
 
-  it("give a fresh id to a message that came without", () => {
+  it("assign an ID to a message without one", () => {
     const text = written(createEncoder("normal", LF).encode(batchOf([new Message("x")])));
     expect(text).toMatch(/^\{"message_id":"[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}"/);
   });
 
-  it("grow beyond what was guessed", () => {
+  it("grow the buffer beyond the estimate", () => {
     const long = message("x".repeat(10), { k: "v".repeat(100_000) });
     const text = written(createEncoder("normal", LF).encode(batchOf([long, message("\u0001".repeat(50_000)), long])));
     expect(
@@ -78,7 +78,7 @@ describe("envelopes", () => {
     ).toEqual([10, 50_000, 10]);
   });
 
-  it.each(["normal", "json", "text"] as const)("in %s come back as they were", (format) => {
+  it.each(["normal", "json", "text"] as const)("round-trip in %s", (format) => {
     const sent = ["", "plain", '{"a":1}', "line\nbreak", "ünï😀", "\u0000", '"', "[1,2]"].map((text, n) =>
       message(text, n % 2 ? { k: `${n}` } : {}),
     );
@@ -98,7 +98,7 @@ describe("envelopes", () => {
 });
 
 describe("a delimiter that is not a line feed", () => {
-  it.each(["}}", "}}}", '"}"}'])("%j, which would end a record too early, refuses it", (text) => {
+  it.each(["}}", "}}}", '"}"}'])("%j, which would end a record too early, rejects it", (text) => {
     const { chunks, refused } = createEncoder("normal", Buffer.from(text)).encode(batchOf([new Message("a")]));
     expect([chunks.length, codeOf(refused[0]?.error)]).toEqual([0, "MQB_FORMATS_DELIMITER_IN_SYNTAX"]);
   });

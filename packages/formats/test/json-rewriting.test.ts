@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { compactJson, rewriteJson } from "../src/json/compact.ts";
 
-describe("JSON that is written again", () => {
+describe("JSON normalization", () => {
   it.each([
     ['{ "a" : [ 1 , 2 ] }', '{"a":[1,2]}'],
     ["12.50", "12.5"],
@@ -22,11 +22,11 @@ describe("JSON that is written again", () => {
     expect(rewriteJson(Buffer.from(json))).toBe(expected);
   });
 
-  it("is refused where a string holds half a surrogate pair", () => {
+  it("is rejected where a string holds a lone surrogate", () => {
     expect(rewriteJson(Buffer.from('["\\udc00"]'))).toBeUndefined();
   });
 
-  it("only loses its white space when it is made compact", () => {
+  it("only loses its whitespace when it is made compact", () => {
     expect(compactJson(Buffer.from('{\n "a b" : "\\u00fc x" ,\t"n": 1.50 }')).toString()).toBe(
       '{"a b":"\\u00fc x","n":1.50}',
     );

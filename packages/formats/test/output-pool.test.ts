@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { OutputPool } from "../src/encode/output-pool.ts";
 
 describe("the buffers of an encoder", () => {
-  it("have exactly the size that was asked for, and are used again once they were given back", () => {
+  it("have the requested size and are reused after release", () => {
     const pool = new OutputPool();
     const first = pool.take(5000);
     expect(first).toHaveLength(5000);
@@ -12,7 +12,7 @@ describe("the buffers of an encoder", () => {
     expect(second.buffer).toBe(first.buffer);
   });
 
-  it("are never shared by two who have not given them back", () => {
+  it("are never shared before release", () => {
     const pool = new OutputPool();
     const [a, b] = [pool.take(100), pool.take(100)];
     expect(a.buffer).not.toBe(b.buffer);
@@ -20,7 +20,7 @@ describe("the buffers of an encoder", () => {
     expect(pool.take(100).buffer).not.toBe(pool.take(100).buffer);
   });
 
-  it("are only those that it has given out: others are left alone", () => {
+  it("do not include foreign buffers", () => {
     const pool = new OutputPool();
     const foreign = Buffer.allocUnsafeSlow(8192);
     pool.release([foreign, foreign.subarray(0, 100)]);

@@ -41,7 +41,7 @@ describe("source positions", () => {
       2n,
     ],
     [{ sqlx_table: "t", sqlx_cursor: "18446744073709551615" }, "sqlx-t", 0, 18446744073709551615n],
-  ])("%j name a place", (entries, topic, partition, value) => {
+  ])("%j are valid", (entries, topic, partition, value) => {
     const position = at(entries)!;
     expect(position.topic).toEqual(typeof topic === "string" ? topic : expect.stringMatching(topic));
     expect([position.partition, position.value]).toEqual([partition, value]);
@@ -52,11 +52,11 @@ describe("source positions", () => {
     [{ file_path: "x" }],
     [{ sqlx_table: "t", sqlx_cursor: "-1" }],
     [{ sqlx_table: "t", sqlx_cursor: "1.5" }],
-  ])("%j name none", (entries) => {
+  ])("%j are invalid", (entries) => {
     expect(at(entries)).toBeUndefined();
   });
 
-  it("cannot lead out of the folder", () => {
+  it("cannot escape the directory", () => {
     expect(at({ sqlx_table: "../../etc", sqlx_cursor: "1" })!.topic).toMatch(/^sqlx-\.\._\.\._etc-[0-9a-f]{16}$/);
   });
 
@@ -79,7 +79,7 @@ describe("source positions", () => {
 });
 
 describe("part names", () => {
-  it("sort as positions do, and say what they hold", () => {
+  it("sort by position and can be parsed", () => {
     const range = { topic: "orders-eu", partition: 3, start: 10n, end: 12n };
     const name = partName(range, partExtension("raw", { compression: "gzip", cipher: undefined }));
     expect(name).toBe("part-orders-eu-0000000003-00000000000000000010-00000000000000000012.bin.gz");
@@ -90,7 +90,7 @@ describe("part names", () => {
     expect(parsePartName("part-t-1-2-3.jsonl")).toEqual({ topic: "t", partition: 1, start: 2n, end: 3n });
   });
 
-  it.each(["other.txt", "part-t-1-2.jsonl", "part-t-1-5-3.jsonl", ".stage-x"])("%s is none", (name) => {
+  it.each(["other.txt", "part-t-1-2.jsonl", "part-t-1-5-3.jsonl", ".stage-x"])("%s is not a part name", (name) => {
     expect(parsePartName(name)).toBeUndefined();
   });
 });
@@ -106,7 +106,7 @@ describe("a plan of parts", () => {
     ]);
   });
 
-  it("leaves out what is covered, however the repetition is cut", () => {
+  it("skips covered positions regardless of batch boundaries", () => {
     const covered = new CoveredRanges();
     covered.add({ topic: "file-input.txt-aec75445d976fadd", partition: 0, start: 0n, end: 2n });
     covered.add({ topic: "file-input.txt-aec75445d976fadd", partition: 0, start: 4n, end: 4n });

@@ -3,11 +3,11 @@ import { describe, expect, it } from "vitest";
 import { decodeAll, decoder, payloads } from "./support.ts";
 
 describe("raw records", () => {
-  it("are what stands between line feeds, with one carriage return dropped and empty ones passed over", () => {
+  it("are split at LF, dropping one CR and skipping empty records", () => {
     expect(payloads(decodeAll("a\r\n\nb\n\r\n  c  \nlast", {}))).toEqual(["a", "b", "  c  ", "last"]);
   });
 
-  it("carry the mark that they were no envelope, once for the whole batch", () => {
+  it("share the metadata that marks them as raw", () => {
     const [decoded] = decodeAll("a\n", {});
     expect([...decoded!.batch.shared!]).toEqual([["mq_bridge.original_format", "raw"]]);
   });
@@ -29,17 +29,17 @@ describe("raw records", () => {
       expect(payloads(decodeAll(input, {}, size)), `${size}`).toEqual(whole);
   });
 
-  it("keep NUL and ill-formed UTF-8 as they are", () => {
+  it("keep NUL and invalid UTF-8 as they are", () => {
     const [decoded] = decodeAll(Buffer.from([0, 255, 254, 10]), {});
     expect([...decoded!.batch.payload(0)]).toEqual([0, 255, 254]);
   });
 
-  it("tell the offset behind each", () => {
+  it("report their end offsets", () => {
     const [decoded] = decodeAll("a\n\nbb\n", {});
     expect([decoded!.offsetAfter(0), decoded!.offsetAfter(1)]).toEqual([2, 6]);
   });
 
-  it("that are UTF-16 are refused before the first one", () => {
+  it("that are UTF-16 are rejected before the first one", () => {
     const utf16 = Buffer.concat([Buffer.from([0xff, 0xfe]), Buffer.from("ab\n", "utf16le")]);
     expect(() => decodeAll(utf16, {})).toThrow(expect.objectContaining({ code: "MQB_FORMATS_UTF16" }));
   });
@@ -51,13 +51,13 @@ describe("raw records", () => {
     expect(() => reader.take(10)).toThrow(/in\.dat, byte 3: .* longer than 4 bytes/);
   });
 
-  it("that are too long are reported and passed over when that is asked for", () => {
+  it("that are too long are reported and skipped on request", () => {
     const batches = decodeAll("ab\ntoo long\ncd\n", { maxMessageBytes: 4, onOversize: "skip" });
     expect(payloads(batches)).toEqual(["ab", "cd"]);
     expect(batches.find((one) => one.oversize)?.oversize).toMatchObject({ offset: 3, size: 8 });
   });
 
-  it("are stamped by the source when somebody looks at their metadata", () => {
+  it("get source metadata lazily", () => {
     const reader = decoder({});
     reader.feed(Buffer.from("a\nb\n"));
     const { batch } = reader.take(2, (index, offset, into) => into.set("at", `${index}/${offset}`))!;

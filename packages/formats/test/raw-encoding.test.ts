@@ -18,7 +18,7 @@ describe("raw records", () => {
     ["||", ["a|", "b", "c||d", "|", "|e"], ["b", "|e"]],
     ["aba", ["ab", "xab", "b", "aba", "xa", "ba"], ["b", "xa", "ba"]],
     ["\r\n", ["a\r", "b\n", "c\r\nd"], ["a\r", "b\n"]],
-  ])("with the delimiter %j come back as they were, or are refused", (text, payloads, written) => {
+  ])("with the delimiter %j round-trip or are rejected", (text, payloads, written) => {
     const delimiter = Buffer.from(text);
     const { chunks, refused } = createEncoder("raw", delimiter).encode(
       batchOf(payloads.map((one) => new Message(one))),
@@ -43,7 +43,7 @@ describe("raw records", () => {
     expect(written(encoder.encode(decoded!.batch.select(Uint32Array.of(3, 0))))).toBe("d\na\n");
   });
 
-  it("are copied where another delimiter stands between them", () => {
+  it("are copied if the slab has a different delimiter", () => {
     const [decoded] = decodeAll("a\r\nb\r\n", { format: "raw" });
     expect(written(createEncoder("raw", LF).encode(decoded!.batch))).toBe("a\nb\n");
     expect(written(createEncoder("raw", Buffer.from("\0")).encode(decoded!.batch))).toBe("a\0b\0");
@@ -59,7 +59,7 @@ describe("raw records", () => {
     expect(chunks[0]!.toString()).toBe("xy\n".repeat(count / 2));
   });
 
-  it("of an empty batch are nothing", () => {
+  it("of an empty batch produce no output", () => {
     expect(createEncoder("raw", LF).encode(batchOf([])).chunks).toEqual([]);
   });
 });

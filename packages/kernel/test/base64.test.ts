@@ -2,11 +2,11 @@ import { describe, expect, it } from "vitest";
 import { decodeBase64, encodeBase64 } from "../src/json-strings.ts";
 import { ENGINES } from "./drive.ts";
 
-/** Every byte in every place of three. */
+/** Every byte value at each of the three alignments. */
 const bytes = Buffer.from(Array.from({ length: 1024 }, (_, i) => (i * 7 + (i >> 8) * 3) & 255));
 
 describe.each(ENGINES)("base64 (%s)", (engine) => {
-  it("is that of Buffer, at every length and place", () => {
+  it("matches Buffer at every length and offset", () => {
     const starts: number[] = [];
     const ends: number[] = [];
     for (let length = 0; length < 200; length++) {
@@ -21,7 +21,7 @@ describe.each(ENGINES)("base64 (%s)", (engine) => {
     );
   });
 
-  it("knows every digit", () => {
+  it("covers every digit", () => {
     const all = Buffer.from(
       Array.from({ length: 64 }, (_, i) => i).flatMap((i) => [i << 2, i >> 4, (i << 4) & 255, i]),
     );
@@ -30,7 +30,7 @@ describe.each(ENGINES)("base64 (%s)", (engine) => {
     expect(new Set(all.toString("base64")).size).toBeGreaterThanOrEqual(64);
   });
 
-  it("has what was asked for around it, also where a range is larger than the kernel's memory", () => {
+  it("adds the prefix and suffix, also for ranges larger than kernel memory", () => {
     const large = Buffer.alloc(5_000_000, "binary \xff", "latin1");
     const ranges = {
       bytes: large,
@@ -45,10 +45,10 @@ describe.each(ENGINES)("base64 (%s)", (engine) => {
   });
 });
 
-/** What one text stands for; undefined when it is refused. */
+/** Decodes one string; undefined if it is rejected. */
 function decoded(text: string | Buffer, engine: (typeof ENGINES)[number]): Buffer | undefined {
   const inner = Buffer.from(text as string);
-  // What stands around it must not count.
+  // The surrounding bytes must be ignored.
   const ranges = {
     bytes: Buffer.concat([Buffer.from("QUJD"), inner, Buffer.from("QUJD====")]),
     starts: Uint32Array.of(4),
@@ -59,15 +59,15 @@ function decoded(text: string | Buffer, engine: (typeof ENGINES)[number]): Buffe
   return refused.length > 0 ? undefined : Buffer.from(found.subarray(starts[0], ends[0]));
 }
 
-describe.each(ENGINES)("what base64 stands for (%s)", (engine) => {
-  it("is what Buffer makes of it, at every length and place", () => {
+describe.each(ENGINES)("base64 decoding (%s)", (engine) => {
+  it("matches Buffer at every length and offset", () => {
     for (let length = 0; length < 200; length++) {
       const one = bytes.subarray(length * 3, length * 4);
       expect(decoded(one.toString("base64"), engine)?.equals(one), `${length} bytes`).toBe(true);
     }
   });
 
-  it("is refused with any other character, in every place", () => {
+  it("rejects an invalid character at any offset", () => {
     for (const size of [3, 9, 12, 15, 24, 25, 26, 48]) {
       const text = bytes.subarray(0, size).toString("base64");
       for (let place = 0; place < text.length; place++) {
@@ -89,7 +89,7 @@ describe.each(ENGINES)("what base64 stands for (%s)", (engine) => {
     (text) => expect(decoded(text, engine)).toBeUndefined(),
   );
 
-  it("goes on behind what is refused, also where a range is larger than the kernel's memory", () => {
+  it("continues after a rejected range, also for ranges larger than kernel memory", () => {
     const large = bytes.toString("base64").repeat(6000).replaceAll("=", "A");
     const texts = ["YQ==", "Y", "", large, "Yg=="];
     const all = Buffer.from(texts.join(""));

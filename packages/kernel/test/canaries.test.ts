@@ -9,7 +9,7 @@ import { Random } from "./fuzz/random.ts";
 
 const CANARY = 0xaa;
 
-/** Runs a loop with a random room for output and looks that nothing is written before it or behind its slack. */
+/** Runs a loop with a random output capacity and checks that it writes nothing outside its area and slack. */
 function guarded(arena: Arena, random: Random, slack: number, run: (out: number, outLimit: number) => void): number {
   const { memory, layout, words } = arena;
   const out = layout.output + 200 + random.below(16);

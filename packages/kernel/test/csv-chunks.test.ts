@@ -9,7 +9,7 @@ describe.each(ENGINES)("CSV in chunks (%s)", (engine) => {
   const text = 'id,note\r\n1,"a ""b""\r\n,c"\r\n\r\n2,\r\n3,é\r\n';
   const lines = ['{"id":"1","note":"a \\"b\\"\\r\\n,c"}', '{"id":"2","note":""}', '{"id":"3","note":"é"}'];
 
-  it("gives the same wherever it is cut", () => {
+  it("gives the same result for any chunk boundaries", () => {
     const all = Buffer.from(text);
     for (let at = 0; at <= all.length; at++) {
       const pieces = [all.subarray(0, at), all.subarray(at)].map((piece) => Buffer.from(piece));
@@ -17,14 +17,14 @@ describe.each(ENGINES)("CSV in chunks (%s)", (engine) => {
     }
   });
 
-  it("takes at most as many as asked for and fills slabs across pieces of a chunk", () => {
+  it("returns at most the requested count and fills slabs across windows", () => {
     const rows = Array.from({ length: 20_000 }, (_, i) => `${i},some text to make the row longer`).join("\n");
     const { slabs } = readAll(new CsvToJson({ engine }), [bytes(`id,text\n${rows}\n`)], 1000);
     expect(slabs.map((slab) => slab.count)).toEqual(Array.from({ length: 20 }, () => 1000));
     expect(slabs.every((slab) => slab.contiguous)).toBe(true);
   });
 
-  it("tells the offset behind each record, from which reading goes on alike", () => {
+  it("reports a resumable offset after each record", () => {
     const all = Buffer.from(text);
     const slab = readAll(new CsvToJson({ engine }), [Buffer.from(all)]).slabs[0]!;
     expect(slab.offset).toBe(slab.offsetAfter(2));
@@ -38,7 +38,7 @@ describe.each(ENGINES)("CSV in chunks (%s)", (engine) => {
     expect(() => slab.offsetAfter(3)).toThrow(RangeError);
   });
 
-  it("waits with part of a record and tells how much it holds back", () => {
+  it("buffers a partial record and reports its size", () => {
     const reader = new CsvToJson({ engine, header: false, columns: ["a"] });
     reader.feed(bytes("1\n2"));
     expect(recordsOf(reader.take(10)!)).toEqual(['{"a":"1"}']);
@@ -58,7 +58,7 @@ describe.each(ENGINES)("CSV in chunks (%s)", (engine) => {
     expect(reader.offset).toBe(4);
   });
 
-  it("refuses a chunk before the last one is used up, and after the end", () => {
+  it("rejects a chunk before the last one is used up, and after the end", () => {
     const reader = new CsvToJson({ engine });
     reader.feed(bytes("a\n1\n"));
     expect(() => reader.feed(bytes("2\n"))).toThrow(TypeError);
@@ -67,7 +67,7 @@ describe.each(ENGINES)("CSV in chunks (%s)", (engine) => {
     expect(() => reader.feed(bytes("2\n"))).toThrow(TypeError);
   });
 
-  it("puts together records larger than the kernel's areas, among small ones", () => {
+  it("assembles records larger than the kernel's areas", () => {
     const large = "x,é".repeat(MIB / 3);
     const all = Buffer.from(`a,b\n1,2\n"${large}","${"\x01".repeat(MIB / 8)}"\n\n3,4\n"${large}",5`);
     const pieces: Buffer[] = [];
@@ -84,7 +84,7 @@ describe.each(ENGINES)("CSV in chunks (%s)", (engine) => {
     expect(slabs.at(-1)!.offset).toBe(all.length);
   });
 
-  it("lets several readers and other loops use the kernel in turn", () => {
+  it("lets several readers and loops share the kernel", () => {
     const readers = [0, 1, 2].map(() => new CsvToJson({ engine }));
     const got: string[][] = [[], [], []];
     const rows = Array.from({ length: 3000 }, (_, i) => `${i},"text, ${i}"`);
@@ -111,7 +111,7 @@ describe.each(ENGINES)("CSV in chunks (%s)", (engine) => {
     });
   });
 
-  it("gives slabs that nothing writes to afterwards", () => {
+  it("never modifies a returned slab", () => {
     const reader = new CsvToJson({ engine });
     reader.feed(bytes(`a\n${"1\n".repeat(10)}`));
     const first = reader.take(5)!;
@@ -120,7 +120,7 @@ describe.each(ENGINES)("CSV in chunks (%s)", (engine) => {
     expect(recordsOf(first)).toEqual(before);
   });
 
-  it("takes its buffers from the caller when asked to", () => {
+  it("uses the caller's allocator", () => {
     const sizes: number[] = [];
     const allocate = (size: number): Buffer => {
       sizes.push(size);

@@ -17,7 +17,7 @@ describe.each(ENGINES)("CSV fields become JSON strings (%s)", (engine) => {
     ]);
   });
 
-  it("takes a quote as special only at the start of a field and appends what follows the closing one", () => {
+  it("recognizes a quote only at the start of a field and appends text after the closing quote", () => {
     expect(csvLines('a,b\nx"y,z\n"q"r,s\n "t",u\n', { engine })).toEqual([
       '{"a":"x\\"y","b":"z"}',
       '{"a":"qr","b":"s"}',
@@ -50,7 +50,7 @@ describe.each(ENGINES)("CSV fields become JSON strings (%s)", (engine) => {
     expect(csvLines("a,b\n 1 , 2 \n", { engine })).toEqual(['{"a":" 1 ","b":" 2 "}']);
   });
 
-  it("passes over blank lines, drops one CR at a line's end and keeps a CR elsewhere", () => {
+  it("skips blank lines, drops one CR at a line's end and keeps a CR elsewhere", () => {
     expect(csvLines("\n\r\na,b\n\n1,2\r\n\r\nx\ry,z\r\nq,r\r", { engine })).toEqual([
       '{"a":"1","b":"2"}',
       '{"a":"x\\ry","b":"z"}',
@@ -62,12 +62,12 @@ describe.each(ENGINES)("CSV fields become JSON strings (%s)", (engine) => {
     expect(csvLines("a,b\n1,2", { engine })).toEqual(['{"a":"1","b":"2"}']);
   });
 
-  it("gives nothing for an empty input, a header alone, and blank lines", () => {
+  it("returns nothing for empty input, a lone header or blank lines", () => {
     for (const text of ["", "a,b", "a,b\n", "\n\r\n\n", "\ufeff"]) expect(csvLines(text, { engine })).toEqual([]);
   });
 });
 
-describe.each(ENGINES)("CSV with a record delimiter of its own (%s)", (engine) => {
+describe.each(ENGINES)("CSV with a custom record delimiter (%s)", (engine) => {
   it("matches several bytes, and only outside quotes", () => {
     const delimiter = Buffer.from("##");
     expect(csvLines('a,b##1,2\n##"3##4",5#6##', { engine, delimiter })).toEqual([
@@ -76,7 +76,7 @@ describe.each(ENGINES)("CSV with a record delimiter of its own (%s)", (engine) =
     ]);
   });
 
-  it("takes LF as data when the delimiter is CR LF", () => {
+  it("treats LF as data if the delimiter is CR LF", () => {
     const delimiter = Buffer.from("\r\n");
     expect(csvLines("a,b\r\n1,2\n3\r\n4,5\r\n", { engine, delimiter })).toEqual([
       '{"a":"1","b":"2\\n3"}',
@@ -84,7 +84,7 @@ describe.each(ENGINES)("CSV with a record delimiter of its own (%s)", (engine) =
     ]);
   });
 
-  it("refuses a delimiter that holds the separator or the quote", () => {
+  it("rejects a delimiter that holds the separator or the quote", () => {
     expect(() => csvLines("", { engine, delimiter: Buffer.from(",\n") })).toThrow(RangeError);
     expect(() => csvLines("", { engine, delimiter: Buffer.from('"') })).toThrow(RangeError);
   });
@@ -93,7 +93,7 @@ describe.each(ENGINES)("CSV with a record delimiter of its own (%s)", (engine) =
 describe.each(ENGINES)("CSV with an escape byte (%s)", (engine) => {
   const dialect = { engine, escape: 92 };
 
-  it("takes the byte behind it literally inside quotes", () => {
+  it("escapes the next byte inside quotes", () => {
     expect(csvLines('a,b\n"he said \\"hi\\"","back\\\\slash"\n"x\\\ny","p""q"\n', dialect)).toEqual([
       '{"a":"he said \\"hi\\"","b":"back\\\\slash"}',
       '{"a":"x\\ny","b":"p\\"q"}',

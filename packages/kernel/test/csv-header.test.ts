@@ -4,7 +4,7 @@ import { CsvToJson } from "../src/csv-to-json.ts";
 import { bytes, csvLines, ENGINES, readAll, recordsOf } from "./drive.ts";
 
 describe("column names", () => {
-  it("makes repeated names unique with the first number that no other column has", () => {
+  it("get the first unused numeric suffix if repeated", () => {
     expect(uniqueNames(["a", "a", "", "b"])).toEqual(["a", "a_2", "", "b"]);
     expect(uniqueNames(["a", "a", "a"])).toEqual(["a", "a_2", "a_3"]);
     expect(uniqueNames(["a", "a", "a_2"])).toEqual(["a", "a_3", "a_2"]);
@@ -12,19 +12,19 @@ describe("column names", () => {
     expect(uniqueNames(["a", " a", "a "])).toEqual(["a", " a", "a "]);
   });
 
-  it("are read with quotes, without a byte-order mark, and with ill-formed UTF-8 replaced", () => {
+  it("are read with quotes, without a byte-order mark, and with invalid UTF-8 replaced", () => {
     const header = parseCsvHeader(bytes('\xef\xbb\xbf\n"a,""x","b\nc",\xff\r\nrest'), {}, false);
     expect(header).toEqual({ columns: ['a,"x', "b\nc", "\ufffd"], written: ['a,"x', "b\nc", "\ufffd"], end: 21 });
   });
 
-  it("are not there while the header record is incomplete", () => {
+  it("are undefined while the header is incomplete", () => {
     expect(parseCsvHeader(bytes('a,"b\n'), {}, false)).toBeUndefined();
     expect(parseCsvHeader(bytes("a,b"), {}, false)).toBeUndefined();
     expect(parseCsvHeader(bytes("a,b"), {}, true)?.columns).toEqual(["a", "b"]);
     expect(parseCsvHeader(bytes("\n\r\n"), {}, true)).toBeUndefined();
   });
 
-  it("says where in the bytes a quote of the header is never closed", () => {
+  it("report the offset of an unclosed quote", () => {
     expect(() => parseCsvHeader(bytes('\na,"b'), {}, true)).toThrow(/byte 3/);
   });
 });
@@ -49,7 +49,7 @@ describe("separator detection", () => {
     expect(detect(text)).toBe(separator.charCodeAt(0));
   });
 
-  it("counts inside quotes when there are none, and minds another quote byte", () => {
+  it("honors a custom or disabled quote", () => {
     expect(detect('"a,b,c";d\n', null)).toBe(44);
     expect(detect("'a,b,c';d\n", 39)).toBe(59);
   });
@@ -65,7 +65,7 @@ describe.each(ENGINES)("the header of a CSV input (%s)", (engine) => {
     expect(csvLines("a,a,,b\n1,2,3,4\n", { engine })).toEqual(['{"a":"1","a_2":"2","":"3","b":"4"}']);
   });
 
-  it("makes ordinary keys of names that mean something in JavaScript", () => {
+  it("treats names that are special in JavaScript as ordinary keys", () => {
     const text = "id,__proto__,__proto__,constructor,a.__proto__.polluted,toString\n1,2,3,4,5,6\n";
     expect(csvLines(text, { engine })).toEqual([
       '{"id":"1","__proto__":"2","__proto___2":"3","constructor":"4","a.__proto__.polluted":"5","toString":"6"}',
@@ -73,11 +73,11 @@ describe.each(ENGINES)("the header of a CSV input (%s)", (engine) => {
     expect(({} as Record<string, unknown>)["polluted"]).toBeUndefined();
   });
 
-  it("is replaced by columns that were given, and read over", () => {
+  it("is skipped if columns are configured", () => {
     expect(csvLines("h1,h2\n1,x\n", { engine, columns: ["id", "name"] })).toEqual(['{"id":"1","name":"x"}']);
   });
 
-  it("is not looked for with header: false", () => {
+  it("is not read with header: false", () => {
     expect(csvLines("\ufeff1,x\n2,y\n", { engine, header: false, columns: ["id", "name"] })).toEqual([
       '{"id":"1","name":"x"}',
       '{"id":"2","name":"y"}',
@@ -85,14 +85,14 @@ describe.each(ENGINES)("the header of a CSV input (%s)", (engine) => {
     expect(() => new CsvToJson({ engine, header: false })).toThrow(RangeError);
   });
 
-  it("settles the separator, also without a header", () => {
+  it("detects the separator, also without a header", () => {
     expect(csvLines("a;b,c;d\n1;2;3\n", { engine, separator: "auto" })).toEqual(['{"a":"1","b,c":"2","d":"3"}']);
     expect(csvLines("1;2\n", { engine, separator: "auto", header: false, columns: ["a", "b"] })).toEqual([
       '{"a":"1","b":"2"}',
     ]);
   });
 
-  it("tells columns and separator once they are settled", () => {
+  it("exposes columns and separator once they are known", () => {
     const reader = new CsvToJson({ engine, separator: "auto" });
     reader.feed(bytes("a;"));
     expect(reader.take(1)).toBeUndefined();
@@ -103,7 +103,7 @@ describe.each(ENGINES)("the header of a CSV input (%s)", (engine) => {
     expect(reader.offset).toBe(4);
   });
 
-  it("refuses UTF-16 at once", () => {
+  it("rejects UTF-16 at once", () => {
     for (const mark of ["\xff\xfea\0", "\xfe\xff\0a"]) {
       const { slabs, fault } = readAll(new CsvToJson({ engine }), [bytes(`${mark}\t\0b\0\n\0`)]);
       expect(slabs).toEqual([]);
@@ -124,7 +124,7 @@ describe.each(ENGINES)("the header of a CSV input (%s)", (engine) => {
     expect([columns[1], columns[6], columns.at(-2), new Set(columns).size]).toEqual(["a_2", "a_8", "a_40001", 40_001]);
   });
 
-  it("may be wider than the shared arena's room for keys", () => {
+  it("may exceed the shared arena's key area", () => {
     const names = Array.from({ length: 3000 }, (_, i) => `a column with a rather long name: number ${i}`);
     const values = names.map((_, i) => String(i));
     const [line] = csvLines(`${names.join(",")}\n${values.join(",")}\n`, { engine });

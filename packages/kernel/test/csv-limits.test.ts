@@ -9,8 +9,8 @@ function read(pieces: readonly Buffer[], options: CsvToJsonOptions) {
   return { lines: slabs.flatMap(recordsOf), fault };
 }
 
-describe.each(ENGINES)("CSV that cannot be read on (%s)", (engine) => {
-  it("hands out what came before an unterminated quote, then says where that opened", () => {
+describe.each(ENGINES)("unrecoverable CSV (%s)", (engine) => {
+  it("returns the records before an unclosed quote, then reports its offset", () => {
     const { lines, fault } = read([bytes('a,b\nx,y\n1,"un\nterminated,v\n1,2\n')], { engine });
     expect(lines).toEqual(['{"a":"x","b":"y"}']);
     expect(fault).toMatchObject({ kind: "unterminated_quote", offset: 10, line: 3 });
@@ -56,7 +56,7 @@ describe.each(ENGINES)("CSV that cannot be read on (%s)", (engine) => {
   it.each([
     ["at the end of a field", "a,b\n1,12345678901,3\n"],
     ["while the field is not whole yet", "a,b\n1,12345678901"],
-  ])("refuses a long field %s", (_, text) => {
+  ])("rejects a long field %s", (_, text) => {
     const { fault } = read([bytes(text)], { engine, maxFieldBytes: 10 });
     expect(fault).toMatchObject({ kind: "field_too_long", offset: 6, line: 2, limit: 10, quoted: false });
   });
@@ -73,13 +73,13 @@ describe.each(ENGINES)("CSV that cannot be read on (%s)", (engine) => {
     }
   });
 
-  it("refuses a long record made of short fields", () => {
+  it("rejects a long record made of short fields", () => {
     const { lines, fault } = read([bytes("a,b\n1,2\n1,2,3,4,5,6\n")], { engine, maxRecordBytes: 10 });
     expect(lines).toHaveLength(1);
     expect(fault).toMatchObject({ kind: "record_too_long", offset: 8, line: 3, limit: 10 });
   });
 
-  it("holds a record larger than the kernel's areas to the limits too", () => {
+  it("applies the limits to records larger than the kernel's areas", () => {
     const wide = bytes(`a\n${"x,".repeat(MIB)}\n`);
     expect(read([wide], { engine, maxRecordBytes: 1.5 * MIB }).fault).toMatchObject({
       kind: "record_too_long",
@@ -95,7 +95,7 @@ describe.each(ENGINES)("CSV that cannot be read on (%s)", (engine) => {
     });
   });
 
-  it("holds the header to the limits", () => {
+  it("applies the limits to the header", () => {
     expect(read([bytes('a,"b\n1,2\n')], { engine }).fault).toMatchObject({
       kind: "unterminated_quote",
       offset: 2,

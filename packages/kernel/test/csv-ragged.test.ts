@@ -13,7 +13,7 @@ describe.each(ENGINES)("rows with too few or too many fields (%s)", (engine) => 
     ]);
   });
 
-  it("leave missing fields out with shortRows: omit", () => {
+  it("omit missing fields with shortRows: omit", () => {
     expect(csvLines(text, { engine, shortRows: "omit" })[0]).toBe('{"a":"1"}');
   });
 
@@ -34,7 +34,7 @@ describe.each(ENGINES)("rows with too few or too many fields (%s)", (engine) => 
     expect(recordsOf(slabs[0]!)[2]).toBe('{"a":" ok ","b":" y"}');
   });
 
-  it("have no line when reading began in the middle, and one when it was given", () => {
+  it("have a line number after resuming only if one was given", () => {
     const options = { engine, header: false, columns: ["a", "b"], offset: 1000, listRagged: true };
     const row = (more: object) => readAll(new CsvToJson({ ...options, ...more }), [bytes("1\n")]).slabs[0]!.ragged[0];
     expect(row({})).toMatchObject({ offset: 1000, line: undefined });

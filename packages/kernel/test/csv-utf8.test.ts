@@ -2,15 +2,15 @@ import { describe, expect, it } from "vitest";
 import { CsvToJson } from "../src/csv-to-json.ts";
 import { bytes, csvLines, ENGINES, readAll, recordsOf } from "./drive.ts";
 
-describe.each(ENGINES)("ill-formed UTF-8 in CSV (%s)", (engine) => {
-  it("is replaced, a maximal cut sequence by one U+FFFD", () => {
+describe.each(ENGINES)("invalid UTF-8 in CSV (%s)", (engine) => {
+  it("is replaced by one U+FFFD per maximal truncated sequence", () => {
     expect(csvLines(bytes("a,b\n\xff,\xe4x\n\xe4\xb8,\xed\xa0\x80\n"), { engine })).toEqual([
       '{"a":"\ufffd","b":"\ufffdx"}',
       '{"a":"\ufffd","b":"\ufffd\ufffd\ufffd"}',
     ]);
   });
 
-  it("is judged as the bytes stand in the file: no character reaches across a quote", () => {
+  it("is detected in the raw bytes, so no character spans a quote", () => {
     expect(csvLines(bytes('a,b\n"\xc3"\xa9,\xc3\xa9\n'), { engine })).toEqual(['{"a":"\ufffd\ufffd","b":"é"}']);
   });
 
@@ -57,7 +57,7 @@ describe.each(ENGINES)("ill-formed UTF-8 in CSV (%s)", (engine) => {
     ]);
   });
 
-  it("is not seen in a character that two chunks share", () => {
+  it("is not reported for a character that spans two chunks", () => {
     const text = Buffer.from("a\né漢😀\n");
     for (let at = 0; at <= text.length; at++) {
       const pieces = [text.subarray(0, at), text.subarray(at)].map((piece) => Buffer.from(piece));

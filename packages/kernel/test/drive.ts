@@ -3,7 +3,7 @@ import type { Engine } from "../src/engine.ts";
 import type { Ranges } from "../src/ranges.ts";
 import { isRecordFault, type RecordFault, type RecordReader, type RecordSlab } from "../src/records.ts";
 
-/** Both twins: every behaviour is tested on each. `simd` throws where the kernel cannot be made. */
+/** Every behavior is tested on both engines. `simd` throws if WebAssembly is unavailable. */
 export const ENGINES: readonly Engine[] = ["simd", "js"];
 
 /** Text as bytes, one byte a character. */
@@ -33,7 +33,7 @@ export function recordsOf(slab: RecordSlab): string[] {
   return Array.from(slab.starts, (start, i) => slab.bytes.toString("utf8", start, slab.ends[i]));
 }
 
-/** Feeds the pieces one by one, ends the input, and gathers the slabs and the fault that stopped it, if one did. */
+/** Feeds all pieces and collects the slabs and the error, if any. */
 export function readAll<S extends RecordSlab>(
   reader: RecordReader<S>,
   pieces: readonly Buffer[],

@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it, vi } from "vitest";
 
-describe("where the kernel cannot be made", () => {
+describe("without WebAssembly SIMD", () => {
   afterEach(() => vi.resetModules());
 
   it.each([
@@ -27,7 +27,7 @@ describe("where the kernel cannot be made", () => {
         },
       },
     ],
-  ])("because %s, auto means JavaScript and simd is refused", async (_, wasm) => {
+  ])("because %s, auto means JavaScript and simd is rejected", async (_, wasm) => {
     vi.resetModules();
     vi.stubGlobal("WebAssembly", wasm);
     const { CsvToJson, simdAvailable } = await import("../src/index.ts");
@@ -39,7 +39,7 @@ describe("where the kernel cannot be made", () => {
   });
 });
 
-/** The real one: the compiler's Node types do not declare it. */
+/** The real global, which the Node.js type definitions do not declare. */
 function WebAssembly_(): object {
   return (globalThis as unknown as { WebAssembly: object }).WebAssembly;
 }

@@ -49,7 +49,7 @@ describe("finding fields in the kernel", () => {
     ]);
   });
 
-  it("does not confuse keys of the same beginning, length or place", () => {
+  it("does not confuse keys with the same prefix, length or position", () => {
     const documents = [
       '{"ab":1,"a":2}',
       '{"ac":1,"a":2}',
@@ -61,7 +61,7 @@ describe("finding fields in the kernel", () => {
     expect(find([["ab"]], ...documents).values).toEqual(["1", undefined, "3", undefined, "4", undefined]);
   });
 
-  it("takes the last of a key that comes twice, with all that is in it, and says so", () => {
+  it("uses the last of two duplicate keys and flags the document", () => {
     const { values, roots } = find([["a", "b"]], '{"a":{"b":1},"a":{"b":2}}', '{"a":{"b":1},"a":3}', '{"a":{"b":1}}');
     expect(values).toEqual(["2", undefined, "1"]);
     expect(roots.map((root) => root & FIELD_FLAGS.repeated)).toEqual([FIELD_FLAGS.repeated, FIELD_FLAGS.repeated, 0]);
@@ -78,7 +78,7 @@ describe("finding fields in the kernel", () => {
     '{"a":1,}',
     '{"\\u0061":1}',
     '{"a":"\\x"}',
-  ])("leaves %s to others", (text) => expect(find([["a"]], text, '{"a":1}').roots[0]).toBe(ODD_DOCUMENT));
+  ])("leaves %s to the fallback", (text) => expect(find([["a"]], text, '{"a":1}').roots[0]).toBe(ODD_DOCUMENT));
 
   it("reads strings of any length, and what follows an escape in them", () => {
     for (let size = 0; size < 300; size++) {
@@ -125,19 +125,19 @@ describe("finding fields in the kernel", () => {
     '"1,0"',
     "1e3",
     "1234567890.123456",
-  ])("leaves %s, which is no plain number", (text) => expect(numbersOf([text])).toEqual([Number.NaN]));
+  ])("does not parse %s as a plain number", (text) => expect(numbersOf([text])).toEqual([Number.NaN]));
 
   it.each(["true", "null", "[1]", "{}"])("has no number for %s", (text) => {
     expect(numbersOf([text])).toEqual([Number.NaN]);
   });
 
-  it("does not do paths with positions, nor without SIMD", () => {
+  it("is unavailable for array indices and without SIMD", () => {
     expect(FieldTable.of([["a", 0]])).toBeUndefined();
     expect(FieldTable.of([["a"]], "js")).toBeUndefined();
     expect(FieldTable.of([["k".repeat(100_000)]])).toBeUndefined();
   });
 
-  it("does more fields of more documents than there is room for at once in several calls", () => {
+  it("splits work that exceeds the arena into several calls", () => {
     const paths = Array.from({ length: 40 }, (_, i) => [`k${i}`]);
     const documents = Array.from({ length: 20_000 }, (_, i) => `{"k${i % 40}":${i}}`);
     const { values } = find(paths, ...documents);

@@ -2,10 +2,10 @@ import { describe, expect, it } from "vitest";
 import { Arenas } from "./fuzz/arenas.ts";
 import { runFuzz } from "./fuzz/run.ts";
 
-describe("both twins", () => {
-  it("say the same as the slow references for random inputs in random pieces", () => {
+describe("both engines", () => {
+  it("match the reference implementations for random input and chunk boundaries", () => {
     const { csv, split, text, rows, field } = runFuzz(600, 20_261_130, new Arenas());
-    // The inputs reach what they are there for.
+    // Check that the inputs cover the intended cases.
     expect(csv.records).toBeGreaterThan(300);
     expect(Math.min(csv.ragged, csv.repaired, csv.unterminated, csv.tooLong)).toBeGreaterThan(5);
     expect(Math.min(split.records, split.oversize)).toBeGreaterThan(60);

@@ -22,8 +22,8 @@ describe.each(ENGINES)("JSON strings (%s)", (engine) => {
     );
   });
 
-  it("are refused alone when they are no UTF-8, also where each stands before the same bytes", () => {
-    // Halves of characters at the edges, which would be whole without what stands between.
+  it("are rejected individually for invalid UTF-8, also with a common terminator", () => {
+    // Partial characters at the edges that would be valid without the terminator.
     const records = ["fine", "\xc3", "\xa9", "fine", "\xa9 and \xc3", "\xc3\xa9"].map((text) =>
       Buffer.from(text, "latin1"),
     );
@@ -60,14 +60,14 @@ describe.each(ENGINES)("JSON strings (%s)", (engine) => {
     );
   });
 
-  it("are refused one by one when they are no content of a string", () => {
+  it("are rejected individually if they are not valid string content", () => {
     const broken = ["\\ud800", "\\ude00x", "\\ud83d\\u0041", "\\", "\\q", "\\u12", "\\u00g0", '"', "\n"];
     const result = unescapeJsonStrings(texts(...broken.flatMap((content) => [content, "ok"])), { engine });
     expect(result.refused).toEqual(broken.map((_, i) => 2 * i));
     expect(all(result)).toEqual(broken.flatMap(() => ["", "ok"]));
   });
 
-  it("are refused when they are not well-formed UTF-8, even if the next range would complete a character", () => {
+  it("are rejected when they are not well-formed UTF-8, even if the next range would complete a character", () => {
     const pair = {
       bytes: bytes("ok\xc3\xa9"),
       starts: Uint32Array.of(0, 2, 3),
@@ -81,7 +81,7 @@ describe.each(ENGINES)("JSON strings (%s)", (engine) => {
     }
   });
 
-  it("stand between what is to be written around each of them, a refused one as nothing", () => {
+  it("get the prefix and suffix, also if rejected", () => {
     const before = Buffer.from('{"a text of some length":"');
     const after = Buffer.from('","metadata":{"key":"value"}}\n');
     const ranges = texts("", 'q"', "?", "x".repeat(100));
@@ -93,7 +93,7 @@ describe.each(ENGINES)("JSON strings (%s)", (engine) => {
     expect(all(result)).toEqual(contents);
   });
 
-  it("stand between it also where they are large or many", () => {
+  it("get the prefix and suffix if they are large or numerous", () => {
     const contents = [...Array.from({ length: 70_000 }, () => "text"), "\x01".repeat(1_000_000), "last"];
     const around = { before: Buffer.from("<".repeat(40)), after: Buffer.from(">".repeat(70)) };
     const { bytes, starts, ends } = escapeJsonStrings(texts(...contents), { engine, ...around });
@@ -114,14 +114,14 @@ describe.each(ENGINES)("JSON strings (%s)", (engine) => {
     expect(all(escapeJsonStrings(turned, { engine }))).toEqual(["c\\n", "b\\n", "a\\n"]);
   });
 
-  it("need no work when there are none", () => {
+  it("may be an empty list", () => {
     const none = { bytes: Buffer.alloc(0), starts: new Uint32Array(0), ends: new Uint32Array(0), count: 0 };
     expect(escapeJsonStrings(none, { engine })).toMatchObject({ count: 0, refused: [] });
   });
 });
 
 describe.each(ENGINES)("ranges that are joined (%s)", (engine) => {
-  it("are copied as they are, with what stands around each, in the given order", () => {
+  it("are copied in order with the prefix and suffix", () => {
     const ranges = texts('a "b"', "", "\0\n", "x".repeat(50));
     ranges.bytes[ranges.starts[2]!] = 0xff;
     const order = Uint32Array.of(3, 2, 1, 0);

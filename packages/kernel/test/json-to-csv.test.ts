@@ -34,7 +34,7 @@ describe.each(ENGINES)("JSON objects to CSV rows (%s)", (engine) => {
     );
   });
 
-  it("quotes a field that meets the delimiter", () => {
+  it("quotes a field that overlaps with the delimiter", () => {
     const delimiter = Buffer.from("##");
     const objects = ['{"a":"x#y","b":"x##y"}', '{"a":"x#","b":"y"}', '{"a":"#x","b":"nl\\nz"}'];
     expect(csv({ columns: ["a", "b"], delimiter }, ...objects)).toBe('x#y,"x##y"##"x#",y###x,"nl\nz"##');
@@ -47,7 +47,7 @@ describe.each(ENGINES)("JSON objects to CSV rows (%s)", (engine) => {
     expect(csv({ columns: ["a"] }, escaped)).toBe(`"${value.replace('"', '""')}"\n`);
   });
 
-  it("writes columns in their order, wherever the keys stand", () => {
+  it("writes columns in order regardless of key order", () => {
     expect(csv({ columns: ["z", "a", "m"] }, '{"z":1,"a":2,"m":3}', ' {"a":5, "m" : 6 ,"z":4}\n')).toBe(
       "1,2,3\n4,5,6\n",
     );
@@ -80,7 +80,7 @@ describe.each(ENGINES)("JSON objects to CSV rows (%s)", (engine) => {
     expect(csv({ columns: ["a.", ".b"] }, '{"a":{"":1},"":{"b":2}}')).toBe("1,2\n");
   });
 
-  it("knows keys however they are escaped, and those that mean something in JavaScript", () => {
+  it("matches escaped keys and keys that are special in JavaScript", () => {
     const columns = ['a"b', "é.x\ny", "__proto__.polluted", "constructor"];
     expect(csv({ columns }, '{"a\\"b":1,"\\u00e9":{"x\\ny":2},"__proto__":{"polluted":3},"constructor":4}')).toBe(
       "1,2,3,4\n",
@@ -94,14 +94,14 @@ describe.each(ENGINES)("JSON objects to CSV rows (%s)", (engine) => {
     expect(csv({ columns }, JSON.stringify(object))).toBe(`${columns.map((name) => name.length).join(",")}\n`);
   });
 
-  it("writes what fits and counts what does not, by default", () => {
+  it("writes matching values and counts mismatches by default", () => {
     const result = rows({ columns: ["a", "b"] }, '{"a":1,"b":2}', '{"a":3}', '{"b":4,"c":5}');
     expect(result.bytes.toString()).toBe("1,2\n3,\n,4\n");
     expect(result).toMatchObject({ missing: 2, unknown: 1, refused: [], firstMismatch: { index: 1, key: undefined } });
     expect(rows({ columns: ["a"] }, '{"a":1}', '{"a":1,"n":{"x":2}}').firstMismatch).toEqual({ index: 1, key: "n.x" });
   });
 
-  it("refuses what does not match with mismatch: refuse, and says why", () => {
+  it("rejects mismatches with a reason with mismatch: refuse", () => {
     const options = { columns: ["a", "b"], mismatch: "refuse" } as const;
     const result = rows(
       options,
@@ -120,7 +120,7 @@ describe.each(ENGINES)("JSON objects to CSV rows (%s)", (engine) => {
     ]);
   });
 
-  it("refuses one object alone when it is broken", () => {
+  it("rejects only the malformed object", () => {
     const cases: [string, string][] = [
       ['{"a":01}', "not_json"],
       ['{"a":tru}', "not_json"],
@@ -145,7 +145,7 @@ describe.each(ENGINES)("JSON objects to CSV rows (%s)", (engine) => {
     expect(result.bytes.toString()).toBe("7\n".repeat(cases.length));
   });
 
-  it("refuses ill-formed UTF-8", () => {
+  it("rejects invalid UTF-8", () => {
     const objects = texts('{"a":1}', '{"a":"?"}', '{"a":2}');
     objects.bytes[objects.bytes.indexOf("?")] = 0xff;
     const result = new JsonToCsv({ engine, columns: ["a"] }).encode(objects);
@@ -153,7 +153,7 @@ describe.each(ENGINES)("JSON objects to CSV rows (%s)", (engine) => {
     expect(result.bytes.toString()).toBe("1\n2\n");
   });
 
-  it("refuses a field that needs a quote when there is none", () => {
+  it("rejects a field that needs a quote when there is none", () => {
     const result = rows(
       { columns: ["a", "b"], quote: null },
       '{"a":"x,y","b":1}',
@@ -201,7 +201,7 @@ describe("the columns of a first record", () => {
     expect(columns(text, "json")).toEqual(["id", "o", "arr", "eo", "__proto__"]);
   });
 
-  it("are not there for what is no JSON object with a key", () => {
+  it("are undefined for anything but a non-empty JSON object", () => {
     for (const text of ["", "[1]", "{}", '{"a":}', '{"a":1}x', '{"\\ud800":1}']) expect(columns(text)).toBeUndefined();
   });
 });

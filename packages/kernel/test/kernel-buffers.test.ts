@@ -25,7 +25,7 @@ afterEach(() => {
 });
 
 describe("kernel buffers", () => {
-  it("are lent to one at a time, and again when they are given back", () => {
+  it("are lent exclusively and reused after release", () => {
     const all = takeAll();
     expect(all.length).toBeGreaterThan(2);
     expect(new Set(all.map(({ byteOffset }) => byteOffset)).size).toBe(all.length);
@@ -36,7 +36,7 @@ describe("kernel buffers", () => {
     expect(take()).toBeUndefined();
   });
 
-  it("are not taken from their new owner by a late return of the old one", () => {
+  it("ignore a late release by the previous owner", () => {
     const before = takeAll().at(-1)!;
     releaseKernelBuffer(before);
     const now = take()!;
@@ -45,7 +45,7 @@ describe("kernel buffers", () => {
     expect(take()).toBeUndefined();
   });
 
-  it("do not overlap, and lie where the kernel's own areas are not", () => {
+  it("do not overlap each other or the kernel's areas", () => {
     const all = takeAll();
     for (const [n, bytes] of all.entries()) bytes.fill(n + 1);
     const lines = Buffer.from(`{"a":"x","b":12.5}\n`.repeat(20_000));
@@ -55,12 +55,12 @@ describe("kernel buffers", () => {
     for (const [n, bytes] of all.entries()) expect(bytes.every((byte) => byte === n + 1)).toBe(true);
   });
 
-  it("are chunks with their headroom: nothing much smaller, and nothing larger", () => {
+  it("are available only in about the size of a chunk with headroom", () => {
     expect(takeKernelBuffer(CHUNK_SIZE + 1)).toBeUndefined();
     expect(takeKernelBuffer(1024)).toBeUndefined();
   });
 
-  it("are not made of others that are given back", () => {
+  it("do not include foreign buffers", () => {
     const all = takeAll();
     releaseKernelBuffer(Buffer.allocUnsafeSlow(CHUNK_SIZE));
     releaseKernelBuffer(all[0]!.subarray(64));
@@ -75,14 +75,14 @@ describe("in a kernel buffer", () => {
   );
   const text = Buffer.from(documents.join("\n"));
 
-  it("records are found as elsewhere, from piece to piece", () => {
+  it("records are split as in other buffers", () => {
     const elsewhere = split(text, 50_000, () => Buffer.alloc(CHUNK_SIZE));
     const buffer = take()!;
     expect(split(text, 50_000, () => buffer)).toEqual(elsewhere);
     expect(elsewhere).toHaveLength(documents.length);
   });
 
-  it("fields and numbers are found as elsewhere, and texts are written so", () => {
+  it("fields, numbers and strings are processed as in other buffers", () => {
     const [outside, inside] = [slabIn(text, Buffer.alloc(CHUNK_SIZE)), slabIn(text, take()!)];
     expect([isKernelBuffer(outside.bytes), isKernelBuffer(inside.bytes)]).toEqual([false, true]);
     expect(foundIn(inside)).toEqual(foundIn(outside));
@@ -93,7 +93,7 @@ describe("in a kernel buffer", () => {
   });
 });
 
-/** The records of a text that comes piece by piece, with where reading goes on behind each slab. */
+/** The records of chunked input, with the resume offset of each slab. */
 function split(text: Buffer, size: number, bufferFor: () => Buffer): [string, number][] {
   const splitter = new RecordSplitter({ dropCr: true, engine: "simd" });
   const records: [string, number][] = [];
@@ -112,7 +112,7 @@ function split(text: Buffer, size: number, bufferFor: () => Buffer): [string, nu
   return records;
 }
 
-/** What of a text is whole records, read into a buffer at once. */
+/** The complete records of a text, read into one buffer. */
 function slabIn(text: Buffer, bytes: Buffer): Ranges {
   const splitter = new RecordSplitter({ engine: "simd" });
   splitter.feed(bytes, HEADROOM, HEADROOM + text.copy(bytes, HEADROOM));

@@ -18,7 +18,7 @@ function evaluate(text: string): number {
 
 const upper = (name: string): string => name.replace(/[A-Z]/g, (letter) => `_${letter}`).toUpperCase();
 
-describe("both twins", () => {
+describe("both engines", () => {
   it("use the same addresses, statuses and flags", () => {
     const assembly = constants();
     const script = new Map<string, number>([

@@ -14,7 +14,7 @@ function joined(engine: "simd" | "js", write: (pieces: Pieces) => void, from: Ui
   return pieces.join(allocate);
 }
 
-describe.each(["simd", "js"] as const)("pieces put together (%s)", (engine) => {
+describe.each(["simd", "js"] as const)("Pieces (%s)", (engine) => {
   it("are what was appended, in order and at any length", () => {
     const expected: Buffer[] = [];
     const bytes = joined(engine, (pieces) => {
@@ -33,7 +33,7 @@ describe.each(["simd", "js"] as const)("pieces put together (%s)", (engine) => {
     expect(bytes.equals(Buffer.concat(expected))).toBe(true);
   });
 
-  it("can be taken back up to any length, within a piece too", () => {
+  it("can be truncated to any length", () => {
     const whole = joined(engine, (pieces) => {
       pieces.byte(1);
       pieces.copy(source, 10, 60);
@@ -57,7 +57,7 @@ describe.each(["simd", "js"] as const)("pieces put together (%s)", (engine) => {
     }
   });
 
-  it("begin anew with the constants that are known, in another order too", () => {
+  it("reuse cached constants in any order", () => {
     const pieces = new Pieces(engine);
     for (const order of [[FIRST, NEXT], [NEXT, FIRST, FIRST], [NEXT]]) {
       pieces.begin(source);
@@ -83,7 +83,7 @@ describe.each(["simd", "js"] as const)("pieces put together (%s)", (engine) => {
     expect(bytes.toString("latin1")).toBe(once + once);
   });
 
-  it("may be more than the kernel has room for at once", () => {
+  it("may exceed the kernel's capacity", () => {
     const large = Buffer.alloc(3 * 1024 * 1024, "0123456789");
     const expected: Buffer[] = [];
     const bytes = joined(
@@ -105,7 +105,7 @@ describe.each(["simd", "js"] as const)("pieces put together (%s)", (engine) => {
     expect(bytes.equals(Buffer.concat(expected))).toBe(true);
   });
 
-  it("are the same for random ones", () => {
+  it("match the reference for random input", () => {
     const random = new Random(11);
     for (let round = 0; round < 300; round++) {
       let expected = Buffer.alloc(0);

@@ -22,16 +22,16 @@ describe.each(ENGINES)("splitting records (%s)", (engine) => {
     expect(split([""], { engine })).toEqual([]);
   });
 
-  it("drops one CR before the delimiter and at the end of input when asked to", () => {
+  it("drops one CR before the delimiter and at the end of input on request", () => {
     expect(split(["a\r\nb\rc\r\r\n\r\nd\r"], { engine, dropCr: true })).toEqual(["a", "b\rc\r", "", "d"]);
   });
 
-  it("passes over empty records when asked to, those of one CR with dropCr", () => {
+  it("skips empty records on request, those of one CR with dropCr", () => {
     expect(split(["\n\na\n\n\r\nb\n\n"], { engine, skipEmpty: true })).toEqual(["a", "\r", "b"]);
     expect(split(["\n\na\n\n\r\nb\n\r"], { engine, skipEmpty: true, dropCr: true })).toEqual(["a", "b"]);
   });
 
-  it("drops a byte-order mark at the start when asked to, also in pieces", () => {
+  it("drops a byte-order mark at the start on request, also in pieces", () => {
     expect(split(["\xef\xbb\xbfa\n"], { engine, dropBom: true })).toEqual(["a"]);
     expect(split(["\xef", "\xbb", "\xbfa\n\xef\xbb\xbfb"], { engine, dropBom: true })).toEqual(["a", "\xef\xbb\xbfb"]);
     expect(split(["\xef", "\xbb"], { engine, dropBom: true })).toEqual(["\xef\xbb"]);
@@ -52,7 +52,7 @@ describe.each(ENGINES)("splitting records (%s)", (engine) => {
     expect(split(["a###b####"], { engine, delimiter: bytes("##") })).toEqual(["a", "#b", ""]);
   });
 
-  it("gives at most as many records as asked for", () => {
+  it("returns at most the requested number of records", () => {
     const { slabs } = readAll(new RecordSplitter({ engine }), [bytes("x\n".repeat(25))], 10);
     expect(slabs.map((slab) => slab.count)).toEqual([10, 10, 5]);
   });
@@ -97,7 +97,7 @@ describe.each(ENGINES)("slabs of a splitter (%s)", (engine) => {
     expect(rest.offset).toBe(9);
   });
 
-  it("join a record in the room before the chunk when there is some", () => {
+  it("join a record in the chunk's headroom", () => {
     const reader = new RecordSplitter({ engine });
     const chunk = (text: string): [Buffer, number, number] => {
       const buffer = Buffer.alloc(CHUNK_HEADROOM + text.length);
@@ -115,7 +115,7 @@ describe.each(ENGINES)("slabs of a splitter (%s)", (engine) => {
     expect([slab.offsetAfter(0), slab.offset]).toEqual([5, 7]);
   });
 
-  it("tell the offset behind each record, from which reading goes on alike", () => {
+  it("report a resumable offset after each record", () => {
     const text = "one\r\n\r\ntwo\n\nthree\r\r\nfour";
     const options = { engine, dropCr: true, skipEmpty: true };
     const want = split([text], options);
@@ -129,7 +129,7 @@ describe.each(ENGINES)("slabs of a splitter (%s)", (engine) => {
     });
   });
 
-  it("say whether the range can be written as it is", () => {
+  it("report whether they are contiguous", () => {
     const slabs = (text: string, options: RecordSplitterOptions = {}) =>
       readAll(new RecordSplitter({ engine, ...options }), [bytes(text)]).slabs.map((slab) => slab.contiguous);
     expect(slabs("a\nb\n")).toEqual([true]);
@@ -144,7 +144,7 @@ describe.each(ENGINES)("slabs of a splitter (%s)", (engine) => {
 describe.each(ENGINES)("records longer than allowed (%s)", (engine) => {
   const MIB = 1024 * 1024;
 
-  it("stop the reader by default, behind what came before", () => {
+  it("stop the reader by default, after the preceding records", () => {
     const { slabs, fault } = readAll(new RecordSplitter({ engine, maxRecordBytes: 5 }), [
       bytes("a\n12345\n123456\nb\n"),
     ]);
@@ -155,7 +155,7 @@ describe.each(ENGINES)("records longer than allowed (%s)", (engine) => {
   it.each([
     ["in one chunk", ["a\n123456\nb\n"]],
     ["across chunks", ["a\n12", "34", "56\nb\n"]],
-  ])("are reported and passed over with onOversize: report, %s", (_, pieces) => {
+  ])("are reported and skipped with onOversize: report, %s", (_, pieces) => {
     const reader = new RecordSplitter({ engine, maxRecordBytes: 5, onOversize: "report" });
     const { slabs } = readAll(reader, pieces.map(bytes));
     expect(
@@ -168,7 +168,7 @@ describe.each(ENGINES)("records longer than allowed (%s)", (engine) => {
     expect("123456".startsWith(slabs[1]!.oversize!.head.toString())).toBe(true);
   });
 
-  it("leave the others alone, and the memory within bounds", () => {
+  it("do not affect other records or unbound memory", () => {
     const line = (size: number, letter: string) => letter.repeat(size);
     const text = [line(10, "a"), line(3 * MIB, "b"), line(20 * MIB, "c"), line(10, "d"), line(9 * MIB, "e")].join("\n");
     const input = bytes(text);
@@ -202,7 +202,7 @@ describe.each(ENGINES)("records longer than allowed (%s)", (engine) => {
 });
 
 describe("a splitter", () => {
-  it("refuses a chunk before the last one is used up, and settings that make no sense", () => {
+  it("rejects a premature chunk and invalid settings", () => {
     const reader = new RecordSplitter();
     reader.feed(bytes("a\n"));
     expect(() => reader.feed(bytes("b\n"))).toThrow(TypeError);

@@ -3,7 +3,7 @@ import { resolveDialect } from "../src/csv-dialect.ts";
 import { FirstRecord, SeparatorScan } from "../src/csv-header.ts";
 import { JsonToCsv } from "../src/json-to-csv.ts";
 
-/** The same object, with a count of how often an element of it was read. */
+/** Wraps an array to count element reads. */
 function counting<T extends object>(target: T): { readonly seen: T; reads: number } {
   const counter = { seen: target, reads: 0 };
   counter.seen = new Proxy(target, {
@@ -32,14 +32,14 @@ describe("a first record that arrives in many pieces", () => {
     }
   }
 
-  it("is looked at once for its end", () => {
+  it("is scanned once for its end", () => {
     const first = new FirstRecord(dialect, { maxFieldBytes: 100, maxRecordBytes: 1 << 20 });
     const reads = readsOf((bytes) => first.find(bytes, false), 64);
     expect(reads).toBeGreaterThan(text.length);
     expect(reads).toBeLessThan(2 * text.length);
   });
 
-  it("is looked at once for its separator", () => {
+  it("is scanned once for its separator", () => {
     const separator = new SeparatorScan(dialect);
     const reads = readsOf((bytes) => separator.scan(bytes, false), 64);
     expect(reads).toBeGreaterThan(text.length);

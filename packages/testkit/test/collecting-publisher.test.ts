@@ -6,7 +6,7 @@ const signal = new AbortController().signal;
 const bad = new MqbError("MQB_TEST", "permanent", "bad");
 
 describe("CollectingPublisher", () => {
-  it("keeps what it accepts", async () => {
+  it("records accepted messages", async () => {
     const sink = new CollectingPublisher();
     const two = sink.collected(2);
     expect(await sink.send(messageBatch(1), signal)).toBeUndefined();
@@ -27,7 +27,7 @@ describe("CollectingPublisher", () => {
     expect(await sink.send(messageBatch(3), signal)).toBeUndefined();
   });
 
-  it("rejects as often as it is told", async () => {
+  it("rejects once per queued error", async () => {
     const sink = new CollectingPublisher();
     sink.rejectNext(bad);
     sink.rejectNext(bad);
@@ -36,7 +36,7 @@ describe("CollectingPublisher", () => {
     expect(await sink.send(messageBatch(1), signal)).toBeUndefined();
   });
 
-  it("answers", async () => {
+  it("replies", async () => {
     const sink = new CollectingPublisher();
     sink.replyWith((message) => new Message(`re: ${message.text()}`));
     const outcomes = await sink.send(messageBatch(2), signal);
@@ -67,7 +67,7 @@ describe("CollectingPublisher", () => {
     expect(sink.messages).toEqual([]);
   });
 
-  it("writes a send after close down", async () => {
+  it("records a send after close as a violation", async () => {
     const sink = new CollectingPublisher();
     await sink.close();
     await sink.send(messageBatch(1), signal);

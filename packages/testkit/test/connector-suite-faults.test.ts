@@ -32,7 +32,7 @@ const FAULTS: Faults = {
   ...trafficFaults,
 };
 
-describe("the suite of connectors finds", () => {
+describe("the connector suite detects", () => {
   for (const [name, broken] of Object.entries(FAULTS)) {
     it(`one that ${name}`, async () => {
       const runner = new CapturedRunner();

@@ -9,7 +9,7 @@ import { Topic } from "./support/topic.ts";
 let n = 0;
 const config = { topic: "any" };
 
-describe("with a system that keeps nothing while nobody reads,", () => {
+describe("with an ephemeral system,", () => {
   testConnector(
     { describe, it },
     {
@@ -62,10 +62,10 @@ describe("with a source that listens,", () => {
   );
 });
 
-describe("testConnector refuses", () => {
+describe("testConnector rejects", () => {
   const fixture = { fresh: async () => ({}) };
 
-  it("an endpoint that the plugin has not", () => {
+  it("an unknown endpoint", () => {
     const register = () =>
       testConnector(new CapturedRunner(), {
         plugin: queuePlugin(),
@@ -76,7 +76,7 @@ describe("testConnector refuses", () => {
     expect(register).toThrow('reference has no endpoint "stack"');
   });
 
-  it("a configuration that the endpoint refuses", () => {
+  it("a configuration that the endpoint rejects", () => {
     const register = () =>
       testConnector(new CapturedRunner(), {
         plugin: queuePlugin(),
@@ -94,7 +94,7 @@ describe("testConnector refuses", () => {
   });
 });
 
-/** Places whose topics are outside of the process, as those of a server are. */
+/** Targets whose topics are outside the process scope, like those of a server. */
 function oneSided(side: "input" | "output"): () => Promise<TestTarget> {
   return async () => {
     const server = new Topic();

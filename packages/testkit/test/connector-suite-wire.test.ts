@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { bufferReuse } from "../src/connector/scenarios/buffer-reuse.ts";
 import { closingBlocked } from "../src/connector/scenarios/closing-blocked.ts";
-import { disturbed } from "../src/connector/scenarios/network-failures.ts";
+import { networkFailures } from "../src/connector/scenarios/network-failures.ts";
 import { handles } from "../src/connector/scenarios/handles.ts";
 import { lostHandles } from "../src/connector/scenarios/lost-handles.ts";
 import { manyMessages } from "../src/connector/scenarios/payloads.ts";
@@ -45,9 +45,9 @@ function fixture(more: Partial<ConnectorFixture> = {}): ConnectorFixture {
 const config = { topic: "any", host: "127.0.0.1", port: 1 };
 const sides = { input: config, output: config };
 
-// The whole suite is run with the connectors in memory; over TCP, what needs a connection.
+// The in-memory connectors run the full suite. Only the network scenarios run over TCP.
 const overTcp = [
-  ...[...disturbed, ...reconnecting, ...serverGone, ...sharing, ...closingBlocked, lostHandles, ...handles],
+  ...[...networkFailures, ...reconnecting, ...serverGone, ...sharing, ...closingBlocked, lostHandles, ...handles],
   ...[manyMessages, bufferReuse, ...probing, ...statusNumbers],
 ];
 const names = new Set(overTcp.map((scenario) => scenario.name));
@@ -60,7 +60,7 @@ const runner: Runner = {
 
 testConnector(runner, { plugin: wirePlugin(), endpoint: "wire", config: sides, fixture: fixture() });
 
-// Heartbeats would end the connections that other scenarios let stand still.
+// Heartbeats would close the connections that other scenarios stall.
 const beating = { ...config, heartbeatMs: 100 };
 testConnector(
   { describe, it: (name, options, body) => name === silentPeer.name && it(name, options, body) },
@@ -82,7 +82,7 @@ testConnector(
   },
 );
 
-describe("the suite of connectors finds, over a bad connection,", () => {
+describe("the connector suite detects, under network faults,", () => {
   for (const [name, { scenario, fault, fixture: more }] of Object.entries({ ...wireFaults, ...networkFaults })) {
     it(`one that ${name}`, async () => {
       const captured = new CapturedRunner();

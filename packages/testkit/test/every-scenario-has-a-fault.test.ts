@@ -17,7 +17,7 @@ import { trafficFaults } from "./faults/traffic-faults.ts";
 import { systemFaults } from "./faults/system-faults.ts";
 import { wireFaults } from "./faults/wire-faults.ts";
 
-/** A scenario that nothing has ever failed may be one that cannot fail. */
+/** Proves that every scenario can fail. */
 describe("every scenario is known to find a fault", () => {
   const connectorFaults = {
     ...payloadFaults,

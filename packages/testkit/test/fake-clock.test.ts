@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { FakeClock, isPending, within } from "../src/index.ts";
 
 describe("FakeClock", () => {
-  it("stands still until it is moved", async () => {
+  it("does not advance by itself", async () => {
     const clock = new FakeClock(1000);
     const sleeping = sleep(clock, 50);
     expect(await isPending(sleeping)).toBe(true);
@@ -26,7 +26,7 @@ describe("FakeClock", () => {
     expect(clock.nextIn).toBe(1);
   });
 
-  it("lets what a timer sets off run before the next timer", async () => {
+  it("runs a timer's follow-up work before the next timer", async () => {
     const clock = new FakeClock();
     const ran: string[] = [];
     const chain = async (): Promise<void> => {
@@ -42,7 +42,7 @@ describe("FakeClock", () => {
     expect(ran).toEqual(["first", "between", "second"]);
   });
 
-  it("does not run what is cancelled", async () => {
+  it("does not run canceled timers", async () => {
     const clock = new FakeClock();
     let ran = false;
     const cancel = clock.timer(10, () => {
@@ -55,7 +55,7 @@ describe("FakeClock", () => {
     expect([clock.pending, clock.armed]).toEqual([0, 1]);
   });
 
-  it("tells when somebody waits", async () => {
+  it("reports when a timer is set", async () => {
     const clock = new FakeClock();
     const two = clock.waiting(2);
     clock.timer(1, () => {});
@@ -65,20 +65,20 @@ describe("FakeClock", () => {
     await within(clock.waiting(), "at once");
   });
 
-  it("jumps over pauses until a promise settles", async () => {
+  it("skips delays until a promise settles", async () => {
     const clock = new FakeClock(0);
     const result = await clock.runUntil(sleep(clock, 1_000_000).then(() => "done"));
     expect(result).toBe("done");
     expect(clock.now()).toBe(1_000_000);
   });
 
-  it("passes on what a promise rejects with", async () => {
+  it("propagates a rejection", async () => {
     const clock = new FakeClock();
     const failing = sleep(clock, 10).then(() => Promise.reject(new Error("no luck")));
     await expect(clock.runUntil(failing)).rejects.toThrow("no luck");
   });
 
-  it("says that a promise waits for nothing", async () => {
+  it("fails if a promise is pending without a timer", async () => {
     const clock = new FakeClock();
     await expect(clock.runUntil(new Promise(() => {}), undefined, 10)).rejects.toThrow("no timer is armed");
     clock.timer(5000, () => {});

@@ -14,7 +14,7 @@ import { filterPublisher, middlewarePlugin, passConsumer } from "./support/middl
 const signal = new AbortController().signal;
 
 describe("fakeContext", () => {
-  it("makes a local value once per scope", () => {
+  it("creates a local value once per scope", () => {
     const scope = new FakeScope();
     const [a, b] = [fakeContext({ scope }), fakeContext({ scope })];
     expect(a.local("key", () => ({}))).toBe(b.local("key", () => ({})));
@@ -43,7 +43,7 @@ describe("fakeContext", () => {
     expect((await hold()).value).toBe(2);
   });
 
-  it("does not keep a resource that could not be made", async () => {
+  it("does not cache a resource that failed to open", async () => {
     const context = fakeContext();
     const none = async (): Promise<void> => {};
     await expect(context.share("client", () => Promise.reject(new Error("refused")), none)).rejects.toThrow("refused");
@@ -66,7 +66,7 @@ describe("fakeContext", () => {
     expect(source.closed).toBe(true);
   });
 
-  it("gives a nested endpoint its own place and a session that lasts", async () => {
+  it("gives a nested endpoint its own path and a persistent session", async () => {
     const seen: { path: string; side: string; session: Map<string, unknown> }[] = [];
     const publisher = (_: unknown, { path, side, session }: (typeof seen)[number]) => {
       seen.push({ path, side, session });
@@ -108,7 +108,7 @@ describe("fakeContext", () => {
     expect((await (await context.openStore("memory:b")).getMany(["k"]))[0]).toBeUndefined();
   });
 
-  it("takes overrides, and aborts by hand or with the given signal", () => {
+  it("accepts overrides, and aborts manually or through a signal", () => {
     const stop = new AbortController();
     const context = fakeContext({
       clock: systemClock,

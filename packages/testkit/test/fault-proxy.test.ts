@@ -88,7 +88,7 @@ describe("FaultProxy", () => {
     expect(proxy.bytesToServer).toBe(5);
   });
 
-  it("refuse has nobody listen, until accept", async () => {
+  it("refuse stops listening until accept", async () => {
     const before = await client();
     const { port } = proxy.address;
     await proxy.refuse();
@@ -108,7 +108,7 @@ describe("FaultProxy", () => {
     expect(await say(await client(), "back")).toBe("back");
   });
 
-  it("halfClose ends what the client reads and still takes what it writes", async () => {
+  it("halfClose ends the client's reads and still forwards its writes", async () => {
     const socket = await client();
     await say(socket, "hello");
     const end = once(socket, "end");
@@ -119,7 +119,7 @@ describe("FaultProxy", () => {
     await eventually(() => proxy.bytesToServer === 13, "the bytes at the server");
   });
 
-  it("slow holds the rate down", async () => {
+  it("slow limits the rate", async () => {
     const socket = await client();
     proxy.slow(10_000);
     const started = performance.now();
@@ -136,7 +136,7 @@ describe("FaultProxy", () => {
     expect(performance.now() - started).toBeGreaterThan(140);
   });
 
-  it("passes on that the server is gone", async () => {
+  it("propagates a server disconnect", async () => {
     const socket = await client();
     await say(socket, "hello");
     const failed = once(socket, "error");
@@ -144,7 +144,7 @@ describe("FaultProxy", () => {
     expect((await within(failed, "the reset"))[0]).toMatchObject({ code: "ECONNRESET" });
   });
 
-  it("abandons what is open without a word, and forwards for new connections", async () => {
+  it("abandon silently drops open connections and forwards new ones", async () => {
     const old = await client();
     await say(old, "hello");
     const answers: string[] = [];
@@ -159,7 +159,7 @@ describe("FaultProxy", () => {
     await eventually(() => proxy.connections === 1, "the abandoned connection to go");
   });
 
-  it("gives the client what a test makes of the server's bytes", async () => {
+  it("rewrites the server's bytes", async () => {
     await using other = await FaultProxy.to(proxy.target, {
       rewrite: (bytes, { port }) => Buffer.from(String(bytes).replace("the port", String(port).padEnd(8))),
     });

@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { lineBatch, messageBatch, messages, slabOf, texts } from "../src/index.ts";
 
 describe("messages", () => {
-  it("numbers them, with the length and metadata that is asked for", () => {
+  it("numbers them and applies the requested length and metadata", () => {
     const [first, second] = messages(2, { from: 7, bytes: 12, metadata: true, id: (n) => `id-${n}` });
     expect(first!.text()).toBe("message 7...");
     expect([second!.id, second!.metadata.get("n")]).toEqual(["id-8", "8"]);
@@ -13,7 +13,7 @@ describe("messages", () => {
 });
 
 describe("lineBatch", () => {
-  it("lays payloads into one buffer, ready to be written as lines", () => {
+  it("stores payloads as lines in one buffer", () => {
     const { unsafeSlab: slab } = lineBatch(2);
     expect(slab!.bytes.toString()).toBe("message 0\nmessage 1\n");
     expect([[...slab!.starts], [...slab!.ends]]).toEqual([

@@ -26,7 +26,7 @@ function nodeTest(env: Record<string, string>): ReturnType<typeof runProcess> {
   return runProcess({
     args: ["--conditions=@mqb/source", "--import", "tsx", "--test", "--test-reporter=tap", file],
     cwd: fileURLToPath(new URL("../../..", import.meta.url)),
-    // A runner inside of a runner: the inner one must not take itself for a part of the outer.
+    // The nested test runner must not inherit the outer runner's context.
     env: { ...env, NODE_OPTIONS: undefined, NODE_TEST_CONTEXT: undefined },
   });
 }

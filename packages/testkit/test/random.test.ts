@@ -6,11 +6,11 @@ describe("randomFrom", () => {
     const list = (seed: number) => Array.from({ length: 5 }, randomFrom(seed));
     expect(list(7)).toEqual(list(7));
     expect(list(7)).not.toEqual(list(8));
-    // What was found with a seed can be found again in years.
+    // Pin the sequence so that recorded seeds stay reproducible.
     expect(Math.round(randomFrom(1)() * 1e9)).toBe(627_073_941);
   });
 
-  it("stays between 0 and 1 and reaches every item and every whole number", () => {
+  it("stays between 0 and 1 and reaches every item and every integer", () => {
     const random = randomFrom(3);
     const numbers = Array.from({ length: 1000 }, random);
     expect(numbers.every((n) => n >= 0 && n < 1)).toBe(true);

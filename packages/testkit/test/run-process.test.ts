@@ -13,13 +13,13 @@ describe("runProcess", () => {
     expect(child.stderr).toBe("err\n");
   });
 
-  it("waits for a line, past or to come", async () => {
+  it("waits for a past or future line", async () => {
     await using child = runProcess({ args: ["-e", WAITS] });
     expect(await within(child.line(/^rea/), "the line")).toBe("ready");
     expect(await within(child.line(/^ready$/), "the same line")).toBe("ready");
   });
 
-  it("says what was written when the line never comes", async () => {
+  it("reports the output if the line never appears", async () => {
     await using child = runProcess({ args: ["-e", "console.log('something else')"] });
     await expect(within(child.line(/^ready$/), "the refusal")).rejects.toThrow("something else");
   });
@@ -60,7 +60,7 @@ describe("runProcess", () => {
     expect(() => process.kill(pid, 0)).toThrow("ESRCH");
   });
 
-  it("reports a program that is not there", async () => {
+  it("reports a missing executable", async () => {
     const child = runProcess({ command: "/no/such/program", args: [] });
     await expect(child.ended).rejects.toThrow("ENOENT");
   });

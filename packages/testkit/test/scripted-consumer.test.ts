@@ -5,7 +5,7 @@ import { isPending, messages, ScriptedConsumer, texts, within } from "../src/ind
 const signal = new AbortController().signal;
 
 describe("ScriptedConsumer", () => {
-  it("gives what is pushed, in order, cut to what is asked for", async () => {
+  it("delivers pushed messages in order, split to the requested size", async () => {
     const source = new ScriptedConsumer().push(messages(3)).push(messages(1, { from: 3 }));
     expect(texts((await source.receive(2, signal)).batch)).toEqual(["message 0", "message 1"]);
     expect(texts((await source.receive(2, signal)).batch)).toEqual(["message 2"]);
@@ -31,7 +31,7 @@ describe("ScriptedConsumer", () => {
     expect(source.violations).toEqual([]);
   });
 
-  it("keeps what becomes of its deliveries", async () => {
+  it("records commits", async () => {
     const source = new ScriptedConsumer().push(messages(2)).push(messages(1));
     const first = await source.receive(5, signal);
     const second = await source.receive(5, signal);
@@ -52,7 +52,7 @@ describe("ScriptedConsumer", () => {
     await expect(delivery.commit()).rejects.toBe(gone);
   });
 
-  it("holds commits back", async () => {
+  it("delays commits", async () => {
     const source = new ScriptedConsumer().push(messages(1));
     const delivery = await source.receive(1, signal);
     source.holdCommits();
@@ -63,7 +63,7 @@ describe("ScriptedConsumer", () => {
     await within(committing, "the commit");
   });
 
-  it("writes breaches of the contract down", async () => {
+  it("records contract violations", async () => {
     const source = new ScriptedConsumer().push(messages(2));
     const delivery = await source.receive(5, signal);
     await delivery.commit([ACK]);

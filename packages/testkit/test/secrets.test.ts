@@ -37,7 +37,7 @@ describe("secretsOf", () => {
     expect(secretsOf(schema, { url: "amqp://user:p%40ss@host/vhost", plain: "amqp://host" })).toEqual(["p@ss"]);
   });
 
-  it("does not look into what is no configuration", () => {
+  it("ignores values that are not configuration", () => {
     expect(secretsOf(schema, { handle: new Map([["token", "x"]]), token: 7 })).toEqual([]);
   });
 });

@@ -4,7 +4,7 @@ import { FakeStateStore, type StateStoreUnderTest, testStateStore } from "../src
 import { storeFaults } from "./faults/store-faults.ts";
 import { CapturedRunner } from "./support/captured-runner.ts";
 
-// Stands for a disk: entries by URL, which outlive the handles.
+// Simulates a disk: entries by URL that outlive their handles.
 const DISKS = () => new Map<string, FakeStateStore>();
 
 function storePlugin(

@@ -5,7 +5,7 @@ import { source } from "./faults/broken.ts";
 import { logPlugin } from "./support/log-connector.ts";
 import { queuePlugin } from "./support/queue-connector.ts";
 
-/** One message less than was asked for, and then as many as were, in turn: whatever is there at the moment. */
+/** Alternates between one message fewer than requested and the full count. */
 function uneven(inner: Consumer): Consumer {
   let isFull = true;
   return {
@@ -29,12 +29,12 @@ function fixture(): ConnectorFixture {
   };
 }
 
-/** Seconds of many messages say nothing about parts. */
+/** The slow bulk scenarios are irrelevant here. */
 const LONG = /ten thousand|memory does not grow|stands still/;
 const runner: Runner = { describe, it: (name, ...rest) => !LONG.test(name) && it(name, ...rest) };
 const config = { input: { topic: "any" }, output: { topic: "any" } };
 
-describe("a source need not give as many at once as it is asked for", () => {
+describe("a source may return fewer messages than requested", () => {
   testConnector(runner, { plugin: queuePlugin({ consumer: uneven }), endpoint: "queue", config, fixture: fixture() });
   testConnector(runner, { plugin: logPlugin({ consumer: uneven }), endpoint: "log", config, fixture: fixture() });
 });

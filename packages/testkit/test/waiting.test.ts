@@ -2,12 +2,12 @@ import { describe, expect, it } from "vitest";
 import { eventually, isPending, recordingLogger, within } from "../src/index.ts";
 
 describe("within", () => {
-  it("gives what the promise gives", async () => {
+  it("resolves with the promise's value", async () => {
     expect(await within(Promise.resolve(7), "seven")).toBe(7);
     await expect(within(Promise.reject(new Error("no")), "seven")).rejects.toThrow("no");
   });
 
-  it("says what did not happen", async () => {
+  it("names what timed out", async () => {
     await expect(within(new Promise(() => {}), "the answer", 5)).rejects.toThrow(
       "the answer: did not happen within 5 ms",
     );
@@ -15,19 +15,19 @@ describe("within", () => {
 });
 
 describe("eventually", () => {
-  it("waits until there is something, and gives it", async () => {
+  it("waits for a value and returns it", async () => {
     let looks = 0;
     expect(await eventually(() => (++looks < 70 ? undefined : { looks }), "the seventieth look")).toEqual({
       looks: 70,
     });
   });
 
-  it("takes 0 and empty text for something", async () => {
+  it("accepts 0 and the empty string as values", async () => {
     expect(await eventually(() => 0, "zero")).toBe(0);
     expect(await eventually(async () => "", "nothing said")).toBe("");
   });
 
-  it("ends with what the check throws, or when it takes too long", async () => {
+  it("rejects if the check throws or times out", async () => {
     const failing = (): never => {
       throw new Error("broken");
     };
@@ -37,7 +37,7 @@ describe("eventually", () => {
 });
 
 describe("isPending", () => {
-  it("tells open promises from settled ones", async () => {
+  it("distinguishes pending from settled promises", async () => {
     expect(await isPending(new Promise(() => {}))).toBe(true);
     expect(await isPending(Promise.resolve())).toBe(false);
     expect(await isPending(Promise.reject(new Error("settled too")))).toBe(false);

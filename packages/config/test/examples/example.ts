@@ -2,13 +2,13 @@ import { readdirSync, readFileSync } from "node:fs";
 
 export type Kind = "route" | "document" | "input" | "output" | "input-middlewares" | "output-middlewares";
 
-/** A configuration, or a piece of one, with what its header says about it. */
+/** A configuration or fragment, with the metadata from its header. */
 export interface Example {
   readonly file: string;
   readonly kind: Kind;
-  /** It holds, or may stand on, this side too. */
+  /** It is also valid on this side. */
   readonly also?: "input" | "output";
-  /** Why it is refused; absent when it is accepted. */
+  /** Why it is rejected; absent when it is accepted. */
   readonly refused?: string;
   readonly body: string;
 }
@@ -39,7 +39,7 @@ function headerEntry(line: string): [string, string] {
   return [key!, value!];
 }
 
-/** The documents to check: the example itself, or the piece put into a route, once for every side it may stand on. */
+/** The documents to check: the example itself, or the fragment embedded in a route for each valid side. */
 export function documentsOf({ kind, also, body }: Example): string[] {
   if (kind === "route" || kind === "document") return [`routes:\n${indent(body, 2)}`];
   if (kind === "input" || kind === "output") {

@@ -3,7 +3,7 @@ import { checkConfiguration, type DocumentProblem, loadConfiguration, renderProb
 import { workspaceRegistry } from "../workspace.ts";
 import { documentsOf, readExamples } from "./example.ts";
 
-/** What the message about a refused example must say, beside the place. */
+/** The expected error text for each invalid example. */
 const SAYS: Readonly<Record<string, readonly RegExp[]>> = {
   "reference-02f-wrong-side-retry-on-input.yaml": [/retry/, /output only/],
   "reference-02g-wrong-side-dlq-on-input.yaml": [/dlq/, /output only/],
@@ -44,7 +44,7 @@ function errorsOf(text: string): readonly DocumentProblem[] {
 }
 
 describe("the examples of the documentation", () => {
-  it("are all here, and those that are refused say why", () => {
+  it("are all present, and invalid ones state the reason", () => {
     expect(examples.length).toBe(155);
     expect(examples.filter((one) => one.refused !== undefined).map((one) => one.file)).toEqual(
       Object.keys(SAYS).sort(),
@@ -59,7 +59,7 @@ describe("the examples of the documentation", () => {
   });
 
   const refused = examples.filter((one) => one.refused !== undefined);
-  it.each(refused)("$file is refused: $refused", (example) => {
+  it.each(refused)("$file is rejected: $refused", (example) => {
     for (const document of documentsOf(example)) {
       const lines = errorsOf(document).map((one) => renderProblem(one));
       expect(lines).toEqual([expect.any(String)]);

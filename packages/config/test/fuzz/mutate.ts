@@ -1,6 +1,6 @@
 import { pick, type Random } from "@mqb/testkit";
 
-/** What breaks parsers and those who read what they made. */
+/** Fragments that tend to break parsers and their callers. */
 const PIECES = [
   "__proto__: {polluted: yes}\n",
   "constructor: {prototype: {polluted: yes}}\n",
@@ -59,14 +59,14 @@ const PIECES = [
 ];
 const VARIABLES = ["A", "MQB__ROUTES__R__INPUT", "MQB____PROTO____X", "MQB__CONSUMERS__0__NAME", "__proto__"];
 
-/** A document with a few changes at random: pieces put in, taken out, doubled, swapped or taken from another document. */
+/** Randomly inserts, deletes, duplicates, swaps or splices parts of a document. */
 export function mutate(text: string, others: readonly string[], random: Random): string {
   let result = text;
   for (let left = 1 + Math.floor(random() * 4); left > 0; left--) result = change(result, others, random);
   return result;
 }
 
-/** Variables that a document may refer to, or that are laid over it. */
+/** Variables for references and overrides. */
 export function randomEnvironment(random: Random): Record<string, string> {
   const environment: Record<string, string> = Object.create(null);
   for (const name of VARIABLES) if (random() < 0.3) environment[name] = pick(random, PIECES);

@@ -6,7 +6,7 @@ import { mutate, randomEnvironment } from "./mutate.ts";
 
 export interface FuzzResult {
   readonly count: number;
-  /** With an error among their problems. */
+  /** The number of documents with an error. */
   readonly refused: number;
   /** Of documents of at most 10 KB, in milliseconds. */
   readonly p50: number;
@@ -26,7 +26,7 @@ const DEFAULTS = { concurrency: 1, batch_size: 512 };
 const STACK = /\n\s+at .*[:(]\d+:\d+|node_modules/;
 const SMALL = 10 * 1024;
 
-/** Loads, checks, renders and lists mutated documents; each has a seed of its own, so that it can be made again. */
+/** Loads, checks, renders and lists mutated documents. Each has its own seed for reproduction. */
 export function fuzzDocuments({ registry, documents, count, seed }: FuzzOptions): FuzzResult {
   const known = withSchemasOnce(registry);
   const times: number[] = [];

@@ -121,7 +121,7 @@ const ENVIRONMENT = { SET: "file:dir" };
 const SMALL = 10 * 1024;
 const STACK = /\n\s+at .*[:(]\d+:\d+|node_modules/;
 
-/** Reads, checks and shows mutated URIs; each has a seed of its own, so that it can be made again. */
+/** Parses, checks and displays mutated URIs. Each has its own seed for reproduction. */
 export function fuzzUris({ registry, count, seed }: UriFuzzOptions): UriFuzzResult {
   const times: number[] = [];
   const failures: { seed: number; reason: string; uri: string }[] = [];
@@ -142,7 +142,7 @@ export function fuzzUris({ registry, count, seed }: UriFuzzOptions): UriFuzzResu
   return { refused, p50: at(0.5), p99: at(0.99), slowest: times.at(-1) ?? 0, failures };
 }
 
-/** What `mqb copy` does with a URI before it opens anything. */
+/** Mirrors how `mqb copy` processes a URI before opening it. */
 function readOne(uri: string, side: Side, registry: Registry): { readonly refused: boolean; readonly reason?: string } {
   try {
     redactUri(uri);

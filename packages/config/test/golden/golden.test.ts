@@ -17,7 +17,7 @@ const others = new Map(
   ),
 );
 
-/** What is said about a configuration, as a terminal shows it. */
+/** The terminal output for a configuration. */
 function messagesOf(file: string): string {
   const text = readFileSync(new URL(file, folder), "utf8");
   const source = { name: file, text, format: "yaml" } as const;
@@ -28,7 +28,7 @@ function messagesOf(file: string): string {
   return problems.map((one) => `${one.level}: ${renderProblem(one, { frame: true })}`).join("\n");
 }
 
-it("has a message for each of 59 faults", () => {
+it("has a message for each of 59 errors", () => {
   expect(files.length).toBe(59);
   expect(files.filter((file) => messagesOf(file) === "")).toEqual([]);
 });
@@ -38,7 +38,7 @@ it("reads as reviewed: after a change, read messages.txt as a user would", async
   await expect(all.join("\n")).toMatchFileSnapshot("messages.txt");
 });
 
-it("holds no secret", () => {
+it("contains no secret", () => {
   const all = files.map(messagesOf).join("\n");
   expect(all).not.toMatch(/hunter2secret|correcthorse/);
 });

@@ -37,7 +37,7 @@ describe("routes that listen", () => {
     expect(routes(...inputs)).toEqual([]);
   });
 
-  it("leave the address of the metrics alone", () => {
+  it("cannot use the metrics address", () => {
     const text = (port: number) => `metrics_addr: 0.0.0.0:9090\nr: {input: ${http(`127.0.0.1:${port}`, ", path: /a")}}`;
     expect(linesOf(text(9090))).toEqual([
       expect.stringMatching(
@@ -54,7 +54,7 @@ describe("routes that listen", () => {
 });
 
 describe("routes that read one source", () => {
-  it("use a topic in one way", () => {
+  it("must use a topic in the same mode", () => {
     expect(routes("{memory: {topic: t}}", "{memory: {topic: t, subscribe_mode: true}}")).toEqual([
       expect.stringMatching(
         /^error MQB_LINT_MODES .* r1\.input\.memory: "t" of "memory" is read with subscribe_mode by route "r1" and as a queue by route "r0"/,
@@ -64,7 +64,7 @@ describe("routes that read one source", () => {
     expect(routes("{memory: {topic: t}}", "{memory: {topic: u, subscribe_mode: true}}")).toEqual([]);
   });
 
-  it("are warned when one takes away what the other reads", () => {
+  it("cause a warning if one removes messages that the other reads", () => {
     const lines = routes("{file: {path: a}}", "{file: {path: a, mode: consume, delete: true}}");
     expect(lines).toEqual([
       expect.stringMatching(/^warning MQB_LINT_TAKEN .*read by routes "r1" and "r0", and with delete "r1" removes messages/),
@@ -72,7 +72,7 @@ describe("routes that read one source", () => {
     expect(routes("{file: {path: a}}", "{file: {path: a}}")).toEqual([]);
   });
 
-  it("are warned when they share one position", () => {
+  it("cause a warning if they share one position", () => {
     const reader = (group: string) => `{file: {path: a, mode: group_subscribe, group_id: ${group}}}`;
     expect(routes(reader("g"), reader("g"))).toEqual([
       expect.stringMatching(
@@ -82,13 +82,13 @@ describe("routes that read one source", () => {
     expect(routes(reader("g"), reader("h"))).toEqual([]);
   });
 
-  it("are warned when they share one replication slot, whatever their tables and publications are", () => {
+  it("cause a warning if they share a replication slot, regardless of tables and publications", () => {
     const reader = (table: string, more: string) => `{sqlx: {url: "postgres://u@localhost/d", table: ${table}${more}}}`;
     const slot = (table: string, name: string) => reader(table, `, publication: ${table}_pub, slot_name: ${name}`);
     const shared = /^warning MQB_LINT_TAKEN .* r1\.input\.sqlx\.slot_name: .*with one slot_name/;
     expect(routes(slot("a", "s"), slot("b", "s"))).toEqual([expect.stringMatching(shared)]);
     expect(routes(slot("a", "s"), slot("a", "r"))).toEqual([]);
-    // The slot of both is the one that is read where none is named.
+    // Both use the default slot.
     const unnamed = (table: string) => reader(table, ", publication: p");
     expect(routes(unnamed("a"), unnamed("b"))).toEqual([expect.stringMatching(shared)]);
     expect(routes(unnamed("a"), slot("b", "s"))).toEqual([]);

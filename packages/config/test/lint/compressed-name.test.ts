@@ -5,7 +5,7 @@ it.each([
   ["rows.jsonl.gz", "gzip"],
   ["rows.csv.zst", "zstd"],
   ["rows.lz4", "lz4"],
-])("a file named %s that nothing compresses is named, on either side", (path, codec) => {
+])("warns about an uncompressed file named %s on either side", (path, codec) => {
   const file = `{file: {path: ${path}}}`;
   const suffix = /\.\w+$/.exec(path)![0];
   const told = (side: string, done: string) =>
@@ -14,7 +14,7 @@ it.each([
   expect(routeLines(`input: {static: x}, output: ${file}`)).toEqual([told("output", "written uncompressed")]);
 });
 
-it("a dead letter file is looked at too", () => {
+it("checks dead letter files too", () => {
   const dlq = "{dlq: {endpoint: {file: {path: dead.gz}}}}";
   expect(routeLines(`input: {static: x}, output: {file: {path: out}, middlewares: [${dlq}]}`)).toEqual([
     expect.stringContaining("r.output.middlewares[0].dlq.endpoint.file.path"),
@@ -27,6 +27,6 @@ it.each([
   "input: {file: {path: gz}}",
   "input: {file: {path: rows.gz.jsonl}}",
   "input: {static: x}, output: {file: {path: out.gz}, middlewares: [{compression: {algorithm: gzip}}]}",
-])("nothing is said of %s", (sides) => {
+])("does not warn about %s", (sides) => {
   expect(routeLines(sides).filter((line) => line.includes("COMPRESSED_NAME"))).toEqual([]);
 });

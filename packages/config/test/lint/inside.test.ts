@@ -5,8 +5,8 @@ const join = (more = "") => `middlewares: [{weak_join: {group_by: g, expected_co
 const FILE = "file: {path: f}";
 const lines = (input: string) => routeLines(`input: {${input}}, output: {memory: {topic: b}}`);
 
-describe("a middleware around several inputs that is made for each of them", () => {
-  it("is remarked on, with where to write it", () => {
+describe("a per-input middleware around several inputs", () => {
+  it("is reported with the correct location", () => {
     expect(lines(`sequence: {endpoints: [{${FILE}}, {memory: {topic: a}}]}, ${join()}`)).toEqual([
       expect.stringMatching(
         /^warning MQB_LINT_ORDER .*input\.middlewares\[0\]\.weak_join: "weak_join" stands around "sequence": .*timeout_ms.*; move it to the middlewares of each nested input$/,
@@ -17,11 +17,11 @@ describe("a middleware around several inputs that is made for each of them", () 
   it.each([
     ["inside", `sequence: {endpoints: [{${FILE}, ${join()}}, {memory: {topic: a}}]}`],
     ["around another endpoint", `${FILE}, ${join()}`],
-  ])("is left alone %s", (_, input) => {
+  ])("is accepted %s", (_, input) => {
     expect(lines(input)).toEqual([]);
   });
 
-  it("is left alone where it holds nothing back", () => {
+  it("is accepted if it does not buffer", () => {
     const found = lines(`sequence: {endpoints: [{${FILE}}, {memory: {topic: a}}]}, ${join(", ack: on_receive")}`);
     expect(found.filter((line) => line.includes("MQB_LINT_ORDER"))).toEqual([]);
   });

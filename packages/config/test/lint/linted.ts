@@ -3,14 +3,14 @@ import { workspaceRegistry } from "../workspace.ts";
 
 const registry = await workspaceRegistry();
 
-/** What the check of a document says, one line each: `level CODE place: message; hint`. */
+/** The problems of a document, one per line: `level CODE location: message; hint`. */
 export function linesOf(text: string, environment: Readonly<Record<string, string>> = {}): string[] {
   const source = { name: "c", text, format: "yaml" } as const;
   const { problems } = checkConfiguration(loadConfiguration([source], environment), registry, DEFAULTS);
   return problems.map((one) => `${one.level} ${one.code} ${renderProblem(one)}`);
 }
 
-/** Of one route, from its sides in flow style: `input: {…}, output: {…}`. */
+/** The problems of one route, given in flow style: `input: {…}, output: {…}`. */
 export function routeLines(sides: string, environment: Readonly<Record<string, string>> = {}): string[] {
   return linesOf(`r: {${sides}}`, environment);
 }

@@ -7,7 +7,7 @@ it("warns of a route that writes to the topic that it reads", () => {
   ]);
 });
 
-it("takes all fields that name a source together", () => {
+it("compares all fields that identify a source", () => {
   const kafka = (url: string, topic: string) => `{kafka: {url: "${url}", topic: ${topic}}}`;
   const route = (input: string, output: string) => routeLines(`input: ${input}, output: ${output}`);
   expect(route(kafka("a:1", "t"), kafka("a:1", "t"))).toHaveLength(1);

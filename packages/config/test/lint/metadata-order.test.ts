@@ -13,7 +13,7 @@ it("warns of metadata that is read before it is set", () => {
   ]);
 });
 
-it("is content when it is set first, or when nobody sets it", () => {
+it("accepts metadata that is set first or by no middleware", () => {
   expect(lines(`${DEDUP}, ${ID}`)).toEqual([]);
   expect(lines(DEDUP)).toEqual([]);
 });

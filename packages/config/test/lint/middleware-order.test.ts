@@ -44,7 +44,7 @@ describe("the order of middlewares", () => {
       "lookup",
     ],
     ["attempts that count again", output(`{${COUNTS}}, retry`), "warning", "aggregate"],
-  ])("is remarked on: %s", (_, lines, level, name) => {
+  ])("is reported: %s", (_, lines, level, name) => {
     expect(lines).toEqual([
       expect.stringMatching(new RegExp(`^${level} MQB_(?:LINT_ORDER|STANDARD_DLQ_BEFORE_RETRY) .*${name}`)),
     ]);
@@ -66,7 +66,7 @@ describe("the order of middlewares", () => {
       input(`{transform: {}}, {filter: "a > 1"}, unpack, {compression: {}}, {${KEY}}`),
     ],
     ["buffer before pack", output("pack, {buffer: {max_messages: 5, max_delay_ms: 5}}")],
-  ])("is left alone: %s", (_, lines) => {
+  ])("is accepted: %s", (_, lines) => {
     expect(lines).toEqual([]);
   });
 
@@ -81,7 +81,7 @@ describe("the order of middlewares", () => {
       "{delay: {delay_ms: 20}}, {buffer: {max_messages: 5, max_delay_ms: 40}}, {timeout: {timeout_ms: 50}}",
       '"delay" (delay_ms: 20) and "buffer" (max_delay_ms: 40)',
     ],
-  ])("is remarked on where a time limit is used up by %s", (_, list, inside) => {
+  ])("is reported if a timeout is exhausted by %s", (_, list, inside) => {
     expect(output(list)).toEqual([expect.stringMatching(/^warning MQB_LINT_TIMEOUT .*timeout_ms/)]);
     expect(output(list)[0]).toContain(inside);
   });
@@ -90,11 +90,11 @@ describe("the order of middlewares", () => {
     ["a longer limit", "{buffer: {max_messages: 5, max_delay_ms: 49}}, {timeout: {timeout_ms: 50}}"],
     ["a limit of what the buffer sends", "{timeout: {timeout_ms: 50}}, {buffer: {max_messages: 5, max_delay_ms: 500}}"],
     ["a buffer that adds no wait", "{buffer: {max_messages: 5, max_delay_ms: 0}}, {timeout: {timeout_ms: 1}}"],
-  ])("is left alone with a time limit: %s", (_, list) => {
+  ])("is accepted with a timeout: %s", (_, list) => {
     expect(output(list)).toEqual([]);
   });
 
-  it("says where to write it, in a nested list too", () => {
+  it("suggests the correct position, also in a nested list", () => {
     const nested = "{memory: {topic: c}, middlewares: [retry, {timeout: {timeout_ms: 5}}]}";
     expect(output(`{dlq: {endpoint: ${nested}}}`)).toEqual([
       expect.stringMatching(

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { linesOf, routeLines } from "./linted.ts";
 
-describe("a field in the wrong place", () => {
+describe("a misplaced field", () => {
   it.each([
     [
       "above its block",
@@ -13,11 +13,11 @@ describe("a field in the wrong place", () => {
       "input: {file: {path: a, csv: {delimiter: x}}}",
       /csv\.delimiter: .*; "delimiter" belongs next to "csv", not inside it$/,
     ],
-  ])("is told where it belongs: %s", (_, sides, message) => {
+  ])("gets a hint with the correct location: %s", (_, sides, message) => {
     expect(routeLines(sides)).toEqual([expect.stringMatching(message)]);
   });
 
-  it("is told that it is not indented far enough", () => {
+  it("gets a hint about indentation", () => {
     const lines = linesOf("r:\n  input:\n    file:\n  path: a\n");
     expect(lines).toEqual([
       expect.stringMatching(
@@ -26,15 +26,15 @@ describe("a field in the wrong place", () => {
     ]);
   });
 
-  it("gets the known names when it belongs nowhere near", () => {
+  it("gets a list of known names if no nearby level has it", () => {
     expect(routeLines("input: {file: {path: a, zzzzzz: 1}}")).toEqual([expect.stringMatching(/; known: path, /)]);
   });
 });
 
-describe("a slip in `middlewares`", () => {
+describe("a typo in `middlewares`", () => {
   const list = "[{retry: {max_attempts: 2}}]";
 
-  it.each(["middleware", "middlwares", "Middlewares"])("is told the right name beside an endpoint: %s", (slip) => {
+  it.each(["middleware", "middlwares", "Middlewares"])("gets a suggestion next to an endpoint: %s", (slip) => {
     const told = expect.stringMatching(`; did you mean "middlewares" by "${slip}"\\?$`);
     expect(routeLines(`input: {static: x}, output: {file: {path: a}, ${slip}: ${list}}`)).toEqual([told]);
     const inner = `{switch: {metadata_key: k, cases: {a: {file: {path: b}, ${slip}: ${list}}}}}`;
@@ -43,7 +43,7 @@ describe("a slip in `middlewares`", () => {
     expect(routeLines(`input: {static: x}, output: {file: {path: a}, middlewares: [${dlq}]}`)).toEqual([told]);
   });
 
-  it("is told the right place inside an endpoint and in the route", () => {
+  it("gets the correct location inside an endpoint or a route", () => {
     expect(routeLines(`input: {static: x}, output: {file: {path: a, middleware: ${list}}}`)).toEqual([
       expect.stringMatching(/; "middlewares" belongs next to the endpoint type, not inside it$/),
     ]);

@@ -18,7 +18,7 @@ describe("a route that writes the file it reads", () => {
       "input: {file: {path: a}}, output: {memory: {topic: t}, middlewares: [{dlq: {endpoint: {file: {path: a}}}}]}",
       "output.middlewares[0].dlq.endpoint.file.path",
     ],
-  ])("is refused: %s", (_, sides, place) => {
+  ])("is rejected: %s", (_, sides, place) => {
     expect(routeLines(sides)).toEqual([
       expect.stringMatching(
         /^error MQB_LINT_SAME_FILE .*which this route also reads, so the route would never finish; write to another file$/,
@@ -44,7 +44,7 @@ describe("a route that writes the file it reads", () => {
       ["symlink", "hardlink"],
       ["hardlink", "a"],
       ["folder/a", "linked/a"],
-    ])("is refused: from %s to %s", (from, to) => {
+    ])("is rejected: from %s to %s", (from, to) => {
       const sides = `input: {file: {path: ${at(from)}}}, output: {file: {path: ${at(to)}}}`;
       expect(routeLines(sides)).toEqual([expect.stringContaining("MQB_LINT_SAME_FILE")]);
     });
@@ -53,7 +53,7 @@ describe("a route that writes the file it reads", () => {
       ["a", "b"],
       ["a", "folder/a"],
       ["symlink", "absent"],
-    ])("is none: from %s to %s", (from, to) => {
+    ])("is accepted: from %s to %s", (from, to) => {
       expect(routeLines(`input: {file: {path: ${at(from)}}}, output: {file: {path: ${at(to)}}}`)).toEqual([]);
     });
   });
@@ -62,7 +62,7 @@ describe("a route that writes the file it reads", () => {
     "input: {file: {path: a}}, output: {file: {path: b}}",
     'input: {file: {path: "-"}}, output: {file: {path: "-"}}',
     "input: {memory: {topic: a}}, output: {fanout: [{file: {path: a}}, {file: {path: a}}]}",
-  ])("is none: %s", (sides) => {
+  ])("is accepted: %s", (sides) => {
     expect(routeLines(sides)).toEqual([]);
   });
 });

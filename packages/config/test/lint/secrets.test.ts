@@ -22,13 +22,13 @@ describe("a secret in the configuration", () => {
     ]);
   });
 
-  it.each(["${PW}", "${PW:-other}"])("is none when it comes from a variable: %s", (password) => {
+  it.each(["${PW}", "${PW:-other}"])("is not reported if it comes from a variable: %s", (password) => {
     expect(output(`{kafka: {url: "h:1", topic: t, username: u, password: "${password}"}}`, { PW: "hunter2" })).toEqual(
       [],
     );
   });
 
-  it.each(["${env:K}", "${file:key}"])("is none when the plugin reads it from elsewhere: %s", (key) => {
+  it.each(["${env:K}", "${file:key}"])("is not reported if the plugin resolves it: %s", (key) => {
     vi.stubEnv("K", Buffer.alloc(32).toString("base64"));
     expect(output(`{memory: {topic: b}, middlewares: [{encryption: {key: "${key}"}}]}`)).toEqual([]);
   });
@@ -43,7 +43,7 @@ describe("a secret on the network", () => {
     ["http basic auth", '{http: {url: "http://api", basic_auth: ["${PW}", "${PW}"]}}'],
     ["an authorization header", '{http: {url: "http://api", custom_headers: {Authorization: "${PW}"}}}'],
     ["Postgres", '{sqlx: {url: "postgres://u:${PW}@db/d?sslmode=prefer", table: t}}'],
-  ])("is warned of: %s", (_, endpoint) => {
+  ])("causes a warning: %s", (_, endpoint) => {
     const lines = plain(endpoint);
     expect(codes(lines)).toEqual(["warning MQB_LINT_PLAIN_TRANSPORT"]);
     expect(lines.join()).not.toContain("hunter2");
@@ -66,7 +66,7 @@ describe("a secret on the network", () => {
     expect(plain(endpoint)).toEqual([]);
   });
 
-  it("goes to whoever answers when certificates are not checked", () => {
+  it("causes a warning if certificates are not verified", () => {
     expect(output('{kafka: {url: "h:1", topic: t, tls: {required: true, accept_invalid_certs: true}}}')).toEqual([
       expect.stringMatching(/^warning MQB_LINT_CERTIFICATES .*tls\.accept_invalid_certs.*tls\.ca_file/),
     ]);

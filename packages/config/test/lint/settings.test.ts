@@ -10,7 +10,7 @@ describe("a setting without effect", () => {
     );
   });
 
-  it("that the endpoint itself speaks of is remarked on once", () => {
+  it("is reported once if the endpoint reports it too", () => {
     const lines = routeLines("input: {file: {path: a, fsync: batch}}, output: {file: {path: b, max_message_bytes: 7}}");
     expect(lines).toEqual([
       expect.stringMatching(
@@ -22,7 +22,7 @@ describe("a setting without effect", () => {
     ]);
   });
 
-  it("is not remarked on when it is the default, or null", () => {
+  it("is not reported if it is the default or null", () => {
     expect(routeLines("input: {file: {path: a, fsync: off, name_by: auto, idempotency: null}}")).toEqual([]);
   });
 
@@ -31,7 +31,7 @@ describe("a setting without effect", () => {
     expect(routeLines(`input: {kafka: {url: "h:1", topic: t, producer_options: ${options}}}`)).toHaveLength(1);
   });
 
-  it("is warned of when a middleware makes it useless", () => {
+  it("causes a warning if a middleware makes it ineffective", () => {
     vi.stubEnv("K", Buffer.alloc(32).toString("base64"));
     const sealed = 'middlewares: [{encryption: {key: "${env:K}"}}]';
     expect(routeLines(`input: {memory: {topic: a}}, output: {file: {path: b, compression: gzip}, ${sealed}}`)).toEqual([
@@ -42,7 +42,7 @@ describe("a setting without effect", () => {
     );
   });
 
-  it("is warned of when nothing turns it on", () => {
+  it("causes a warning if it is not enabled", () => {
     const kafka = (tls: string) => routeLines(`input: {kafka: {url: "h:1", topic: t, tls: {${tls}}}}`);
     expect(kafka("ca_file: ca.pem")).toEqual([
       expect.stringMatching(/^warning MQB_LINT_TLS .*tls\.ca_file.*set tls\.required: true$/),
@@ -52,10 +52,10 @@ describe("a setting without effect", () => {
   });
 });
 
-describe("what needs one worker", () => {
+describe("a part that requires ordering", () => {
   const buffer =
     "input: {memory: {topic: a}}, output: {memory: {topic: b}, middlewares: [{buffer: {max_messages: 5, max_delay_ms: 5}}]}";
-  it("is warned of in a route with several", () => {
+  it("causes a warning in a concurrent route", () => {
     expect(routeLines(`${buffer}, concurrency: 4`)).toEqual([
       expect.stringMatching(
         /^warning MQB_LINT_CONCURRENCY .*"buffer" in a route with concurrency 4: .*set concurrency: 1 where order matters$/,
@@ -63,7 +63,7 @@ describe("what needs one worker", () => {
     ]);
   });
 
-  it("is left alone in a route with one", () => {
+  it("is accepted in a sequential route", () => {
     expect(routeLines(`${buffer}, concurrency: 1`)).toEqual([]);
   });
 });

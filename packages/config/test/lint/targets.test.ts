@@ -8,7 +8,7 @@ describe("dead letters", () => {
   it.each([
     ["memory: {topic: b}", "memory: {topic: memory://b, capacity: 5}"],
     ['http: {url: "https://h"}', 'http: {url: "https://h"}'],
-  ])("are warned of when they go where the message failed: %s", (output, endpoint) => {
+  ])("cause a warning if they go to the endpoint that failed: %s", (output, endpoint) => {
     expect(letters(output, endpoint)).toEqual([
       expect.stringMatching(
         /^warning MQB_LINT_DEAD_LETTERS .*dlq\.endpoint.*which is the output that just failed; use another target$/,
@@ -26,7 +26,7 @@ describe("dead letters", () => {
 });
 
 describe("a response", () => {
-  it("is warned of over an input that passes no answers on", () => {
+  it("causes a warning if the input does not support replies", () => {
     expect(routeLines("input: {file: {path: a}}, output: {response: {}}")).toEqual([
       expect.stringMatching(/^warning MQB_LINT_NO_ANSWER .*"file" does not support replies/),
     ]);
@@ -34,13 +34,13 @@ describe("a response", () => {
     expect(routeLines(`input: {file: {path: a}}, ${nested}`)).toHaveLength(1);
   });
 
-  it("is fine over one that does", () => {
+  it("is accepted if the input supports replies", () => {
     expect(routeLines('input: {http: {url: "127.0.0.1:8080"}}, output: {response: {}}')).toEqual([]);
   });
 });
 
 describe("null", () => {
-  it("takes nothing", () => {
+  it("accepts no options", () => {
     expect(routeLines("input: {static: x}, output: {null: {}}")).toEqual([
       expect.stringMatching(/^error MQB_LINT_NULL .*"null" takes no value, not even {}; write output: null$/),
     ]);

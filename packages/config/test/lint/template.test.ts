@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { routeLines } from "./linted.ts";
 
-describe("a message template where none is filled in", () => {
-  it("is warned of", () => {
+describe("a template token in a non-template field", () => {
+  it("causes a warning", () => {
     expect(routeLines('input: {mqtt: {url: "mqtt://localhost", client_id: "${metadata:c}"}}')).toEqual([
       expect.stringMatching(
         /^warning MQB_LINT_TEMPLATE .*client_id: "client_id" of "mqtt" holds \$\{metadata:c\}, but the field is not a template, so it is used literally; use a literal value$/,
@@ -18,7 +18,7 @@ describe("a message template where none is filled in", () => {
     },
   );
 
-  it("gets the other spelling of a variable as a hint", () => {
+  it("suggests the variable syntax", () => {
     expect(routeLines('input: {mqtt: {url: "mqtt://localhost", client_id: "${env:ME}"}}')).toEqual([
       expect.stringMatching(/; write \$\{ME\} for the variable$/),
     ]);
@@ -31,18 +31,18 @@ describe("a message template where none is filled in", () => {
     'input: {memory: {topic: a}, middlewares: [{lookup: {from: {http: {url: "https://h"}}, metadata: {k: "${payload:n}"}, into: x}}]}',
     'input: {mqtt: {url: "mqtt://localhost", client_id: "$${metadata:c} ${other:x}"}}',
     'input: {pulsar: {topic: "${payload:n}"}}',
-  ])("is none: %s", (sides) => {
+  ])("is not reported: %s", (sides) => {
     expect(routeLines(sides)).toEqual([]);
   });
 
-  it("is found in the metadata of a static endpoint, where only the body is one", () => {
+  it("is reported in the metadata of a static endpoint", () => {
     expect(routeLines('input: {static: {body: x, metadata: {k: "${gen:uuid}"}}}')).toEqual([
       expect.stringMatching(/^warning MQB_LINT_TEMPLATE .*static\.metadata\.k: /),
     ]);
   });
 });
 
-describe("what no other rule takes care of", () => {
+describe("other cases", () => {
   const places: readonly (readonly [path: string, sides: (token: string) => string])[] = [
     [
       "r.input.sqlx.checkpoint_store",

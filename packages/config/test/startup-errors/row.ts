@@ -3,26 +3,26 @@ import { parse } from "yaml";
 
 export type Level = "error" | "warning" | "note";
 
-/** One mistake in a configuration, and what mqb must say about it. */
+/** One configuration error and the expected message. */
 export interface Row {
   readonly section: string;
   readonly what: string;
-  /** What is written, as a document. */
+  /** The document. */
   readonly document: string;
   readonly level: Level;
-  /** One message names all of them, in any case, its place included. */
+  /** One message must contain all of them, ignoring case. Its location counts as part of it. */
   readonly names: readonly string[];
   /** No message holds one of these. */
   readonly never: readonly string[];
   /** Packages that are not installed. */
   readonly without: readonly string[];
-  /** It is found when the route starts; the test that shows it. */
+  /** The test that covers an error detected only at startup. */
   readonly start?: string;
 }
 
 interface Written extends Readonly<Partial<Record<Level, readonly string[]>>> {
   readonly what: string;
-  /** A route without the sides that do not matter; `whole` says that nothing is left out. */
+  /** A route without irrelevant sides. `whole` marks a complete document. */
   readonly yaml: string;
   readonly whole?: "route" | "document";
   readonly never?: readonly string[];

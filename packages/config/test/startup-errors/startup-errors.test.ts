@@ -8,7 +8,7 @@ import { type Row, readRows } from "./row.ts";
 const DEFAULTS = { concurrency: 1, batch_size: 1024 };
 
 const rows = readRows();
-// To load every plugin takes its time, which is not that of the first test.
+// Load the plugins up front so that the first test does not time out.
 const registries = new Map<string, Promise<Registry>>([["", Promise.resolve(await workspaceRegistry())]]);
 
 /** One line for every problem, by level. */

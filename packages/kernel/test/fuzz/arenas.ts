@@ -4,7 +4,9 @@ import { createJsLoops } from "../../src/loops/index.ts";
 import { createSimdLoops } from "../../src/simd.ts";
 import type { Random } from "./random.ts";
 
-/** Makes small arenas of both twins. There is one memory for each: every WebAssembly.Memory reserves 10 GiB of addresses. */
+/**
+ * Creates small arenas with one memory per engine, because each WebAssembly.Memory reserves 10 GiB of address space.
+ */
 export class Arenas {
   readonly #simd = createSimdLoops(new Layout());
   readonly #js = new ArrayBuffer(new Layout().size);
@@ -30,7 +32,7 @@ export class Arenas {
     return arena;
   }
 
-  /** Areas so small that everything that can run full does. */
+  /** Areas small enough to overflow. */
   small(simd: boolean, random: Random): Arena {
     return this.get(simd, {
       keys: 512,

@@ -56,7 +56,7 @@ const BROKEN = [
   "\xff".repeat(70),
 ];
 
-/** Converts one random input in random pieces with both twins and compares all that they say with the reference. */
+/** Converts one random input with both engines and compares the results with the reference. */
 export function fuzzCsv(random: Random, arenas: Arenas, counts: CsvCounts): void {
   const reference = dialect(random);
   const broken = random.chance(0.2);
@@ -98,7 +98,7 @@ function compare(got: ReturnType<typeof convert>, want: ReferenceResult, bytes: 
   assert.equal(got.json.join("\n"), want.records.map((record) => record.json).join("\n"));
   assert.equal(got.after.join(), want.records.map((record) => record.after).join());
   if (want.tooLong !== undefined) {
-    // Which limit is noticed first depends on where the input was cut, and so does an open quote just above a limit.
+    // Which limit is hit first depends on the chunk boundaries, as does an unclosed quote just above a limit.
     const { start, fields, record, open } = want.tooLong;
     const faults = fields.map((offset) => `field_too_long ${offset}`);
     if (record) faults.push(`record_too_long ${start}`);

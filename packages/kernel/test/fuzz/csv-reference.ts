@@ -40,10 +40,7 @@ export interface ReferenceResult {
     | undefined;
 }
 
-/**
- * CSV the slow way: characters, strings and JSON.stringify. Written from the rules, sharing nothing with the loops but the
- * naming of duplicate columns.
- */
+/** A slow reference implementation that shares only the renaming of duplicate columns with the kernel. */
 export function referenceCsv(bytes: Buffer, options: ReferenceCsv): ReferenceResult {
   // One character a byte, so that positions are offsets.
   const text = bytes.toString("latin1");

@@ -14,10 +14,7 @@ export interface FieldCounts {
 const KEYS = ["a", "b", "id", "o", "a key of more than sixteen bytes", "another key of more than bytes"];
 const KINDS = ["absent", "null", "true", "false", "number", "string", "object", "array"];
 
-/**
- * Finds fields in random objects: JSON.parse says the same of each, or it is left to others for a reason. That those say the
- * same too is what the tests of @mqb/json look at.
- */
+/** Compares the fields found in random objects with JSON.parse. The tests of @mqb/json cover the fallback. */
 export function fuzzField(random: Random, engines: readonly ("simd" | "js")[], counts: FieldCounts): void {
   const paths = Array.from({ length: random.below(4) }, () =>
     Array.from({ length: 1 + random.below(2) }, (_, depth) => random.pick(depth === 0 ? KEYS : ["x", "y", ""])),

@@ -33,7 +33,7 @@ export function jsonValue(random: Random, depth: number): string {
   return jsonObject(random, ["x", "y", "", "z.w"], depth - 1);
 }
 
-/** One JSON object as text, with some of the keys, in random order, at times one twice. */
+/** A JSON object with a random subset of the keys, in random order and sometimes with a duplicate. */
 export function jsonObject(random: Random, keys: readonly string[], depth: number): string {
   const members: string[] = [];
   const orderly = random.chance(0.5);
@@ -48,7 +48,7 @@ export function jsonObject(random: Random, keys: readonly string[], depth: numbe
   return `{${members.join(",") || blank(random)}}`;
 }
 
-/** One JSON object as a program writes it: all keys in their order, blanks at most behind commas and colons. */
+/** A JSON object with all keys in order and whitespace only after commas and colons. */
 export function orderlyObject(random: Random, keys: readonly string[]): string {
   const [comma, colon] = random.pick([[",", ":"] as const, [", ", ": "] as const]);
   return `{${keys.map((key) => JSON.stringify(key) + colon + jsonValue(random, 1)).join(comma)}}`;
@@ -58,7 +58,7 @@ export function orderlyObject(random: Random, keys: readonly string[]): string {
 export function damaged(random: Random, text: string): string {
   const at = random.below(text.length + 1);
   const put = random.pick(["", '"', "{", "}", "[", "]", ",", ":", "x", "\\", "\n", "0", "\\ud800", "-"]);
-  // A pair of surrogates that was cut apart becomes what it would be as bytes.
+  // A split surrogate pair becomes U+FFFD, as it would in UTF-8.
   return Buffer.from(text.slice(0, at) + put + text.slice(at + random.below(2))).toString();
 }
 

@@ -1,4 +1,4 @@
-/** Numbers that a seed determines. */
+/** A seeded random number generator. */
 export class Random {
   #state: number;
 

@@ -20,7 +20,7 @@ const COLUMNS = [
 ];
 const KEYS = ["a", "b", "c", "id", "o", "n", "a.x", "o.x", 'k"q', "é", "", "a key of more than sixteen bytes"];
 
-/** Encodes random objects with both twins and compares rows and reasons with the reference. */
+/** Encodes random objects with both engines and compares rows and reasons with the reference. */
 export function fuzzRows(random: Random, engines: readonly ("simd" | "js")[], counts: RowsCounts): void {
   const options: ReferenceRows = {
     columns: random.pick(COLUMNS),
@@ -59,7 +59,7 @@ export function fuzzRows(random: Random, engines: readonly ("simd" | "js")[], co
     for (let i = 0, row = 0, refused = 0; i < objects.length; i++) {
       const refusal = got.refused[refused];
       if (refusal?.index === i) {
-        // Of two faults the first that was met counts.
+        // The first of two errors wins.
         const both = "reason" in want[i]! && objects[i]!.includes("\\ud800");
         outcomes.push(both ? want[i]! : { reason: refusal.reason });
         refused++;

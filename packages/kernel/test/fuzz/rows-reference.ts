@@ -15,7 +15,7 @@ interface Member {
   readonly text: string;
 }
 
-/** One object as a row without its delimiter, or why not, the slow way: recursion over characters, JSON.parse to check. */
+/** A slow reference implementation: the row without its delimiter, or the reason for rejecting the object. */
 export function referenceRow(text: string, options: ReferenceRows): { row: string } | { reason: string } {
   let value: unknown;
   try {
@@ -81,7 +81,7 @@ function needsQuote(field: string, { separator, quote, delimiter }: ReferenceRow
   if (/[\r\n]/.test(field) || field.includes(separator)) return true;
   if (quote !== undefined && field.includes(quote)) return true;
   if (/^[\r\n]+$/.test(delimiter)) return false;
-  // The delimiter stands in it, or would together with what follows.
+  // The field contains the delimiter or overlaps with the next one.
   return field.includes(delimiter) || [...delimiter].some((_, i) => i > 0 && field.endsWith(delimiter.slice(0, i)));
 }
 
@@ -90,7 +90,7 @@ function skip(text: string, at: number): number {
   return at;
 }
 
-/** End of the well-made value that begins at `at`. */
+/** The end of the valid value at `at`. */
 function valueEnd(text: string, at: number): number {
   const first = text[at]!;
   if (first === '"') {

@@ -26,7 +26,7 @@ const WORDS = [
   "|",
 ].map((word) => Buffer.from(word).toString("latin1"));
 
-/** Splits one random input in random pieces with both twins and compares all that they say with the reference. */
+/** Splits one random input with both engines and compares the results with the reference. */
 export function fuzzSplit(random: Random, arenas: Arenas, counts: SplitCounts): void {
   const delimiter = random.pick(DELIMITERS);
   const settings = {
@@ -60,7 +60,7 @@ export function fuzzSplit(random: Random, arenas: Arenas, counts: SplitCounts): 
   counts.oversize += want.filter((event) => event.startsWith("oversize")).length;
 }
 
-/** What a reader says, in order: records with the offset behind each, and records that were let go. */
+/** A reader's output in order: records with their end offsets, and discarded records. */
 function found(record: string, after: number): string {
   return `record ${record} before ${after}`;
 }
@@ -123,7 +123,7 @@ function split(
     }
   };
   for (const piece of pieces) {
-    // What lies around the piece looks like delimiters.
+    // Surround the piece with bytes that look like delimiters.
     const chunk = Buffer.alloc(headroom + piece.length + 3, delimiter, "latin1");
     piece.copy(chunk, headroom);
     reader.feed(chunk, headroom, headroom + piece.length);

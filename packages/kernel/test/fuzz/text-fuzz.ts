@@ -52,7 +52,7 @@ const BROKEN = [
   "\\ud83d\\ud83d",
 ];
 
-/** Escapes and unescapes random texts lying in one buffer with random gaps, with both twins. */
+/** Escapes and unescapes random texts lying in one buffer with random gaps, with both engines. */
 export function fuzzText(random: Random, engines: readonly ("simd" | "js")[], counts: TextCounts): void {
   const texts: string[] = [];
   for (let i = random.below(12); i > 0; i--) {
@@ -93,7 +93,7 @@ export function fuzzText(random: Random, engines: readonly ("simd" | "js")[], co
   counts.texts += texts.length;
 }
 
-/** The same texts with something around them, an id in what stands before each. */
+/** The same strings with a suffix and a prefix that contains an ID. */
 function withIds(random: Random, plain: Ranges, escaped: TextBatch, engine: "simd" | "js"): void {
   const bytes = Buffer.from(Array.from({ length: 16 * plain.count }, () => random.below(256)));
   const margins = [
@@ -111,7 +111,7 @@ function withIds(random: Random, plain: Ranges, escaped: TextBatch, engine: "sim
     return margins[0] + id + margins[1] + escaped.bytes.toString("utf8", escaped.starts[i], escaped.ends[i]) + after;
   });
   assert.deepEqual(got.refused, escaped.refused);
-  // What stands around a refused text comes out too.
+  // A rejected string still gets its prefix and suffix.
   if (got.refused.length === 0) assert.equal(got.bytes.toString(), want.join(""));
 }
 

@@ -37,7 +37,7 @@ export class FaultProxy implements AsyncDisposable {
   private resetNew = false;
   private rate: number | undefined;
   private stalled: Promise<void> | undefined;
-  private resume: (() => void) | undefined;
+  private onResume: (() => void) | undefined;
   private readonly closing = new AbortController();
 
   private readonly options: FaultProxyOptions;
@@ -74,12 +74,12 @@ export class FaultProxy implements AsyncDisposable {
   /** Stops reading and forwarding in both directions. Connections stay open. */
   stall(): void {
     this.stalled ??= new Promise((resolve) => {
-      this.resume = resolve;
+      this.onResume = resolve;
     });
   }
 
   resume(): void {
-    this.resume?.();
+    this.onResume?.();
     this.stalled = undefined;
   }
 

@@ -16,7 +16,7 @@ import type { Fault, QueueConfig } from "../support/queue-connector.ts";
 export interface Broken {
   /** The scenario that has to find the fault; a part of its name. */
   readonly scenario: string;
-  /** What the fault is in [queue]. */
+  /** The connector that has the bug. Default: queue. */
   readonly in?: "queue" | "log";
   /** The expected assertion message. Default: any. */
   readonly error?: RegExp;
@@ -25,7 +25,7 @@ export interface Broken {
   readonly fixture?: Partial<ConnectorFixture>;
 }
 
-/** By what is wrong with it. */
+/** Keyed by a description of the bug. */
 export type Faults = Readonly<Record<string, Broken>>;
 
 /** Changes every message that is received. */
@@ -58,7 +58,7 @@ export const committing =
 
 export const later = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-/** The methods of an end, to replace some of them. */
+/** Copies an endpoint's methods so that some can be overridden. */
 export function source(
   inner: Consumer,
 ): Consumer & { status(): NonNullable<ReturnType<NonNullable<Consumer["status"]>>> } {
@@ -78,7 +78,7 @@ export function sink(inner: Publisher): Publisher {
   };
 }
 
-/** A sink that refuses certain messages with an error of this kind. */
+/** A sink that rejects certain messages with an error of this kind. */
 export function refusing(kind: "retryable" | "permanent", bad: (message: Message) => boolean): Fault {
   return {
     publisher: (inner) => ({

@@ -264,7 +264,7 @@ export const inputFaults: MiddlewareFaults = {
   },
 };
 
-/** A delivery whose commit may be taken off it. */
+/** A delivery whose `commit` can be detached. */
 function bound(delivery: Delivery): Pick<Delivery, "batch" | "commit"> {
   return { batch: delivery.batch, commit: (dispositions) => delivery.commit(dispositions) };
 }

@@ -36,7 +36,7 @@ const acceptsWhatItHasWritten: WireFault = {
   }),
 };
 
-/** Connectors that do not get over what a network or a server does, and the scenarios that have to find them. */
+/** Connectors that mishandle network and server failures, and the scenarios that must detect them. */
 export const networkFaults: Readonly<Record<string, WireBroken>> = {
   "does not notice that the server has ended its source's connection": {
     scenario: "a route whose source's connection is ended",

@@ -3,7 +3,7 @@ import type { Clock, StateStore } from "@mqb/core/plugin";
 interface StoreFault {
   readonly scenario: string;
   readonly fault: (store: StateStore, clock: Clock) => StateStore;
-  /** The store says that it can be open once only. */
+  /** The store claims to be exclusive. */
   readonly exclusive?: true;
 }
 

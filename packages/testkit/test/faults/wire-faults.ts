@@ -104,7 +104,7 @@ export const wireFaults: Readonly<Record<string, WireBroken>> = {
   },
 };
 
-/** The methods of an end, to replace some of them. */
+/** Copies an endpoint's methods so that some can be overridden. */
 export function plain<T extends object>(inner: T): T {
   const methods = Object.getOwnPropertyNames(Object.getPrototypeOf(inner)).filter((name) => name !== "constructor");
   const bound = methods.map((name) => [name, (Reflect.get(inner, name) as () => unknown).bind(inner)]);

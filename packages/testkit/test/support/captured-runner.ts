@@ -1,6 +1,6 @@
 import type { Runner } from "../../src/index.ts";
 
-/** Keeps the tests that a suite registers, to run them one by one: for suites that are expected to fail. */
+/** Captures a suite's tests so that they can be run individually and expected to fail. */
 export class CapturedRunner implements Runner {
   readonly tests = new Map<string, () => Promise<void>>();
   private readonly titles: string[] = [];

@@ -24,7 +24,10 @@ interface Call {
   readonly answer: (disposition: Disposition) => void;
 }
 
-/** A meeting point like an HTTP server: a send fails when nobody reads, and ends with what becomes of the message. */
+/**
+ * An ephemeral connector like an HTTP server: a send fails without a consumer and resolves with the message's
+ * disposition.
+ */
 interface Hub {
   readers: number;
   readonly topic: Topic;

@@ -14,7 +14,7 @@ import {
 } from "@mqb/core/plugin";
 import { type Fault, QUEUE_SCHEMA, type QueueConfig } from "./queue-connector.ts";
 
-/** Messages in an order, and how far they were committed. */
+/** An ordered log and its committed offset. */
 interface Log {
   readonly messages: Message[];
   readonly ids: Set<string>;
@@ -22,7 +22,7 @@ interface Log {
   readonly waiters: Set<() => void>;
 }
 
-/** A log in the process that does everything right: positions, commits in order, one writer at a time, no doubles. */
+/** A correct in-process log connector with positions, ordered commits, a single writer and deduplication. */
 export function logPlugin(fault: Fault = {}): Plugin {
   const log = defineEndpoint<QueueConfig>({
     description: "A log of a test.",
@@ -92,7 +92,7 @@ class LogConsumer implements Consumer {
     ) {
       await this.change(signal);
     }
-    // As with a broker that only knows one position: what was nacked comes again after a new opening.
+    // As with an offset-based broker, nacked messages are redelivered after reopening.
     if (this.nacked) throw new MqbError("MQB_LOG_NACKED", "connection", "a message was nacked: read again from there");
     if (this.draining && this.position >= this.log.messages.length) throw endOfInput();
     const from = this.position;

@@ -66,7 +66,7 @@ export const passPublisher: OutputWrap = (inner) => ({
 
 export const unwanted = (message: Message): boolean => message.text().startsWith("unwanted");
 
-/** Takes unwanted messages out of what is received. */
+/** Filters received messages. */
 export const filterConsumer: InputWrap = (inner, { accounting }) => ({
   ...passConsumer(inner, undefined as never),
   async receive(max, signal): Promise<Delivery> {
@@ -81,7 +81,7 @@ export const filterConsumer: InputWrap = (inner, { accounting }) => ({
   },
 });
 
-/** Takes unwanted messages out of what is sent. */
+/** Filters sent messages. */
 export const filterPublisher: OutputWrap = (inner) => ({
   ...passPublisher(inner, undefined as never),
   async send(batch, signal): Promise<readonly Outcome[] | undefined> {

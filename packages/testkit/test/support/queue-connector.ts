@@ -26,13 +26,13 @@ export interface QueueConfig {
   readonly topic: string;
   readonly password?: string;
   readonly capacity?: number;
-  /** Where the topic is; left out: in the process. */
+  /** The location of the topic. Default: in the process. */
   readonly server?: Topic;
   /** Sends wait for replies. */
   readonly replies?: boolean;
 }
 
-/** What a test changes about the reference connector, to break it. */
+/** Hooks that break the reference connector. */
 export interface Fault {
   readonly consumer?: (inner: Consumer, context: OpenContext, config: QueueConfig) => Consumer;
   readonly publisher?: (inner: Publisher, context: OpenContext, config: QueueConfig) => Publisher;
@@ -67,7 +67,7 @@ export const QUEUE_SCHEMA: ConfigSchema<QueueConfig> = {
 
 const REFUSED = failed(new MqbError("MQB_QUEUE_REFUSED", "permanent", "the queue refuses this message"));
 
-/** A queue in the process that does everything right: acks, nacks, any order of commits, replies. */
+/** A correct in-process queue connector with acks, nacks, unordered commits and replies. */
 export function queuePlugin(fault: Fault = {}): Plugin {
   const queue = defineEndpoint<QueueConfig>({
     description: "A queue of a test.",

@@ -6,7 +6,7 @@ export interface Entry {
   reply?: (answer: Message) => void;
 }
 
-/** What the reference connectors of the tests store messages in: a queue that hands out and takes back. */
+/** The storage of the reference connectors: a queue with requeuing. */
 export class Topic {
   readonly waiting: Entry[] = [];
   private readonly capacity: number;

@@ -1,4 +1,4 @@
-/** Run by `node --test`: the suites take its runner as they take vitest's. */
+/** Run by `node --test` to check that the suites support that runner. */
 import { describe, it } from "node:test";
 import { type Runner, testConnector, testMiddleware } from "../../src/index.ts";
 import { middlewarePlugin, passConsumer, passPublisher } from "./middlewares.ts";

@@ -22,7 +22,7 @@ export interface WireConfig {
   readonly topic: string;
   readonly host: string;
   readonly port: number;
-  /** Asks the server so often whether it is there, and takes a silence of twice that for its end [never]. */
+  /** The heartbeat interval. Twice this time without a response counts as a lost connection. Default: none. */
   readonly heartbeatMs?: number;
 }
 
@@ -33,13 +33,13 @@ export interface WireFault {
   readonly broken?: (reason: string) => Error;
   /** Every sink has a connection of its own. */
   readonly sharesNothing?: boolean;
-  /** What a probe finds, whatever is there. */
+  /** A fixed probe result. */
   readonly probe?: (config: WireConfig) => Promise<readonly ProbeResult[]>;
 }
 
 type Body<R = Request> = R extends Request ? Omit<R, "n" | "topic"> : never;
 
-/** A connector to a `WireServer` that does everything right when the connection does not. */
+/** A correct connector to a `WireServer`. */
 export function wirePlugin(fault: WireFault = {}): Plugin {
   const broken =
     fault.broken ?? ((reason) => new MqbError("MQB_WIRE_GONE", "connection", `the server is gone: ${reason}`));
@@ -110,7 +110,7 @@ class Connection {
     socket.on("error", (error) => this.fail(error.message));
     socket.on("close", () => this.fail("closed"));
     const lines = createInterface({ input: socket });
-    // What goes wrong with the socket is told again by its reader.
+    // The socket's reader reports the same error.
     lines.on("error", () => {});
     lines.on("line", (line) => {
       const response = JSON.parse(line) as Response;
@@ -172,7 +172,7 @@ class Connection {
 class WireConsumer implements Consumer {
   private readonly connection: Connection;
   private readonly config: WireConfig;
-  /** Taken and not handed out yet: what came after its receive was aborted. */
+  /** Messages that arrived after their `receive` was aborted. */
   private readonly ahead: (readonly [number, Message])[] = [];
   private taking: Promise<void> | undefined;
 
